@@ -23,7 +23,7 @@ enum right {
     /* Calls between nodes. In a secured cluster, no access that a user has gives any of them. */
     RIGHT_STRANGER, /* A caller that says which node it is, or wants to be. In an open cluster it
                      * needs full access. In a secured one it needs a key that is no user's, and
-                     * the handler must check that key: keyring_refuse(), or an invitation. */
+                     * the handler must check that key: keyring_check_peer(), or an invitation. */
     RIGHT_KNOWN,    /* A node whose peer.hello was accepted. */
     RIGHT_MEMBER,   /* A known node whose build and settings fit: peer_incompatibility(). */
 };

@@ -7,7 +7,7 @@
 enum { STEP_BYTES = 64 << 10 };
 
 /* zlib fails here only for lack of memory, which aborts as in base/memory.h. */
-void packed_write(const struct bytes *plain, struct bytes *out)
+void packed_compress(const struct bytes *plain, struct bytes *out)
 {
     uLongf len = compressBound(plain->len);
 
@@ -16,7 +16,7 @@ void packed_write(const struct bytes *plain, struct bytes *out)
     out->len += len;
 }
 
-bool packed_read(const uint8_t *data, size_t len, size_t bytes_max, struct bytes *out)
+bool packed_decompress(const uint8_t *data, size_t len, size_t bytes_max, struct bytes *out)
 {
     z_stream z = {.next_in = data, .avail_in = (uInt)len};
     int rc = inflateInit(&z);

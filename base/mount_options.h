@@ -17,13 +17,13 @@ static inline bool list_has(const char *list, const char *word)
     return false;
 }
 
-static inline bool options_bind(const char *options)
+static inline bool mount_options_are_bind(const char *options)
 {
     return list_has(options, "bind") || list_has(options, "rbind");
 }
 
 /* Of `ro` and `rw`, mount(8) obeys the last. */
-static inline bool options_read_only(const char *list)
+static inline bool mount_options_are_read_only(const char *list)
 {
     bool read_only = false;
 
@@ -38,7 +38,7 @@ static inline bool options_read_only(const char *list)
 /* Return whether such a mount can write to storage that other nodes reach. */
 static inline bool mount_needs_guard(const char *type, const char *options)
 {
-    return !options_read_only(options) && !options_bind(options) &&
+    return !mount_options_are_read_only(options) && !mount_options_are_bind(options) &&
            !list_has("tmpfs,ramfs,iso9660,squashfs,erofs", type);
 }
 

@@ -70,13 +70,13 @@ struct author {
     bool operates;       /* In a command: the call needs only ACCESS_OPERATE. */
 };
 
-static inline bool author_is_visitor(const struct author *who)
+static inline bool author_is_web_user(const struct author *who)
 {
     return who->kind >= AUTHOR_ACCOUNT;
 }
 
 /* Return whether the access of `who` is independent of the access list. */
-bool author_is_above_list(const struct author *who);
+bool author_bypasses_access_list(const struct author *who);
 
 /* Get what `who` may do. cluster_apply() asks the same of each command's author, so a call that is
  * in flight when its caller loses the permission is refused with ERROR_ACCESS_DENIED. */
@@ -125,15 +125,15 @@ bool cluster_is_secured(const struct cluster *c);
  * COMMAND_CLUSTER_SECURE is refused. */
 bool cluster_was_opened(const struct cluster *c);
 /* Walk the entries by name. Start with NULL; NULL is the end. They are the items of one array. */
-const struct access_entry *cluster_next_access(const struct cluster *c,
-                                               const struct access_entry *after);
+const struct access_entry *cluster_next_access_entry(const struct cluster *c,
+                                                     const struct access_entry *after);
 /* Find an access entry by name; NULL: there is none. */
 const struct access_entry *cluster_access_entry(const struct cluster *c, const char *name);
 const struct access_entry *cluster_user_with_key(const struct cluster *c, const struct key_id *key);
 /* Call `visit` for each entry that names `who`: its key, subject, uid, or one of its groups. */
 typedef void (*access_entry_callback)(const struct access_entry *e, void *data);
-void cluster_each_entry_of(const struct cluster *c, const struct author *who,
-                           access_entry_callback visit, void *data);
+void cluster_for_each_author_entry(const struct cluster *c, const struct author *who,
+                                   access_entry_callback visit, void *data);
 /* Get the index of the last command that changed an entry, a key of a node, or whether the cluster
  * is secured; 0: none has. As in a fencing token, the number of recoveries is in the high bits. */
 uint64_t cluster_access_index(const struct cluster *c);

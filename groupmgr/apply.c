@@ -30,7 +30,7 @@
 #include "groupmgr/rules/recovery/rescue.h"
 #include "groupmgr/rules/recovery/terminate_budget.h"
 #include "groupmgr/rules/sets/election.h"
-#include "groupmgr/rules/sets/seats.h"
+#include "groupmgr/rules/sets/slots.h"
 #include "groupmgr/state/access/authorship.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"

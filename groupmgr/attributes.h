@@ -39,8 +39,8 @@ struct attribute {
 /* Get the value in effect: that of ATTRIBUTE_REBOOT, else that of ATTRIBUTE_FOREVER, else NULL. */
 const char *cluster_attribute(const struct cluster *c, uint32_t node, const char *name);
 /* Get the value of one lifetime, or NULL. ATTRIBUTE_FOREVER falls back on the node's property. */
-const char *cluster_attribute_for(const struct cluster *c, uint32_t node, const char *name,
-                                  enum attribute_lifetime lifetime);
+const char *cluster_attribute_with_lifetime(const struct cluster *c, uint32_t node,
+                                            const char *name, enum attribute_lifetime lifetime);
 /* Get the written attributes, ordered by name and lifetime; NULL after the last. */
 const struct attribute *cluster_attribute_at(const struct cluster *c, uint32_t node, unsigned at);
 /* Return whether an ATTRIBUTE_SET or ATTRIBUTE_DELETE would succeed and change nothing. */

@@ -14,7 +14,7 @@
 #include "groupmgr/rules/recovery/cold_start.h"
 #include "groupmgr/rules/recovery/lost_disk.h"
 #include "groupmgr/rules/recovery/rescue.h"
-#include "groupmgr/rules/sets/seats.h"
+#include "groupmgr/rules/sets/slots.h"
 #include "groupmgr/rules/sets/steps.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/sets.h"

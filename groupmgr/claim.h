@@ -30,7 +30,7 @@ bool type_is_guest(const char *type);
 /* Return whether the two types are the same, or make the same kind of claim. */
 bool claim_types_overlap(const char *type, const char *other);
 /* Get the claim of a resource of `type` whose claim_property() is `text`. */
-struct claim claim_of(const char *type, const char *text);
+struct claim claim_from_text(const char *type, const char *text);
 /* Order claims; 0: they are about the same thing. */
 int claim_compare(const struct claim *a, const struct claim *b);
 /* Get the warning that `resource` of `group` has the claim, too. */
@@ -38,6 +38,6 @@ const char *claim_warning(struct arena *a, const struct claim *claim, const char
                           const char *group);
 /* Get why a resource of `type` with these properties must run on one node only, such as "an address
  * can be on one node only"; NULL: it may be part of a group set. */
-const char *copy_obstacle(const char *type, const struct property_list *properties);
+const char *reason_against_copies(const char *type, const struct property_list *properties);
 
 #endif

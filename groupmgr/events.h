@@ -30,6 +30,6 @@ struct event {
 const char *event_state_name(const struct event *e, uint32_t state);
 /* Return whether the group's event `e`, the last that names an operation, says that another
  * operation has taken its place. */
-bool event_gives_way(const struct event *e);
+bool event_replaces_operation(const struct event *e);
 
 #endif

@@ -21,7 +21,7 @@ const char *fence_device_agent(const struct fence_device *d);
 /* Get FenceTimeout (ms, of one call), FenceRetries or FenceDelay (ms) by its name. */
 uint32_t fence_device_number(const struct fence_device *d, const char *name);
 /* Return whether `name` is a parameter for the cluster, not for the agent. */
-bool fence_value_is_ours(const char *name);
+bool fence_value_is_for_cluster(const char *name);
 
 /* One device of a fence level, and its outlet for the node ("": none is given). */
 struct fence_item {

@@ -50,7 +50,7 @@ bool drain_lets_job_finish(const struct resource *r);
  * would hold up a drain or a queued move for ever. So runs that begin during that wait are
  * serialized, and the group leaves in the first gap between them. An earlier run, which may be
  * long, delays none. */
-const struct resource *timer_waits_for(const struct resource *r);
+const struct resource *timer_blocking_job(const struct resource *r);
 bool resource_is_timer(const struct resource *r);
 
 #endif

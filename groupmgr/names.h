@@ -231,7 +231,8 @@ enum cause {
     CAUSE_INVITATION_REVOKED,
     CAUSE_LINK_CHANGED,  /* A node reports that an adapter has got or lost its link. */
     CAUSE_RULES_CUT_OFF, /* The rules did not come to an end: a fault in Holdfast. */
-    CAUSE_EARLY_RETRY,   /* Tried again before RetryPeriodOnFailure is over: rules/recovery/retry.h. */
+    CAUSE_EARLY_RETRY,   /* Tried again before RetryPeriodOnFailure is over: rules/recovery/retry.h.
+                          */
     CAUSE_DISK_FENCING,  /* A disk was reserved, released or tested; the text says which. */
     CAUSE_SUSPENDED,     /* A resource was suspended while its node had no lease. */
     CAUSE_REACH_CHANGED, /* A node reports whether others answer over one of its interfaces. */
@@ -243,7 +244,7 @@ enum cause {
     CAUSE_ELECTION,          /* The agent has given another copy a higher score. */
     CAUSE_FOUND_PROMOTED,    /* A copy was promoted before its start. */
     CAUSE_STOPPED_BY_DEMOTE, /* The agent stops a copy to demote it. */
-    /* Why a member of a set is a spare: rules/sets/seats.h. */
+    /* Why a member of a set is a spare: rules/sets/slots.h. */
     CAUSE_ENOUGH_COPIES,
     CAUSE_COPY_DRAINED,
     CAUSE_COPY_NODE_UNAVAILABLE,

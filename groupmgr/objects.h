@@ -135,7 +135,7 @@ struct fencing {
 /* The last lease that a node lost: see lost_lease_cause.c. */
 struct lapse {
     uint64_t down_index; /* Index of its NODE_DOWN command; 0: it came back without one. */
-    uint64_t down_ms;    /* Stamp of that command; 0: below LAPSE_TIME_LEVEL. */
+    uint64_t down_ms;    /* Stamp of that command; 0: below EXPIRY_TIME_LEVEL. */
     uint32_t unheard_ms; /* How long the leader had heard nothing; 0: not known. */
     struct why why;      /* Reason that the node gave when it came back; index 0: none. */
     uint32_t ms;         /* How long that reason lasted, as the node reported. */
@@ -149,8 +149,8 @@ enum log_state {
 };
 const char *log_state_name(enum log_state s); /* "behind" */
 
-/* Facts that a node tells when an incarnation (a life) of it begins: see former_life.h. All 0: it
- * told none, as below level 3. */
+/* Facts that a node tells when an incarnation (a life) of it begins: see former_incarnation.h. All
+ * 0: it told none, as below level 3. */
 struct life_facts {
     uint32_t lease_ms; /* Length of the node's lease, counted from the node's request. */
     /* Digests that say where the node's daemon runs. */

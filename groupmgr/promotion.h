@@ -29,7 +29,7 @@ bool resource_is_promotion(const struct resource *r);
 /* Return whether the type of `r`, which may be NULL, sees to it that a deposed primary cannot
  * commit. Such a primary is killed or suspended when its lease expires, so no failover waits for a
  * demote. */
-bool resource_guards_role(const struct resource *r);
+bool resource_fences_old_primary(const struct resource *r);
 /* Get the original that `r` promotes; NULL if `r` is no promotion, or has no `Of` yet. */
 const struct resource *promotion_original(const struct resource *r);
 /* Get the copy of that original on the owner of `r`; NULL: there is none. */
@@ -100,16 +100,16 @@ struct copy_step {
 /* Get the step of an original, of a copy's original, or of the one that a promotion promotes. */
 struct copy_step resource_step(const struct resource *r);
 /* Return whether the node must not yet begin the pending start or stop of `r`. */
-bool resource_is_held(const struct resource *r);
+bool resource_waits_for_step(const struct resource *r);
 /* Return whether `copy` must be notified of resource_step(). The node then reports REPORT_NOTIFIED,
  * whatever the agent has answered. Only copies that have reported REPORT_LISTENS are notified. */
-bool copy_owes_notification(const struct resource *copy);
+bool copy_needs_notification(const struct resource *copy);
 /* Get the copies in a list, by node id, for a notification or an action that is due now. `r` is as
  * for resource_step(). Returns their number. */
 unsigned step_list_get(const struct resource *r, enum step_list list,
                        const struct resource *ret[NODES_MAX]);
 /* Get a copy or promotion that the present step of `r` waits for; NULL: none. */
-const struct resource *step_awaited(const struct resource *r);
+const struct resource *step_awaited_resource(const struct resource *r);
 
 /* Steps leave no events. Get the ids of the resources that the last command has stopped holding, or
  * has given a notification. They are borrowed until the next command. */

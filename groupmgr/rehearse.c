@@ -76,13 +76,13 @@ static bool handler_report(const struct resource *r, struct report *ret)
         ret->text = "failed on request";
         return true;
     }
-    if (copy_owes_notification(r)) {
+    if (copy_needs_notification(r)) {
         ret->event = REPORT_NOTIFIED;
         ret->code = resource_step(r).number;
         return true;
     }
     ret->event = r->state == RESOURCE_ONLINE_PENDING ? REPORT_ONLINE : REPORT_OFFLINE;
-    return r->state != RESOURCE_ONLINE && !resource_is_held(r);
+    return r->state != RESOURCE_ONLINE && !resource_waits_for_step(r);
 }
 
 /* Get what the state itself knows against a start of `r` on `n`; NULL: nothing. */
@@ -107,7 +107,8 @@ static void play_score(struct play *p, const struct resource *r, const struct no
 {
     struct reply reply;
 
-    if (resource_promotion(r) == NULL || (!resource_has_agent(r) && !resource_guards_role(r)) ||
+    if (resource_promotion(r) == NULL ||
+        (!resource_has_agent(r) && !resource_fences_old_primary(r)) ||
         promotion_score(r->original, owner->id, &(int64_t){0}))
         return;
     char *name = xasprintf(SCORE_PREFIX "%s", r->original->name);

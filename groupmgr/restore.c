@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "groupmgr/check.h"
-#include "groupmgr/rules/sets/seats.h"
+#include "groupmgr/rules/sets/slots.h"
 #include "groupmgr/state/access/access_list.h"
 #include "groupmgr/state/access/authorship.h"
 #include "groupmgr/state/fields.h"

@@ -4,7 +4,7 @@
  * Its resources are *originals*. For each possible owner the state has a *member*, "web@n1": an
  * ordinary group that never moves. Its resources are *copies* of the originals, in the same order.
  *
- * A member may run only while it has a *slot*, and is a *spare* otherwise: see rules/sets/seats.h.
+ * A member may run only while it has a *slot*, and is a *spare* otherwise: see rules/sets/slots.h.
  *
  * Look-ups by name and id find sets, too. cluster_next_group() yields members, but no sets. */
 #ifndef HOLDFAST_GROUPMGR_SETS_H

@@ -66,7 +66,7 @@ static unsigned add_addresses(const struct ifaddrs *all, int family, const char 
     return count;
 }
 
-unsigned reachable_list(struct reachable *ret, unsigned max)
+unsigned local_addresses_list(struct reachable *ret, unsigned max)
 {
     static const int families[] = {AF_INET, AF_INET6};
     FILE *table = fopen("/proc/net/route", "re");

@@ -19,7 +19,7 @@ struct reachable {
  * others in the kernel's order. List IPv6 addresses only if there is no IPv4 address. Skip devices
  * that are down or unplugged, and skip loopback and link-local addresses. Returns the number of
  * addresses in `ret`. */
-unsigned reachable_list(struct reachable *ret, unsigned max);
+unsigned local_addresses_list(struct reachable *ret, unsigned max);
 
 /* Get the device of the best default route in `table`, or "" if there is none. `table` has the
  * format of /proc/net/route. */

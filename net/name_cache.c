@@ -102,7 +102,7 @@ static bool is_literal(const char *host)
 
 /* --------------------------------------------------------------- the file */
 
-void name_cache_recall(const char *dir, bool writes)
+void name_cache_load(const char *dir, bool writes)
 {
     char host[256], address[ADDRESS_BYTES];
 

@@ -5,7 +5,7 @@
  * slow or fails leaves the former addresses in use.
  *
  * Invariant: the lock is never held during a look-up or a file operation, so only
- * name_cache_recall() can block. There is one cache in a process; do not use it both before and
+ * name_cache_load() can block. There is one cache in a process; do not use it both before and
  * after a fork. No libuv. Any thread. */
 #ifndef HOLDFAST_NET_NAME_CACHE_H
 #define HOLDFAST_NET_NAME_CACHE_H
@@ -18,7 +18,7 @@ enum { NAME_CACHE_POLL_MS = 5 };
 
 /* Load DIR/names, and have resolve() use the cache from now on. With `writes`, keep the file up to
  * date. Call it before any other function. */
-void name_cache_recall(const char *dir, bool writes);
+void name_cache_load(const char *dir, bool writes);
 bool name_cache_is_loaded(void);
 
 /* Begin to look `host` up, unless it is a literal, or that is under way or has just succeeded. */

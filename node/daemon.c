@@ -24,7 +24,7 @@
 #include "node/membership/disk_witness.h"
 #include "node/membership/rejoin_advice.h"
 #include "node/paths/paths.h"
-#include "node/peers/farewell.h"
+#include "node/peers/exit_and_restart_notices.h"
 #include "node/resets/resets.h"
 #include "node/witness/host.h"
 
@@ -100,7 +100,7 @@ static void open_core(struct daemon *d)
                                  .keyring = d->keyring,
                                  .data = d};
     struct rollback_config marks = {.loop = &d->loop,
-                                    .store = d->mark_store,
+                                    .store = d->generation_store,
                                     .self = d->self,
                                     .disk = data_dir_disk(d->data_dir),
                                     .address = config_self(d->config)->address,
@@ -244,7 +244,7 @@ static uint32_t open_api(struct daemon *d, char **ret_why)
                                 .refuse_peer = daemon_refuse_peer,
                                 .recover = on_recover,
                                 .learn = daemon_learn_address,
-                                .majority_ends = daemon_on_majority_ends,
+                                .majority_ends = daemon_on_quorum_ending,
                                 .data = d};
 
     return api_open(&config, &d->api, ret_why);
@@ -366,7 +366,7 @@ static void free_all(struct daemon *d)
     executor_free(d->executor);
     relay_free(d->relay);
     rollback_free(d->rollback);
-    mark_store_close(d->mark_store);
+    generation_store_close(d->generation_store);
     bootstrap_keys_free(d->bootstrap_keys);
     peers_free(d->peers);
     paths_free(d->paths);
@@ -387,8 +387,8 @@ static void start_failed(const struct daemon *d, uint32_t code, const char *why)
 static void start_failed(const struct daemon *d, uint32_t code, const char *why)
 {
     const struct config *config = d->config;
-    char *text =
-        code == ERROR_FILE_CORRUPT ? remedy_for_lost_data(why, config) : remedy_here(why, config);
+    char *text = code == ERROR_FILE_CORRUPT ? remedy_for_lost_data(why, config)
+                                            : remedy_for_this_node(why, config);
 
     log_error("daemon", "cannot start: %s", text);
     fprintf(stderr, "holdfastd: cannot start: %s\n", text);
@@ -430,7 +430,8 @@ void daemon_start(struct daemon *d, struct config *config)
         code = recovery_open(config->data_dir, d->data_dir, config->timing.lease_ms, &d->recovery,
                              &why);
     if (code == 0)
-        code = mark_store_open(config->data_dir, config_self(config)->id, &d->mark_store, &why);
+        code = generation_store_open(config->data_dir, config_self(config)->id,
+                                     &d->generation_store, &why);
     if (code != 0)
         start_failed(d, code, why);
     d->self = config_self(config)->id;
@@ -455,7 +456,7 @@ void daemon_start(struct daemon *d, struct config *config)
     daemon_open_paths(d);
     own_id_note_log(config);
     d->dir_keeper =
-        dir_keeper_open(&d->loop, config->data_dir, d->data_dir, d->mark_store, d->keyring);
+        dir_keeper_open(&d->loop, config->data_dir, d->data_dir, d->generation_store, d->keyring);
     relay_start(d->relay, d->consensus, d->peers);
     pulse_start(d->pulse, d->consensus, d->peers);
     members_start(d->members, d->consensus, d->peers);
@@ -498,7 +499,7 @@ int daemon_run(struct config *config)
 {
     struct daemon d;
 
-    loop_priority_take();
+    loop_priority_raise();
     daemon_start(&d, config);
     uv_run(&d.loop, UV_RUN_DEFAULT);
     daemon_finish(&d);

@@ -70,7 +70,7 @@ struct daemon {
     struct peers *peers;
     struct address_book *address_book;
     struct paths *paths;
-    struct mark_store *mark_store;
+    struct generation_store *generation_store;
     struct rollback *rollback;
     struct pulse *pulse;
     struct members *members;
@@ -127,7 +127,7 @@ static inline bool daemon_is_disk_witness(const struct daemon *d)
 void daemon_give_up_starts(struct daemon *d);
 /* Stop this node in order, because node `id` is stopping and the remaining nodes are no majority.
  * Node `id` goes on voting until nothing runs on this node any more: see stop.c. */
-void daemon_on_majority_ends(uint32_t id, void *data);
+void daemon_on_quorum_ending(uint32_t id, void *data);
 
 /* Run until told to stop. Returns an exit status. */
 int daemon_run(struct config *config);

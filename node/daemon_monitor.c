@@ -321,15 +321,16 @@ static bool has_unreported_outcome(void *data)
 {
     const struct daemon *d = data;
 
-    return executor_owes_outcome(d->executor) || interface_report_is_owed(d->interface_report);
+    return executor_owes_outcome(d->executor) ||
+           interface_report_has_unreported_outage(d->interface_report);
 }
 
 static uint64_t generation_of(uint32_t id, void *data)
 {
     const struct daemon *d = data;
-    struct mark_record known;
+    struct generation_record known;
 
-    return mark_store_get(d->mark_store, id, &known) ? known.generation.count : 0;
+    return generation_store_get(d->generation_store, id, &known) ? known.generation.count : 0;
 }
 
 static uint64_t monitor_silence_ms(void *data)

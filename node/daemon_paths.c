@@ -12,7 +12,7 @@ uint32_t daemon_load_addresses(struct daemon *d, struct config *config, char **r
     d->address_book = address_book_open(config);
     if (daemon_is_disk_witness(d))
         return 0;
-    uint32_t code = advertise_address_look(config, ret_why);
+    uint32_t code = advertise_address_find(config, ret_why);
     if (!address_book_restore_own_address(d->address_book, config, code != 0))
         return code;
     free(*ret_why);
@@ -55,7 +55,7 @@ static void on_addresses_changed(void *data)
     struct node_addresses own;
 
     daemon_addresses_of(d->self, &own, d);
-    tcp_listeners_follow(d->api, &own);
+    tcp_listeners_update(d->api, &own);
     datagrams_on_addresses(peers_datagrams(d->peers));
 }
 

@@ -86,7 +86,7 @@ const char *daemon_refuse_peer(uint32_t id, const char *disk, void *data)
     /* For a node that is to be replaced, the state does not say which data directory it has. */
     bool known =
         cluster_is_vacant(replica_cluster(d->replica), id)
-            ? rollback_know_disk(d->rollback, id, disk) || own_id_admits(&d->joined, id, disk)
+            ? rollback_knows_disk(d->rollback, id, disk) || own_id_admits(&d->joined, id, disk)
             : n == NULL || strcmp(n->disk, disk) == 0;
     if (!known)
         return "the node's data directory is not the one that the cluster knows: a node must not "
@@ -113,7 +113,7 @@ const char *daemon_refuse_key(uint32_t id, const struct tls_peer *peer,
 {
     const struct daemon *d = data;
 
-    return keyring_refuse(d->keyring, id, peer, vouchers);
+    return keyring_check_peer(d->keyring, id, peer, vouchers);
 }
 
 void daemon_on_keys_changed(void *data)
@@ -132,7 +132,7 @@ void daemon_learn_address(uint32_t id, const char *address, void *data)
     peers_learn_address(d->peers, id, address);
 }
 
-void daemon_on_majority_ends(uint32_t id, void *data)
+void daemon_on_quorum_ending(uint32_t id, void *data)
 {
     struct daemon *d = data;
     const struct node *n = cluster_node(replica_cluster(d->replica), id);
@@ -165,7 +165,7 @@ void daemon_on_log_progress(uint32_t id, uint64_t term, uint64_t index, void *da
 {
     const struct daemon *d = data;
 
-    rollback_on_reach(d->rollback, id, &(struct log_position){term, index});
+    rollback_on_log_position(d->rollback, id, &(struct log_position){term, index});
     if (index == 0)
         return;
     members_on_follow(d->members, id, index);
@@ -176,14 +176,14 @@ const char *daemon_own_generation(void *data)
 {
     const struct daemon *d = data;
 
-    return rollback_text(d->rollback);
+    return rollback_generation_text(d->rollback);
 }
 
 const char *daemon_refuse_generation(uint32_t id, const char *mark, void *data)
 {
     const struct daemon *d = data;
 
-    return rollback_refuse(d->rollback, id, mark);
+    return rollback_refuse_generation(d->rollback, id, mark);
 }
 
 static void on_peer_connected(uint32_t id, void *data)

@@ -17,7 +17,7 @@ void daemon_set_peers_callbacks(struct peers_config *config);
 void daemon_set_pulse_callbacks(struct pulse_config *config);
 void daemon_set_rollback_callbacks(struct rollback_config *config);
 
-/* Read the address book, and complete `config` as advertise_address_look() does. */
+/* Read the address book, and complete `config` as advertise_address_find() does. */
 uint32_t daemon_load_addresses(struct daemon *d, struct config *config, char **ret_why);
 /* Get the HOST:PORT by which this machine knows the node's configured address. */
 const char *daemon_local_address(const struct daemon *d, char text[300]);

@@ -10,7 +10,7 @@
 #include "node/host/notify.h"
 #include "node/membership/rejoin_advice.h"
 #include "node/paths/paths.h"
-#include "node/peers/farewell.h"
+#include "node/peers/exit_and_restart_notices.h"
 #include "node/replica/digest_vote.h"
 #include "node/replica/state_size.h"
 #include "node/resets/resets.h"
@@ -226,12 +226,12 @@ static void on_command(const struct command *cmd, const struct reply *reply, voi
         check_level(d);
     if (code != 0)
         on_fatal(error_text(code), d);
-    keyring_follow(d->keyring, replica_cluster(d->replica));
+    keyring_update_from_state(d->keyring, replica_cluster(d->replica));
     pulse_on_command(d->pulse, cmd, reply);
     /* After the pulse: the command by which this node joins makes the replica live, and counts. */
     metrics_on_command(d->metrics, replica_cluster(d->replica), replica_is_live(d->replica));
     if (replica_rests(d->replica))
-        mark_store_renew(d->mark_store);
+        generation_store_renew(d->generation_store);
     executor_on_command(d->executor);
     resets_on_command(d->resets);
     if (d->api != NULL)
@@ -290,14 +290,14 @@ static void on_restored(void *data)
     struct daemon *d = data;
 
     check_level(d);
-    keyring_follow(d->keyring, replica_cluster(d->replica));
+    keyring_update_from_state(d->keyring, replica_cluster(d->replica));
     metrics_on_restored(d->metrics, replica_cluster(d->replica));
     pulse_on_restored(d->pulse);
     if (d->paths != NULL)
         paths_on_state_changed(d->paths);
     if (d->api != NULL)
         api_on_restored(d->api);
-    executor_look_at_all(d->executor);
+    executor_reconcile_all(d->executor);
 }
 
 static void on_diverged(const char *message, void *data) __attribute__((noreturn));
@@ -355,7 +355,7 @@ static void on_outvoted(uint64_t position, const char *message, void *data)
 {
     struct daemon *d = data;
 
-    if (!divergence_retry_raise(&d->divergence_retry, position))
+    if (!divergence_retry_record(&d->divergence_retry, position))
         on_diverged(message, data);
     log_error("replica",
               "%s: the daemon restarts to reload the state from disk. If the replica still "
@@ -368,7 +368,7 @@ static void on_digest_confirmed(uint64_t position, void *data)
 {
     struct daemon *d = data;
 
-    divergence_retry_settle(&d->divergence_retry, position);
+    divergence_retry_clear(&d->divergence_retry, position);
 }
 
 static void on_group_back_online(enum story_kind kind, uint64_t away_ms, void *data)

@@ -41,7 +41,7 @@ struct dir_keeper {
     bool working;
     const char *dir;
     struct data_dir *data_dir;
-    struct mark_store *marks;
+    struct generation_store *marks;
     struct keyring *keyring;
     /* The members below belong to the thread while `working`. */
     struct dir_watch watch;
@@ -154,7 +154,7 @@ static void check_files(uv_work_t *work)
     for (unsigned i = 0; i < COPIED_COUNT; i++)
         restore_or_cache_file(k, copied_names[i], &k->copied[i]);
     if (may_be_old || !file_exists(k, "marks", &st))
-        log_restore_result(k, "marks", mark_store_restore(k->marks));
+        log_restore_result(k, "marks", generation_store_restore(k->marks));
     for (unsigned i = 0; i < COUNT(key_names); i++)
         keys_seen |= file_exists(k, key_names[i], &st) ? 1U << i : 0;
     k->lacks_keys = (k->keys_seen & ~keys_seen) != 0;
@@ -202,7 +202,7 @@ static void on_timer(uv_timer_t *timer)
 }
 
 struct dir_keeper *dir_keeper_open(uv_loop_t *loop, const char *dir, struct data_dir *data_dir,
-                                   struct mark_store *marks, struct keyring *keyring)
+                                   struct generation_store *marks, struct keyring *keyring)
 {
     struct dir_keeper *k = xcalloc(1, sizeof *k);
 

@@ -12,11 +12,11 @@
 struct data_dir;
 struct dir_keeper;
 struct keyring;
-struct mark_store;
+struct generation_store;
 
 /* All borrowed until dir_keeper_free(). Reads the files, and blocks for that. */
 struct dir_keeper *dir_keeper_open(uv_loop_t *loop, const char *dir, struct data_dir *data_dir,
-                                   struct mark_store *marks, struct keyring *keyring);
+                                   struct generation_store *marks, struct keyring *keyring);
 void dir_keeper_close(struct dir_keeper *k);
 /* Check the files for the last time, and free `k`. Call it once the loop has run. Blocks. */
 void dir_keeper_free(struct dir_keeper *k);

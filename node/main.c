@@ -24,7 +24,7 @@
 #include "node/daemon_supervisor.h"
 #include "node/host/notify.h"
 #include "node/membership/voters.h"
-#include "node/peers/farewell.h"
+#include "node/peers/exit_and_restart_notices.h"
 #include "node/report/collector.h"
 #include "node/salvage.h"
 #include "node/server/limits.h"
@@ -128,12 +128,12 @@ static int run_daemon(struct config *config)
     /* Use one heap for all threads. base/os/heap_copy.h copies only that heap for a forked child,
      * and the child also needs what another thread has read from a snapshot. */
     mallopt(M_ARENA_MAX, 1);
-    self_open_up_to(LIMITS_OPEN_FILES);
+    self_raise_file_limit_to(LIMITS_OPEN_FILES);
     if (config->witness_host == 0)
         farewell_tell_restart(config);
     take_threads();
     if (config->witness_host == 0) /* A disk witness has its host's names already. */
-        name_cache_recall(config->data_dir, true);
+        name_cache_load(config->data_dir, true);
     return daemon_run(config);
 }
 
@@ -206,7 +206,7 @@ static int serve(const char *path, struct config *config, enum role role, const 
     struct launch launch = {path, config};
     int status = supervised ? run(&launch) : supervise(run, reload_config, &launch);
     if (!supervised) {
-        name_cache_recall(config->data_dir, false);
+        name_cache_load(config->data_dir, false);
         farewell(config);
     }
     return status;
@@ -221,9 +221,10 @@ static bool check_tls(const char *path, const struct config *config)
 
     if (files.key == NULL)
         return true;
-    bool good = tls_key_load(&files, &key, &why) == 0 && (why = tls_own_fault(key)) == NULL;
+    bool good =
+        tls_key_load(&files, &key, &why) == 0 && (why = tls_own_certificate_fault(key)) == NULL;
     if (good)
-        why = tls_own_exposure(files.key);
+        why = tls_key_permission_warning(files.key);
     if (why != NULL)
         fprintf(stderr, "%s: [tls]: %s\n", path, why);
     tls_key_drop(key);
@@ -292,7 +293,7 @@ static int check_file(const char *path, struct config *config, enum role role)
     if (!library_fits() || !check_tls(path, config))
         return EXIT_CONFIG;
     if (role == ROLE_VALIDATOR)
-        return fitness_answer(config);
+        return fitness_serve_request(config);
     if (!check_fitness(path, config))
         return EXIT_CONFIG;
     warn_of_secret(path, config);

@@ -61,7 +61,7 @@ static bool numbers_differ(const char *a, const char *b)
     return *a != *b;
 }
 
-void nearest_take(const char *candidate, void *nearest)
+void nearest_consider(const char *candidate, void *nearest)
 {
     struct nearest *n = nearest;
     size_t len = strlen(n->word);
@@ -79,7 +79,7 @@ void nearest_take(const char *candidate, void *nearest)
     n->typos = typos;
 }
 
-const char *nearest_text(struct arena *a, const struct nearest *n)
+const char *nearest_suggestion(struct arena *a, const struct nearest *n)
 {
     return n->best == NULL
                ? ""

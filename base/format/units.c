@@ -141,7 +141,7 @@ const char *measure_words(struct arena *a, const struct measure *m, const char *
     return text;
 }
 
-const char *measure_wants(struct arena *a, const struct measure *m)
+const char *measure_expected_text(struct arena *a, const struct measure *m)
 {
     static const char *const examples[] = {
         [UNIT_MS] = "30s", [UNIT_S] = "5min", [UNIT_MIN] = "2h", [UNIT_H] = "6h"};

@@ -37,7 +37,7 @@ bool measure_takes_minus_one(const struct measure *m, uint32_t max);
 bool measure_read(const struct measure *m, const char *text, int64_t *ret);
 /* Describe what measure_read() accepts: "none, restart, failover, or a number", "a whole
  * number of ms, or a time such as 30s". */
-const char *measure_wants(struct arena *a, const struct measure *m);
+const char *measure_expected_text(struct arena *a, const struct measure *m);
 
 /* Get the text for `number`: "2 (failover)", "180000 ms (3 min)", "4". The number comes
  * first, as it is stored. */

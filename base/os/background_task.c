@@ -66,7 +66,7 @@ struct background_task *background_task_open(void (*run)(void *data), void *data
     return NULL;
 }
 
-void background_task_ask(struct background_task *a)
+void background_task_request(struct background_task *a)
 {
     if (!atomic_exchange(&a->pending, true))
         sem_post(&a->asked);

@@ -109,7 +109,7 @@ static bool has_other_live_process(const char *init)
     return found;
 }
 
-bool init_marker_holds(const char *dir)
+bool init_marker_is_alive(const char *dir)
 {
     char *path = marker_path(dir), here[BOOT_ID_BYTES], boot[BOOT_ID_BYTES], init[24];
     char text[BOOT_ID_BYTES + 128];

@@ -79,7 +79,7 @@ uint64_t vm_pause_evaluate(struct pause_meter *m, const struct pause_reading *no
     return calibrate_counter(m, (double)(now->before - last.after), ns, is_steady(&last, now));
 }
 
-uint64_t pause_look(struct pause_meter *m)
+uint64_t vm_pause_poll(struct pause_meter *m)
 {
     struct pause_reading now;
 

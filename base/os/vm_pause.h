@@ -6,7 +6,7 @@
  * and the clock has not. A machine that was saved and restored, or migrated, gets its counter back
  * as it was: such a pause is not seen here (docs/internals/consistency.md).
  *
- * pause_look() reads a few clocks and makes no system call. Even if it is interrupted, it never
+ * vm_pause_poll() reads a few clocks and makes no system call. Even if it is interrupted, it never
  * reports more time than the clock has missed. It does not report a pause of up to PAUSE_MS_MIN. If
  * the last call was long ago, that limit rises to PAUSE_MS_UNSEEN. A pause right after the first
  * call is reported one call late. Each thread needs a meter of its own. */
@@ -35,8 +35,8 @@ struct pause_meter {
 
 /* Get how many ms clock_boot_ms() has missed since the last call; 0 the first time, and on machines
  * without such a counter. */
-uint64_t pause_look(struct pause_meter *m);
-/* Evaluate a reading. pause_look() calls this. */
+uint64_t vm_pause_poll(struct pause_meter *m);
+/* Evaluate a reading. vm_pause_poll() calls this. */
 uint64_t vm_pause_evaluate(struct pause_meter *m, const struct pause_reading *now);
 
 #endif

@@ -1,10 +1,10 @@
 /* The API's calls for groups. */
 #include "base/text.h"
 #include "clients/clusapi/answer.h"
-#include "clients/clusapi/moment.h"
 #include "clients/clusapi/operation.h"
 #include "clients/clusapi/registry_store.h"
 #include "clients/clusapi/session.h"
+#include "clients/clusapi/short_wait.h"
 #include "clients/clusapi/steps.h"
 #include "clients/clusapi/wide.h"
 

@@ -1,9 +1,9 @@
 /* The API's calls for resources. */
 #include "base/text.h"
 #include "clients/clusapi/answer.h"
-#include "clients/clusapi/moment.h"
 #include "clients/clusapi/operation.h"
 #include "clients/clusapi/resource_type.h"
+#include "clients/clusapi/short_wait.h"
 #include "clients/clusapi/wide.h"
 
 #include <ClusAPI.h>

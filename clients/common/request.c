@@ -56,9 +56,9 @@ uint32_t request_attempt(struct client *c, const struct request_attempt *attempt
     /* A service may lock its own resource, even if it may not ask for the time. */
     if (once != NULL && (strcmp(attempt->method, "resource.lock") == 0 ||
                          strcmp(attempt->method, "resource.unlock") == 0))
-        once_skip_asking(once);
+        once_skip_deadline(once);
     else if (once != NULL)
-        code = once_ask(once, c, attempt->ask_ms, a, ret_message);
+        code = once_request_deadline(once, c, attempt->ask_ms, a, ret_message);
     if (code != 0)
         return code;
     if (once != NULL && once->until_ms != 0)
@@ -69,7 +69,7 @@ uint32_t request_attempt(struct client *c, const struct request_attempt *attempt
     code = client_call(c, attempt->method, &encoded, attempt->answer_ms, a, ret, ret_message);
     bytes_release(&encoded);
     if (once != NULL)
-        once_note(once, code);
+        once_note_result(once, code);
     return code;
 }
 

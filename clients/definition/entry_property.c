@@ -47,7 +47,8 @@ static const char *take_number(struct arena *a, const struct property_info *info
     else if (v->type == VALUE_BOOL && info->max == 1)
         number = v->boolean;
     else if (v->type != VALUE_STR || !measure_read(&info->measure, v->str, &number))
-        return arena_printf(a, "%s must be %s", info->name, measure_wants(a, &info->measure));
+        return arena_printf(a, "%s must be %s", info->name,
+                            measure_expected_text(a, &info->measure));
     if (number == -1 && measure_takes_minus_one(&info->measure, info->max))
         number = UINT32_MAX;
     bool has_word = number >= 0 && number <= UINT32_MAX &&
@@ -128,7 +129,7 @@ const char *entry_property_take(struct arena *a, struct entry *e, const struct p
 /* Get the budget that a node gives a new resource: see node/commands/build_budget.c. */
 static uint32_t default_budget_ms(const struct entry *e)
 {
-    uint32_t most = common_named(OBJECT_RESOURCE, BUDGET_PROPERTY)->max;
+    uint32_t most = common_property_by_name(OBJECT_RESOURCE, BUDGET_PROPERTY)->max;
     uint32_t ms = type_ending_ms(e->type, &e->properties);
 
     if (ms == 0 && tree_find(&e->properties, "StopCommand").type != VALUE_NIL &&

@@ -50,18 +50,18 @@ static bool refuse_property(struct reading *r, const struct entry *e, const stru
             return REFUSE(r, name, "only property names may contain uppercase letters",
                           "`%s` must be written `%s`", name, keys[i]);
     for (unsigned i = 0; property_at(entry_nouns[e->kind], e->type, i, &info); i++)
-        nearest_take(info.name, &n);
+        nearest_consider(info.name, &n);
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
         if (entry_key_is_reserved(e->kind, keys[i]))
-            nearest_take(keys[i], &n);
+            nearest_consider(keys[i], &n);
     for (enum group_link kind = 0; e->kind == ENTRY_GROUP && kind < LINK_KINDS; kind++)
-        nearest_take(link_words[kind].key, &n);
+        nearest_consider(link_words[kind].key, &n);
     return REFUSE(r, name,
                   p->value.type == VALUE_MAP && n.best == NULL
                       ? "put a name in quotes if it has a dot, as in [group.\"a.b\"]"
                       : help_on(r, e),
                   "%s%s%s has no property `%s`%s", entry_nouns[e->kind],
-                  e->name[0] != '\0' ? " " : "", e->name, name, nearest_text(r->arena, &n));
+                  e->name[0] != '\0' ? " " : "", e->name, name, nearest_suggestion(r->arena, &n));
 }
 
 static bool read_property(struct reading *r, struct entry *e, const struct value *table,
@@ -221,9 +221,9 @@ static bool read_type(struct reading *r, struct entry *e, const struct value *ta
                       "resource %s has no type", e->name);
     e->type = entry_type_find(r->arena, r->answers, name);
     if (e->type == NULL) {
-        property_types(nearest_take, &n);
+        property_types(nearest_consider, &n);
         return REFUSE(r, key, "holdfast type list", "there is no resource type `%s`%s", name,
-                      nearest_text(r->arena, &n));
+                      nearest_suggestion(r->arena, &n));
     }
     e->type_name = type_is_member(name) ? name : e->type->name;
     const char *value = type_name_after(e->type->shorthand, name);

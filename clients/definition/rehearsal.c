@@ -44,7 +44,7 @@ static struct value item_of(struct arena *a, const struct step *step)
 /* A node refuses a whole rehearsal if it cannot make a command of one step. */
 static bool is_about_a_step(uint32_t code)
 {
-    return code != 0 && !code_is_of_node_state(code) && code != ERROR_ACCESS_DENIED &&
+    return code != 0 && !code_is_transient(code) && code != ERROR_ACCESS_DENIED &&
            code != RPC_S_SERVER_TOO_BUSY && code != ERROR_TIMEOUT && code != ERROR_RETRY &&
            code != ERROR_OPERATION_ABORTED;
 }

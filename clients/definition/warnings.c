@@ -122,7 +122,7 @@ static struct claim claim_of_step(const struct step *step)
     struct value given =
         properties != NULL && property != NULL ? tree_find(properties, property) : TREE_NIL;
 
-    return given.type == VALUE_STR ? claim_of(step->type, given.str) : (struct claim){0};
+    return given.type == VALUE_STR ? claim_from_text(step->type, given.str) : (struct claim){0};
 }
 
 void warnings_of_rivals(struct arena *a, struct planned *p, const unsigned parts[])

@@ -97,8 +97,8 @@ static const char *check_copies(struct import *im, struct service *s, const stru
                                         .text = (char *)p->value,
                                         .text_len = strlen(p->value)};
     const char *why =
-        copy_obstacle(tree_text_at(&s->table, "type"),
-                      &(struct property_list){.items = items, .count = parameters->count});
+        reason_against_copies(tree_text_at(&s->table, "type"),
+                              &(struct property_list){.items = items, .count = parameters->count});
     return why != NULL ? TEXT(im, "it cannot have copies: %s", why) : NULL;
 }
 

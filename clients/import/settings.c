@@ -292,7 +292,7 @@ static bool embeds_password(const char *value)
 const char *setting_masked(struct import *im, const struct setting *s, const char *owner)
 {
     bool is_elsewhere = strcmp(s->value, "lrm://") == 0; /* Stored by cibsecret. */
-    bool is_secret = embeds_password(s->value) || given_sounds_secret(s->name);
+    bool is_secret = embeds_password(s->value) || given_name_suggests_secret(s->name);
 
     if (!is_elsewhere && (im->with_secrets || !is_secret))
         return s->value;

@@ -42,9 +42,8 @@ static const char *find_what_to_await(struct routine *r, struct arena *a,
     const struct value *nodes = r->program->call(r, &call, *first == NULL ? r->arena : a);
     const struct call_outcome *o = &call.outcome;
     if (nodes == NULL || nodes->type != VALUE_ARRAY)
-        return (o->from_node && code_is_of_node_state(o->code)) || o->code == ERROR_TIMEOUT
-                   ? "quorum"
-                   : NULL;
+        return (o->from_node && code_is_transient(o->code)) || o->code == ERROR_TIMEOUT ? "quorum"
+                                                                                        : NULL;
     if (*first == NULL)
         *first = nodes;
     VALUE_EACH (n, nodes)
@@ -69,7 +68,7 @@ bool boot_wait(struct routine *r)
             printed = arena_printf(r->arena, "%s", awaited);
             routine_print(r, "waiting for %s, at most %s", awaited, text_duration(&a, BOOT_MS_MAX));
         }
-        if (!routine_pause(r, ROUTINE_POLL_MS)) {
+        if (!routine_sleep(r, ROUTINE_POLL_MS)) {
             r->program->refuse(
                 r, NULL, r->halt.code,
                 arena_printf(&a, "nothing was started: the wait for %s %s", awaited,

@@ -27,7 +27,7 @@ static struct setback run_step_call(struct routine *r, const struct value *step)
             end_ms = clock_boot_ms() + ROUTINE_PATIENCE_MS;
         arena_release(&a);
     } while (refusal.code == ERROR_INVALID_STATE && clock_boot_ms() < end_ms &&
-             routine_pause(r, ROUTINE_POLL_MS));
+             routine_sleep(r, ROUTINE_POLL_MS));
     if (refusal.reason != NULL)
         refusal.text = arena_printf(r->arena, "%s was refused for %s: %s", method,
                                     value_text(step, "name"), refusal.text);
@@ -39,7 +39,7 @@ static struct setback await_online(struct routine *r, const char *name)
     struct setback failure = {0};
     bool is_online = false;
 
-    for (unsigned ms = 0, idle_ms = 0; !is_online && failure.reason == NULL && routine_pause(r, ms);
+    for (unsigned ms = 0, idle_ms = 0; !is_online && failure.reason == NULL && routine_sleep(r, ms);
          ms = ROUTINE_POLL_MS) {
         struct arena a = {0};
         const char *state = value_text(routine_read(r, "resource.get", name, &a), "state");
@@ -63,7 +63,7 @@ static struct setback await_maintenance_exit(struct routine *r)
     struct setback failure = {0};
     bool probes = true;
 
-    for (unsigned ms = 0; probes && routine_pause(r, ms); ms = ROUTINE_POLL_MS) {
+    for (unsigned ms = 0; probes && routine_sleep(r, ms); ms = ROUTINE_POLL_MS) {
         struct arena a = {0};
         const struct value *maintenance =
             value_get_map(routine_read(r, "cluster.get", NULL, &a), "cluster_maintenance");
@@ -82,15 +82,15 @@ static struct setback finish_adoption(struct hand_over *h)
 {
     struct routine *r = &h->schedule.routine;
 
-    for (uint32_t i = 0; i < h->starts.len && routine_pause(r, 0); i++) {
+    for (uint32_t i = 0; i < h->starts.len && routine_sleep(r, 0); i++) {
         struct setback refusal = run_step_call(r, &h->starts.items[i]);
 
         if (refusal.reason != NULL)
             routine_print(r, "! %s; start it when that is fixed", refusal.text);
     }
-    if (h->schedule.record.len > 0 && routine_pause(r, 0))
+    if (h->schedule.record.len > 0 && routine_sleep(r, 0))
         stop_record_delete(r, 0);
-    if (!routine_pause(r, 0) || !hand_over_set_mode(h, "managed"))
+    if (!routine_sleep(r, 0) || !hand_over_set_mode(h, "managed"))
         return (struct setback){0};
     return await_maintenance_exit(r);
 }
@@ -100,7 +100,7 @@ struct routine_result cluster_adopt_run(struct hand_over *h)
     struct routine *r = &h->schedule.routine;
     struct setback failure = {0};
 
-    for (uint32_t i = 0; i < h->steps.len && failure.reason == NULL && routine_pause(r, 0); i++) {
+    for (uint32_t i = 0; i < h->steps.len && failure.reason == NULL && routine_sleep(r, 0); i++) {
         const struct value *step = &h->steps.items[i];
 
         failure = field_equals(step, "method", "wait") ? await_online(r, value_text(step, "name"))

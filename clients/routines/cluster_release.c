@@ -57,7 +57,7 @@ static void release_reservations(struct hand_over *h)
     struct routine *r = &h->schedule.routine;
     const char *last = ""; /* The probes are sorted by resource. */
 
-    for (uint32_t i = 0; i < h->probes.len && routine_pause(r, 0); i++) {
+    for (uint32_t i = 0; i < h->probes.len && routine_sleep(r, 0); i++) {
         const struct value *p = &h->probes.pairs[i].value;
         struct setback refusal = {0};
         struct call call;

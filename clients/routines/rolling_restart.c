@@ -90,7 +90,7 @@ static struct setback await_health_check(struct routine *r, struct action *resta
     const struct value *started = routine_read(r, "resource.get", restart->name, r->arena);
     bool lasts = true;
 
-    for (bool waits = true; waits && lasts && routine_pause(r, ROUTINE_POLL_MS);) {
+    for (bool waits = true; waits && lasts && routine_sleep(r, ROUTINE_POLL_MS);) {
         struct arena a = {0};
         const struct value *now = routine_read(r, "resource.get", restart->name, &a);
 
@@ -123,7 +123,7 @@ static struct setback restart_copy(struct routine *r, const struct value *resour
     if (health.reason != NULL)
         return health;
     uint64_t end_ms = clock_boot_ms() + SCORE_WAIT_MS;
-    for (bool waits = true; waits && fault == NULL && routine_pause(r, ROUTINE_POLL_MS);) {
+    for (bool waits = true; waits && fault == NULL && routine_sleep(r, ROUTINE_POLL_MS);) {
         struct arena a = {0};
         const struct value now = read_roles(r, resource, &a);
 
@@ -171,7 +171,7 @@ static void add_second_restarts(struct routine *r, const struct value *resource,
     struct value roles = read_roles(r, resource, r->arena);
     const struct value *last = tree_find_named(&roles, copies->items[copies->len - 1].str);
 
-    if (value_get(value_get(last, "replication"), "role") && routine_pause(r, REPORT_WAIT_MS))
+    if (value_get(value_get(last, "replication"), "role") && routine_sleep(r, REPORT_WAIT_MS))
         roles = read_roles(r, resource, r->arena);
     VALUE_EACH (role, &roles)
         if (value_number(value_get(role, "replication"), "restart") != 0 &&

@@ -25,7 +25,7 @@ void routine_print(struct routine *r, const char *format, ...)
     r->program->say(r, line);
 }
 
-bool routine_pause(struct routine *r, unsigned ms)
+bool routine_sleep(struct routine *r, unsigned ms)
 {
     if (r->halt.reason != NULL)
         return false;
@@ -70,7 +70,7 @@ const struct value *routine_call(struct routine *r, struct call *call, struct ar
             ? detail
             : arena_printf(a, "%s%s%s", error_text(o->code), detail[0] != '\0' ? ": " : "", detail);
 
-    if (!o->from_node || o->code == ERROR_TIMEOUT || code_is_of_node_state(o->code))
+    if (!o->from_node || o->code == ERROR_TIMEOUT || code_is_transient(o->code))
         r->halt = setback_copy(
             r, o->code == ERROR_TIMEOUT && r->deadline_ms != 0 ? "timeout" : "unreachable", text,
             o->code);
@@ -106,7 +106,7 @@ bool action_begin(struct routine *r, struct action *action)
     struct arena a = {0};
     struct call call;
 
-    if (!routine_pause(r, 0))
+    if (!routine_sleep(r, 0))
         return false;
     action->setback = (struct setback){0};
     call_init(&call, action->method, true);
@@ -194,7 +194,7 @@ bool action_await(struct routine *r, struct action *action)
     bool over = false;
 
     action->setback = (struct setback){0};
-    for (unsigned ms = 0; !over && routine_pause(r, ms); ms = ROUTINE_POLL_MS) {
+    for (unsigned ms = 0; !over && routine_sleep(r, ms); ms = ROUTINE_POLL_MS) {
         struct arena a = {0};
 
         over = action_is_over(r, action, &a);
@@ -254,7 +254,7 @@ void routine_await_groups(struct routine *r, const struct value *before, bool sa
 
             idle_ms += starts || any_operation_is_running(r, &a) ? 0 : ROUTINE_POLL_MS;
             passed = 0;
-            routine_pause(r, ROUTINE_POLL_MS);
+            routine_sleep(r, ROUTINE_POLL_MS);
         } else {
             passed++;
             i = (i + 1) % before->len;

@@ -93,7 +93,7 @@ const char *routine_failure_text(struct routine *r, const struct setback *s, con
 void routine_print(struct routine *r, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /* Sleep for `ms`. Returns false if the routine is halted. */
-bool routine_pause(struct routine *r, unsigned ms);
+bool routine_sleep(struct routine *r, unsigned ms);
 /* Make `call` even after a halt, and release it. Returns the answer in `a`, or NULL. A refusal goes
  * to `refusal`; if that is NULL, or no node answers, the failure halts the routine. */
 const struct value *routine_call(struct routine *r, struct call *call, struct arena *a,

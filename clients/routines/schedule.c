@@ -193,7 +193,7 @@ static void begin_batch(struct schedule *s, schedule_begin *begin, unsigned firs
     bool *is_begun = arena_alloc(s->routine.arena, (end - first) * sizeof *is_begun), waits = true;
     uint64_t begun_ms = clock_boot_ms();
 
-    for (unsigned ms = 0; waits && routine_pause(&s->routine, ms); ms = RETRY_MS) {
+    for (unsigned ms = 0; waits && routine_sleep(&s->routine, ms); ms = RETRY_MS) {
         waits = false;
         stop_record_write(&s->routine, s->run, &TREE_MAP);
         for (unsigned i = first; i < end && s->routine.halt.reason == NULL; i++) {

@@ -201,7 +201,7 @@ void acked_raise(struct acked *a, uint64_t index)
     if (index <= atomic_load(&a->index))
         return;
     atomic_store(&a->index, index);
-    background_task_ask(a->raiser);
+    background_task_request(a->raiser);
 }
 
 uint64_t acked_probe_ms(struct acked *a)
@@ -209,7 +209,7 @@ uint64_t acked_probe_ms(struct acked *a)
     uint64_t ms = background_task_busy_ms(a->raiser);
 
     atomic_store(&a->probing, true);
-    background_task_ask(a->raiser);
+    background_task_request(a->raiser);
     return ms;
 }
 
@@ -251,7 +251,7 @@ void acked_note_open_segment(struct acked *a, struct acked_open open)
     atomic_store(&a->open_first, open.first);
     atomic_store(&a->open_snapshot, open.snapshot);
     atomic_fetch_add(&a->noted, 1);
-    background_task_ask(a->raiser);
+    background_task_request(a->raiser);
 }
 
 bool acked_open_segment_is_kept(const struct acked *a)

@@ -2,7 +2,7 @@
 
 #include <stddef.h>
 
-const char *founders_refusal(uint64_t theirs, uint64_t ours)
+const char *bootstrap_id_refusal(uint64_t theirs, uint64_t ours)
 {
     if (theirs == 0 || ours == 0 || theirs == ours)
         return NULL;

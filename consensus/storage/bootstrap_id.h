@@ -12,9 +12,9 @@
 
 /* Return why a peer that names `theirs` is refused, or NULL. Both are digests of the initial
  * members' names; 0: none. */
-const char *founders_refusal(uint64_t theirs, uint64_t ours);
+const char *bootstrap_id_refusal(uint64_t theirs, uint64_t ours);
 
-/* Like founders_refusal(), for digests of the cluster's first command.
+/* Like bootstrap_id_refusal(), for digests of the cluster's first command.
  *
  * The same nodes may bootstrap a second cluster. That can happen if the nodes that know the first
  * cluster are off, and a node whose data directory was emptied starts together with a node that has

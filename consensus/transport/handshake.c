@@ -132,7 +132,7 @@ uint32_t handshake_check_call(const struct transport_config *c, const struct tls
                               const char **ret_fault)
 {
     const char *cluster = NULL, *disk = NULL;
-    const char *founders = founders_refusal(value_number(params, "founders"), c->founders);
+    const char *founders = bootstrap_id_refusal(value_number(params, "founders"), c->founders);
     uint32_t to = 0, epoch = EPOCH_FIRST;
 
     value_get_u32(params, "epoch", &epoch);

@@ -17,7 +17,7 @@ static enum access access_needed(const struct command *cmd)
 {
     if (cmd->by.kind == AUTHOR_WEB && cmd->kind == COMMAND_REGISTRY_WRITE)
         return ACCESS_READ;
-    return author_is_visitor(&cmd->by) && cmd->by.operates ? ACCESS_OPERATE : ACCESS_FULL;
+    return author_is_web_user(&cmd->by) && cmd->by.operates ? ACCESS_OPERATE : ACCESS_FULL;
 }
 
 /* Return whether a service locks or unlocks its own resource. */

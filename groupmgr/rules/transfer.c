@@ -123,7 +123,7 @@ static uint32_t operation_failure(const struct group_record *g)
         return op->code;
     /* Spares may still replace the copies that have not started. */
     if (group_is_set(&g->group) && op->kind != OPERATION_OFFLINE &&
-        set_census(&g->group).state != GROUP_FAILED)
+        set_state_summary(&g->group).state != GROUP_FAILED)
         return 0;
     const struct group_record *one;
     for (unsigned k = 0; (one = group_instance(&g->group, k)) != NULL; k++) {

@@ -144,7 +144,7 @@ const struct event *cluster_change(const struct cluster *c, unsigned n)
     return latest(&c->events, n);
 }
 
-bool event_gives_way(const struct event *e)
+bool event_replaces_operation(const struct event *e)
 {
     /* An operation that gives way has no code, and leaves its group Pending. */
     return e->code == 0 && e->to == GROUP_PENDING && e->cause != CAUSE_OPERATION_ENDED;

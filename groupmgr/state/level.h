@@ -54,7 +54,7 @@ enum {
     FAST_SHUTDOWN_LEVEL = 3,   /* COMPAT(level 2): a stopping node has a fixed limit of moves. */
     FENCE_UPDATE_LEVEL = 3,    /* COMPAT(level 2): each given fence parameter counts as new. */
     GUID_LEVEL = 3,            /* COMPAT(level 2): a GUID does not stand for a name. */
-    LAPSE_TIME_LEVEL = 3,      /* COMPAT(level 2): the time of a lease expiry is not stored. */
+    EXPIRY_TIME_LEVEL = 3,     /* COMPAT(level 2): the time of a lease expiry is not stored. */
     LEASE_RESTART_LEVEL = 3,   /* COMPAT(level 2): a stop after a lost lease counts as a failure. */
     LIFE_FACTS_LEVEL = 3,      /* COMPAT(level 2): no struct life_facts. */
     MAJORITY_ENDS_LEVEL = 3,   /* COMPAT(level 2): nodes do not know peer.majority_ends. */
@@ -89,7 +89,7 @@ enum {
     LATER_MAX_LEVEL = 3,
     /* COMPAT(level 2): a Failed group waits for its retry, even if a node becomes able to take
      * it. */
-    LOOK_AGAIN_LEVEL = 3,
+    FAILOVER_RECHECK_LEVEL = 3,
     /* COMPAT(level 2): a resource that moves into another group may get a lower fencing token. */
     MOVED_TOKEN_LEVEL = 3,
     /* COMPAT(level 2): a cold start needs hosts that were declared down. */
@@ -110,9 +110,9 @@ enum {
     /* COMPAT(level 2): every private property waits for the next start. */
     STOP_PROPERTIES_LEVEL = 3,
     /* COMPAT(level 2): thousands of groups are placed or started at once. */
-    TURNS_LEVEL = 3,
+    BATCHES_LEVEL = 3,
     /* COMPAT(level 2): a refusal does not say that a node is a witness. */
-    WITNESS_TOLD_LEVEL = 3,
+    WITNESS_REMARK_LEVEL = 3,
 
     ATTRIBUTES_LEVEL = 4,    /* COMPAT(level 3): no attributes, conditions or GivesWay. */
     DISPLACEMENT_LEVEL = 4,  /* COMPAT(level 3): groups are preempted only for capacity. */

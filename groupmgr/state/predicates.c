@@ -238,7 +238,7 @@ enum group_state group_state_of(const struct group_record *g)
     if (operation_runs(&g->group.operation))
         return GROUP_PENDING;
     if (group_is_set(&g->group))
-        return set_census(&g->group).state;
+        return set_state_summary(&g->group).state;
     if (g->group.ending_ms != 0 && g->cluster->level >= ENDING_SHOWN_LEVEL)
         return GROUP_PENDING;
     for (unsigned i = 0; i < g->group.resource_count; i++) {

@@ -117,7 +117,7 @@ struct group_record {
     bool drained_online;        /* It was online when the drain of `drained_from` moved it. */
     uint64_t interrupted; /* Index of its last stop for a provider or by preemption; 0: none. */
     unsigned set_undo; /* Of a member: `persistent_online` before its set's call, as a former. */
-    bool set_woken, set_watches; /* Of a set: rules/sets/seats.c. */
+    bool set_woken, set_watches; /* Of a set: rules/sets/slots.c. */
     enum cause touched_cause; /* Why the group was last touched. */
     bool touched;             /* To be settled before the command ends. */
     struct group_record *next_touched;

@@ -9,7 +9,7 @@
 static const char PREFIX[] = "hft_";
 enum { PREFIX_LEN = sizeof PREFIX - 1, DIGITS = sizeof(struct bearer) - sizeof PREFIX };
 
-uint32_t bearer_make(struct bearer *ret)
+uint32_t api_token_generate(struct bearer *ret)
 {
     uint8_t secret[DIGITS / 2];
 
@@ -21,7 +21,7 @@ uint32_t bearer_make(struct bearer *ret)
     return 0;
 }
 
-bool bearer_digest(const char *text, struct key_id *ret)
+bool api_token_digest(const char *text, struct key_id *ret)
 {
     return strlen(text) == PREFIX_LEN + DIGITS && strncmp(text, PREFIX, PREFIX_LEN) == 0 &&
            gnutls_hash_fast(GNUTLS_DIG_SHA256, text, PREFIX_LEN + DIGITS, ret->bytes) == 0;

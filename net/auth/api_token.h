@@ -14,8 +14,8 @@ struct bearer {
 };
 
 /* Make a new token. Returns 0 or a code. */
-uint32_t bearer_make(struct bearer *ret);
+uint32_t api_token_generate(struct bearer *ret);
 /* Get the SHA-256 of `text`. Returns false if `text` does not have the form of a token. */
-bool bearer_digest(const char *text, struct key_id *ret);
+bool api_token_digest(const char *text, struct key_id *ret);
 
 #endif

@@ -63,7 +63,7 @@ char *token_format(const struct token *t)
     return (char *)bytes_detach(&text, &len);
 }
 
-bool token_is_meant(const char *text)
+bool token_looks_like_one(const char *text)
 {
     text += strspn(text, IGNORED);
     /* A host may be called hf1-a, but no address has an @. */

@@ -26,7 +26,7 @@ uint32_t token_make(struct token *ret);
 /* Get the text of `t`; the caller frees it. */
 char *token_format(const struct token *t);
 /* Return whether `text` is meant as a token, and not as an address. It may still be damaged. */
-bool token_is_meant(const char *text);
+bool token_looks_like_one(const char *text);
 /* Read a token. Spaces, line breaks, quotation marks and the case of the secret make no difference.
  * Returns NULL, or what is wrong; the sentence quotes nothing of `text`. */
 const char *token_parse(const char *text, struct token *ret);

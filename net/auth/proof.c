@@ -84,8 +84,8 @@ uint32_t proof_derive(const void *secret, size_t len, struct proof_keys *ret)
     return 0;
 }
 
-void proof_of_member(const uint8_t member_key[PROOF_KEY_BYTES], const struct tls_peer *client,
-                     uint8_t ret[PROOF_MEMBER_BYTES])
+void proof_make_for_member(const uint8_t member_key[PROOF_KEY_BYTES], const struct tls_peer *client,
+                           uint8_t ret[PROOF_MEMBER_BYTES])
 {
     struct proof_context l = proof_context_of(client, &client->key, &client->own);
 
@@ -122,8 +122,8 @@ void proof_make_for_client(const struct proof_keys *keys, const struct tls_peer 
     gnutls_privkey_deinit(key);
 }
 
-bool proof_is_of_client(const uint8_t guest_digest[PROOF_KEY_BYTES], const struct tls_peer *client,
-                        const void *proof, size_t len)
+bool proof_verify_client(const uint8_t guest_digest[PROOF_KEY_BYTES], const struct tls_peer *client,
+                         const void *proof, size_t len)
 {
     struct proof_context l = proof_context_of(client, &client->key, &client->own);
     uint8_t digest[PROOF_KEY_BYTES], copy[PROOF_CLIENT_BYTES];

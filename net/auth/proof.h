@@ -50,10 +50,10 @@ uint32_t proof_read_secret(const char *path, struct proof_keys *ret, char **ret_
 bool proof_equal(const void *a, const void *b, size_t len);
 
 /* The member's side; `client` is the other end of its connection. `proof` may be anything. */
-void proof_of_member(const uint8_t member_key[PROOF_KEY_BYTES], const struct tls_peer *client,
-                     uint8_t ret[PROOF_MEMBER_BYTES]);
-bool proof_is_of_client(const uint8_t guest_digest[PROOF_KEY_BYTES], const struct tls_peer *client,
-                        const void *proof, size_t len);
+void proof_make_for_member(const uint8_t member_key[PROOF_KEY_BYTES], const struct tls_peer *client,
+                           uint8_t ret[PROOF_MEMBER_BYTES]);
+bool proof_verify_client(const uint8_t guest_digest[PROOF_KEY_BYTES], const struct tls_peer *client,
+                         const void *proof, size_t len);
 
 /* The client's side; `member` is the other end of its connection. `proof` may be anything. */
 bool proof_verify_member(const struct proof_keys *keys, const struct tls_peer *member,
@@ -76,7 +76,7 @@ struct credential {
     struct proof_keys keys; /* Of PROOF_TOKEN and PROOF_SECRET. */
 };
 
-enum { PROOF_PAIRS = 2 }; /* That proof_sink_pairs() writes. */
+enum { PROOF_PAIRS = 2 }; /* That proof_write_response() writes. */
 
 /* Write the parameters of the client's first call, identity.prove. */
 void proof_write_challenge(const struct credential *c, struct sink *s);
@@ -85,7 +85,8 @@ void proof_write_challenge(const struct credential *c, struct sink *s);
 const char *proof_refuse_member(const struct credential *c, const struct tls_peer *member,
                                 const struct value *answer);
 /* Add the client's proof to the parameters of a call that follows identity.prove. */
-void proof_sink_pairs(const struct credential *c, const struct tls_peer *member, struct sink *s);
+void proof_write_response(const struct credential *c, const struct tls_peer *member,
+                          struct sink *s);
 
 /* A caller's claim, not yet checked. */
 struct proof_claim {
@@ -98,6 +99,6 @@ struct proof_claim {
 /* Read the claim in the untrusted `params`. Returns false if it is malformed. */
 bool proof_read_claim(const struct value *params, struct proof_claim *ret);
 /* Return whether the CA validates `peer`, and its common name is `name`, in any case. */
-bool proof_is_vouched_as(const struct tls_peer *peer, const char *name);
+bool proof_has_certified_name(const struct tls_peer *peer, const char *name);
 
 #endif

@@ -38,7 +38,7 @@ const char *proof_refuse_member(const struct credential *c, const struct tls_pee
            "or a proxy intercepts TLS connections";
 }
 
-void proof_sink_pairs(const struct credential *c, const struct tls_peer *member, struct sink *s)
+void proof_write_response(const struct credential *c, const struct tls_peer *member, struct sink *s)
 {
     uint8_t proof[PROOF_CLIENT_BYTES] = {0};
 
@@ -101,7 +101,7 @@ static bool value_is_name(const char *at, const char *end, const char *name)
     return *name == '\0';
 }
 
-bool proof_is_vouched_as(const struct tls_peer *peer, const char *name)
+bool proof_has_certified_name(const struct tls_peer *peer, const char *name)
 {
     unsigned names = 0;
     bool equal = false;

@@ -100,8 +100,8 @@ bool voucher_has_signer(const struct bytes *chain, const struct key_id *key)
 
 /* Follow the chain from `key` backwards, from each voucher to the one for its signer. So only the
  * signatures that matter are checked, and the first false one stops the search. */
-bool voucher_leads_to(const void *chain, size_t len, const struct voucher_reader *reader,
-                      const struct key_id *key, struct voucher *ret)
+bool voucher_chain_verify(const void *chain, size_t len, const struct voucher_reader *reader,
+                          const struct key_id *key, struct voucher *ret)
 {
     struct link links[VOUCHERS_MAX];
     struct key_id sought = *key;

@@ -43,7 +43,7 @@ struct voucher_reader {
 
 /* Return whether the untrusted `chain` leads from a key that `reader` knows to `key`. If so, *ret
  * is the voucher for `key`. */
-bool voucher_leads_to(const void *chain, size_t len, const struct voucher_reader *reader,
-                      const struct key_id *key, struct voucher *ret);
+bool voucher_chain_verify(const void *chain, size_t len, const struct voucher_reader *reader,
+                          const struct key_id *key, struct voucher *ret);
 
 #endif

@@ -8,8 +8,8 @@
 /* How long a call may be repeated if the node does not say it. */
 enum { FOR_MS = 30000 };
 
-uint32_t once_ask(struct once *o, struct client *c, unsigned timeout_ms, struct arena *a,
-                  const char **ret_message)
+uint32_t once_request_deadline(struct once *o, struct client *c, unsigned timeout_ms,
+                               struct arena *a, const char **ret_message)
 {
     uint64_t now_ms = clock_boot_ms(), until_ms = 0, for_ms = FOR_MS;
     const struct value *result;
@@ -29,7 +29,7 @@ uint32_t once_ask(struct once *o, struct client *c, unsigned timeout_ms, struct 
     return code;
 }
 
-void once_skip_asking(struct once *o)
+void once_skip_deadline(struct once *o)
 {
     if (!o->uncertain)
         o->give_up_ms = clock_boot_ms() + FOR_MS;
@@ -52,25 +52,25 @@ static bool is_outcome_unknown(const struct once *o, uint32_t code)
     }
 }
 
-void once_note(struct once *o, uint32_t code)
+void once_note_result(struct once *o, uint32_t code)
 {
     o->uncertain |= is_outcome_unknown(o, code);
 }
 
-bool once_is_over(const struct once *o, uint32_t code)
+bool once_has_expired(const struct once *o, uint32_t code)
 {
     /* RPC_S_CALL_FAILED_DNE means that this attempt came too late; an earlier one may be
      * applied. */
     return o->uncertain && (code == RPC_S_CALL_FAILED_DNE || clock_boot_ms() >= o->give_up_ms);
 }
 
-uint32_t once_give_up(const struct once *o, uint32_t code)
+uint32_t once_final_code(const struct once *o, uint32_t code)
 {
     assert(code != 0);
     return o->uncertain ? ERROR_TIMEOUT : code;
 }
 
-bool code_is_of_node_state(uint32_t code)
+bool code_is_transient(uint32_t code)
 {
     return code == ERROR_NOT_READY || code == ERROR_CLUSTER_NO_QUORUM ||
            code == ERROR_CLUSTER_NODE_NOT_READY || code == ERROR_CLUSTER_NODE_SHUTTING_DOWN;

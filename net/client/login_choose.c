@@ -206,7 +206,7 @@ bool login_has_endorsement(struct login *l, const struct value *answer, const st
     size_t len;
 
     return value_get_bin(answer, "vouchers", &chain, &len) &&
-           voucher_leads_to(chain, len, &reader, key, &voucher);
+           voucher_chain_verify(chain, len, &reader, key, &voucher);
 }
 
 static bool shares_address(const struct login *a, const struct login *b)

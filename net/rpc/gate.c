@@ -139,7 +139,7 @@ static bool claims_to_be_peer(const struct rpc_conn *c)
 
 void gate_classify_first_bytes(struct rpc_conn *c)
 {
-    if (c->slot.greeted || c->slot.rank != RPC_RANK_STRANGER)
+    if (c->slot.greeted || c->slot.rank != RPC_RANK_UNAUTHORIZED)
         return;
     c->slot.greeted = true;
     if (claims_to_be_peer(c))
@@ -249,15 +249,15 @@ bool rpc_gate_rank(struct rpc_conn *c, enum rpc_rank rank, const char *share)
     if (slot->share == NULL ||
         (rank == slot->rank && (!is_client || strcmp(share, slot->share->name) == 0)))
         return true;
-    if (is_client && slot->rank == RPC_RANK_STRANGER &&
+    if (is_client && slot->rank == RPC_RANK_UNAUTHORIZED &&
         !has_slot_for_client(slot->gate, rank, share))
         return false;
     slot->rank = rank;
     slot->greeted = true;
-    slot->stranger_ms = 0;
+    slot->unauthorized_ms = 0;
     if (is_client)
         share_enter(c, LANE_CLIENTS, share);
-    else if (rank == RPC_RANK_STRANGER)
+    else if (rank == RPC_RANK_UNAUTHORIZED)
         enter_unauthorized_share(c, LANE_UNAUTHORIZED, "caller");
     else
         exempt_peer(c);
@@ -265,7 +265,7 @@ bool rpc_gate_rank(struct rpc_conn *c, enum rpc_rank rank, const char *share)
     return true;
 }
 
-bool rpc_gate_keep(struct rpc_conn *c, unsigned share_max)
+bool rpc_gate_add_subscriber(struct rpc_conn *c, unsigned share_max)
 {
     struct rpc_share *s = c->slot.share;
 

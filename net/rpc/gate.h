@@ -26,7 +26,7 @@ struct rpc_gate;
 enum { RPC_GATE_TURN_US = 4000 };
 
 enum rpc_rank {
-    RPC_RANK_STRANGER, /* Not known yet, or without permissions. Every connection begins so. */
+    RPC_RANK_UNAUTHORIZED, /* Not known yet, or without permissions. Every connection begins so. */
     RPC_RANK_CLIENT,
     RPC_RANK_LOCAL, /* A client for which capacity is kept: the machine's administrator. */
     RPC_RANK_PEER,
@@ -41,12 +41,12 @@ struct rpc_gate_limits {
     size_t share_request_bytes_max; /* Total size of those requests. */
     size_t share_unread_bytes_max;  /* Buffers; pauses only connections whose socket is full. */
     /* Beyond one of these three limits for buffers, the connection that holds most is closed. */
-    size_t share_bytes_max, clients_bytes_max, strangers_bytes_max;
-    size_t stranger_frame_bytes_max;
+    size_t share_bytes_max, clients_bytes_max, unauthorized_bytes_max;
+    size_t unauthorized_frame_bytes_max;
     unsigned message_ms;  /* To send the first message, or the rest of one that was begun. */
-    unsigned stranger_ms; /* An unauthorized client's time limit, from its first message. */
+    unsigned unauthorized_ms; /* An unauthorized client's time limit, from its first message. */
     unsigned unread_ms;   /* To take any byte of the output that waits. */
-    unsigned idle_ms;     /* Without a message or a request under way. See rpc_gate_keep(). */
+    unsigned idle_ms; /* Without a message or a request under way. See rpc_gate_add_subscriber(). */
 };
 
 struct rpc_gate_config {
@@ -80,7 +80,7 @@ void rpc_server_set_gate(struct rpc_server *s, struct rpc_gate *g);
 bool rpc_gate_rank(struct rpc_conn *c, enum rpc_rank rank, const char *share);
 /* Count `c` as a subscriber to events, which may be idle for any time. Returns false, and changes
  * nothing, if its share has `share_max` others. */
-bool rpc_gate_keep(struct rpc_conn *c, unsigned share_max);
+bool rpc_gate_add_subscriber(struct rpc_conn *c, unsigned share_max);
 
 /* Call `work` once, in the time of the share that `r` came from. Use it to make an answer that has
  * waited for something: otherwise all such answers would be made in one loop iteration. `work` runs

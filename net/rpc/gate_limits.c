@@ -24,7 +24,7 @@ bool gate_is_backed_up(const struct rpc_conn *c)
     const struct rpc_share *s = c->slot.share;
 
     return s != NULL && c->writing.len > 0 &&
-           (c->slot.rank == RPC_RANK_STRANGER ||
+           (c->slot.rank == RPC_RANK_UNAUTHORIZED ||
             s->held_bytes >= c->slot.gate->config.limits.share_unread_bytes_max);
 }
 
@@ -37,7 +37,7 @@ bool rpc_gate_is_stalled(const struct rpc_conn *c)
 
     if (gate_is_backed_up(c))
         return true;
-    if (c->slot.rank == RPC_RANK_STRANGER)
+    if (c->slot.rank == RPC_RANK_UNAUTHORIZED)
         return c->in_flight >= UNAUTHORIZED_REQUESTS_MAX;
     if (c->in_flight > 0 && s->requests >= limits->share_requests_max)
         return true;
@@ -86,8 +86,8 @@ void rpc_gate_release_request(struct rpc_request *r)
 
 size_t rpc_frame_bytes_max(const struct rpc_conn *c)
 {
-    if (c->slot.share != NULL && c->slot.rank == RPC_RANK_STRANGER)
-        return c->slot.gate->config.limits.stranger_frame_bytes_max;
+    if (c->slot.share != NULL && c->slot.rank == RPC_RANK_UNAUTHORIZED)
+        return c->slot.gate->config.limits.unauthorized_frame_bytes_max;
     return c->limits.frame_bytes_max;
 }
 
@@ -95,7 +95,7 @@ size_t rpc_frame_bytes_max(const struct rpc_conn *c)
 
 static size_t conn_held_bytes(const struct rpc_conn *c)
 {
-    bool has_session = c->slot.rank == RPC_RANK_STRANGER && c->tls.session != NULL;
+    bool has_session = c->slot.rank == RPC_RANK_UNAUTHORIZED && c->tls.session != NULL;
 
     return c->in.size + rpc_conn_waiting(c) + (has_session ? SESSION_BYTES : 0);
 }
@@ -149,7 +149,7 @@ void rpc_gate_account(struct rpc_conn *c)
     share_resume_reading(s);
 
     lane_max = share_is_of_clients(s) ? g->config.limits.clients_bytes_max
-                                      : g->config.limits.strangers_bytes_max;
+                                      : g->config.limits.unauthorized_bytes_max;
     while (slot->share != NULL && s->held_bytes > g->config.limits.share_bytes_max)
         share_drop_largest(s, g->config.limits.share_bytes_max);
     while (lane->held_bytes > lane_max)
@@ -172,7 +172,8 @@ static enum overdue conn_overdue(const struct rpc_conn *c)
     if (slot->message_ms > limits->message_ms)
         return NO_MESSAGE;
     /* An unauthorized client's call that is under way may be the one that gives it permissions. */
-    if (slot->stranger_ms > limits->stranger_ms + (c->in_flight > 0 ? limits->message_ms : 0))
+    if (slot->unauthorized_ms >
+        limits->unauthorized_ms + (c->in_flight > 0 ? limits->message_ms : 0))
         return NOT_AUTHORIZED;
     return slot->idle_ms > limits->idle_ms ? IDLE : IN_TIME;
 }
@@ -192,7 +193,7 @@ void gate_check_timeouts(struct rpc_conn *c)
         rpc_drop(c, "silence", "sent no complete message in %u ms", limits->message_ms);
         break;
     case NOT_AUTHORIZED:
-        rpc_drop(c, "no rights", "was not authorized within %u ms", limits->stranger_ms);
+        rpc_drop(c, "no rights", "was not authorized within %u ms", limits->unauthorized_ms);
         break;
     case NOT_READING:
         rpc_drop(c, "slow reader", "has read nothing for %u ms, and %zu bytes are queued for it",
@@ -220,8 +221,8 @@ static void conn_advance_ages(struct rpc_conn *c, unsigned ms)
         next_age_ms(slot->unread_ms, unwritten > 0 && unwritten == slot->unwritten, ms);
     slot->unwritten = unwritten;
     slot->message_ms = next_age_ms(slot->message_ms, !slot->spoke || owes_rest, ms);
-    slot->stranger_ms =
-        next_age_ms(slot->stranger_ms, slot->spoke && slot->rank == RPC_RANK_STRANGER, ms);
+    slot->unauthorized_ms =
+        next_age_ms(slot->unauthorized_ms, slot->spoke && slot->rank == RPC_RANK_UNAUTHORIZED, ms);
     slot->idle_ms = next_age_ms(slot->idle_ms, c->in_flight == 0 && !slot->kept, ms);
     /* Closing takes time, too, and thousands may be due at once. */
     if (conn_overdue(c) != IN_TIME)
@@ -267,7 +268,7 @@ static void on_sweep(void *data)
 void gate_sweep_start(struct rpc_gate *g)
 {
     const struct rpc_gate_limits *l = &g->config.limits;
-    const unsigned limits_ms[] = {l->message_ms, l->stranger_ms, l->unread_ms, l->idle_ms};
+    const unsigned limits_ms[] = {l->message_ms, l->unauthorized_ms, l->unread_ms, l->idle_ms};
     unsigned ms = SWEEP_MS_MAX;
 
     if (loop_timer_is_pending(&g->sweep))

@@ -65,7 +65,8 @@ void rpc_gate_queue(struct rpc_conn *c)
     if (s->ready == NULL)
         DL_APPEND(s->lane->ready, s);
     /* Prefer handshakes that were begun, or in a flood of connections all would finish late. */
-    if (slot->rank == RPC_RANK_STRANGER && slot->services > 0 && slot->services < FIRST_SERVICES)
+    if (slot->rank == RPC_RANK_UNAUTHORIZED && slot->services > 0 &&
+        slot->services < FIRST_SERVICES)
         DL_PREPEND2(s->ready, c, slot.ready_prev, slot.ready_next);
     else
         DL_APPEND2(s->ready, c, slot.ready_prev, slot.ready_next);

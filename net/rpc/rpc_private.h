@@ -79,13 +79,13 @@ struct rpc_slot {
     bool readable;     /* The poll has said so, and the socket has not been read since. */
     bool greeted;      /* The first bytes have been looked at. */
     bool spoke;        /* A whole message has arrived. */
-    bool kept;         /* See rpc_gate_keep(). */
+    bool kept;         /* See rpc_gate_add_subscriber(). */
     unsigned services; /* Counts the first few reads. */
     /* This connection's part of the share's sums. */
     unsigned requests;
     size_t request_bytes, held_bytes;
     /* For how long each limit of time has been running. */
-    unsigned message_ms, stranger_ms, unread_ms, idle_ms;
+    unsigned message_ms, unauthorized_ms, unread_ms, idle_ms;
     size_t unwritten; /* Of the write under way, at the last sweep. */
 };
 

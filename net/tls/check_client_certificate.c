@@ -31,9 +31,9 @@ void tls_authority_free(struct tls_authority *a)
     free(a);
 }
 
-const char *tls_shown_read(const gnutls_datum_t *ders, unsigned count,
-                           const struct tls_authority *authority, struct key_id *ret_key,
-                           char **ret_subject)
+const char *tls_client_certificates_check(const gnutls_datum_t *ders, unsigned count,
+                                          const struct tls_authority *authority,
+                                          struct key_id *ret_key, char **ret_subject)
 {
     struct tls_chain chain = {0};
     const char *wrong = tls_chain_fill(&chain, ders, count);

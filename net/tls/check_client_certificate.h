@@ -16,8 +16,8 @@ void tls_authority_free(struct tls_authority *a); /* NULL is fine. */
 /* Read the `count` certificates of a client, at least one. Returns what is wrong with them; or NULL
  * with the client's key, and with its subject (to free) if `authority`, which may be NULL,
  * validates it now. */
-const char *tls_shown_read(const gnutls_datum_t *ders, unsigned count,
-                           const struct tls_authority *authority, struct key_id *ret_key,
-                           char **ret_subject);
+const char *tls_client_certificates_check(const gnutls_datum_t *ders, unsigned count,
+                                          const struct tls_authority *authority,
+                                          struct key_id *ret_key, char **ret_subject);
 
 #endif

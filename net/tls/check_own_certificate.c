@@ -29,7 +29,7 @@ char *tls_own_subject(const struct tls_key *k)
     return subject;
 }
 
-char *tls_own_fault(const struct tls_key *k)
+char *tls_own_certificate_fault(const struct tls_key *k)
 {
     static const enum tls_side sides[] = {TLS_SERVER, TLS_CLIENT};
     struct tls_chain chain = chain_of(k);
@@ -44,7 +44,7 @@ char *tls_own_fault(const struct tls_key *k)
     return distrust;
 }
 
-uint64_t tls_own_until_ms(const struct tls_key *k)
+uint64_t tls_own_expiry_ms(const struct tls_key *k)
 {
     uint64_t until_ms = 0;
 
@@ -57,7 +57,7 @@ uint64_t tls_own_until_ms(const struct tls_key *k)
     return until_ms;
 }
 
-char *tls_own_exposure(const char *path)
+char *tls_key_permission_warning(const char *path)
 {
     /* A container's operator often cannot change the mode of the files there. */
     static const char CONTAINER_SECRETS[] = "/run/secrets/";

@@ -55,7 +55,7 @@ void tls_chain_release(struct tls_chain *chain)
 
 static const char FOREIGN[] = "the certificate is not signed by the CA";
 
-bool tls_peer_has_lapsed(const struct tls_peer *peer)
+bool tls_peer_certificate_is_invalid(const struct tls_peer *peer)
 {
     return peer != NULL && peer->distrust != NULL && !key_id_is_none(&peer->key) &&
            strcmp(peer->distrust, FOREIGN) != 0;

@@ -113,15 +113,15 @@ static void update_latest_sighting(const struct access_entry *e, void *data)
 static void write_recent_callers(const struct api *a, struct sink *s)
 {
     const struct cluster *c = replica_cluster(a->config.replica);
-    struct latest_sightings l = {.first = cluster_next_access(c, NULL)};
+    struct latest_sightings l = {.first = cluster_next_access_entry(c, NULL)};
     uint64_t now_ms = clock_boot_ms();
 
     for (unsigned i = 0; i < a->seen.count; i++) {
         l.sighting = a->seen.all[i];
-        cluster_each_entry_of(c, &l.sighting->who, update_latest_sighting, &l);
+        cluster_for_each_author_entry(c, &l.sighting->who, update_latest_sighting, &l);
     }
     sink_array_begin(s);
-    for (const struct access_entry *e = l.first; e != NULL; e = cluster_next_access(c, e)) {
+    for (const struct access_entry *e = l.first; e != NULL; e = cluster_next_access_entry(c, e)) {
         const struct sighting *last = l.of[e - l.first];
 
         if (last == NULL)
@@ -163,7 +163,7 @@ static void merge_last_seen(const struct cluster *c, const struct ask_all_answer
             (e = cluster_access_entry(c, name)) == NULL)
             continue;
         value_get_str(item, "address", NAME_BYTES_MAX, &seen.address);
-        struct last_seen *place = &ret[e - cluster_next_access(c, NULL)];
+        struct last_seen *place = &ret[e - cluster_next_access_entry(c, NULL)];
         if (place->node == NULL || seen.ago_ms < place->ago_ms)
             *place = seen;
     }
@@ -199,7 +199,7 @@ static void write_access_list(const struct api *a, const struct ask_all_answer *
 {
     const struct cluster *c = replica_cluster(a->config.replica);
     struct last_seen *seen = xcalloc(ACCESS_ENTRIES_MAX, sizeof *seen);
-    const struct access_entry *first = cluster_next_access(c, NULL), *e;
+    const struct access_entry *first = cluster_next_access_entry(c, NULL), *e;
 
     for (unsigned i = 0; i < count; i++)
         merge_last_seen(c, &answers[i], seen);
@@ -207,7 +207,7 @@ static void write_access_list(const struct api *a, const struct ask_all_answer *
     sink_kv_bool(s, "secured", cluster_is_secured(c));
     sink_kv_uint(s, "index", cluster_access_index(c));
     sink_kv_array_begin(s, "entries");
-    for (e = first; e != NULL; e = cluster_next_access(c, e))
+    for (e = first; e != NULL; e = cluster_next_access_entry(c, e))
         write_access_entry(e, &seen[e - first], s);
     sink_end(s);
     ask_all_write_unanswered(answers, count, s);

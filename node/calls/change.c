@@ -21,7 +21,7 @@
 #include "node/replica/replica.h"
 #include "node/server/connection.h"
 #include "node/server/disk_prediction.h"
-#include "node/server/rights.h"
+#include "node/server/permissions.h"
 #include "node/server/server.h"
 #include "node/views/locks.h"
 #include "node/views/move_blockers.h"
@@ -122,7 +122,7 @@ static void answer_refusal(const struct submitted *p, const struct reply *reply)
     const char *message = reply->detail[0] != '\0' ? reply->detail : NULL;
     const struct reason reason = reason_of_error(reply->code, message);
     const struct cluster *c = replica_cluster(p->api->config.replica);
-    const char *blockers = move_blocker_behind_refusal(c, reply, &a);
+    const char *blockers = move_blocker_for_refusal(c, reply, &a);
     const char *released = release_behind_refusal(p, reply, &a);
 
     /* A step of registry.write has this code for a key that cannot be deleted. */
@@ -131,7 +131,7 @@ static void answer_refusal(const struct submitted *p, const struct reply *reply)
     if (blockers != NULL)
         message = arena_printf(&a, "%s: %s", blockers, reply->detail);
     rpc_reply_explained(p->request, reply->code, released != NULL ? released : message,
-                        lock_behind_refusal(c, reply, &a));
+                        refusal_lock_text(c, reply, &a));
     arena_release(&a);
 }
 
@@ -148,7 +148,7 @@ static bool lacks_lock(const struct submitted *p, const struct reply *reply)
     const struct cluster *c = replica_cluster(p->api->config.replica);
     struct arena a = {0};
     bool lacks = reply->code == ERROR_CLUSTER_RESOURCE_LOCKED_STATUS
-                     ? lock_behind_refusal(c, reply, &a) == NULL
+                     ? refusal_lock_text(c, reply, &a) == NULL
                      : has_lost_lock(p, reply) && release_behind_refusal(p, reply, &a) == NULL;
 
     arena_release(&a);
@@ -286,7 +286,7 @@ static void submit(struct building *b, const struct request *r, struct retry *t)
         b->cmd.again = true;
     }
     /* Below ACCESS_LEVEL no event names an author, so this line is the only record. */
-    if (author_is_visitor(&r->caller->author) && b->cmd.by.kind == AUTHOR_CLUSTER)
+    if (author_is_web_user(&r->caller->author) && b->cmd.by.kind == AUTHOR_CLUSTER)
         log_info("access", "request: %s from %s: %s %s",
                  author_name(replica_cluster(b->api->config.replica), &r->caller->author).text,
                  r->caller->author.address, r->method->name,

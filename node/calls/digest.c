@@ -19,7 +19,7 @@
 #include "node/calls/handlers.h"
 #include "node/replica/replica.h"
 #include "node/server/deferred.h"
-#include "node/server/rights.h"
+#include "node/server/permissions.h"
 #include "node/server/server.h"
 #include "node/types/redact.h"
 

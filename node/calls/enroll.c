@@ -186,8 +186,8 @@ static const char *token_refusal_reason(struct enrollee *g)
 
     if (i == NULL)
         return UNKNOWN;
-    if (!proof_is_of_client(i->secrets.guest_digest, &g->tls, g->claim.proof,
-                            sizeof g->claim.proof))
+    if (!proof_verify_client(i->secrets.guest_digest, &g->tls, g->claim.proof,
+                             sizeof g->claim.proof))
         return WRONG_PROOF;
     if (g->role == INVITE_NODE && i->role != INVITE_NODE)
         return arena_printf(a, "this token invites the user %s, not a node: use `holdfast login`",
@@ -221,7 +221,7 @@ static const char *join_refusal_reason(struct enrollee *g)
                             by_secret ? "; or `holdfast cluster set JoinSecret=always`" : "");
     if (g->name == NULL)
         return "a joining node must send its `name`";
-    if (g->claim.kind == PROOF_AUTHORITY && !proof_is_vouched_as(&g->tls, g->name))
+    if (g->claim.kind == PROOF_AUTHORITY && !proof_has_certified_name(&g->tls, g->name))
         return arena_printf(&g->arena, "the certificate of node %s must have CN=%s, and has %s",
                             name, name, g->tls.subject);
     return NULL;
@@ -235,8 +235,8 @@ bool enroll_check_credential(struct enrollee *g)
     const char *fault = is_founder ? credential_mismatch(g) : NO_CLAIM;
 
     if (fault == NULL && g->claim.kind == PROOF_SECRET &&
-        !proof_is_of_client(g->api->config.credential->keys.guest_digest, &g->tls, g->claim.proof,
-                            sizeof g->claim.proof))
+        !proof_verify_client(g->api->config.credential->keys.guest_digest, &g->tls, g->claim.proof,
+                             sizeof g->claim.proof))
         fault = WRONG_PROOF;
     if (fault != NULL)
         enroll_refuse(g, ERROR_ACCESS_DENIED, fault);
@@ -291,7 +291,7 @@ static void reply_member_proof(struct enrollee *g, const uint8_t member_key[PROO
     struct message result;
     struct sink *s = message_begin_map(&result);
 
-    proof_of_member(member_key, &g->tls, proof);
+    proof_make_for_member(member_key, &g->tls, proof);
     if (g->claim.kind != PROOF_AUTHORITY)
         sink_kv_bin(s, "proof", proof, sizeof proof);
     enroll_answer(g, &result,

@@ -17,7 +17,7 @@
 #include "node/replica/replica.h"
 #include "node/server/connection.h"
 #include "node/server/limits.h"
-#include "node/server/rights.h"
+#include "node/server/permissions.h"
 #include "node/server/server.h"
 
 enum {

@@ -22,7 +22,7 @@
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
 #include "node/server/deferred.h"
-#include "node/server/rights.h"
+#include "node/server/permissions.h"
 #include "node/server/server.h"
 
 enum { PEER_MS = 16000, DIAL_MS = 2000, POLL_MS = 20, NAMES_BYTES = 200 };

@@ -216,7 +216,7 @@ static void write_verdict(uv_work_t *work) /* In a thread of the pool. */
 {
     struct verdict *v = work->data;
 
-    v->error = watchdog_note_test("", v->api->config.file->data_dir, v->passed) ? 0 : errno;
+    v->error = watchdog_record_test("", v->api->config.file->data_dir, v->passed) ? 0 : errno;
 }
 
 static void on_verdict_written(uv_work_t *work, int status)

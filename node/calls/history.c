@@ -13,7 +13,7 @@
 #include "node/calls/handlers.h"
 #include "node/replica/past.h"
 #include "node/replica/replica.h"
-#include "node/server/rights.h"
+#include "node/server/permissions.h"
 #include "node/server/server.h"
 #include "node/stories/renewal_gaps.h"
 #include "node/stories/stories.h"

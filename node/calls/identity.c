@@ -5,7 +5,7 @@
 #include "node/config/config.h"
 #include "node/identity/keyring.h"
 #include "node/replica/replica.h"
-#include "node/server/rights.h"
+#include "node/server/permissions.h"
 #include "node/server/server.h"
 
 static void write_node(const struct cluster *c, const struct node *n, struct sink *s)

@@ -65,7 +65,7 @@ static const char *parse_web_user(const struct value *params, struct arena *a, s
     for (enum author_kind kind = AUTHOR_ACCOUNT; kind < AUTHOR_KIND_END; kind++)
         if (value_is_str(value_get(params, "kind"), author_kind_name(kind)))
             who->kind = kind;
-    if (!author_is_visitor(who))
+    if (!author_is_web_user(who))
         return "`kind` must be password, token, certificate or anonymous";
     if (param_is_given(params, "role") && !api_access_parse(value_get(params, "role"), &who->role))
         return "`role` must be none, read, operate or full";

@@ -9,7 +9,7 @@
 #include "node/calls/handlers.h"
 #include "node/identity/keyring.h"
 #include "node/identity/own_id.h"
-#include "node/membership/absent_founder.h"
+#include "node/membership/absent_member.h"
 #include "node/peers/self_report.h"
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
@@ -86,7 +86,7 @@ static void refuse_namesake(struct enrollee *g)
     char text[400];
 
     if (n != NULL && n->state == NODE_DOWN)
-        self_report_on_last_word(
+        self_report_on_exit_reason(
             g->api->config.exposure, n->id,
             "the node's data directory is empty: run `holdfast node join --replace` there");
     snprintf(text, sizeof text,

@@ -13,7 +13,7 @@
 #include "groupmgr/sets.h"
 #include "net/msgpack.h"
 #include "node/replica/replica.h"
-#include "node/server/rights.h"
+#include "node/server/permissions.h"
 #include "node/server/server.h"
 
 /* Maximum size of a list. It leaves space for the rest of the answer in a frame to a client. */

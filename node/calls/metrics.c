@@ -123,7 +123,7 @@ static void write_nodes(const struct view *v, struct sink *s)
     sink_end(s);
     sink_kv_map_begin(s, "maintenance");
     for (const struct node *n = NULL; (n = cluster_next_node(v->cluster, n)) != NULL;)
-        sink_kv_uint(s, n->name, badge_is_off_as_planned(n));
+        sink_kv_uint(s, n->name, badge_is_off_for_maintenance(n));
     sink_end(s);
 }
 
@@ -207,8 +207,8 @@ static bool is_in_desired_state(const struct view *v, const struct group *g)
     if (crash_loop_is_outage(g, clock_wall_ms()) || group_waiting_primary(v->cluster, g) != NULL)
         return false;
     if (sign == SIGN_BUSY)
-        return !badge_is_late(g, clock_wall_ms());
-    return sign_is_as_wanted(sign) || g->state == GROUP_ONLINE;
+        return !badge_is_pending_too_long(g, clock_wall_ms());
+    return sign_is_as_desired(sign) || g->state == GROUP_ONLINE;
 }
 
 static void write_group(const struct api *a, const struct view *v, const struct group *g,
@@ -246,7 +246,7 @@ void serve_metrics(const struct request *r)
     const struct api *a = r->api;
     const struct view v = api_view(a, replica_cluster(a->config.replica));
     uint64_t after = value_number(r->params, "after");
-    bool quorum = quorum_stands(&v), first = after == 0;
+    bool quorum = quorum_is_present(&v), first = after == 0;
     /* A daemon that still reads its log would report old state as current. */
     bool current = quorum && replica_is_live(v.replica);
     struct message result;

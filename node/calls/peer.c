@@ -96,7 +96,7 @@ static const char *stranger_fault(struct api *a, const struct value *params)
         return "malformed peer.hello";
     value_get_uint(params, "founders", &founders);
     fault = api_other_cluster(a, cluster);
-    return fault != NULL ? fault : founders_refusal(founders, a->config.founders);
+    return fault != NULL ? fault : bootstrap_id_refusal(founders, a->config.founders);
 }
 
 /* Get why a node of this cluster is refused. Returns 0 if it is not. A node that was evicted has no
@@ -187,7 +187,7 @@ static void show_refusal(const struct request *r, const char *fault)
     if (n == NULL || n->state != NODE_DOWN || disk[0] == '\0' || strcmp(n->disk, disk) != 0)
         return;
     text = xasprintf("the node's daemon connected, and was refused: %s", fault);
-    self_report_on_last_word(r->api->config.exposure, id, text);
+    self_report_on_exit_reason(r->api->config.exposure, id, text);
     free(text);
 }
 
@@ -321,7 +321,7 @@ static void ended_done(uint32_t code, const struct reply *reply, void *data)
 
 /* peer.exited: a node whose daemon has exited permanently reports that nothing of its incarnation
  * runs any more. This has the same effect as the last message of a daemon that stops
- * (node/peers/farewell.h). A node can report only its own exit. */
+ * (node/peers/exit_and_restart_notices.h). A node can report only its own exit. */
 void serve_ended(const struct request *r)
 {
     enum { ENDED_TIMEOUT_MS = 1500 };
@@ -346,7 +346,7 @@ void serve_trouble(const struct request *r)
     const char *text = "";
 
     value_get_str(r->params, "text", TROUBLE_BYTES_MAX, &text);
-    self_report_on_last_word(r->api->config.exposure, r->caller->node_id, text);
+    self_report_on_exit_reason(r->api->config.exposure, r->caller->node_id, text);
     rpc_reply(r->rpc, NULL);
 }
 
@@ -422,7 +422,7 @@ void hear_lacks(const struct request *r)
 
 void hear_exposed(const struct request *r)
 {
-    self_report_on_remarks(r->api->config.exposure, r->caller->node_id, r->params);
+    self_report_on_peer_report(r->api->config.exposure, r->caller->node_id, r->params);
 }
 
 void hear_majority_ends(const struct request *r)

@@ -12,20 +12,20 @@ void serve_key_claim(const struct request *r)
 {
     struct message result;
 
-    keyring_write_claim(r->api->config.keyring, message_begin_map(&result));
+    keyring_write_identity(r->api->config.keyring, message_begin_map(&result));
     message_reply(r->rpc, &result);
 }
 
 void hear_key_list(const struct request *r)
 {
-    keyring_hear_leader(r->api->config.keyring, r->caller->tls, value_get(r->params, "keys"));
+    keyring_on_leader_list(r->api->config.keyring, r->caller->tls, value_get(r->params, "keys"));
 }
 
 uint32_t check_peer_key(const struct request *r, uint32_t id, const char **ret_fault)
 {
     struct keyring *k = r->api->config.keyring;
 
-    *ret_fault = keyring_refuse(k, id, r->caller->tls, value_get(r->params, "vouchers"));
+    *ret_fault = keyring_check_peer(k, id, r->caller->tls, value_get(r->params, "vouchers"));
     if (*ret_fault == NULL)
         return 0;
     if (!keyring_is_superseded(k, id, r->caller->tls, r->params))
@@ -43,7 +43,8 @@ void api_on_keys(struct api *a)
         return;
     tcp_listeners_on_keys(a);
     for (struct connection *c = a->connections; c != NULL; c = c->next) {
-        if (!c->caller.is_node || keyring_refuse(k, c->caller.node_id, c->caller.tls, NULL) == NULL)
+        if (!c->caller.is_node ||
+            keyring_check_peer(k, c->caller.node_id, c->caller.tls, NULL) == NULL)
             continue;
         c->caller.is_node = false;
         rpc_close(c->rpc);

@@ -19,7 +19,7 @@
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
 #include "node/server/limits.h"
-#include "node/server/rights.h"
+#include "node/server/permissions.h"
 #include "node/server/server.h"
 #include "node/validate/validate.h"
 #include "node/views/attributes.h"
@@ -172,13 +172,13 @@ uint32_t answer_events(const struct query *q, const struct view *v, struct sink 
 
 uint32_t answer_stories(const struct query *q, const struct view *v, struct sink *s)
 {
-    view_stories(v, quorum_stands(v), q->before, q->limit, s);
+    view_stories(v, quorum_is_present(v), q->before, q->limit, s);
     return 0;
 }
 
 uint32_t answer_story(const struct query *q, const struct view *v, struct sink *s)
 {
-    return view_story(v, quorum_stands(v), q->id, s) ? 0 : ERROR_NOT_FOUND;
+    return view_story(v, quorum_is_present(v), q->id, s) ? 0 : ERROR_NOT_FOUND;
 }
 
 uint32_t answer_settings(const struct query *q, const struct view *v, struct sink *s)

@@ -15,7 +15,7 @@
 #include "node/replica/replica.h"
 #include "node/server/deferred.h"
 #include "node/server/limits.h"
-#include "node/server/rights.h"
+#include "node/server/permissions.h"
 #include "node/server/server.h"
 
 enum { READ_BYTES_MAX = 4 << 20 }; /* Limits the data that one registry.read returns. */

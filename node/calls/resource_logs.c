@@ -356,7 +356,7 @@ static const struct resource *copy_to_show(const struct cluster *c, const struct
                                            const struct value *params)
 {
     const struct group *set = original->group;
-    const struct resource *most_urgent = view_telling_copy(original);
+    const struct resource *most_urgent = view_most_urgent_copy(original);
     const char *name;
 
     if (value_get_str(params, "node", NAME_BYTES_MAX, &name) ||

@@ -13,7 +13,7 @@
 #include "node/inventory/standby.h"
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
-#include "node/server/rights.h"
+#include "node/server/permissions.h"
 #include "node/server/server.h"
 #include "node/server/state_copy.h"
 

@@ -12,7 +12,7 @@
 #include "node/calls/handlers.h"
 #include "node/commands/build.h"
 #include "node/config/config.h"
-#include "node/membership/absent_founder.h"
+#include "node/membership/absent_member.h"
 #include "node/peers/peers.h"
 #include "node/replica/replica.h"
 #include "node/server/ask_all_nodes.h"

@@ -79,7 +79,8 @@ void serve_type_get(const struct request *r)
     const char *name = required_text(r, "name"), *spelling = type_spelling(state_of(r), name);
     const struct type *t = type_find(name);
     struct arena a = {0};
-    const struct type *kept = spelling != NULL ? member_kept(state_of(r), spelling, &a) : NULL;
+    const struct type *kept =
+        spelling != NULL ? family_member_from_state(state_of(r), spelling, &a) : NULL;
 
     if (t == NULL)
         reply_no_type(r);
@@ -131,7 +132,7 @@ void serve_resource_create(const struct request *r)
 /* Return whether the stored description of `type` knows all properties that the call sets. */
 static bool description_covers_properties(struct deferred *h, const char *type)
 {
-    const struct type *t = member_kept(state_of(&h->request), type, &h->arena);
+    const struct type *t = family_member_from_state(state_of(&h->request), type, &h->arena);
     const struct value *map = value_get_map(h->request.params, "properties");
 
     for (uint32_t i = 0; map != NULL && i < map->len; i++) {

@@ -4,8 +4,8 @@
  *
  *   request -> barrier -> types -> commands -> fork -> the bytes -> another thread: play -> answer
  *
- * A forked copy of this process writes the bytes (state_copy.h). The thread (whatif_play.c) uses
- * only those bytes and its own struct whatif. */
+ * A forked copy of this process writes the bytes (state_copy.h). The thread (whatif_simulate.c)
+ * uses only those bytes and its own struct whatif. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -28,7 +28,7 @@
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
 #include "node/server/deferred.h"
-#include "node/server/rights.h"
+#include "node/server/permissions.h"
 #include "node/server/server.h"
 #include "node/server/state_copy.h"
 #include "node/views/quorum.h"
@@ -95,7 +95,7 @@ uint32_t build_node_down(struct building *b)
         snprintf(b->fault, sizeof b->fault, FORMAT_UNKNOWN_NODE);
         return ERROR_CLUSTER_NODE_NOT_FOUND;
     }
-    b->cmd = prediction_node_down(n);
+    b->cmd = prediction_node_down_command(n);
     return 0;
 }
 
@@ -238,9 +238,9 @@ static void whatif_begin(uv_work_t *work, int status)
     const struct view v = api_view(a, replica_cluster(a->config.replica));
     /* The state machine knows nothing of majorities. With no node taken down, the majority that has
      * just answered counts, even if the state does not have all its nodes as up yet. */
-    w->quorum = (w->down == 0 && quorum_stands(&v)) || quorum_outlives(&v, w->down);
-    w->witness_moves = quorum_needs_takeover(&v, w->down);
-    w->outdated = !quorum_stands(&v);
+    w->quorum = (w->down == 0 && quorum_is_present(&v)) || quorum_survives_loss(&v, w->down);
+    w->witness_moves = quorum_needs_witness_takeover(&v, w->down);
+    w->outdated = !quorum_is_present(&v);
     /* Other steps may change the very property for which a node lacks something. */
     if (w->down != 0)
         lacks_add_all(&w->lacks, standby_lacks(a->config.standby));

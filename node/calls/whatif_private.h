@@ -1,4 +1,4 @@
-/* The state of one dry run: shared by whatif.c, on the loop, and whatif_play.c, in another
+/* The state of one dry run: shared by whatif.c, on the loop, and whatif_simulate.c, in another
  * thread. */
 #ifndef HOLDFAST_NODE_CALLS_WHATIF_PRIVATE_H
 #define HOLDFAST_NODE_CALLS_WHATIF_PRIVATE_H

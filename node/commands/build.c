@@ -12,7 +12,7 @@
 #include "groupmgr/management.h"
 #include "node/commands/build.h"
 #include "node/explain/settings_warnings.h"
-#include "node/membership/absent_founder.h"
+#include "node/membership/absent_member.h"
 #include "node/replica/replica.h"
 #include "node/server/server.h"
 #include "node/types/redact.h"
@@ -96,7 +96,8 @@ struct value build_float_to_integer(struct value v)
  * for its private properties. */
 static bool may_be_number(const struct building *b, const char *name)
 {
-    const struct common_property *p = b->object != 0 ? common_named(b->object, name) : NULL;
+    const struct common_property *p =
+        b->object != 0 ? common_property_by_name(b->object, name) : NULL;
 
     return p != NULL ? p->type == PROPERTY_DWORD : b->object == OBJECT_RESOURCE;
 }
@@ -106,7 +107,8 @@ static bool may_be_number(const struct building *b, const char *name)
  * DWORD would lose the sign, and -5 ms would pass as 49 days. */
 static bool is_sent_as_text(const struct building *b, const char *name, const struct value *v)
 {
-    const struct common_property *p = b->object != 0 ? common_named(b->object, name) : NULL;
+    const struct common_property *p =
+        b->object != 0 ? common_property_by_name(b->object, name) : NULL;
 
     if (v->type == VALUE_INT)
         return p == NULL || !p->is_signed;
@@ -116,7 +118,8 @@ static bool is_sent_as_text(const struct building *b, const char *name, const st
 static bool is_minus_one_with_meaning(const struct building *b, const char *name,
                                       const struct value *v)
 {
-    const struct common_property *p = b->object != 0 ? common_named(b->object, name) : NULL;
+    const struct common_property *p =
+        b->object != 0 ? common_property_by_name(b->object, name) : NULL;
 
     return p != NULL && ((v->type == VALUE_INT && v->integer == -1) || value_is_str(v, "-1")) &&
            measure_takes_minus_one(&common_meaning(b->object, name)->measure, p->max);
@@ -550,7 +553,7 @@ static void warn_of_last_standby(struct building *b)
                                                                       : r->name;
 
             if (name_equal(name, b->cmd.name) && (copy_is_promoted(r) || copy_can_take_over(r)) &&
-                copy_count_peers(r) == 1)
+                copy_count_other_promotable(r) == 1)
                 build_warn(b, arena_printf(&b->arena,
                                            "stopping %s leaves no standby that could take over",
                                            r->name));

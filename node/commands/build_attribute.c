@@ -37,7 +37,7 @@ static void warn_if_overridden(struct building *b, const struct cluster *c)
         cmd->attribute.lifetime != ATTRIBUTE_FOREVER)
         return;
     const struct node *n = cluster_node_by_name(c, cmd->attribute.node);
-    if (n != NULL && cluster_attribute_for(c, n->id, cmd->name, ATTRIBUTE_REBOOT) != NULL)
+    if (n != NULL && cluster_attribute_with_lifetime(c, n->id, cmd->name, ATTRIBUTE_REBOOT) != NULL)
         build_warn(b, "the attribute also has a value with the lifetime `reboot`, which stays in "
                       "effect");
 }

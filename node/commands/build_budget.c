@@ -25,7 +25,7 @@ static const struct measure in_ms = {.unit = UNIT_MS};
 
 static const struct common_property *budget_property(void)
 {
-    return common_named(OBJECT_RESOURCE, "TerminateBudget");
+    return common_property_by_name(OBJECT_RESOURCE, "TerminateBudget");
 }
 
 static uint32_t clamp_budget(uint32_t ms)

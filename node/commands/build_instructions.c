@@ -44,7 +44,7 @@ static const struct type *instructed_type(const struct resource *r)
 {
     const struct resource *original = promotion_original(r);
 
-    return type_find(resource_guards_role(original) ? original->type : r->type);
+    return type_find(resource_fences_old_primary(original) ? original->type : r->type);
 }
 
 static bool has_type(const struct group *g, const struct type *t)

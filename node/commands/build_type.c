@@ -40,7 +40,7 @@ static const struct cluster *state_of(const struct building *b)
 static uint32_t normalize_property_name(struct building *b, const struct type *type,
                                         struct property *p)
 {
-    const struct common_property *common = common_named(OBJECT_RESOURCE, p->name);
+    const struct common_property *common = common_property_by_name(OBJECT_RESOURCE, p->name);
     const struct type_property *first = type_find_property(type, p->name);
     const char *taken = common != NULL ? common->name : first != NULL ? first->name : p->name;
 
@@ -137,7 +137,7 @@ static uint32_t check_private_properties(struct building *b, const struct type *
 /* Get the type `name` as the state describes it. A member without a description is its family. */
 static const struct type *stored_type(struct building *b, const char *name)
 {
-    const struct type *kept = member_kept(state_of(b), name, &b->arena);
+    const struct type *kept = family_member_from_state(state_of(b), name, &b->arena);
 
     return kept != NULL ? kept : type_find(name);
 }

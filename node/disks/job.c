@@ -11,7 +11,7 @@
 #include "net/msgpack.h"
 #include "node/disks/step.h"
 #include "node/relay/relay.h"
-#include "node/server/rights.h"
+#include "node/server/permissions.h"
 #include "node/server/server.h"
 
 struct disk_job *disk_job_new(const struct request *r, disk_job_fn *report)

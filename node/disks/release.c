@@ -97,7 +97,7 @@ static void record_release(struct disk_job *j)
 
         /* A logical volume may be inactive. */
         if (u->place == DISK_PLACE_HERE ||
-            (u->place == DISK_PLACE_UNKNOWN && r != NULL && disk_is_below(r)))
+            (u->place == DISK_PLACE_UNKNOWN && r != NULL && resource_depends_on_disk(r)))
             u->flags = DISK_LOCK_RELEASED;
     }
     disk_job_finish(j);
@@ -169,7 +169,7 @@ static void choose_owners(struct disk_job *j, const struct resource *r)
 {
     struct disk_hosts hosts;
 
-    disk_hosts_find(disk_job_cluster(j), NULL, r->group, &hosts);
+    disk_find_possible_owners(disk_job_cluster(j), NULL, r->group, &hosts);
     for (unsigned i = 0; i < hosts.count; i++)
         if (hosts.nodes[i]->state != NODE_DOWN)
             disk_job_add_site(j, hosts.nodes[i]);
@@ -256,7 +256,7 @@ struct disk_job *disk_deletion_new(const struct request *r, const struct command
     struct disk_job *j = disk_job_new(r, report_deletion);
     j->device = arena_printf(j->arena, "%s", deleted->disk.reserved);
     j->tag = resource_disk_tag(deleted);
-    j->deletion.has_disk_below = disk_is_below(deleted);
+    j->deletion.has_disk_below = resource_depends_on_disk(deleted);
     choose_owners(j, deleted);
     /* Otherwise the deletion itself proves that no lost node has the disk. */
     if (cmd->risk_running_twice)

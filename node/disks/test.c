@@ -165,7 +165,7 @@ static void choose_test_nodes(struct disk_job *j, const struct resource *r)
 {
     struct disk_hosts hosts;
 
-    disk_hosts_find(disk_job_cluster(j), NULL, r->group, &hosts);
+    disk_find_possible_owners(disk_job_cluster(j), NULL, r->group, &hosts);
     for (unsigned i = 0; i < hosts.count; i++) {
         if (!resource_possible_on(r, hosts.nodes[i]->id))
             continue;

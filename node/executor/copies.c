@@ -67,7 +67,7 @@ void executor_add_copy(const struct executor *x, const struct resource *r, struc
         order->copy.instance = r->original->name;
         order->copy.meta = arena_printf(a, "%s%s", copy_meta_text(copy_meta(r), a),
                                         copy_may_recover(r) ? COPY_META_RECOVERS : "");
-        order->copy.promotable = resource_promotion(r) != NULL || resource_guards_role(r);
+        order->copy.promotable = resource_promotion(r) != NULL || resource_fences_old_primary(r);
         order->copy.keeps_role = copy_may_stay_promoted(r);
     }
 }

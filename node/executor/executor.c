@@ -32,7 +32,7 @@ void executor_on_ready(struct executor *x, struct monitor *m,
     if (x->winding_down)
         executor_wind_down_step(x);
     else
-        executor_look_at_all(x);
+        executor_reconcile_all(x);
 }
 
 static void look_at_group_of(struct executor *x, uint64_t id)
@@ -115,7 +115,7 @@ void executor_set_incarnation(struct executor *x, uint64_t incarnation)
     executor_send_reports(x); /* The queued reports belong to the former incarnation. */
     x->incarnation = incarnation;
     if (incarnation != 0)
-        executor_look_at_all(x);
+        executor_reconcile_all(x);
 }
 
 void executor_terminate_all(struct executor *x)

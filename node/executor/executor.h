@@ -57,7 +57,7 @@ bool executor_give_up_starts(struct executor *x);
 /* A command was applied: look at what it has changed. */
 void executor_on_command(struct executor *x);
 /* Look at all resources, for example after the whole state was replaced. */
-void executor_look_at_all(struct executor *x);
+void executor_reconcile_all(struct executor *x);
 
 /* End everything that the monitor runs; executor_is_idle() tells when that is done. */
 void executor_terminate_all(struct executor *x);

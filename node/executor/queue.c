@@ -84,7 +84,7 @@ static void queue_own_groups(struct executor *x)
             queue_pass(x, g->id, LOOK_GROUP);
 }
 
-void executor_look_at_all(struct executor *x)
+void executor_reconcile_all(struct executor *x)
 {
     struct local *l, *next;
 
@@ -125,7 +125,7 @@ static void queue_continuing_members(struct executor *x)
     for (const struct group *s = NULL; (s = cluster_next_set(executor_state(x), s)) != NULL;) {
         const struct group *member = group_member_on(s, x->self);
 
-        if (member != NULL && member_continuing(member) != NULL)
+        if (member != NULL && member_continuing_copy(member) != NULL)
             queue_pass(x, member->id, LOOK_GROUP);
     }
 }

@@ -120,7 +120,7 @@ static bool copy_is_stuck(struct executor *x, const struct resource *r)
     if (l == NULL || l->obstacle == NULL)
         return false;
     struct arena a = {0};
-    const struct type *agent = member_kept(executor_state(x), copy->type, &a);
+    const struct type *agent = family_member_from_state(executor_state(x), copy->type, &a);
     uint32_t limit_ms = agent != NULL ? timeout_of(agent, copy, "DemoteTimeout") : 0;
     bool waits = clock_boot_ms() - l->since_ms < limit_ms;
 
@@ -141,7 +141,7 @@ static void order_or_hold(struct executor *x, struct local *l, const struct reso
     }
     /* After its maintenance the provider is soon either found or Failed. */
     local_set_held(x, l, ailing != NULL || (provider_is_ending(x, r) && !copy_is_stuck(x, r)));
-    if (l->held || resource_is_held(r) || executor_copy_is_ending(x, r))
+    if (l->held || resource_waits_for_step(r) || executor_copy_is_ending(x, r))
         l->idle = !local_may_run(l);
     else
         executor_order_online(x, l, r);
@@ -326,7 +326,7 @@ static void while_offline_pending(struct executor *x, struct local *l, const str
         return;
     }
     if (l->operation != r->operation) {
-        if ((l->ordered != r->operation || l->ordered_online) && !resource_is_held(r))
+        if ((l->ordered != r->operation || l->ordered_online) && !resource_waits_for_step(r))
             executor_order_offline(x, l, r);
         return;
     }
@@ -547,7 +547,7 @@ void executor_reconcile(struct executor *x, uint64_t id)
         report_repair(x, r);
         report_end_of_continuation(x, r);
         keep_suspension(x, r);
-        if (copy_owes_notification(r))
+        if (copy_needs_notification(r))
             executor_notify(x, local_get(x, id), r);
         executor_follow_partner(x, r);
     }

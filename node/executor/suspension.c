@@ -19,7 +19,7 @@ static bool needs_only_guarded_roles(const struct group *g, const struct group_d
     for (unsigned i = 0; i < g->resource_count; i++) {
         const struct resource *original = promotion_original(g->resources[i]);
 
-        if (original != NULL && !resource_guards_role(original))
+        if (original != NULL && !resource_fences_old_primary(original))
             return false;
     }
     return d->kind != GROUP_DEPENDENCY_SAME_NODE;

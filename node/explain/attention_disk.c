@@ -57,7 +57,7 @@ static void check_group_disks(const struct finder *f, const struct group *g,
         if (!disk_verdict_applies(g->resources[i]))
             continue;
         if (!has_hosts)
-            disk_hosts_find(f->facts->cluster, f->facts->predictions, g, &hosts);
+            disk_find_possible_owners(f->facts->cluster, f->facts->predictions, g, &hosts);
         has_hosts = true;
         for (unsigned k = 0; k < hosts.count; k++) {
             const struct disk_verdict d = disk_verdict_on(&hosts, g->resources[i], k);

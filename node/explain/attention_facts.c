@@ -40,9 +40,9 @@ static struct member_facts facts_of_member(const struct view *v, uint32_t id, st
         m.deviant = replica_is_deviant(v->replica, id);
         m.refused = view_node_refused(v, n);
         m.trouble = self_report_trouble_of(v->exposure, n);
-        m.exposed = self_report_of(v->exposure, n);
+        m.exposed = self_report_exposure_of(v->exposure, n);
         for (const struct node *o = NULL; (o = cluster_next_node(v->cluster, o)) != NULL;)
-            if (m.misses == NULL && self_report_misses(v->exposure, n, o))
+            if (m.misses == NULL && self_report_cannot_reach(v->exposure, n, o))
                 m.misses = o->name;
     }
     return m;
@@ -96,7 +96,7 @@ static struct attention_facts gather_current_facts(const struct view *v, uint64_
     struct attention_facts facts = {
         .cluster = v->cluster,
         .now_ms = now_ms,
-        .quorum = quorum_stands(v),
+        .quorum = quorum_is_present(v),
         .stalled = quorum_is_stalled(v),
         .as_of_ms = view_copy_as_of_ms(v),
         .has_data = view_copy_has_data(v),

@@ -119,7 +119,7 @@ static bool is_offline_but_should_run(const struct finder *f, struct finding *fo
 
     found->cause = g->why.cause;
     found->since_ms = g->since_ms;
-    return g->state == GROUP_OFFLINE && group_should_run(g) && !member_stands_by(g) &&
+    return g->state == GROUP_OFFLINE && group_should_run(g) && !member_waits_as_standby(g) &&
            !may_still_run(f, g) && !badge_is_stopped_with_cluster(f->facts->cluster, g);
 }
 
@@ -161,7 +161,8 @@ static void describe_awaited_primary(const struct finder *f, const struct fold *
         "bring %s back; to promote another copy, and lose the writes that it lacks, run "
         "`holdfast attribute set%s %s`",
         last->name,
-        cluster_attribute_for(c, node, name, ATTRIBUTE_REBOOT) != NULL ? " --temporary" : "",
+        cluster_attribute_with_lifetime(c, node, name, ATTRIBUTE_REBOOT) != NULL ? " --temporary"
+                                                                                 : "",
         shell_operand_with(arena_printf(f->a, "%s=%lld", name, (long long)score), "--node",
                            cluster_node(c, node)->name)
             .text);
@@ -309,7 +310,7 @@ static bool is_queued(const struct finder *f, struct finding *found)
     (void)f;
     found->cause = op->wait;
     found->since_ms = op->since_ms;
-    return !member_stands_by(found->group) && op->queued;
+    return !member_waits_as_standby(found->group) && op->queued;
 }
 
 static void describe_queued(const struct finder *f, const struct fold *fold,

@@ -8,7 +8,7 @@
 static bool is_pending_too_long(const struct finder *f, struct finding *found)
 {
     found->since_ms = found->group->since_ms;
-    return badge_is_late(found->group, f->facts->now_ms);
+    return badge_is_pending_too_long(found->group, f->facts->now_ms);
 }
 
 /* Return whether `g` has been Pending since `at_ms`, but for the moments between failed tries. */
@@ -33,7 +33,7 @@ static bool is_slow_to_start(const struct finder *f, struct finding *found)
     uint64_t now_ms = f->facts->now_ms;
 
     found->since_ms = g->since_ms;
-    return badge_is_just_pending(g) && !badge_is_late(g, now_ms) &&
+    return badge_is_just_pending(g) && !badge_is_pending_too_long(g, now_ms) &&
            badge_sign_when_late(g) == SIGN_CRITICAL &&
            (op->instructions_len == 0 || op->kind != OPERATION_MOVE || op->target == g->owner) &&
            now_ms >= SLOW_MS && is_pending_since(g, now_ms - SLOW_MS);

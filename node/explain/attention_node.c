@@ -276,7 +276,7 @@ static void check_health(const struct finder *f, const struct member_facts *m, c
     bool is_vacant = is_down && n->disk[0] == '\0';
     /* The state alone chooses among these three kinds. Not every node learns of a failed start, and
      * nodes that disagreed would keep clearing each other's alerts. */
-    bool is_planned = badge_is_off_as_planned(n);
+    bool is_planned = badge_is_off_for_maintenance(n);
 
     if (is_vacant)
         report_must_rejoin(f, m, n);

@@ -24,14 +24,14 @@ static bool lacks_copies(const struct finder *f, struct finding *found)
                    set->members[i]->state == GROUP_PARTIAL_ONLINE;
     found->cause = CAUSE_COPY_NEEDED;
     found->since_ms = set->since_ms;
-    return running < set_census(set).expected;
+    return running < set_state_summary(set).expected;
 }
 
 static void describe_missing_copies(const struct finder *f, const struct fold *fold,
                                     struct attention_item *item)
 {
     const struct group *set = fold->oldest.group;
-    struct set_census census = set_census(set);
+    struct set_state_summary census = set_state_summary(set);
 
     if (set->state != GROUP_PARTIAL_ONLINE)
         item->severity = SEVERITY_CRITICAL;
@@ -118,7 +118,7 @@ static bool is_score_due(const struct finder *f, const struct resource *copy)
     uint64_t grace_ms = GRACE_MS + (copy_has_report(f->facts->cluster, copy) ? 0 : 2 * check_ms);
 
     return resource_visible_state(p) == RESOURCE_ONLINE &&
-           f->facts->now_ms >= view_telling_copy(p)->since_ms + grace_ms &&
+           f->facts->now_ms >= view_most_urgent_copy(p)->since_ms + grace_ms &&
            f->facts->now_ms >= copy->since_ms + grace_ms;
 }
 
@@ -144,7 +144,7 @@ static void describe_missing_score(const struct finder *f, const struct fold *fo
     const struct resource *copy = find_standby_without_score(f, fold->oldest.group);
     const char *status = cluster_attribute(f->facts->cluster, copy->group->owner,
                                            arena_printf(f->a, "%s-status", copy->original->name));
-    bool is_last = copy_count_peers(copy) < 2;
+    bool is_last = copy_count_other_promotable(copy) < 2;
 
     if (is_last)
         item->severity = SEVERITY_CRITICAL;

@@ -184,11 +184,11 @@ void forecast_make(struct cluster *copy, const struct lacks *lacks, uint32_t id,
                                    .changed = on_change,
                                    .data = &watched_groups},
                            .lacks = lacks_with_refusals(lacks, copy)};
-    struct command cmd = prediction_node_down(n);
+    struct command cmd = prediction_node_down_command(n);
     struct reply reply;
 
     *ret = (struct forecast){.node = id, .in_maintenance = cluster_in_maintenance(copy)};
-    prediction_play(&p, copy, &cmd, 1, &reply);
+    prediction_simulate(&p, copy, &cmd, 1, &reply);
     ret->fencing = p.losses[0].step;
     ret->devices_fail = p.losses[0].devices_fail;
     if (ret->fencing == FENCING_STEP_BY_HAND) {
@@ -196,11 +196,11 @@ void forecast_make(struct cluster *copy, const struct lacks *lacks, uint32_t id,
         if (ret->held.count > 0) /* The other groups do not wait for the confirmation. */
             record_waits(copy, &watched_groups);
         cmd = (struct command){.kind = COMMAND_FENCE_CONFIRM, .name = n->name};
-        prediction_play(&p, copy, &cmd, 1, &reply);
+        prediction_simulate(&p, copy, &cmd, 1, &reply);
     }
     record_waits(copy, &watched_groups);
     p.how.horizon_ms = REHEARSAL_HORIZON_MS;
-    prediction_play(&p, copy, NULL, 0, NULL);
+    prediction_simulate(&p, copy, NULL, 0, NULL);
     for (size_t i = 0; i < watched_groups.count; i++)
         decide_fate(copy, &watched_groups.all[i], a, ret);
     prediction_release(&p);

@@ -37,7 +37,8 @@ struct group_trace *group_traces_find(const struct group_traces *t, uint64_t id)
     return low < t->count && t->all[low].id == id ? &t->all[low] : NULL;
 }
 
-void group_traces_note(const struct group_traces *t, const struct cluster *c, const struct event *e)
+void group_traces_add_event(const struct group_traces *t, const struct cluster *c,
+                            const struct event *e)
 {
     const uint64_t parts[] = {e->id, e->node, (uint64_t)e->to, (uint64_t)e->cause};
     const struct resource *r;

@@ -26,7 +26,7 @@ void group_traces_release(struct group_traces *t);
 /* Get the trace of group `id`; NULL: the dry run has created it. */
 struct group_trace *group_traces_find(const struct group_traces *t, uint64_t id);
 /* Add the change `e`, which has just been made in `c`, to its trace. */
-void group_traces_note(const struct group_traces *t, const struct cluster *c,
-                       const struct event *e);
+void group_traces_add_event(const struct group_traces *t, const struct cluster *c,
+                            const struct event *e);
 
 #endif

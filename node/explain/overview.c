@@ -162,7 +162,7 @@ static void gather_tiles(struct overview *o)
         struct badge badge = badge_of_group(o->view, g, o->facts.quorum, &o->arena);
         struct crash_loop streak;
 
-        if (badge.sign == SIGN_BUSY && badge_is_late(g, o->facts.now_ms))
+        if (badge.sign == SIGN_BUSY && badge_is_pending_too_long(g, o->facts.now_ms))
             badge.sign = badge_sign_when_late(g);
         if (badge.sign == SIGN_OFF && badge_maintenance_is_overdue(g, o->facts.now_ms))
             badge.sign = SIGN_WARNING;

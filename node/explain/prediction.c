@@ -11,7 +11,7 @@ const char *fencing_step_name(enum fencing_step step)
     return names[step];
 }
 
-struct command prediction_node_down(const struct node *n)
+struct command prediction_node_down_command(const struct node *n)
 {
     struct command cmd = {.kind = COMMAND_NODE_DOWN,
                           .node_down = {.node = n->id,
@@ -85,7 +85,7 @@ static void simulate_leader_command(struct prediction *p, struct cluster *copy,
 
 /* ---------------------------------------------------------------- fencing */
 
-const struct node_loss *prediction_loss(const struct prediction *p, uint32_t id)
+const struct node_loss *prediction_find_loss(const struct prediction *p, uint32_t id)
 {
     for (unsigned i = 0; i < p->loss_count; i++)
         if (p->losses[i].node == id)
@@ -96,7 +96,7 @@ const struct node_loss *prediction_loss(const struct prediction *p, uint32_t id)
 /* Note a loss before it is applied, since a new fencing erases the failure of the last. */
 static void record_node_loss(struct prediction *p, const struct node *n)
 {
-    if (n == NULL || n->state == NODE_DOWN || prediction_loss(p, n->id) != NULL)
+    if (n == NULL || n->state == NODE_DOWN || prediction_find_loss(p, n->id) != NULL)
         return;
     p->losses[p->loss_count++] = (struct node_loss){
         .node = n->id,
@@ -144,9 +144,9 @@ static void simulate_fencing(struct prediction *p, struct cluster *copy, struct 
         loss->step = FENCING_STEP_BY_HAND;
 }
 
-struct rehearsal_result prediction_play(struct prediction *p, struct cluster *copy,
-                                        const struct command *commands, unsigned count,
-                                        struct reply *ret_replies)
+struct rehearsal_result prediction_simulate(struct prediction *p, struct cluster *copy,
+                                            const struct command *commands, unsigned count,
+                                            struct reply *ret_replies)
 {
     struct rehearsal how = instant_dry_run(p);
     unsigned first_loss = p->loss_count;

@@ -36,14 +36,14 @@ struct prediction {
 };
 
 /* Get the command by which a leader would declare `n` down if `n` fell silent now. */
-struct command prediction_node_down(const struct node *n);
+struct command prediction_node_down_command(const struct node *n);
 /* Run `commands` on `copy`, as rehearse() does. The nodes that `commands` take down are fenced
  * before time passes. The applied commands are deducted from `how.commands_max`. */
-struct rehearsal_result prediction_play(struct prediction *p, struct cluster *copy,
-                                        const struct command *commands, unsigned count,
-                                        struct reply *ret_replies);
+struct rehearsal_result prediction_simulate(struct prediction *p, struct cluster *copy,
+                                            const struct command *commands, unsigned count,
+                                            struct reply *ret_replies);
 /* Get the loss of node `id`; NULL: no command has taken it down. */
-const struct node_loss *prediction_loss(const struct prediction *p, uint32_t id);
+const struct node_loss *prediction_find_loss(const struct prediction *p, uint32_t id);
 /* Get sentences about the fencing in `loss`; NULL: there is none. */
 const char *prediction_fencing_text(const struct cluster *c, const struct node_loss *loss,
                                     struct arena *a);

@@ -62,7 +62,7 @@ static enum danger danger_of(const struct forecast *f)
 
 static void gather_node_risks(const struct view *v, const struct forecasts *f, struct risks *ret)
 {
-    ret->quorum = quorum_stands(v);
+    ret->quorum = quorum_is_present(v);
     for (const struct node *n = cluster_next_node(v->cluster, NULL); n != NULL;
          n = cluster_next_node(v->cluster, n)) {
         struct node_risk *r = &ret->of[ret->count++];
@@ -72,12 +72,12 @@ static void gather_node_risks(const struct view *v, const struct forecasts *f, s
                                 ret->quorum && n->state != NODE_DOWN,
                                 DANGER_NONE,
                                 &no_forecast,
-                                quorum_needs_takeover(v, UINT64_C(1) << (r - ret->of)),
+                                quorum_needs_witness_takeover(v, UINT64_C(1) << (r - ret->of)),
                                 NULL};
         if (!r->can_be_lost)
             continue;
         if (consensus_role_of(v->consensus, n->id, &role) && role == CONSENSUS_VOTER &&
-            !quorum_outlives(v, UINT64_C(1) << (r - ret->of))) {
+            !quorum_survives_loss(v, UINT64_C(1) << (r - ret->of))) {
             r->danger = DANGER_STOPS_ALL;
             continue;
         }
@@ -115,7 +115,7 @@ static void gather_disk_risks(const struct view *v, const struct group *g, struc
         if (!disk_verdict_applies(g->resources[i]))
             continue;
         if (!has_hosts)
-            disk_hosts_find(v->cluster, standby_predictions(v->standby), g, &hosts);
+            disk_find_possible_owners(v->cluster, standby_predictions(v->standby), g, &hosts);
         has_hosts = true;
         for (unsigned k = 0; k < hosts.count; k++) {
             const struct disk_verdict d = disk_verdict_on(&hosts, g->resources[i], k);

@@ -23,7 +23,8 @@
  */
 static struct claim claim_from_property(const char *type, const struct property *p)
 {
-    return claim_of(type, p != NULL && p->type == PROPERTY_SZ && p->text_len > 0 ? p->text : "");
+    return claim_from_text(type,
+                           p != NULL && p->type == PROPERTY_SZ && p->text_len > 0 ? p->text : "");
 }
 
 static bool has_same_claim(const struct resource *r, const struct claim *claim)

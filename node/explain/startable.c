@@ -148,7 +148,7 @@ uint32_t startable_check(const struct cluster *c, const struct command *cmd, str
     const char *name = r != NULL ? r->type : cmd->settings.type;
     if (is_loopback_demo_address(c, cmd, name))
         return 0;
-    const struct type *member = member_kept(c, name, &a);
+    const struct type *member = family_member_from_state(c, name, &a);
     const struct type *t = member != NULL ? member : type_find(name);
     const char *fault =
         t != NULL ? newly_introduced_fault(t, r, &cmd->settings.properties, &a) : NULL;

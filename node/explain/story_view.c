@@ -87,7 +87,7 @@ static void write_story(const struct view *v, const struct story *story, bool qu
     struct story_text t = story_text_of(story, &a);
 
     select_worst_effects(v, story, quorum, lines, shown, &a);
-    if (shown > 0 && lines[0].badge.sign < t.sign && !sign_is_as_wanted(lines[0].badge.sign))
+    if (shown > 0 && lines[0].badge.sign < t.sign && !sign_is_as_desired(lines[0].badge.sign))
         t.sign = lines[0].badge.sign;
     sink_map_begin(s);
     sink_kv_uint(s, "id", story->id);

@@ -137,7 +137,7 @@ static unsigned parameters_of(const struct fence_device *d, const struct fence_i
     unsigned count = 0;
 
     for (unsigned i = 0; i < d->value_count; i++)
-        if (!fence_value_is_ours(d->values[i].name))
+        if (!fence_value_is_for_cluster(d->values[i].name))
             ret[count++] = (struct fence_parameter){d->values[i].name, d->values[i].value};
     if (item->plug[0] != '\0') {
         /* Older agents call the outlet `port`, newer ones `plug`: pass both. They come last, so

@@ -56,7 +56,7 @@ void background_file_write(struct background_file *f, const char *text)
     free(f->next);
     f->next = xstrdup(text);
     pthread_mutex_unlock(&f->lock);
-    background_task_ask(f->writer);
+    background_task_request(f->writer);
 }
 
 void background_file_close(struct background_file *f)

@@ -20,7 +20,7 @@ void divergence_retry_open(struct divergence_retry *d, const char *dir)
     free(text);
 }
 
-bool divergence_retry_raise(struct divergence_retry *d, uint64_t position)
+bool divergence_retry_record(struct divergence_retry *d, uint64_t position)
 {
     char text[32];
 
@@ -31,7 +31,7 @@ bool divergence_retry_raise(struct divergence_retry *d, uint64_t position)
     return small_file_write(d->dir, "doubted", text) == 0;
 }
 
-void divergence_retry_settle(struct divergence_retry *d, uint64_t position)
+void divergence_retry_clear(struct divergence_retry *d, uint64_t position)
 {
     if (d->position == 0 || position < d->position)
         return;

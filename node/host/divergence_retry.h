@@ -23,8 +23,8 @@ struct divergence_retry {
 void divergence_retry_open(struct divergence_retry *d, const char *dir);
 /* Record a divergence at `position`. Returns whether the node may restart from its disk; false if
  * it has already done so after a divergence, or if the file cannot be written. */
-bool divergence_retry_raise(struct divergence_retry *d, uint64_t position);
+bool divergence_retry_record(struct divergence_retry *d, uint64_t position);
 /* Forget the divergence, because the majority has confirmed the replica at `position`. */
-void divergence_retry_settle(struct divergence_retry *d, uint64_t position);
+void divergence_retry_clear(struct divergence_retry *d, uint64_t position);
 
 #endif

@@ -17,7 +17,7 @@ __attribute__((visibility("default"))) int sched_yield(void)
     return 0;
 }
 
-void loop_priority_take(void)
+void loop_priority_raise(void)
 {
     const struct sched_param none = {0};
 

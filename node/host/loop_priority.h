@@ -11,6 +11,6 @@
 #define HOLDFAST_NODE_HOST_LOOP_PRIORITY_H
 
 /* Raise the priority of the calling thread. */
-void loop_priority_take(void);
+void loop_priority_raise(void);
 
 #endif

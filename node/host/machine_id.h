@@ -1,6 +1,6 @@
 /* Identifies the machine and the directory of this node. With these ids the state machine can
  * distinguish a node that was restarted from one whose data directory was moved to another machine
- * (groupmgr/commands/nodes/former_life.c). */
+ * (groupmgr/commands/nodes/former_incarnation.c). */
 #ifndef HOLDFAST_NODE_HOST_MACHINE_ID_H
 #define HOLDFAST_NODE_HOST_MACHINE_ID_H
 

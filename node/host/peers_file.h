@@ -1,5 +1,5 @@
 /* A file with the addresses of the other members, for programs on this machine that do not have the
- * state: the supervisor of a daemon that is gone (farewell.h).
+ * state: the supervisor of a daemon that is gone (exit_and_restart_notices.h).
  *
  *   DATA/peers   "ID ADDRESS NAME", a line for each member but this one
  *   DATA/self    that line for this member, and "LEVEL WITNESS CLUSTER", for `holdfastd --check`

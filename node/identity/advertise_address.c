@@ -78,7 +78,7 @@ static bool try_join_addresses(struct search *s)
     return found;
 }
 
-uint32_t advertise_address_look(struct config *c, char **ret_why)
+uint32_t advertise_address_find(struct config *c, char **ret_why)
 {
     struct search s = {.config = c};
 

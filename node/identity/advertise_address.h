@@ -13,7 +13,7 @@
 /* Fill c->reached; its host is "" if c->listen is enough. Returns 0, or ERROR_HOST_UNREACHABLE with
  * *ret_why (to free) while there is no route to any other node. May block for two seconds for each
  * node that cannot be looked up. */
-uint32_t advertise_address_look(struct config *c, char **ret_why);
+uint32_t advertise_address_find(struct config *c, char **ret_why);
 
 #define ADVICE_ALL_ADDRESSES                                                                    \
     "If the addresses of all nodes have changed, list the new ones as `peers` in every node's " \

@@ -40,7 +40,7 @@ struct join_attempt {
  * whether that matters: an open cluster refuses no certificate. */
 static char *certificate_problem(const struct join_attempt *k, const struct tls_peer *member)
 {
-    char *own = tls_own_fault(keyring_own(k->keyring)), *text = NULL;
+    char *own = tls_own_certificate_fault(keyring_own(k->keyring)), *text = NULL;
 
     if (own != NULL)
         text = xasprintf("this node's CA does not validate the node's own certificate: %s", own);
@@ -65,7 +65,7 @@ static void write_request(const struct join_attempt *k, const struct tls_peer *m
     if (member != NULL) {
         char *marker = small_file_read(c->data_dir, "rejoin");
 
-        proof_sink_pairs(&k->credential, member, s);
+        proof_write_response(&k->credential, member, s);
         sink_kv_bool(s, "replace", marker != NULL);
         free(marker);
     }

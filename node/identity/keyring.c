@@ -142,7 +142,7 @@ static bool may_accept_list(const struct keyring *k, struct key_version version,
            (version.epoch == l->version.epoch && !k->only_marker_is_secured);
 }
 
-void keyring_yield(struct keyring *k, const struct cluster *c)
+void keyring_adopt_state(struct keyring *k, const struct cluster *c)
 {
     struct key_list *next = xmalloc(sizeof *next);
 
@@ -151,13 +151,13 @@ void keyring_yield(struct keyring *k, const struct cluster *c)
     free(next);
 }
 
-void keyring_follow(struct keyring *k, const struct cluster *c)
+void keyring_update_from_state(struct keyring *k, const struct cluster *c)
 {
     if (may_accept_list(k, key_version_of(c), cluster_is_secured(c)))
-        keyring_yield(k, c);
+        keyring_adopt_state(k, c);
 }
 
-void keyring_dismiss(struct keyring *k, uint32_t id)
+void keyring_drop_departed(struct keyring *k, uint32_t id)
 {
     key_list_retire(&k->now.list, id);
     keyring_changed(k);
@@ -205,7 +205,8 @@ void keyring_take_list(struct keyring *k, const struct tls_peer *peer, const str
     free(received);
 }
 
-void keyring_hear_leader(struct keyring *k, const struct tls_peer *peer, const struct value *list)
+void keyring_on_leader_list(struct keyring *k, const struct tls_peer *peer,
+                            const struct value *list)
 {
     const struct key_list *l = &k->now.list;
 
@@ -219,7 +220,7 @@ void keyring_hear_leader(struct keyring *k, const struct tls_peer *peer, const s
     for (unsigned i = l->count; i-- > 0;)
         if (l->entries[i].standing == KEY_DEPARTING &&
             key_list_find(received, l->entries[i].node) == NULL)
-            keyring_dismiss(k, l->entries[i].node);
+            keyring_drop_departed(k, l->entries[i].node);
     free(received);
 }
 
@@ -347,7 +348,7 @@ uint32_t keyring_open(const struct config *config, struct keyring **ret, char **
     return 0;
 }
 
-struct keyring *keyring_peek(const struct config *config)
+struct keyring *keyring_open_read_only(const struct config *config)
 {
     struct keyring *k = NULL;
     char *why = NULL;

@@ -30,7 +30,7 @@ struct keyring;
 uint32_t keyring_open(const struct config *config, struct keyring **ret, char **ret_why);
 /* Read DATA/keys/ and change nothing, for a process that runs no daemon; blocks. Returns NULL if
  * the cluster is secured and the files are of no use. */
-struct keyring *keyring_peek(const struct config *config);
+struct keyring *keyring_open_read_only(const struct config *config);
 /* From now on write the files in a thread of `loop`. Until this call, each change blocks. */
 void keyring_start(struct keyring *k, uv_loop_t *loop);
 /* Call this once the loop has stopped: each change blocks again. */
@@ -42,7 +42,7 @@ void keyring_free(struct keyring *k); /* Once the loop has run. NULL is fine. */
 /* Have `changed` called after each change of the list, of the own key, or of being secured. */
 void keyring_watch(struct keyring *k, void (*changed)(void *data), void *data);
 /* Take the list of `c` if it is newer than the copy. */
-void keyring_follow(struct keyring *k, const struct cluster *c);
+void keyring_update_from_state(struct keyring *k, const struct cluster *c);
 
 struct tls_key *keyring_own(const struct keyring *k); /* Borrowed until the next change. */
 bool keyring_is_secured(const struct keyring *k);
@@ -63,11 +63,12 @@ const struct bytes *keyring_vouchers(const struct keyring *k);
  * it is. `peer` is NULL for a plain connection. `vouchers` are those that the peer sent, or NULL.
  * The sentence has its remedy, and is borrowed until the next call. An accepted connection is
  * checked again, without vouchers, after each change. */
-const char *keyring_refuse(struct keyring *k, uint32_t id, const struct tls_peer *peer,
-                           const struct value *vouchers);
+const char *keyring_check_peer(struct keyring *k, uint32_t id, const struct tls_peer *peer,
+                               const struct value *vouchers);
 /* Return whether a connection with node `id` is as a new one would be: TLS if that is possible, and
  * with the present keys at both ends. If not, its dialler replaces it while it still works. */
-bool keyring_is_fresh(const struct keyring *k, uint32_t id, const struct tls_peer *peer);
+bool keyring_connection_is_current(const struct keyring *k, uint32_t id,
+                                   const struct tls_peer *peer);
 /* Return whether the cluster is secured and node `id` was evicted, but may still be needed for a
  * majority. Such a node is accepted only for the Raft log and for rollback detection. */
 bool keyring_is_departing(const struct keyring *k, uint32_t id);
@@ -77,9 +78,10 @@ void keyring_try_tls(struct keyring *k, uint32_t id, bool on);
 
 /* Write the pairs of a map by which a node identifies itself: its vouchers, and the version of its
  * key list. */
-void keyring_write_claim(const struct keyring *k, struct sink *s);
-/* Return whether a caller that keyring_refuse() has refused, and that sent `claim`, has a key that
- * node `id` has replaced since. The caller's data directory is then older than a change of key. */
+void keyring_write_identity(const struct keyring *k, struct sink *s);
+/* Return whether a caller that keyring_check_peer() has refused, and that sent `claim`, has a key
+ * that node `id` has replaced since. The caller's data directory is then older than a change of
+ * key. */
 bool keyring_is_superseded(const struct keyring *k, uint32_t id, const struct tls_peer *peer,
                            const struct value *claim);
 /* Write the copy as a text, if `peer` has shown the key of a node; otherwise write nil. */
@@ -88,7 +90,8 @@ void keyring_write_list(const struct keyring *k, const struct tls_peer *peer, st
 void keyring_take_list(struct keyring *k, const struct tls_peer *peer, const struct value *list);
 /* As keyring_take_list(), for a list that the leader has sent. From a list of the same age, take
  * which evicted nodes are no longer needed. */
-void keyring_hear_leader(struct keyring *k, const struct tls_peer *peer, const struct value *list);
+void keyring_on_leader_list(struct keyring *k, const struct tls_peer *peer,
+                            const struct value *list);
 
 /* ---------------------------------------------------------- changing the key */
 
@@ -127,8 +130,8 @@ struct keyring_status keyring_status(const struct keyring *k);
 /* Write the keys to the disk, if they have changed or the last write has failed. */
 void keyring_flush(struct keyring *k);
 /* Replace the copy by the list of `c`, although that is not newer. */
-void keyring_yield(struct keyring *k, const struct cluster *c);
+void keyring_adopt_state(struct keyring *k, const struct cluster *c);
 /* Forget the key of the departing node `id`: raft's configuration no longer has it. */
-void keyring_dismiss(struct keyring *k, uint32_t id);
+void keyring_drop_departed(struct keyring *k, uint32_t id);
 
 #endif

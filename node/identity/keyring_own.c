@@ -50,7 +50,7 @@ static uint32_t load_or_make_key(const struct config *c, struct tls_key **ret, c
 
 static void warn_of_key_permissions(const struct config *c)
 {
-    char *exposure = c->tls.key != NULL ? tls_own_exposure(c->tls.key) : NULL;
+    char *exposure = c->tls.key != NULL ? tls_key_permission_warning(c->tls.key) : NULL;
 
     if (exposure != NULL)
         log_warn("keys", "%s", exposure);
@@ -61,7 +61,7 @@ static void warn_of_key_permissions(const struct config *c)
  * can be asked why it is alone. */
 void keyring_warn_of_certificate(const struct keyring *k)
 {
-    char *fault = tls_own_fault(k->now.own);
+    char *fault = tls_own_certificate_fault(k->now.own);
 
     if (fault != NULL)
         log_error("keys",
@@ -156,7 +156,7 @@ static void obtain_key_in_thread(uv_work_t *work)
 
     r->code = load_or_make_key(r->keyring->config, &r->key, &r->why);
     /* With a certificate that the others refuse, the node would lose its lease. */
-    char *fault = r->code == 0 ? tls_own_fault(r->key) : NULL;
+    char *fault = r->code == 0 ? tls_own_certificate_fault(r->key) : NULL;
     if (fault != NULL) {
         r->code = ERROR_INVALID_DATA;
         r->why =

@@ -33,7 +33,7 @@ static bool chain_leads_to(struct keyring *k, const void *chain, size_t len, uin
         reader.knows = is_key_of_entry;
         reader.data = (void *)e;
     }
-    return voucher_leads_to(chain, len, &reader, key, ret) && ret->node == id;
+    return voucher_chain_verify(chain, len, &reader, key, ret) && ret->node == id;
 }
 
 /* Get the node for which vouchers have led to `key`, even a departing one; 0: none. */
@@ -91,7 +91,7 @@ uint32_t keyring_node_of(const struct keyring *k, const struct key_id *key)
     return id != 0 && !keyring_is_departing(k, id) ? id : key_list_node_of(&k->now.list, key);
 }
 
-void keyring_write_claim(const struct keyring *k, struct sink *s)
+void keyring_write_identity(const struct keyring *k, struct sink *s)
 {
     const struct bytes *chain = &k->now.vouchers;
 
@@ -139,7 +139,8 @@ struct tls_key *keyring_key_for(const struct keyring *k, uint32_t id)
     return tls ? k->now.own : NULL;
 }
 
-bool keyring_is_fresh(const struct keyring *k, uint32_t id, const struct tls_peer *peer)
+bool keyring_connection_is_current(const struct keyring *k, uint32_t id,
+                                   const struct tls_peer *peer)
 {
     const struct key_entry *e = key_list_find(&k->now.list, id);
 
@@ -165,7 +166,7 @@ static bool admit_initial_member(struct keyring *k, uint32_t id, const struct tl
 
     for (unsigned i = 0; peer->subject != NULL && i < c->peer_count; i++) {
         if (peer_ids_claimable(&c->peers[i]) != id ||
-            !proof_is_vouched_as(peer, c->peers[i].name) ||
+            !proof_has_certified_name(peer, c->peers[i].name) ||
             !key_list_is_unclaimed(&k->now.list, id))
             continue;
         k->dirty = key_list_add(&k->now.list, &(struct key_entry){id, KEY_FOUNDER, {peer->key}}) ||
@@ -187,8 +188,8 @@ static const char *format_refusal(struct keyring *k, const char *format, ...)
     return k->refusal;
 }
 
-const char *keyring_refuse(struct keyring *k, uint32_t id, const struct tls_peer *peer,
-                           const struct value *vouchers)
+const char *keyring_check_peer(struct keyring *k, uint32_t id, const struct tls_peer *peer,
+                               const struct value *vouchers)
 {
     const struct key_entry *e = key_list_find(&k->now.list, id);
 

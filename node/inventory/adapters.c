@@ -109,7 +109,7 @@ static int netlink_dump_into(uint16_t type, size_t fixed_len,
     struct netlink_request request;
 
     netlink_init(&request, type, NLM_F_DUMP, &zeros, fixed_len);
-    return netlink_ask(&request, parse, out);
+    return netlink_transact(&request, parse, out);
 }
 
 /* Find the addresses of the node's own host. Debian gives the name of a machine the address

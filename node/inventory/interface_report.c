@@ -9,7 +9,7 @@
 #include "node/inventory/adapters.h"
 #include "node/inventory/neighbour_watch.h"
 #include "node/paths/paths.h"
-#include "node/paths/reach.h"
+#include "node/paths/reachability.h"
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
 
@@ -98,7 +98,7 @@ static void report_if_due(struct interface_report *r)
         bool is_probed = cluster_settings(state)->networks.len > 0 ||
                          neighbour_watch_probes_peers(r->neighbours, facts);
 
-        reach_complete(&r->reach, self, is_probed, facts);
+        reachability_fill_facts(&r->reach, self, is_probed, facts);
         neighbour_watch_fill_facts(r->neighbours, facts);
     }
     r->reach_has_changed = false;
@@ -140,7 +140,7 @@ static void on_probed(void *data)
 
     if (self == NULL || r->incarnation == 0)
         return;
-    reach_look(&r->reach, state, self, clock_boot_ms(), path_verdict_to, r);
+    reachability_update(&r->reach, state, self, clock_boot_ms(), path_verdict_to, r);
     r->reach_has_changed = true;
     report_if_due(r);
 }
@@ -152,7 +152,7 @@ void interface_report_on_paths(struct interface_report *r, const struct paths *p
 }
 
 /* Isolation alone is not enough: the firewall that holds up the report may be its only cause. */
-bool interface_report_is_owed(const struct interface_report *r)
+bool interface_report_has_unreported_outage(const struct interface_report *r)
 {
     const struct cluster *state = replica_cluster(r->replica);
     const struct node *self = cluster_node(state, r->self);
@@ -162,7 +162,7 @@ bool interface_report_is_owed(const struct interface_report *r)
         struct interface_facts facts = own->facts;
         bool is_known = facts.hearing == HEARING_NOTHING;
 
-        reach_complete(&r->reach, self, true, &facts);
+        reachability_fill_facts(&r->reach, self, true, &facts);
         neighbour_watch_fill_facts(r->neighbours, &facts);
         if (!facts.is_isolated || facts.hearing != HEARING_NOTHING || is_known)
             continue;

@@ -28,8 +28,8 @@ void interface_report_on_state(struct interface_report *r, uint64_t incarnation)
 /* Call this once a second while there are several networks. */
 void interface_report_on_paths(struct interface_report *r, const struct paths *paths);
 /* Return whether a floating IP runs here on an interface that receives no traffic, and the state
- * does not say so yet. Only this node can know that: see node/lease/hearing.h. */
-bool interface_report_is_owed(const struct interface_report *r);
+ * does not say so yet. Only this node can know that: see node/lease/lag_tracker.h. */
+bool interface_report_has_unreported_outage(const struct interface_report *r);
 struct neighbour_watch *
 interface_report_neighbours(const struct interface_report *r); /* Borrowed. */
 

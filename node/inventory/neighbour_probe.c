@@ -99,13 +99,14 @@ static bool table_read(struct table *t, bool with_gateway)
     struct netlink_request r;
 
     netlink_init(&r, RTM_GETLINK, 0, &link, sizeof link);
-    if (netlink_ask(&r, parse_link, t) != 0)
+    if (netlink_transact(&r, parse_link, t) != 0)
         return false;
     netlink_init(&r, RTM_GETROUTE, NLM_F_DUMP, &routes, sizeof routes);
     if (with_gateway)
-        (void)netlink_ask(&r, parse_route, t); /* If it fails, the gateway is a plain neighbour. */
+        (void)netlink_transact(&r, parse_route,
+                               t); /* If it fails, the gateway is a plain neighbour. */
     netlink_init(&r, RTM_GETNEIGH, NLM_F_DUMP, &neighbours, sizeof neighbours);
-    int error = netlink_ask(&r, parse_neighbour, t);
+    int error = netlink_transact(&r, parse_neighbour, t);
     return error == 0 || error == EINTR;
 }
 
@@ -143,7 +144,7 @@ static void probe_neighbour(struct neighbour_probe *p, const struct table *t,
         return;
     netlink_init(&r, RTM_NEWNEIGH, fixed.ndm_flags != 0 ? NLM_F_CREATE : 0, &fixed, sizeof fixed);
     netlink_add(&r, NDA_DST, n->address.bytes, t->address_len);
-    p->has_failed |= netlink_ask(&r, NULL, NULL) == EPERM;
+    p->has_failed |= netlink_transact(&r, NULL, NULL) == EPERM;
 }
 
 /* A floating IP on another node has that node's hardware address. */

@@ -11,7 +11,7 @@
 #define HOLDFAST_NODE_INVENTORY_NEIGHBOUR_WATCH_H
 
 #include "node/inventory/adapters.h"
-#include "node/paths/reach.h"
+#include "node/paths/reachability.h"
 
 enum { NEIGHBOUR_RANK_MAX = 12 }; /* The witness's key can hold 15. */
 
@@ -40,7 +40,7 @@ bool neighbour_watch_probes_peers(const struct neighbour_watch *h,
 /* Get whether an interface of another node answers; PATH_UNUSED if it is not probed here. */
 enum path_verdict neighbour_watch_verdict(const struct neighbour_watch *h,
                                           const struct net_interface *to);
-/* Set `hearing` in the facts that this node is to report, after reach_complete(). */
+/* Set `hearing` in the facts that this node is to report, after reachability_fill_facts(). */
 void neighbour_watch_fill_facts(const struct neighbour_watch *h, struct interface_facts *facts);
 /* Rate how well clients can reach this node; 0: it has no link. The probes for that begin with the
  * first call, and end some seconds after the last one. */

@@ -368,7 +368,7 @@ static void on_tick(uv_timer_t *timer)
 
 /* ---------------------------------------------------------- checks on request */
 
-void standby_expect(struct standby *s, uint64_t resource, bool lacks)
+void standby_recheck_if_different(struct standby *s, uint64_t resource, bool lacks)
 {
     struct checked_resource *j;
 

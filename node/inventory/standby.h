@@ -47,7 +47,7 @@ void standby_on_lacks(struct standby *s, uint32_t id, const struct value *params
 
 /* Pass on whether another check has found that this node `lacks` a prerequisite of `resource`. If
  * the last regular check disagrees, it is repeated soon. */
-void standby_expect(struct standby *s, uint64_t resource, bool lacks);
+void standby_recheck_if_different(struct standby *s, uint64_t resource, bool lacks);
 
 struct standby_clock {
     uint32_t against; /* The node from whose wall clock this one differs; 0: none. */
@@ -55,7 +55,7 @@ struct standby_clock {
 };
 /* Get the result of the last regular comparison on `node`. `s` may be NULL. */
 struct standby_clock standby_clock_of(const struct standby *s, uint32_t node);
-void standby_hurry_clock(struct standby *s); /* Compare within a second. */
+void standby_compare_clock_soon(struct standby *s); /* Compare within a second. */
 
 /* Write the node-independent part of the input for a check of `r`, which may be a draft. */
 void standby_write_question(const struct cluster *c, const struct resource *r, struct sink *s);

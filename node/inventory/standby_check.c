@@ -74,7 +74,7 @@ static bool may_create_prerequisites(const struct resource *r)
 }
 
 /* Return whether `r` depends on a program, directly or not, or has too many providers to check. */
-bool standby_has_maker(const struct resource *r)
+bool standby_depends_on_program(const struct resource *r)
 {
     const struct resource *seen[PROVIDERS_SEEN_MAX] = {r};
 
@@ -196,7 +196,7 @@ static void write_question(const struct cluster *c, const struct resource *r,
     sink_kv_str(s, "group", r->group->name);
     sink_kv_str(s, "resource", r->name);
     sink_kv_uint(s, "id", r->id);
-    sink_kv_bool(s, "has_maker", depth != STANDBY_WITHOUT_MAKERS && standby_has_maker(r));
+    sink_kv_bool(s, "has_maker", depth != STANDBY_STRICT && standby_depends_on_program(r));
     sink_kv_bool(s, "guards",
                  depth == STANDBY_REGULAR && standby_blocks_manual_start(r, self) &&
                      !cluster_is_released(c));
@@ -330,7 +330,7 @@ struct standby_check *standby_check_start_with_input(const struct standby_config
     const struct subprocess_plan plan = {
         .args = (char *[]){program, (char[]){"could-start"}, NULL},
         .input = &k->question,
-        .timeout_ms = value_is_true(question, "probe") ? PROBE_MS_MAX : DRIVER_PATIENCE_MS,
+        .timeout_ms = value_is_true(question, "probe") ? PROBE_MS_MAX : DRIVER_SILENCE_MS,
         .printed = on_printed,
         .done = on_done,
         .data = k};

@@ -18,15 +18,15 @@ bool standby_blocks_manual_start(const struct resource *r, uint32_t node);
 const char *standby_check_settings(const struct standby_config *config, const struct resource *r,
                                    struct arena *a);
 /* Return whether `r` depends on a program, which may create what a check misses. */
-bool standby_has_maker(const struct resource *r);
+bool standby_depends_on_program(const struct resource *r);
 
 enum standby_depth {
     STANDBY_REGULAR,
     /* The result may be a mere warning (resources/driver/standby_question.h), and is only for
      * callers with full access. */
     STANDBY_THOROUGH,
-    STANDBY_WITHOUT_MAKERS, /* A regular check that makes no allowance for standby_has_maker(). */
-    STANDBY_PROBE, /* A thorough question for the driver's probe(), not for could_start(). */
+    STANDBY_STRICT, /* A regular check that makes no allowance for standby_depends_on_program(). */
+    STANDBY_PROBE,  /* A thorough question for the driver's probe(), not for could_start(). */
 };
 /* Start a check of `r`. `done` is called once, later. */
 struct standby_check *standby_check_start(const struct standby_config *config,

@@ -53,7 +53,7 @@ void standby_compare_clock(struct standby *s)
     rpc_call(conn, "peer.clock", NULL, ANSWER_MS, on_answer, s);
 }
 
-void standby_hurry_clock(struct standby *s)
+void standby_compare_clock_soon(struct standby *s)
 {
     if (s->clock_asked == 0)
         s->clock_asked_ms = 0;

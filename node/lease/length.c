@@ -2,12 +2,13 @@
  * it waits for as the leader.
  *
  * At functional level 3 or above, the replicated state holds the lease length of each incarnation
- * of a node (groupmgr/commands/nodes/former_life.c). For an incarnation that began below that
- * level, the node reports the length once, by NODE_LIFE. Invariant: no lease that this incarnation
- * has at the time of the report, or gets later, is longer than the reported length. So a node
- * reports the longest lease that it was given, and from then on takes none that is longer. A daemon
- * that continues the incarnation of a former daemon does not know that daemon's leases, which may
- * be based on another lease_ms. So it reports the length only after any such lease has expired.
+ * of a node (groupmgr/commands/nodes/former_incarnation.c). For an incarnation that began below
+ * that level, the node reports the length once, by NODE_LIFE. Invariant: no lease that this
+ * incarnation has at the time of the report, or gets later, is longer than the reported length. So
+ * a node reports the longest lease that it was given, and from then on takes none that is longer. A
+ * daemon that continues the incarnation of a former daemon does not know that daemon's leases,
+ * which may be based on another lease_ms. So it reports the length only after any such lease has
+ * expired.
  *
  * Below level 3 the state has no place for a length, and each node goes by its own file. Nodes
  * whose files differ refuse each other, but still vote and lead. So each node respects the lengths

@@ -68,7 +68,7 @@ static void renew_through_log(struct pulse *p, uint64_t now)
         send_renewal(p, &r, e, leader);
 }
 
-/* Return whether this node has an unreported outcome: see hearing.h. A restarted daemon has one
+/* Return whether this node has an unreported outcome: see lag_tracker.h. A restarted daemon has one
  * until it has joined, but not while it replays a long log: that ends by itself. */
 static bool has_unreported_outcome(const struct pulse *p)
 {

@@ -12,8 +12,8 @@
  * sent renewal `seq` at its own time s may run resources until s + L, once it has seen the renewal
  * accepted. Every node notes the time a at which the pulse came to its log; a >= s. The leader
  * proposes NODE_DOWN no earlier than a + L (1 + drift). L is the length of that node's leases,
- * which the state has (groupmgr/commands/nodes/former_life.c). The log orders NODE_DOWN against
- * later renewals, and the state machine refuses NODE_DOWN if a renewal came first. So when
+ * which the state has (groupmgr/commands/nodes/former_incarnation.c). The log orders NODE_DOWN
+ * against later renewals, and the state machine refuses NODE_DOWN if a renewal came first. So when
  * NODE_DOWN is applied, s + L has passed on the node's own clock. s is the time of the request,
  * never of the reply: a reply may be late by any amount.
  *
@@ -22,7 +22,7 @@
  * asks to be told (RENEWAL_TELL). When the leader has applied the pulse, and the renewal was
  * accepted, it sends peer.renewed. The node then takes its lease as if it had applied the pulse
  * itself, from the time of that very request. Acceptance is a fact about the log, whichever node
- * tells it. But the node cannot act on commands that it does not see: node/lease/hearing.h.
+ * tells it. But the node cannot act on commands that it does not see: node/lease/lag_tracker.h.
  *
  * Elections may follow one another quickly and cost no lease: see lead_queue_renewal().
  *

@@ -76,7 +76,7 @@ static enum cause current_obstacle(const struct pulse *p)
 
 void pulse_note_vm_pause(struct pulse *p)
 {
-    uint64_t ms = pause_look(&p->pause);
+    uint64_t ms = vm_pause_poll(&p->pause);
 
     p->missed_ms += ms;
     if (ms != 0)

@@ -6,10 +6,10 @@
 #include "base/os/vm_pause.h"
 #include "consensus/consensus.h"
 #include "node/lease/direct.h"
-#include "node/lease/hearing.h"
+#include "node/lease/idle_log.h"
+#include "node/lease/lag_tracker.h"
 #include "node/lease/lapse.h"
 #include "node/lease/pulse.h"
-#include "node/lease/rest.h"
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
 
@@ -100,7 +100,7 @@ struct pulse {
         uint64_t seq, sent_ms;
     } sent[SENT_MAX]; /* Ring of the last ones. */
     unsigned sent_count;
-    uint64_t owing_ms; /* Since when this node owes (hearing.h); 0: it does not. */
+    uint64_t owing_ms; /* Since when this node owes (lag_tracker.h); 0: it does not. */
     uint64_t position; /* Entries applied at the last renewal. */
     bool has_warned;   /* The log says that this daemon is slow to join. */
     struct direct direct;
@@ -250,7 +250,7 @@ uint32_t renewal_flags_now(struct pulse *p, uint64_t now);
 
 /* -------------------------------------------------------------------- lead_pulses.c */
 
-/* Take a renewal for the next pulse, unless its node cannot act (hearing.h). If the renewal is
+/* Take a renewal for the next pulse, unless its node cannot act (lag_tracker.h). If the renewal is
  * late, propose a pulse at once, since its node's lease may be running out.
  *
  * Invariant: if the last accepted renewal of a node is older than a pulse and a half, and a new one

@@ -50,7 +50,7 @@ enum { FILE_BYTES = 20480 };
 _Static_assert(sizeof(struct page) <= FILE_BYTES, "room for all records");
 _Static_assert(sizeof(struct page) % sizeof(struct record) == 0, "the head is as long as one");
 
-struct mark_store {
+struct generation_store {
     char *dir;
     struct page *page;           /* All but `created_ns`. Loop thread writes, with `lock`. */
     bool is_copy;                /* Written like `page`. */
@@ -90,7 +90,7 @@ static const struct slot *newest_valid_slot(const struct record *r)
     return found;
 }
 
-static struct record *find_record(const struct mark_store *s, uint32_t id)
+static struct record *find_record(const struct generation_store *s, uint32_t id)
 {
     for (unsigned i = 0; i < GENERATION_RECORDS_MAX; i++)
         if (s->page->records[i].id == id)
@@ -98,7 +98,7 @@ static struct record *find_record(const struct mark_store *s, uint32_t id)
     return NULL;
 }
 
-static void touch_record(struct mark_store *s, const struct record *r)
+static void touch_record(struct generation_store *s, const struct record *r)
 {
     s->last_use[r - s->page->records] = ++s->use_counter;
 }
@@ -106,7 +106,7 @@ static void touch_record(struct mark_store *s, const struct record *r)
 /* Make a free record for node `id`. Reuse the least recently used record; first one that this
  * process has never used. Never reuse this node's own record: without its generation the other
  * nodes would take its directory for an old one. */
-static struct record *allocate_record(const struct mark_store *s, uint32_t id)
+static struct record *allocate_record(const struct generation_store *s, uint32_t id)
 {
     struct record *oldest = NULL;
     uint64_t oldest_seq = UINT64_MAX, oldest_use = UINT64_MAX;
@@ -128,19 +128,20 @@ static struct record *allocate_record(const struct mark_store *s, uint32_t id)
     return oldest;
 }
 
-bool mark_store_get(const struct mark_store *s, uint32_t id, struct mark_record *ret)
+bool generation_store_get(const struct generation_store *s, uint32_t id,
+                          struct generation_record *ret)
 {
     const struct record *r = find_record(s, id);
     const struct slot *slot = r != NULL ? newest_valid_slot(r) : NULL;
 
     if (slot == NULL)
         return false;
-    *ret = (struct mark_record){
+    *ret = (struct generation_record){
         .disk = slot->disk, .generation = slot->generation, .position = r->position};
     return true;
 }
 
-void generation_store_put(struct mark_store *s, uint32_t id, uint64_t disk,
+void generation_store_put(struct generation_store *s, uint32_t id, uint64_t disk,
                           const struct generation *generation)
 {
     struct record *r = find_record(s, id);
@@ -154,10 +155,10 @@ void generation_store_put(struct mark_store *s, uint32_t id, uint64_t disk,
     slot->check = slot_checksum(id, slot);
     pthread_mutex_unlock(&s->lock);
     touch_record(s, r);
-    background_task_ask(s->writer);
+    background_task_request(s->writer);
 }
 
-void generation_store_set_position(struct mark_store *s, uint32_t id,
+void generation_store_set_position(struct generation_store *s, uint32_t id,
                                    const struct log_position *position)
 {
     struct record *r = find_record(s, id);
@@ -170,20 +171,20 @@ void generation_store_set_position(struct mark_store *s, uint32_t id,
     pthread_mutex_lock(&s->lock);
     r->position = *position;
     pthread_mutex_unlock(&s->lock);
-    background_task_ask(s->writer);
+    background_task_request(s->writer);
 }
 
-uint64_t generation_store_origin(const struct mark_store *s)
+uint64_t generation_store_origin(const struct generation_store *s)
 {
     return s->page->origin;
 }
 
-void generation_store_set_origin(struct mark_store *s, uint64_t origin)
+void generation_store_set_origin(struct generation_store *s, uint64_t origin)
 {
     pthread_mutex_lock(&s->lock);
     s->page->origin = origin;
     pthread_mutex_unlock(&s->lock);
-    background_task_ask(s->writer);
+    background_task_request(s->writer);
 }
 
 /* -------------------------------------------------------------- to the file */
@@ -199,7 +200,7 @@ static uint64_t creation_time_ns(int fd)
     return (uint64_t)st.stx_btime.tv_sec * 1000000000 + st.stx_btime.tv_nsec;
 }
 
-static void snapshot_page(struct mark_store *s, uint64_t created_ns)
+static void snapshot_page(struct generation_store *s, uint64_t created_ns)
 {
     pthread_mutex_lock(&s->lock);
     memcpy(s->copy, s->page, sizeof *s->copy);
@@ -211,7 +212,7 @@ static void snapshot_page(struct mark_store *s, uint64_t created_ns)
 /* Write each record that has changed, with a call of its own. Each record lies within one sector,
  * so neither the end of this process nor a power cut leaves a record half written. Returns 0, or
  * the code of the first call that failed; its record is written again next time. */
-static uint32_t write_changes(struct mark_store *s)
+static uint32_t write_changes(struct generation_store *s)
 {
     enum { STEP = sizeof(struct record) };
     const uint8_t *now = (const uint8_t *)s->copy;
@@ -230,7 +231,7 @@ static uint32_t write_changes(struct mark_store *s)
 }
 
 /* Replace the file by a new one. Returns its descriptor, or -1: the former file is unchanged. */
-static int recreate_file(struct mark_store *s)
+static int recreate_file(struct generation_store *s)
 {
     char *path = xasprintf("%s/" FILE_NAME, s->dir),
          *tmp = xasprintf("%s/" FILE_NAME ".new", s->dir);
@@ -254,7 +255,7 @@ static int recreate_file(struct mark_store *s)
 }
 
 /* Switch to a new file. Returns false if it could not be made. */
-static bool switch_file(struct mark_store *s)
+static bool switch_file(struct generation_store *s)
 {
     int fd = recreate_file(s);
 
@@ -271,7 +272,7 @@ static bool switch_file(struct mark_store *s)
 /* Replace the file from time to time, so that its creation time soon differs from that in any
  * backup. If old content is then copied into this very file, the creation time stored in the
  * content differs from that of the file. */
-static void renew_file_if_due(struct mark_store *s)
+static void renew_file_if_due(struct generation_store *s)
 {
     uint64_t now = clock_boot_ms();
 
@@ -285,7 +286,7 @@ static void renew_file_if_due(struct mark_store *s)
 
 /* Write the file. If `ret_fd` is not NULL, it gets a descriptor of the file, which the caller syncs
  * and closes. */
-static uint32_t write_file(struct mark_store *s, int *ret_fd)
+static uint32_t write_file(struct generation_store *s, int *ret_fd)
 {
     pthread_mutex_lock(&s->writing);
     renew_file_if_due(s);
@@ -305,13 +306,13 @@ static void write_in_background(void *store)
     write_file(store, NULL);
 }
 
-void mark_store_renew(struct mark_store *s)
+void generation_store_renew(struct generation_store *s)
 {
     atomic_store(&s->must_renew, true);
-    background_task_ask(s->writer);
+    background_task_request(s->writer);
 }
 
-uint32_t mark_store_restore(struct mark_store *s)
+uint32_t generation_store_restore(struct generation_store *s)
 {
     pthread_mutex_lock(&s->writing);
     bool made = switch_file(s);
@@ -319,7 +320,7 @@ uint32_t mark_store_restore(struct mark_store *s)
     return made ? generation_store_sync(s) : ERROR_IO_DEVICE;
 }
 
-uint32_t generation_store_sync(struct mark_store *s)
+uint32_t generation_store_sync(struct generation_store *s)
 {
     int fd;
     uint32_t code = write_file(s, &fd);
@@ -333,17 +334,17 @@ uint32_t generation_store_sync(struct mark_store *s)
 
 /* --------------------------------------------------------------------- file */
 
-bool generation_store_is_copy(const struct mark_store *s)
+bool generation_store_is_copy(const struct generation_store *s)
 {
     return s->is_copy;
 }
 
-void generation_store_clear_copy(struct mark_store *s)
+void generation_store_clear_copy(struct generation_store *s)
 {
     pthread_mutex_lock(&s->lock);
     s->is_copy = false;
     pthread_mutex_unlock(&s->lock);
-    background_task_ask(s->writer);
+    background_task_request(s->writer);
 }
 
 static uint32_t read_file(int fd, struct page *ret)
@@ -369,7 +370,7 @@ static uint32_t read_file(int fd, struct page *ret)
                : ERROR_FILE_CORRUPT;
 }
 
-static void generation_store_release(struct mark_store *s)
+static void generation_store_release(struct generation_store *s)
 {
     if (s->fd >= 0)
         close(s->fd);
@@ -380,11 +381,11 @@ static void generation_store_release(struct mark_store *s)
     free(s);
 }
 
-uint32_t mark_store_open(const char *data_dir, uint32_t self, struct mark_store **ret,
-                         char **ret_why)
+uint32_t generation_store_open(const char *data_dir, uint32_t self, struct generation_store **ret,
+                               char **ret_why)
 {
     char *path = xasprintf("%s/%s", data_dir, FILE_NAME);
-    struct mark_store *s = xcalloc(1, sizeof *s);
+    struct generation_store *s = xcalloc(1, sizeof *s);
 
     s->self = self;
     s->dir = xstrdup(data_dir);
@@ -423,7 +424,7 @@ uint32_t mark_store_open(const char *data_dir, uint32_t self, struct mark_store 
     return 0;
 }
 
-void mark_store_close(struct mark_store *s)
+void generation_store_close(struct generation_store *s)
 {
     if (s == NULL)
         return;

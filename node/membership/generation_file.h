@@ -12,17 +12,17 @@
  * full size from the beginning, so it can be written on a full disk. A disk that hangs does not
  * block the loop.
  *
- * The simulation has no files: tests/sim/mark_store.c implements this header on the simulated
+ * The simulation has no files: tests/sim/generation_store.c implements this header on the simulated
  * machine, and says there how a directory is set back to a backup.
  *
- * Loop thread, except generation_store_sync() and mark_store_restore(). */
+ * Loop thread, except generation_store_sync() and generation_store_restore(). */
 #ifndef HOLDFAST_NODE_MEMBERSHIP_GENERATION_FILE_H
 #define HOLDFAST_NODE_MEMBERSHIP_GENERATION_FILE_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-struct mark_store;
+struct generation_store;
 
 struct generation {
     uint64_t count; /* 0: none. */
@@ -36,7 +36,7 @@ struct log_position {
     uint64_t term, index;
 };
 
-struct mark_record {
+struct generation_record {
     uint64_t disk; /* Digest of the directory's identity (data_dir.h). */
     struct generation generation;
     struct log_position position;
@@ -48,29 +48,30 @@ enum { GENERATION_RECORDS_MAX = 128 };
 
 /* Open the store. Returns 0, or a code with *ret_why (to free): ERROR_FILE_CORRUPT if the file is
  * damaged, or of another program. */
-uint32_t mark_store_open(const char *data_dir, uint32_t self, struct mark_store **ret,
-                         char **ret_why);
-void mark_store_close(struct mark_store *s); /* NULL is fine. */
+uint32_t generation_store_open(const char *data_dir, uint32_t self, struct generation_store **ret,
+                               char **ret_why);
+void generation_store_close(struct generation_store *s); /* NULL is fine. */
 
 /* Get what is known of node `id`; false: nothing. */
-bool mark_store_get(const struct mark_store *s, uint32_t id, struct mark_record *ret);
+bool generation_store_get(const struct generation_store *s, uint32_t id,
+                          struct generation_record *ret);
 /* Set a node's directory and generation. Its log position stays as it is. */
-void generation_store_put(struct mark_store *s, uint32_t id, uint64_t disk,
+void generation_store_put(struct generation_store *s, uint32_t id, uint64_t disk,
                           const struct generation *generation);
 /* Set how far a node's log reaches. No effect if nothing is known of the node, or if its log was
  * known to reach as far. */
-void generation_store_set_position(struct mark_store *s, uint32_t id,
+void generation_store_set_position(struct generation_store *s, uint32_t id,
                                    const struct log_position *position);
 
 /* Get the cluster's origin: consensus/storage/bootstrap_id.h. 0: not known. */
-uint64_t generation_store_origin(const struct mark_store *s);
-void generation_store_set_origin(struct mark_store *s, uint64_t origin);
+uint64_t generation_store_origin(const struct generation_store *s);
+void generation_store_set_origin(struct generation_store *s, uint64_t origin);
 
 /* Wait until all that was put is on the disk. From any thread; returns 0 or a code. */
-uint32_t generation_store_sync(struct mark_store *s);
+uint32_t generation_store_sync(struct generation_store *s);
 
 /* Write the file again after it has vanished. From any thread; returns 0 or a code. */
-uint32_t mark_store_restore(struct mark_store *s);
+uint32_t generation_store_restore(struct generation_store *s);
 
 /* Return whether the content of the file comes from another file. If so, the directory was copied,
  * or restored file by file, perhaps by overwriting the existing files. To notice this, the store
@@ -78,9 +79,9 @@ uint32_t mark_store_restore(struct mark_store *s);
  * restore into the present file if the backup was made after that file. */
 enum { STORE_RENEW_MS = 10000 };
 /* Replace the file soon. Call this when the Raft log becomes idle, since no write will do it. */
-void mark_store_renew(struct mark_store *s);
-bool generation_store_is_copy(const struct mark_store *s);
+void generation_store_renew(struct generation_store *s);
+bool generation_store_is_copy(const struct generation_store *s);
 /* Stop treating the directory as a copy. Durable with the next sync. */
-void generation_store_clear_copy(struct mark_store *s);
+void generation_store_clear_copy(struct generation_store *s);
 
 #endif

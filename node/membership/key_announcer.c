@@ -127,7 +127,7 @@ static void drop_keys_of_removed_nodes(struct key_announcer *a, const struct clu
 
     for (unsigned i = l->count; i-- > 0;)
         if (l->entries[i].standing != KEY_MEMBER && is_removed(a, c, l->entries[i].node))
-            keyring_dismiss(a->keyring, l->entries[i].node);
+            keyring_drop_departed(a->keyring, l->entries[i].node);
 }
 
 /* --------------------------------------------------- a keyring that is ahead */
@@ -169,7 +169,7 @@ static void on_caught_up(uint32_t code, void *data)
     log_warn(
         "keys",
         "this node's list of node keys does not match the Raft log: using the Raft log's list");
-    keyring_yield(a->keyring, c);
+    keyring_adopt_state(a->keyring, c);
 }
 
 static void check_keyring_ahead(struct key_announcer *a, const struct cluster *c, uint64_t now)

@@ -1,4 +1,5 @@
-/* Updates the replicated state from this node's keyring, the reverse of keyring_follow().
+/* Updates the replicated state from this node's keyring, the reverse of
+ * keyring_update_from_state().
  *
  * - The state is to list this node's key. After a change of key it lists the new key first and the
  *   old one second, so that the other nodes replace their connections; a lease later the old one

@@ -13,7 +13,7 @@
 #include "groupmgr/state/level.h"
 #include "node/config/config.h"
 #include "node/host/peers_file.h"
-#include "node/membership/absent_founder.h"
+#include "node/membership/absent_member.h"
 #include "node/membership/disk_witness.h"
 #include "node/membership/follower_progress.h"
 #include "node/membership/voters.h"

@@ -34,7 +34,7 @@ static const char *find_command(const char *text, size_t *ret_len)
     return NULL;
 }
 
-char *remedy_here(const char *message, const struct config *config)
+char *remedy_for_this_node(const char *message, const struct config *config)
 {
     bool in_container = config->path != NULL && strcmp(config->path, container_path) == 0;
     struct bytes text = BYTES_INIT;
@@ -103,7 +103,7 @@ char *remedy_for_lost_data(const char *message, const struct config *config)
                      "`");
     add_remedy_for_restore(&whole, config);
     bytes_append(&whole, "", 1);
-    char *text = remedy_here((const char *)whole.data, config);
+    char *text = remedy_for_this_node((const char *)whole.data, config);
     bytes_release(&whole);
     return text;
 }

@@ -7,10 +7,10 @@
 /* Get a copy of `message` in which the recommended command is written as it must be typed on this
  * machine. Another node may have written the message, and does not know where this node's
  * configuration file is. The caller frees the result. */
-char *remedy_here(const char *message, const struct config *config);
+char *remedy_for_this_node(const char *message, const struct config *config);
 
-/* As remedy_here(). If the message has no remedy, add the remedy for lost data: rejoin with an
- * empty directory. */
+/* As remedy_for_this_node(). If the message has no remedy, add the remedy for lost data: rejoin
+ * with an empty directory. */
 char *remedy_for_lost_data(const char *message, const struct config *config);
 
 #endif

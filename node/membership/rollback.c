@@ -251,7 +251,7 @@ static void send_ask(struct rollback_peer *o, struct rpc_conn *conn)
  * virtual machine may have been rolled back while it ran. */
 static void check_own_log_position(struct rollback *m, const struct value *result)
 {
-    struct mark_record known = {.disk = m->disk, .generation = m->generation};
+    struct generation_record known = {.disk = m->disk, .generation = m->generation};
     struct consensus_end end;
 
     if (!value_get_uint(result, "your_term", &known.position.term) ||
@@ -286,8 +286,8 @@ static void send_keep(struct rollback_peer *o, struct rpc_conn *conn)
 {
     const struct rollback *m = o->rollback;
     struct message params;
-    struct mark_record known;
-    bool knows = mark_store_get(m->config.store, o->id, &known);
+    struct generation_record known;
+    bool knows = generation_store_get(m->config.store, o->id, &known);
     struct sink *s = message_begin_map(&params);
 
     if (knows) {
@@ -501,7 +501,7 @@ static struct rpc_conn *connection_to(const struct rollback *m, const struct rol
 {
     if (m->self_votes || o->voter || (m->phase == PHASE_ASKING && m->generation.count > 0))
         return peers_get(m->config.peers, o->id);
-    return peers_get_in_turn(m->config.peers, o->id);
+    return peers_get_queued(m->config.peers, o->id);
 }
 
 /* Send the calls that are due to all connected nodes. Until raft is released, repeat this: the
@@ -614,7 +614,7 @@ void rollback_learn_origin(struct rollback *m, uint64_t origin)
         generation_store_set_origin(m->config.store, origin);
 }
 
-const char *rollback_text(const struct rollback *m)
+const char *rollback_generation_text(const struct rollback *m)
 {
     return m->text;
 }
@@ -669,7 +669,7 @@ static void on_timer(uv_timer_t *timer)
 struct rollback *rollback_open(const struct rollback_config *config)
 {
     struct rollback *m = xcalloc(1, sizeof *m);
-    struct mark_record own;
+    struct generation_record own;
 
     m->config = *config;
     m->disk = digest_bytes(config->disk, strlen(config->disk));
@@ -677,7 +677,7 @@ struct rollback *rollback_open(const struct rollback_config *config)
     uv_timer_init(config->loop, &m->timer);
     m->timer.data = m;
     set_generation(m, &m->generation);
-    if (mark_store_get(config->store, config->self, &own) && own.disk == m->disk)
+    if (generation_store_get(config->store, config->self, &own) && own.disk == m->disk)
         set_generation(m, &own.generation);
     return m;
 }
@@ -686,12 +686,12 @@ struct rollback *rollback_open(const struct rollback_config *config)
  * rest of the directory. */
 static void check_own_record(struct rollback *m)
 {
-    struct mark_record own;
+    struct generation_record own;
     struct consensus_end end;
 
     consensus_log_end(m->consensus, &end);
     struct generation_claim claim = {m->disk, m->generation, {end.reached, end.index}};
-    if (!mark_store_get(m->config.store, m->config.self, &own) || own.disk != m->disk)
+    if (!generation_store_get(m->config.store, m->config.self, &own) || own.disk != m->disk)
         return;
     m->own_fault = rollback_reason(&own, &claim);
 }

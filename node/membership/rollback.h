@@ -83,7 +83,7 @@ struct value;
 
 struct rollback_config {
     uv_loop_t *loop;
-    struct mark_store *store; /* Borrowed, like all here. */
+    struct generation_store *store; /* Borrowed, like all here. */
     struct peers *peers;
     uint32_t self;
     const char *disk;
@@ -117,7 +117,7 @@ void rollback_free(struct rollback *m); /* Once the loop has run. NULL is fine. 
 void rollback_on_connected(struct rollback *m, uint32_t id);
 void rollback_on_hello(struct rollback *m, uint32_t id);
 /* See consensus_callbacks.reached. */
-void rollback_on_reach(struct rollback *m, uint32_t id, const struct log_position *position);
+void rollback_on_log_position(struct rollback *m, uint32_t id, const struct log_position *position);
 
 /* Serve peer.mark and peer.reached of node `id`. */
 void rollback_serve(struct rollback *m, struct rpc_request *r, uint32_t id,
@@ -130,13 +130,13 @@ uint64_t rollback_origin(const struct rollback *m);
 void rollback_learn_origin(struct rollback *m, uint64_t origin);
 
 /* For consensus_callbacks.mark and .refuse_mark. */
-const char *rollback_text(const struct rollback *m);
-const char *rollback_refuse(struct rollback *m, uint32_t id, const char *generation);
+const char *rollback_generation_text(const struct rollback *m);
+const char *rollback_refuse_generation(struct rollback *m, uint32_t id, const char *generation);
 /* Get the reason for refusing node `id` if a data directory other than `disk` is known under this
  * id. Otherwise return NULL. */
 const char *rollback_refuse_disk(struct rollback *m, uint32_t id, const char *disk);
 /* Return whether this very directory is known under that id. */
-bool rollback_know_disk(const struct rollback *m, uint32_t id, const char *disk);
+bool rollback_knows_disk(const struct rollback *m, uint32_t id, const char *disk);
 
 /* Return whether this node waits for others to agree, or for a longer log, and has logged that.
  * While it waits, it elects no leader. */
@@ -158,7 +158,7 @@ struct generation_claim {
 
 /* Get the reason why the directory of `claim` is not the newest of its node, or NULL. `known` is
  * what was kept of the newest directory. The caller frees the result. */
-char *rollback_reason(const struct mark_record *known, const struct generation_claim *claim);
+char *rollback_reason(const struct generation_record *known, const struct generation_claim *claim);
 
 struct rollback_votes {
     unsigned voters; /* Number of voters in the configuration. */

@@ -91,7 +91,7 @@ static void write_servers(const struct rollback *m, struct sink *s)
  * `known` is NULL in an answer to "ask", because for "ask" this node has already checked how far
  * the other node's log reaches. */
 static void reply_to_claim(const struct rollback *m, struct rpc_request *r, bool with_servers,
-                           const struct mark_record *known, const char *refused)
+                           const struct generation_record *known, const char *refused)
 {
     bool has_log = refused == NULL && m->consensus != NULL;
     struct consensus_end end;
@@ -201,13 +201,13 @@ static void sync_peer_generation(uv_work_t *work)
 static void on_peer_generation_synced(uv_work_t *work, int status)
 {
     struct question *q = work->data;
-    struct mark_record known;
+    struct generation_record known;
 
     (void)status;
     if (q->code == 0)
-        reply_to_claim(q->rollback, q->request, q->wants_servers,
-                       mark_store_get(q->rollback->config.store, q->id, &known) ? &known : NULL,
-                       NULL);
+        reply_to_claim(
+            q->rollback, q->request, q->wants_servers,
+            generation_store_get(q->rollback->config.store, q->id, &known) ? &known : NULL, NULL);
     else
         rpc_reply_error(
             q->request, q->code,
@@ -219,7 +219,7 @@ static void on_peer_generation_synced(uv_work_t *work, int status)
 static void check_own_generation(struct rollback *m, const struct value *params)
 {
     struct generation_claim claim = {m->disk, m->generation, {UINT64_MAX, UINT64_MAX}};
-    struct mark_record known = {0};
+    struct generation_record known = {0};
 
     if (!value_get_uint(params, "your_disk", &known.disk) ||
         !value_get_uint(params, "your_count", &known.generation.count) ||
@@ -247,13 +247,13 @@ static void learn_address(struct rollback *m, uint32_t id, const char *address, 
 static void serve_keep(struct rollback *m, struct rpc_request *r, uint32_t id,
                        const struct generation_claim *claim, const struct value *params)
 {
-    struct mark_record known;
+    struct generation_record known;
     const char *address;
 
     forget_refusal(refusal_of(m, id));
     if (value_get_str(params, "address", TEXT_BYTES_MAX, &address))
         learn_address(m, id, address, value_is_true(params, "moves"));
-    if (!mark_store_get(m->config.store, id, &known) ||
+    if (!generation_store_get(m->config.store, id, &known) ||
         known.generation.count != claim->generation.count)
         generation_store_put(m->config.store, id, claim->disk, &claim->generation);
     struct question *q = xcalloc(1, sizeof *q);
@@ -280,7 +280,7 @@ void rollback_serve(struct rollback *m, struct rpc_request *r, uint32_t id,
     bool asks = value_is_str(stage, "ask");
     /* "keep" reports no log position. */
     struct generation_claim claim = {.position = {UINT64_MAX, UINT64_MAX}};
-    struct mark_record known;
+    struct generation_record known;
 
     if (value_is_str(stage, "who")) {
         serve_who(m, r);
@@ -296,7 +296,7 @@ void rollback_serve(struct rollback *m, struct rpc_request *r, uint32_t id,
     }
     check_own_generation(m, params);
     char *why =
-        mark_store_get(m->config.store, id, &known) ? rollback_reason(&known, &claim) : NULL;
+        generation_store_get(m->config.store, id, &known) ? rollback_reason(&known, &claim) : NULL;
     if (asks) {
         serve_ask(m, r, id, why, params);
         return;
@@ -310,14 +310,14 @@ void rollback_serve(struct rollback *m, struct rpc_request *r, uint32_t id,
 
 /* ----------------------------------------------------------------- connections */
 
-const char *rollback_refuse(struct rollback *m, uint32_t id, const char *generation)
+const char *rollback_refuse_generation(struct rollback *m, uint32_t id, const char *generation)
 {
     static const char old_copy[] =
         "the node's data directory is an old copy: the node has since run from a newer copy";
-    struct mark_record known;
+    struct generation_record known;
     struct generation claimed;
 
-    if (!mark_store_get(m->config.store, id, &known))
+    if (!generation_store_get(m->config.store, id, &known))
         return NULL;
     if (!scan_u64(&generation, &claimed.count) || !scan_text(&generation, "-") ||
         !scan_hex(&generation, &claimed.token))
@@ -340,9 +340,9 @@ const char *rollback_refuse(struct rollback *m, uint32_t id, const char *generat
 const char *rollback_refuse_disk(struct rollback *m, uint32_t id, const char *disk)
 {
     struct generation_claim claim = {.disk = digest_bytes(disk, strlen(disk))};
-    struct mark_record known;
+    struct generation_record known;
 
-    if (!mark_store_get(m->config.store, id, &known) || known.disk == claim.disk)
+    if (!generation_store_get(m->config.store, id, &known) || known.disk == claim.disk)
         return NULL;
     char *why = rollback_reason(&known, &claim);
     remember_refusal(m, id, why);
@@ -350,10 +350,10 @@ const char *rollback_refuse_disk(struct rollback *m, uint32_t id, const char *di
     return rollback_refusal(m, id, 0);
 }
 
-bool rollback_know_disk(const struct rollback *m, uint32_t id, const char *disk)
+bool rollback_knows_disk(const struct rollback *m, uint32_t id, const char *disk)
 {
-    struct mark_record known;
+    struct generation_record known;
 
-    return mark_store_get(m->config.store, id, &known) &&
+    return generation_store_get(m->config.store, id, &known) &&
            known.disk == digest_bytes(disk, strlen(disk));
 }

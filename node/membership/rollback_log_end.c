@@ -3,7 +3,7 @@
 #include "node/membership/rollback_private.h"
 #include "node/peers/peers.h"
 
-void rollback_on_reach(struct rollback *m, uint32_t id, const struct log_position *position)
+void rollback_on_log_position(struct rollback *m, uint32_t id, const struct log_position *position)
 {
     generation_store_set_position(m->config.store, id, position);
     if (id == m->config.self)

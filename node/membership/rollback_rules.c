@@ -9,7 +9,7 @@
     "The other nodes have the data: reset and rejoin this node with `holdfast node join " \
     "--replace`"
 
-char *rollback_reason(const struct mark_record *known, const struct generation_claim *claim)
+char *rollback_reason(const struct generation_record *known, const struct generation_claim *claim)
 {
     const struct log_position *k = &known->position, *c = &claim->position;
 

@@ -31,7 +31,7 @@ uint32_t address_book_next(const struct address_book *b, uint32_t after);
 void address_book_get(const struct address_book *b, uint32_t id, const char *configured,
                       struct node_addresses *ret);
 
-/* Correct the result of advertise_address_look(), which `has_failed` or not. While the first
+/* Correct the result of advertise_address_find(), which `has_failed` or not. While the first
  * network is dead, that finds no route or one over another network. Returns whether the address of
  * the last run was put into config->reached. */
 bool address_book_restore_own_address(const struct address_book *b, struct config *config,

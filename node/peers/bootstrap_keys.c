@@ -186,7 +186,7 @@ static void on_proved(uint32_t code, const char *message, const struct value *re
         return;
     }
     struct sink *s = message_begin_map(&m);
-    proof_sink_pairs(c->credential, member, s);
+    proof_write_response(c->credential, member, s);
     sink_kv_str(s, "cluster", c->config->cluster_given);
     sink_kv_uint(s, "founders", c->founders);
     sink_kv_uint(s, "id", c->self);

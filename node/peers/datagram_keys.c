@@ -23,7 +23,7 @@ bool contact_is_accepted(const struct contact *c, const struct tls_peer *tls)
     uint32_t id = c->peer->id;
 
     return !config->has_left(id, config->data) &&
-           keyring_refuse(config->keyring, id, tls, NULL) == NULL;
+           keyring_check_peer(config->keyring, id, tls, NULL) == NULL;
 }
 
 bool contact_accept_packet(const struct contact *c, struct datagram_key *key,

@@ -77,7 +77,7 @@ void dial_queue_on_dialled(const struct peer *p)
     loop_timer_start(&q->timer, dial_next, pause_after_dial_ms(p->peers, took_ms), 0);
 }
 
-struct rpc_conn *peers_get_in_turn(struct peers *ps, uint32_t id)
+struct rpc_conn *peers_get_queued(struct peers *ps, uint32_t id)
 {
     if (ps->closing || peer_of(ps, id)->was_dialled)
         return peers_get(ps, id);

@@ -15,7 +15,7 @@ struct rpc_conn;
 
 /* As peers_get(), but a node that this process has never dialled is only queued. peers_get() still
  * dials such a node at once. */
-struct rpc_conn *peers_get_in_turn(struct peers *p, uint32_t id);
+struct rpc_conn *peers_get_queued(struct peers *p, uint32_t id);
 /* Return whether node `id` is still queued to be dialled. */
 bool peers_is_queued(struct peers *p, uint32_t id);
 

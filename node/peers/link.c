@@ -104,13 +104,14 @@ void peer_recheck_keys(struct peer *p)
     struct keyring *k = p->peers->config.keyring;
 
     for (struct link *l = p->links; l < p->links + LINKS_MAX; l++)
-        if (l->taken && keyring_refuse(k, p->id, rpc_conn_tls(l->conn), NULL) != NULL) {
+        if (l->taken && keyring_check_peer(k, p->id, rpc_conn_tls(l->conn), NULL) != NULL) {
             link_close(l);
             p->retry_at_ms = 0;
         } else if (l->taken && is_in_use(l) && l->sent_expiry_ms != expiry_to_send(l)) {
             link_send_hello(l);
         }
-    p->outdated = p->current != NULL && !keyring_is_fresh(k, p->id, rpc_conn_tls(p->current->conn));
+    p->outdated = p->current != NULL &&
+                  !keyring_connection_is_current(k, p->id, rpc_conn_tls(p->current->conn));
 }
 
 /* ------------------------------------------------------------------- greeting */
@@ -142,7 +143,7 @@ static void link_make_current(struct link *l, const char *refusal)
     p->current = l;
     snprintf(p->reached_at, sizeof p->reached_at, "%s", rpc_conn_peer(l->conn));
     p->coming = NULL;
-    p->outdated = !keyring_is_fresh(c->keyring, p->id, rpc_conn_tls(l->conn));
+    p->outdated = !keyring_connection_is_current(c->keyring, p->id, rpc_conn_tls(l->conn));
     if (p->outdated)
         p->retry_at_ms = uv_now(c->loop) + RETRY_MS;
     c->connected(p->id, c->data);
@@ -238,7 +239,7 @@ void link_send_hello(struct link *l)
     sink_kv_uint(s, "origin", c->origin != NULL ? c->origin(c->data) : 0);
     sink_kv_str(s, "version", p->peers->version);
     if (claims)
-        keyring_write_claim(c->keyring, s);
+        keyring_write_identity(c->keyring, s);
     message_call(l->conn, "peer.hello", &m, HELLO_TIMEOUT_MS, on_hello_answer, l);
 }
 
@@ -247,8 +248,8 @@ void link_send_hello(struct link *l)
 /* Send peer.hello if the keyring accepts the node's key. Otherwise return why it does not. */
 static const char *check_key_and_send_hello(struct link *l, const struct value *vouchers)
 {
-    const char *fault = keyring_refuse(l->peer->peers->config.keyring, l->peer->id,
-                                       rpc_conn_tls(l->conn), vouchers);
+    const char *fault = keyring_check_peer(l->peer->peers->config.keyring, l->peer->id,
+                                           rpc_conn_tls(l->conn), vouchers);
 
     l->taken = fault == NULL;
     if (l->taken)

@@ -35,7 +35,7 @@ struct peer {
     struct link *current; /* The link whose hello was answered; or NULL. */
     struct link *coming;  /* Being made; or NULL. */
     bool queued, was_dialled; /* See dial_queue.h. */
-    bool outdated;        /* `current` is to be replaced: keyring_is_fresh(). */
+    bool outdated;            /* `current` is to be replaced: keyring_connection_is_current(). */
     char *address;        /* As the node reported it; NULL: not reported. */
     char reached_at[80];  /* See peers_reached_at(). */
     char version[VERSION_BYTES_MAX + 1];

@@ -88,7 +88,7 @@ static void write_unreachable_nodes(struct self_report *e, struct sink *s)
 
 static void send_report(struct self_report *e, struct peer_report *s, uint64_t incarnation)
 {
-    struct rpc_conn *conn = peers_get_in_turn(e->peers, s->id);
+    struct rpc_conn *conn = peers_get_queued(e->peers, s->id);
     struct message m;
 
     if (conn == NULL || s->sent_version == e->version + incarnation)
@@ -125,7 +125,7 @@ static void find_unreachable_nodes(struct self_report *e)
         struct peer_report *s = find_or_add_report(e, n->id);
         bool was_unreachable = s->is_unreachable;
 
-        if (n->state == NODE_DOWN || peers_get_in_turn(e->peers, n->id) != NULL ||
+        if (n->state == NODE_DOWN || peers_get_queued(e->peers, n->id) != NULL ||
             peers_is_queued(e->peers, n->id))
             s->failed_polls = 0;
         else if (counts && !was_unreachable)
@@ -220,7 +220,7 @@ static void read_unreachable_nodes(const struct cluster *c, const struct value *
     }
 }
 
-void self_report_on_remarks(struct self_report *e, uint32_t id, const struct value *params)
+void self_report_on_peer_report(struct self_report *e, uint32_t id, const struct value *params)
 {
     uint64_t incarnation;
     const char *text, *trouble = "";
@@ -239,7 +239,7 @@ void self_report_on_remarks(struct self_report *e, uint32_t id, const struct val
     read_unreachable_nodes(replica_cluster(e->replica), value_get_array(params, "misses"), s);
 }
 
-void self_report_on_last_word(struct self_report *e, uint32_t id, const char *text)
+void self_report_on_exit_reason(struct self_report *e, uint32_t id, const char *text)
 {
     const struct node *n = cluster_node(replica_cluster(e->replica), id);
     struct peer_report *s;
@@ -285,7 +285,7 @@ static const struct peer_report *current_report_of(const struct self_report *e,
     return NULL;
 }
 
-const char *self_report_of(const struct self_report *e, const struct node *n)
+const char *self_report_exposure_of(const struct self_report *e, const struct node *n)
 {
     const struct peer_report *peer_report =
         e != NULL && n->id != e->self ? current_report_of(e, n) : NULL;
@@ -318,7 +318,8 @@ const char *self_report_trouble_of(const struct self_report *e, const struct nod
     return peer_report != NULL && peer_report->trouble[0] != '\0' ? peer_report->trouble : NULL;
 }
 
-bool self_report_misses(const struct self_report *e, const struct node *n, const struct node *other)
+bool self_report_cannot_reach(const struct self_report *e, const struct node *n,
+                              const struct node *other)
 {
     if (e == NULL || n->state == NODE_DOWN || other->state == NODE_DOWN)
         return false;

@@ -50,9 +50,9 @@ void self_report_set_trouble(struct self_report *e, enum trouble_kind kind, cons
  * may have restarted and lost it. */
 void self_report_on_connected(struct self_report *e, uint32_t id);
 /* Node `id` has sent peer.exposed. */
-void self_report_on_remarks(struct self_report *e, uint32_t id, const struct value *params);
+void self_report_on_peer_report(struct self_report *e, uint32_t id, const struct value *params);
 /* The daemon of node `id` has exited, or was refused, and `text` is the reason. */
-void self_report_on_last_word(struct self_report *e, uint32_t id, const char *text);
+void self_report_on_exit_reason(struct self_report *e, uint32_t id, const char *text);
 /* A daemon of node `id` runs: forget why the former one exited. */
 void self_report_on_hello(struct self_report *e, uint32_t id);
 /* Node `id` has made a new connection: forget which nodes it could not reach, and its reported
@@ -60,12 +60,12 @@ void self_report_on_hello(struct self_report *e, uint32_t id);
 void self_report_on_first_hello(struct self_report *e, uint32_t id);
 /* Get the parts of the report of `n` in its present incarnation; NULL or false: none. Borrowed
  * until the next loop iteration. */
-const char *self_report_of(const struct self_report *e, const struct node *n);
+const char *self_report_exposure_of(const struct self_report *e, const struct node *n);
 bool self_report_has_old_monitor(const struct self_report *e, const struct node *n);
 const char *self_report_trouble_of(const struct self_report *e, const struct node *n);
 /* Return whether `n` and `other` are up, and `n` reports that it cannot reach `other`. */
-bool self_report_misses(const struct self_report *e, const struct node *n,
-                        const struct node *other);
+bool self_report_cannot_reach(const struct self_report *e, const struct node *n,
+                              const struct node *other);
 void self_report_close(struct self_report *e);
 void self_report_free(struct self_report *e); /* Call it once the loop has run. */
 

@@ -29,7 +29,7 @@ void relay_schedule_retry(struct relay *relay)
 
 uint64_t relay_clock_ms(struct relay *relay)
 {
-    relay->missed_ms += pause_look(&relay->pause);
+    relay->missed_ms += vm_pause_poll(&relay->pause);
     return clock_boot_ms() + relay->missed_ms;
 }
 

@@ -63,8 +63,8 @@ void relay_read(struct relay *relay, unsigned timeout_ms, read_done done, void *
  * to the log, so unauthenticated clients may cause it. It is not linearizable: the leader may have
  * been deposed without knowing it. `done` may be called from inside. */
 void relay_glance(struct relay *relay, unsigned timeout_ms, read_done done, void *data);
-/* Like relay_read(), but a log that rests (node/lease/rest.h) is not woken. So the state's time and
- * the numbers of renewals may be old. `done` may be called from inside. */
+/* Like relay_read(), but a log that rests (node/lease/idle_log.h) is not woken. So the state's time
+ * and the numbers of renewals may be old. `done` may be called from inside. */
 void relay_read_quietly(struct relay *relay, unsigned timeout_ms, read_done done, void *data);
 /* Ask the leader to wake the log. The request may be lost. */
 void relay_wake(struct relay *relay);

@@ -273,10 +273,12 @@ static void on_resource_event(struct metrics *m, const struct event *e, bool liv
 void metrics_on_group_back_online(struct metrics *m, enum story_kind kind, uint64_t away_ms)
 {
     static const enum away causes[] = {
-        [STORY_DEPARTURE] = AWAY_NODE,  [STORY_LAPSE] = AWAY_NODE,    [STORY_RECOVERY] = AWAY_NODE,
-        [STORY_FAILURE] = AWAY_FAILURE, [STORY_MOVE] = AWAY_MOVE,     [STORY_PAUSE] = AWAY_MOVE,
-        [STORY_RESUME] = AWAY_MOVE,     [STORY_FAILBACK] = AWAY_MOVE, [STORY_GIVE_WAY] = AWAY_MOVE,
-        [STORY_RESTART] = AWAY_RESTART, [STORY_OUTAGE] = AWAY_NODE};
+        [STORY_DEPARTURE] = AWAY_NODE, [STORY_LEASE_EXPIRY] = AWAY_NODE,
+        [STORY_RECOVERY] = AWAY_NODE,  [STORY_FAILURE] = AWAY_FAILURE,
+        [STORY_MOVE] = AWAY_MOVE,      [STORY_PAUSE] = AWAY_MOVE,
+        [STORY_RESUME] = AWAY_MOVE,    [STORY_FAILBACK] = AWAY_MOVE,
+        [STORY_GIVE_WAY] = AWAY_MOVE,  [STORY_RESTART] = AWAY_RESTART,
+        [STORY_OUTAGE] = AWAY_NODE};
 
     histogram_add(&m->away[kind < COUNT(causes) ? causes[kind] : AWAY_OTHER], MS(away_ms));
 }

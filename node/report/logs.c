@@ -102,11 +102,11 @@ static void add_service_log(struct collector *c, const char *path, size_t bytes_
     struct excerpt e = excerpt_new(c, bytes_max);
     bool was_rotated = access(rotated, F_OK) == 0;
 
-    e.begins_cut = was_rotated || log_has_beside(path, LOG_CUT);
+    e.begins_cut = was_rotated || log_has_sidecar(path, LOG_CUT);
     e.ends_cut = true;
     if (was_rotated)
         read_file(c, rotated, O_NOFOLLOW, &e);
-    e.ends_cut = log_has_beside(path, LOG_FINGERPRINTS);
+    e.ends_cut = log_has_sidecar(path, LOG_FINGERPRINTS);
     read_file(c, path, O_NOFOLLOW, &e);
     /* The service may have been restarted with a new secret since the secrets were gathered. */
     int error = e.text.len > 0 ? redactor_add_fingerprints(&c->redactor, path) : 0;

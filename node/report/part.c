@@ -56,7 +56,7 @@ static void write_file(struct collector *c, const char *file, struct bytes *clea
     struct bytes packed = BYTES_INIT;
     struct message r;
 
-    packed_write(clean, &packed);
+    packed_compress(clean, &packed);
     if (clean->len > REPORT_FILE_BYTES_MAX ||
         c->written + packed.len > REPORT_PART_BYTES_MAX - NOTES_BYTES) {
         part_write_note(
@@ -101,12 +101,12 @@ void part_write_definition(struct collector *c)
     size_t len;
 
     if (value_get_bin(c->request, "definition", &given, &len) &&
-        packed_read(given, len, REPORT_PART_BYTES_MAX, &plain) &&
+        packed_decompress(given, len, REPORT_PART_BYTES_MAX, &plain) &&
         msgpack_read(plain.data, plain.len, &c->arena, &tree) == 0) {
         bytes_clear(&plain);
         msgpack_sink_init(&m, &plain);
         redact_tree(&c->redactor, tree, true, &m.sink);
-        packed_write(&plain, &packed);
+        packed_compress(&plain, &packed);
         sink_kv_bin(message_begin_map(&r), "definition", packed.data, packed.len);
         record_write(c, &r);
     }

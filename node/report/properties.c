@@ -58,7 +58,7 @@ static bool is_common_property(const char *name)
                                                OBJECT_RESOURCE, OBJECT_NETWORK};
 
     for (size_t i = 0; i < sizeof objects / sizeof objects[0]; i++)
-        if (common_named(objects[i], name) != NULL)
+        if (common_property_by_name(objects[i], name) != NULL)
             return !name_equal(name, "Description");
     return false;
 }

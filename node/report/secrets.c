@@ -7,7 +7,7 @@
 #include "node/report/patterns.h"
 #include "node/report/private.h"
 #include "node/report/properties.h"
-#include "resources/os/environment_text.h"
+#include "resources/os/environment_file_parser.h"
 
 static void withhold_service_logs(struct collector *c, const char *path, int error)
 {

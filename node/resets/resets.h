@@ -20,7 +20,7 @@
  *       sends a piece of the entries to add or remove; they count if the result has `digest`
  *
  * A piece that is not full is the last. The lists are hints, so they are not in the Raft log.
- * The owner also resets connections that only hold up a service's stop (unused.c).
+ * The owner also resets connections that only hold up a service's stop (unused_connections.c).
  * Nothing is done below level 5. Loop thread; samples, tickles and the file are in others. */
 #ifndef HOLDFAST_NODE_RESETS_RESETS_H
 #define HOLDFAST_NODE_RESETS_RESETS_H

@@ -28,7 +28,7 @@ struct sample {
 uint64_t samples_take(struct sample *first);
 /* tickle.c: send one round to `clients`. Returns false if nothing can be sent. */
 bool send_tickles(const struct sample *s, const struct list *clients);
-/* unused.c: reset the connections that only hold up the stop of their service. */
+/* unused_connections.c: reset the connections that only hold up the stop of their service. */
 void reset_unused_connections(const struct in6_addr *address);
 
 #endif

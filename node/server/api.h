@@ -2,10 +2,10 @@
  * same TCP port takes the calls and raft connections of other nodes. api/calls.def lists all
  * methods.
  *
- * The caller's right is checked first (node/server/rights.h). Then the input is checked as a whole,
- * before anything else happens: names, flags, property lists, types. In an open cluster every
- * client that can reach the TCP port may make changes. Therefore TCP listens on loopback unless
- * configured otherwise. Loop thread. */
+ * The caller's right is checked first (node/server/permissions.h). Then the input is checked as a
+ * whole, before anything else happens: names, flags, property lists, types. In an open cluster
+ * every client that can reach the TCP port may make changes. Therefore TCP listens on loopback
+ * unless configured otherwise. Loop thread. */
 #ifndef HOLDFAST_NODE_SERVER_API_H
 #define HOLDFAST_NODE_SERVER_API_H
 
@@ -84,7 +84,7 @@ struct api_config {
     uint32_t (*recover)(uint32_t epoch, uint32_t lease_ms, void *data);
     /* Called when a node was accepted, with the address at which it can be dialled. */
     void (*learn)(uint32_t id, const char *address, void *data);
-    void (*majority_ends)(uint32_t id, void *data); /* See daemon_on_majority_ends(). */
+    void (*majority_ends)(uint32_t id, void *data); /* See daemon_on_quorum_ending(). */
     void *data;
 };
 

@@ -10,7 +10,7 @@
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
 #include "node/server/limits.h"
-#include "node/server/rights.h"
+#include "node/server/permissions.h"
 #include "node/server/server.h"
 
 enum { DIAL_MS = 900, POLL_MS = 10, ANSWER_MS = 1000 };

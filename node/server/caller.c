@@ -10,7 +10,7 @@
 #include "node/config/config.h"
 #include "node/replica/replica.h"
 #include "node/server/connection.h"
-#include "node/server/rights.h"
+#include "node/server/permissions.h"
 #include "node/server/server.h"
 
 enum { DISMISS_MS = 1000, DISMISS_POLL_MS = 10 };
@@ -70,7 +70,7 @@ static void audit_login(struct api *a, const struct author *who)
                                          [ACCESS_FULL] = "full access"};
     const char *level = levels[cluster_access(replica_cluster(a->config.replica), who)];
 
-    if (author_is_visitor(who))
+    if (author_is_web_user(who))
         audit_caller(a, who, AUDIT_LOG_LOGIN, level, "through holdfast-web");
     else if (!key_id_is_none(&who->key))
         audit_caller(a, who, AUDIT_LOG_LOGIN, level, key_id_brief(&who->key).text);

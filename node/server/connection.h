@@ -56,7 +56,7 @@ void dispatch_request(struct rpc_conn *conn, struct rpc_request *rpc, const char
 void dispatch_notification(struct rpc_conn *conn, const char *method, const struct value *params,
                            void *data);
 /* Check a call that has waited, and serve or refuse it. With `may_wait`, it may wait once more: see
- * rights_recheck.h. */
+ * permission_recheck.h. */
 void dispatch_again(const struct request *held, bool may_wait);
 
 /* The handler of raft.connect: Raft takes the connection over. */

@@ -138,7 +138,7 @@ static void prepare_questions(struct prediction *p, const struct cluster *c,
     sink_map(&m.sink, 1);
     sink_str(&m.sink, "question");
     standby_write_question(c, r, &m.sink);
-    disk_hosts_find(c, NULL, r->group, &hosts);
+    disk_find_possible_owners(c, NULL, r->group, &hosts);
     for (unsigned i = 0; i < hosts.count; i++)
         if (hosts.nodes[i]->state != NODE_DOWN)
             p->nodes[p->node_count++] = hosts.nodes[i]->id;

@@ -1,6 +1,6 @@
-/* Passes each call to its handler. No handler is reached before the caller's permission (rights.h)
- * and the parameters have been checked against the call's row in the table (calls.h), in this
- * order.
+/* Passes each call to its handler. No handler is reached before the caller's permission
+ * (permissions.h) and the parameters have been checked against the call's row in the table
+ * (calls.h), in this order.
  *
  * Permissions are checked four times, so that a revocation also stops work in progress:
  * - A call arrives: permission_check_call().
@@ -13,7 +13,7 @@
 #include "node/replica/metrics.h"
 #include "node/server/connection.h"
 #include "node/server/limits.h"
-#include "node/server/rights.h"
+#include "node/server/permissions.h"
 #include "node/server/server.h"
 
 static bool is_for_clients(const struct method *m)

@@ -18,7 +18,7 @@
 #include "net/rpc/gate.h"
 #include "node/replica/replica.h"
 #include "node/server/connection.h"
-#include "node/server/rights.h"
+#include "node/server/permissions.h"
 #include "node/server/server.h"
 
 enum {
@@ -35,10 +35,10 @@ static const struct rpc_gate_limits default_limits = {
     .share_unread_bytes_max = 16 << 20,
     .share_bytes_max = 192 << 20,
     .clients_bytes_max = 256 << 20,
-    .strangers_bytes_max = 64 << 20,
-    .stranger_frame_bytes_max = 64 << 10,
+    .unauthorized_bytes_max = 64 << 20,
+    .unauthorized_frame_bytes_max = 64 << 10,
     .message_ms = 30000,
-    .stranger_ms = 10000,
+    .unauthorized_ms = 10000,
     .unread_ms = 30000,
     .idle_ms = 3600 * 1000,
 };
@@ -76,7 +76,7 @@ static enum rpc_rank rank_of(const struct connection *c)
      * the rank of root, whose connection it may have been. */
     if (code == ERROR_NOT_READY)
         return c->rank == RPC_RANK_LOCAL ? RPC_RANK_CLIENT : c->rank;
-    return code == 0 ? RPC_RANK_CLIENT : RPC_RANK_STRANGER;
+    return code == 0 ? RPC_RANK_CLIENT : RPC_RANK_UNAUTHORIZED;
 }
 
 /* Get the name under which a client's usage is counted. Anybody can make keys without limit, so a
@@ -156,8 +156,9 @@ bool limits_refuse_follower(const struct request *r)
     const struct connection *c = connection_of(r);
     bool is_root = c->rank == RPC_RANK_LOCAL;
 
-    if (c->follows || ((is_root || r->api->follower_count < FOLLOWERS_MAX) &&
-                       rpc_gate_keep(c->rpc, is_root ? FOLLOWERS_MAX : IDENTITY_FOLLOWERS_MAX)))
+    if (c->follows ||
+        ((is_root || r->api->follower_count < FOLLOWERS_MAX) &&
+         rpc_gate_add_subscriber(c->rpc, is_root ? FOLLOWERS_MAX : IDENTITY_FOLLOWERS_MAX)))
         return false;
     return refuse_as_busy(
         r, "too many connections follow events on this node: close some, or ask another "

@@ -10,10 +10,10 @@
 #include "node/replica/replica.h"
 #include "node/server/api.h"
 #include "node/server/audit_log.h"
+#include "node/server/permission_recheck.h"
 #include "node/server/recent_callers.h"
 #include "node/server/recent_unlocks.h"
 #include "node/server/request.h"
-#include "node/server/rights_recheck.h"
 #include "node/server/service_caller.h"
 #include "node/server/work_queue.h"
 #include "node/views/views.h"
@@ -127,7 +127,7 @@ uint32_t api_read_failure(const struct api *a, uint32_t code, char *message, siz
  * quorum. If no member refuses this node, write nothing and return false. */
 bool api_describe_refusal(const struct api *a, char *message, size_t size);
 
-/* rights.c: get why peer `c` is incompatible, or NULL. Such a peer may send only marks
+/* permissions.c: get why peer `c` is incompatible, or NULL. Such a peer may send only marks
  * (node/membership/rollback.h). */
 const char *peer_incompatibility(const struct api *a, const struct caller *c);
 /* peer_keys.c: return 0 if the key of the caller of peer.hello is that of node `id`. Otherwise

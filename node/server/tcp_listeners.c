@@ -113,7 +113,7 @@ static bool is_still_needed(const struct tcp_listener *l, const struct node_addr
     return l->is_configured;
 }
 
-void tcp_listeners_follow(struct api *a, const struct node_addresses *own)
+void tcp_listeners_update(struct api *a, const struct node_addresses *own)
 {
     for (struct tcp_listener **at = &a->listeners->list; *at != NULL;) {
         if (is_still_needed(*at, own)) {

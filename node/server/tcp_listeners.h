@@ -14,7 +14,7 @@ struct tcp_listeners;
 uint32_t tcp_listeners_open(struct api *a, const struct rpc_handlers *handlers,
                             void (*accepted)(struct rpc_conn *c, void *data), char **ret_why);
 /* Listen on these addresses of the node, and close the connections at those that it has lost. */
-void tcp_listeners_follow(struct api *a, const struct node_addresses *own);
+void tcp_listeners_update(struct api *a, const struct node_addresses *own);
 /* Use this node's current TLS key for new connections. */
 void tcp_listeners_on_keys(struct api *a);
 void tcp_listeners_close(struct api *a);

@@ -194,7 +194,7 @@ static bool reaches_desired_state(const struct folding *f, const struct effect *
         return true; /* The group no longer comes back with its provider. */
     const struct group *g = cluster_group(f->cluster, e->id);
     return g == NULL || effect->story->kind == STORY_STOP || effect->story->kind == STORY_END ||
-           g->resource_count == 0 || member_stands_by(g) ||
+           g->resource_count == 0 || member_waits_as_standby(g) ||
            (!group_should_run(g) && g->operation.kind == OPERATION_NONE);
 }
 

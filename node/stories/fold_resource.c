@@ -41,10 +41,10 @@ static struct story *story_of_failure(const struct folding *f, const struct effe
 
 static struct story *story_of_lease_expiry(const struct folding *f, struct silence silence)
 {
-    struct story *s = story_to_continue(f, STORY_LAPSE, GROUPS_TOGETHER_MS);
+    struct story *s = story_to_continue(f, STORY_LEASE_EXPIRY, GROUPS_TOGETHER_MS);
 
     if (s == NULL)
-        s = story_begin(f, STORY_LAPSE);
+        s = story_begin(f, STORY_LEASE_EXPIRY);
     s->object = OBJECT_NODE;
     s->name = story_node_name(f, s, s->node);
     story_add_name(s, &s->names, cluster_node_name(f->cluster, f->event->node));
@@ -61,7 +61,7 @@ static struct effect *fold_lease_expiry(const struct folding *f, const struct gr
     const struct silence silence = renewal_gaps_recent(&f->story_log->silences, f->cluster, node);
     struct story *s = outage_of_lease_expiry(f, silence);
 
-    if (s == NULL && open != NULL && open->story->kind == STORY_LAPSE)
+    if (s == NULL && open != NULL && open->story->kind == STORY_LEASE_EXPIRY)
         return open;
     if (s == NULL)
         s = story_of_lease_expiry(f, silence);
@@ -103,7 +103,7 @@ static void count_failure(const struct folding *f, struct effect *effect)
                                             .node = story_node_name(f, s, e->node),
                                             .code = e->code};
     /* A story of nodes keeps its time: the node was not lost or drained again. */
-    if (s->kind > STORY_LAPSE)
+    if (s->kind > STORY_LEASE_EXPIRY)
         story_move_to_top(f, s);
 }
 

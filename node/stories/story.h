@@ -16,7 +16,7 @@ enum story_kind {
     STORY_OUTAGE,   /* The cluster decided nothing for longer than a lease. */
     STORY_RECOVERY, /* An operator forced a recovery without quorum. */
     /* Of groups. */
-    STORY_LAPSE, /* Leases expired, but no node was declared down. */
+    STORY_LEASE_EXPIRY, /* Leases expired, but no node was declared down. */
     STORY_FAILURE,
     STORY_START,
     STORY_STOP,

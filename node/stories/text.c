@@ -248,7 +248,7 @@ static struct story_text describe_by_kind(const struct story *s, struct arena *a
     if (s->kind <= STORY_RECOVERY)
         return story_text_of_node(s, a);
     switch (s->kind) {
-    case STORY_LAPSE:
+    case STORY_LEASE_EXPIRY:
         return describe_lease_expiry(s, a);
     case STORY_FAILURE:
         return describe_failure(s, a);

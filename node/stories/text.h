@@ -2,7 +2,7 @@
 #ifndef HOLDFAST_NODE_STORIES_TEXT_H
 #define HOLDFAST_NODE_STORIES_TEXT_H
 
-#include "node/stories/severity.h"
+#include "node/stories/badge_sign.h"
 #include "node/stories/story.h"
 
 struct story_text {

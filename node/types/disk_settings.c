@@ -77,7 +77,7 @@ static bool is_disk(const struct resource *r)
     return strcmp(r->type, "Physical Disk") == 0;
 }
 
-bool disk_is_below(const struct resource *r)
+bool resource_depends_on_disk(const struct resource *r)
 {
     return depends_on(r, is_disk);
 }

@@ -12,7 +12,7 @@ bool disk_type_mounts(const char *type);
  * `in_force`, by the properties that it runs with. */
 bool disk_is_written(const struct resource *r, bool in_force);
 /* Return whether `r` depends on a "Physical Disk", directly or not. */
-bool disk_is_below(const struct resource *r);
+bool resource_depends_on_disk(const struct resource *r);
 /* Return whether `r` has no guard of its own, and depends on the promotion of a DRBD. The copies of
  * that DRBD warn if it does not fence. */
 bool disk_is_left_to_drbd(const struct resource *r);

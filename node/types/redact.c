@@ -14,7 +14,7 @@ const struct type *secrets_type_of(const struct cluster *c, const struct resourc
     const struct type *t = type_find(r->type), *member = NULL;
 
     if (t != NULL && t->family != NULL && r->property_count + r->in_force_count > 0)
-        member = member_kept(c, r->type, a);
+        member = family_member_from_state(c, r->type, a);
     return member != NULL ? member : t;
 }
 
@@ -32,7 +32,7 @@ bool property_is_secret(const struct type *t, const char *name)
 
 bool fence_value_is_secret(const char *name)
 {
-    return !fence_value_is_ours(name) && !secret_may_show(name);
+    return !fence_value_is_for_cluster(name) && !secret_may_show(name);
 }
 
 const char *value_masked(const char *value)

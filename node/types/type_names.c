@@ -71,7 +71,8 @@ const struct type *member_read(const char *name, struct blob description, struct
     return t;
 }
 
-const struct type *member_kept(const struct cluster *c, const char *name, struct arena *a)
+const struct type *family_member_from_state(const struct cluster *c, const char *name,
+                                            struct arena *a)
 {
     struct blob kept;
 

@@ -21,6 +21,7 @@ const char *type_spelling(const struct cluster *c, const char *name);
  * family's properties, and takes no others than it lists. NULL if `description` is invalid. */
 const struct type *member_read(const char *name, struct blob description, struct arena *a);
 /* Like member_read(), for the description that the state keeps. */
-const struct type *member_kept(const struct cluster *c, const char *name, struct arena *a);
+const struct type *family_member_from_state(const struct cluster *c, const char *name,
+                                            struct arena *a);
 
 #endif

@@ -180,7 +180,7 @@ static const struct obstacle *find_obstacle(const struct fencing_check *k)
         if (n->fencing.state == FENCING_UNDER_WAY ||
             (n->fencing.state == FENCING_CONFIRMED && n->fencing.power_on))
             return &fencing;
-    if (!quorum_stands(&v))
+    if (!quorum_is_present(&v))
         return &no_quorum;
     return fence_turn_claim(k->turn) ? NULL : &no_turn;
 }

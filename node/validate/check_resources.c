@@ -117,7 +117,7 @@ static void check_promotion_score(struct inspection *in, const struct resource *
         return;
     const struct validation_finding f = {
         "copy-behind",
-        copy_count_peers(r) > 1 ? SEVERITY_NOTICE : SEVERITY_WARNING,
+        copy_count_other_promotable(r) > 1 ? SEVERITY_NOTICE : SEVERITY_WARNING,
         in->node,
         "resource",
         r->name,
@@ -135,7 +135,7 @@ static void check_promotion_score(struct inspection *in, const struct resource *
 static void record_check_result(struct inspection *in, const struct resource *r, const char *lack)
 {
     in->resources++;
-    standby_expect(in->config->standby, r->id, lack[0] != '\0');
+    standby_recheck_if_different(in->config->standby, r->id, lack[0] != '\0');
     if (lack[0] != '\0')
         add_start_finding(in, r, lack);
     for (unsigned i = 0; lack[0] == '\0' && i < r->refused_count; i++)
@@ -168,10 +168,10 @@ static void on_checked_without_providers(const char *lack, const struct disk_rep
  * device LVM or DRBD is meant to provide. */
 static void recheck_without_providers(struct slot *slot, const struct resource *r)
 {
-    if (!standby_has_maker(r) || disk_type_uses_storage(r->type))
+    if (!standby_depends_on_program(r) || disk_type_uses_storage(r->type))
         return;
     slot->of->in->holds++;
-    slot->check = standby_check_start(&slot->of->config, r, STANDBY_WITHOUT_MAKERS,
+    slot->check = standby_check_start(&slot->of->config, r, STANDBY_STRICT,
                                       on_checked_without_providers, slot);
 }
 

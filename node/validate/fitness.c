@@ -298,7 +298,7 @@ static const char *other_certificate_owner(const struct fitness *f, const struct
 {
     for (unsigned i = 0; i < f->other_count; i++)
         if (key_list_node_of(keys, &shown->key) == f->others[i].id ||
-            proof_is_vouched_as(shown, f->others[i].name))
+            proof_has_certified_name(shown, f->others[i].name))
             return f->others[i].name;
     return NULL;
 }
@@ -319,7 +319,7 @@ static bool check_certificate(const struct fitness *f, const struct key_list *ke
     char *subject = tls_own_subject(key);
     const struct tls_peer shown = {.key = *tls_key_id(key), .subject = subject};
     const char *holder = other_certificate_owner(f, keys, &shown);
-    bool is_misnamed = subject != NULL && !proof_is_vouched_as(&shown, c->node);
+    bool is_misnamed = subject != NULL && !proof_has_certified_name(&shown, c->node);
     const struct validation_finding finding = config_warning(
         f, "[tls] certificate",
         arena_printf(f->a, "Use a certificate with CN=%s and a key of its own.", c->node));
@@ -408,7 +408,7 @@ void fitness_write_request(const struct config *running, const struct cluster *c
     free(members.own);
 }
 
-int fitness_answer(const struct config *file)
+int fitness_serve_request(const struct config *file)
 {
     struct bytes bytes = BYTES_INIT;
     struct running_config running;

@@ -25,6 +25,6 @@ void fitness_write_request(const struct config *running, const struct cluster *c
                            struct bytes *out);
 /* In the child: read that input, check the file, and print a map with the pairs of
  * findings_write() and agreement_write(). Returns the exit status. */
-int fitness_answer(const struct config *file);
+int fitness_serve_request(const struct config *file);
 
 #endif

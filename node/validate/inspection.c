@@ -145,7 +145,7 @@ void inspection_start(struct validator *v, const struct value *params, inspectio
         in->checks[2] = !config->witness ? &check_resources : NULL;
         in->checks[3] = config->file->witness_host == 0 ? &check_boot : NULL;
         in->checks[4] = config->file->witness_host == 0 ? &check_selinux : NULL;
-        standby_hurry_clock(config->standby);
+        standby_compare_clock_soon(config->standby);
     }
     LL_PREPEND(v->inspections, in);
     uv_timer_init(config->loop, &in->timer);

@@ -12,7 +12,7 @@
 #include "node/executor/stop_timeouts.h"
 #include "node/inventory/standby_check.h"
 #include "node/types/redact.h"
-#include "resources/schema/probe_read.h"
+#include "resources/schema/probe_parse.h"
 #include "resources/types/container/given.h"
 
 enum { PORTS_MAX = 32 }; /* Of one resource. Bounds the work for a range. */
@@ -58,7 +58,7 @@ static void find_health_check_ports(const struct resource *r, struct arena *a, s
         bool is_tcp = strstr(names[i], "Tcp") != NULL;
         struct probe p;
 
-        if (text[0] != '\0' && (is_tcp ? probe_read_tcp : probe_read_http)(text, a, &p) == NULL &&
+        if (text[0] != '\0' && (is_tcp ? probe_parse_tcp : probe_parse_http)(text, a, &p) == NULL &&
             is_own_host(r->group, p.host))
             add_port(l, (struct port){names[i],
                                       strcmp(p.host, "localhost") == 0 ? "127.0.0.1" : p.host,

@@ -17,7 +17,7 @@
 #include "node/membership/disk_witness.h"
 #include "node/peers/peers.h"
 #include "node/relay/relay.h"
-#include "node/server/rights.h"
+#include "node/server/permissions.h"
 #include "node/validate/inspection.h"
 #include "node/validate/validate.h"
 #include "node/validate/verdict.h"

@@ -288,7 +288,8 @@ static void write_probe(const struct view *v, const struct lack *probe, struct s
     sink_kv_bool(s, "possible",
                  r != NULL && resource_possible_on(resource_definition(r), probe->node));
     /* The reservation below a volume, which may be inactive, is that of its `disk`. */
-    sink_kv_bool(s, "reserved", r != NULL && r->disk.reserved != NULL && !disk_is_below(r));
+    sink_kv_bool(s, "reserved",
+                 r != NULL && r->disk.reserved != NULL && !resource_depends_on_disk(r));
 }
 
 void verdict_write_probes(struct validation *all, const struct view *v, struct sink *s)

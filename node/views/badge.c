@@ -99,7 +99,7 @@ static struct badge badge_of_unstarted_group(const struct view *v, const struct 
 const struct resource *badge_unhealthy_resource(const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
-        if (!sign_is_as_wanted(badge_of_resource(g->resources[i], true)))
+        if (!sign_is_as_desired(badge_of_resource(g->resources[i], true)))
             return g->resources[i];
     return NULL;
 }
@@ -170,7 +170,7 @@ struct badge badge_of_group(const struct view *v, const struct group *g, bool qu
     if (badge_is_stopped_with_cluster(v->cluster, g) && !view_group_may_still_run(v, g))
         return badge_of_offline_group(g);
     if (g->state == GROUP_OFFLINE && g->persistent_online &&
-        (g->spare != CAUSE_NONE || member_stands_by(g)) && !view_group_may_still_run(v, g))
+        (g->spare != CAUSE_NONE || member_waits_as_standby(g)) && !view_group_may_still_run(v, g))
         return (struct badge){SIGN_OFF, "spare"};
     if (g->state == GROUP_OFFLINE && g->persistent_online)
         return badge_of_unstarted_group(v, g, a);
@@ -197,7 +197,7 @@ static bool member_is_promoted(const struct group *member)
 struct badge badge_of_set(const struct view *v, const struct group *set, bool quorum,
                           struct arena *a)
 {
-    const struct set_census census = set_census(set);
+    const struct set_state_summary census = set_state_summary(set);
     const char *node = NULL;
     unsigned promoted = 0;
 
@@ -229,7 +229,7 @@ bool badge_is_just_pending(const struct group *g)
            view_obstructed_resource(g) == NULL;
 }
 
-bool badge_is_late(const struct group *g, uint64_t now_ms)
+bool badge_is_pending_too_long(const struct group *g, uint64_t now_ms)
 {
     return now_ms >= g->since_ms + BADGE_LATE_MS && badge_is_just_pending(g);
 }
@@ -257,7 +257,7 @@ enum sign badge_of_resource(const struct resource *r, bool quorum)
     return state == RESOURCE_OFFLINE ? SIGN_WARNING : SIGN_BUSY;
 }
 
-bool badge_is_off_as_planned(const struct node *n)
+bool badge_is_off_for_maintenance(const struct node *n)
 {
     return n->state == NODE_DOWN && n->paused && n->why.cause == CAUSE_NODE_STOPPED &&
            n->disk[0] != '\0';
@@ -294,7 +294,7 @@ struct badge badge_of_node(const struct cluster *c, const struct node *n)
         return (struct badge){SIGN_CRITICAL, "being fenced"};
     if (n->state == NODE_DOWN && n->why.cause == CAUSE_JOINED)
         return (struct badge){SIGN_BUSY, "joining"};
-    if (badge_is_off_as_planned(n))
+    if (badge_is_off_for_maintenance(n))
         return (struct badge){SIGN_OFF, "off for maintenance"};
     if (n->state == NODE_DOWN)
         return (struct badge){SIGN_CRITICAL, "Down"};

@@ -3,7 +3,7 @@
 #ifndef HOLDFAST_NODE_VIEWS_BADGE_H
 #define HOLDFAST_NODE_VIEWS_BADGE_H
 
-#include "node/stories/severity.h"
+#include "node/stories/badge_sign.h"
 #include "node/views/views.h"
 
 enum { BADGE_LATE_MS = 2 * 60 * 1000, BADGE_OVERDUE_MS = 4 * 3600 * 1000 };
@@ -19,7 +19,7 @@ struct badge badge_of_group(const struct view *v, const struct group *g, bool qu
 /* Return whether `g` is Pending, with nothing else to report. */
 bool badge_is_just_pending(const struct group *g);
 /* Return whether `g` has been Pending for BADGE_LATE_MS, with nothing else to report. */
-bool badge_is_late(const struct group *g, uint64_t now_ms);
+bool badge_is_pending_too_long(const struct group *g, uint64_t now_ms);
 /* Get the sign of a group that is Pending too long: critical unless a stop was requested. */
 enum sign badge_sign_when_late(const struct group *g);
 enum sign badge_of_resource(const struct resource *r, bool quorum);
@@ -37,7 +37,7 @@ const struct resource *badge_resource_with_lost_state(const struct group *g);
 /* Get an address of `g` that is Online on an interface that clients cannot reach; NULL: none. */
 const struct resource *badge_unreachable_address(const struct cluster *c, const struct group *g);
 /* Return whether `n` is off for maintenance: it was paused, and then stopped gracefully. */
-bool badge_is_off_as_planned(const struct node *n);
+bool badge_is_off_for_maintenance(const struct node *n);
 bool badge_owns_groups(const struct cluster *c, const struct node *n);
 /* Return whether all groups of `n` are Offline. A completed drain does not show: the move of an
  * earlier drain may fail later, and bring its group back. */

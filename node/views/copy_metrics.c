@@ -35,13 +35,14 @@ static void add_sample(struct samples *to, const char *first, const char *second
 static void gather_copies_online(const struct cluster *c, struct samples *to)
 {
     for (const struct group *set = NULL; (set = cluster_next_set(c, set)) != NULL;)
-        add_sample(to, set->name, NULL, set_census(set).online);
+        add_sample(to, set->name, NULL, set_state_summary(set).online);
 }
 
 static void gather_copies_expected(const struct cluster *c, struct samples *to)
 {
     for (const struct group *set = NULL; (set = cluster_next_set(c, set)) != NULL;)
-        add_sample(to, set->name, NULL, set->persistent_online ? set_census(set).expected : 0);
+        add_sample(to, set->name, NULL,
+                   set->persistent_online ? set_state_summary(set).expected : 0);
 }
 
 static void gather_roles(const struct cluster *c, struct samples *to)

@@ -13,7 +13,7 @@ bool disk_verdict_applies(const struct resource *r)
 {
     return disk_type_uses_storage(r->type) &&
            (disk_is_written(r, false) || disk_is_written(r, true)) &&
-           (resource_has_disk(r) || !disk_is_below(r)) && !disk_is_left_to_drbd(r);
+           (resource_has_disk(r) || !resource_depends_on_disk(r)) && !disk_is_left_to_drbd(r);
 }
 
 /* The text of a reservation is the WWID. That of another guard is its reason. */
@@ -115,8 +115,8 @@ static void record_wait_guards(struct disk_hosts *hosts, const struct resource *
     }
 }
 
-void disk_hosts_find(const struct cluster *c, const struct lacks *predictions,
-                     const struct group *g, struct disk_hosts *ret)
+void disk_find_possible_owners(const struct cluster *c, const struct lacks *predictions,
+                               const struct group *g, struct disk_hosts *ret)
 {
     *ret = (struct disk_hosts){.cluster = c, .predictions = predictions};
     if (cluster_node(c, g->owner) != NULL)
@@ -182,7 +182,7 @@ struct disk_verdict disk_verdict_on(const struct disk_hosts *hosts, const struct
         d.loss = effect_of_node_loss(hosts, &d);
     if (d.guard != DISK_GUARD_WATCHDOG)
         d.untested = d.guard == DISK_GUARD_RESERVATION && d.in_guest && r->disk.tested_ms == 0 &&
-                     !disk_is_below(r);
+                     !resource_depends_on_disk(r);
     d.untested &= d.loss == LOSS_FAILS_OVER;
     return d;
 }

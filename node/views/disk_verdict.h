@@ -1,5 +1,5 @@
 /* What guards a resource's storage on each node, and what the loss of that node would mean.
- * disk_verdict.c decides, and disk_words.c has all texts about it. The owner's guard comes from
+ * disk_verdict.c decides, and disk_texts.c has all texts about it. The owner's guard comes from
  * the state; all others are predictions (node/inventory/standby.h). Pure; any thread. */
 #ifndef HOLDFAST_NODE_VIEWS_DISK_VERDICT_H
 #define HOLDFAST_NODE_VIEWS_DISK_VERDICT_H
@@ -52,8 +52,8 @@ struct disk_verdict {
 /* Return whether `r` writes to storage that other nodes may reach, now or from its next start. An
  * agent that depends on a `disk` or on DRBD does not count: that one's verdict covers it. */
 bool disk_verdict_applies(const struct resource *r);
-void disk_hosts_find(const struct cluster *c, const struct lacks *predictions,
-                     const struct group *g, struct disk_hosts *ret);
+void disk_find_possible_owners(const struct cluster *c, const struct lacks *predictions,
+                               const struct group *g, struct disk_hosts *ret);
 /* Get the verdict on `r` for the node at `position` in `hosts`. */
 struct disk_verdict disk_verdict_on(const struct disk_hosts *hosts, const struct resource *r,
                                     unsigned position);

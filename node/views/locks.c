@@ -53,7 +53,7 @@ const char *resource_lock_text(const struct resource *r, struct arena *a)
     return NULL;
 }
 
-const char *lock_behind_refusal(const struct cluster *c, const struct reply *reply, struct arena *a)
+const char *refusal_lock_text(const struct cluster *c, const struct reply *reply, struct arena *a)
 {
     const struct resource *r = reply->code == ERROR_CLUSTER_RESOURCE_LOCKED_STATUS
                                    ? cluster_resource_by_name(c, reply->detail)

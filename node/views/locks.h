@@ -14,8 +14,7 @@ const char *resource_lock_text(const struct resource *r, struct arena *a);
 
 /* Get resource_lock_text() of the resource that `reply` names, if it is a refusal for a lock and
  * `c` has the lock; else NULL. */
-const char *lock_behind_refusal(const struct cluster *c, const struct reply *reply,
-                                struct arena *a);
+const char *refusal_lock_text(const struct cluster *c, const struct reply *reply, struct arena *a);
 
 /* Get the first resource whose lock keeps the drain of `n` from moving a group, or its
  * resource_lock_text(); NULL: none does. */

@@ -127,8 +127,8 @@ const char *move_blocker_after_drain(const struct cluster *c, const struct group
     return reason != NULL ? reason : "the group could not move during the drain, but can now";
 }
 
-const char *move_blocker_behind_refusal(const struct cluster *c, const struct reply *reply,
-                                        struct arena *a)
+const char *move_blocker_for_refusal(const struct cluster *c, const struct reply *reply,
+                                     struct arena *a)
 {
     const struct reason refusal = reason_of_error(reply->code, reply->detail);
 

@@ -16,7 +16,7 @@ const char *move_blocker_after_drain(const struct cluster *c, const struct group
 
 /* Get the reason for a refusal that found no other node, whose code alone would say that a node is
  * down. NULL: `reply` is not such a refusal. */
-const char *move_blocker_behind_refusal(const struct cluster *c, const struct reply *reply,
-                                        struct arena *a);
+const char *move_blocker_for_refusal(const struct cluster *c, const struct reply *reply,
+                                     struct arena *a);
 
 #endif

@@ -60,7 +60,7 @@ static const char *outcome_name(const struct event *end)
 {
     if (end->code == ERROR_CANCELLED)
         return "cancelled";
-    if (end->code == ERROR_OPERATION_ABORTED || event_gives_way(end))
+    if (end->code == ERROR_OPERATION_ABORTED || event_replaces_operation(end))
         return "aborted";
     return end->code != 0 ? "failed" : "done";
 }
@@ -87,9 +87,9 @@ bool view_ended_operation(const struct view *v, uint64_t id, struct sink *s)
     sink_kv_bool(s, "ended", true);
     sink_kv_str(s, "outcome", outcome);
     sink_kv_uint(s, "code",
-                 e != NULL              ? e->code
-                 : event_gives_way(end) ? ERROR_OPERATION_ABORTED
-                                        : end->code);
+                 e != NULL                       ? e->code
+                 : event_replaces_operation(end) ? ERROR_OPERATION_ABORTED
+                                                 : end->code);
     sink_kv_str(s, "group", end->name);
     sink_kv_str(s, "state", event_state_name(end, end->to));
     sink_kv_str(s, "owner", view_node_name(v, end->node));

@@ -26,7 +26,7 @@ bool quorum_is_stalled(const struct view *v)
     return silence_outlasts_leases(v->cluster, progress_ms, now_ms);
 }
 
-bool quorum_stands(const struct view *v)
+bool quorum_is_present(const struct view *v)
 {
     return consensus_leader(v->consensus) != 0 && !quorum_is_stalled(v);
 }
@@ -72,8 +72,8 @@ static bool is_majority_left(const struct view *v, uint64_t down, const struct n
         unsigned votes = 0;
 
         for (unsigned k = 0; k < count; k++)
-            votes += !self_report_misses(v->exposure, left[i], left[k]) &&
-                     !self_report_misses(v->exposure, left[k], left[i]);
+            votes += !self_report_cannot_reach(v->exposure, left[i], left[k]) &&
+                     !self_report_cannot_reach(v->exposure, left[k], left[i]);
         if (votes > half)
             return true;
     }
@@ -112,7 +112,7 @@ static uint64_t add_lost_witness(const struct view *v, uint64_t down, bool *ret_
                : down;
 }
 
-bool quorum_needs_takeover(const struct view *v, uint64_t down)
+bool quorum_needs_witness_takeover(const struct view *v, uint64_t down)
 {
     bool has_successor;
 
@@ -121,12 +121,12 @@ bool quorum_needs_takeover(const struct view *v, uint64_t down)
            is_majority_left(v, down, moving_witness(v));
 }
 
-bool quorum_outlives(const struct view *v, uint64_t down)
+bool quorum_survives_loss(const struct view *v, uint64_t down)
 {
     bool has_successor;
 
     return is_majority_left(v, add_lost_witness(v, down, &has_successor), NULL) ||
-           quorum_needs_takeover(v, down);
+           quorum_needs_witness_takeover(v, down);
 }
 
 void quorum_view_witness(const struct view *v, struct sink *s)

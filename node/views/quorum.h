@@ -6,7 +6,7 @@
 #include "node/views/views.h"
 
 /* Return whether this node knows a leader, and the log is not stalled. */
-bool quorum_stands(const struct view *v);
+bool quorum_is_present(const struct view *v);
 /* Return whether a leader is known, but Raft log entries wait, and none was committed for longer
  * than any lease lasts. Nodes whose disks hang still answer their leader. */
 bool quorum_is_stalled(const struct view *v);
@@ -16,9 +16,9 @@ bool quorum_is_stalled(const struct view *v);
 void quorum_count_voters(const struct view *v, unsigned *ret_all, unsigned *ret_up);
 /* Return whether, without the nodes of `down`, a voter that is up reaches a majority. `down` has
  * one bit per node, in the order of cluster_next_node(). */
-bool quorum_outlives(const struct view *v, uint64_t down);
+bool quorum_survives_loss(const struct view *v, uint64_t down);
 /* Return whether quorum survives the loss of `down` only once another node has the witness disk. */
-bool quorum_needs_takeover(const struct view *v, uint64_t down);
+bool quorum_needs_witness_takeover(const struct view *v, uint64_t down);
 /* Write the pair `witness` of cluster.status. */
 void quorum_view_witness(const struct view *v, struct sink *s);
 

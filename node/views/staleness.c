@@ -94,7 +94,7 @@ void view_copy(const struct view *v, struct sink *s)
     sink_kv_str(
         s, "node",
         name_or_configured(view_node_name(v, v->self), v->config != NULL ? v->config->node : NULL));
-    sink_kv_bool(s, "quorum", quorum_stands(v));
+    sink_kv_bool(s, "quorum", quorum_is_present(v));
     sink_kv_uint(s, "as_of_ms", view_copy_as_of_ms(v));
     sink_kv_bool(s, "has_data", view_copy_has_data(v));
     sink_kv_bool(s, "had_services", has_services(v->cluster, v->self));

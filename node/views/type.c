@@ -164,7 +164,7 @@ static struct name_list all_type_names(const struct cluster *c, const struct nod
 static void view_family_member(const struct view *v, const char *name, struct sink *s)
 {
     struct arena a = {0};
-    const struct type *t = member_kept(v->cluster, name, &a);
+    const struct type *t = family_member_from_state(v->cluster, name, &a);
 
     sink_map_begin(s);
     view_type_head(v, name, name, t != NULL ? t->description : "", s);

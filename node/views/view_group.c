@@ -69,7 +69,7 @@ void view_open_call(const struct view *v, const struct group *g, const struct op
     sink_map_begin(s);
     sink_kv_bool(s, "ended", false);
     sink_kv_bool(s, "watched", watched);
-    sink_kv_bool(s, "stands_by", g != NULL && op == &g->operation && member_stands_by(g));
+    sink_kv_bool(s, "stands_by", g != NULL && op == &g->operation && member_waits_as_standby(g));
     sink_kv_str(s, "group", g != NULL ? g->name : "");
     sink_kv_str(s, "state", g != NULL ? group_state_name(g->state) : "");
     sink_kv_str(s, "owner", view_node_name(v, g != NULL ? g->owner : op->source));
@@ -134,7 +134,7 @@ bool view_group_may_still_run(const struct view *v, const struct group *g)
 {
     (void)v;
     for (unsigned i = 0; i < g->resource_count; i++)
-        if (resource_may_still_run(view_telling_copy(g->resources[i])))
+        if (resource_may_still_run(view_most_urgent_copy(g->resources[i])))
             return true;
     return false;
 }

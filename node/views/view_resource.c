@@ -17,7 +17,7 @@
 #include "node/views/parts.h"
 #include "node/views/view_role.h"
 #include "node/views/view_set.h"
-#include "resources/schema/probe_read.h"
+#include "resources/schema/probe_parse.h"
 #include "resources/schema/types.h"
 
 static const struct bit_name status_names[] = {
@@ -104,7 +104,7 @@ const char *view_unused_text(const struct resource *r, const struct node *n, str
 static void view_policy(const struct view *v, const struct resource *r, struct sink *s)
 {
     const struct node *owner = cluster_node(v->cluster, r->group->owner);
-    const struct resource *job = timer_waits_for(r);
+    const struct resource *job = timer_blocking_job(r);
 
     view_expression(r, s);
     /* Nil means all nodes. */
@@ -118,7 +118,7 @@ static void view_policy(const struct view *v, const struct resource *r, struct s
     sink_kv_str(s, "unused",
                 resource_is_unused(r) ? view_unused_text(r, owner, &(struct phrase){0}) : NULL);
     view_node_names(v, "refused", r->refused, r->refused_count, s);
-    sink_kv_bool(s, "maintenance", view_telling_copy(r)->maintenance);
+    sink_kv_bool(s, "maintenance", view_most_urgent_copy(r)->maintenance);
     sink_kv_uint(s, "status_code", resource_status(r));
     view_bits("status", resource_status(r), status_names, COUNT(status_names), s);
     view_why_resource_is(v, "why", r, &r->why, resource_state_name(r->state), s);
@@ -224,7 +224,7 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
         view_resource_name(r, s);
         return;
     }
-    const struct resource *run = view_telling_copy(r);
+    const struct resource *run = view_most_urgent_copy(r);
 
     sink_map_begin(s);
     sink_kv_uint(s, "id", r->id);

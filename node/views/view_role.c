@@ -86,7 +86,7 @@ bool copy_can_take_over(const struct resource *r)
            promotion_score(r->original, r->group->owner, &score) && score >= 0;
 }
 
-unsigned copy_count_peers(const struct resource *copy)
+unsigned copy_count_other_promotable(const struct resource *copy)
 {
     const struct group *set = copy->group->set;
     unsigned count = 0;
@@ -145,7 +145,7 @@ static const char *scores_text(const struct cluster *c, const struct resource *o
 
 static const char *step_wait_text(const struct resource *r, struct arena *a)
 {
-    const struct resource *awaited = step_awaited(r);
+    const struct resource *awaited = step_awaited_resource(r);
     struct copy_step step = resource_step(r);
 
     if (awaited == NULL)
@@ -159,7 +159,7 @@ static const char *step_wait_text(const struct resource *r, struct arena *a)
 
 static const char *role_text(const struct cluster *c, const struct resource *r, struct arena *a)
 {
-    if (resource_is_held(r))
+    if (resource_waits_for_step(r))
         return step_wait_text(r, a);
     const char *more = replication_text(c, r, a);
     if (has_role(r))
@@ -211,7 +211,7 @@ void view_role(const struct view *v, const struct resource *r, struct sink *s)
         write_copy_role(v->cluster, r, s);
     else if (original != NULL)
         view_roles(v, original->group, s);
-    if (original != NULL || resource_is_held(r))
+    if (original != NULL || resource_waits_for_step(r))
         sink_kv_str(s, "role_text", role_text(v->cluster, r, &a));
     arena_release(&a);
 }

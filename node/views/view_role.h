@@ -16,7 +16,7 @@ bool copy_is_standby(const struct resource *r);
 /* Return whether `r` is a standby with a valid score, so that it could be promoted. */
 bool copy_can_take_over(const struct resource *r);
 /* Count the other copies of the same original that are promoted, or can take over. */
-unsigned copy_count_peers(const struct resource *copy);
+unsigned copy_count_other_promotable(const struct resource *copy);
 /* Get a copy that `g` has promoted, and whose commits wait for a standby; NULL: none. */
 const struct resource *group_waiting_primary(const struct cluster *c, const struct group *g);
 

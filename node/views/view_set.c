@@ -111,7 +111,7 @@ void view_set(const struct view *v, const struct group *g, struct sink *s)
     }
     if (!group_is_set(g))
         return;
-    struct set_census census = set_census(g);
+    struct set_state_summary census = set_state_summary(g);
     struct arena a = {0};
 
     sink_kv_uint(s, "copies", g->copies);
@@ -155,7 +155,7 @@ static unsigned copy_urgency(const struct resource *r)
     return r->state != RESOURCE_OFFLINE ? 2 : r->operation != 0;
 }
 
-const struct resource *view_telling_copy(const struct resource *r)
+const struct resource *view_most_urgent_copy(const struct resource *r)
 {
     const struct resource *worst = r;
 

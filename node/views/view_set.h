@@ -11,7 +11,7 @@ void view_set(const struct view *v, const struct group *g, struct sink *s);
 void view_copies(const struct view *v, const struct resource *r, struct sink *s);
 /* Get the resource whose failure and status a view of `r` shows: `r` itself, or for an original the
  * copy that most needs attention. */
-const struct resource *view_telling_copy(const struct resource *r);
+const struct resource *view_most_urgent_copy(const struct resource *r);
 /* Return whether a copy may be running on a lost node, by LeaseLossAction=continue. Nothing waits
  * for such a copy. For a set or an original, only copies that should be offline count. */
 bool view_resource_may_continue(const struct resource *r);

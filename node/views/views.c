@@ -208,7 +208,7 @@ void view_node(const struct view *v, const struct node *n, struct sink *s)
     sink_kv_str(s, "log", log_state_name(n->log));
     sink_kv_bool(s, "disk_low", n->disk_low);
     sink_kv_bool(s, "deviant", v->replica != NULL && replica_is_deviant(v->replica, n->id));
-    sink_kv_str(s, "exposed", self_report_of(v->exposure, n));
+    sink_kv_str(s, "exposed", self_report_exposure_of(v->exposure, n));
     sink_kv_bool(s, "old_monitor", self_report_has_old_monitor(v->exposure, n));
     sink_kv_str(s, "trouble", self_report_trouble_of(v->exposure, n));
     view_loop(v, n, s);
@@ -310,7 +310,7 @@ const char *view_open_at(const struct view *v, char *text, size_t size)
 
 static void view_security(const struct view *v, struct sink *s)
 {
-    uint64_t until_ms = v->keyring != NULL ? tls_own_until_ms(keyring_own(v->keyring)) : 0;
+    uint64_t until_ms = v->keyring != NULL ? tls_own_expiry_ms(keyring_own(v->keyring)) : 0;
     char text[300];
 
     sink_kv_bool(s, "secured", is_secured(v));
@@ -343,7 +343,7 @@ void view_status(const struct view *v, struct sink *s)
     sink_kv_str(s, "leader", view_node_name(v, leader));
     sink_kv_uint(s, "term", consensus_term(v->consensus));
     sink_kv_uint(s, "index", cluster_index(v->cluster));
-    sink_kv_bool(s, "quorum", quorum_stands(v));
+    sink_kv_bool(s, "quorum", quorum_is_present(v));
     sink_kv_str(s, "read_only", lacking ? text : NULL);
     sink_kv_str(s, "copies_differ", v->replica != NULL ? replica_split(v->replica) : NULL);
     sink_str(s, "nodes");

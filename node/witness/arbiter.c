@@ -354,7 +354,7 @@ int arbiter_run(struct config *config, voter_main run)
         return 0;
     prctl(PR_SET_NAME, "holdfast-arbit");
     unsetenv("NOTIFY_SOCKET");
-    loop_priority_take();
+    loop_priority_raise();
     for (unsigned tick = 1; !a.is_exiting || a.child != 0; tick++) {
         bool was_challenged = arbitration_is_challenged(&a.arbitration);
 

@@ -134,7 +134,7 @@ static bool has_certificate(struct step *s)
 
     if (files.key == NULL)
         return true;
-    if (tls_key_load(&files, &key, &why) == 0 && (why = tls_own_fault(key)) == NULL)
+    if (tls_key_load(&files, &key, &why) == 0 && (why = tls_own_certificate_fault(key)) == NULL)
         s->key = arena_printf(&s->arena, "%s", key_id_text(tls_key_id(key)).text);
     else
         volume_fail(&s->volume,

@@ -34,7 +34,7 @@ struct config voter_config(const struct config *host, uint32_t port, struct aren
     char text[300], *why = NULL;
 
     /* The host's data directory has the other node's address, which this may need. */
-    if (advertise_address_look(&c, &why) != 0)
+    if (advertise_address_find(&c, &why) != 0)
         log_warn("witness", "%s", why);
     free(why);
     c.join = config_self(host)->address;
@@ -69,7 +69,7 @@ pid_t voter_start(const struct config *host, uint32_t node, uint32_t port, int d
         _exit(1);
     /* Only the name changes: the lines still go through the arbiter's log writer. */
     (void)log_open(NULL, WITNESS_NAME, host->debug ? LOG_DEBUG_ : LOG_INFO_);
-    name_cache_recall(host->data_dir, false);
+    name_cache_load(host->data_dir, false);
     struct config c = voter_config(host, port, &a);
     c.witness_host = node;
     c.data_dir = voter_data_dir(dir_fd, &a);

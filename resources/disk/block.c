@@ -152,7 +152,7 @@ static void append_unique(const char ***list, const char *directory, struct aren
     (*list)[count] = directory;
 }
 
-const char **block_above(const char *directory, struct arena *a)
+const char **block_list_above(const char *directory, struct arena *a)
 {
     const char **all = NULL;
 
@@ -197,9 +197,9 @@ bool block_fills_disk(const char *directory, struct arena *a)
 
     if (strcmp(disk, canonical_path(directory, a)) == 0)
         return true;
-    const char **all = block_above(disk, a);
+    const char **all = block_list_above(disk, a);
     /* All else on the disk must lie on this partition. */
-    for (const char **own = block_above(directory, a); *own != NULL; own++)
+    for (const char **own = block_list_above(directory, a); *own != NULL; own++)
         if (*++all == NULL || strcmp(*all, *own) != 0)
             return false;
     return all[1] == NULL && block_is_partition(directory, a);

@@ -27,7 +27,7 @@ dev_t block_number(const char *directory, struct arena *a); /* 0: the device is 
 const char *block_node(const char *directory, struct arena *a);
 bool block_is_partition(const char *directory, struct arena *a);
 /* List the device, and then all partitions and volumes that lie on it; NULL after the last. */
-const char **block_above(const char *directory, struct arena *a);
+const char **block_list_above(const char *directory, struct arena *a);
 /* List the whole disks below partitions, mappings and md arrays: at least one, and NULL after the
  * last. A multipath map is a disk. So is DRBD, whose other copy lies below another node. */
 const char **block_disks(const char *directory, struct arena *a);

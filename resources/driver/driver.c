@@ -49,7 +49,7 @@ __attribute__((format(printf, 3, 0))) static void format_redacted(char *text, si
 
     if (vasprintf(&whole, format, list) < 0)
         abort(); /* No memory is left. */
-    char *redacted = driver_secrets_struck(whole, false);
+    char *redacted = driver_secrets_redact(whole, false);
     snprintf(text, size, "%s", redacted);
     free(redacted);
     free(whole);
@@ -64,7 +64,8 @@ static void send_to_monitor(enum driver_news news, uint32_t value, uint32_t code
         continue;
 }
 
-enum driver_outcome driver_say(enum driver_outcome outcome, uint32_t code, const char *format, ...)
+enum driver_outcome driver_set_answer(enum driver_outcome outcome, uint32_t code,
+                                      const char *format, ...)
 {
     va_list arguments;
 
@@ -87,7 +88,7 @@ void driver_log_answer(void)
     answer_is_for_log = true;
 }
 
-void driver_say_more(const char *format, ...)
+void driver_append_answer(const char *format, ...)
 {
     size_t len = strlen(answer.text);
     va_list arguments;
@@ -115,7 +116,7 @@ void driver_report_pid(pid_t pid)
 
 void driver_report_embedded(bool failed, const char *text)
 {
-    char *redacted = driver_secrets_struck(text, false);
+    char *redacted = driver_secrets_redact(text, false);
 
     send_to_monitor(DRIVER_EMBEDDED, failed, 0, redacted);
     free(redacted);
@@ -126,7 +127,7 @@ static void send_if_changed(struct driver_message *last, enum driver_news news, 
                             const char *text)
 {
     struct driver_message m = {.news = news, .value = value};
-    char *redacted = driver_secrets_struck(text != NULL ? text : "", false);
+    char *redacted = driver_secrets_redact(text != NULL ? text : "", false);
 
     snprintf(m.text, sizeof m.text, "%s", redacted);
     if (memcmp(&m, last, sizeof m) != 0)
@@ -173,7 +174,7 @@ void driver_drop_notice(unsigned topic)
 
 void driver_report_guard(struct driver *d, enum disk_guard guard, uint32_t flags, const char *why)
 {
-    char *redacted = driver_secrets_struck(why, false);
+    char *redacted = driver_secrets_redact(why, false);
 
     if (machine_kind("") != MACHINE_PHYSICAL)
         flags |= DISK_FLAG_VIRTUAL;
@@ -323,23 +324,23 @@ static uint32_t kill_reserve_ms(const struct driver *d)
     return part_ms < RESERVE_MS_MAX ? part_ms : RESERVE_MS_MAX;
 }
 
-uint64_t driver_due_ms(const struct driver *d)
+uint64_t driver_budget_deadline_ms(const struct driver *d)
 {
-    uint64_t end_ms = holds_lease_end_ms(d->holds), due_ms = end_ms + d->budget_ms;
+    uint64_t end_ms = holds_lease_expiry_ms(d->holds), due_ms = end_ms + d->budget_ms;
 
     return end_ms != 0 && clock_boot_ms() + kill_reserve_ms(d) < due_ms ? due_ms : 0;
 }
 
 uint32_t driver_stop_ms(const struct driver *d, uint32_t stop_ms)
 {
-    uint64_t from_ms = clock_boot_ms() + kill_reserve_ms(d), due_ms = driver_due_ms(d);
+    uint64_t from_ms = clock_boot_ms() + kill_reserve_ms(d), due_ms = driver_budget_deadline_ms(d);
 
     return due_ms > from_ms && due_ms - from_ms < stop_ms ? (uint32_t)(due_ms - from_ms) : stop_ms;
 }
 
 bool driver_must_stop(const struct driver *d)
 {
-    return d->must_stop || holds_lease_end_ms(d->holds) != 0;
+    return d->must_stop || holds_lease_expiry_ms(d->holds) != 0;
 }
 
 bool driver_heeds_locks(const struct driver *d)
@@ -354,7 +355,8 @@ bool driver_ignores_locks(const struct driver *d)
 
 uint32_t driver_time_left_ms(const struct driver *d)
 {
-    uint64_t end_ms = holds_lease_end_ms(d->holds), from_ms = clock_boot_ms() + kill_reserve_ms(d);
+    uint64_t end_ms = holds_lease_expiry_ms(d->holds),
+             from_ms = clock_boot_ms() + kill_reserve_ms(d);
     uint32_t share_ms = holds_stop_share_ms(d->budget_ms), after_ms = d->kill_after_ms;
 
     if (end_ms == 0)
@@ -366,12 +368,12 @@ uint32_t driver_time_left_ms(const struct driver *d)
 
 bool driver_is_overdue(const struct driver *d)
 {
-    return holds_lease_end_ms(d->holds) != 0 && driver_due_ms(d) == 0;
+    return holds_lease_expiry_ms(d->holds) != 0 && driver_budget_deadline_ms(d) == 0;
 }
 
 bool driver_budget_ends_before(const struct driver *d, uint64_t at_ms)
 {
-    uint64_t end_ms = holds_lease_end_ms(d->holds);
+    uint64_t end_ms = holds_lease_expiry_ms(d->holds);
 
     return end_ms != 0 && end_ms + d->budget_ms < at_ms;
 }
@@ -472,7 +474,7 @@ static enum driver_outcome release_resource(struct driver *d, const struct drive
     for (enum hold_kind kind = HOLD_NONE + 1; kind < HOLD_KIND_COUNT; kind++)
         holds_drop(d->holds, kind);
     driver_log_answer();
-    return driver_say(DRIVER_DONE, 0, "released: the service was left running");
+    return driver_set_answer(DRIVER_DONE, 0, "released: the service was left running");
 }
 
 /* A resource that stays online goes on as its first order says: later calls must not see the
@@ -660,7 +662,7 @@ static int answer_could_start(struct driver *d, const struct driver_ops *ops)
     const char *lack = standby_lacks_secret(d->question, &d->call); /* It outranks a doubt. */
     if (lack == NULL && has_failed)
         lack = answer.text;
-    lack = standby_with_checks(d->question, lack, &d->call);
+    lack = standby_add_check_problems(d->question, lack, &d->call);
     /* COMPAT(level 3): a daemon that does not ask about the disk takes any output for a failure. */
     if (prediction.guard != DISK_GUARD_UNKNOWN && value_get(d->question, "disk") != NULL)
         standby_print_guard(&prediction);
@@ -703,7 +705,7 @@ int driver_main(int argc, char **argv, const struct driver_ops *ops)
         return ops->control(&d, number_from_environment("HOLDFAST_CONTROL_FUNCTION"),
                             number_from_environment("HOLDFAST_TIMEOUT_MS"));
     /* A guardian that is older than this program has left the kinds that it does not know. */
-    if (holds_end(d.holds, true) && ops->clean_up != NULL)
+    if (holds_release_all(d.holds, true) && ops->clean_up != NULL)
         ops->clean_up(&d);
     return 0;
 }

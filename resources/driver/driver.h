@@ -10,11 +10,11 @@
  * 2. Any call may be the first of its process, and may find the work of a former process half done.
  *    A driver that crashes or stays silent for too long is replaced, and the call is repeated. So
  *    is one that is busy when the resource is to go offline. What it manages keeps running.
- * 3. Announce a wait of more than DRIVER_PATIENCE_MS with driver_progress().
+ * 3. Announce a wait of more than DRIVER_SILENCE_MS with driver_progress().
  *
  * After lease expiry offline() has the TerminateBudget; with a HOLD_UNDO only three
  * quarters of it, so that clean_up() has time, too. A stop that keeps to driver_stop_ms() may have
- * all of it: holds_note_timely_stop().
+ * all of it: holds_record_timely_stop().
  *
  * A resource is suspended without its driver: the guardian kills the driver, freezes all that it
  * has forked, and calls holds_suspend(). To resume, the guardian thaws the cgroups, and a new
@@ -75,7 +75,7 @@ enum presence {
     PRESENCE_STATELESS, /* The type leaves nothing on a node that could be found, or be doubled. */
 };
 
-/* Each function returns DRIVER_DONE, or what driver_fail() or driver_say() returns. After
+/* Each function returns DRIVER_DONE, or what driver_fail() or driver_set_answer() returns. After
  * DRIVER_FAILED, DRIVER_NOT_HERE, DRIVER_NOWHERE and DRIVER_ENDED the guardian kills everything. */
 struct driver_ops {
     /* Bring the resource online. If it runs already, take it over or fail: never double it. */
@@ -106,12 +106,12 @@ struct driver_ops {
     /* Carry out a control, in a process of its own beside the one that serves the resource: see
      * resources/handler/control_command.h for input, output and the exit status, which this
      * returns. It is killed after `time_ms`, and when the resource stops. It must neither take nor
-     * drop holds: use program_become(), not program_run(). Only for types with a
+     * drop holds: use program_exec(), not program_run(). Only for types with a
      * `control_property`. */
     int (*control)(struct driver *d, uint32_t function, uint32_t time_ms);
     /* Check whether the resource could start on this node, in a process of its own, while it may
      * run on another node. Returns DRIVER_DONE also if only a start can show it. Changes and locks
-     * nothing, and is killed after DRIVER_PATIENCE_MS. There are no holds. Only an agent's thorough
+     * nothing, and is killed after DRIVER_SILENCE_MS. There are no holds. Only an agent's thorough
      * question (standby_question.h) has secret properties. May be NULL. */
     enum driver_outcome (*could_start)(struct driver *d);
     /* Find out whether the service runs on this node outside the cluster, under the conditions of
@@ -134,9 +134,10 @@ enum driver_outcome driver_release_as_is(struct driver *d);
 
 /* Set code and text of the answer, and return `outcome`. The text is for operators: cause first,
  * then the remedy. */
-enum driver_outcome driver_say(enum driver_outcome outcome, uint32_t code, const char *format, ...)
+enum driver_outcome driver_set_answer(enum driver_outcome outcome, uint32_t code,
+                                      const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-#define driver_fail(code, ...) driver_say(DRIVER_FAILED, code, __VA_ARGS__)
+#define driver_fail(code, ...) driver_set_answer(DRIVER_FAILED, code, __VA_ARGS__)
 /* Fail because a hold could not be taken. `error` is an errno, and is evaluated twice. */
 #define driver_fail_to_hold(error) \
     driver_fail(error_from_errno(error), "cannot write cleanup record: %s", strerror(error))
@@ -144,17 +145,17 @@ enum driver_outcome driver_say(enum driver_outcome outcome, uint32_t code, const
  * state that it was to resume, or it has stopped in another way than the chosen one. The operation
  * fails with `code`, which is not 0. The text says what happened instead, and why. A monitor of
  * 0.1.0 (level 3) passes on only the text. */
-#define driver_deviate(code, ...) driver_say(DRIVER_DONE, code, __VA_ARGS__)
+#define driver_deviate(code, ...) driver_set_answer(DRIVER_DONE, code, __VA_ARGS__)
 /* Finish check() after driver_fail(), if the failure is permanent: the service has exited, or the
  * disk is another node's. */
 enum driver_outcome driver_no_recheck(bool thorough);
 /* Have the text of the answer written to the resource's log, as that of a failure always is. */
 void driver_log_answer(void);
 /* Append to the text of the answer. */
-void driver_say_more(const char *format, ...) __attribute__((format(printf, 1, 2)));
+void driver_append_answer(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* Report what the call waits for now, and that the next message may take `wait_ms` plus
- * DRIVER_PATIENCE_MS. This counts as progress for PendingTimeout: call it once for each step, not
+ * DRIVER_SILENCE_MS. This counts as progress for PendingTimeout: call it once for each step, not
  * in a loop that may never finish. */
 void driver_progress(uint32_t wait_ms, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
@@ -242,7 +243,7 @@ bool driver_may_be_provided(const struct driver *d, const char *path);
 
 /* Get when the TerminateBudget is used up, by clock_boot_ms(). 0: the lease has not expired, there
  * is no budget, or it is too late to keep it. */
-uint64_t driver_due_ms(const struct driver *d);
+uint64_t driver_budget_deadline_ms(const struct driver *d);
 /* Get the time for a stop that begins now: `stop_ms`, or less if the budget runs out before that. A
  * little of the budget is kept for killing what a stop leaves that runs into its timeout. */
 uint32_t driver_stop_ms(const struct driver *d, uint32_t stop_ms);

@@ -50,13 +50,13 @@ static _Noreturn void exec_in_child(const struct program *p, int report, pid_t d
 {
     if (!shares_group)
         setpgid(0, 0);
-    holds_note_program(GUARDIAN_DRIVER_HOLDS, getpid());
+    holds_record_program(GUARDIAN_DRIVER_HOLDS, getpid());
     exec_program(p, driver);
     int error = errno;
     _exit(write(report, &error, sizeof error) > 0 ? 127 : 126);
 }
 
-int program_become(const struct program *p)
+int program_exec(const struct program *p)
 {
     exec_program(p, getppid());
     driver_log("%s cannot be run: %s", p->argv[0], strerror(errno));
@@ -131,7 +131,7 @@ void program_read_log(off_t from, char tail[PROGRAM_TAIL_BYTES])
     for (ssize_t i = 0; i < n; i++)
         if (text[i] == '\0')
             text[i] = ' ';
-    char *redacted = driver_secrets_struck(text, is_cut);
+    char *redacted = driver_secrets_redact(text, is_cut);
     len = escapes_strip(redacted, strlen(redacted));
     redacted[len] = '\0';
     snprintf(tail, PROGRAM_TAIL_BYTES, "%.*s", PROGRAM_TAIL_BYTES - 1,
@@ -164,7 +164,7 @@ void program_run(const struct program *p, struct program_result *ret)
         }
         while (waitpid(child, &status, 0) < 0 && errno == EINTR)
             continue;
-        holds_note_program(GUARDIAN_DRIVER_HOLDS, 0);
+        holds_record_program(GUARDIAN_DRIVER_HOLDS, 0);
         if (read(report[0], &ret->error, sizeof ret->error) <= 0 && WIFEXITED(status))
             ret->status = WEXITSTATUS(status);
         ret->signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;

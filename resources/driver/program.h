@@ -48,7 +48,7 @@ void program_run(const struct program *p, struct program_result *ret);
 void program_share_group(void);
 /* Replace this process by the program, for control() of struct driver_ops. Only `argv`,
  * `environment` and `user` count. If that fails, log why and return an exit status. */
-int program_become(const struct program *p);
+int program_exec(const struct program *p);
 /* Get the size of the resource's log, and read the end of what was added since it had the size
  * `from`. `tail` stays as it is if nothing was. */
 off_t program_log_size(void);

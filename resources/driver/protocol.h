@@ -92,7 +92,7 @@ struct driver_reply {
 enum {
     /* A driver counts as hung if it is silent for this long in a call, beyond the wait that it has
      * announced. */
-    DRIVER_PATIENCE_MS = 10000,
+    DRIVER_SILENCE_MS = 10000,
     /* After this many drivers in a row have crashed or hung, the resource fails. */
     DRIVER_TRIES_MAX = 3,
     /* If a driver sends more messages within a second and one call, the resource fails. */

@@ -54,7 +54,7 @@ bool qemu_open(const struct hold *hold, struct qemu *ret)
     *ret = (struct qemu){.hold = *hold, .fd = hold_process_open(hold)};
     if (ret->fd >= 0)
         read_command_line(ret);
-    if (qemu_has_ended(ret, 0))
+    if (qemu_has_exited(ret, 0))
         qemu_close(ret);
     return ret->fd >= 0;
 }
@@ -118,7 +118,7 @@ enum qemu_found qemu_find(const char *uri, const char *name, struct qemu *ret)
     return pid == 0 ? QEMU_HIDDEN : QEMU_NONE;
 }
 
-bool qemu_has_ended(const struct qemu *q, uint32_t limit_ms)
+bool qemu_has_exited(const struct qemu *q, uint32_t limit_ms)
 {
     struct pollfd process = {.fd = q->fd, .events = POLLIN};
 
@@ -128,10 +128,10 @@ bool qemu_has_ended(const struct qemu *q, uint32_t limit_ms)
 bool qemu_turn_off(const struct qemu *q)
 {
     pidfd_kill(q->fd, SIGTERM);
-    if (qemu_has_ended(q, TERM_MS))
+    if (qemu_has_exited(q, TERM_MS))
         return true;
     pidfd_kill(q->fd, SIGKILL);
-    return qemu_has_ended(q, KILL_MS);
+    return qemu_has_exited(q, KILL_MS);
 }
 
 /* PIDFD_GET_INFO is newer than the headers of Debian 12. The kernel has the status once the

@@ -33,7 +33,7 @@ bool qemu_open(const struct hold *hold, struct qemu *ret);
 void qemu_close(struct qemu *q);
 
 /* Wait up to `limit_ms` for the process to exit; return whether it has exited or is not open. */
-bool qemu_has_ended(const struct qemu *q, uint32_t limit_ms);
+bool qemu_has_exited(const struct qemu *q, uint32_t limit_ms);
 /* Kill the process, and return whether it has exited. It gets a moment to write what it has cached
  * of the guest's disks. The guest is not notified. */
 bool qemu_turn_off(const struct qemu *q);

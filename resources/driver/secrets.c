@@ -94,7 +94,7 @@ const char *driver_credentials(void)
     return directory;
 }
 
-char *driver_secrets_struck(const char *text, bool is_cut)
+char *driver_secrets_redact(const char *text, bool is_cut)
 {
     return secrets_redact_text(&secrets, text, is_cut);
 }

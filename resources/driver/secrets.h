@@ -21,7 +21,7 @@ const char *driver_secret(struct driver *d, const char *name);
  * environment. NULL if the property Secrets is empty. */
 const char *driver_credentials(void);
 /* Call secrets_redact_text() with the resource's secrets. */
-char *driver_secrets_struck(const char *text, bool is_cut);
+char *driver_secrets_redact(const char *text, bool is_cut);
 
 /* For driver_main(): take over the secrets that a former driver has read. */
 void driver_secrets_reload(struct driver *d);

@@ -96,7 +96,8 @@ const char *standby_lacks_command(const struct value *question, const char *prop
     return check_command_line(&q, property_text(&q, property));
 }
 
-const char *standby_with_checks(const struct value *question, const char *lack, struct arena *a)
+const char *standby_add_check_problems(const struct value *question, const char *lack,
+                                       struct arena *a)
 {
     const char *of_ready = standby_lacks_command(question, "ReadyCommand", a);
     bool is_doubt = lack != NULL && lack[strcspn(lack, " =")] == '=';

@@ -60,7 +60,8 @@ const char *standby_lacks_command(const struct value *question, const char *prop
                                   struct arena *a);
 /* Check ReadyCommand and CheckCommand, too. Returns the more serious of their problem and `lack`,
  * which may be a mere warning or NULL. */
-const char *standby_with_checks(const struct value *question, const char *lack, struct arena *a);
+const char *standby_add_check_problems(const struct value *question, const char *lack,
+                                       struct arena *a);
 
 static inline bool standby_is_thorough(const struct value *question)
 {

@@ -11,7 +11,7 @@ static const char *claim_name(uint64_t device, uint64_t key, struct arena *a)
     return arena_printf(a, "disk %" PRIu64 " %" PRIu64, device, key);
 }
 
-dev_t disk_claim_number(dev_t device, struct arena *a)
+dev_t disk_claim_device(dev_t device, struct arena *a)
 {
     const char *directory = block_directory(device, a);
 
@@ -20,7 +20,7 @@ dev_t disk_claim_number(dev_t device, struct arena *a)
 
 bool disk_claim_take(dev_t device, uint64_t key, struct arena *a)
 {
-    return claim_take(claim_name(disk_claim_number(device, a), key, a));
+    return claim_take(claim_name(disk_claim_device(device, a), key, a));
 }
 
 bool disk_claim_has_key(const char *directory, uint64_t key, struct arena *a)

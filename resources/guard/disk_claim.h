@@ -8,7 +8,7 @@
 #include "base/value.h"
 
 /* Get the device that a claim on `device` names: the whole disk for its only partition. */
-dev_t disk_claim_number(dev_t device, struct arena *a);
+dev_t disk_claim_device(dev_t device, struct arena *a);
 /* Claim the device (`key` is 0), or say that it is reserved with `key`. As claim_take(). */
 bool disk_claim_take(dev_t device, uint64_t key, struct arena *a);
 bool disk_claim_has_key(const char *directory, uint64_t key, struct arena *a);

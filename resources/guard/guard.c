@@ -6,8 +6,8 @@
 #include "base/format/shell_quote.h"
 #include "resources/disk/block.h"
 #include "resources/disk/reservation.h"
-#include "resources/driver/machine.h"
 #include "resources/driver/standby_question.h"
+#include "resources/driver/system_paths.h"
 #include "resources/guard/disk_claim.h"
 #include "resources/os/watchdog_list.h"
 
@@ -44,11 +44,11 @@ static enum driver_outcome refuse_start(const struct disk *disk, enum disk_resul
 {
     if (result == DISK_UNAVAILABLE || result == DISK_CONFLICT)
         return driver_fail(ERROR_IO_DEVICE, "%s", disk->error);
-    return driver_say(DRIVER_NOT_HERE,
-                      result == DISK_FOREIGN || result == DISK_SUPERSEDED
-                          ? ERROR_BUSY
-                          : ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
-                      "%s", disk->error);
+    return driver_set_answer(DRIVER_NOT_HERE,
+                             result == DISK_FOREIGN || result == DISK_SUPERSEDED
+                                 ? ERROR_BUSY
+                                 : ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+                             "%s", disk->error);
 }
 
 /* ------------------------------------------------- disks of other resources */
@@ -60,10 +60,11 @@ static bool is_dependency_disk(struct driver *d, const char *directory)
 
     for (uint32_t i = 0; disks != NULL && i < disks->len; i++) {
         const struct value *one = &disks->items[i];
-        const char *path = one->type == VALUE_STR ? machine_resolve(one->str, &d->call) : NULL;
+        const char *path =
+            one->type == VALUE_STR ? machine_resolve_device(one->str, &d->call) : NULL;
 
         if (path != NULL && stat(path, &s) == 0 && S_ISBLK(s.st_mode) &&
-            disk_claim_number(s.st_rdev, &d->call) == block_number(directory, &d->call))
+            disk_claim_device(s.st_rdev, &d->call) == block_number(directory, &d->call))
             return true;
     }
     return false;
@@ -257,10 +258,10 @@ enum driver_outcome guard_apply(struct driver *d, struct guard *g)
         driver_report_guard(d, DISK_GUARD_WAIT, 0,
                             arena_printf(&d->call, "%s, and %s", why_not, g->why));
     else
-        return driver_say(DRIVER_NOT_HERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
-                          "%s needs a watchdog, but %s. Give the node a watchdog, or set "
-                          "DiskFencing=wait",
-                          d->resource, why_not);
+        return driver_set_answer(DRIVER_NOT_HERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+                                 "%s needs a watchdog, but %s. Give the node a watchdog, or set "
+                                 "DiskFencing=wait",
+                                 d->resource, why_not);
     return DRIVER_DONE;
 }
 

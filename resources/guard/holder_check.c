@@ -32,7 +32,7 @@ static struct finding found;
 
 static bool wait_for_claim(struct driver *d, const char *directory, uint64_t key)
 {
-    uint64_t end_ms = clock_boot_ms() + DRIVER_PATIENCE_MS;
+    uint64_t end_ms = clock_boot_ms() + DRIVER_SILENCE_MS;
 
     for (; !disk_claim_has_key(directory, key, &d->call); poll(NULL, 0, AGAIN_MS))
         if (clock_boot_ms() >= end_ms)

@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "resources/disk/block.h"
 
-enum { CHECK_MS = DRIVER_PATIENCE_MS * 3 / 5 };
+enum { CHECK_MS = DRIVER_SILENCE_MS * 3 / 5 };
 
 struct tool_output lvm_run(struct driver *d, const char *const *argv)
 {

@@ -60,10 +60,11 @@ static enum driver_outcome remove_outdated(struct table *t)
             continue;
         if (*block_list(*one, "holders", a) != NULL ||
             change_partition(t, BLKPG_DEL_PARTITION, number, NULL) == EBUSY)
-            return driver_say(DRIVER_NOT_HERE, ERROR_BUSY,
-                              "another node has moved or deleted the partition %s, but this node "
-                              "has it open: close what lies on it, and run `partprobe %s`",
-                              block_node(*one, a), shell_path(block_node(t->disk, a)).text);
+            return driver_set_answer(
+                DRIVER_NOT_HERE, ERROR_BUSY,
+                "another node has moved or deleted the partition %s, but this node "
+                "has it open: close what lies on it, and run `partprobe %s`",
+                block_node(*one, a), shell_path(block_node(t->disk, a)).text);
     }
     return DRIVER_DONE;
 }

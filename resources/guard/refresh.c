@@ -95,13 +95,13 @@ enum driver_outcome refresh_storage(struct driver *d, dev_t device, enum refresh
     if ((outcome = volumes_refresh(d, device, scope)) != DRIVER_DONE)
         return outcome;
     restore_flushes(d, directory);
-    for (const char **one = block_above(directory, &d->call) + 1;
+    for (const char **one = block_list_above(directory, &d->call) + 1;
          scope == REFRESH_ABOVE && *one != NULL; one++)
         restore_flushes(d, *one);
     return DRIVER_DONE;
 }
 
-enum driver_outcome refresh_foresee(struct driver *d, dev_t device, enum refresh_scope scope)
+enum driver_outcome refresh_predict(struct driver *d, dev_t device, enum refresh_scope scope)
 {
     for (const char **disk = block_disks(block_directory(device, &d->call), &d->call);
          *disk != NULL; disk++)
@@ -110,7 +110,7 @@ enum driver_outcome refresh_foresee(struct driver *d, dev_t device, enum refresh
     return volumes_predict_refresh(d, device, scope);
 }
 
-bool refresh_resizes(dev_t device, struct arena *a)
+bool refresh_updates_size(dev_t device, struct arena *a)
 {
     const char *directory = block_directory(device, a);
 

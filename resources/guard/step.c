@@ -11,9 +11,9 @@
 #include "resources/disk/block.h"
 #include "resources/disk/reservation.h"
 #include "resources/disk/transport.h"
-#include "resources/driver/machine.h"
 #include "resources/driver/standby_question.h"
-#include "resources/guard/use.h"
+#include "resources/driver/system_paths.h"
+#include "resources/guard/device_use.h"
 #include "resources/schema/disk_step.h"
 
 enum { USE_POLLS = 10, USE_POLL_MS = 100 }; /* udev claims a device for a moment. */
@@ -37,7 +37,7 @@ static enum disk_result open_disk(struct step *s)
     struct stat file;
 
     value_get_str(s->order, "device", PATH_MAX, &device);
-    const char *path = machine_resolve(device, a);
+    const char *path = machine_resolve_device(device, a);
     if (path == NULL || stat(path, &file) != 0)
         return disk_fail(&s->disk, DISK_INVALID,
                          "there is no device %s. Check the name, and that the disk is attached",
@@ -58,11 +58,11 @@ static enum disk_result open_disk(struct step *s)
 
 static const char *find_lasting_use(struct step *s)
 {
-    const char *use = use_find(s->directory, &s->arena);
+    const char *use = device_use_find(s->directory, &s->arena);
 
     for (unsigned i = 0; use != NULL && i < USE_POLLS; i++) {
         poll(NULL, 0, USE_POLL_MS);
-        use = use_find(s->directory, &s->arena);
+        use = device_use_find(s->directory, &s->arena);
     }
     return use;
 }
@@ -83,10 +83,10 @@ static enum disk_result claim_devices(struct step *s)
         return disk_fail(d, DISK_INVALID, "%s has become another disk. Try again", d->path);
     if (s->use != NULL)
         return disk_fail(d, DISK_INVALID, "%s. Stop that use first", s->use);
-    for (const char **one = block_above(s->directory, &s->arena); *one != NULL; one++)
+    for (const char **one = block_list_above(s->directory, &s->arena); *one != NULL; one++)
         (void)open(block_node(*one, &s->arena), O_RDONLY | O_EXCL | O_NONBLOCK | O_CLOEXEC);
     /* Unwritten data of an earlier run must meet the disk while that still refuses this node. */
-    use_drop_caches(s->directory, &s->arena);
+    device_drop_caches(s->directory, &s->arena);
     enum disk_result result = read_holder_and_keys(s);
     if (result != DISK_OK || s->action == DISK_STEP_RELEASE ||
         s->holder.key == value_number(s->order, "holder"))
@@ -169,7 +169,7 @@ static enum disk_result run_step(struct step *s)
 static enum disk_place locate_device(struct step *s, const struct value *device)
 {
     struct arena *a = &s->arena;
-    const char *path = device->type == VALUE_STR ? machine_resolve(device->str, a) : NULL;
+    const char *path = device->type == VALUE_STR ? machine_resolve_device(device->str, a) : NULL;
     struct stat file;
 
     if (s->directory == NULL || path == NULL || stat(path, &file) != 0 || !S_ISBLK(file.st_mode))

@@ -5,8 +5,8 @@
 
 #include "base/error.h"
 #include "resources/disk/block.h"
-#include "resources/driver/machine.h"
 #include "resources/driver/standby_question.h"
+#include "resources/driver/system_paths.h"
 #include "resources/guard/lvm.h"
 #include "resources/guard/warnings.h"
 
@@ -112,7 +112,7 @@ static bool add_volume_group(struct volumes *all, const char *physical)
 static bool find_volumes(struct volumes *all, dev_t device, enum refresh_scope scope)
 {
     struct arena *a = &all->driver->call;
-    const char **above = block_above(block_directory(device, a), a);
+    const char **above = block_list_above(block_directory(device, a), a);
 
     for (const char **one = block_list("/sys", "block", a); *one != NULL; one++)
         all->capacity++;
@@ -222,11 +222,11 @@ static int refresh_all(struct volumes *all, dev_t device, enum refresh_scope sco
 
 static enum driver_outcome refuse_stale_volume(struct driver *d, const struct volume *v)
 {
-    return driver_say(DRIVER_NOT_HERE, ERROR_IO_DEVICE,
-                      "this node's mapping of %s may be outdated, and cannot be refreshed (%s): %s",
-                      mapped_path(v->directory, &d->call), v->error,
-                      v->is_removed ? "close what lies on it, and remove it with `dmsetup remove`"
-                                    : ADVICE);
+    return driver_set_answer(
+        DRIVER_NOT_HERE, ERROR_IO_DEVICE,
+        "this node's mapping of %s may be outdated, and cannot be refreshed (%s): %s",
+        mapped_path(v->directory, &d->call), v->error,
+        v->is_removed ? "close what lies on it, and remove it with `dmsetup remove`" : ADVICE);
 }
 
 /* dmsetup works also if LVM does not know the volume. */

@@ -372,7 +372,7 @@ _Noreturn void guardian_live(const struct guardian_plan *plan, const struct guar
     if (!monitor_lives(&w, b->monitor))
         _exit(1);
     if (plan->driver != NULL && plan->only_undo) /* Before the log is opened: that may block. */
-        holds_end(plan->driver->holds_fd, false);
+        holds_release_all(plan->driver->holds_fd, false);
     begin(&w);
     realtime_follow();
     if (w.main != 0)

@@ -19,7 +19,7 @@ static void release_holds(const struct child *w)
     int fd = w->plan->driver->holds_fd;
     struct hold mount;
 
-    for (int wait_ms = 1; !holds_end(fd, true);) {
+    for (int wait_ms = 1; !holds_release_all(fd, true);) {
         if (wait_ms >= KILL_ROUND_MS && holds_find(fd, HOLD_MOUNT, &mount))
             hold_mount_evict(&mount);
         poll(NULL, 0, wait_ms);
@@ -32,12 +32,12 @@ static void release_holds(const struct child *w)
 static void release_overdue_mount(const struct child *w)
 {
     int fd = w->plan->driver->holds_fd;
-    uint64_t end_ms = holds_lease_end_ms(fd);
+    uint64_t end_ms = holds_lease_expiry_ms(fd);
 
     if (end_ms != 0 && w->plan->budget_ms != 0 &&
         clock_boot_ms() >= end_ms + holds_stop_share_ms(w->plan->budget_ms) &&
         holds_find(fd, HOLD_MOUNT, NULL))
-        holds_end(fd, false);
+        holds_release_all(fd, false);
 }
 
 /* Wait for the clean-up a little. Returns false if `due_ms` has come. */
@@ -64,7 +64,7 @@ static void run_clean_up(struct child *w, uint32_t limit_ms)
     w->killing = false;
     w->undo_ms = clock_boot_ms() + limit_ms;
     child_record_lease_expiry(w);
-    bool has_lease = holds_lease_end_ms(w->plan->driver->holds_fd) == 0;
+    bool has_lease = holds_lease_expiry_ms(w->plan->driver->holds_fd) == 0;
     child_run_side_command(w, GUARDIAN_STOP);
     while (in_time && !w->killing && child_reap(w) && !child_clean_up_is_over(w)) {
         in_time = wait_for_clean_up(has_lease ? child_role_deadline(w) : UINT64_MAX);

@@ -11,7 +11,7 @@
 #include "base/os/tree.h"
 #include "resources/guardian/child.h"
 #include "resources/holds/holds.h"
-#include "resources/holds/released.h"
+#include "resources/holds/released_daemons.h"
 #include "resources/os/cgroup.h"
 #include "resources/os/realtime.h"
 
@@ -185,7 +185,7 @@ void child_kill_known(const struct child *w)
     cgroup_limits_lift_cpu(&w->limits);
     /* Do not wait for the driver to die first: it may hang in the kernel. */
     if (w->plan->driver != NULL)
-        holds_end(w->plan->driver->holds_fd, false);
+        holds_release_all(w->plan->driver->holds_fd, false);
 }
 
 void child_kill_everything(struct child *w)
@@ -209,7 +209,7 @@ void child_kill_everything(struct child *w)
         /* The driver may have made a thing in its last system call, and another process may never
          * die. */
         if (w->plan->driver != NULL)
-            holds_end(w->plan->driver->holds_fd, false);
+            holds_release_all(w->plan->driver->holds_fd, false);
         wait_ms = wait_ms * 2 > KILL_ROUND_MS_MAX ? KILL_ROUND_MS_MAX : wait_ms * 2;
     }
     tree_release(&tree);

@@ -131,7 +131,7 @@ struct guardian_control {
 
 /* A health or readiness check. Its parts must pass in this order; "": there is no such part. */
 struct guardian_check {
-    const char *tcp, *http; /* See probe_read.h. */
+    const char *tcp, *http; /* See probe_parse.h. */
     const char *command;
     uint32_t probe_ms; /* The longest time for each of the first two. */
 };

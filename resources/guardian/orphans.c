@@ -14,7 +14,7 @@
 #include "base/file.h"
 #include "base/memory.h"
 #include "base/os/tree.h"
-#include "resources/holds/released.h"
+#include "resources/holds/released_daemons.h"
 
 enum {
     ROUND_US = 2000,
@@ -84,7 +84,7 @@ static unsigned kill_with_variable(const char *variable, size_t len, const char 
 
 unsigned orphans_kill(const char *dir)
 {
-    char *variable = xasprintf("_%s=%s", ORPHANS_MARK, dir);
+    char *variable = xasprintf("_%s=%s", ORPHANS_VARIABLE, dir);
     size_t len = strlen(variable) + 1;
     unsigned first, left;
 

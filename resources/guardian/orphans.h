@@ -9,7 +9,7 @@
 #define HOLDFAST_RESOURCES_LEFTOVER_H
 
 /* Environment variable that holds the monitor's directory. */
-#define ORPHANS_MARK "HOLDFAST_FOLDER"
+#define ORPHANS_VARIABLE "HOLDFAST_FOLDER"
 
 /* Kill all processes whose variable names `dir`, an absolute path without symbolic links. Call it
  * only before this monitor starts anything. Returns how many there were. */

@@ -8,7 +8,7 @@
 #include "base/memory.h"
 #include "resources/guardian/pid_namespace.h"
 #include "resources/guardian/private.h"
-#include "resources/holds/released.h"
+#include "resources/holds/released_daemons.h"
 #include "resources/os/cgroup.h"
 
 enum { SWEEP_MS = 20 };

@@ -125,7 +125,7 @@ static void on_readable(uv_poll_t *poll, int error, int events)
 }
 
 /* The answer does not wait for the end of the pipe: a daemon may have inherited it. */
-void control_command_on_end(struct control_command *c, int wait_status)
+void control_command_on_exit(struct control_command *c, int wait_status)
 {
     struct control_run *run = c->run;
     char text[CONTROL_TEXT_BYTES_MAX];

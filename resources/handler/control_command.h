@@ -23,7 +23,7 @@ bool control_command_start(struct control_command *c, const struct handler_conte
                            struct guardian *g, const struct control *control,
                            struct control_answer *ret);
 /* Answer the control. Call this for the guardian's event controlled(). */
-void control_command_on_end(struct control_command *c, int wait_status);
+void control_command_on_exit(struct control_command *c, int wait_status);
 /* Kill the program; no answer follows. `g` is NULL if the guardian is gone. */
 void control_command_cancel(struct control_command *c, struct guardian *g);
 

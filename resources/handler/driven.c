@@ -12,7 +12,7 @@
 #include "resources/handler/driven_private.h"
 #include "resources/handler/driver_order.h"
 #include "resources/handler/driver_program.h"
-#include "resources/handler/environment.h"
+#include "resources/handler/service_variables.h"
 #include "resources/holds/holds.h"
 #include "resources/os/secret_files.h"
 
@@ -156,7 +156,7 @@ static void on_guardian_killed(void *data)
     struct handler *h = data;
 
     /* Do not wait for the next guardian: the lease may be expiring just now. */
-    holds_end_quickly(h->driver.holds_fd);
+    holds_release_nonblocking(h->driver.holds_fd);
     driven_fail(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED,
                 "the resource's guardian process was killed");
 }

@@ -14,7 +14,7 @@ static void on_driver_timeout(uv_timer_t *timer);
 static void arm_driver_timeout(struct handler *h, uint32_t wait_ms)
 {
     uv_update_time(h->context->loop);
-    uv_timer_start(&h->timer, on_driver_timeout, (uint64_t)wait_ms + DRIVER_PATIENCE_MS, 0);
+    uv_timer_start(&h->timer, on_driver_timeout, (uint64_t)wait_ms + DRIVER_SILENCE_MS, 0);
 }
 
 static enum driver_verb next_verb(const struct handler *h)

@@ -56,5 +56,5 @@ void driven_on_control_done(int wait_status, void *data)
 {
     struct handler *h = data;
 
-    control_command_on_end(&h->control, wait_status);
+    control_command_on_exit(&h->control, wait_status);
 }

@@ -11,7 +11,7 @@
 #include "net/msgpack.h"
 #include "resources/handler/driven.h"
 #include "resources/handler/driver_program.h"
-#include "resources/handler/environment.h"
+#include "resources/handler/service_variables.h"
 #include "resources/holds/holds.h"
 
 enum { RETRY_S = 1, ROUNDS_PER_WARNING = 60 };

@@ -21,12 +21,12 @@ void hold_address_request(const struct hold *hold, uint16_t type, uint16_t flags
     netlink_add(ret, IFA_LOCAL, hold->address.bytes, hold_address_len(hold));
 }
 
-bool hold_address_end(const struct hold *hold)
+bool hold_address_remove(const struct hold *hold)
 {
     struct netlink_request request;
 
     hold_address_request(hold, RTM_DELADDR, 0, &request);
-    int error = netlink_ask(&request, NULL, NULL);
+    int error = netlink_transact(&request, NULL, NULL);
 
     hold_routes_delete(hold);
     errno = error;

@@ -12,6 +12,6 @@ void hold_address_request(const struct hold *hold, uint16_t type, uint16_t flags
                           struct netlink_request *ret);
 /* Remove the address from its interface, and its own routes (route.h). Returns whether the address
  * is gone; if not, errno says why. */
-bool hold_address_end(const struct hold *hold);
+bool hold_address_remove(const struct hold *hold);
 
 #endif

@@ -250,7 +250,7 @@ static bool hold_release(const struct hold *hold)
     case HOLD_CGROUP:
         return hold_cgroup_kill(hold);
     case HOLD_ADDRESS:
-        return hold_address_end(hold);
+        return hold_address_remove(hold);
     case HOLD_MOUNT:
         return hold_mount_force_unmount(hold);
     default:
@@ -273,7 +273,7 @@ static bool release_kinds_before(int fd, enum hold_kind until, bool drop)
 
             all &= is_gone;
             if (is_gone && drop && kind == HOLD_ADDRESS)
-                hold_routes_forget(&table[i]);
+                hold_routes_remove_file(&table[i]);
             if (is_gone && drop)
                 slot_clear(fd, i);
         }
@@ -281,12 +281,12 @@ static bool release_kinds_before(int fd, enum hold_kind until, bool drop)
     return all;
 }
 
-bool holds_end(int fd, bool drop)
+bool holds_release_all(int fd, bool drop)
 {
     return release_kinds_before(fd, HOLD_KIND_COUNT, drop);
 }
 
-void holds_end_quickly(int fd)
+void holds_release_nonblocking(int fd)
 {
     release_kinds_before(fd, HOLD_MOUNT, false);
 }
@@ -335,7 +335,7 @@ static enum freeze_result hold_suspend(const struct hold table[HOLDS_MAX], const
     case HOLD_CGROUP:
         return cgroup_freeze(hold->path);
     case HOLD_ADDRESS:
-        return hold_address_end(hold) ? FREEZE_DONE : FREEZE_FAILED;
+        return hold_address_remove(hold) ? FREEZE_DONE : FREEZE_FAILED;
     default:
         return hold->kind < HOLD_KIND_COUNT ? FREEZE_DONE : FREEZE_FAILED;
     }
@@ -361,7 +361,7 @@ void holds_interrupt(int fd, int signal_number)
         int process = hold->kind == HOLD_PROCESS ? hold_process_open(hold) : -1;
 
         if (hold->kind == HOLD_ADDRESS)
-            hold_address_end(hold);
+            hold_address_remove(hold);
         if (process < 0)
             continue;
         pidfd_kill(process, signal_number);
@@ -394,7 +394,7 @@ bool holds_thaw(int fd)
 /* The process group is stored as the open file's owner (fcntl(2)), which nothing else uses. The
  * kernel keeps the group itself there, not its number, so the record never names a later group with
  * the same number. */
-void holds_note_program(int fd, pid_t group)
+void holds_record_program(int fd, pid_t group)
 {
     fcntl(fd, F_SETOWN, -group);
 }
@@ -405,7 +405,7 @@ void holds_kill_program(int fd)
 
     if (fcntl(fd, F_GETOWN_EX, &owner) == 0 && owner.type == F_OWNER_PGRP && owner.pid > 1)
         kill(-owner.pid, SIGKILL);
-    holds_note_program(fd, 0);
+    holds_record_program(fd, 0);
 }
 
 /* --------------------------------------------------------------------- notes */
@@ -424,16 +424,16 @@ static bool note_write(int fd, off_t offset, uint64_t note)
 
 void holds_record_lease_expiry(int fd, uint64_t at_ms)
 {
-    if (holds_lease_end_ms(fd) == 0)
+    if (holds_lease_expiry_ms(fd) == 0)
         note_write(fd, NOTE_LEASE_END, at_ms);
 }
 
-uint64_t holds_lease_end_ms(int fd)
+uint64_t holds_lease_expiry_ms(int fd)
 {
     return note_read(fd, NOTE_LEASE_END);
 }
 
-void holds_note_timely_stop(int fd, bool runs)
+void holds_record_timely_stop(int fd, bool runs)
 {
     note_write(fd, NOTE_TIMELY_STOP, runs);
 }

@@ -111,9 +111,9 @@ bool holds_are_empty(int fd);
 /* Try once to release all things of the kinds before HOLD_UNDO. Returns whether all are gone.
  * With `drop`, remove the holds of those that are gone: allowed only when no driver runs. Only the
  * release of a mount can block. */
-bool holds_end(int fd, bool drop);
+bool holds_release_all(int fd, bool drop);
 /* Try once to release the things whose release cannot block. Drops nothing. */
-void holds_end_quickly(int fd);
+void holds_release_nonblocking(int fd);
 /* Freeze each CGROUP that exists, and remove each ADDRESS. Each PROCESS must be in one of these
  * cgroups. PERMIT, MOUNT and UNDO stay as they are. Drops nothing, and never blocks. Call it again
  * while the result is FREEZE_PENDING. */
@@ -130,16 +130,16 @@ void holds_describe(int fd, char *text, size_t size);
 /* Record the process group of the program that the driver waits for; 0: none. If the driver exits
  * meanwhile, its guardian calls holds_kill_program(), which kills that group. So the next driver
  * never works beside the rest of an interrupted start or stop. */
-void holds_note_program(int fd, pid_t group);
+void holds_record_program(int fd, pid_t group);
 void holds_kill_program(int fd);
 
 /* Record when the lease has expired, by clock_boot_ms(): the TerminateBudget counts from then. The
  * first time recorded stays, also if the node gets a new lease. Monitor and guardian write it. */
 void holds_record_lease_expiry(int fd, uint64_t at_ms);
-uint64_t holds_lease_end_ms(int fd); /* 0: the lease has not expired. */
+uint64_t holds_lease_expiry_ms(int fd); /* 0: the lease has not expired. */
 /* Record whether the driver runs a stop that the driver itself keeps within the budget. The
  * guardian leaves the whole budget to such a stop. */
-void holds_note_timely_stop(int fd, bool runs);
+void holds_record_timely_stop(int fd, bool runs);
 bool holds_has_timely_stop(int fd);
 /* Get the part of a budget that the guardian leaves to any other stop, given a HOLD_UNDO. */
 static inline uint32_t holds_stop_share_ms(uint32_t budget_ms)

@@ -210,7 +210,7 @@ bool mount_is_shared_storage(const struct mount_entry *m)
         strncmp(m->type, "fuse", 4) == 0 && m->source[0] != '/' && strchr(m->source, ':') != NULL;
 
     return !m->read_only &&
-           (kind_is_network(m->type, m->source) || list_has(others, m->type) || names_server);
+           (filesystem_is_network(m->type, m->source) || list_has(others, m->type) || names_server);
 }
 
 const char *mount_table_shared_storage(pid_t pid, struct arena *a)

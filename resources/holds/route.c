@@ -39,7 +39,7 @@ void route_delete(const struct route *r)
     struct netlink_request request;
 
     route_request(r, RTM_DELROUTE, 0, &request);
-    (void)netlink_ask(&request, NULL, NULL); /* The kernel may have been faster. */
+    (void)netlink_transact(&request, NULL, NULL); /* The kernel may have been faster. */
 }
 
 /* The file's name has the network namespace, since nodes may share /run. It has the interface's
@@ -93,7 +93,7 @@ void hold_routes_delete(const struct hold *hold)
     free(list);
 }
 
-void hold_routes_forget(const struct hold *hold)
+void hold_routes_remove_file(const struct hold *hold)
 {
     char *path = route_file_path(hold);
 

@@ -37,6 +37,6 @@ void hold_routes_load(const struct hold *hold, struct route_list *ret);
 bool hold_routes_save(const struct hold *hold, const struct route_list *list); /* With errno. */
 /* Delete the listed routes that have ROUTE_PROTOCOL, the last first. The list stays. */
 void hold_routes_delete(const struct hold *hold);
-void hold_routes_forget(const struct hold *hold);
+void hold_routes_remove_file(const struct hold *hold);
 
 #endif

@@ -67,7 +67,7 @@ bool monitor_files_lock(struct monitor_files *f, const char *dir)
             usleep(LOCK_RETRY_US);
         error = locked ? 0 : make_lock_file(f, path);
         locked = error == 0;
-        if (locked && init_marker_holds(dir))
+        if (locked && init_marker_is_alive(dir))
             error = EWOULDBLOCK;
     }
     if (error == 0)

@@ -104,8 +104,8 @@ static struct log_paths candidate_paths(struct arena *a, const char *dir, const 
                               .own_link = arena_printf(a, "%s/.%s", dir, own)};
 }
 
-const char *log_name_ending(struct arena *a, const char *dir, const char *service,
-                            const char *ending)
+const char *log_name_with_suffix(struct arena *a, const char *dir, const char *service,
+                                 const char *ending)
 {
     struct log_paths p = candidate_paths(a, dir, service, ending);
 
@@ -121,7 +121,7 @@ const char *log_name_ending(struct arena *a, const char *dir, const char *servic
 
 const char *log_name(struct arena *a, const char *dir, const char *service)
 {
-    return log_name_ending(a, dir, service, LOG_ENDING);
+    return log_name_with_suffix(a, dir, service, LOG_ENDING);
 }
 
 const char *log_find(struct arena *a, const char *dir, const char *service)

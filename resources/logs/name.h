@@ -15,8 +15,8 @@
 const char *log_name(struct arena *a, const char *dir, const char *service);
 /* Like log_name(), for another file that the service has to itself, with `ending` in place of
  * ".log". */
-const char *log_name_ending(struct arena *a, const char *dir, const char *service,
-                            const char *ending);
+const char *log_name_with_suffix(struct arena *a, const char *dir, const char *service,
+                                 const char *ending);
 /* Get the path of the service's log, for readers. Creates nothing, and the file may be missing. Any
  * process. */
 const char *log_find(struct arena *a, const char *dir, const char *service);

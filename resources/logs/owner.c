@@ -19,7 +19,7 @@ char *log_sidecar_path(const char *path, const char *ending)
     return xasprintf("%.*s.%s%s", dir_len, path, path + dir_len, ending);
 }
 
-bool log_has_beside(const char *path, const char *ending)
+bool log_has_sidecar(const char *path, const char *ending)
 {
     char *beside = log_sidecar_path(path, ending);
     struct stat st;

@@ -15,7 +15,7 @@
 
 /* Get the path of `.FILE` with `ending` beside the log at `path`; the caller frees it. */
 char *log_sidecar_path(const char *path, const char *ending);
-bool log_has_beside(const char *path, const char *ending);
+bool log_has_sidecar(const char *path, const char *ending);
 /* Get the id of the resource that the log at `path` belongs to; 0: not known. */
 uint64_t log_owner(const char *path);
 /* Return whether the log at `path` is that of the resource `id`, as far as is known. */

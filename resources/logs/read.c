@@ -63,7 +63,7 @@ static uint32_t open_log(struct log_source *s, struct log *log)
         error = open_file(path, &log->file);
     if (error == 0 && log->file.fd >= 0) {
         open_file(arena_printf(&a, "%s" LOG_ROTATED, path), &log->rotated);
-        log->file.begins_cut = log->rotated.fd >= 0 || log_has_beside(path, LOG_CUT);
+        log->file.begins_cut = log->rotated.fd >= 0 || log_has_sidecar(path, LOG_CUT);
         error = load_secrets(s, path, log);
     }
     arena_release(&a);

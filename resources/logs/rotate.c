@@ -52,7 +52,7 @@ static void record_truncation(const char *path)
     char *link = log_sidecar_path(path, LOG_CUT);
 
     /* After a failure, the rotated file still records the truncation. */
-    if (log_has_beside(path, LOG_FINGERPRINTS))
+    if (log_has_sidecar(path, LOG_FINGERPRINTS))
         (void)!symlink("cut", link);
     free(link);
 }

@@ -95,7 +95,7 @@ static void lease_follow(struct lease *l)
  * anything that depends on that clock. */
 static void look_for_pause(struct lease *l)
 {
-    uint64_t ms = pause_look(&l->meter), now_ms = clock_boot_ms();
+    uint64_t ms = vm_pause_poll(&l->meter), now_ms = clock_boot_ms();
 
     if (ms == 0)
         return;

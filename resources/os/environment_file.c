@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/file.h"
-#include "resources/os/environment_text.h"
+#include "resources/os/environment_file_parser.h"
 
 enum { FILE_BYTES_MAX = 1 << 20 };
 

@@ -7,7 +7,7 @@
 #include <stddef.h>
 
 /* Set the variables of the file at `path`, except those of Holdfast (HOLDFAST_...) that are set
- * already. environment_text.h has the syntax.
+ * already. environment_file_parser.h has the syntax.
  *
  * Returns false with errno if the file cannot be read; EFBIG if it has more than 1 MiB, EINVAL if
  * it has an error. `problem` gets the message for that, or else for the first ambiguous line, or

@@ -73,8 +73,8 @@ int netlink_transact_on(int fd, struct netlink_request *r,
     return send(fd, r, r->header.nlmsg_len, 0) < 0 ? errno : read_answer(fd, on_message, data);
 }
 
-int netlink_ask(struct netlink_request *r, void (*on_message)(const struct nlmsghdr *m, void *data),
-                void *data)
+int netlink_transact(struct netlink_request *r,
+                     void (*on_message)(const struct nlmsghdr *m, void *data), void *data)
 {
     int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE), error;
 

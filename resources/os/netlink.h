@@ -23,9 +23,9 @@ void netlink_end_nest(struct netlink_request *r, struct rtattr *nest);
 
 /* Send the request, and call `on_message` (may be NULL) for each message of the answer. Returns 0
  * or an errno; EINTR if what a dump lists has changed meanwhile. */
-int netlink_ask(struct netlink_request *r, void (*on_message)(const struct nlmsghdr *m, void *data),
-                void *data);
-/* Like netlink_ask(), on the caller's socket, which may be of another netlink protocol. */
+int netlink_transact(struct netlink_request *r,
+                     void (*on_message)(const struct nlmsghdr *m, void *data), void *data);
+/* Like netlink_transact(), on the caller's socket, which may be of another netlink protocol. */
 int netlink_transact_on(int fd, struct netlink_request *r,
                         void (*on_message)(const struct nlmsghdr *m, void *data), void *data);
 /* Get the content of an attribute of `m`, whose fixed part has `fixed_len` bytes. NULL if there is

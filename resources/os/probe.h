@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "resources/schema/probe_read.h"
+#include "resources/schema/probe_parse.h"
 
 /* The numbers are the exit statuses that a command would have. */
 enum probe_result { PROBE_PASSED, PROBE_FAILED, PROBE_CANNOT_RUN = 127 };

@@ -93,7 +93,7 @@ void self_raise_file_limit(void)
         files_before = before;
 }
 
-void self_open_up_to(unsigned count)
+void self_raise_file_limit_to(unsigned count)
 {
     struct rlimit limit;
     char before[24];

@@ -27,7 +27,7 @@ void self_restore_oom_score(void);
 void self_raise_file_limit(void);
 /* Let the daemon open `count` files, or as many as the hard limit allows. The former limit goes to
  * the monitor in the environment, for the services. Call it before there are threads. */
-void self_open_up_to(unsigned count);
+void self_raise_file_limit_to(unsigned count);
 /* Undo self_raise_file_limit(), for a service: between fork() and exec(). Programs that use
  * select() need the usual low limit. */
 void self_restore_file_limit(void);

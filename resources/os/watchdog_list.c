@@ -167,7 +167,7 @@ static void identify_hardware(const char *root, char ret[IDENTITIES_BYTES])
                      read_attribute(&s, "identity"));
 }
 
-bool watchdog_note_test(const char *root, const char *dir, bool passed)
+bool watchdog_record_test(const char *root, const char *dir, bool passed)
 {
     char path[PATH_MAX], identities[IDENTITIES_BYTES];
 

@@ -34,7 +34,7 @@ const char *watchdog_options_flaw(unsigned long options);
 
 /* Record in the data directory `dir` whether the watchdog has passed its test, and look that up. A
  * pass counts until the machine has other hardware watchdogs. Both block. False has set errno. */
-bool watchdog_note_test(const char *root, const char *dir, bool passed);
+bool watchdog_record_test(const char *root, const char *dir, bool passed);
 bool watchdog_is_tested(const char *root, const char *dir);
 /* Return whether systemd may put this physical machine to sleep, which stops its watchdog. */
 bool watchdog_may_sleep(const char *root);

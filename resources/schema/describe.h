@@ -3,7 +3,7 @@
 #define HOLDFAST_RESOURCES_DESCRIBE_H
 
 #include "base/array.h"
-#include "resources/schema/probe_read.h"
+#include "resources/schema/probe_parse.h"
 #include "resources/schema/types.h"
 #include "resources/types/process/given.h"
 
@@ -37,7 +37,7 @@
 
 /* The properties of health and readiness checks, which the monitor applies. Each type lists CHECKS.
  * The parts are for types that had some of them below level 5. */
-#define CHECKS CHECK_PROBES(5, 5), CHECK_PATIENCE(5)
+#define CHECKS CHECK_PROBES(5, 5), CHECK_RETRIES(5)
 #define CHECK_PROBES(command_level_, probe_level_, ...)                                            \
     TEXT("CheckTcp", "", "healthy while this TCP port accepts connections: PORT or HOST:PORT",     \
          .level = probe_level_, .fault = probe_tcp_fault, __VA_ARGS__),                            \
@@ -55,7 +55,7 @@
                .min = 10, .level = command_level_, __VA_ARGS__),                                   \
         NUMBER("ProbeTimeout", 5000, UINT32_MAX, "timeout of each TCP or HTTP probe", MS,          \
                .min = 1, .level = probe_level_, __VA_ARGS__)
-#define CHECK_PATIENCE(level_)                                                                  \
+#define CHECK_RETRIES(level_)                                                                   \
     NUMBER("CheckFailures", 3, 1000, "consecutive failed health checks that fail the resource", \
            .min = 1, .level = (level_)),                                                        \
         NUMBER("RecheckInterval", 1000, UINT32_MAX,                                             \

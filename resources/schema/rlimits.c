@@ -56,7 +56,7 @@ static bool parse_limit_value(const char *text, size_t len, rlim_t *ret)
     return !__builtin_mul_overflow(number, unit != NULL ? 1024 << 10 * (unit - units) : 1, ret);
 }
 
-const char *rlimit_read(const char *text, struct rlimit_setting *ret)
+const char *rlimit_parse(const char *text, struct rlimit_setting *ret)
 {
     size_t name_len = strcspn(text, "=");
     int resource = find_rlimit(text, name_len);

@@ -14,6 +14,6 @@ struct rlimit_setting {
 /* Read NAME=VALUE or NAME=SOFT:HARD. NAME is as prlimit(1) has it, such as "nofile". A value is
  * "unlimited", "infinity", or a number, perhaps with K, M or G (of 1024). Returns NULL, or what is
  * wrong. `ret` borrows `text`. */
-const char *rlimit_read(const char *text, struct rlimit_setting *ret);
+const char *rlimit_parse(const char *text, struct rlimit_setting *ret);
 
 #endif

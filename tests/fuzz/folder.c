@@ -66,21 +66,21 @@ static void read_doubt(const char *dir)
     struct divergence_retry doubt;
 
     divergence_retry_open(&doubt, dir);
-    divergence_retry_settle(&doubt, 1);
+    divergence_retry_clear(&doubt, 1);
 }
 
 static void read_marks(const char *dir)
 {
     const struct generation generation = {.count = 1, .token = 2};
-    struct mark_record record;
-    struct mark_store *store;
+    struct generation_record record;
+    struct generation_store *store;
     char *why = NULL;
 
-    if (mark_store_open(dir, 1, &store, &why) == 0) {
-        mark_store_get(store, 1, &record);
+    if (generation_store_open(dir, 1, &store, &why) == 0) {
+        generation_store_get(store, 1, &record);
         generation_store_put(store, 2, 3, &generation);
-        mark_store_get(store, 2, &record);
-        mark_store_close(store);
+        generation_store_get(store, 2, &record);
+        generation_store_close(store);
     }
     free(why);
 }
@@ -122,7 +122,7 @@ static void read_snapshot(const char *dir)
 
 static void read_monitor_marks(const char *dir)
 {
-    init_marker_holds(dir);
+    init_marker_is_alive(dir);
     reset_mark_is_set(dir);
 }
 

@@ -22,7 +22,7 @@ static void check(const struct value *v)
     if (proof_refuse_member(&c, &peer, v) == NULL)
         abort();
     if (proof_read_claim(v, &claim) &&
-        proof_is_of_client(c.keys.guest_digest, &peer, claim.proof, sizeof claim.proof))
+        proof_verify_client(c.keys.guest_digest, &peer, claim.proof, sizeof claim.proof))
         abort();
 }
 
@@ -35,7 +35,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (msgpack_read(data, size, &a, &v) == 0)
         check(v);
     memcpy(text, data, size);
-    if (proof_is_vouched_as(&(struct tls_peer){.subject = text}, "n1") &&
+    if (proof_has_certified_name(&(struct tls_peer){.subject = text}, "n1") &&
         strstr(text, "CN=") == NULL)
         abort();
     free(text);

@@ -13,11 +13,11 @@ static void check(const char *text)
 {
     struct token t, again;
 
-    (void)token_is_meant(text);
+    (void)token_looks_like_one(text);
     if (token_parse(text, &t) != NULL)
         return;
     char *told = token_format(&t);
-    if (!token_is_meant(text) || t.members.count == 0 || token_parse(told, &again) != NULL ||
+    if (!token_looks_like_one(text) || t.members.count == 0 || token_parse(told, &again) != NULL ||
         memcmp(t.secret, again.secret, sizeof t.secret) != 0 ||
         t.members.count != again.members.count)
         abort();

@@ -29,7 +29,7 @@ static void use(const struct type *t, struct arena *a)
     char message[256];
 
     type_check_required(t, NULL, message, sizeof message);
-    measure_wants(a, &t->instruction);
+    measure_expected_text(a, &t->instruction);
     for (const struct type_property *p = t->properties; p < t->properties + t->property_count;
          p++) {
         type_check_property(t, p->name, &seven, message, sizeof message);

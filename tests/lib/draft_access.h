@@ -25,7 +25,7 @@ static inline struct author draft_any_author(const struct chooser *c)
     if (choose(c, 2) == 0)
         who.kind = AUTHOR_ROOT;
     who.node = 1 + choose(c, 4);
-    if (author_is_visitor(&who)) {
+    if (author_is_web_user(&who)) {
         who.account = who.kind == AUTHOR_ACCOUNT ? "alice" : NULL;
         who.role = (enum access)choose(c, ACCESS_FULL + 1);
         who.operates = choose(c, 2) == 0;

@@ -29,7 +29,7 @@
 #define LONGER 0
 #endif
 
-/* groupmgr/commands/nodes/former_life.c: the length belongs to a life. */
+/* groupmgr/commands/nodes/former_incarnation.c: the length belongs to a life. */
 #define LENGTH(n, inc) (((n) == 0 && (inc) == 1) -> LEASE + LONGER : LEASE)
 
 /* The last tick in which the lease that node `n` has is valid, by the slowest clock allowed;

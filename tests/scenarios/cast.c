@@ -53,7 +53,7 @@ static uint64_t handler_until(const struct stage *s, const struct handler *h,
 static bool is_pending(const struct resource *r)
 {
     return (r->state == RESOURCE_ONLINE_PENDING || r->state == RESOURCE_OFFLINE_PENDING) &&
-           !resource_is_held(r);
+           !resource_waits_for_step(r);
 }
 
 static struct life *life_of(struct stage *s, const struct resource *r)
@@ -68,7 +68,8 @@ static struct life *life_of(struct stage *s, const struct resource *r)
         life = &s->lives[s->life_count++];
         *life = (struct life){.resource = r->id};
     }
-    if ((life->operation != r->operation || life->state != r->state) && !resource_is_held(r)) {
+    if ((life->operation != r->operation || life->state != r->state) &&
+        !resource_waits_for_step(r)) {
         struct handler *h = is_pending(r) ? handler_of(s, r) : NULL;
 
         life->operation = r->operation;
@@ -90,7 +91,7 @@ static struct report word_of_owner(struct stage *s, const struct resource *r)
         report.event = REPORT_FAILED;
         return report;
     }
-    if (copy_owes_notification(r)) {
+    if (copy_needs_notification(r)) {
         tell_notification(s, r);
         report.event = REPORT_NOTIFIED;
         report.code = resource_step(r).number;

@@ -72,7 +72,8 @@ void oracle_judge_attributes(const struct cluster *c, const struct command *cmd,
     const struct node *writer = cluster_node(c, cmd->attribute.writer);
     uint32_t node =
         cmd->attribute.node != NULL ? cluster_node_by_name(c, cmd->attribute.node)->id : 0;
-    const char *value = cluster_attribute_for(c, node, cmd->name, cmd->attribute.lifetime);
+    const char *value =
+        cluster_attribute_with_lifetime(c, node, cmd->name, cmd->attribute.lifetime);
 
     if (cmd->attribute.writer != 0 && (writer == NULL || writer->state == NODE_DOWN ||
                                        writer->incarnation != cmd->attribute.incarnation))

@@ -17,7 +17,7 @@
 
 /* mark_store.c. */
 struct kept_marks {
-    struct mark_record records[NODE_IDS_MAX]; /* By id. */
+    struct generation_record records[NODE_IDS_MAX]; /* By id. */
     bool copied;
     uint64_t origin;
 };

@@ -30,7 +30,7 @@ void heap_zero(bool zeroing)
 }
 
 struct dir_keeper *dir_keeper_open(uv_loop_t *loop, const char *dir, struct data_dir *folder,
-                                   struct mark_store *marks, struct keyring *keyring)
+                                   struct generation_store *marks, struct keyring *keyring)
 {
     (void)loop;
     (void)dir;

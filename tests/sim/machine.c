@@ -457,7 +457,7 @@ static uint32_t node_of(const struct machine *m)
 static bool knows_better(const struct machine *other, const struct machine *m)
 {
     uint32_t id = node_of(m);
-    const struct mark_record *known = &other->disk->marks.records[id];
+    const struct generation_record *known = &other->disk->marks.records[id];
     const struct disk *old = m->backup;
 
     return known->generation.count > old->marks.records[id].generation.count ||

@@ -49,7 +49,7 @@ bool oracle_may_change(const struct cluster *c, const struct command *cmd)
     for (const struct node_keys *n = NULL; (n = cluster_next_node_keys(c, n)) != NULL;)
         if (who->kind == AUTHOR_KEY && key_id_equal(&n->keys[0], &who->key))
             return true;
-    for (const struct access_entry *e = NULL; (e = cluster_next_access(c, e)) != NULL;) {
+    for (const struct access_entry *e = NULL; (e = cluster_next_access_entry(c, e)) != NULL;) {
         if (!names(e, who))
             continue;
         if (e->denied)

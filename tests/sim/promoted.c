@@ -241,7 +241,8 @@ static void judge_copy(const struct cluster *c, const struct resource *copy, boo
     const struct resource *p = copy_promotion(copy);
 
     if (p != NULL && p->state == RESOURCE_ONLINE_PENDING && !copy_is_promoted(copy) &&
-        (resource_is_held(p) || (!due && has_just_been_released(c, p))) && !has_score(c, copy))
+        (resource_waits_for_step(p) || (!due && has_just_been_released(c, p))) &&
+        !has_score(c, copy))
         fail("[%" PRIu64 "] %s is to be promoted without a score", cluster_index(c), copy->name);
     if (copy->state == RESOURCE_ONLINE && truth_is_promoted(copy->id) && !runs(p) &&
         !copy_is_promoted(copy))

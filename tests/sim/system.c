@@ -31,7 +31,7 @@
 #include "node/identity/advertise_address.h"
 #include "node/identity/own_id.h"
 #include "node/identity/peer_ids.h"
-#include "node/peers/farewell.h"
+#include "node/peers/exit_and_restart_notices.h"
 #include "node/server/request.h"
 #include "node/server/server.h"
 #include "resources/guardian/guardian.h"
@@ -412,14 +412,14 @@ void divergence_retry_open(struct divergence_retry *d, const char *dir)
     *d = (struct divergence_retry){.dir = dir};
 }
 
-bool divergence_retry_raise(struct divergence_retry *d, uint64_t position)
+bool divergence_retry_record(struct divergence_retry *d, uint64_t position)
 {
     (void)d;
     (void)position;
     return false;
 }
 
-void divergence_retry_settle(struct divergence_retry *d, uint64_t position)
+void divergence_retry_clear(struct divergence_retry *d, uint64_t position)
 {
     (void)d;
     (void)position;
@@ -462,7 +462,7 @@ void notify_state(const char *text)
     (void)text;
 }
 
-uint32_t advertise_address_look(struct config *c, char **ret_why)
+uint32_t advertise_address_find(struct config *c, char **ret_why)
 {
     (void)c;
     (void)ret_why;
@@ -495,7 +495,7 @@ bool guardians_use_pid_namespace(struct guardians *gs, const char *dir, char *wh
     return true;
 }
 
-bool init_marker_holds(const char *dir)
+bool init_marker_is_alive(const char *dir)
 {
     (void)dir;
     return false;

@@ -133,25 +133,25 @@ void tls_shake_hands(struct rpc_conn *dialled, const struct key_id *key, struct 
 }
 
 /* Simulated keys have no authority. */
-char *tls_own_fault(const struct tls_key *k)
+char *tls_own_certificate_fault(const struct tls_key *k)
 {
     (void)k;
     return NULL;
 }
 
-char *tls_own_exposure(const char *path)
+char *tls_key_permission_warning(const char *path)
 {
     (void)path;
     return NULL;
 }
 
-bool tls_peer_has_lapsed(const struct tls_peer *peer)
+bool tls_peer_certificate_is_invalid(const struct tls_peer *peer)
 {
     (void)peer;
     return false;
 }
 
-uint64_t tls_own_until_ms(const struct tls_key *k)
+uint64_t tls_own_expiry_ms(const struct tls_key *k)
 {
     (void)k;
     return 0;

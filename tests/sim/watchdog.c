@@ -170,7 +170,7 @@ bool reset_mark_is_set(const char *dir)
 }
 
 /* Only drivers read the result of the test, and the simulation has none. */
-bool watchdog_note_test(const char *root, const char *dir, bool passed)
+bool watchdog_record_test(const char *root, const char *dir, bool passed)
 {
     (void)root;
     (void)dir;

@@ -111,7 +111,7 @@ static bool may_ask_another(struct cli *cli, const struct call_outcome *o, struc
     const char *why;
 
     if (o->code == 0 || !cli->reached || cli->addresses.count == 1 ||
-        (o->from_node && !code_is_of_node_state(o->code)))
+        (o->from_node && !code_is_transient(o->code)))
         return false;
     *asked |= 1U << cli->asked;
     cli->silent |= o->from_node ? 0 : 1U << cli->asked;
@@ -164,7 +164,7 @@ static struct call_outcome call_until(struct cli *cli, struct call *call, uint64
                 cli->where);
             break;
         }
-        if (time_left(deadline_ms) <= pause_ms || once_is_over(&once, outcome.code))
+        if (time_left(deadline_ms) <= pause_ms || once_has_expired(&once, outcome.code))
             break;
         sleep_ms(pause_ms);
         pause_ms = 2 * pause_ms < PAUSE_MS_MAX ? 2 * pause_ms : PAUSE_MS_MAX;

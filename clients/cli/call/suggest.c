@@ -64,7 +64,7 @@ static void consider_type_name(const char *candidate, void *nearest)
     if (colon != NULL && n->word[0] != '\0' && name_equal(colon + 1, n->word))
         *n = (struct nearest){.word = n->word, .best = candidate};
     else
-        nearest_take(candidate, n);
+        nearest_consider(candidate, n);
 }
 
 static void collect_candidates(const struct candidates *c, uint32_t code, const struct reason *r)
@@ -127,13 +127,13 @@ static const char *hint_for_unknown_property(struct cli *cli, const char *word)
 static const char *hint_for_wrong_kind(struct cli *cli, uint32_t code, const char *word)
 {
     struct nearest n = {.word = word};
-    const struct candidates c = {.cli = cli, .prefix = "", .take = nearest_take, .data = &n};
+    const struct candidates c = {.cli = cli, .prefix = "", .take = nearest_consider, .data = &n};
     bool is_group = code == ERROR_RESOURCE_NOT_FOUND;
 
     if (!is_group && code != ERROR_GROUP_NOT_FOUND)
         return "";
     candidates_of_kind(&c, is_group ? WORD_GROUP : WORD_RESOURCE);
-    if (n.word[0] != '\0') /* nearest_take() empties a word that exists. */
+    if (n.word[0] != '\0') /* nearest_consider() empties a word that exists. */
         return "";
     return arena_printf(&cli->arena, "; %s is a %s", word, is_group ? "group" : "resource");
 }
@@ -143,8 +143,10 @@ const char *suggest_for_refusal(struct cli *cli, const char *about, uint32_t cod
 {
     struct nearest n = {.word = unknown_word(about, code, r)};
     bool is_type = code == ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND;
-    const struct candidates c = {
-        .cli = cli, .prefix = "", .take = is_type ? consider_type_name : nearest_take, .data = &n};
+    const struct candidates c = {.cli = cli,
+                                 .prefix = "",
+                                 .take = is_type ? consider_type_name : nearest_consider,
+                                 .data = &n};
     const char *alias = is_type ? hint_for_agent_class(&cli->arena, n.word) : "";
     uint64_t deadline_ms = cli->deadline_ms;
     unsigned timeout_ms = cli->timeout_ms;
@@ -165,5 +167,5 @@ const char *suggest_for_refusal(struct cli *cli, const char *about, uint32_t cod
     cli->quiet = false;
     cli->deadline_ms = deadline_ms;
     cli->timeout_ms = timeout_ms;
-    return other_kind[0] != '\0' ? other_kind : nearest_text(&cli->arena, &n);
+    return other_kind[0] != '\0' ? other_kind : nearest_suggestion(&cli->arena, &n);
 }

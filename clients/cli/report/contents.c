@@ -51,7 +51,7 @@ static bool decompress_field(const struct value *record, const char *key, struct
 
     bytes_clear(out);
     return value_get_bin(record, key, &packed, &len) &&
-           packed_read(packed, len, REPORT_FILE_BYTES_MAX, out);
+           packed_decompress(packed, len, REPORT_FILE_BYTES_MAX, out);
 }
 
 /* All other files may hold free text from a program or a person, and so a password. */

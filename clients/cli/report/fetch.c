@@ -80,7 +80,7 @@ static void export_definition(struct bug_report *r)
     if (!remote_export(&remote, NULL, 0, &tree, NULL))
         return;
     sink_value(message_begin(&plain), &tree);
-    packed_write(message_bytes(&plain), &r->definition);
+    packed_compress(message_bytes(&plain), &r->definition);
     if (r->definition.len > DEFINITION_BYTES_MAX)
         bytes_clear(&r->definition);
     message_release(&plain);

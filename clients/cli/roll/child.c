@@ -5,8 +5,8 @@
 #include <unistd.h>
 
 #include "base/format/shell_quote.h"
-#include "clients/cli/roll/keeper.h"
 #include "clients/cli/roll/private.h"
+#include "clients/cli/roll/subreaper.h"
 
 enum { STOP_MS = 2 * SUBREAPER_STOP_MS, STOP_POLL_MS = 20 };
 

@@ -267,7 +267,7 @@ static void watch_moved_groups(struct drill *d)
         if (polls == 0 && !has_failed)
             progress_print(d->cli, "watching the groups without %s for %s", d->name,
                            text_duration(&d->cli->arena, d->settle_ms));
-        if (has_failed || !routine_pause(&d->routine, FAILURE_POLL_MS))
+        if (has_failed || !routine_sleep(&d->routine, FAILURE_POLL_MS))
             return;
     }
 }
@@ -354,7 +354,7 @@ static void await_copies_current(struct drill *d)
         bool is_behind = copy_has_fallen_behind(d, &resources, NULL);
 
         arena_release(&a);
-        if (!is_behind || !routine_pause(&d->routine, SCORE_POLL_MS))
+        if (!is_behind || !routine_sleep(&d->routine, SCORE_POLL_MS))
             break;
         if (polls++ == 0)
             progress_print(d->cli, "waiting until the copies on %s could be promoted again",
@@ -420,7 +420,7 @@ static void move_away_and_back(struct drill *d)
         await_copies_current(d);
     await_failback(d);
     /* A failback reports no outcome, so give a service without a readiness check time to fail. */
-    routine_pause(r, MOVE_WATCH_MS);
+    routine_sleep(r, MOVE_WATCH_MS);
     failure_watch_update(&d->failures, r);
     if (value_number(value_get_map(d->node, "properties"), "AvoidPlacement") != 0)
         set_avoid_placement(d); /* The resume has cleared AvoidPlacement. */

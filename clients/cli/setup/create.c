@@ -118,7 +118,7 @@ static int choose_node_address(struct join *j, struct choice *c)
     struct address address = {.port = 0};
     char text[300];
 
-    c->count = reachable_list(c->all, ADDRESSES_MAX);
+    c->count = local_addresses_list(c->all, ADDRESSES_MAX);
     if (given != NULL && (address_parse(given, PORT_USUAL, &address) != 0 || address.is_unix))
         return cli_usage(j->cli, "--address %s: not HOST:PORT", given);
     if (given == NULL && c->count == 0) {

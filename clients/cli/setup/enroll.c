@@ -21,7 +21,7 @@ bool cli_has_token(const struct cli *cli)
     bool has = cli_has(cli, OPTION_TOKEN_FILE);
 
     for (unsigned i = 0; i < cli->rest_count; i++)
-        has |= strcmp(cli->rest[i], "-") == 0 || token_is_meant(cli->rest[i]);
+        has |= strcmp(cli->rest[i], "-") == 0 || token_looks_like_one(cli->rest[i]);
     return has;
 }
 
@@ -62,7 +62,7 @@ int enrollment_read_token(struct enrollment *v, struct token *ret)
             int error = errno;
             cli_report(cli, v->about, error_from_errno(error),
                        arena_printf(&cli->arena, "cannot read %s: %s",
-                                    token_is_meant(path) ? "the --token-file" : path,
+                                    token_looks_like_one(path) ? "the --token-file" : path,
                                     strerror(error)),
                        "--token-file takes a file that holds the token");
             return CLI_FAILED;
@@ -122,7 +122,7 @@ static struct attempt call_one_member(struct enrollment *v, const struct call *c
     msgpack_sink_init(&m, &params);
     sink_map(&m.sink, call->params.count + PROOF_PAIRS);
     bytes_append(&params, call->params.bytes.data, call->params.bytes.len);
-    proof_sink_pairs(&v->credential, client_tls(v->client), &m.sink);
+    proof_write_response(&v->credential, client_tls(v->client), &m.sink);
     t.code = client_call(v->client, call->method, &params, CALL_MS, a, ret, &t.why);
     bytes_release(&params);
     if (t.why == NULL || t.why[0] == '\0')
@@ -133,7 +133,7 @@ static struct attempt call_one_member(struct enrollment *v, const struct call *c
 static bool is_retryable(uint32_t code)
 {
     return code == RPC_S_CALL_FAILED || code == ERROR_TIMEOUT || code == RPC_S_SERVER_TOO_BUSY ||
-           code_is_of_node_state(code);
+           code_is_transient(code);
 }
 
 static int report_enroll_error(const struct enrollment *v, uint32_t code, const char *why)

@@ -60,7 +60,7 @@ static int check_new(struct join *j)
 }
 
 /* Returns whether the daemon still runs after FAREWELL_MS. A daemon that ends with status 71 first
- * tells the cluster (node/peers/farewell.h), which takes time. */
+ * tells the cluster (node/peers/exit_and_restart_notices.h), which takes time. */
 static bool still_lives(struct join *j)
 {
     uint64_t until_ms = clock_boot_ms() + FAREWELL_MS;

@@ -31,7 +31,8 @@ static const char *take_value(struct cli *cli, const char *name, const char *tex
         return text;
     if (measure_read(&info.measure, text, &number))
         return arena_printf(&cli->arena, "%lld", (long long)number);
-    cli_usage(cli, "`%s=%s`: must be %s", name, text, measure_wants(&cli->arena, &info.measure));
+    cli_usage(cli, "`%s=%s`: must be %s", name, text,
+              measure_expected_text(&cli->arena, &info.measure));
     return NULL;
 }
 

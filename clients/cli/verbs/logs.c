@@ -102,7 +102,7 @@ static int find_resource(struct cli *cli, const char *words, const char **ret_na
     const struct value *resource = NULL;
     int status = read_resource_briefly(cli, words, &resource);
 
-    if (status == CLI_TIMED_OUT || (status == CLI_FAILED && code_is_of_node_state(cli->refused))) {
+    if (status == CLI_TIMED_OUT || (status == CLI_FAILED && code_is_transient(cli->refused))) {
         cli->options[OPTION_STALE] = "";
         status = read_resource_briefly(cli, words, &resource);
     }

@@ -38,7 +38,7 @@ int run_token_create(struct cli *cli)
     int status = cli_has(cli, OPTION_CLIENT_FILE) ? client_file_build(cli, &servers) : CLI_DONE;
     if (status != CLI_DONE)
         return status;
-    if (bearer_make(&token) != 0 || !bearer_digest(token.text, &digest)) {
+    if (api_token_generate(&token) != 0 || !api_token_digest(token.text, &digest)) {
         cli_report(cli, about, ERROR_GEN_FAILURE, "cannot generate a token", NULL);
         return CLI_FAILED;
     }

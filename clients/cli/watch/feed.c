@@ -9,7 +9,7 @@
 #include "clients/cli/call/call.h"
 #include "clients/cli/call/connect.h"
 #include "clients/cli/output/output.h"
-#include "clients/cli/watch/asker.h"
+#include "clients/cli/watch/query_worker.h"
 #include "net/client/client.h"
 
 enum {

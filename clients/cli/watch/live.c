@@ -9,9 +9,9 @@
 #include "base/error.h"
 #include "clients/cli/call/connect.h"
 #include "clients/cli/output/output.h"
-#include "clients/cli/watch/asker.h"
 #include "clients/cli/watch/feed.h"
 #include "clients/cli/watch/keys.h"
+#include "clients/cli/watch/query_worker.h"
 #include "clients/cli/watch/screen.h"
 
 enum {

@@ -128,7 +128,7 @@ void login_by_token(struct exchange *x, const char *text)
 {
     struct throttle *tokens = x->web->login->tokens;
     struct visitor *v = visitor_begin(x, VISITOR_TOKEN);
-    bool is_token = bearer_digest(text, &v->key);
+    bool is_token = api_token_digest(text, &v->key);
 
     if (is_token)
         visitor_check(x, false);
@@ -176,8 +176,8 @@ static void identify_by_certificate(struct exchange *x)
     struct visitor *v = visitor_begin(x, VISITOR_CERTIFICATE);
     char *subject = NULL;
     const char *wrong =
-        tls_shown_read((const gnutls_datum_t *)x->certificates, x->certificate_count,
-                       x->web->login->authority, &v->key, &subject);
+        tls_client_certificates_check((const gnutls_datum_t *)x->certificates, x->certificate_count,
+                                      x->web->login->authority, &v->key, &subject);
 
     if (subject != NULL)
         v->subject = arena_printf(x->arena, "%s", subject);

@@ -44,7 +44,7 @@ static bool cookie_id(struct exchange *x, bool shared, struct key_id *ret)
 {
     const char *cookie = http_cookie(x, cookie_name(x, shared));
 
-    return cookie != NULL && bearer_digest(cookie, ret);
+    return cookie != NULL && api_token_digest(cookie, ret);
 }
 
 /* Get the names of the request's cookies that are for one node only, and return their number. */
@@ -257,7 +257,7 @@ static void answer_visitor(struct exchange *x)
 
 static bool cookie_make(struct exchange *x, struct bearer *ret, struct key_id *ret_id)
 {
-    if (bearer_make(ret) == 0 && bearer_digest(ret->text, ret_id))
+    if (api_token_generate(ret) == 0 && api_token_digest(ret->text, ret_id))
         return true;
     http_problem(x, 500, ERROR_INTERNAL_ERROR, "cannot generate a session cookie");
     return false;

@@ -64,7 +64,7 @@ static void note_failed_change(struct rest *r, uint32_t code)
 {
     struct once once = {0};
 
-    once_note(&once, code);
+    once_note_result(&once, code);
     r->is_uncertain = once.uncertain;
     if (r->is_uncertain)
         r->message = arena_printf(r->arena, "%s; the change may have been made", r->message);

@@ -40,7 +40,7 @@ static const char *add_instruction(struct arena *a, struct proplist_builder *lis
 
     if (v.type == VALUE_STR && type != NULL && type->instruction.words != NULL) {
         if (!measure_read(&type->instruction, v.str, &number))
-            return measure_wants(a, &type->instruction);
+            return measure_expected_text(a, &type->instruction);
         v = tree_number(number);
     }
     if (v.type == VALUE_UINT && v.uint <= UINT32_MAX &&

@@ -62,7 +62,8 @@ static bool take_number(struct rest *r, const struct property_info *info, struct
     if (v->type != VALUE_STR || v->len == 0 || value_is_str(v, SECRET_MASK))
         return true;
     if (!measure_read(&info->measure, v->str, &number))
-        return REST_REFUSE(r, "%s must be %s", info->name, measure_wants(r->arena, &info->measure));
+        return REST_REFUSE(r, "%s must be %s", info->name,
+                           measure_expected_text(r->arena, &info->measure));
     /* The daemon takes a negative number as a string. */
     *v = number < 0 ? tree_text(arena_printf(r->arena, "%" PRId64, number)) : tree_number(number);
     return true;
@@ -80,9 +81,9 @@ static bool check_unknown(struct rest *r, const char *noun, const struct type *t
         (strcmp(noun, "resource") == 0 && (type == NULL || type_is_member(type->name))))
         return true;
     for (unsigned i = 0; property_at(noun, type, i, &info); i++)
-        nearest_take(info.name, &n);
+        nearest_consider(info.name, &n);
     return n.best == NULL || REST_REFUSE(r, "the %s has no property `%.80s`%s", noun, name,
-                                         nearest_text(r->arena, &n));
+                                         nearest_suggestion(r->arena, &n));
 }
 
 bool rest_decode_properties(struct rest *r, const struct method *m, const struct value *params,

@@ -154,7 +154,7 @@ static bool await_locks(struct schedule *s)
         struct arena a = {0};
         struct call call;
 
-        if (!routine_pause(&s->routine, LOCK_POLL_MS)) {
+        if (!routine_sleep(&s->routine, LOCK_POLL_MS)) {
             on_refusal(&s->routine, NULL, ERROR_CANCELLED,
                        "nothing was stopped: the wait for locks has ended early", NULL);
             return false;

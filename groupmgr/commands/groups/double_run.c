@@ -35,7 +35,8 @@ static bool may_run_on_lost_node(const struct resource *r)
 /* The owner of `g` is down. */
 static bool group_may_run_on_lost_node(const struct group_record *g)
 {
-    return group_may_still_run(g) || (g->group.set != NULL && member_continuing(&g->group) != NULL);
+    return group_may_still_run(g) ||
+           (g->group.set != NULL && member_continuing_copy(&g->group) != NULL);
 }
 
 static void record_conflict(struct inquiry *q, const struct resource *r)

@@ -168,7 +168,7 @@ static void take_down(struct cluster *c, struct resource_record *r, bool termina
         return;
     resource_enter(c, r, RESOURCE_OFFLINE, CAUSE_REQUESTED_OFFLINE);
     /* The group may be idle now, and so parked: another node may take it. */
-    if (c->level >= LOOK_AGAIN_LEVEL && !node_can_host(g->owner))
+    if (c->level >= FAILOVER_RECHECK_LEVEL && !node_can_host(g->owner))
         room_freed(c);
 }
 

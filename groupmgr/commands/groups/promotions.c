@@ -27,7 +27,7 @@ static uint32_t promotable_original_check(const struct group_record *g, const ch
     if (resource_promotion(original) != NULL)
         return refuse(reply, ERROR_OBJECT_ALREADY_EXISTS, "%s has the promotion %s already",
                       original->name, resource_promotion(original)->name);
-    if (resource_guards_role(original) && group_is_set(&g->group))
+    if (resource_fences_old_primary(original) && group_is_set(&g->group))
         return refuse(
             reply, ERROR_INVALID_PARAMETER,
             "%s can have only one primary: create the promotion in a group without Copies",
@@ -156,7 +156,7 @@ uint32_t promotions_check(const struct cluster *c, const struct command *cmd, st
     case COMMAND_GROUP_SET:
         g = find_group_by_name(c, cmd->name);
         for (unsigned i = 0; g != NULL && code == 0 && i < g->group.resource_count; i++)
-            if (resource_guards_role(g->group.resources[i]))
+            if (resource_fences_old_primary(g->group.resources[i]))
                 code = postgresql_copies_check(
                     g, copies_from_properties(c, &cmd->settings.properties, g->group.copies),
                     reply);

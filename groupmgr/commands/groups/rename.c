@@ -56,7 +56,7 @@ uint32_t apply_resource_rename(struct cluster *c, const struct command *cmd, str
     code = rename_check(c, cmd, GUID_RESOURCE, namesake == NULL || namesake == r, reply);
     if (code != 0 || strcmp(r->resource.name, cmd->rename.new_name) == 0)
         return code;
-    if (resource_guards_role(&r->resource))
+    if (resource_fences_old_primary(&r->resource))
         return refuse(reply, ERROR_NOT_SUPPORTED,
                       "%s cannot be renamed: its record and its data directory go by its name",
                       r->resource.name);

@@ -10,8 +10,8 @@
 #include "groupmgr/locks.h"
 #include "groupmgr/rules/calls/locking.h"
 #include "groupmgr/rules/placement/target.h"
-#include "groupmgr/rules/sets/seats.h"
 #include "groupmgr/rules/sets/set_operation.h"
+#include "groupmgr/rules/sets/slots.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/resources/continuation.h"
@@ -138,7 +138,7 @@ static uint32_t exclusive_resource_check(const struct set_call *call)
         items[count++] = given->items[i];
     for (unsigned i = 0; i < kept; i++)
         items[count++] = r->properties[i];
-    const char *obstacle = copy_obstacle(type, &(struct property_list){items, count});
+    const char *obstacle = reason_against_copies(type, &(struct property_list){items, count});
     free(items);
     if (obstacle == NULL)
         return 0;

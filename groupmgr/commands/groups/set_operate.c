@@ -5,7 +5,7 @@
 #include "groupmgr/rules/placement/target.h"
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/recovery/auto_start.h"
-#include "groupmgr/rules/sets/seats.h"
+#include "groupmgr/rules/sets/slots.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/rules/wanted_state.h"
 #include "groupmgr/state/cluster_stop.h"

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "groupmgr/commands/handlers.h"
-#include "groupmgr/commands/nodes/former_life.h"
+#include "groupmgr/commands/nodes/former_incarnation.h"
 #include "groupmgr/commands/nodes/outdated.h"
 #include "groupmgr/liveness/fencing.h"
 #include "groupmgr/liveness/hosting.h"
@@ -98,7 +98,8 @@ static void node_begin(struct cluster *c, struct node_record *n, const struct co
     n->node.leaving = false;
     n->node.witness = (cmd->node_up.flags & NODE_UP_WITNESS) != 0;
     fencing_forget(n);
-    budget_waits_clear(c, n); /* The former incarnation runs nothing any more: see former_life.h. */
+    budget_waits_clear(
+        c, n); /* The former incarnation runs nothing any more: see former_incarnation.h. */
     refusals_forget(c, n); /* The reason why a resource could not come online may be gone. */
     quarantine_consider(c, n);
     node_enter(c, n, n->node.paused ? NODE_PAUSED : NODE_UP, CAUSE_NODE_UP);

@@ -46,7 +46,7 @@ uint32_t vacate_check(const struct cluster *c, const struct node_record *n, stru
                           "it is off",
                           n->node.name);
     for (unsigned i = 0; i < n->group_count; i++)
-        if (member_continuing(&n->groups[i]->group) != NULL)
+        if (member_continuing_copy(&n->groups[i]->group) != NULL)
             return refuse(reply, ERROR_CANT_EVICT_ACTIVE_NODE,
                           "%s may still run copies with LeaseLossAction=continue: power it off, "
                           "and run `holdfast fence confirm`",

@@ -48,7 +48,7 @@ static void apply_group_event(const struct cluster *c, struct outcome_record *o,
     o->last.code = e->code;
     o->last.node = e->node;
     o->last.cause = e->cause;
-    o->last.gives_way = event_gives_way(e);
+    o->last.gives_way = event_replaces_operation(e);
     o->last.has_moved |= e->cause == CAUSE_REQUESTED_MOVE;
 }
 

@@ -48,7 +48,8 @@ bool outcome_awaits_group_or_set(const struct outcome *o, const struct group_rec
     return outcome_awaits_group(o, g);
 }
 
-/* Return whether `o` is an online that has rightly not started `r`: cluster_stop.h, unused.h. */
+/* Return whether `o` is an online that has rightly not started `r`: cluster_stop.h,
+ * unused_connections.h. */
 static bool online_skips_resource(const struct outcome *o, const struct resource *r)
 {
     if (resource_is_unused(r))
@@ -78,7 +79,8 @@ bool outcome_set_is_as_requested(const struct outcome *o, const struct group *se
     }
     if (call_is_offline(o))
         return reached == set->member_count;
-    return reached > 0 && reached >= (call_is_online(o) ? set_census(set).expected : restarted);
+    return reached > 0 &&
+           reached >= (call_is_online(o) ? set_state_summary(set).expected : restarted);
 }
 
 static enum resource_state resource_state_at_moment(const struct resource *r,

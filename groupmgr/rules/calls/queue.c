@@ -13,7 +13,7 @@
 #include "groupmgr/rules/placement/target.h"
 #include "groupmgr/rules/recovery/cold_start.h"
 #include "groupmgr/rules/sets/election.h"
-#include "groupmgr/rules/sets/seats.h"
+#include "groupmgr/rules/sets/slots.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/placement/waiting.h"

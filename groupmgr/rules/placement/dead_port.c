@@ -10,7 +10,7 @@
 #include "groupmgr/state/transition.h"
 
 enum {
-    /* A node reports a dead port about this long after the fault: node/paths/reach.h. */
+    /* A node reports a dead port about this long after the fault: node/paths/reachability.h. */
     DETECTION_MS = 4000,
     /* When a switch fails or returns for all nodes, their reports are up to this far apart. */
     DELAY_MS_MIN = 3000,

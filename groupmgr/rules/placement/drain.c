@@ -9,7 +9,7 @@
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/recovery/auto_start.h"
 #include "groupmgr/rules/recovery/rescue.h"
-#include "groupmgr/rules/sets/seats.h"
+#include "groupmgr/rules/sets/slots.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/sets.h"
 #include "groupmgr/state/digest.h"

@@ -202,7 +202,7 @@ void failback_run(struct cluster *c, struct node_record *n)
         return;
     agenda_renew(c);
     moves = n->agenda.moves_back;
-    walk = agenda_walk(n, AGENDA_DRAINED, AGENDA_WISHED);
+    walk = agenda_walk(n, AGENDA_DRAINED, AGENDA_FAILBACK);
     while (moves < c->settings.parallel_moves && (g = agenda_next(&walk)) != NULL)
         if (comes_to(c, g, n))
             moves += failback_group(c, n, g);

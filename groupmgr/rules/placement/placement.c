@@ -32,7 +32,7 @@ uint32_t node_host_code(const struct node_record *n)
 
 const char *node_host_remark(const struct cluster *c, const struct node_record *n)
 {
-    return n->node.witness && c->level >= WITNESS_TOLD_LEVEL
+    return n->node.witness && c->level >= WITNESS_REMARK_LEVEL
                ? " is a witness: it votes and owns no groups"
                : "";
 }

@@ -85,7 +85,7 @@ static const struct resource *job_started_after(const struct group *g, const str
     return has_r ? job : NULL;
 }
 
-const struct resource *timer_waits_for(const struct resource *r)
+const struct resource *timer_blocking_job(const struct resource *r)
 {
     const struct group_record *g =
         resource_is_timer(r) ? group_record(r->group)->cluster->groups : NULL;

@@ -117,8 +117,8 @@ void group_start(struct cluster *c, struct group_record *g, enum operation_kind 
 
 void start_due(struct cluster *c, struct group_record *g)
 {
-    /* At TURNS_LEVEL or higher, a group without a start delay has only waited for its turn. */
-    bool was_delayed = g->group.group_start_delay_ms > 0 || c->level < TURNS_LEVEL;
+    /* At BATCHES_LEVEL or higher, a group without a start delay has only waited for its turn. */
+    bool was_delayed = g->group.group_start_delay_ms > 0 || c->level < BATCHES_LEVEL;
     enum cause cause = was_delayed ? CAUSE_START_DELAY : CAUSE_PERSISTENT_STATE;
 
     INVARIANT(node_is_up(g->owner));

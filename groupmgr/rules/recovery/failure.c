@@ -11,7 +11,7 @@
 #include "groupmgr/rules/recovery/cold_start.h"
 #include "groupmgr/rules/recovery/retry.h"
 #include "groupmgr/rules/sets/election.h"
-#include "groupmgr/rules/sets/seats.h"
+#include "groupmgr/rules/sets/slots.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/rules/unused.h"
 #include "groupmgr/state/digest.h"
@@ -564,7 +564,7 @@ void failed_groups_retry_failover(struct cluster *c)
     unsigned count = c->failed.count;
     struct group_record **groups;
 
-    if (c->level < LOOK_AGAIN_LEVEL || count == 0 || cluster_in_maintenance(c))
+    if (c->level < FAILOVER_RECHECK_LEVEL || count == 0 || cluster_in_maintenance(c))
         return;
     /* A group that fails over may leave the list at once. */
     groups = xcalloc(count, sizeof(struct group_record *));

@@ -10,7 +10,7 @@
 #include "groupmgr/rules/recovery/cold_start.h"
 #include "groupmgr/rules/recovery/lost_disk.h"
 #include "groupmgr/rules/recovery/terminate_budget.h"
-#include "groupmgr/rules/sets/seats.h"
+#include "groupmgr/rules/sets/slots.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/placement/decision.h"
@@ -125,7 +125,7 @@ enum { TURN_MS = 250 };
 static uint64_t placing_delay_ms(const struct cluster *c, struct group_record *const groups[],
                                  unsigned i, uint64_t last_ms)
 {
-    uint64_t turn_ms = c->level >= TURNS_LEVEL ? (uint64_t)(i / GROUPS_A_TURN) * TURN_MS : 0;
+    uint64_t turn_ms = c->level >= BATCHES_LEVEL ? (uint64_t)(i / GROUPS_A_TURN) * TURN_MS : 0;
 
     if (turn_ms == 0)
         return 0;

@@ -92,7 +92,7 @@ static bool runs_a_server(const struct resource *r)
     for (size_t i = 0; i < COUNT(types); i++)
         if (name_equal(r->type, types[i]))
             return true;
-    return resource_guards_role(r);
+    return resource_fences_old_primary(r);
 }
 
 /* A database has clients of its own, although a broken exporter depends on it. An agent that is a

@@ -50,7 +50,7 @@ bool member_start_is_awaited(const struct group_record *member)
         return false;
     return set->copies != COPIES_ALL || member_is_expected(&member->group) ||
            (group_is_queued_for_provider(member) && group_providers_are_coming(&member->group)) ||
-           set_census(set).state == GROUP_OFFLINE;
+           set_state_summary(set).state == GROUP_OFFLINE;
 }
 
 /* Get what the set's operation waits for. CAUSE_NONE: a part runs. CAUSE_OPERATION_ENDED: nothing.
@@ -166,7 +166,7 @@ static enum cause set_state_change_cause(const struct cluster *c, const struct g
     for (unsigned i = 0; i < set->member_count; i++)
         if (set->members[i]->why.index == c->index)
             return set->members[i]->why.cause;
-    return set_census(set).state == GROUP_ONLINE ? CAUSE_ENOUGH_COPIES : CAUSE_COPY_NEEDED;
+    return set_state_summary(set).state == GROUP_ONLINE ? CAUSE_ENOUGH_COPIES : CAUSE_COPY_NEEDED;
 }
 
 void set_update_state(struct cluster *c, struct group_record *set)

@@ -6,7 +6,7 @@
  *
  * Invariant: a call is undone for the set and all its members, or not at all. This holds because
  * - the former desired states are kept until the set's operation has finished (wanted_state.h);
- * - a member that has stopped keeps its slot until then (seats.c), so it can start again;
+ * - a member that has stopped keeps its slot until then (slots.c), so it can start again;
  * - a cancel or a refused stop in any part goes through set_operation_revert(). */
 #ifndef HOLDFAST_GROUPMGR_RULES_SET_OPERATION_H
 #define HOLDFAST_GROUPMGR_RULES_SET_OPERATION_H

@@ -208,7 +208,7 @@ static void notify_copies(const struct copy_roster *all, enum step_phase phase,
         const struct resource *copy = all->items[i].copy;
 
         if (!role_has(copy, ROLE_LISTENS) || !role_has(copy, ROLE_STARTED) ||
-            (copy->state != RESOURCE_ONLINE && !resource_is_held(copy)))
+            (copy->state != RESOURCE_ONLINE && !resource_waits_for_step(copy)))
             continue;
         role_change(copy, 0, ROLE_NOTIFY_DUE);
         role_note_change(copy);
@@ -295,7 +295,7 @@ static bool advance_step_phase(const struct copy_roster *all)
     struct copy_step step = resource_step(all->original);
     enum step_list action;
 
-    if (step_awaited(all->original) != NULL) {
+    if (step_awaited_resource(all->original) != NULL) {
         /* Without notifications, copies need not wait for each other. */
         if (all->listen || !find_first_action(all, is_ready_for_step, &action))
             return false;
@@ -368,7 +368,7 @@ static const char *original_steps_fault(const struct resource *original)
     struct copy_roster all;
 
     gather_copies(original, &all);
-    MUST((step.phase != STEP_NONE) == (step_awaited(original) != NULL));
+    MUST((step.phase != STEP_NONE) == (step_awaited_resource(original) != NULL));
     MUST(step.phase != STEP_NONE || !find_first_action(&all, is_ready_for_step, &action));
     MUST(step.phase != STEP_NONE || !find_first_action(&all, post_notification_is_due, &action));
     for (unsigned i = 0; step.phase == STEP_PRE && step.action == STEP_PROMOTE && i < all.count;

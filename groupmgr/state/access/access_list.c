@@ -132,8 +132,8 @@ void entry_remove(struct cluster *c, struct access_entry *e)
     memmove(e, e + 1, (--a->entry_count - (size_t)(e - a->entries)) * sizeof *e);
 }
 
-const struct access_entry *cluster_next_access(const struct cluster *c,
-                                               const struct access_entry *after)
+const struct access_entry *cluster_next_access_entry(const struct cluster *c,
+                                                     const struct access_entry *after)
 {
     size_t at = after != NULL ? (size_t)(after - c->access.entries) + 1 : 0;
 

@@ -26,7 +26,7 @@ void author_write(struct field_writer *w, const struct author *who)
 {
     uint32_t count = who->kind != AUTHOR_CLUSTER ? author_item_count(who) : 0;
 
-    if (author_is_visitor(who)) {
+    if (author_is_web_user(who)) {
         field_str(w, "author_account", who->account);
         field_uint(w, "author_role", (uint64_t)who->role);
         field_bool(w, "author_operates", who->operates);
@@ -73,7 +73,7 @@ void author_read(struct field_reader *r, struct arena *a, struct author *ret)
         return;
     ret->kind = (enum author_kind)read_bounded_number(r, &items[AT_KIND], AUTHOR_KIND_END - 1);
     r->bad |= ret->kind == AUTHOR_CLUSTER;
-    if (author_is_visitor(ret)) {
+    if (author_is_web_user(ret)) {
         ret->account = read_str(r, "author_account");
         ret->role = (enum access)read_uint(r, "author_role", ACCESS_FULL);
         ret->operates = read_bool(r, "author_operates");

@@ -1,5 +1,5 @@
-/* The author of a command: its coding, and copies of it. author_rights.c says what an author may
- * do. Private to groupmgr. */
+/* The author of a command: its coding, and copies of it. author_permissions.c says what an author
+ * may do. Private to groupmgr. */
 #ifndef HOLDFAST_GROUPMGR_STATE_AUTHOR_H
 #define HOLDFAST_GROUPMGR_STATE_AUTHOR_H
 

@@ -46,12 +46,12 @@ struct fence_value *fence_value_find(const struct fence_device *d, const char *n
 {
     for (unsigned i = 0; i < d->value_count; i++)
         if (strcmp(d->values[i].name, name) == 0 ||
-            (fence_value_is_ours(name) && name_equal(d->values[i].name, name)))
+            (fence_value_is_for_cluster(name) && name_equal(d->values[i].name, name)))
             return &d->values[i];
     return NULL;
 }
 
-bool fence_value_is_ours(const char *name)
+bool fence_value_is_for_cluster(const char *name)
 {
     return name_equal(name, "agent") || ours_find(name) != NULL;
 }

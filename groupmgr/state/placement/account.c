@@ -106,7 +106,7 @@ void room_freed(struct cluster *c)
 
 void room_need_less(struct cluster *c, const struct group_record *g)
 {
-    bool looks_again = g->group.state == GROUP_FAILED && c->level >= LOOK_AGAIN_LEVEL;
+    bool looks_again = g->group.state == GROUP_FAILED && c->level >= FAILOVER_RECHECK_LEVEL;
 
     if (g->group.operation.queued || !node_can_host(g->owner) || looks_again)
         room_freed(c);

@@ -63,7 +63,7 @@ static struct agenda_place agenda_place_compute(const struct cluster *c,
         place.lists[AGENDA_DRAINED] = from;
     wished = g->group.failback_at_ms != 0 ? failback_target(c, g) : NULL;
     if (wished != from)
-        place.lists[AGENDA_WISHED] = wished;
+        place.lists[AGENDA_FAILBACK] = wished;
     if (g->group.placement.why.cause == CAUSE_WAITS_FOR_NODE && group_is_idle(g))
         place.lists[AGENDA_KEPT] = g->owner;
     return place;
@@ -268,7 +268,7 @@ static const char *agenda_place_fault(const struct cluster *c, const struct grou
     MUST(is->returned == should.returned);
     MUST(is->away == should.away && is->back == should.back);
     for (unsigned i = 0; i < AGENDA_KINDS; i++)
-        MUST(is->lists[i] == should.lists[i] || (i == AGENDA_WISHED && wish_may_differ));
+        MUST(is->lists[i] == should.lists[i] || (i == AGENDA_FAILBACK && wish_may_differ));
     return NULL;
 }
 

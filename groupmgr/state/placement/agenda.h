@@ -22,11 +22,11 @@ struct group_record;
 
 /* Lists of groups that have nothing under way, the highest Priority first, then by id. */
 enum agenda_kind {
-    AGENDA_IDLE,    /* Owned by the node, all Offline: a drain only has to change the owner. */
-    AGENDA_RUNNING, /* Owned by the node, not all Offline: a drain has to move it. */
-    AGENDA_DRAINED, /* Drained from the node, and owned by another. */
-    AGENDA_WISHED,  /* Waiting to fail back to this preferred node; the window may be closed. */
-    AGENDA_KEPT,    /* Owned by the node, and waiting for another node that can start them. */
+    AGENDA_IDLE,     /* Owned by the node, all Offline: a drain only has to change the owner. */
+    AGENDA_RUNNING,  /* Owned by the node, not all Offline: a drain has to move it. */
+    AGENDA_DRAINED,  /* Drained from the node, and owned by another. */
+    AGENDA_FAILBACK, /* Waiting to fail back to this preferred node; the window may be closed. */
+    AGENDA_KEPT,     /* Owned by the node, and waiting for another node that can start them. */
     AGENDA_KINDS,
 };
 

@@ -108,7 +108,7 @@ static void normalize_unit_claim(struct claim *claim)
         claim->key_len -= strlen(dot);
 }
 
-struct claim claim_of(const char *type, const char *text)
+struct claim claim_from_text(const char *type, const char *text)
 {
     const struct claim_source *n = claim_source_of_type(type);
     struct claim claim = {.name = text, .len = strlen(text), .key = text, .key_len = strlen(text)};
@@ -158,10 +158,10 @@ static bool disk_is_shareable(const char *type, const struct property_list *prop
         if (strcmp(property_text_by_name(properties, "fstype"), kinds[i]) == 0)
             return true;
     return strcmp(type, "Physical Disk") != 0 &&
-           claim_of(type, property_text_by_name(properties, claim_property(type))).len == 0;
+           claim_from_text(type, property_text_by_name(properties, claim_property(type))).len == 0;
 }
 
-const char *copy_obstacle(const char *type, const struct property_list *properties)
+const char *reason_against_copies(const char *type, const struct property_list *properties)
 {
     const struct claim_source *n = claim_source_of_type(type);
 

@@ -22,7 +22,7 @@ void continuation_clear_on_node(struct cluster *c, const struct node_record *n);
 /* Return whether `r` has the flag `continues`, and its node is down. */
 bool copy_continues_on_lost_node(const struct resource *r);
 /* Get a resource of the member `m` that has the flag `continues`; NULL: none. */
-const struct resource *member_continuing(const struct group *m);
+const struct resource *member_continuing_copy(const struct group *m);
 /* Refuse if a resource of `set` has LeaseLossAction=continue, or a copy has the flag `continues`.
  * `change` completes "which rules out". */
 uint32_t continuation_check_set(const struct group *set, const char *change, struct reply *reply);

@@ -48,7 +48,7 @@ static bool device_matches_claim(const struct resource *r, const char *device,
 {
     if (device == NULL)
         return false;
-    const struct claim named = claim_of(r->type, device);
+    const struct claim named = claim_from_text(r->type, device);
     return claim_compare(&named, claim) == 0;
 }
 

@@ -144,13 +144,13 @@ struct copy_step resource_step(const struct resource *r)
     return role != NULL ? role->step : (struct copy_step){0};
 }
 
-bool resource_is_held(const struct resource *r)
+bool resource_waits_for_step(const struct resource *r)
 {
     return role_has(r, ROLE_HELD) &&
            (r->state == RESOURCE_ONLINE_PENDING || (!r->terminate && !r->fail_requested));
 }
 
-bool copy_owes_notification(const struct resource *copy)
+bool copy_needs_notification(const struct resource *copy)
 {
     return role_has(copy, ROLE_NOTIFY_DUE);
 }
@@ -179,7 +179,7 @@ unsigned step_list_get(const struct resource *r, enum step_list list,
     return count;
 }
 
-const struct resource *step_awaited(const struct resource *r)
+const struct resource *step_awaited_resource(const struct resource *r)
 {
     const struct resource *original = step_original_of(r), *copy;
     enum step_phase phase = resource_step(r).phase;

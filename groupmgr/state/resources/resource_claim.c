@@ -38,18 +38,18 @@ bool claim_from_properties(const char *type, const struct property_list *list, s
     const char *text = find_claim_text(type, list->items, list->count);
 
     if (text != NULL)
-        *ret = claim_of(type, text);
+        *ret = claim_from_text(type, text);
     return text != NULL;
 }
 
 struct claim claim_for_next_start(const struct resource_record *r)
 {
-    return claim_of(r->resource.type, claim_text_for_next_start(&r->resource));
+    return claim_from_text(r->resource.type, claim_text_for_next_start(&r->resource));
 }
 
 struct claim claim_of_current_run(const struct resource_record *r)
 {
-    return claim_of(r->resource.type, claim_text_of_current_run(r));
+    return claim_from_text(r->resource.type, claim_text_of_current_run(r));
 }
 
 void claim_preserve(const struct cluster *c, struct resource_record *r)

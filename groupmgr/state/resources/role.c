@@ -47,7 +47,7 @@ bool resource_has_agent(const struct resource *r)
     return strncasecmp(r->type, "ocf:", 4) == 0;
 }
 
-bool resource_guards_role(const struct resource *r)
+bool resource_fences_old_primary(const struct resource *r)
 {
     return r != NULL && name_equal(r->type, POSTGRESQL_TYPE);
 }
@@ -86,7 +86,7 @@ const char *promotion_obstacle(const struct resource *original)
         return "is a single copy. Name the resource of its set, without the node";
     if (!group_is_set(original->group))
         return "does not run as copies. Create it in a group that has Copies";
-    if (!resource_has_agent(original) && !resource_guards_role(original) &&
+    if (!resource_has_agent(original) && !resource_fences_old_primary(original) &&
         !name_equal(original->type, "Dummy"))
         return "has a type without a promoted role. Use an OCF agent that has one";
     return NULL;
@@ -231,7 +231,8 @@ static void promotion_update_roles(const struct resource *p)
         role_edit(p)->elections = 0;
     if (!role_has(copy, ROLE_STARTED))
         return;
-    if (p->state == RESOURCE_ONLINE_PENDING && resource_guards_role(copy) && !p->fenced_by_self)
+    if (p->state == RESOURCE_ONLINE_PENDING && resource_fences_old_primary(copy) &&
+        !p->fenced_by_self)
         resource_record(p)->resource.budget_ms = 0;
     /* The watchdog of a copy resets its node only at the end of the copy's budget. */
     if (p->state == RESOURCE_ONLINE_PENDING && copy->fenced_by_self &&

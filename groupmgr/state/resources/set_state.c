@@ -12,13 +12,13 @@ bool member_is_expected(const struct group *member)
            !group_possible_on(group_record(member), group_record(member)->owner);
 }
 
-bool member_stands_by(const struct group *g)
+bool member_waits_as_standby(const struct group *g)
 {
     return g->set != NULL && g->set->copies == COPIES_ALL && g->operation.queued &&
            !member_is_expected(g);
 }
 
-struct set_census set_census(const struct group *set)
+struct set_state_summary set_state_summary(const struct group *set)
 {
     unsigned in[GROUP_PENDING + 1] = {0}, expected = 0;
 
@@ -29,8 +29,8 @@ struct set_census set_census(const struct group *set)
         expected +=
             set->copies == COPIES_ALL ? member_is_expected(m) : group_is_desired(group_record(m));
     }
-    struct set_census census = {.online = in[GROUP_ONLINE],
-                                .expected = expected < set->copies ? expected : set->copies};
+    struct set_state_summary census = {.online = in[GROUP_ONLINE],
+                                       .expected = expected < set->copies ? expected : set->copies};
     if (census.expected == 0 && set->persistent_online)
         census.expected = 1;
     if (in[GROUP_PENDING] > 0)

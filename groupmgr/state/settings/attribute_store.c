@@ -98,8 +98,8 @@ static const char *node_effective_value(const struct node_record *n, const char 
     return value != NULL ? value : node_value_with_lifetime(n, name, ATTRIBUTE_FOREVER);
 }
 
-const char *cluster_attribute_for(const struct cluster *c, uint32_t node, const char *name,
-                                  enum attribute_lifetime lifetime)
+const char *cluster_attribute_with_lifetime(const struct cluster *c, uint32_t node,
+                                            const char *name, enum attribute_lifetime lifetime)
 {
     const struct node_record *n = find_node(c, node);
 
@@ -114,7 +114,7 @@ const char *cluster_attribute(const struct cluster *c, uint32_t node, const char
     const struct node_record *n = find_node(c, node);
 
     return n != NULL ? node_effective_value(n, name)
-                     : cluster_attribute_for(c, node, name, ATTRIBUTE_FOREVER);
+                     : cluster_attribute_with_lifetime(c, node, name, ATTRIBUTE_FOREVER);
 }
 
 const struct attribute *cluster_attribute_at(const struct cluster *c, uint32_t node, unsigned at)

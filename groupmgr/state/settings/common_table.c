@@ -264,7 +264,7 @@ const struct common_property *common_property(enum object_kind object, unsigned 
     return position < count ? &table[position].property : NULL;
 }
 
-const struct common_property *common_named(enum object_kind object, const char *name)
+const struct common_property *common_property_by_name(enum object_kind object, const char *name)
 {
     const struct common_property *p = NULL;
 

@@ -190,7 +190,7 @@ static bool is_followed(const struct resource *r, const char *name)
 
     for (size_t i = 0; i < sizeof of_databases / sizeof of_databases[0]; i++)
         if (name_equal(name, of_databases[i]))
-            return resource_guards_role(r);
+            return resource_fences_old_primary(r);
     return false;
 }
 

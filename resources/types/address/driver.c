@@ -64,7 +64,8 @@ static bool has_link(const struct interface *interface)
 
 static enum driver_outcome fail_link_gone(enum driver_outcome outcome)
 {
-    return driver_say(outcome, ERROR_NETWORK_NOT_AVAILABLE, "interface %s is gone", interface_name);
+    return driver_set_answer(outcome, ERROR_NETWORK_NOT_AVAILABLE, "interface %s is gone",
+                             interface_name);
 }
 
 /* Read the interface's state. If it no longer exists, fail with `outcome`. */
@@ -80,9 +81,10 @@ static enum driver_outcome find_interface(enum driver_outcome outcome, struct in
 static enum driver_outcome fail_no_link(enum driver_outcome outcome,
                                         const struct interface *interface)
 {
-    return driver_say(outcome, ERROR_NETWORK_NOT_AVAILABLE, "interface %s %s", interface_name,
-                      interface->up ? "has no carrier: check its cable and its switch"
-                                    : "is down: bring it up (ip link set)");
+    return driver_set_answer(outcome, ERROR_NETWORK_NOT_AVAILABLE, "interface %s %s",
+                             interface_name,
+                             interface->up ? "has no carrier: check its cable and its switch"
+                                           : "is down: bring it up (ip link set)");
 }
 
 /* A start does not wait for the link to come up: another node may have a working one. */
@@ -250,7 +252,7 @@ static int readd_address(struct driver *d, const struct assigned_list *list)
     if (error != 0)
         return error;
     routes_note_added(false);
-    return hold_address_end(&hold) ? renew_address(d, list) : errno;
+    return hold_address_remove(&hold) ? renew_address(d, list) : errno;
 }
 
 static enum driver_outcome fail_ip_gone(const char *why)
@@ -305,7 +307,7 @@ static enum driver_outcome restore_address(struct driver *d)
         return DRIVER_FAILED;
     if (!has_link(&interface) || error == ENETDOWN) /* That change of the link wakes the driver. */
         return DRIVER_DONE;
-    if (holds_lease_end_ms(d->holds) != 0)
+    if (holds_lease_expiry_ms(d->holds) != 0)
         return fail_ip_gone("the lease has expired");
     if (error == 0)
         error = interfaces_list_addresses(hold.address.family, &d->call, &list);
@@ -441,7 +443,7 @@ static enum driver_outcome add_ip(struct driver *d, bool *ret_found)
         return fail_with_errno("write the cleanup record for", errno);
     const struct assigned *found = place_find(&list, &hold);
     if (found != NULL && found->tentative) /* A renewal would not make it usable. */
-        hold_address_end(&hold);
+        hold_address_remove(&hold);
     if ((error = renew_address(d, &list)) != 0) {
         if (error == EPERM) /* The guardian would try forever to remove the address. */
             holds_drop(d->holds, HOLD_ADDRESS);
@@ -475,7 +477,7 @@ static enum driver_outcome add_address_when_unused(struct driver *d, bool *ret_f
         if (neighbours_probe(&neighbours, driver_number(d, "ProbeTime") - HANDOVER_PROBE_MS, mac) ==
             0)
             return DRIVER_DONE;
-        if (!hold_address_end(&hold))
+        if (!hold_address_remove(&hold))
             return fail_with_errno("remove", errno);
         restart_announcements();
     }
@@ -508,8 +510,8 @@ static enum driver_outcome address_online(struct driver *d)
     if (outcome != DRIVER_DONE)
         return outcome;
     driver_report_suspendable(SUSPEND_BY_DEFAULT, NULL);
-    return driver_say(DRIVER_DONE, 0, "%s%s/%u on %s", found ? "taken over: " : "", address_text,
-                      hold.address.prefix_len, interface_name);
+    return driver_set_answer(DRIVER_DONE, 0, "%s%s/%u on %s", found ? "taken over: " : "",
+                             address_text, hold.address.prefix_len, interface_name);
 }
 
 /* Take over from a former driver. The announcements restart: it may not have sent them all. */
@@ -576,10 +578,10 @@ static enum driver_outcome address_offline(struct driver *d)
 {
     if (holds_find(d->holds, HOLD_ADDRESS, &hold))
         reset_connections(d, &hold);
-    if (holds_find(d->holds, HOLD_ADDRESS, &hold) && !hold_address_end(&hold))
+    if (holds_find(d->holds, HOLD_ADDRESS, &hold) && !hold_address_remove(&hold))
         return fail_with_errno("remove", errno);
     if (holds_find(d->holds, HOLD_ADDRESS, NULL))
-        hold_routes_forget(&hold);
+        hold_routes_remove_file(&hold);
     holds_drop(d->holds, HOLD_ADDRESS);
     return DRIVER_DONE;
 }

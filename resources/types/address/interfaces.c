@@ -40,7 +40,7 @@ int interface_get(uint32_t index, struct interface *ret)
     struct netlink_request request;
 
     netlink_init(&request, RTM_GETLINK, 0, &fixed, sizeof fixed);
-    return netlink_ask(&request, on_link_message, ret);
+    return netlink_transact(&request, on_link_message, ret);
 }
 
 static void on_address_message(const struct nlmsghdr *m, void *data)
@@ -80,7 +80,7 @@ int interfaces_list_addresses(uint8_t family, struct arena *a, struct assigned_l
     netlink_init(&request, RTM_GETADDR, NLM_F_DUMP, &fixed, sizeof fixed);
     for (unsigned i = 0; error == EINTR && i < DUMP_TRIES; i++) {
         bytes_clear(&found);
-        error = netlink_ask(&request, on_address_message, &found);
+        error = netlink_transact(&request, on_address_message, &found);
     }
     *ret = (struct assigned_list){.count = found.len / sizeof *ret->all};
     if (found.len > 0)
@@ -111,7 +111,7 @@ int interface_put_address(const struct hold *hold, uint32_t lifetime_s, bool wit
     hold_address_request(hold, RTM_NEWADDR, NLM_F_CREATE | NLM_F_REPLACE, &request);
     netlink_add(&request, IFA_CACHEINFO, &times, sizeof times);
     netlink_add(&request, IFA_FLAGS, &flags, sizeof flags);
-    return netlink_ask(&request, NULL, NULL);
+    return netlink_transact(&request, NULL, NULL);
 }
 
 int interface_put_route(const struct hold *hold, uint32_t lifetime_s)
@@ -129,7 +129,7 @@ int interface_put_route(const struct hold *hold, uint32_t lifetime_s)
     netlink_add(&request, RTA_OIF, &hold->address.interface, sizeof hold->address.interface);
     netlink_add(&request, RTA_PRIORITY, &metric, sizeof metric);
     netlink_add(&request, RTA_EXPIRES, &lifetime_s, sizeof lifetime_s);
-    int error = netlink_ask(&request, NULL, NULL);
+    int error = netlink_transact(&request, NULL, NULL);
     return error == EEXIST ? 0 : error; /* EEXIST: the kernel has renewed the route. */
 }
 
@@ -147,7 +147,7 @@ int interface_promote_secondaries(uint32_t index)
     netlink_end_nest(&request, settings);
     netlink_end_nest(&request, ipv4);
     netlink_end_nest(&request, families);
-    return netlink_ask(&request, NULL, NULL);
+    return netlink_transact(&request, NULL, NULL);
 }
 
 /* ------------------------------------------------------------------ watching */

@@ -12,7 +12,7 @@
 #include "resources/types/address/given.h"
 
 #define misconfigured(...) \
-    driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR, __VA_ARGS__)
+    driver_set_answer(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR, __VA_ARGS__)
 
 /* ---------------------------------------------------------------- properties */
 
@@ -175,15 +175,17 @@ check_existing_address(struct driver *d, const struct assigned_list *list, const
             continue;
         if_indextoname(one->interface, name);
         if (is_node_address(list, one, hold) && access(released_marker_path(d, hold), F_OK) != 0)
-            return driver_say(DRIVER_NOT_HERE, ERROR_ADDRESS_IN_USE,
-                              "%s is this machine's own address on %s, and moving it would cut the "
-                              "machine off: choose an unused address",
-                              driver_text(d, "Address"), name);
+            return driver_set_answer(
+                DRIVER_NOT_HERE, ERROR_ADDRESS_IN_USE,
+                "%s is this machine's own address on %s, and moving it would cut the "
+                "machine off: choose an unused address",
+                driver_text(d, "Address"), name);
         if (hold->address.interface != 0 && one != place_find(list, hold))
-            return driver_say(DRIVER_NOT_HERE, ERROR_ADDRESS_IN_USE,
-                              "this machine has %s already, but on %s with prefix length %u: "
-                              "remove it there (ip address del), or give Interface and SubnetMask",
-                              driver_text(d, "Address"), name, one->prefix_len);
+            return driver_set_answer(
+                DRIVER_NOT_HERE, ERROR_ADDRESS_IN_USE,
+                "this machine has %s already, but on %s with prefix length %u: "
+                "remove it there (ip address del), or give Interface and SubnetMask",
+                driver_text(d, "Address"), name, one->prefix_len);
     }
     return DRIVER_DONE;
 }
@@ -199,9 +201,9 @@ enum driver_outcome place_choose(struct driver *d, struct hold *ret)
     if ((outcome = read_address(d, ret)) != DRIVER_DONE)
         return outcome;
     if (name[0] != '\0' && (ret->address.interface = if_nametoindex(name)) == 0)
-        return driver_say(DRIVER_NOT_HERE, ERROR_CLUSTER_NETINTERFACE_NOT_FOUND,
-                          "this node has no interface %s: correct Interface, or leave it empty",
-                          name);
+        return driver_set_answer(
+            DRIVER_NOT_HERE, ERROR_CLUSTER_NETINTERFACE_NOT_FOUND,
+            "this node has no interface %s: correct Interface, or leave it empty", name);
     int error = interfaces_list_addresses(ret->address.family, &d->call, &list);
     if (error != 0)
         return driver_fail(error_from_errno(error), "cannot list addresses: %s", strerror(error));
@@ -216,10 +218,11 @@ enum driver_outcome place_choose(struct driver *d, struct hold *ret)
     if ((outcome = check_existing_address(d, &list, ret)) != DRIVER_DONE)
         return outcome;
     if (ret->address.interface == 0 || ret->address.prefix_len == 0)
-        return driver_say(DRIVER_NOT_HERE, ERROR_CLUSTER_NETWORK_NOT_FOUND_FOR_IP,
-                          "%s is not in any subnet of %s: correct Address, or give both Interface "
-                          "and a prefix length",
-                          text, name[0] != '\0' ? name : "this node");
+        return driver_set_answer(
+            DRIVER_NOT_HERE, ERROR_CLUSTER_NETWORK_NOT_FOUND_FOR_IP,
+            "%s is not in any subnet of %s: correct Address, or give both Interface "
+            "and a prefix length",
+            text, name[0] != '\0' ? name : "this node");
     const char *fault = ret->address.family != AF_INET
                             ? NULL
                             : given_address_reserved_fault(text, ret->address.bytes,

@@ -100,13 +100,13 @@ void reset_connections(const struct driver *d, const struct hold *hold)
     struct search search = {.hold = hold, .began_ms = clock_boot_ms()};
     int error;
 
-    if (driver_number(d, "ResetConnections") == 0 || holds_lease_end_ms(d->holds) != 0)
+    if (driver_number(d, "ResetConnections") == 0 || holds_lease_expiry_ms(d->holds) != 0)
         return;
     /* At real-time priority, thousands of sockets would keep the monitor from the CPU. */
     sched_setscheduler(0, SCHED_OTHER, &(struct sched_param){0});
     list_daemon_sockets(&search.own);
     while ((error = tcp_sockets_walk(true, collect_socket, &search)) == 0 && search.is_sending &&
-           clock_boot_ms() < search.began_ms + LINGER_MS && holds_lease_end_ms(d->holds) == 0) {
+           clock_boot_ms() < search.began_ms + LINGER_MS && holds_lease_expiry_ms(d->holds) == 0) {
         poll(NULL, 0, POLL_MS);
         bytes_clear(&search.found);
         search.is_sending = false;
@@ -116,8 +116,9 @@ void reset_connections(const struct driver *d, const struct hold *hold)
                                   search.found.len / sizeof(struct tcp_socket),
                                   clock_boot_ms() + RESET_MS);
     if (error != 0) {
-        driver_say(DRIVER_DONE, 0, "offline; the next owner resets the open connections (%s)",
-                   strerror(error));
+        driver_set_answer(DRIVER_DONE, 0,
+                          "offline; the next owner resets the open connections (%s)",
+                          strerror(error));
         driver_log_answer();
     }
     bytes_release(&search.found);

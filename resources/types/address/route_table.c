@@ -135,7 +135,8 @@ int route_table_read(const struct route_facts *f, struct route_list *ret, struct
     netlink_init(&request, RTM_GETROUTE, NLM_F_DUMP, &fixed, sizeof fixed);
     for (unsigned i = 0; error == EINTR && i < DUMP_TRIES; i++) {
         ret->count = ret_bypass->table = 0;
-        error = netlink_ask(&request, on_route_message, &(struct reading){f, ret, ret_bypass, 0});
+        error =
+            netlink_transact(&request, on_route_message, &(struct reading){f, ret, ret_bypass, 0});
     }
     return error;
 }

@@ -60,10 +60,11 @@ enum driver_outcome routes_check_gateways(struct driver *d, const struct hold *h
         memcpy(probe.gateway, r->gateway.bytes, sizeof probe.gateway);
         if (r->gateway.family != 0 && !assigned_contains(&subnet, probe.gateway) &&
             route_needs_address(&facts, &probe))
-            return driver_say(DRIVER_NOT_HERE, ERROR_CLUSTER_NETWORK_NOT_FOUND_FOR_IP,
-                              "the gateway %s is in no subnet of the interface for %s: correct "
-                              "Routes, or the prefix length of Address",
-                              address_text(probe.gateway, &d->call), driver_text(d, "Address"));
+            return driver_set_answer(
+                DRIVER_NOT_HERE, ERROR_CLUSTER_NETWORK_NOT_FOUND_FOR_IP,
+                "the gateway %s is in no subnet of the interface for %s: correct "
+                "Routes, or the prefix length of Address",
+                address_text(probe.gateway, &d->call), driver_text(d, "Address"));
     }
     return DRIVER_DONE;
 }
@@ -140,7 +141,7 @@ static int add_route(const struct driver *d, const struct route *r, uint16_t fla
     route_request(r, RTM_NEWROUTE, NLM_F_CREATE | flags, &request);
     if (is_own_route(r) && r->fixed.rtm_family == AF_INET6)
         netlink_add(&request, RTA_EXPIRES, &lifetime_s, sizeof lifetime_s);
-    int error = netlink_ask(&request, NULL, NULL);
+    int error = netlink_transact(&request, NULL, NULL);
     return error == EEXIST ? 0 : error;
 }
 
@@ -307,7 +308,7 @@ bool routes_begin(struct driver *d, const struct hold *hold, unsigned notice_top
     driver_watch(changes);
     has_changed = holds_find(d->holds, HOLD_ADDRESS, NULL);
     if (!has_changed) /* The file is from an earlier run. */
-        hold_routes_forget(hold);
+        hold_routes_remove_file(hold);
     hold_routes_load(hold, &listed);
     has_notice =
         route_plan_is_needed(&facts) || listed.count > 0; /* A former driver's notice may remain. */

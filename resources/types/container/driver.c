@@ -8,7 +8,7 @@
 #include "base/os/pidfd.h"
 #include "resources/driver/secrets.h"
 #include "resources/holds/process.h"
-#include "resources/types/container/custody.h"
+#include "resources/types/container/container_holds.h"
 #include "resources/types/container/engine.h"
 #include "resources/types/container/output.h"
 #include "resources/types/container/start.h"
@@ -59,9 +59,10 @@ static enum driver_outcome wait_until_healthy(struct driver *d)
         if (state_exits_within(d, HEALTH_EVERY_MS))
             return state_fail_exited(d, facts.id);
         if (health == HEALTH_UNCHECKED)
-            return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
-                              "WaitUntilHealthy is set, but the image has no health check; give "
-                              "one as Healthcheck in Options");
+            return driver_set_answer(
+                DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+                "WaitUntilHealthy is set, but the image has no health check; give "
+                "one as Healthcheck in Options");
         if (clock_boot_ms() >= end_ms)
             return driver_fail(ERROR_RESOURCE_CALL_TIMED_OUT,
                                "the container is not healthy within StartTimeout%s%s",
@@ -173,13 +174,13 @@ static enum driver_outcome container_offline(struct driver *d)
 
     if (!holds_find(d->holds, HOLD_PERMIT, NULL))
         return DRIVER_DONE; /* No container was created. */
-    if (holds_lease_end_ms(d->holds) == 0 && adopt_restarted_container(d) != DRIVER_DONE)
+    if (holds_lease_expiry_ms(d->holds) == 0 && adopt_restarted_container(d) != DRIVER_DONE)
         return DRIVER_FAILED;
     signaled = !at_once && (facts.id[0] != '\0' || container_read_facts(d, &facts));
     is_killed_unsignaled = !at_once && !signaled && !state_exits_within(d, 0);
     overdue = signaled && !stop_gracefully(d, limit_ms);
     driver_progress(KILL_MS + 5 * ENGINE_BRIEF_MS, "the container to exit");
-    holds_end(d->holds, false);
+    holds_release_all(d->holds, false);
     if (state_exits_within(d, KILL_MS)) {
         output_finish(d);
         if (signaled && !overdue)
@@ -187,8 +188,8 @@ static enum driver_outcome container_offline(struct driver *d)
         start_remove_container(d, ENGINE_BRIEF_MS);
     }
     if (overdue) /* A StopTimeout of 0 asks for the kill. */
-        return driver_say(DRIVER_DONE, limit_ms != 0 ? ERROR_RESOURCE_CALL_TIMED_OUT : 0,
-                          "killed: the container did not stop within StopTimeout");
+        return driver_set_answer(DRIVER_DONE, limit_ms != 0 ? ERROR_RESOURCE_CALL_TIMED_OUT : 0,
+                                 "killed: the container did not stop within StopTimeout");
     if (is_killed_unsignaled)
         return driver_deviate(ERROR_PROCESS_ABORTED,
                               "killed: the container's stop signal is unknown, since its start "

@@ -193,21 +193,23 @@ enum driver_outcome engine_check(struct driver *d)
     int error = get_listener_credentials(path, &engine);
 
     if (error != 0)
-        return driver_say(DRIVER_NOT_HERE, error_from_errno(error),
-                          "cannot reach the container engine at %s: %s; start it (systemctl enable "
-                          "--now %s), or set Socket",
-                          path, strerror(error), engine_is_podman(d) ? "podman.socket" : "docker");
+        return driver_set_answer(
+            DRIVER_NOT_HERE, error_from_errno(error),
+            "cannot reach the container engine at %s: %s; start it (systemctl enable "
+            "--now %s), or set Socket",
+            path, strerror(error), engine_is_podman(d) ? "podman.socket" : "docker");
     if (engine.pid == 0)
-        return driver_say(
+        return driver_set_answer(
             DRIVER_NOT_HERE, ERROR_NOT_SUPPORTED,
             "the engine at %s runs outside Holdfast's PID namespace, so Holdfast could not kill "
             "its containers; run Holdfast in the engine's PID namespace",
             path);
     if (geteuid() != 0 && engine.uid != geteuid())
-        return driver_say(DRIVER_NOT_HERE, ERROR_ACCESS_DENIED,
-                          "the engine at %s runs as another user, so Holdfast could not kill its "
-                          "containers; run Holdfast as root",
-                          path);
+        return driver_set_answer(
+            DRIVER_NOT_HERE, ERROR_ACCESS_DENIED,
+            "the engine at %s runs as another user, so Holdfast could not kill its "
+            "containers; run Holdfast as root",
+            path);
     return DRIVER_DONE;
 }
 

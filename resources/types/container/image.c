@@ -127,8 +127,9 @@ enum driver_outcome image_ensure_present(struct driver *d)
     if (found.ok && policy != PULL_ALWAYS)
         return DRIVER_DONE;
     if (policy == PULL_NEVER)
-        return driver_say(DRIVER_NOT_HERE, ERROR_NOT_FOUND,
-                          "the image %s is not on this node; load it, or set Pull=missing", image);
+        return driver_set_answer(DRIVER_NOT_HERE, ERROR_NOT_FOUND,
+                                 "the image %s is not on this node; load it, or set Pull=missing",
+                                 image);
     if (d->question != NULL) /* A check never pulls. */
         return found.ok ? DRIVER_DONE
                         : driver_fail(ERROR_NOT_FOUND,

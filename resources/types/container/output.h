@@ -4,7 +4,7 @@
 #ifndef HOLDFAST_RESOURCES_CONTAINER_OUTPUT_H
 #define HOLDFAST_RESOURCES_CONTAINER_OUTPUT_H
 
-#include "resources/types/container/custody.h"
+#include "resources/types/container/container_holds.h"
 
 /* Start a follower unless one runs. It copies what was printed after `since_ms` of the wall clock;
  * 0: everything. */

@@ -14,7 +14,7 @@
 #define LABEL_DIGEST "holdfast.configuration"
 #define CREDENTIALS_TARGET "/run/secrets"
 #define INVALID(...) \
-    driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR, __VA_ARGS__)
+    driver_set_answer(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR, __VA_ARGS__)
 
 const char *spec_name(struct driver *d)
 {

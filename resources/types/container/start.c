@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "resources/driver/standby_question.h"
-#include "resources/types/container/custody.h"
+#include "resources/types/container/container_holds.h"
 #include "resources/types/container/engine.h"
 #include "resources/types/container/image.h"
 #include "resources/types/container/output.h"
@@ -141,7 +141,7 @@ static enum driver_outcome take_over_container(struct driver *d, const char *id)
         outcome = hold_container(d, id);
     if (outcome != DRIVER_DONE)
         return outcome;
-    return driver_say(DRIVER_DONE, 0, "taken over: the container was already running");
+    return driver_set_answer(DRIVER_DONE, 0, "taken over: the container was already running");
 }
 
 /* The engine may still be busy with a removal that the last stop has not waited for. */
@@ -174,10 +174,10 @@ static enum driver_outcome start_from_spec(struct driver *d, const json_t *spec)
         return engine_fail(&a, "look for the container");
     if (match == SPEC_FOREIGN || (runs && match == SPEC_SAME_RESOURCE))
         /* A running container may be the same service, started manually on the same data. */
-        return driver_say(runs ? DRIVER_NOWHERE : DRIVER_NOT_HERE, ERROR_ALREADY_EXISTS,
-                          "there is a container %s that this node did not create for this "
-                          "resource; remove it, or set ContainerName",
-                          name);
+        return driver_set_answer(runs ? DRIVER_NOWHERE : DRIVER_NOT_HERE, ERROR_ALREADY_EXISTS,
+                                 "there is a container %s that this node did not create for this "
+                                 "resource; remove it, or set ContainerName",
+                                 name);
     id = container_id(d, a.body);
     if (runs && match == SPEC_SAME)
         return take_over_container(d, id);

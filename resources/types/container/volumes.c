@@ -67,10 +67,11 @@ static enum driver_outcome check_path(const struct driver *d, const char *path)
     if (access(path, F_OK) == 0 || errno != ENOENT ||
         (d->question != NULL && driver_may_be_provided(d, path)))
         return DRIVER_DONE;
-    return driver_say(DRIVER_NOT_HERE, ERROR_PATH_NOT_FOUND,
-                      "%s in Volumes does not exist on this node; create it, or make the resource "
-                      "depend on the file system that contains it",
-                      path);
+    return driver_set_answer(
+        DRIVER_NOT_HERE, ERROR_PATH_NOT_FOUND,
+        "%s in Volumes does not exist on this node; create it, or make the resource "
+        "depend on the file system that contains it",
+        path);
 }
 
 static enum driver_outcome check_named_volume(struct driver *d, const char *name)
@@ -82,10 +83,11 @@ static enum driver_outcome check_named_volume(struct driver *d, const char *name
     /* Podman also answers with a volume whose name only begins like this one. */
     if (a.ok && strcmp(json_text(json_object_get(a.body, "Name")), name) == 0)
         return DRIVER_DONE;
-    return driver_say(DRIVER_NOT_HERE, ERROR_PATH_NOT_FOUND,
-                      "the volume %s does not exist here, and a new one would be empty; keep the "
-                      "data on shared storage, or run `%s volume create %s` to start without data",
-                      name, d->type->alias, shell_word(name).text);
+    return driver_set_answer(
+        DRIVER_NOT_HERE, ERROR_PATH_NOT_FOUND,
+        "the volume %s does not exist here, and a new one would be empty; keep the "
+        "data on shared storage, or run `%s volume create %s` to start without data",
+        name, d->type->alias, shell_word(name).text);
 }
 
 enum driver_outcome volumes_check(struct driver *d, const json_t *spec)

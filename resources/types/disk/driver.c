@@ -16,15 +16,15 @@
 #include "resources/disk/block.h"
 #include "resources/disk/reservation.h"
 #include "resources/driver/daemon_call.h"
-#include "resources/driver/machine.h"
+#include "resources/driver/system_paths.h"
+#include "resources/guard/device_use.h"
 #include "resources/guard/disk_claim.h"
-#include "resources/guard/duplicates.h"
+#include "resources/guard/duplicate_labels.h"
 #include "resources/guard/guard.h"
 #include "resources/guard/holder_check.h"
 #include "resources/guard/refresh.h"
 #include "resources/guard/step.h"
 #include "resources/guard/unreserve.h"
-#include "resources/guard/use.h"
 #include "resources/guard/warnings.h"
 #include "resources/types/disk/lvm_setup.h"
 
@@ -50,14 +50,15 @@ static enum driver_outcome find_device(struct driver *d, const char **ret)
     const char *given = driver_text(d, "Device");
     struct stat s;
 
-    if ((*ret = machine_resolve(given, &d->call)) == NULL || stat(*ret, &s) != 0)
-        return driver_say(DRIVER_NOT_HERE, ERROR_FILE_NOT_FOUND,
-                          "this node has no %s: connect the disk to it, or correct Device", given);
+    if ((*ret = machine_resolve_device(given, &d->call)) == NULL || stat(*ret, &s) != 0)
+        return driver_set_answer(DRIVER_NOT_HERE, ERROR_FILE_NOT_FOUND,
+                                 "this node has no %s: connect the disk to it, or correct Device",
+                                 given);
     if (!S_ISBLK(s.st_mode))
-        return driver_say(DRIVER_NOT_HERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
-                          "%s is not a block device: correct Device", given);
+        return driver_set_answer(DRIVER_NOT_HERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+                                 "%s is not a block device: correct Device", given);
     named = s.st_rdev;
-    device = disk_claim_number(named, &d->call);
+    device = disk_claim_device(named, &d->call);
     return DRIVER_DONE;
 }
 
@@ -66,13 +67,13 @@ static const char *await_unused(struct driver *d, const char *where, uint32_t ms
 {
     for (uint64_t end_ms = clock_boot_ms() + ms; clock_boot_ms() < end_ms; poll(NULL, 0, POLL_MS)) {
         struct arena a = {0};
-        bool is_used = use_find(where, &a) != NULL;
+        bool is_used = device_use_find(where, &a) != NULL;
 
         arena_release(&a);
         if (!is_used)
             return NULL;
     }
-    return use_find(where, &d->call);
+    return device_use_find(where, &d->call);
 }
 
 static enum driver_outcome claim_disk(struct driver *d, uint64_t key)
@@ -82,10 +83,11 @@ static enum driver_outcome claim_disk(struct driver *d, uint64_t key)
     if (errno != EWOULDBLOCK)
         return driver_fail(error_from_errno(errno), "cannot claim the resource's Device: %s",
                            strerror(errno));
-    return driver_say(DRIVER_NOWHERE, ERROR_BUSY,
-                      "another resource has %s on this node: a disk needs only one resource of "
-                      "type `disk`",
-                      driver_text(d, "Device"));
+    return driver_set_answer(
+        DRIVER_NOWHERE, ERROR_BUSY,
+        "another resource has %s on this node: a disk needs only one resource of "
+        "type `disk`",
+        driver_text(d, "Device"));
 }
 
 /* Record the guarded device, for other drivers and for clean_up(). It replaces a former record. */
@@ -111,20 +113,21 @@ static enum driver_outcome record_disk(struct driver *d)
 
 static enum driver_outcome check_identity(struct driver *d, const char *node)
 {
-    for (const char **one = block_above(sysfs_dir(d), &d->call); *one != NULL; one++)
-        if (machine_mounts(block_number(*one, &d->call), "", &d->call))
-            return driver_say(DRIVER_NOT_HERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
-                              "%s is in /etc/fstab, so this node uses it outside the cluster's "
-                              "control: correct Device, or remove the entry on every node",
-                              block_node(*one, &d->call));
-    return duplicates_check(d, node, named);
+    for (const char **one = block_list_above(sysfs_dir(d), &d->call); *one != NULL; one++)
+        if (machine_fstab_mounts(block_number(*one, &d->call), "", &d->call))
+            return driver_set_answer(
+                DRIVER_NOT_HERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+                "%s is in /etc/fstab, so this node uses it outside the cluster's "
+                "control: correct Device, or remove the entry on every node",
+                block_node(*one, &d->call));
+    return duplicate_labels_check(d, node, named);
 }
 
 /* `cluster adopt` has made sure that no other node uses the disk. */
 static bool cluster_is_adopting(struct driver *d)
 {
     const struct value *cluster =
-        daemon_read("cluster.get", NULL, NULL, DRIVER_PATIENCE_MS, &d->call);
+        daemon_read("cluster.get", NULL, NULL, DRIVER_SILENCE_MS, &d->call);
 
     VALUE_EACH (mode, value_get(cluster, "modes"))
         if (value_is_str(value_get(mode, "name"), "adoption-unfinished"))
@@ -140,10 +143,11 @@ static enum driver_outcome refuse_if_used(struct driver *d, const char *use)
     is_adopted = d->question == NULL && cluster_is_adopting(d);
     if (is_adopted)
         return DRIVER_DONE;
-    return driver_say(d->disk.must_reserve ? DRIVER_NOT_HERE : DRIVER_NOWHERE, ERROR_BUSY,
-                      "%s is in use on this node: %s. Stop that use, and leave it to a resource "
-                      "that depends on %s; or correct Device",
-                      driver_text(d, "Device"), use, d->resource);
+    return driver_set_answer(
+        d->disk.must_reserve ? DRIVER_NOT_HERE : DRIVER_NOWHERE, ERROR_BUSY,
+        "%s is in use on this node: %s. Stop that use, and leave it to a resource "
+        "that depends on %s; or correct Device",
+        driver_text(d, "Device"), use, d->resource);
 }
 
 /* Nothing on a raw disk shows that it is the wrong one. */
@@ -169,7 +173,7 @@ static enum driver_outcome apply_disk_guard(struct driver *d, const char *node)
 
     /* Flush dirty data of an earlier run now, while the disk still rejects this node's writes. */
     if (outcome == DRIVER_DONE && g.takes_disk && d->question == NULL)
-        use_drop_caches(sysfs_dir(d), &d->call);
+        device_drop_caches(sysfs_dir(d), &d->call);
     if (outcome == DRIVER_DONE)
         outcome = guard_apply(d, &g);
     guard_release(&g);
@@ -183,8 +187,8 @@ static enum driver_outcome disk_online(struct driver *d)
     int error;
 
     if (geteuid() != 0)
-        return driver_say(DRIVER_NOT_HERE, ERROR_ACCESS_DENIED,
-                          "only root can guard a disk: holdfastd must run as root");
+        return driver_set_answer(DRIVER_NOT_HERE, ERROR_ACCESS_DENIED,
+                                 "only root can guard a disk: holdfastd must run as root");
     driver_progress(INT32_MAX, "%s to answer", driver_text(d, "Device"));
     if ((outcome = find_device(d, &node)) != DRIVER_DONE ||
         (outcome = claim_disk(d, 0)) != DRIVER_DONE ||
@@ -194,13 +198,13 @@ static enum driver_outcome disk_online(struct driver *d)
         (outcome = refresh_storage(d, device, REFRESH_ABOVE)) != DRIVER_DONE)
         return outcome;
     driver_progress(INT32_MAX, "%s to answer", driver_text(d, "Device"));
-    if ((error = use_drop_caches(sysfs_dir(d), &d->call)) != 0)
+    if ((error = device_drop_caches(sysfs_dir(d), &d->call)) != 0)
         return driver_fail(error_from_errno(error), "cannot drop this node's cache of %s: %s", node,
                            strerror(error));
     warn_of_unstable_name(d, node);
     holder_report_suspendable(d);
     outcome = record_disk(d);
-    return outcome == DRIVER_DONE ? driver_say(DRIVER_DONE, 0, "%s", node) : outcome;
+    return outcome == DRIVER_DONE ? driver_set_answer(DRIVER_DONE, 0, "%s", node) : outcome;
 }
 
 static enum driver_outcome disk_could_start(struct driver *d)
@@ -213,8 +217,9 @@ static enum driver_outcome disk_could_start(struct driver *d)
     if ((outcome = check_identity(d, node)) != DRIVER_DONE ||
         (outcome = apply_disk_guard(d, node)) != DRIVER_DONE || disk_claim_covers(node, &d->call))
         return outcome;
-    if ((outcome = refuse_if_used(d, use_find_array(sysfs_dir(d), &d->call))) != DRIVER_DONE ||
-        (outcome = refresh_foresee(d, device, REFRESH_ABOVE)) != DRIVER_DONE)
+    if ((outcome = refuse_if_used(d, device_use_find_array(sysfs_dir(d), &d->call))) !=
+            DRIVER_DONE ||
+        (outcome = refresh_predict(d, device, REFRESH_ABOVE)) != DRIVER_DONE)
         return outcome;
     return lvm_setup_check(d, sysfs_dir(d));
 }
@@ -253,7 +258,7 @@ static enum driver_outcome disk_find(struct driver *d)
     if (!holds_find(d->holds, HOLD_UNDO, &hold))
         return driver_fail(ERROR_RESOURCE_FAILED, "the cleanup record of the disk is missing");
     device = block_number(hold.path, &d->call);
-    if ((device == 0 || use_find(hold.path, &d->call) == NULL) &&
+    if ((device == 0 || device_use_find(hold.path, &d->call) == NULL) &&
         find_device(d, &node) != DRIVER_DONE)
         return DRIVER_FAILED;
     if ((outcome = claim_disk(d, 0)) != DRIVER_DONE || (outcome = record_disk(d)) != DRIVER_DONE)
@@ -277,7 +282,7 @@ static enum driver_outcome disk_offline(struct driver *d)
     if (!holds_find(d->holds, HOLD_UNDO, &hold))
         return DRIVER_DONE;
     driver_progress(INT32_MAX, "the last writes to %s", driver_text(d, "Device"));
-    use_drop_caches(hold.path, &d->call);
+    device_drop_caches(hold.path, &d->call);
     if (hold.undo.note == 0)
         holds_drop(d->holds, HOLD_UNDO);
     return DRIVER_DONE;
@@ -306,7 +311,7 @@ static void disk_clean_up(struct driver *d)
         }
         /* A reader keeps the cache alive, and the kernel would write it under the next owner. */
         if (hold.undo.note != 0)
-            use_drop_caches(hold.path, &d->call);
+            device_drop_caches(hold.path, &d->call);
         holds_drop_one(d->holds, &hold);
     }
 }

@@ -5,8 +5,8 @@
 #include "base/error.h"
 #include "base/format/shell_quote.h"
 #include "resources/disk/block.h"
-#include "resources/driver/machine.h"
 #include "resources/driver/standby_question.h"
+#include "resources/driver/system_paths.h"
 #include "resources/guard/lvm.h"
 
 enum { PV_NAME, PV_GROUP, PV_SIZE, DEVICE_SIZE };
@@ -82,7 +82,7 @@ enum driver_outcome lvm_setup_check(struct driver *d, const char *directory)
 {
     struct arena *a = &d->call;
 
-    for (const char **one = block_above(directory, a); *one != NULL; one++) {
+    for (const char **one = block_list_above(directory, a); *one != NULL; one++) {
         bool is_encrypted = block_is_mapping(*one, "CRYPT-", a);
 
         if ((is_encrypted || standby_is_thorough(d->question)) && lvm_is_physical_volume(*one, a) &&

@@ -219,7 +219,8 @@ static void record(struct handler *h)
     int fd;
 
     if (path[0] == '\0')
-        path = log_name_ending(&h->arena, h->context->dir, h->context->resource, ".instructions");
+        path =
+            log_name_with_suffix(&h->arena, h->context->dir, h->context->resource, ".instructions");
     fd = open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
     if (fd < 0) {
         log_warn("dummy", "%s: cannot open %s: %s", h->context->resource, path, strerror(errno));

@@ -23,7 +23,7 @@ static const struct type_property properties[] = {
            MS_OR_NEVER),
     NUMBER("SickAfter", 0, UINT32_MAX, "milliseconds online until health checks fail; 0: never",
            MS_OR_NEVER),
-    CHECK_PATIENCE(4),
+    CHECK_RETRIES(4),
     {
         .name = "CannotOnlineOn",
         .kind = TYPE_MULTI_SZ,

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "resources/driver/machine.h"
+#include "resources/driver/system_paths.h"
 
 /* Make the directory and its parents. The caller notices if that has failed. */
 static void make_dirs(char *path)
@@ -27,20 +27,21 @@ enum driver_outcome directory_prepare(struct driver *d, const char **ret)
     char *path = arena_alloc(&d->call, PATH_MAX);
 
     if (type_path_fault(given, &d->call) != NULL)
-        return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
-                          "Directory %s is not an absolute path: give one such as /srv/data",
-                          given);
+        return driver_set_answer(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+                                 "Directory %s is not an absolute path: give one such as /srv/data",
+                                 given);
     if (realpath(given, path) == NULL) {
         make_dirs(given);
         if (realpath(given, path) == NULL)
             return driver_fail(error_from_errno(errno), "Directory %s cannot be created: %s", given,
                                strerror(errno));
     }
-    if (machine_needs(d, path))
-        return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
-                          "a mount at %s would hide files that the system or Holdfast needs: use a "
-                          "dedicated Directory, such as /srv/data",
-                          path);
+    if (machine_needs_path(d, path))
+        return driver_set_answer(
+            DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+            "a mount at %s would hide files that the system or Holdfast needs: use a "
+            "dedicated Directory, such as /srv/data",
+            path);
     *ret = path;
     return DRIVER_DONE;
 }
@@ -65,7 +66,7 @@ enum driver_outcome directory_check_creatable(struct driver *d, bool is_bind)
         fault = "is read-only";
     if (fault == NULL)
         return DRIVER_DONE;
-    return driver_say(DRIVER_NOT_HERE, ERROR_NOT_FOUND,
-                      "the mount point %s is missing and cannot be created, because %s %s", given,
-                      nearest, fault);
+    return driver_set_answer(DRIVER_NOT_HERE, ERROR_NOT_FOUND,
+                             "the mount point %s is missing and cannot be created, because %s %s",
+                             given, nearest, fault);
 }

@@ -23,9 +23,9 @@
 #include "base/error.h"
 #include "resources/disk/block.h"
 #include "resources/driver/claim.h"
-#include "resources/driver/machine.h"
 #include "resources/driver/secrets.h"
-#include "resources/guard/duplicates.h"
+#include "resources/driver/system_paths.h"
+#include "resources/guard/duplicate_labels.h"
 #include "resources/guard/holder_check.h"
 #include "resources/guard/refresh.h"
 #include "resources/guard/unreserve.h"
@@ -56,9 +56,9 @@ static enum driver_outcome claim_name(struct driver *d, const char *name, const 
         return driver_fail(error_from_errno(errno), "cannot reserve the resource's %s: %s",
                            property, strerror(errno));
     /* No other node may start the resource, even if the device is not mounted yet. */
-    return driver_say(DRIVER_NOWHERE, ERROR_BUSY,
-                      "another resource has %s on this node: give each its own %s",
-                      driver_text(d, property), property);
+    return driver_set_answer(DRIVER_NOWHERE, ERROR_BUSY,
+                             "another resource has %s on this node: give each its own %s",
+                             driver_text(d, property), property);
 }
 
 static enum driver_outcome claim_mount(struct driver *d, const char *point, uint64_t device)
@@ -158,30 +158,34 @@ static enum driver_outcome check_other_mounts(struct driver *d, const struct mou
 {
     const struct mount_entry *found = mount_table_at(mounts, point);
 
-    if (machine_mounts(s->device, driver_text(d, "Device"), &d->call))
-        return driver_say(DRIVER_NOT_HERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
-                          "%s is in /etc/fstab, so it would also be mounted at boot, outside the "
-                          "cluster's control: correct Device, or remove the entry on every node",
-                          driver_text(d, "Device"));
+    if (machine_fstab_mounts(s->device, driver_text(d, "Device"), &d->call))
+        return driver_set_answer(
+            DRIVER_NOT_HERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+            "%s is in /etc/fstab, so it would also be mounted at boot, outside the "
+            "cluster's control: correct Device, or remove the entry on every node",
+            driver_text(d, "Device"));
     if (found != NULL && !source_is_mounted_as(s, found))
-        return driver_say(DRIVER_NOT_HERE, ERROR_BUSY,
-                          "%s is mounted at %s already: unmount it, or choose another Directory",
-                          found->source, point);
+        return driver_set_answer(
+            DRIVER_NOT_HERE, ERROR_BUSY,
+            "%s is mounted at %s already: unmount it, or choose another Directory", found->source,
+            point);
     for (size_t i = 0; i < mounts->count; i++) {
         const struct mount_entry *m = &mounts->entries[i];
         bool is_within = path_is_within(m->point, point);
 
         /* No other node may start the resource: it would mount the device a second time. */
         if (!is_within && mount_is_of(m, s->device))
-            return driver_say(DRIVER_NOWHERE, ERROR_BUSY,
-                              "%s is mounted at %s on this node: unmount it, and take it out of "
-                              "/etc/fstab",
-                              driver_text(d, "Device"), m->point);
+            return driver_set_answer(
+                DRIVER_NOWHERE, ERROR_BUSY,
+                "%s is mounted at %s on this node: unmount it, and take it out of "
+                "/etc/fstab",
+                driver_text(d, "Device"), m->point);
         if (is_within && m != found && (found == NULL || strcmp(m->point, point) == 0))
-            return driver_say(DRIVER_NOT_HERE, ERROR_BUSY,
-                              "the mount at %s would be hidden by this file system: unmount it, or "
-                              "have its resource depend on this one",
-                              m->point);
+            return driver_set_answer(
+                DRIVER_NOT_HERE, ERROR_BUSY,
+                "the mount at %s would be hidden by this file system: unmount it, or "
+                "have its resource depend on this one",
+                m->point);
     }
     return DRIVER_DONE;
 }
@@ -191,11 +195,11 @@ static enum driver_outcome init_mount_hold(const struct source *s, const char *p
 {
     uint32_t flags = 0;
 
-    if (s->device != 0 && kind_shuts_down(s->type))
+    if (s->device != 0 && filesystem_can_shut_down(s->type))
         flags |= HOLD_MOUNT_SHUTS_DOWN;
     if (s->is_image)
         flags |= HOLD_MOUNT_LOOP;
-    if (!s->is_bind && kind_is_network(s->type, s->name))
+    if (!s->is_bind && filesystem_is_network(s->type, s->name))
         flags |= HOLD_MOUNT_NETWORK;
     if (hold_mount_init(&hold, point, s->device != 0 ? s->name : NULL, flags))
         return DRIVER_DONE;
@@ -237,8 +241,9 @@ static enum driver_outcome mount_write_protected(struct driver *d, const struct 
     enum driver_outcome outcome = protection_set_read_only(d, s->name);
 
     if (outcome == DRIVER_DONE && (outcome = mounting_mount(d, s, point)) != DRIVER_DONE)
-        driver_say_more(" (a read-only mount may not replay a journal: if the file system needs "
-                        "recovery, start it once without the option ro)");
+        driver_append_answer(
+            " (a read-only mount may not replay a journal: if the file system needs "
+            "recovery, start it once without the option ro)");
     protection_undo(d);
     return outcome;
 }
@@ -259,10 +264,11 @@ static enum driver_outcome mount_device(struct driver *d, const struct source *s
         return outcome;
     if (mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &d->call, &mounts) &&
         mount_table_at(&mounts, point) != NULL && mount_table_find(&mounts, &hold) == NULL)
-        return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
-                          "the mount command mounted a device other than %s at %s: correct Type, "
-                          "or leave options such as offset and sizelimit out",
-                          s->name, point);
+        return driver_set_answer(
+            DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+            "the mount command mounted a device other than %s at %s: correct Type, "
+            "or leave options such as offset and sizelimit out",
+            s->name, point);
     return DRIVER_DONE;
 }
 
@@ -272,7 +278,7 @@ static enum driver_outcome prepare_device(struct driver *d, struct source *s)
     enum driver_outcome outcome = source_probe(d, s);
 
     if (outcome == DRIVER_DONE && !s->is_unique)
-        outcome = duplicates_check(d, s->name, s->device);
+        outcome = duplicate_labels_check(d, s->name, s->device);
     return outcome == DRIVER_DONE ? size_check(d, s) : outcome;
 }
 
@@ -296,10 +302,11 @@ static enum driver_outcome prepare_and_mount(struct driver *d, struct source *s,
     enum driver_outcome outcome = init_mount_hold(s, point);
 
     if (outcome == DRIVER_DONE && !wait_until_device_free(CLAIM_WAIT_MS))
-        return driver_say(DRIVER_NOWHERE, ERROR_BUSY,
-                          "%s is in use on this node, for example by a container, a lazy unmount, "
-                          "fsck, LVM or multipath: release the device, or correct Device",
-                          driver_text(d, "Device"));
+        return driver_set_answer(
+            DRIVER_NOWHERE, ERROR_BUSY,
+            "%s is in use on this node, for example by a container, a lazy unmount, "
+            "fsck, LVM or multipath: release the device, or correct Device",
+            driver_text(d, "Device"));
     if (outcome == DRIVER_DONE)
         outcome = guard_and_refresh(d, s);
     if (outcome == DRIVER_DONE && s->device != 0)
@@ -316,14 +323,16 @@ static enum driver_outcome check_existing_mount(struct driver *d, struct source 
                                                 const struct mount_entry *found)
 {
     if (found->read_only && !list_has(driver_text(d, "Options"), "ro"))
-        return driver_say(DRIVER_NOWHERE, ERROR_BUSY,
-                          "%s is mounted at %s already, but read-only: unmount it",
-                          driver_text(d, "Device"), found->point);
+        return driver_set_answer(DRIVER_NOWHERE, ERROR_BUSY,
+                                 "%s is mounted at %s already, but read-only: unmount it",
+                                 driver_text(d, "Device"), found->point);
     /* The TerminateBudget was chosen for Type. */
-    if (s->device != 0 && kind_shuts_down(s->type) && !kind_shuts_down(found->type))
-        return driver_say(DRIVER_NOWHERE, ERROR_BUSY,
-                          "%s is mounted at %s already, but as %s: unmount it, or correct Type",
-                          driver_text(d, "Device"), found->point, found->type);
+    if (s->device != 0 && filesystem_can_shut_down(s->type) &&
+        !filesystem_can_shut_down(found->type))
+        return driver_set_answer(
+            DRIVER_NOWHERE, ERROR_BUSY,
+            "%s is mounted at %s already, but as %s: unmount it, or correct Type",
+            driver_text(d, "Device"), found->point, found->type);
     if (s->device != 0)
         s->type = found->type;
     /* No other node may start the resource if the mount stays. */
@@ -387,8 +396,8 @@ static enum driver_outcome mount_or_take_over(struct driver *d)
     if ((outcome = directory_prepare(d, &point)) != DRIVER_DONE)
         return outcome;
     if (geteuid() != 0)
-        return driver_say(DRIVER_NOT_HERE, ERROR_ACCESS_DENIED,
-                          "only root can mount: holdfastd must run as root");
+        return driver_set_answer(DRIVER_NOT_HERE, ERROR_ACCESS_DENIED,
+                                 "only root can mount: holdfastd must run as root");
     if (!mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &d->call, &mounts))
         return driver_fail(error_from_errno(errno), "cannot list the mounts: %s", strerror(errno));
     outcome = source_find(d, &mounts, &s);
@@ -403,15 +412,15 @@ static enum driver_outcome mount_or_take_over(struct driver *d)
     if (s.loop >= 0)
         close(s.loop);
     if (outcome != DRIVER_DONE && s.doubt != NULL)
-        driver_say_more("; a likely cause: %s", s.doubt);
+        driver_append_answer("; a likely cause: %s", s.doubt);
     if (outcome != DRIVER_DONE || (outcome = watch_mount_table(d)) != DRIVER_DONE)
         return outcome;
     const struct hold bare = mount_point_hold();
     if (s.device != 0)
         holds_drop_one(d->holds, &bare);
     report_suspendable(d);
-    return driver_say(DRIVER_DONE, 0, "%s%s at %s", found != NULL ? "taken over: " : "", s.name,
-                      point);
+    return driver_set_answer(DRIVER_DONE, 0, "%s%s at %s", found != NULL ? "taken over: " : "",
+                             s.name, point);
 }
 
 /* No other node may try a device that is mounted here, whatever the refusal was. */
@@ -428,11 +437,12 @@ static enum driver_outcome filesystem_online(struct driver *d)
 static enum driver_outcome filesystem_could_start(struct driver *d)
 {
     const char *directory = driver_text(d, "Directory");
-    const char *point = machine_resolve(directory, &d->call);
+    const char *point = machine_resolve_device(directory, &d->call);
     struct mount_table mounts;
     struct source s;
 
-    if (directory_check_creatable(d, options_bind(driver_text(d, "Options"))) != DRIVER_DONE)
+    if (directory_check_creatable(d, mount_options_are_bind(driver_text(d, "Options"))) !=
+        DRIVER_DONE)
         return DRIVER_NOT_HERE;
     if (driver_may_be_provided(d, driver_text(d, "Device"))) {
         if (source_locate(d, &s) == DRIVER_DONE)
@@ -449,16 +459,16 @@ static enum driver_outcome filesystem_could_start(struct driver *d)
         outcome = check_other_mounts(d, &mounts, &s, point != NULL ? point : directory);
     if (outcome != DRIVER_DONE || s.device == 0)
         return outcome;
-    if (!refresh_resizes(s.device, &d->call))
+    if (!refresh_updates_size(s.device, &d->call))
         outcome = size_check(d, &s);
     if (outcome == DRIVER_DONE)
-        outcome = duplicates_check(d, s.name, s.device);
-    return outcome == DRIVER_DONE ? refresh_foresee(d, s.device, REFRESH_BELOW) : outcome;
+        outcome = duplicate_labels_check(d, s.name, s.device);
+    return outcome == DRIVER_DONE ? refresh_predict(d, s.device, REFRESH_BELOW) : outcome;
 }
 
 static enum driver_outcome filesystem_probe(struct driver *d, enum presence *ret)
 {
-    const char *point = machine_resolve(driver_text(d, "Directory"), &d->call);
+    const char *point = machine_resolve_device(driver_text(d, "Directory"), &d->call);
     struct mount_table mounts;
     struct source s = {.loop = -1};
 

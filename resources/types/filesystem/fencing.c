@@ -2,9 +2,9 @@
 
 #include "base/error.h"
 #include "resources/disk/block.h"
-#include "resources/guard/duplicates.h"
+#include "resources/guard/device_use.h"
+#include "resources/guard/duplicate_labels.h"
 #include "resources/guard/guard.h"
-#include "resources/guard/use.h"
 #include "resources/schema/filesystem_kinds.h"
 #include "resources/types/filesystem/content.h"
 
@@ -12,8 +12,8 @@ bool fencing_forbids_writes(struct driver *d)
 {
     const char *options = driver_text(d, "Options");
 
-    return d->disk.fencing != DISK_FENCING_NONE && options_read_only(options) &&
-           !options_bind(options) && mount_needs_guard(driver_text(d, "Type"), "");
+    return d->disk.fencing != DISK_FENCING_NONE && mount_options_are_read_only(options) &&
+           !mount_options_are_bind(options) && mount_needs_guard(driver_text(d, "Type"), "");
 }
 
 /* A reservation locks all other machines out and outlasts a failed start, so it must not hit a disk
@@ -31,13 +31,14 @@ static enum driver_outcome check_before_reserving(struct driver *d, struct sourc
                            s->type, s->type[0] != '\0' ? " " : "", driver_text(d, "Device"));
     /* The search through all processes would delay a failover. */
     if (!g->is_groups)
-        use = use_find(*block_disks(block_directory(s->device, &d->call), &d->call), &d->call);
+        use =
+            device_use_find(*block_disks(block_directory(s->device, &d->call), &d->call), &d->call);
     if (use != NULL)
-        return driver_say(DRIVER_NOWHERE, ERROR_BUSY,
-                          "%s is in use on this node: %s. Stop that use, or correct Device",
-                          driver_text(d, "Device"), use);
+        return driver_set_answer(DRIVER_NOWHERE, ERROR_BUSY,
+                                 "%s is in use on this node: %s. Stop that use, or correct Device",
+                                 driver_text(d, "Device"), use);
     s->is_unique = true;
-    return duplicates_check(d, s->name, s->device);
+    return duplicate_labels_check(d, s->name, s->device);
 }
 
 enum driver_outcome fencing_apply(struct driver *d, struct source *s,
@@ -51,9 +52,9 @@ enum driver_outcome fencing_apply(struct driver *d, struct source *s,
     enum driver_outcome outcome;
 
     if (found != NULL && !found->read_only && fencing_forbids_writes(d))
-        return driver_say(DRIVER_NOWHERE, ERROR_BUSY,
-                          "%s is mounted at %s already, but writable: unmount it",
-                          driver_text(d, "Device"), found->point);
+        return driver_set_answer(DRIVER_NOWHERE, ERROR_BUSY,
+                                 "%s is mounted at %s already, but writable: unmount it",
+                                 driver_text(d, "Device"), found->point);
     if (!mount_needs_guard(driver_text(d, "Type"), driver_text(d, "Options"))) {
         driver_report_guard(d, DISK_GUARD_UNNEEDED, 0, "");
         return DRIVER_DONE;

@@ -43,9 +43,10 @@ const char *given_mount_options_fault(const char *text, struct arena *a)
 
 bool given_device_is_opaque(const char *device, const char *type, const char *options)
 {
-    return kind_is_network(type, device) ||
+    return filesystem_is_network(type, device) ||
            (device[0] != '/' && !device_is_tag(device) && type[0] != '\0' &&
-            !kind_shuts_down(type) && !kind_wants_fsck(type) && !options_bind(options));
+            !filesystem_can_shut_down(type) && !filesystem_needs_fsck(type) &&
+            !mount_options_are_bind(options));
 }
 
 const char *given_device_fault(const struct type *t, const struct value *properties,
@@ -55,7 +56,8 @@ const char *given_device_fault(const struct type *t, const struct value *propert
     const char *type = type_get_text(t, properties, "Type", a);
     const char *options = type_get_text(t, properties, "Options", a);
 
-    if (kind_is_nfs(type, device) && !options_bind(options) && strchr(device, ':') == NULL)
+    if (filesystem_is_nfs(type, device) && !mount_options_are_bind(options) &&
+        strchr(device, ':') == NULL)
         return arena_printf(a, "Device %s is not an NFS export: give HOST:/PATH", device);
     if (given_device_is_opaque(device, type, options) || device[0] == '/' ||
         (device_is_tag(device) && device[strcspn(device, "=") + 1] != '\0'))

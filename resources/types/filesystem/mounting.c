@@ -45,7 +45,7 @@ static bool is_installed(struct driver *d, const char *program)
 
 static bool wants_fsck(struct driver *d, const struct source *s)
 {
-    return driver_number(d, "Fsck") != 0 && kind_wants_fsck(s->type) &&
+    return driver_number(d, "Fsck") != 0 && filesystem_needs_fsck(s->type) &&
            !list_has(driver_text(d, "Options"), "ro");
 }
 
@@ -56,13 +56,13 @@ enum driver_outcome mounting_check_programs(struct driver *d, const struct sourc
     if (!s->is_bind && wants_fsck(d, s))
         needed = arena_printf(&d->call, "fsck.%s", s->type);
     /* The kernel needs no helper if Options has the server's address. */
-    if (!s->is_bind && kind_is_nfs(s->type, s->name) &&
+    if (!s->is_bind && filesystem_is_nfs(s->type, s->name) &&
         strstr(driver_text(d, "Options"), "addr=") == NULL)
         needed = "mount.nfs";
     if (is_installed(d, needed))
         return DRIVER_DONE;
-    return driver_say(DRIVER_NOT_HERE, ERROR_FILE_NOT_FOUND, "this node has no %s: install it",
-                      needed);
+    return driver_set_answer(DRIVER_NOT_HERE, ERROR_FILE_NOT_FOUND,
+                             "this node has no %s: install it", needed);
 }
 
 /* Pass on what `e2fsck -C` writes, a line "PASS DONE ALL DEVICE" for each step. Runs in a thread,
@@ -124,9 +124,9 @@ enum driver_outcome mounting_fsck(struct driver *d, const struct source *s)
     if (r.status >= 0 && (r.status & ~FSCK_REPAIRED) == 0)
         return DRIVER_DONE;
     if (r.error != 0)
-        return driver_say(DRIVER_NOT_HERE, error_from_errno(r.error),
-                          "fsck.%s %s: install it, or set Fsck=off", s->type,
-                          program_describe(&r, &d->call));
+        return driver_set_answer(DRIVER_NOT_HERE, error_from_errno(r.error),
+                                 "fsck.%s %s: install it, or set Fsck=off", s->type,
+                                 program_describe(&r, &d->call));
     if (r.status == FSCK_COULD_NOT_WORK)
         return driver_fail(
             ERROR_FILE_CORRUPT,
@@ -171,7 +171,7 @@ static const char *options_for(struct driver *d, const struct source *s)
 {
     const char *options = options_without_loop(d);
 
-    if (s->is_bind || !kind_is_nfs(s->type, s->name) || strstr(options, "sharecache") != NULL)
+    if (s->is_bind || !filesystem_is_nfs(s->type, s->name) || strstr(options, "sharecache") != NULL)
         return options;
     return arena_printf(&d->call, "%s,nosharecache", options);
 }

@@ -57,7 +57,7 @@ void renumbering_follow_device(struct driver *d, struct hold *hold)
     if (node == NULL || !hold_mount_init(&fresh, hold->path, node, is_image ? HOLD_MOUNT_LOOP : 0))
         return;
     const struct mount_entry *made = mount_table_find(&mounts, &fresh);
-    if (kind_shuts_down(made != NULL ? made->type : driver_text(d, "Type")))
+    if (filesystem_can_shut_down(made != NULL ? made->type : driver_text(d, "Type")))
         fresh.mount.flags |= HOLD_MOUNT_SHUTS_DOWN;
     if (made != NULL || is_vacant)
         replace_hold(d, hold, &fresh);

@@ -61,9 +61,10 @@ enum driver_outcome size_check(struct driver *d, const struct source *s)
     close(fd);
     if (needed <= present)
         return DRIVER_DONE;
-    return driver_say(DRIVER_NOT_HERE, ERROR_IO_DEVICE,
-                      "the file system on %s has %" PRIu64 " KiB, but this node sees only %" PRIu64
-                      " KiB of the device: if it was grown on another node, rescan the disk here, "
-                      "run `cryptsetup resize` if it is encrypted, and do not run fsck",
-                      driver_text(d, "Device"), needed / 1024, present / 1024);
+    return driver_set_answer(
+        DRIVER_NOT_HERE, ERROR_IO_DEVICE,
+        "the file system on %s has %" PRIu64 " KiB, but this node sees only %" PRIu64
+        " KiB of the device: if it was grown on another node, rescan the disk here, "
+        "run `cryptsetup resize` if it is encrypted, and do not run fsck",
+        driver_text(d, "Device"), needed / 1024, present / 1024);
 }

@@ -14,8 +14,8 @@
 
 #include "base/error.h"
 #include "base/file.h"
-#include "resources/driver/machine.h"
-#include "resources/guard/use.h"
+#include "resources/driver/system_paths.h"
+#include "resources/guard/device_use.h"
 #include "resources/schema/filesystem_kinds.h"
 #include "resources/types/filesystem/given.h"
 
@@ -109,15 +109,17 @@ enum driver_outcome source_locate(struct driver *d, struct source *ret)
 
     *ret = (struct source){.name = device,
                            .type = driver_text(d, "Type"),
-                           .is_bind = options_bind(driver_text(d, "Options")),
+                           .is_bind = mount_options_are_bind(driver_text(d, "Options")),
                            .loop = -1};
     if (fault != NULL)
-        return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR, "%s", fault);
+        return driver_set_answer(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR, "%s",
+                                 fault);
     if (given_device_is_opaque(device, ret->type, driver_text(d, "Options")))
         return DRIVER_DONE;
-    if ((ret->name = machine_resolve(device, &d->call)) == NULL || stat(ret->name, &s) != 0)
-        return driver_say(DRIVER_NOT_HERE, ERROR_FILE_NOT_FOUND,
-                          "this node has no %s: connect the disk to it, or correct Device", device);
+    if ((ret->name = machine_resolve_device(device, &d->call)) == NULL || stat(ret->name, &s) != 0)
+        return driver_set_answer(DRIVER_NOT_HERE, ERROR_FILE_NOT_FOUND,
+                                 "this node has no %s: connect the disk to it, or correct Device",
+                                 device);
     if (ret->is_bind)
         return DRIVER_DONE;
     if (S_ISREG(s.st_mode))
@@ -125,10 +127,11 @@ enum driver_outcome source_locate(struct driver *d, struct source *ret)
     else if (S_ISBLK(s.st_mode))
         ret->device = s.st_rdev;
     else if (strncmp(ret->type, "fuse", 4) != 0)
-        return driver_say(DRIVER_NOT_HERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
-                          "%s is neither a block device nor an image file: correct Device, or give "
-                          "Options=bind for a directory",
-                          device);
+        return driver_set_answer(
+            DRIVER_NOT_HERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+            "%s is neither a block device nor an image file: correct Device, or give "
+            "Options=bind for a directory",
+            device);
     return DRIVER_DONE;
 }
 
@@ -144,7 +147,7 @@ const char *source_block_device(struct driver *d, const struct mount_table *moun
 {
     const char *device = driver_text(d, "Device");
     const char *path =
-        device[0] == '/' || device_is_tag(device) ? machine_resolve(device, &d->call) : NULL;
+        device[0] == '/' || device_is_tag(device) ? machine_resolve_device(device, &d->call) : NULL;
     struct stat s;
 
     if (path == NULL || stat(path, &s) != 0)
@@ -176,7 +179,7 @@ bool source_is_mounted_as(const struct source *s, const struct mount_entry *m)
 
 enum driver_outcome source_drop_cache(const struct source *s)
 {
-    int error = use_drop_cache(s->name);
+    int error = device_drop_cache(s->name);
 
     if (error == 0)
         return DRIVER_DONE;

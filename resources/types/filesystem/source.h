@@ -11,7 +11,7 @@ struct source {
     const char *type; /* "": mount(8) finds it out. */
     dev_t device;     /* 0: it is no block device. */
     bool is_bind, is_image;
-    bool is_unique;    /* duplicates_check() is done. */
+    bool is_unique;    /* duplicate_labels_check() is done. */
     const char *doubt; /* Why writes may fail, or NULL. */
     /* For an image file that is not mounted yet, a descriptor of its new loop device; else -1. The
      * kernel detaches the image when this is closed and the device is not mounted. */

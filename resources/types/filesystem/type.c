@@ -27,7 +27,7 @@ static const struct type_property properties[] = {
            "time between SIGTERM and SIGKILL for processes that block the unmount", MS),
     DISK_FENCING_PROPERTY,
     CHECK_PROBES(5, 5),
-    CHECK_PATIENCE(4),
+    CHECK_RETRIES(4),
 };
 
 static uint32_t ending_ms_for(const struct type *t, const struct value *set)
@@ -37,10 +37,11 @@ static uint32_t ending_ms_for(const struct type *t, const struct value *set)
     const char *device = type_get_text(t, set, "Device", &a);
     uint32_t ms = UNMOUNT_MS;
 
-    if (kind_is_network(type, device) || strcmp(type, "tmpfs") == 0 ||
-        options_bind(type_get_text(t, set, "Options", &a)))
+    if (filesystem_is_network(type, device) || strcmp(type, "tmpfs") == 0 ||
+        mount_options_are_bind(type_get_text(t, set, "Options", &a)))
         ms = 0;
-    else if (kind_shuts_down(type) && (device_is_tag(device) || strncmp(device, "/dev/", 5) == 0))
+    else if (filesystem_can_shut_down(type) &&
+             (device_is_tag(device) || strncmp(device, "/dev/", 5) == 0))
         ms = SHUTDOWN_MS;
     arena_release(&a);
     return ms;

@@ -179,7 +179,7 @@ static enum driver_outcome name_wake(struct driver *d)
     sync_with_providers(d);
     /* In maintenance the records are the administrator's. */
     if (nsupdate.pid == 0 && update != NULL && clock_boot_ms() >= due_ms &&
-        holds_lease_end_ms(d->holds) == 0 && !driver_in_maintenance())
+        holds_lease_expiry_ms(d->holds) == 0 && !driver_in_maintenance())
         begin_attempt(d);
     driver_wake_in(POLL_MS);
     return DRIVER_DONE;
@@ -189,7 +189,7 @@ static enum driver_outcome name_online(struct driver *d)
 {
     driver_report_suspendable(SUSPEND_BY_DEFAULT, NULL);
     driver_wake_in(0);
-    return driver_say(DRIVER_DONE, 0, "%s", full_name(d));
+    return driver_set_answer(DRIVER_DONE, 0, "%s", full_name(d));
 }
 
 static enum driver_outcome name_offline(struct driver *d)

@@ -293,7 +293,7 @@ int action_exec(const struct instance *in, const char *name, uint32_t time_ms)
     /* The output is not the reply, and may hold a secret: it goes to the log, as always. */
     dup2(STDERR_FILENO, STDOUT_FILENO);
     driver_log("running the agent's %s action for a control code", name);
-    return program_become(&(struct program){
+    return program_exec(&(struct program){
         .argv = (const char *const[]){in->agent.path, name, NULL},
         .environment = agent_env(in, &(struct request){.name = name, .limit_ms = time_ms}),
     });

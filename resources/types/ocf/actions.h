@@ -75,7 +75,7 @@ static inline bool result_promoted(struct action_result e)
 }
 
 struct action_result action_run(const struct instance *in, struct request request);
-/* Replace this process by the agent's action `name`, as program_become() does. */
+/* Replace this process by the agent's action `name`, as program_exec() does. */
 int action_exec(const struct instance *in, const char *name, uint32_t time_ms);
 /* Get a parameter as the agent gets it; "" if it is not set. Valid during the call. */
 const char *action_parameter(const struct instance *in, const char *name);

@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 
 #include "base/clock.h"
-#include "resources/driver/machine.h"
+#include "resources/driver/system_paths.h"
 #include "resources/holds/mount.h"
 #include "resources/schema/describe.h"
 #include "resources/schema/filesystem_kinds.h"
@@ -57,14 +57,14 @@ static const char *holdable_device(const struct instance *in)
     const char *device = device_option_to_tag(action_parameter(in, "device"), a), *node;
     struct stat s;
 
-    if (options_bind(action_parameter(in, "options")) ||
-        kind_is_network(action_parameter(in, "fstype"), device) ||
+    if (mount_options_are_bind(action_parameter(in, "options")) ||
+        filesystem_is_network(action_parameter(in, "fstype"), device) ||
         (device[0] != '/' && !device_is_tag(device)))
         return "";
-    node = machine_resolve(device, a);
+    node = machine_resolve_device(device, a);
     if (node == NULL || stat(node, &s) != 0 || !S_ISBLK(s.st_mode))
         return "";
-    return machine_mounts(s.st_rdev, node, a) ? "" : node;
+    return machine_fstab_mounts(s.st_rdev, node, a) ? "" : node;
 }
 
 /* In `undo->path`, the device's path follows the mount point and its NUL. */
@@ -73,7 +73,7 @@ void agent_mount_prepare(const struct instance *in, struct hold *undo)
     const char *directory = action_parameter(in, "directory");
     const char *point = directory[0] == '/' ? canonical_path(directory, &in->d->call) : NULL;
 
-    if (point == NULL || machine_needs(in->d, point) ||
+    if (point == NULL || machine_needs_path(in->d, point) ||
         snprintf(undo->path, sizeof undo->path, "%s%c%s", point, '\0', holdable_device(in)) >=
             (int)sizeof undo->path)
         memset(undo->path, 0, sizeof undo->path);
@@ -94,7 +94,7 @@ static bool owns_device(const struct driver *d, const struct mount_table *mounts
     if (stat(node, &s) != 0 || !mount_is_of(made, s.st_rdev) || strcmp(made->root, "/") != 0)
         return false;
     for (const struct mount_entry *m = mounts->entries; m < mounts->entries + mounts->count; m++)
-        if (mount_is_of(m, s.st_rdev) && (m < made || machine_needs(d, m->point)))
+        if (mount_is_of(m, s.st_rdev) && (m < made || machine_needs_path(d, m->point)))
             return false;
     return true;
 }
@@ -115,9 +115,9 @@ static bool find_mount_hold(const struct instance *in, const struct mount_table 
         return false;
     if (owns_device(in->d, mounts, made, node))
         return hold_mount_init(ret, point, node,
-                               kind_shuts_down(made->type) ? HOLD_MOUNT_SHUTS_DOWN : 0);
-    return hold_mount_init(ret, point, NULL,
-                           kind_is_network(made->type, made->source) ? HOLD_MOUNT_NETWORK : 0);
+                               filesystem_can_shut_down(made->type) ? HOLD_MOUNT_SHUTS_DOWN : 0);
+    return hold_mount_init(
+        ret, point, NULL, filesystem_is_network(made->type, made->source) ? HOLD_MOUNT_NETWORK : 0);
 }
 
 /* Fill in a hold on the device, wherever it is mounted. Returns the note that stands for the medium
@@ -151,7 +151,7 @@ static bool find_device_hold(const struct instance *in, const struct mount_table
     if (undo->undo.note == 0 || init_device_hold(undo, ret) != undo->undo.note)
         return false;
     for (const struct mount_entry *m = mounts->entries; m < mounts->entries + mounts->count; m++)
-        if (mount_is_of(m, ret->mount.device) && machine_needs(in->d, m->point))
+        if (mount_is_of(m, ret->mount.device) && machine_needs_path(in->d, m->point))
             return false;
     return hold_mount_is_claimed(ret);
 }
@@ -176,7 +176,7 @@ const char *agent_mount_release(const struct instance *in)
         !find_device_hold(in, &mounts, &undo, &hold))
         return NULL;
     driver_progress(in->d->budget_ms, "the unmount of other mounts of %s", hold.path);
-    while (holds_lease_end_ms(in->d->holds) == 0 && clock_boot_ms() < end_ms) {
+    while (holds_lease_expiry_ms(in->d->holds) == 0 && clock_boot_ms() < end_ms) {
         if (hold_mount_unmount(&hold))
             return NULL;
         poll(NULL, 0, SLOW_PAUSE_MS);
@@ -215,7 +215,7 @@ void agent_mount_force_unmount(const struct instance *in)
     driver_log("the lease expired, and the agent has not released %s: unmounting it by force",
                hold.path);
     driver_progress(in->d->budget_ms, "the unmount of %s", hold.path);
-    while (!holds_end(in->d->holds, false)) {
+    while (!holds_release_all(in->d->holds, false)) {
         if (!is_slow && clock_boot_ms() >= slow_ms) {
             is_slow = true;
             log_mount_busy(in, &hold);

@@ -33,7 +33,7 @@ static const char *store_file(const char *path, const char *text)
 
 static const char *attribute_dir(bool lasting, struct arena *a)
 {
-    const char *own = getenv(ORPHANS_MARK);
+    const char *own = getenv(ORPHANS_VARIABLE);
 
     if (own != NULL && lasting)
         return arena_printf(a, "%s/ocf-attributes", own);
@@ -73,7 +73,8 @@ static const char *write_local_file(struct attribute_key key, const char *value,
     const char *dir = attribute_dir(key.lasting, a);
 
     /* The probe of a hand-over changes nothing, but ping exits with the status of its write. */
-    if (getenv(ORPHANS_MARK) == NULL && strcmp(either(tool_meta("name", a), ""), "monitor") == 0)
+    if (getenv(ORPHANS_VARIABLE) == NULL &&
+        strcmp(either(tool_meta("name", a), ""), "monitor") == 0)
         return NULL;
     if (dir != NULL)
         mkdir(dir, 0700);

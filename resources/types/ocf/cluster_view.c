@@ -30,7 +30,7 @@ uint64_t cluster_view_lease_end_ms(void)
     fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return errno == ENOENT; /* The caller has outlived its run. */
-    end_ms = holds_lease_end_ms(fd);
+    end_ms = holds_lease_expiry_ms(fd);
     close(fd);
     return end_ms;
 }

@@ -44,7 +44,7 @@ void metadata_assume(const struct value *properties, struct metadata *ret)
         ret->parameters[ret->parameter_count++] =
             (struct type_property){.name = name,
                                    .kind = TYPE_SZ,
-                                   .secret = given_sounds_secret(name),
+                                   .secret = given_name_suggests_secret(name),
                                    .default_text = "",
                                    .description = ""};
     }

@@ -57,15 +57,15 @@ static enum driver_outcome load_agent(struct driver *d, bool for_start)
         return DRIVER_DONE;
     search = agent_find(d->type_name, &d->arena, &resource.agent, &wrong);
     if (search != AGENT_FOUND)
-        return driver_say(search == AGENT_MISSING ? DRIVER_NOT_HERE : DRIVER_NOWHERE,
-                          ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND, "%s", wrong);
+        return driver_set_answer(search == AGENT_MISSING ? DRIVER_NOT_HERE : DRIVER_NOWHERE,
+                                 ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND, "%s", wrong);
     driver_progress(METADATA_LIMIT_MS, "the agent's meta-data");
     wrong = metadata_load(&resource.agent, !for_start, &d->arena, &resource.metadata);
     /* Only the metadata says whether an agent has roles, and needs notifications. */
     if (wrong != NULL && for_start &&
         (!resource.metadata.is_absent || d->copy.promotable ||
          driver_number(d, "Role") != ROLE_NONE))
-        return driver_say(DRIVER_NOT_HERE, ERROR_INVALID_DATA, "%s", wrong);
+        return driver_set_answer(DRIVER_NOT_HERE, ERROR_INVALID_DATA, "%s", wrong);
     if (wrong != NULL) /* A running resource must be checked and stopped all the same. */
         metadata_assume(d->properties, &resource.metadata);
     resource.tools = tools_install(d);
@@ -99,7 +99,7 @@ static struct action_result run_probe(void)
 /* Pass no code with a success, even a degraded one: it would fail the call (driver_deviate()). */
 static enum driver_outcome report_result(enum driver_outcome outcome, struct action_result e)
 {
-    return driver_say(outcome, outcome == DRIVER_DONE ? 0 : e.code, "%s", e.text);
+    return driver_set_answer(outcome, outcome == DRIVER_DONE ? 0 : e.code, "%s", e.text);
 }
 
 /* Return whether the agent has rejected its parameters or this machine. */
@@ -139,7 +139,7 @@ static struct action_result run_within_budget(enum action action, uint32_t limit
     struct request r = {.action = action};
 
     drbd_release_frozen(&resource);
-    holds_note_timely_stop(resource.d->holds, !last_resort_is_slow(&resource));
+    holds_record_timely_stop(resource.d->holds, !last_resort_is_slow(&resource));
     if (!driver_is_overdue(resource.d))
         last_resort_hold(&resource);
     r.limit_ms = driver_stop_ms(resource.d, limit_ms);
@@ -161,11 +161,11 @@ static struct action_result probe_after_stop(struct action_result stop)
 {
     struct request r = {.action = ACTION_MONITOR,
                         .limit_ms = get_number("MonitorTimeout"),
-                        .within_budget = holds_lease_end_ms(resource.d->holds) == 0};
+                        .within_budget = holds_lease_expiry_ms(resource.d->holds) == 0};
 
     last_resort_release(&resource);
     if (stop.status != OCF_SUCCESS)
-        holds_note_timely_stop(resource.d->holds, false);
+        holds_record_timely_stop(resource.d->holds, false);
     return action_run(&resource, r);
 }
 
@@ -174,7 +174,7 @@ static struct action_result probe_role(uint32_t limit_ms)
 {
     struct request r = {.action = ACTION_MONITOR,
                         .limit_ms = MIN(get_number("MonitorTimeout"), limit_ms),
-                        .within_budget = holds_lease_end_ms(resource.d->holds) == 0};
+                        .within_budget = holds_lease_expiry_ms(resource.d->holds) == 0};
     struct action_result e = action_run(&resource, r);
 
     role_update(&resource, e);
@@ -198,7 +198,7 @@ static void demote_until(uint64_t end_ms)
         if (!resource.d->copy.promotable || e.status < 0 ||
             !result_runs_promoted(probe_role(ms_until(end_ms))) || e.status == OCF_SUCCESS ||
             ms_until(end_ms) <= AGAIN_MS ||
-            (resource.is_killed && holds_lease_end_ms(resource.d->holds) != 0))
+            (resource.is_killed && holds_lease_expiry_ms(resource.d->holds) != 0))
             return;
         poll(NULL, 0, AGAIN_MS);
     }
@@ -211,12 +211,12 @@ static void demote_copy(uint32_t limit_ms, uint32_t stop_limit_ms)
     struct driver *d = resource.d;
 
     drbd_release_frozen(&resource);
-    if (!resource.is_killed || holds_lease_end_ms(d->holds) == 0 ||
+    if (!resource.is_killed || holds_lease_expiry_ms(d->holds) == 0 ||
         (resource.metadata.has[ACTION_NOTIFY] &&
          result_runs_promoted(probe_role(role_time_left_ms(&resource) / 4 + 1))))
         copy_notify_demote(&resource);
     resource.expects_demote = false;
-    if (holds_lease_end_ms(d->holds) != 0)
+    if (holds_lease_expiry_ms(d->holds) != 0)
         limit_ms = MIN(limit_ms, driver_stop_ms(d, stop_limit_ms) / 2);
     demote_until(clock_boot_ms() + limit_ms);
 }
@@ -264,7 +264,7 @@ static struct stop_result stop_service(bool promoted, bool recovers)
     s.left = stop_is_confirmed(s) ? last_resort_check_stop(&resource) : NULL;
     if (s.left != NULL && s.stop.status == OCF_SUCCESS)
         driver_log("%s", s.left);
-    holds_note_timely_stop(resource.d->holds, false);
+    holds_record_timely_stop(resource.d->holds, false);
     return s;
 }
 
@@ -336,7 +336,7 @@ static bool recover_primary(void)
 static void ocf_clean_up(struct driver *d)
 {
     uint64_t end_ms = clock_boot_ms();
-    bool promoted, recovers = d->copy.instance != NULL && holds_lease_end_ms(d->holds) == 0;
+    bool promoted, recovers = d->copy.instance != NULL && holds_lease_expiry_ms(d->holds) == 0;
 
     if (!holds_find(d->holds, HOLD_UNDO, NULL))
         return;
@@ -529,21 +529,22 @@ static enum driver_outcome check_properties(struct driver *d)
     uint32_t code = type_check_properties(&resource.type, d->properties, text, sizeof text);
 
     if (code != 0)
-        return driver_say(DRIVER_NOT_HERE, code, "%s", text);
+        return driver_set_answer(DRIVER_NOT_HERE, code, "%s", text);
     code = type_check_required(&resource.type, d->properties, text, sizeof text);
     if (code != 0)
-        return driver_say(DRIVER_NOWHERE, code, "%s", text);
+        return driver_set_answer(DRIVER_NOWHERE, code, "%s", text);
     if (fault != NULL)
-        return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR, "%s", fault);
+        return driver_set_answer(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR, "%s",
+                                 fault);
     if (d->copy.instance != NULL)
         return copy_check_properties(&resource);
     if (resource.role == ROLE_NONE)
         return DRIVER_DONE;
     if (!m->has[ACTION_PROMOTE] || !m->has[ACTION_DEMOTE])
-        return driver_say(DRIVER_NOWHERE, ERROR_NOT_SUPPORTED,
-                          "%s cannot promote and demote: set Role=none", resource.type.name);
+        return driver_set_answer(DRIVER_NOWHERE, ERROR_NOT_SUPPORTED,
+                                 "%s cannot promote and demote: set Role=none", resource.type.name);
     if (m->has[ACTION_NOTIFY] && get_number("WithoutNotify") == 0)
-        return driver_say(
+        return driver_set_answer(
             DRIVER_NOWHERE, ERROR_NOT_SUPPORTED,
             "%s synchronizes its replicas through clone notifications, which only copies get: "
             "use a group set and a promotion, or set WithoutNotify=on if the service itself "
@@ -572,7 +573,7 @@ static bool take_undo_hold(struct driver *d)
 {
     /* The clean-up may begin a last stop and probe just before its StopTimeout is over. */
     uint64_t limit_ms =
-        2 * (uint64_t)get_number("StopTimeout") + get_number("MonitorTimeout") + DRIVER_PATIENCE_MS;
+        2 * (uint64_t)get_number("StopTimeout") + get_number("MonitorTimeout") + DRIVER_SILENCE_MS;
     struct hold undo = {.kind = HOLD_UNDO};
 
     if (d->copy.instance != NULL)
@@ -586,11 +587,12 @@ static bool take_undo_hold(struct driver *d)
 
 static enum driver_outcome refuse_crashed_primary(struct action_result found)
 {
-    return driver_say(DRIVER_NOT_HERE, ERROR_RESOURCE_FAILED,
-                      "the service crashed on this node while it was promoted: if another copy has "
-                      "been promoted since, rebuild this one from it; otherwise start and stop "
-                      "the service manually once; %s",
-                      found.text);
+    return driver_set_answer(
+        DRIVER_NOT_HERE, ERROR_RESOURCE_FAILED,
+        "the service crashed on this node while it was promoted: if another copy has "
+        "been promoted since, rebuild this one from it; otherwise start and stop "
+        "the service manually once; %s",
+        found.text);
 }
 
 /* A promoted copy is never left unmanaged, even if it fails validation: another node would be
@@ -631,9 +633,10 @@ static enum driver_outcome validate_and_probe(struct action_result *ret_found)
 
     /* The agent holds no election for the last primary. */
     if (resource.d->copy.recovers && pgsqlms_is_restored(&resource))
-        return driver_say(DRIVER_NOT_HERE, ERROR_RESOURCE_FAILED,
-                          "the last primary was restored from a backup: promote another copy, or "
-                          "start and stop this one manually once to discard later writes");
+        return driver_set_answer(
+            DRIVER_NOT_HERE, ERROR_RESOURCE_FAILED,
+            "the last primary was restored from a backup: promote another copy, or "
+            "start and stop this one manually once to discard later writes");
     if (pgsqlms_has_crashed(&resource, found)) {
         enum driver_outcome outcome =
             resource.d->copy.recovers ? pgsqlms_recover(&resource) : refuse_crashed_primary(found);
@@ -647,9 +650,9 @@ static enum driver_outcome validate_and_probe(struct action_result *ret_found)
     if (resource.d->copy.promotable && result_promoted(found))
         return manage_promoted_copy(resource.d, ret_found);
     if (!valid && (result_running(found) || result_promoted(found)))
-        return driver_say(DRIVER_NOWHERE, validation.code,
-                          "the service already runs here, but is left unmanaged: %s",
-                          validation.text);
+        return driver_set_answer(DRIVER_NOWHERE, validation.code,
+                                 "the service already runs here, but is left unmanaged: %s",
+                                 validation.text);
     if (!valid)
         return report_result(validation.outcome, validation);
     if (agent_has_refused(found))
@@ -658,10 +661,11 @@ static enum driver_outcome validate_and_probe(struct action_result *ret_found)
         struct stop_result s = stop_service(result_promoted(found), true);
 
         if (!stop_is_confirmed(s))
-            return driver_say(DRIVER_NOWHERE, s.stop.code,
-                              "the service was found failed on this node, and may still run: stop "
-                              "it manually; %s",
-                              why_stop_is_unconfirmed(s));
+            return driver_set_answer(
+                DRIVER_NOWHERE, s.stop.code,
+                "the service was found failed on this node, and may still run: stop "
+                "it manually; %s",
+                why_stop_is_unconfirmed(s));
         found = s.probe;
     }
     *ret_found = found;
@@ -732,8 +736,8 @@ static enum driver_outcome ocf_online(struct driver *d)
     if (has_started && d->copy.instance != NULL)
         copy_warn(&resource, result_running(found));
     if (has_started && result_running(found))
-        return driver_say(DRIVER_DONE, 0,
-                          "taken over: the agent found the service already running");
+        return driver_set_answer(DRIVER_DONE, 0,
+                                 "taken over: the agent found the service already running");
     return outcome;
 }
 
@@ -755,7 +759,7 @@ static enum driver_outcome validate_on_standby(struct driver *d)
     if (side_effect != NULL && get_number("Validate") != 0)
         return driver_fail(ERROR_NOT_SUPPORTED, STANDBY_SKIPPED "the agent's validate-all could %s",
                            side_effect);
-    if (run_validate_all(MIN(get_number("MonitorTimeout"), DRIVER_PATIENCE_MS * 4 / 5), &e))
+    if (run_validate_all(MIN(get_number("MonitorTimeout"), DRIVER_SILENCE_MS * 4 / 5), &e))
         return DRIVER_DONE;
     if (e.code == ERROR_RESOURCE_CALL_TIMED_OUT)
         return driver_fail(e.code, STANDBY_UNCHECKED "the agent's validate-all timed out");

@@ -25,7 +25,7 @@ const char *files_dir(const char *name, struct arena *a)
 
 const char *files_node_dir(const char *name, struct arena *a)
 {
-    const char *own = getenv(ORPHANS_MARK);
+    const char *own = getenv(ORPHANS_VARIABLE);
 
     if (own == NULL) {
         errno = EINVAL;

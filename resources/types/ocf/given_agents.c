@@ -37,7 +37,7 @@ const char *given_agent_obstacle(const char *type_name)
     return NULL;
 }
 
-bool given_sounds_secret(const char *name)
+bool given_name_suggests_secret(const char *name)
 {
     static const char *const patterns[] = {
         "*password",  "*passwd",        "*passphrase",    "pass",

@@ -9,6 +9,6 @@
  * NULL if no obstacle is known, or the type is no agent. */
 const char *given_agent_obstacle(const char *type_name);
 /* Return whether a parameter of this name is taken for a secret. */
-bool given_sounds_secret(const char *name);
+bool given_name_suggests_secret(const char *name);
 
 #endif

@@ -124,7 +124,7 @@ static bool find_leftover(const struct instance *in, struct hold *ret)
 {
     struct hold undo;
 
-    if (holds_lease_end_ms(in->d->holds) == 0 || !holds_find(in->d->holds, HOLD_UNDO, &undo))
+    if (holds_lease_expiry_ms(in->d->holds) == 0 || !holds_find(in->d->holds, HOLD_UNDO, &undo))
         return false;
     if (is_agent(in, "Filesystem"))
         return agent_mount_find(in, &undo, ret);
@@ -153,7 +153,7 @@ void last_resort_release(const struct instance *in)
     agent_mount_force_unmount(in); /* Also if nothing is found: a detached mount goes on writing. */
     if (!found || hold.kind == HOLD_MOUNT)
         return;
-    holds_end_quickly(in->d->holds);
+    holds_release_nonblocking(in->d->holds);
     driver_log("the lease expired, and the agent has not stopped the resource: %s",
                hold.kind == HOLD_PROCESS ? "killing the guest's QEMU" : "removing the address");
 }

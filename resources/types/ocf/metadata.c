@@ -103,7 +103,7 @@ static void begin_parameter(struct reader *r, const char **pairs)
         .name = arena_printf(r->a, "%s", name),
         .kind = TYPE_SZ,
         .required = is_true(attribute(pairs, "required")),
-        .secret = is_true(attribute(pairs, "private")) || given_sounds_secret(name),
+        .secret = is_true(attribute(pairs, "private")) || given_name_suggests_secret(name),
         .default_text = "",
         .description = "",
     };

@@ -95,9 +95,9 @@ enum driver_outcome pgsqlms_check_space(const struct instance *in)
 {
     if (!pgsqlms_lacks_space(in))
         return DRIVER_DONE;
-    return driver_say(DRIVER_NOT_HERE, ERROR_DISK_FULL,
-                      "the disk of %s is full, so commits fail: free some space there",
-                      data_path(in, "base"));
+    return driver_set_answer(DRIVER_NOT_HERE, ERROR_DISK_FULL,
+                             "the disk of %s is full, so commits fail: free some space there",
+                             data_path(in, "base"));
 }
 
 bool pgsqlms_is_restored(const struct instance *in)
@@ -166,9 +166,9 @@ enum driver_outcome pgsqlms_recover(const struct instance *in)
 
     line =
         line != NULL ? arena_strndup(a, line, strcspn(line, "\n")) : program_last_line(&r, "", a);
-    return driver_say(DRIVER_NOT_HERE, ERROR_RESOURCE_FAILED,
-                      "the crash recovery of the last primary %s%s: %s", program_describe(&r, a),
-                      r.timed_out ? " (see StartTimeout)" : "", line);
+    return driver_set_answer(
+        DRIVER_NOT_HERE, ERROR_RESOURCE_FAILED, "the crash recovery of the last primary %s%s: %s",
+        program_describe(&r, a), r.timed_out ? " (see StartTimeout)" : "", line);
 }
 
 /* --------------------------------------------------------------------- warnings */
@@ -186,7 +186,7 @@ void pgsqlms_keep_limits(struct instance *in)
         "[ -z \"$kept\" ] || echo \"" KEPT_PREFIX "$kept\"";
     struct program_result r;
 
-    if (!is_pgsqlms(in) || holds_lease_end_ms(in->d->holds) != 0)
+    if (!is_pgsqlms(in) || holds_lease_expiry_ms(in->d->holds) != 0)
         return;
     in->override = NULL;
     run_script(in, script, "MonitorTimeout", "the server's settings", &r);

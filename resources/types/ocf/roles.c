@@ -55,7 +55,7 @@ void role_set_reach(const struct instance *in, enum role_reach reach)
 
 uint32_t role_time_left_ms(const struct instance *in)
 {
-    uint64_t end_ms = holds_lease_end_ms(in->d->holds), now_ms = clock_boot_ms();
+    uint64_t end_ms = holds_lease_expiry_ms(in->d->holds), now_ms = clock_boot_ms();
     struct hold hold;
 
     if (end_ms == 0 || !holds_find(in->d->holds, HOLD_ROLE, &hold))
@@ -69,19 +69,20 @@ enum driver_outcome copy_check_properties(const struct instance *in)
     const struct copy_terms *copy = &in->d->copy;
 
     if (in->role != ROLE_NONE)
-        return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
-                          "a copy gets its role from a promotion: set Role=none");
+        return driver_set_answer(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+                                 "a copy gets its role from a promotion: set Role=none");
     if (!copy->promotable)
         return DRIVER_DONE;
     if (!in->metadata.has[ACTION_PROMOTE] || !in->metadata.has[ACTION_DEMOTE])
-        return driver_say(DRIVER_NOWHERE, ERROR_NOT_SUPPORTED,
-                          "%s cannot promote and demote: delete the promotion of %s", in->type.name,
-                          copy->instance);
+        return driver_set_answer(DRIVER_NOWHERE, ERROR_NOT_SUPPORTED,
+                                 "%s cannot promote and demote: delete the promotion of %s",
+                                 in->type.name, copy->instance);
     if (copy->instance[strspn(copy->instance, PLAIN_CHARACTERS)] != '\0')
-        return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
-                          "the agent cannot set a score for the name \"%s\": use only letters, "
-                          "digits and _-.+",
-                          copy->instance);
+        return driver_set_answer(
+            DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+            "the agent cannot set a score for the name \"%s\": use only letters, "
+            "digits and _-.+",
+            copy->instance);
     return DRIVER_DONE;
 }
 
@@ -137,7 +138,7 @@ static void notify_locally(struct instance *in, enum action action, bool recover
     struct driver *d = in->d;
     struct request r = {.action = ACTION_NOTIFY,
                         .limit_ms = type_get_dword(&in->type, d->newest, "NotifyTimeout"),
-                        .within_budget = holds_lease_end_ms(d->holds) == 0};
+                        .within_budget = holds_lease_expiry_ms(d->holds) == 0};
 
     if (d->copy.instance == NULL || !in->metadata.has[ACTION_NOTIFY])
         return;
@@ -151,7 +152,7 @@ static void notify_locally(struct instance *in, enum action action, bool recover
 
 void copy_notify_recovery(struct instance *in, enum action action)
 {
-    if (holds_lease_end_ms(in->d->holds) == 0)
+    if (holds_lease_expiry_ms(in->d->holds) == 0)
         notify_locally(in, action, true);
 }
 
@@ -198,12 +199,13 @@ static enum driver_outcome promote_copy(const struct instance *in)
     e = run_action(in, ACTION_PROMOTE, "StartTimeout");
     /* A promote that was killed may still take effect, so the whole copy fails. */
     if (e.status != OCF_SUCCESS && e.status != OCF_DEGRADED)
-        return driver_say(e.status < 0 ? DRIVER_BROKEN : DRIVER_FAILED, e.code, "%s", e.text);
+        return driver_set_answer(e.status < 0 ? DRIVER_BROKEN : DRIVER_FAILED, e.code, "%s",
+                                 e.text);
     e = run_action(in, ACTION_MONITOR, "MonitorTimeout");
     if (result_runs_promoted(e))
         return DRIVER_DONE;
-    return driver_say(DRIVER_BROKEN, e.code,
-                      "the service is not promoted after a successful promote: %s", e.text);
+    return driver_set_answer(DRIVER_BROKEN, e.code,
+                             "the service is not promoted after a successful promote: %s", e.text);
 }
 
 static enum driver_outcome demote_and_verify(struct instance *in)
@@ -222,7 +224,7 @@ static enum driver_outcome demote_and_verify(struct instance *in)
     if (e.status != OCF_SUCCESS)
         return driver_fail(e.code, "%s", e.text);
     if (probe.status == OCF_NOT_RUNNING)
-        return driver_say(DRIVER_ENDED, 0, "the agent's demote has stopped the service");
+        return driver_set_answer(DRIVER_ENDED, 0, "the agent's demote has stopped the service");
     return driver_fail(
         probe.code, "the service may still be promoted after a successful demote: %s", probe.text);
 }
@@ -235,7 +237,7 @@ static enum driver_outcome run_notify(const struct instance *in)
 
     /* The election is held again without a copy that fails. */
     if (e.status != OCF_SUCCESS && e.outcome != DRIVER_FAILED && pgsqlms_is_election(in))
-        return driver_say(DRIVER_BROKEN, e.code, "%s", e.text);
+        return driver_set_answer(DRIVER_BROKEN, e.code, "%s", e.text);
     return e.status == OCF_SUCCESS ? DRIVER_DONE : driver_fail(e.code, "%s", e.text);
 }
 
@@ -243,7 +245,7 @@ enum driver_outcome copy_act(struct instance *in, enum copy_action action)
 {
     if (action == COPY_DEMOTE)
         return demote_and_verify(in);
-    if (holds_lease_end_ms(in->d->holds) != 0)
+    if (holds_lease_expiry_ms(in->d->holds) != 0)
         return driver_fail(ERROR_CLUSTER_NODE_DOWN, "lease expired");
     in->expects_demote = action == COPY_NOTIFY && announces_own_demote(in->d);
     return action == COPY_PROMOTE ? promote_copy(in) : run_notify(in);

@@ -13,7 +13,7 @@
 #include "resources/driver/daemon_call.h"
 #include "resources/driver/standby_question.h"
 #include "resources/guardian/orphans.h"
-#include "resources/handler/environment.h"
+#include "resources/handler/service_variables.h"
 #include "resources/types/ocf/agent.h"
 
 /* Return whether the agents of the provider heartbeat use `name` for a file that must exist. */
@@ -59,7 +59,8 @@ enum driver_outcome ocf_check_files(struct driver *d)
         lack = standby_lacks_program(d->question, agent.path, &d->call);
         lack = lack != NULL ? lack : find_missing_parameter_file(d, &agent);
     }
-    return lack == NULL ? DRIVER_DONE : driver_say(DRIVER_NOT_HERE, ERROR_NOT_FOUND, "%s", lack);
+    return lack == NULL ? DRIVER_DONE
+                        : driver_set_answer(DRIVER_NOT_HERE, ERROR_NOT_FOUND, "%s", lack);
 }
 
 const char *ocf_validation_side_effect(const struct instance *in)
@@ -90,7 +91,7 @@ static void isolate_environment(struct driver *d)
     for (; *entry != NULL; entry++)
         putenv((char *)(uintptr_t)*entry);
     unsetenv(DAEMON_SOCKET_VARIABLE);
-    unsetenv(ORPHANS_MARK);
+    unsetenv(ORPHANS_VARIABLE);
 }
 
 enum driver_outcome ocf_check_isolated(struct driver *d,

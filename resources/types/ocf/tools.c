@@ -168,8 +168,9 @@ enum driver_outcome tools_apply_ban(struct driver *d, enum driver_outcome outcom
 {
     if (d->copy.instance == NULL || unlink(ban_path(&d->call)) != 0)
         return outcome;
-    return driver_say(DRIVER_NOT_HERE, ERROR_RESOURCE_FAILED,
-                      "the agent has banned its copy from this node: `holdfast resource logs %s` "
-                      "has its reason",
-                      shell_operand(d->resource).text);
+    return driver_set_answer(
+        DRIVER_NOT_HERE, ERROR_RESOURCE_FAILED,
+        "the agent has banned its copy from this node: `holdfast resource logs %s` "
+        "has its reason",
+        shell_operand(d->resource).text);
 }

@@ -34,7 +34,7 @@ static const struct type_property properties[] = {
     TEXTS("ControlActions", "actions that control codes run, each FUNCTION:ACTION, as in 1:reload",
           .fault = given_control_action_fault),
     CHECK_PROBES(5, 5, .is_exact = true), /* An agent's parameters may have these names. */
-    CHECK_PATIENCE(4),
+    CHECK_RETRIES(4),
 };
 
 static uint32_t ending_ms_for(const struct type *t, const struct value *set)

@@ -174,7 +174,7 @@ static bool commit_attribute(struct instance *in, enum scope scope, const char *
 {
     struct message params;
 
-    if (answer == NULL || holds_lease_end_ms(in->d->holds) != 0)
+    if (answer == NULL || holds_lease_expiry_ms(in->d->holds) != 0)
         return false;
     const char *old = get_attribute(in, scope == OF_CLUSTER ? answer : own_copy(in), prefix);
 

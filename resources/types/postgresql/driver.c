@@ -46,7 +46,7 @@ static bool is_valid_application_name(const char *name)
 
 static enum driver_outcome refuse_on_fault(const char *fault)
 {
-    return fault != NULL ? driver_say(DRIVER_NOT_HERE, ERROR_INVALID_DATA, "%s", fault)
+    return fault != NULL ? driver_set_answer(DRIVER_NOT_HERE, ERROR_INVALID_DATA, "%s", fault)
                          : DRIVER_DONE;
 }
 
@@ -58,9 +58,10 @@ static enum driver_outcome init_instance(struct driver *d, bool creates)
     copy.user = arena_printf(&d->arena, "%s", driver_text(d, "User"));
     copy.password = "";
     if (d->copy.instance == NULL)
-        return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
-                          "this type replicates, so its group needs Copies. For a database on a "
-                          "shared disk, use the type `process`");
+        return driver_set_answer(
+            DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+            "this type replicates, so its group needs Copies. For a database on a "
+            "shared disk, use the type `process`");
     if (!is_valid_application_name(d->node) || !is_valid_application_name(d->copy.instance))
         return refuse_on_fault(
             "the names of the node and of the resource must have at most 63 letters, "
@@ -167,7 +168,7 @@ static enum driver_outcome postgresql_find(struct driver *d)
 
 static enum driver_outcome postgresql_online(struct driver *d)
 {
-    const struct hold undo = {.kind = HOLD_UNDO, .undo.limit_ms = DRIVER_PATIENCE_MS};
+    const struct hold undo = {.kind = HOLD_UNDO, .undo.limit_ms = DRIVER_SILENCE_MS};
     uint64_t begin_ms = clock_boot_ms();
     enum driver_outcome outcome = inspect_existing_state(d);
 
@@ -223,9 +224,10 @@ static enum driver_outcome postgresql_offline(struct driver *d)
     const char *lock = driver_heeds_locks(d) ? upkeep_lock_for_backup(&copy) : NULL;
 
     if (lock != NULL)
-        return driver_say(DRIVER_STAYS_ONLINE, ERROR_CLUSTER_RESOURCE_LOCKED_STATUS, "%s", lock);
+        return driver_set_answer(DRIVER_STAYS_ONLINE, ERROR_CLUSTER_RESOURCE_LOCKED_STATUS, "%s",
+                                 lock);
     repair_cancel(&copy);
-    if (holds_lease_end_ms(d->holds) == 0 && read_cluster())
+    if (holds_lease_expiry_ms(d->holds) == 0 && read_cluster())
         cluster_delete_score_and_report(&copy);
     bool is_as_asked = server_stop(&copy, is_instructed ? (enum shutdown_mode)d->instruction->uint
                                                         : SHUTDOWN_FAST);

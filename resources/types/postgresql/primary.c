@@ -300,9 +300,9 @@ enum driver_outcome primary_reconcile(struct instance *in)
     struct facts f;
 
     if (v->record.version != 0 && v->record.primary != v->self)
-        return driver_say(DRIVER_BROKEN, ERROR_INVALID_STATE,
-                          "%s was promoted in place of this copy",
-                          v->copies[v->record.primary].node);
+        return driver_set_answer(DRIVER_BROKEN, ERROR_INVALID_STATE,
+                                 "%s was promoted in place of this copy",
+                                 v->copies[v->record.primary].node);
     /* The standbys act on the record, so the report must be there first. */
     if (cluster_write_report(in))
         update_record(in);
@@ -313,7 +313,7 @@ enum driver_outcome primary_reconcile(struct instance *in)
     const char *fault = reconcile_standbys(in, &f);
 
     if (fault != NULL)
-        return driver_say(DRIVER_BROKEN, ERROR_RESOURCE_FAILED, "%s", fault);
+        return driver_set_answer(DRIVER_BROKEN, ERROR_RESOURCE_FAILED, "%s", fault);
     if (v->count == 0) /* A write has lost the view. */
         return DRIVER_DONE;
     report_replication_state(in, &f);

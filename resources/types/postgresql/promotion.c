@@ -254,7 +254,7 @@ enum driver_outcome promotion_promote(struct instance *in)
     const char *fault = become_primary(in);
 
     if (fault != NULL)
-        return driver_say(DRIVER_BROKEN, ERROR_RESOURCE_FAILED, "%s", fault);
+        return driver_set_answer(DRIVER_BROKEN, ERROR_RESOURCE_FAILED, "%s", fault);
     primary_begin(in);
     if (was_stopped) /* Clients need the rules of Access from the first moment. */
         upkeep_run(in, true);
@@ -273,8 +273,8 @@ enum driver_outcome promotion_demote(struct instance *in, enum shutdown_mode mod
         if (!server_stop(in, mode))
             driver_log("the server did not shut down in time, and was stopped in a harder way");
         if (server_is_known() || !server_has_exited_cleanly(in))
-            return driver_say(DRIVER_BROKEN, ERROR_RESOURCE_FAILED,
-                              "the server did not shut down, and had to be killed");
+            return driver_set_answer(DRIVER_BROKEN, ERROR_RESOURCE_FAILED,
+                                     "the server did not shut down, and had to be killed");
         in->report.role = ROLE_STOPPED;
     }
     holds_drop(in->d->holds, HOLD_ROLE);

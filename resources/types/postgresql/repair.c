@@ -45,7 +45,7 @@ static void start_phase(struct instance *in, enum phase phase, const char *const
 {
     repair.phase = phase;
     tool_start(in, &repair.tool, argv);
-    holds_note_program(in->d->holds, MAX(repair.tool.pid, 0)); /* pg_basebackup has a child. */
+    holds_record_program(in->d->holds, MAX(repair.tool.pid, 0)); /* pg_basebackup has a child. */
 }
 
 static void fail_repair(const char *what, const char *why)
@@ -180,7 +180,7 @@ bool repair_continue(struct instance *in)
         else if (elapsed_ms(repair.since_ms) > instance_number(in, "HangTimeout"))
             server_signal(SIGQUIT);
     } else if (tool_exited(in, &repair.tool, 0, &result)) {
-        holds_note_program(in->d->holds, 0);
+        holds_record_program(in->d->holds, 0);
         advance_repair(in, result.has_succeeded ? NULL : tool_error_line(in, result.output));
     } else {
         note_progress(in, result.output);
@@ -216,6 +216,6 @@ void repair_note_streaming(void)
 void repair_cancel(struct instance *in)
 {
     tool_kill(&repair.tool);
-    holds_note_program(in->d->holds, 0);
+    holds_record_program(in->d->holds, 0);
     repair.phase = PHASE_NONE;
 }

@@ -45,9 +45,10 @@ static enum driver_outcome check_server_health(struct instance *in, enum fitness
     const char *replaced = directory_describe_replaced(in), *text = "";
 
     if (silence_ms > instance_number(in, "HangTimeout"))
-        return driver_say(DRIVER_BROKEN, ERROR_RESOURCE_CALL_TIMED_OUT,
-                          "the server has hung for %" PRIu64 " s (HangTimeout): check its disk",
-                          silence_ms / 1000);
+        return driver_set_answer(DRIVER_BROKEN, ERROR_RESOURCE_CALL_TIMED_OUT,
+                                 "the server has hung for %" PRIu64
+                                 " s (HangTimeout): check its disk",
+                                 silence_ms / 1000);
     if (cluster_record_is_damaged())
         text = instance_text(in,
                              "the attribute " RECORD_PREFIX "%s cannot be read, so no copy can be "
@@ -82,7 +83,7 @@ static enum driver_outcome reconcile_role(struct instance *in, const struct copy
     if (fault == NULL && in->database.system == 0 && major != in->view.record.major)
         fault = directory_find_programs(in, major = in->view.record.major);
     if (fault != NULL)
-        return driver_say(DRIVER_NOT_HERE, ERROR_INVALID_DATA, "%s", fault);
+        return driver_set_answer(DRIVER_NOT_HERE, ERROR_INVALID_DATA, "%s", fault);
     round_update_report(in);
     return in->report.role == ROLE_PRIMARY ? primary_reconcile(in) : standby_reconcile(in, source);
 }
@@ -94,13 +95,13 @@ enum driver_outcome round_reconcile(struct instance *in, const struct copy *sour
     /* Without a view nothing is changed, but a server must not go unwatched. */
     if ((in->report.role == ROLE_PRIMARY || in->view.count == 0) && server_is_known() &&
         server_has_exited(0))
-        return driver_say(DRIVER_BROKEN, ERROR_RESOURCE_FAILED, "the server has exited: %s",
-                          server_diagnose_exit(in));
+        return driver_set_answer(DRIVER_BROKEN, ERROR_RESOURCE_FAILED, "the server has exited: %s",
+                                 server_diagnose_exit(in));
     /* The server would go on for a minute, and write commits to files that no longer exist. */
     if (server_is_known() && directory_is_lost(in))
-        return driver_say(DRIVER_BROKEN, ERROR_RESOURCE_FAILED,
-                          "the database in %s was removed or unmounted while its server ran",
-                          in->data);
+        return driver_set_answer(DRIVER_BROKEN, ERROR_RESOURCE_FAILED,
+                                 "the database in %s was removed or unmounted while its server ran",
+                                 in->data);
     if (in->view.count > 0)
         outcome = reconcile_role(in, source);
     else if (server_is_known())

@@ -451,7 +451,7 @@ enum driver_outcome standby_reconcile(struct instance *in, const struct copy *so
     const char *fault = reconcile_standby(in, source);
 
     if (fault != NULL)
-        return driver_say(DRIVER_BROKEN, ERROR_RESOURCE_FAILED, "%s", fault);
+        return driver_set_answer(DRIVER_BROKEN, ERROR_RESOURCE_FAILED, "%s", fault);
     if (!server_is_known())
         upkeep_clear_notices(in);
     report_replication_problem(in);

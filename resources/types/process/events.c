@@ -209,7 +209,7 @@ static void on_controlled(int wait_status, void *data)
 {
     struct handler *h = data;
 
-    control_command_on_end(&h->control, wait_status);
+    control_command_on_exit(&h->control, wait_status);
 }
 
 static void on_remark(const char *text, void *data)

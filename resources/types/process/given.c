@@ -9,7 +9,7 @@
 const char *given_rlimit_fault(const char *text, struct arena *a)
 {
     struct rlimit_setting s;
-    const char *why = rlimit_read(text, &s);
+    const char *why = rlimit_parse(text, &s);
 
     (void)a;
     /* The limit cannot exceed fs.nr_open, which is an int. */

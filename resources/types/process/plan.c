@@ -1,5 +1,5 @@
 /* Turns the properties of a process into the plan of its guardian. */
-#include "resources/handler/environment.h"
+#include "resources/handler/service_variables.h"
 #include "resources/os/secret_files.h"
 #include "resources/schema/rlimits.h"
 #include "resources/types/process/given.h"
@@ -43,7 +43,7 @@ static const char *plan_rlimits(struct handler *h)
         count++;
     settings = arena_alloc(&h->arena, (count + (size_t)1) * sizeof *settings);
     for (unsigned i = 0; i < count; i++) {
-        const char *why = rlimit_read(values[i], &settings[i]);
+        const char *why = rlimit_parse(values[i], &settings[i]);
 
         if (why != NULL)
             return bad_value(h, "Limits", values[i], why);

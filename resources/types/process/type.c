@@ -82,7 +82,7 @@ static const struct type_property properties[] = {
          "command that handles control codes: reads the input data, and prints the answer",
          .level = 3, .fault = given_shell_command_fault),
     CHECK_PROBES(1, 3),
-    CHECK_PATIENCE(4),
+    CHECK_RETRIES(4),
 };
 
 static struct suspendability rate_suspension(const struct type *t, const struct value *set,

@@ -43,7 +43,7 @@ static const char *const *script_environment(struct driver *d, const char *verb,
  * quarters of the budget, and terminate has the rest. */
 static uint32_t effective_timeout_ms(const struct driver *d, const char *verb, uint32_t limit_ms)
 {
-    uint64_t now_ms = clock_boot_ms(), due_ms = driver_due_ms(d), kill_ms;
+    uint64_t now_ms = clock_boot_ms(), due_ms = driver_budget_deadline_ms(d), kill_ms;
 
     if (driver_is_overdue(d) && (strcmp(verb, "terminate") == 0 || strcmp(verb, "offline") == 0))
         return limit_ms < DRIVER_HURRY_MS ? limit_ms : DRIVER_HURRY_MS;
@@ -86,9 +86,10 @@ static enum driver_outcome report_exit(struct driver *d, enum driver_outcome out
 {
     const char *line = program_last_line(r, "", &d->call);
 
-    return driver_say(outcome, r->timed_out ? ERROR_RESOURCE_CALL_TIMED_OUT : ERROR_RESOURCE_FAILED,
-                      "the script's %s %s%s%s", verb, program_describe(r, &d->call),
-                      line[0] != '\0' ? ": " : "", line);
+    return driver_set_answer(outcome,
+                             r->timed_out ? ERROR_RESOURCE_CALL_TIMED_OUT : ERROR_RESOURCE_FAILED,
+                             "the script's %s %s%s%s", verb, program_describe(r, &d->call),
+                             line[0] != '\0' ? ": " : "", line);
 }
 
 /* Return whether is-alive has said that nothing runs. A script that was broken by an edit fails,
@@ -115,17 +116,18 @@ static enum driver_outcome script_online(struct driver *d)
     /* When the lease expires, such a file system goes first. terminate could then never run, and
      * the group would wait forever. */
     if (claim_covers_file(driver_text(d, "ScriptFilepath"), &d->call))
-        return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
-                          "%s is on a File System resource, which may be unmounted before the "
-                          "script has stopped its service: put the script on each node's own disk",
-                          driver_text(d, "ScriptFilepath"));
+        return driver_set_answer(
+            DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+            "%s is on a File System resource, which may be unmounted before the "
+            "script has stopped its service: put the script on each node's own disk",
+            driver_text(d, "ScriptFilepath"));
     if (driver_secrets_provide(d, d->type, &reader) != DRIVER_DONE)
         return DRIVER_FAILED;
     runs = run_verb(d, "is-alive", "CheckTimeout", &r);
     if (r.error != 0)
-        return driver_say(DRIVER_NOT_HERE, error_from_errno(r.error), "%s %s%s",
-                          driver_text(d, "ScriptFilepath"), program_describe(&r, &d->call),
-                          reader.user != NULL ? "; or its User is unknown here" : "");
+        return driver_set_answer(DRIVER_NOT_HERE, error_from_errno(r.error), "%s %s%s",
+                                 driver_text(d, "ScriptFilepath"), program_describe(&r, &d->call),
+                                 reader.user != NULL ? "; or its User is unknown here" : "");
     if (r.status < 0) /* The service may run already, and must not be started twice. */
         return report_exit(d, DRIVER_FAILED, "is-alive", &r);
     /* The clean-up may have to run two verbs. */
@@ -136,8 +138,8 @@ static enum driver_outcome script_online(struct driver *d)
     if (!holds_find(d->holds, HOLD_UNDO, NULL) && !holds_take(d->holds, &undo))
         return driver_fail_to_hold(errno);
     if (runs)
-        return driver_say(DRIVER_DONE, 0,
-                          "taken over: the script's is-alive found the service already running");
+        return driver_set_answer(
+            DRIVER_DONE, 0, "taken over: the script's is-alive found the service already running");
     return run_verb(d, "online", "StartTimeout", &r) ? DRIVER_DONE
                                                      : report_exit(d, DRIVER_FAILED, "online", &r);
 }
@@ -202,7 +204,7 @@ static int script_control(struct driver *d, uint32_t function, uint32_t time_ms)
     const char *user = driver_text(d, "User");
     const char *number = arena_printf(&d->call, "%" PRIu32, function);
 
-    return program_become(&(struct program){
+    return program_exec(&(struct program){
         .argv = (const char *const[]){driver_text(d, "ScriptFilepath"), "control", number, NULL},
         .environment = script_environment(d, "control", time_ms),
         .user = user[0] != '\0' ? user : NULL,
@@ -218,7 +220,8 @@ static enum driver_outcome script_could_start(struct driver *d)
     if (lack == NULL)
         lack = standby_lacks_permission(d->question, driver_text(d, "ScriptFilepath"),
                                         driver_text(d, "User"), "", &d->call);
-    return lack == NULL ? DRIVER_DONE : driver_say(DRIVER_NOT_HERE, ERROR_NOT_FOUND, "%s", lack);
+    return lack == NULL ? DRIVER_DONE
+                        : driver_set_answer(DRIVER_NOT_HERE, ERROR_NOT_FOUND, "%s", lack);
 }
 
 static enum driver_outcome script_probe(struct driver *d, enum presence *ret)

@@ -15,7 +15,7 @@ static const struct type_property properties[] = {
            .min = 1),
     SWITCH("Controls", 0, "1: the program is also called with control, for control codes"),
     CHECK_PROBES(5, 5),
-    CHECK_PATIENCE(4),
+    CHECK_RETRIES(4),
 };
 
 static uint32_t ending_ms_for(const struct type *t, const struct value *set)

@@ -59,9 +59,9 @@ static enum driver_outcome refuse_for_required_unit(const struct service *s, con
     if (!service_is_down(s) ||
         (p->verdict == PULLED_OFFLINE && roster_state_is(p->resource, "Offline")))
         outcome = DRIVER_NOWHERE;
-    return driver_say(outcome, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
-                      "%s requires %s, whose resource %s %s", s->id, p->unit.id,
-                      value_text(p->resource, "name"), p->why);
+    return driver_set_answer(outcome, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+                             "%s requires %s, whose resource %s %s", s->id, p->unit.id,
+                             value_text(p->resource, "name"), p->why);
 }
 
 enum driver_outcome companions_wait_until_startable(struct companions *c, struct driver *d,

@@ -317,8 +317,9 @@ static enum driver_outcome take_holds_and_open_gate(struct driver *d, struct ser
 
     seen.reserved = gate_reserve_unit(d, s->id);
     if (!seen.reserved && errno == EWOULDBLOCK)
-        return driver_say(DRIVER_NOWHERE, ERROR_ALREADY_EXISTS,
-                          "another resource runs %s on this node: delete one of the two", s->id);
+        return driver_set_answer(DRIVER_NOWHERE, ERROR_ALREADY_EXISTS,
+                                 "another resource runs %s on this node: delete one of the two",
+                                 s->id);
     if (driver_secrets_provide(d, d->type, &(struct credentials_reader){0}) != DRIVER_DONE)
         return service_is_down(s) ? DRIVER_FAILED : DRIVER_NOWHERE;
     undo.undo.limit_ms = driver_number(d, "StopTimeout");
@@ -326,10 +327,10 @@ static enum driver_outcome take_holds_and_open_gate(struct driver *d, struct ser
     bool inherits_undo = gate_is_lent(d, s->id) && service_needs_undo(s);
     if (!seen.reserved || !unit_cgroup_hold(d, s, CGROUP_OF_UNIT) ||
         (inherits_undo && !holds_take(d->holds, &undo)) || !gate_open(d, s->id))
-        return driver_say(service_is_down(s) ? DRIVER_NOT_HERE : DRIVER_NOWHERE,
-                          error_from_errno(errno), "cannot take control of %s: %s", s->id,
-                          errno == ENOTSUP ? "cgroup v2 and Linux 5.14 are required"
-                                           : strerror(errno));
+        return driver_set_answer(service_is_down(s) ? DRIVER_NOT_HERE : DRIVER_NOWHERE,
+                                 error_from_errno(errno), "cannot take control of %s: %s", s->id,
+                                 errno == ENOTSUP ? "cgroup v2 and Linux 5.14 are required"
+                                                  : strerror(errno));
     rc = gate_load(d, &manager, s, GATE_OWN);
     if (rc < 0)
         return fail_call(d, rc, "prepare");
@@ -418,7 +419,7 @@ static enum driver_outcome systemd_could_start(struct driver *d)
 
     if (refusal_check_machine() != DRIVER_DONE)
         return DRIVER_NOT_HERE;
-    manager_set_timeout(&manager, DRIVER_PATIENCE_MS / 2);
+    manager_set_timeout(&manager, DRIVER_SILENCE_MS / 2);
     if (manager_invoke(&manager, "LoadUnit", "s", unit_name(d)) < 0 || read_unit(d, &s) < 0)
         return standby_is_thorough(d->question)
                    ? driver_fail(ERROR_NOT_READY, STANDBY_UNCHECKED "systemd did not describe %s",
@@ -447,8 +448,8 @@ static enum driver_outcome systemd_online(struct driver *d)
     manager_set_timeout(&manager, limit_ms < CONTACT_MS ? limit_ms : CONTACT_MS);
     rc = manager_invoke(&manager, "LoadUnit", "s", unit_name(d));
     if (rc == -EINVAL)
-        return driver_say(DRIVER_NOWHERE, ERROR_INVALID_NAME, "correct ServiceName: %s",
-                          manager.error);
+        return driver_set_answer(DRIVER_NOWHERE, ERROR_INVALID_NAME, "correct ServiceName: %s",
+                                 manager.error);
     rc = rc < 0 ? rc : read_unit(d, &s);
     if (rc < 0)
         return fail_call(d, rc, "load");
@@ -465,7 +466,8 @@ static enum driver_outcome systemd_online(struct driver *d)
     /* systemd calls these units active as soon as their process exists. */
     if (!was_up && list_has("simple,exec,idle", s.type))
         driver_report_unproved();
-    return was_up ? driver_say(DRIVER_DONE, 0, "taken over: %s was running", s.id) : DRIVER_DONE;
+    return was_up ? driver_set_answer(DRIVER_DONE, 0, "taken over: %s was running", s.id)
+                  : DRIVER_DONE;
 }
 
 /* ------------------------------------------------------------------ stopping */
@@ -527,17 +529,18 @@ static enum driver_outcome report_stop_result(struct driver *d, const struct ser
     if (is_clean ||
         (strcmp(s->result, "timeout") == 0 && !service_needs_undo(s) && unit_cgroup_is_empty(d))) {
         driver_log_answer();
-        return driver_say(DRIVER_DONE, 0,
-                          "stopped only after TimeoutStopSec (%s): lower that setting if the "
-                          "service only waits for slow clients, or raise it if it needs the time",
-                          end);
+        return driver_set_answer(
+            DRIVER_DONE, 0,
+            "stopped only after TimeoutStopSec (%s): lower that setting if the "
+            "service only waits for slow clients, or raise it if it needs the time",
+            end);
     }
     if (service_was_interrupted(s))
         return driver_deviate(ERROR_PROCESS_ABORTED, "the graceful stop was interrupted: %s", end);
     if (s->exec_stop.failed)
         return driver_deviate(ERROR_RESOURCE_FAILED, "the unit's ExecStop has failed: %s%s", end,
                               journal_finish(d, JOB_JOURNAL_MS));
-    return driver_say(DRIVER_DONE, 0, "stopped: %s", end);
+    return driver_set_answer(DRIVER_DONE, 0, "stopped: %s", end);
 }
 
 /* Stop a unit that has a HOLD_UNDO. systemd cannot repeat an ExecStop that has failed, so then the

@@ -68,7 +68,7 @@ static const char *journal_field(const struct copy *c, const char *name, struct 
 /* Returns the number of bytes written. */
 static int copy_entry(struct copy *c, struct arena *a)
 {
-    char *text = driver_secrets_struck(journal_field(c, "MESSAGE", a), false), when[32];
+    char *text = driver_secrets_redact(journal_field(c, "MESSAGE", a), false), when[32];
     const char *pid = journal_field(c, "_PID", a);
     uint64_t at_us = 0;
     struct tm parts;

@@ -14,7 +14,7 @@ enum driver_outcome refusal_check_machine(void)
 {
     if (sd_booted() > 0 && geteuid() == 0)
         return DRIVER_DONE;
-    return driver_say(
+    return driver_set_answer(
         DRIVER_NOT_HERE, ERROR_NOT_SUPPORTED,
         "systemd resources need a machine that runs systemd, and holdfastd must run as root");
 }
@@ -106,13 +106,14 @@ static const uint32_t code = ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR;
 static enum driver_outcome refuse_unloaded(const struct service *s, enum driver_outcome here)
 {
     if (strcmp(s->load_state, "not-found") == 0)
-        return driver_say(here, ERROR_FILE_NOT_FOUND,
-                          "this node has no unit %s: install it, or correct ServiceName", s->id);
+        return driver_set_answer(here, ERROR_FILE_NOT_FOUND,
+                                 "this node has no unit %s: install it, or correct ServiceName",
+                                 s->id);
     if (strcmp(s->load_state, "masked") == 0)
-        return driver_say(here, code, "%s is masked: run `systemctl unmask %s`", s->id,
-                          shell_word(s->id).text);
-    return driver_say(here, code, "systemd cannot load %s (%s): see `systemctl status %s`", s->id,
-                      s->load_state, shell_word(s->id).text);
+        return driver_set_answer(here, code, "%s is masked: run `systemctl unmask %s`", s->id,
+                                 shell_word(s->id).text);
+    return driver_set_answer(here, code, "systemd cannot load %s (%s): see `systemctl status %s`",
+                             s->id, s->load_state, shell_word(s->id).text);
 }
 
 static enum driver_outcome check_autostart(const struct driver *d, const struct service *s,
@@ -123,17 +124,18 @@ static enum driver_outcome check_autostart(const struct driver *d, const struct 
                          strcmp(starter.unit, s->id) == 0;
 
     if (starter.unit != NULL && starter.is_enabled)
-        return driver_say(here, code,
-                          "%s would also start at boot, outside the cluster's control, because %s "
-                          "is enabled: run `systemctl disable %s%s` on every node",
-                          s->id, starter.unit, keeps_running ? "" : "--now ",
-                          shell_word(starter.unit).text);
+        return driver_set_answer(
+            here, code,
+            "%s would also start at boot, outside the cluster's control, because %s "
+            "is enabled: run `systemctl disable %s%s` on every node",
+            s->id, starter.unit, keeps_running ? "" : "--now ", shell_word(starter.unit).text);
     if (starter.unit != NULL)
-        return driver_say(here, code,
-                          "%s would also start at boot, outside the cluster's control, because %s "
-                          "pulls it in: see `systemctl list-dependencies --reverse --all %s`, and "
-                          "remove that link on every node",
-                          s->id, starter.unit, shell_word(s->id).text);
+        return driver_set_answer(
+            here, code,
+            "%s would also start at boot, outside the cluster's control, because %s "
+            "pulls it in: see `systemctl list-dependencies --reverse --all %s`, and "
+            "remove that link on every node",
+            s->id, starter.unit, shell_word(s->id).text);
     return DRIVER_DONE;
 }
 
@@ -147,7 +149,7 @@ enum driver_outcome refusal_check(struct driver *d, struct manager *m, const str
         return refuse_unloaded(s, here);
     const char *fault = find_unit_kind_fault(d, s);
     if (fault != NULL)
-        return driver_say(DRIVER_NOWHERE, code, "%s %s", s->id, fault);
+        return driver_set_answer(DRIVER_NOWHERE, code, "%s %s", s->id, fault);
     if (find_autostart(d, m, s, &starter) < 0)
         return driver_fail(ERROR_SERVICE_REQUEST_TIMEOUT, "cannot check what else starts %s: %s",
                            s->id, m->error);
@@ -173,7 +175,7 @@ enum driver_outcome refusal_predict(struct driver *d, struct manager *m, const s
         return refuse_unloaded(s, DRIVER_NOT_HERE);
     const char *fault = find_unit_kind_fault(d, s);
     if (fault != NULL)
-        return driver_say(DRIVER_NOT_HERE, code, "%s %s", s->id, fault);
+        return driver_set_answer(DRIVER_NOT_HERE, code, "%s %s", s->id, fault);
     if (find_autostart(d, m, s, &starter) < 0)
         return DRIVER_DONE;
     return check_autostart(d, s, starter, DRIVER_NOT_HERE);
@@ -192,10 +194,11 @@ enum driver_outcome refusal_check_timer(struct driver *d, struct manager *m,
     if (strcmp(timer->load_state, "loaded") != 0)
         return refuse_unloaded(timer, DRIVER_NOT_HERE);
     if (strcmp(s->load_state, "not-found") == 0)
-        return driver_say(here, ERROR_FILE_NOT_FOUND,
-                          "%s triggers %s, which this node lacks: install that service, or name "
-                          "another one with Unit= in the timer",
-                          timer->id, s->id);
+        return driver_set_answer(
+            here, ERROR_FILE_NOT_FOUND,
+            "%s triggers %s, which this node lacks: install that service, or name "
+            "another one with Unit= in the timer",
+            timer->id, s->id);
     if (strcmp(s->load_state, "loaded") != 0)
         return refuse_unloaded(s, here);
     if (!service_has_suffix(s->id, ".service"))
@@ -203,8 +206,8 @@ enum driver_outcome refusal_check_timer(struct driver *d, struct manager *m,
     else if (s->remain_after_exit)
         fault = "has RemainAfterExit=yes, so its first run would never end: remove that setting";
     if (fault != NULL)
-        return driver_say(DRIVER_NOWHERE, code, "%s triggers %s, which %s", timer->id, s->id,
-                          fault);
+        return driver_set_answer(DRIVER_NOWHERE, code, "%s triggers %s, which %s", timer->id, s->id,
+                                 fault);
     if (find_autostart(d, m, timer, &starter) < 0 ||
         (starter.unit == NULL && find_autostart(d, m, s, &starter) < 0))
         return driver_fail(ERROR_SERVICE_REQUEST_TIMEOUT, "cannot check what else starts %s: %s",

@@ -206,7 +206,7 @@ static bool condition_is_met(const char *condition)
     const struct program test = {
         .argv = (const char *const[]){"systemd-analyze", "condition", condition, NULL},
         .environment = (const char *const[]){"SYSTEMD_LOG_LEVEL=emerg", NULL},
-        .limit_ms = DRIVER_PATIENCE_MS / 4};
+        .limit_ms = DRIVER_SILENCE_MS / 4};
     struct program_result result;
 
     program_run(&test, &result);
@@ -355,7 +355,7 @@ static void check_configuration(struct driver *d, const struct service *s)
         environment_file_load(*file + (**file == '-'), problem, sizeof problem);
     const struct program test = {.argv = config_test_command(s, program, server->option, &d->call),
                                  .user = s->user[0] != '\0' ? s->user : NULL,
-                                 .limit_ms = DRIVER_PATIENCE_MS / 2};
+                                 .limit_ms = DRIVER_SILENCE_MS / 2};
     int answer = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0);
 
     if (test.argv == NULL || s->dynamic_user || answer < 0 || !enter_read_only_namespace()) {
@@ -384,6 +384,6 @@ enum driver_outcome unit_check_needs(struct driver *d, struct manager *m, const 
         check_configuration(d, s);
     for (unsigned kind = 0; kind < FINDING_COUNT; kind++)
         if (findings[kind] != NULL)
-            return driver_say(DRIVER_NOT_HERE, ERROR_NOT_FOUND, "%s", findings[kind]);
+            return driver_set_answer(DRIVER_NOT_HERE, ERROR_NOT_FOUND, "%s", findings[kind]);
     return DRIVER_DONE;
 }

@@ -452,12 +452,12 @@ static void report_obstacle(struct driver *d, const char *obstacle)
 static enum driver_outcome fail_for_errno(const char *what)
 {
     if (errno == EWOULDBLOCK)
-        return driver_say(DRIVER_NOWHERE, ERROR_ALREADY_EXISTS,
-                          "another resource runs %s on this node: delete one of the two",
-                          service.id);
-    return driver_say(DRIVER_NOT_HERE, error_from_errno(errno), "cannot %s %s: %s", what,
-                      service.id,
-                      errno == ENOTSUP ? "cgroup v2 and Linux 5.14 are required" : strerror(errno));
+        return driver_set_answer(DRIVER_NOWHERE, ERROR_ALREADY_EXISTS,
+                                 "another resource runs %s on this node: delete one of the two",
+                                 service.id);
+    return driver_set_answer(
+        DRIVER_NOT_HERE, error_from_errno(errno), "cannot %s %s: %s", what, service.id,
+        errno == ENOTSUP ? "cgroup v2 and Linux 5.14 are required" : strerror(errno));
 }
 
 static bool reserve_and_serve_gate(struct driver *d)
@@ -482,7 +482,7 @@ static enum driver_outcome timer_check(struct driver *d, bool thorough)
     journal_follow(d, service.id);
     report_obstacle(d, reconcile_timer(d));
     /* The lock changes even if the write has failed: a node that cannot report it, either, loses
-     * its lease, and the job goes on elsewhere (node/lease/hearing.h). */
+     * its lease, and the job goes on elsewhere (node/lease/lag_tracker.h). */
     report_run_lock(d, run_is_admitted(d) ? !seen.is_done : seen.has_proposed);
     report_times(d);
     if (manager.changed && seen.stuck_ms == 0)
@@ -523,14 +523,15 @@ static enum driver_outcome timer_could_start(struct driver *d)
 {
     if (refusal_check_machine() != DRIVER_DONE)
         return DRIVER_NOT_HERE;
-    manager_set_timeout(&manager, DRIVER_PATIENCE_MS / 2);
+    manager_set_timeout(&manager, DRIVER_SILENCE_MS / 2);
     if (read_units(d) < 0)
         return DRIVER_DONE;
     enum driver_outcome outcome = refusal_check_timer(d, &manager, &timer, &service);
     if (outcome == DRIVER_DONE && service_is_up(&timer) && !timer_gate_is_served(d, service.id))
-        return driver_say(DRIVER_NOT_HERE, ERROR_ALREADY_EXISTS,
-                          "%s is armed outside the cluster's control: run `systemctl stop %s`",
-                          timer.id, shell_word(timer.id).text);
+        return driver_set_answer(
+            DRIVER_NOT_HERE, ERROR_ALREADY_EXISTS,
+            "%s is armed outside the cluster's control: run `systemctl stop %s`", timer.id,
+            shell_word(timer.id).text);
     if (outcome == DRIVER_DONE && value_is_true(d->question, "guards"))
         gate_install_on_standby(d, &manager, &service);
     return outcome == DRIVER_DONE ? unit_check_needs(d, &manager, &service) : outcome;
@@ -619,8 +620,8 @@ static enum driver_outcome timer_offline(struct driver *d)
     bool lasts = run_is_admitted(d) && !seen.is_done && run_is_in_progress();
     if (lasts && driver_heeds_locks(d)) {
         report_run_lock(d, true);
-        return driver_say(DRIVER_STAYS_ONLINE, ERROR_CLUSTER_RESOURCE_LOCKED_STATUS,
-                          "%s is running", service.id);
+        return driver_set_answer(DRIVER_STAYS_ONLINE, ERROR_CLUSTER_RESOURCE_LOCKED_STATUS,
+                                 "%s is running", service.id);
     }
     const char *end =
         lasts ? "was stopped with the resource, and is not repeated" : describe_run_result(d);
@@ -628,13 +629,14 @@ static enum driver_outcome timer_offline(struct driver *d)
         return driver_deviate(ERROR_PROCESS_ABORTED, "killed: %s has not stopped after StopTimeout",
                               service.id);
     journal_finish(d, 0);
-    if (holds_lease_end_ms(d->holds) != 0 || !record_read(d, &stored))
+    if (holds_lease_expiry_ms(d->holds) != 0 || !record_read(d, &stored))
         return DRIVER_DONE;
     if (run_is_admitted(d))
         finish_run(d, end);
     else if (compute_idle_record(d, &r))
         store_record(d, &r);
-    return lasts ? driver_say(DRIVER_DONE, 0, "stopped %s during a run", service.id) : DRIVER_DONE;
+    return lasts ? driver_set_answer(DRIVER_DONE, 0, "stopped %s during a run", service.id)
+                 : DRIVER_DONE;
 }
 
 static void timer_clean_up(struct driver *d)

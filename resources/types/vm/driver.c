@@ -10,7 +10,7 @@
 #include "resources/types/vm/freezing.h"
 #include "resources/types/vm/guest.h"
 #include "resources/types/vm/jobs.h"
-#include "resources/types/vm/keeper.h"
+#include "resources/types/vm/recorder.h"
 #include "resources/types/vm/watch.h"
 
 /* Get the guest; once in each call. */
@@ -95,11 +95,12 @@ static enum driver_outcome report_guest_stop(struct guest *g)
         return report_qemu_death(g);
     /* A guest that somebody has migrated away runs elsewhere: a restart would double it. */
     if (stop_reason == STOPPED_MIGRATED)
-        return driver_say(DRIVER_ENDED, 0,
-                          "the guest was migrated through libvirt, not by the cluster; stop it on "
-                          "the other host before it comes online here");
+        return driver_set_answer(
+            DRIVER_ENDED, 0,
+            "the guest was migrated through libvirt, not by the cluster; stop it on "
+            "the other host before it comes online here");
     if (stop_reason == STOPPED_SHUT_DOWN && driver_number(g->driver, "ShutdownAction") == 0)
-        return driver_say(DRIVER_ENDED, 0, "the guest has shut itself down");
+        return driver_set_answer(DRIVER_ENDED, 0, "the guest has shut itself down");
     return driver_fail(ERROR_RESOURCE_FAILED, "%s", failures[stop_reason]);
 }
 
@@ -124,7 +125,7 @@ static enum driver_outcome vm_poll(struct driver *d)
     enum health health;
 
     jobs_report_lock(g);
-    if (qemu_has_ended(&g->qemu, 0)) {
+    if (qemu_has_exited(&g->qemu, 0)) {
         freezing_release_cgroup(g);
         if (driver_in_maintenance())
             guest_expect_restart(g);

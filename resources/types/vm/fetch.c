@@ -34,14 +34,15 @@ static enum driver_outcome save_migrated_guest(struct guest *copy, const char *s
                                   .limit_ms = driver_number(copy->driver, "TransferTimeout")};
 
     if (guest_state(copy, NULL) == VIR_DOMAIN_RUNNING)
-        return driver_say(DRIVER_NOT_HERE, ERROR_INVALID_STATE,
-                          "the guest runs on the host %s, where somebody has resumed it after its "
-                          "live migration; bring the group online on that node",
-                          copy->uri);
+        return driver_set_answer(
+            DRIVER_NOT_HERE, ERROR_INVALID_STATE,
+            "the guest runs on the host %s, where somebody has resumed it after its "
+            "live migration; bring the group online on that node",
+            copy->uri);
     guest_activate_disks(copy);
     if (transfer_run(&save, error) == TRANSFER_DONE || guest_state(copy, NULL) != VIR_DOMAIN_PAUSED)
         return DRIVER_DONE;
-    return driver_say(
+    return driver_set_answer(
         DRIVER_NOT_HERE, ERROR_RESOURCE_FAILED,
         "cannot save the migrated guest at %s: %s; its memory is kept there: bring the group "
         "online on that node, or run virsh destroy there to cold boot the guest",

@@ -174,7 +174,7 @@ void freezing_release_cgroup(const struct guest *g)
 {
     struct hold hold;
 
-    if (!qemu_has_ended(&g->qemu, 0) || !holds_find(g->driver->holds, HOLD_CGROUP, &hold))
+    if (!qemu_has_exited(&g->qemu, 0) || !holds_find(g->driver->holds, HOLD_CGROUP, &hold))
         return;
     if (strstr(hold.path, OWN_CGROUP) != NULL)
         cgroup_remove(hold.path);

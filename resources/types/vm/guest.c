@@ -111,15 +111,15 @@ static enum driver_outcome read_name_from_xml(struct guest *g, const char *path)
     const char *text = file_read(path, &g->driver->call), *error = NULL, *name;
 
     if (text == NULL)
-        return driver_say(DRIVER_NOT_HERE, error_from_errno(errno),
-                          "cannot read %s: %s; each node needs the file that Domain names", path,
-                          strerror(errno));
+        return driver_set_answer(DRIVER_NOT_HERE, error_from_errno(errno),
+                                 "cannot read %s: %s; each node needs the file that Domain names",
+                                 path, strerror(errno));
     name = xml_text(xml_find(xml_parse(text, &g->driver->call, &error), "name"));
     if (error != NULL)
-        return driver_say(DRIVER_NOT_HERE, ERROR_INVALID_DATA, "%s, %s", path, error);
+        return driver_set_answer(DRIVER_NOT_HERE, ERROR_INVALID_DATA, "%s, %s", path, error);
     if (name[0] == '\0' || strchr(name, '/') != NULL)
-        return driver_say(DRIVER_NOT_HERE, ERROR_INVALID_DATA,
-                          "%s gives the domain no valid <name>", path);
+        return driver_set_answer(DRIVER_NOT_HERE, ERROR_INVALID_DATA,
+                                 "%s gives the domain no valid <name>", path);
     g->name = arena_printf(&g->driver->arena, "%s", name);
     return DRIVER_DONE;
 }
@@ -144,8 +144,9 @@ enum driver_outcome guest_identify(struct guest *g)
     if (given[0] == '/')
         return read_name_from_xml(g, given);
     if (given_domain_fault(given, &d->call) != NULL)
-        return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
-                          "Domain must be a name, a UUID or an absolute path, not %s", given);
+        return driver_set_answer(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+                                 "Domain must be a name, a UUID or an absolute path, not %s",
+                                 given);
     if (is_uuid(given) && !guest_look_up(g, error))
         return driver_fail(ERROR_SERVICE_NOT_ACTIVE, "%s; start or restart libvirtd", error);
     g->name =
@@ -188,10 +189,11 @@ int guest_state(const struct guest *g, int *ret_reason)
 
 enum driver_outcome guest_fail_undefined(const struct guest *g)
 {
-    return driver_say(DRIVER_NOT_HERE, ERROR_NOT_FOUND,
-                      "libvirt on this node has no domain %s; define it with virsh define, or "
-                      "give Domain the path of an XML file",
-                      g->name);
+    return driver_set_answer(
+        DRIVER_NOT_HERE, ERROR_NOT_FOUND,
+        "libvirt on this node has no domain %s; define it with virsh define, or "
+        "give Domain the path of an XML file",
+        g->name);
 }
 
 void guest_wake(const struct guest *g)

@@ -136,7 +136,7 @@ const char *jobs_report_lock(struct guest *g)
 {
     const char *reason = NULL;
 
-    if (!qemu_has_ended(&g->qemu, 0)) {
+    if (!qemu_has_exited(&g->qemu, 0)) {
         watch_status_file(g);
         reason = describe_locking_job(g);
     }

@@ -79,9 +79,9 @@ static enum driver_outcome restore_firmware(const struct launch *l, const struct
         if (path[0] == '\0')
             continue;
         if (!firmware_restore(part, seen, &l->kept, a))
-            return driver_say(DRIVER_NOT_HERE, error_from_errno(errno),
-                              "cannot copy the guest's %s from %s to %s: %s", firmware_label(part),
-                              l->kept.path, path, strerror(errno));
+            return driver_set_answer(DRIVER_NOT_HERE, error_from_errno(errno),
+                                     "cannot copy the guest's %s from %s to %s: %s",
+                                     firmware_label(part), l->kept.path, path, strerror(errno));
         if (part == FIRMWARE_NVRAM)
             ownership_grant_write(owner, seen);
     }
@@ -131,9 +131,9 @@ static enum driver_outcome fail_to_create(const struct launch *l, enum transfer_
     driver_fail(ERROR_RESOURCE_FAILED, "cannot start the guest: %s", error);
     devices_apply(&l->devices, &changes);
     if (changes[0] != '\0')
-        driver_say_more("; remove %s/" KEPT_RECORD
-                        " to boot without the changes of its last run: %s",
-                        l->kept.path, changes);
+        driver_append_answer("; remove %s/" KEPT_RECORD
+                             " to boot without the changes of its last run: %s",
+                             l->kept.path, changes);
     return DRIVER_FAILED;
 }
 
@@ -185,14 +185,14 @@ enum driver_outcome launch_guest_paused(const struct launch *l, const char *save
                               : fail_to_create(l, TRANSFER_FAILED, saved, virGetLastErrorMessage());
     }
     if (l->unread != NULL)
-        return driver_say(
+        return driver_set_answer(
             DRIVER_NOT_HERE, ERROR_INVALID_DATA,
             "%s; remove that file if the libvirt definition lists the guest's current disks",
             l->unread);
     domain = devices_apply(&l->devices, &changes);
     if (domain == NULL)
-        return driver_say(DRIVER_NOT_HERE, ERROR_NOT_FOUND,
-                          "cannot read the definition of guest %s on this node", g->name);
+        return driver_set_answer(DRIVER_NOT_HERE, ERROR_NOT_FOUND,
+                                 "cannot read the definition of guest %s on this node", g->name);
     if (changes[0] != '\0')
         driver_log("booting with device changes that are not in the guest's definition: %s",
                    changes);
@@ -225,9 +225,9 @@ enum driver_outcome launch_take_over_kept_dir(struct launch *l, bool is_boot)
     if (l->foreign != NULL)
         rename(l->foreign, arena_printf(&d->call, "%s-aside", l->foreign));
     if (!kept_dir_move(l->kept.path, path, &d->call) && l->kept.path != NULL)
-        return driver_say(DRIVER_NOT_HERE, error_from_errno(errno),
-                          "cannot move %s to %s: %s; make it writable", l->kept.path, path,
-                          strerror(errno));
+        return driver_set_answer(DRIVER_NOT_HERE, error_from_errno(errno),
+                                 "cannot move %s to %s: %s; make it writable", l->kept.path, path,
+                                 strerror(errno));
     l->kept.path = path;
     record_devices(l, path, is_boot);
     return DRIVER_DONE;

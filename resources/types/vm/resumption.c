@@ -188,7 +188,7 @@ static enum driver_outcome evaluate_path_change(struct resumption *r, const stru
 
     for (unsigned i = 0; is_doubtful && &r->dirs[i] != r->source; i++)
         if (search->files[i].newest[STATE_RAN].token >= resumable_file(&r->files)->token)
-            return driver_say(
+            return driver_set_answer(
                 DRIVER_NOWHERE, ERROR_INVALID_STATE,
                 "%s may be older than the guest's last run with StatePath %s; remove it to cold "
                 "boot the guest, or, if it is the newest saved state, remove %s",
@@ -202,10 +202,11 @@ static enum driver_outcome evaluate_path_change(struct resumption *r, const stru
     /* If StatePath was changed while the guest ran, this may be a failover away from dead storage,
      * which must not wait for an operator. */
     if (search->unread != NULL && search->is_new)
-        return driver_say(DRIVER_NOT_HERE, ERROR_NOT_FOUND,
-                          "%s; the guest may have a saved state there: mount the directory, or "
-                          "create it empty to cold boot the guest",
-                          search->unread);
+        return driver_set_answer(
+            DRIVER_NOT_HERE, ERROR_NOT_FOUND,
+            "%s; the guest may have a saved state there: mount the directory, or "
+            "create it empty to cold boot the guest",
+            search->unread);
     r->loss = search->unread;
     return DRIVER_DONE;
 }
@@ -251,14 +252,15 @@ enum driver_outcome resumption_find_state(struct guest *g, struct resumption *re
 
     *ret = (struct resumption){.guest = g};
     if (present.dir[0] != '\0' && present.dir[0] != '/')
-        return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
-                          "StatePath must be an absolute path, not %s", present.dir);
+        return driver_set_answer(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+                                 "StatePath must be an absolute path, not %s", present.dir);
     read_former_dirs(ret, &search, present);
     if (present.dir[0] != '\0' && !read_state_dir(ret, &search, &present))
-        return driver_say(DRIVER_NOT_HERE, error_from_errno(errno),
-                          "cannot read StatePath %s: %s; the guest may have a saved state there: "
-                          "mount or create the directory",
-                          present.dir, strerror(errno));
+        return driver_set_answer(
+            DRIVER_NOT_HERE, error_from_errno(errno),
+            "cannot read StatePath %s: %s; the guest may have a saved state there: "
+            "mount or create the directory",
+            present.dir, strerror(errno));
     for (unsigned i = 0; outcome == DRIVER_DONE && i < ret->dir_count; i++)
         outcome = evaluate_dir(ret, &search, i);
     if (outcome == DRIVER_DONE && search.former != NULL)
@@ -273,9 +275,10 @@ enum driver_outcome resumption_find_state(struct guest *g, struct resumption *re
 
 static enum driver_outcome fail_to_record_run(const struct state *s)
 {
-    return driver_say(DRIVER_NOT_HERE, error_from_errno(errno),
-                      "cannot record in StatePath %s that the guest runs: %s; make it writable",
-                      s->dir, strerror(errno));
+    return driver_set_answer(
+        DRIVER_NOT_HERE, error_from_errno(errno),
+        "cannot record in StatePath %s that the guest runs: %s; make it writable", s->dir,
+        strerror(errno));
 }
 
 /* Set aside what the guest of `s` has left, if this resource ran it last. */

@@ -16,8 +16,8 @@ static bool lacks_file(const struct driver *d, const char *what, const char *pat
     /* With root_squash, the guest's user may see more than root does. */
     if (error == 0 || (error == EACCES && mode == F_OK) || driver_may_be_provided(d, path))
         return false;
-    driver_say(DRIVER_NOT_HERE, error_from_errno(error), "cannot use %s %s: %s", what, path,
-               strerror(error));
+    driver_set_answer(DRIVER_NOT_HERE, error_from_errno(error), "cannot use %s %s: %s", what, path,
+                      strerror(error));
     return true;
 }
 
@@ -45,8 +45,9 @@ static bool lacks_network(const struct guest *g, const struct xml *interface)
         lacks = if_nametoindex(name) == 0;
     if (!lacks || driver_may_be_provided(g->driver, NULL))
         return false;
-    driver_say(DRIVER_NOT_HERE, ERROR_NOT_FOUND, "the guest's %s %s is missing or not started",
-               is_direct ? "interface" : type, name);
+    driver_set_answer(DRIVER_NOT_HERE, ERROR_NOT_FOUND,
+                      "the guest's %s %s is missing or not started", is_direct ? "interface" : type,
+                      name);
     return true;
 }
 
@@ -120,7 +121,8 @@ enum driver_outcome guest_could_start(struct guest *g)
         return DRIVER_NOT_HERE;
     g->connection = connection_get(CONNECT_MS);
     if (g->connection == NULL && connection_explain(error) && !driver_may_be_provided(d, NULL))
-        return driver_say(DRIVER_NOT_HERE, ERROR_SERVICE_NOT_ACTIVE, "%s; start libvirtd", error);
+        return driver_set_answer(DRIVER_NOT_HERE, ERROR_SERVICE_NOT_ACTIVE, "%s; start libvirtd",
+                                 error);
     if (g->connection == NULL)
         return report_no_answer(d, error);
     if (given[0] == '/' && access(given, F_OK) != 0 && driver_may_be_provided(d, given))

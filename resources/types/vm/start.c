@@ -12,8 +12,8 @@
 
 #include "base/error.h"
 #include "resources/types/vm/fetch.h"
-#include "resources/types/vm/keeper.h"
 #include "resources/types/vm/launch.h"
+#include "resources/types/vm/recorder.h"
 #include "resources/types/vm/watch.h"
 
 #define UNDO_PREFIX ": the start of guest " /* In the hold's path, before the guest's name. */
@@ -39,10 +39,11 @@ static enum driver_outcome fail_in_libvirt(const char *doing)
 
 static enum driver_outcome fail_process_not_visible(const struct guest *g)
 {
-    return driver_say(DRIVER_NOT_HERE, ERROR_NOT_SUPPORTED,
-                      "cannot find the process of guest %s, so Holdfast could not kill it in time; "
-                      "run Holdfast as root where it sees libvirt's processes and /run/libvirt",
-                      g->name);
+    return driver_set_answer(
+        DRIVER_NOT_HERE, ERROR_NOT_SUPPORTED,
+        "cannot find the process of guest %s, so Holdfast could not kill it in time; "
+        "run Holdfast as root where it sees libvirt's processes and /run/libvirt",
+        g->name);
 }
 
 static enum driver_outcome fail_to_claim(const struct guest *g)
@@ -50,9 +51,9 @@ static enum driver_outcome fail_to_claim(const struct guest *g)
     if (errno != EWOULDBLOCK)
         return driver_fail(error_from_errno(errno),
                            "cannot reserve the guest for this resource: %s", strerror(errno));
-    return driver_say(DRIVER_NOWHERE, ERROR_ALREADY_EXISTS,
-                      "another resource runs guest %s on this node: give each its own Domain",
-                      g->name);
+    return driver_set_answer(
+        DRIVER_NOWHERE, ERROR_ALREADY_EXISTS,
+        "another resource runs guest %s on this node: give each its own Domain", g->name);
 }
 
 /* ------------------------------------------------------ a guest that is there */
@@ -239,7 +240,7 @@ static enum driver_outcome resume_held_guest(struct start *s)
     recorder_report_notices(g);
     if (loss != NULL)
         return driver_deviate(ERROR_RESOURCE_FAILED, "%s", loss);
-    return driver_say(DRIVER_DONE, 0, "%s", s->how);
+    return driver_set_answer(DRIVER_DONE, 0, "%s", s->how);
 }
 
 static enum driver_outcome start_or_take_over(struct start *s)
@@ -274,9 +275,10 @@ enum driver_outcome guest_start(struct guest *g)
     struct qemu q;
 
     if (g->uri == NULL)
-        return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
-                          "Uri must be qemu:///system or qemu+unix:///system?socket=PATH: a node "
-                          "could not stop a remote guest in time when its lease expires");
+        return driver_set_answer(
+            DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+            "Uri must be qemu:///system or qemu+unix:///system?socket=PATH: a node "
+            "could not stop a remote guest in time when its lease expires");
     if (g->qemu.fd < 0)
         holds_drop(d->holds, HOLD_PROCESS); /* A former driver's guest has stopped. */
     outcome = guest_identify(g);
@@ -340,7 +342,7 @@ bool guest_complete_resumption(struct guest *g)
 {
     struct resumption from;
 
-    return g->qemu.fd >= 0 && holds_lease_end_ms(g->driver->holds) == 0 &&
+    return g->qemu.fd >= 0 && holds_lease_expiry_ms(g->driver->holds) == 0 &&
            resumption_find_state(g, &from) == DRIVER_DONE && from.is_under_way &&
            guest_start(g) == DRIVER_DONE;
 }

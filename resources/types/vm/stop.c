@@ -16,7 +16,7 @@
 #include "resources/types/vm/devices.h"
 #include "resources/types/vm/given.h"
 #include "resources/types/vm/jobs.h"
-#include "resources/types/vm/keeper.h"
+#include "resources/types/vm/recorder.h"
 #include "resources/types/vm/resumption.h"
 #include "resources/types/vm/transfer.h"
 #include "resources/types/vm/watch.h"
@@ -134,7 +134,7 @@ static const char *shutdown_interruption(const void *guest)
 {
     const struct guest *g = guest;
 
-    if (qemu_has_ended(&g->qemu, 0))
+    if (qemu_has_exited(&g->qemu, 0))
         return "the guest's QEMU process has exited";
     return driver_time_left_ms(g->driver) > STEP_MS ? NULL
                                                     : "the resource's TerminateBudget is used up";
@@ -178,7 +178,7 @@ static bool wait_for_shutdown(const struct guest *g, uint32_t wait_ms)
     uint64_t until_ms = clock_boot_ms() + wait_ms;
 
     driver_progress(wait_ms, "the guest to shut down");
-    while (!qemu_has_ended(&g->qemu, STEP_MS) && clock_boot_ms() < until_ms)
+    while (!qemu_has_exited(&g->qemu, STEP_MS) && clock_boot_ms() < until_ms)
         if (driver_time_left_ms(g->driver) <= STEP_MS)
             return false;
     return true;
@@ -203,7 +203,7 @@ static enum driver_outcome shut_guest_down(struct stop *s)
     char error[CONNECTION_ERROR_BYTES];
     bool asked = false, has_time = true;
 
-    for (; has_time && now_ms < until_ms && !qemu_has_ended(&g->qemu, 0);
+    for (; has_time && now_ms < until_ms && !qemu_has_exited(&g->qemu, 0);
          now_ms = clock_boot_ms()) {
         asked |= ask_to_shut_down(s, until_ms, error);
         now_ms = clock_boot_ms();
@@ -211,7 +211,7 @@ static enum driver_outcome shut_guest_down(struct stop *s)
             break;
         has_time = wait_for_shutdown(g, ms_until(until_ms, ASK_AGAIN_MS));
     }
-    if (qemu_has_ended(&g->qemu, 0))
+    if (qemu_has_exited(&g->qemu, 0))
         return evaluate_shutdown(s);
     if (!asked)
         return fail_stop(s, ERROR_RESOURCE_FAILED,
@@ -290,14 +290,14 @@ static bool prepare_transfer(struct stop *s, struct transfer *t, char error[CONN
     struct state_files files;
 
     snprintf(error, CONNECTION_ERROR_BYTES, "the guest's QEMU process has exited");
-    if (qemu_has_ended(&g->qemu, 0) || !guest_look_up(g, error) || g->domain == NULL)
+    if (qemu_has_exited(&g->qemu, 0) || !guest_look_up(g, error) || g->domain == NULL)
         return false;
     t->domain = g->domain;
     if (!await_jobs(s, t, error)) {
-        qemu_has_ended(&g->qemu, s->job == NULL && t->interruption(t->data) == NULL ? EXIT_MS : 0);
+        qemu_has_exited(&g->qemu, s->job == NULL && t->interruption(t->data) == NULL ? EXIT_MS : 0);
         return false;
     }
-    if (qemu_has_ended(&g->qemu, 0))
+    if (qemu_has_exited(&g->qemu, 0))
         return false;
     if (t->interruption(t->data) != NULL) {
         snprintf(error, CONNECTION_ERROR_BYTES, "%s", t->interruption(t->data));
@@ -374,9 +374,9 @@ static enum driver_outcome save_guest(struct stop *s)
         if (virDomainSuspend(g->domain) != 0)
             snprintf(error, sizeof error, "%s", virGetLastErrorMessage());
         else if (transfer_run(&t, error) != TRANSFER_FAILED)
-            qemu_has_ended(&g->qemu, EXIT_MS);
+            qemu_has_exited(&g->qemu, EXIT_MS);
     }
-    if (!qemu_has_ended(&g->qemu, 0))
+    if (!qemu_has_exited(&g->qemu, 0))
         return fail_save(s, error);
     if (access(saved, F_OK) != 0) { /* Otherwise a former driver has done all. */
         /* The guest may have run on after the save of an earlier call. */
@@ -439,7 +439,7 @@ static enum transfer_result send_guest(struct stop *s, char error[CONNECTION_ERR
     else
         result = transfer_run(&t, error);
     if (result != TRANSFER_FAILED)
-        qemu_has_ended(&g->qemu, EXIT_MS);
+        qemu_has_exited(&g->qemu, EXIT_MS);
     return result;
 }
 
@@ -484,7 +484,7 @@ static enum driver_outcome migrate_guest(struct stop *s)
 
     if (sent)
         qemu_turn_off(&g->qemu);
-    if (!sent && !qemu_has_ended(&g->qemu, 0))
+    if (!sent && !qemu_has_exited(&g->qemu, 0))
         return fail_migration(s, result, error);
     state_read_files(&s->state, &files);
     if (files.newest[STATE_MOVED].path == NULL) { /* Otherwise a former driver has done all. */
@@ -679,7 +679,7 @@ static enum driver_outcome report_stopped(const struct stop *s, const struct att
             return driver_deviate(ERROR_RESOURCE_FAILED, "the guest was %s; %s", text, unkept);
     }
     return a->code != 0 ? driver_deviate(a->code, "the guest was %s", text)
-                        : driver_say(DRIVER_DONE, 0, "%s", text);
+                        : driver_set_answer(DRIVER_DONE, 0, "%s", text);
 }
 
 static enum driver_outcome report_still_online(const struct stop *s)
@@ -687,8 +687,8 @@ static enum driver_outcome report_still_online(const struct stop *s)
     if (s->state.dir[0] != '\0')
         state_clear_marker(&s->state, STATE_STOPPING);
     if (s->remedy == NULL) /* The text becomes the reason of the lock. */
-        return driver_say(DRIVER_STAYS_ONLINE, s->code, "%s", s->why);
-    return driver_say(DRIVER_STAYS_ONLINE, s->code, "%s; %s", s->why, s->remedy);
+        return driver_set_answer(DRIVER_STAYS_ONLINE, s->code, "%s", s->why);
+    return driver_set_answer(DRIVER_STAYS_ONLINE, s->code, "%s; %s", s->why, s->remedy);
 }
 
 enum driver_outcome guest_stop(struct guest *g)
@@ -705,7 +705,8 @@ enum driver_outcome guest_stop(struct guest *g)
     if (holds_find(d->holds, HOLD_UNDO, NULL) && !guest_restart_is_expected(g) &&
         !guest_complete_resumption(g)) {
         turn_guest_off(&s);
-        return driver_say(DRIVER_DONE, 0, "the guest was stopped before its start had completed");
+        return driver_set_answer(DRIVER_DONE, 0,
+                                 "the guest was stopped before its start had completed");
     }
     recorder_start(g);
     recorder_wait_until_current(g);
@@ -715,7 +716,7 @@ enum driver_outcome guest_stop(struct guest *g)
     watch_request_resume(false);
     /* The guardian drops the hold. Until then it shows a later driver that there was a guest. */
     outcome = try_chosen_action(&s, &a);
-    if (outcome == DRIVER_STAYS_ONLINE && (driver_must_stop(d) || qemu_has_ended(&g->qemu, 0)))
+    if (outcome == DRIVER_STAYS_ONLINE && (driver_must_stop(d) || qemu_has_exited(&g->qemu, 0)))
         outcome = try_other_actions(&s, &a);
     if (outcome == DRIVER_DONE)
         return report_stopped(&s, &a);

@@ -229,7 +229,8 @@ static void trace_text(const char *format, va_list args)
     trace(world.current, "driver: %s", text);
 }
 
-enum driver_outcome driver_say(enum driver_outcome outcome, uint32_t code, const char *format, ...)
+enum driver_outcome driver_set_answer(enum driver_outcome outcome, uint32_t code,
+                                      const char *format, ...)
 {
     va_list args;
 
@@ -254,12 +255,12 @@ void driver_log(const char *format, ...)
 #pragma GCC diagnostic ignored "-Wunused-parameter"
 
 /* No driver is told that its lease has expired: safety must not depend on that. */
-uint64_t holds_lease_end_ms(int fd)
+uint64_t holds_lease_expiry_ms(int fd)
 {
     return 0;
 }
 
-void holds_note_program(int fd, pid_t group) {}
+void holds_record_program(int fd, pid_t group) {}
 
 bool account_switch_to_user(struct instance *in)
 {

@@ -31,13 +31,13 @@ Test(background_task, nobody_waits_and_the_last_request_is_seen, .timeout = 60)
     a = background_task_open(look, &w);
     cr_assert_not_null(a);
     cr_expect_eq(background_task_busy_ms(a), 0);
-    background_task_ask(a);
+    background_task_request(a);
     sem_wait(&w.begun);
     while (background_task_busy_ms(a) < 20)
         usleep(1000);
     for (unsigned i = 1; i <= 1000; i++) {
         atomic_store(&w.wanted, i);
-        background_task_ask(a);
+        background_task_request(a);
     }
     sem_post(&w.gate);
     while (atomic_load(&w.runs) < 2 || atomic_load(&w.seen) != 1000)

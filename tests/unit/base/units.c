@@ -89,8 +89,9 @@ Test(units, says_what_it_wants)
 {
     struct arena a = {0};
 
-    cr_expect_str_eq(measure_wants(&a, &choice), "none, failover, or a number");
-    cr_expect_str_eq(measure_wants(&a, &hours), "a whole number of h, or a time such as 6h");
-    cr_expect_str_eq(measure_wants(&a, &plain), "a number");
+    cr_expect_str_eq(measure_expected_text(&a, &choice), "none, failover, or a number");
+    cr_expect_str_eq(measure_expected_text(&a, &hours),
+                     "a whole number of h, or a time such as 6h");
+    cr_expect_str_eq(measure_expected_text(&a, &plain), "a number");
     arena_release(&a);
 }

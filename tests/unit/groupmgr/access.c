@@ -93,7 +93,8 @@ Test(access, list_is_sorted_and_has_a_limit)
     check_code(change(&w, "gid:1", ACCESS_GRANT_READ), ERROR_NOT_ENOUGH_QUOTA);
     check_code(invite(&w, 1, 0), ERROR_NOT_ENOUGH_QUOTA);
     check_code(change(&w, "uid:7", ACCESS_DENY), 0);
-    for (const struct access_entry *e = NULL; (e = cluster_next_access(w.cluster, e)) != NULL;) {
+    for (const struct access_entry *e = NULL;
+         (e = cluster_next_access_entry(w.cluster, e)) != NULL;) {
         cr_assert_lt(strcmp(last, e->name), 0);
         last = e->name;
     }

@@ -313,8 +313,8 @@ Test(claim, spellings_of_one_thing_are_equal)
     };
 
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        const struct claim one = claim_of(cases[i].type, cases[i].text);
-        const struct claim other = claim_of(cases[i].other_type, cases[i].other_text);
+        const struct claim one = claim_from_text(cases[i].type, cases[i].text);
+        const struct claim other = claim_from_text(cases[i].other_type, cases[i].other_text);
 
         cr_expect_eq(one.len > 0 && claim_compare(&one, &other) == 0, cases[i].equal, "%zu", i);
     }

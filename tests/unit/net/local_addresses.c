@@ -30,7 +30,7 @@ Test(local_addresses, the_best_default_route_counts)
 Test(local_addresses, none_leads_back_to_this_machine)
 {
     struct reachable all[8];
-    unsigned count = reachable_list(all, 8);
+    unsigned count = local_addresses_list(all, 8);
 
     for (unsigned i = 0; i < count; i++) {
         cr_assert_not(address_is_loopback(&all[i].address), "%s", all[i].address.host);

@@ -19,7 +19,7 @@ static void recall(void)
     cr_assert_not_null(mkdtemp(dir));
     snprintf(path, sizeof path, "%s/names", dir);
     cr_assert(file_replace(path, text, strlen(text), (struct file_options){0}));
-    name_cache_recall(dir, false);
+    name_cache_load(dir, false);
     unlink(path);
     rmdir(dir);
 }

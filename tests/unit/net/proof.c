@@ -34,10 +34,10 @@ static int accepted(const struct proof_keys *guest, const struct proof_keys *mem
 {
     uint8_t of_member[PROOF_MEMBER_BYTES], of_guest[PROOF_CLIENT_BYTES];
 
-    proof_of_member(member->member_key, &made.guest, of_member);
+    proof_make_for_member(member->member_key, &made.guest, of_member);
     proof_make_for_client(guest, &made.member, of_guest);
     return proof_verify_member(guest, &shown.member, of_member, sizeof of_member) +
-           proof_is_of_client(member->guest_digest, &shown.guest, of_guest, sizeof of_guest);
+           proof_verify_client(member->guest_digest, &shown.guest, of_guest, sizeof of_guest);
 }
 
 Test(proof, it_holds_only_with_its_secret_on_its_connection_between_its_keys)
@@ -62,16 +62,16 @@ Test(proof, what_a_member_keeps_and_sees_makes_no_proof_of_a_guest)
     proof_make_for_client(&keys, &c.member, seen);
     memcpy(kept.client_seed, keys.member_key, sizeof kept.client_seed);
     proof_make_for_client(&kept, &later.member, forged);
-    cr_assert_not(proof_is_of_client(keys.guest_digest, &later.guest, forged, sizeof forged));
+    cr_assert_not(proof_verify_client(keys.guest_digest, &later.guest, forged, sizeof forged));
     memcpy(forged, seen, PROOF_KEY_BYTES); /* The right public key, with another's signature. */
-    cr_assert_not(proof_is_of_client(keys.guest_digest, &later.guest, forged, sizeof forged));
-    cr_assert_not(proof_is_of_client(keys.guest_digest, &c.guest, seen, sizeof seen - 1));
+    cr_assert_not(proof_verify_client(keys.guest_digest, &later.guest, forged, sizeof forged));
+    cr_assert_not(proof_verify_client(keys.guest_digest, &c.guest, seen, sizeof seen - 1));
     cr_assert_not(proof_verify_member(&keys, &c.member, "", 0));
 }
 
 static bool is_n1(const char *subject)
 {
-    return proof_is_vouched_as(&(struct tls_peer){.subject = subject}, "n1");
+    return proof_has_certified_name(&(struct tls_peer){.subject = subject}, "n1");
 }
 
 Test(proof, a_certificate_has_a_name_only_as_its_one_common_name)

@@ -116,10 +116,10 @@ static void setup(void)
         .share_unread_bytes_max = 1 << 20,
         .share_bytes_max = 64 << 20,
         .clients_bytes_max = 64 << 20,
-        .strangers_bytes_max = 64 << 20,
-        .stranger_frame_bytes_max = 1000,
+        .unauthorized_bytes_max = 64 << 20,
+        .unauthorized_frame_bytes_max = 1000,
         .message_ms = LONG_MS,
-        .stranger_ms = LONG_MS,
+        .unauthorized_ms = LONG_MS,
         .unread_ms = LONG_MS,
         .idle_ms = LONG_MS,
     };
@@ -285,7 +285,7 @@ Test(rpc_gate, strangers_get_a_quarter_of_an_idle_loop)
     struct caller *c;
 
     serve();
-    c = enter(RPC_RANK_STRANGER, NULL);
+    c = enter(RPC_RANK_UNAUTHORIZED, NULL);
     begin_ns = uv_hrtime();
     ask(c, "work", 1000, 40);
     RUN_UNTIL(&w, c->served == 40);
@@ -298,7 +298,7 @@ Test(rpc_gate, a_peer_that_reconnects_overtakes_a_crowd_of_its_own_host)
 
     serve();
     for (int i = 0; i < 60; i++)
-        crowd[i] = enter(RPC_RANK_STRANGER, NULL);
+        crowd[i] = enter(RPC_RANK_UNAUTHORIZED, NULL);
     peer = enter(RPC_RANK_PEER, NULL);
     for (int i = 0; i < 60; i++)
         ask(crowd[i], "work", 1000, 1);
@@ -357,9 +357,9 @@ Test(rpc_gate, a_silent_crowd_displaces_only_itself)
 
     limits.connections_max = 8;
     serve();
-    talker = known(RPC_RANK_STRANGER, NULL);
+    talker = known(RPC_RANK_UNAUTHORIZED, NULL);
     for (int i = 0; i < 20; i++)
-        enter(RPC_RANK_STRANGER, NULL);
+        enter(RPC_RANK_UNAUTHORIZED, NULL);
     cr_assert_null(talker->dropped);
     for (unsigned i = 1; i < caller_count; i++)
         cr_assert_eq(callers[i].dropped != NULL, i <= 13, "caller %u", i);
@@ -372,7 +372,7 @@ Test(rpc_gate, only_callers_with_rights_may_send_large_frames)
     struct caller *stranger, *client;
 
     serve();
-    stranger = enter(RPC_RANK_STRANGER, NULL);
+    stranger = enter(RPC_RANK_UNAUTHORIZED, NULL);
     client = enter(RPC_RANK_CLIENT, "a");
     ask_filled(stranger, "work", 0, 1, 1000);
     ask_filled(client, "work", 0, 1, 30000);
@@ -493,13 +493,13 @@ Test(rpc_gate, each_kind_of_waiting_ends_with_its_reason)
 {
     struct caller *silent, *half, *stranger, *deaf, *idle, *follower, *waiting, *peer;
 
-    limits.message_ms = limits.stranger_ms = limits.unread_ms = 200;
+    limits.message_ms = limits.unauthorized_ms = limits.unread_ms = 200;
     limits.idle_ms = 600;
     serve();
     follower = known(RPC_RANK_CLIENT, "a");
-    cr_assert(rpc_gate_keep(follower->conn, 1));
+    cr_assert(rpc_gate_add_subscriber(follower->conn, 1));
     waiting = known(RPC_RANK_CLIENT, "a");
-    cr_assert_not(rpc_gate_keep(waiting->conn, 1));
+    cr_assert_not(rpc_gate_add_subscriber(waiting->conn, 1));
     ask(waiting, "hold", 0, 1);
     peer = known(RPC_RANK_PEER, NULL);
     half = known(RPC_RANK_CLIENT, "a");
@@ -507,7 +507,7 @@ Test(rpc_gate, each_kind_of_waiting_ends_with_its_reason)
     deaf = known(RPC_RANK_CLIENT, "a");
     ask(deaf, "large", 16 << 20, 1);
     silent = enter(RPC_RANK_CLIENT, "a");
-    stranger = known(RPC_RANK_STRANGER, NULL);
+    stranger = known(RPC_RANK_UNAUTHORIZED, NULL);
     idle = known(RPC_RANK_CLIENT, "a");
     RUN_UNTIL(&w, !silent->conn && !half->conn && !stranger->conn && !deaf->conn && !idle->conn);
     cr_assert_str_eq(silent->dropped, "silence");

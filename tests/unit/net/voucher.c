@@ -40,7 +40,7 @@ static bool believes(unsigned known, uint64_t index, unsigned node)
     struct voucher_reader reader = {.index = index, .knows = knows, .data = keys[known]};
     struct voucher v;
 
-    if (!voucher_leads_to(chain.data, chain.len, &reader, tls_key_id(keys[node]), &v))
+    if (!voucher_chain_verify(chain.data, chain.len, &reader, tls_key_id(keys[node]), &v))
         return false;
     cr_assert(v.node == node && v.index > index);
     return true;

@@ -199,7 +199,7 @@ static struct disk_verdict verdict(uint32_t node)
 {
     struct disk_hosts hosts;
 
-    disk_hosts_find(t.cluster, &predictions, data()->group, &hosts);
+    disk_find_possible_owners(t.cluster, &predictions, data()->group, &hosts);
     return disk_verdict_on(&hosts, data(), node - A);
 }
 

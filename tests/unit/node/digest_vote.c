@@ -122,14 +122,14 @@ Test(doubt, a_node_has_one_more_start_until_the_majority_confirms_it)
 
     cr_assert_not_null(mkdtemp(dir));
     divergence_retry_open(&d, dir);
-    divergence_retry_settle(&d, 5);
-    cr_assert(divergence_retry_raise(&d, 100));
+    divergence_retry_clear(&d, 5);
+    cr_assert(divergence_retry_record(&d, 100));
     divergence_retry_open(&d, dir);  /* The next process. */
-    divergence_retry_settle(&d, 99); /* Of before the first verdict: it shows nothing. */
-    cr_assert_not(divergence_retry_raise(&d, 101));
-    divergence_retry_settle(&d, 100);
+    divergence_retry_clear(&d, 99);  /* Of before the first verdict: it shows nothing. */
+    cr_assert_not(divergence_retry_record(&d, 101));
+    divergence_retry_clear(&d, 100);
     divergence_retry_open(&d, dir);
-    cr_assert(divergence_retry_raise(&d, 200));
+    cr_assert(divergence_retry_record(&d, 200));
     snprintf(path, sizeof path, "%s/doubted", dir);
     unlink(path);
     rmdir(dir);

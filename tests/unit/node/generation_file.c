@@ -15,15 +15,15 @@ enum { SELF = 900 };
 struct folder {
     char dir[32];
     char file[48];
-    struct mark_store *store;
+    struct generation_store *store;
 };
 
 static void reopen(struct folder *f)
 {
     char *why = NULL;
 
-    mark_store_close(f->store);
-    cr_assert_eq(mark_store_open(f->dir, SELF, &f->store, &why), 0, "%s", why);
+    generation_store_close(f->store);
+    cr_assert_eq(generation_store_open(f->dir, SELF, &f->store, &why), 0, "%s", why);
 }
 
 static void setup(struct folder *f)
@@ -36,7 +36,7 @@ static void setup(struct folder *f)
 
 static void teardown(struct folder *f)
 {
-    mark_store_close(f->store);
+    generation_store_close(f->store);
     unlink(f->file);
     rmdir(f->dir);
 }
@@ -48,18 +48,18 @@ static void put(struct folder *f, uint32_t id, uint64_t count)
 
 static uint64_t count_of(const struct folder *f, uint32_t id)
 {
-    struct mark_record r;
+    struct generation_record r;
 
-    return mark_store_get(f->store, id, &r) ? r.generation.count : 0;
+    return generation_store_get(f->store, id, &r) ? r.generation.count : 0;
 }
 
 Test(generation_file, marks_and_reach_are_there_after_a_restart)
 {
-    struct mark_record r;
+    struct generation_record r;
     struct folder f;
 
     setup(&f);
-    cr_assert_not(mark_store_get(f.store, 3, &r));
+    cr_assert_not(generation_store_get(f.store, 3, &r));
     /* Of nobody that is known. */
     generation_store_set_position(f.store, 3, &(struct log_position){2, 10});
     put(&f, 3, 5);
@@ -67,14 +67,14 @@ Test(generation_file, marks_and_reach_are_there_after_a_restart)
     generation_store_set_position(f.store, 3, &(struct log_position){2, 30});
     cr_assert_eq(generation_store_sync(f.store), 0);
     reopen(&f);
-    cr_assert(mark_store_get(f.store, 3, &r));
+    cr_assert(generation_store_get(f.store, 3, &r));
     cr_assert(r.disk == 7 && r.generation.count == 5 && r.generation.token == 1005);
     cr_assert(r.position.term == 2 && r.position.index == 40);
     /* A new leader took some back. */
     generation_store_set_position(f.store, 3, &(struct log_position){3, 35});
     put(&f, 3, 6);
     reopen(&f);
-    cr_assert(mark_store_get(f.store, 3, &r));
+    cr_assert(generation_store_get(f.store, 3, &r));
     cr_assert(r.generation.count == 6 && r.position.term == 3 && r.position.index == 35);
     teardown(&f);
 }
@@ -84,7 +84,7 @@ static void flip(struct folder *f, off_t at)
 {
     uint8_t byte;
 
-    mark_store_close(f->store);
+    generation_store_close(f->store);
     f->store = NULL;
     int fd = open(f->file, O_RDWR);
     cr_assert_eq(pread(fd, &byte, 1, at), 1);
@@ -157,13 +157,13 @@ static void check_restored(const char *command)
     put(&f, 3, 5);
     reopen(&f);
     cr_assert_not(generation_store_is_copy(f.store));
-    mark_store_close(f.store);
+    generation_store_close(f.store);
     f.store = NULL;
     snprintf(line, sizeof line, "cp -a %s %s.backup", f.dir, f.dir);
     cr_assert_eq(system(line), 0);
     reopen(&f);
     put(&f, 3, 6);
-    mark_store_close(f.store);
+    generation_store_close(f.store);
     f.store = NULL;
     snprintf(line, sizeof line, "to=%s; from=$to.backup; %s", f.dir, command);
     cr_assert_eq(system(line), 0, "%s", line);
@@ -215,15 +215,15 @@ Test(generation_file, a_crash_makes_no_copy)
 
 Test(generation_file, a_file_that_is_none_of_ours_is_left_alone)
 {
-    struct mark_store *store = NULL;
+    struct generation_store *store = NULL;
     char *why = NULL;
     struct folder f;
 
     setup(&f);
-    mark_store_close(f.store);
+    generation_store_close(f.store);
     f.store = NULL;
     cr_assert_eq(truncate(f.file, 100), 0);
-    cr_assert_eq(mark_store_open(f.dir, SELF, &store, &why), ERROR_FILE_CORRUPT);
+    cr_assert_eq(generation_store_open(f.dir, SELF, &store, &why), ERROR_FILE_CORRUPT);
     cr_assert_not_null(strstr(why, f.file));
     free(why);
     teardown(&f);

@@ -62,8 +62,8 @@ static void setup(struct stage *s)
                  0);
     come_up(s, 1);
     come_up(s, 2);
-    keyring_follow(s->rings[1].k, s->state);
-    keyring_follow(s->rings[2].k, s->state);
+    keyring_update_from_state(s->rings[1].k, s->state);
+    keyring_update_from_state(s->rings[2].k, s->state);
 }
 
 static void teardown(struct stage *s)
@@ -80,7 +80,7 @@ static bool takes(struct stage *s, const struct ring *r, uint32_t id)
     const struct bytes *chain = keyring_vouchers(r->k);
     struct value vouchers = {.type = VALUE_BIN, .len = (uint32_t)chain->len, .bin = chain->data};
 
-    return keyring_refuse(*s->k, id, &(struct tls_peer){.key = *key_of(r)}, &vouchers) == NULL;
+    return keyring_check_peer(*s->k, id, &(struct tls_peer){.key = *key_of(r)}, &vouchers) == NULL;
 }
 
 /* Node 2 admits node 3. Node 1 does not hear of it. */
@@ -92,7 +92,7 @@ static void admit_third(struct stage *s)
     char *why = NULL;
 
     come_up(s, 3);
-    keyring_follow(s->rings[2].k, s->state);
+    keyring_update_from_state(s->rings[2].k, s->state);
     msgpack_sink_init(&m, &welcome);
     keyring_write_welcome(s->rings[2].k, 3, key_of(&s->rings[3]), &m.sink);
     cr_assert_eq(msgpack_read(welcome.data, welcome.len, &s->arena, &v), 0);
@@ -103,7 +103,7 @@ static void admit_third(struct stage *s)
 static void evict(struct stage *s, const char *name)
 {
     cr_assert_eq(apply(s, (struct command){.kind = COMMAND_NODE_EVICT, .name = name}), 0);
-    keyring_follow(*s->k, s->state);
+    keyring_update_from_state(*s->k, s->state);
 }
 
 static const char *path_of(struct stage *s, uint32_t id, const char *name)
@@ -143,9 +143,9 @@ Test(keyring, after_a_restart_only_listed_keys_are_taken)
     cr_assert(takes(&s, &s.rings[2], 2));
     cr_assert_not(takes(&s, &s.rings[2], 3), "a node is not another one");
     cr_assert_not(takes(&s, &s.rings[3], 3));
-    cr_assert_not_null(keyring_refuse(*s.k, 2, NULL, NULL));
-    cr_assert_not_null(keyring_refuse(*s.k, 2, &(struct tls_peer){0}, NULL));
-    cr_assert_not_null(keyring_refuse(
+    cr_assert_not_null(keyring_check_peer(*s.k, 2, NULL, NULL));
+    cr_assert_not_null(keyring_check_peer(*s.k, 2, &(struct tls_peer){0}, NULL));
+    cr_assert_not_null(keyring_check_peer(
         *s.k, 2, &(struct tls_peer){.key = *key_of(&s.rings[2]), .distrust = "expired"}, NULL));
     teardown(&s);
 }
@@ -156,7 +156,7 @@ Test(keyring, an_older_state_changes_nothing)
     struct stage s;
 
     setup(&s);
-    keyring_follow(*s.k, empty);
+    keyring_update_from_state(*s.k, empty);
     cr_assert(keyring_is_secured(*s.k) && keyring_is_ahead(*s.k, empty));
     cr_assert_not(keyring_is_ahead(*s.k, s.state));
     cluster_free(empty);
@@ -191,7 +191,7 @@ Test(keyring, a_departing_node_keeps_only_its_vote_under_a_new_key)
     cr_assert_not(takes(&s, &s.rings[2], 3));
     cr_assert_eq(apply(&s, (struct command){.kind = COMMAND_NODE_REMOVED, .node_removed = {2}}), 0);
     come_up(&s, 3);
-    keyring_follow(*s.k, s.state);
+    keyring_update_from_state(*s.k, s.state);
     cr_assert_not(takes(&s, &s.rings[2], 2));
     teardown(&s);
 }
@@ -207,7 +207,7 @@ Test(keyring, an_evicted_node_departs_and_cannot_come_back_as_a_founder)
     cr_assert_eq(keyring_node_of(*s.k, key_of(&s.rings[2])), 0);
     cr_assert_eq(apply(&s, (struct command){.kind = COMMAND_NODE_REMOVED, .node_removed = {2}}), 0);
     come_up(&s, 3);
-    keyring_follow(*s.k, s.state);
+    keyring_update_from_state(*s.k, s.state);
     cr_assert_not(takes(&s, &s.rings[2], 2));
     cr_assert_not_null(keyring_add_founder(*s.k, 2, key_of(&s.rings[2])));
     teardown(&s);
@@ -301,7 +301,7 @@ Test(keyring, a_change_of_key_that_breaks_off_leaves_a_key_that_is_taken)
     struct command keys = {.kind = COMMAND_NODE_KEYS,
                            .node_keys = {.node = 2, .keys = {*key_of(&s.rings[2])}}};
     cr_assert_eq(apply(&s, keys), 0);
-    keyring_follow(s.rings[2].k, s.state);
+    keyring_update_from_state(s.rings[2].k, s.state);
     cr_assert_neq(rekey(&s.rings[2]), 0, "next-key.pem is the only copy, and is not overwritten");
     teardown(&s);
 }
@@ -313,12 +313,12 @@ Test(keyring, a_node_that_cannot_write_its_list_restarts_secured)
 
     setup(&s);
     cr_assert_eq(apply(&s, secure), 0);
-    keyring_follow(*s.k, s.state);
+    keyring_update_from_state(*s.k, s.state);
     cr_assert_not(keyring_is_secured(*s.k));
     cr_assert_eq(mkdir(path_of(&s, 1, "keys/list.new"), 0700), 0);
     secure.secure.on = 1;
     cr_assert_eq(apply(&s, secure), 0);
-    keyring_follow(*s.k, s.state);
+    keyring_update_from_state(*s.k, s.state);
     cr_assert_eq(ring_restart(&s.rings[1]), 0);
     cr_assert(keyring_is_secured(*s.k) && takes(&s, &s.rings[2], 2));
     teardown(&s);
@@ -360,15 +360,15 @@ Test(keyring, a_voucher_moves_a_key_to_the_id_of_a_replaced_node)
 
     setup(&s);
     come_up(&s, 3);
-    keyring_follow(*s.k, s.state);
+    keyring_update_from_state(*s.k, s.state);
     struct tls_peer peer = {.key = *key_of(&s.rings[3])};
     struct voucher v = {.key = peer.key, .node = 4, .index = cluster_access_index(s.state) + 1};
     cr_assert_eq(voucher_append(&chain, &v, keyring_own(s.rings[2].k)), 0);
     struct value vouchers = {.type = VALUE_BIN, .len = (uint32_t)chain.len, .bin = chain.data};
-    cr_assert_not_null(keyring_refuse(*s.k, 4, &peer, NULL));
-    cr_assert_null(keyring_refuse(*s.k, 4, &peer, &vouchers));
-    cr_assert_null(keyring_refuse(*s.k, 4, &peer, NULL), "a connection is judged again");
-    cr_assert_not_null(keyring_refuse(*s.k, 5, &peer, &vouchers));
+    cr_assert_not_null(keyring_check_peer(*s.k, 4, &peer, NULL));
+    cr_assert_null(keyring_check_peer(*s.k, 4, &peer, &vouchers));
+    cr_assert_null(keyring_check_peer(*s.k, 4, &peer, NULL), "a connection is judged again");
+    cr_assert_not_null(keyring_check_peer(*s.k, 5, &peer, &vouchers));
     bytes_release(&chain);
     teardown(&s);
 }

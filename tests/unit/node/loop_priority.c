@@ -19,7 +19,7 @@ Test(loop_priority, is_not_inherited)
     int before = getpriority(PRIO_PROCESS, 0), inherited;
     pthread_t thread;
 
-    loop_priority_take();
+    loop_priority_raise();
     cr_assert_eq(pthread_create(&thread, NULL, own_priority, &inherited), 0);
     pthread_join(thread, NULL);
     if (getpriority(PRIO_PROCESS, 0) == before)

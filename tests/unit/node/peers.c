@@ -206,14 +206,14 @@ Test(peers, first_connections_take_turns_unless_they_are_needed)
 
     setup(&w);
     for (uint32_t id = 5; id >= 2; id--)
-        cr_assert_null(peers_get_in_turn(w.peers, id));
+        cr_assert_null(peers_get_queued(w.peers, id));
     cr_assert(peers_is_dialling(w.peers, 5));
     cr_assert(peers_is_queued(w.peers, 4) && !peers_is_dialling(w.peers, 4));
     cr_assert_null(peers_get(w.peers, 4));
     cr_assert(!peers_is_queued(w.peers, 4) && peers_is_dialling(w.peers, 4));
     while (w.connected == 0 || peers_is_queued(w.peers, 3))
         step(&w);
-    cr_assert_not_null(peers_get_in_turn(w.peers, 2));
+    cr_assert_not_null(peers_get_queued(w.peers, 2));
     teardown(&w);
 }
 

@@ -17,17 +17,17 @@ Test(rejoin_advice, works_as_typed_wherever_the_file_is)
 {
     const char *message = "evicted: `holdfast node join --replace`, then look";
 
-    expect(remedy_here, "/etc/holdfast/holdfast.conf", message, message);
-    expect(remedy_here, "/srv/n1.conf", message,
+    expect(remedy_for_this_node, "/etc/holdfast/holdfast.conf", message, message);
+    expect(remedy_for_this_node, "/srv/n1.conf", message,
            "evicted: `holdfast node join --replace --config /srv/n1.conf`, then look");
-    expect(remedy_here, "/srv/my node's.conf", message,
+    expect(remedy_for_this_node, "/srv/my node's.conf", message,
            "evicted: `holdfast node join --replace --config '/srv/my node'\\''s.conf'`, then look");
-    expect(remedy_here, "/srv/n1.conf", "the disk is full", "the disk is full");
-    expect(remedy_here, "/srv/n1.conf",
+    expect(remedy_for_this_node, "/srv/n1.conf", "the disk is full", "the disk is full");
+    expect(remedy_for_this_node, "/srv/n1.conf",
            "lost: `holdfast node join --replace HOST`, or `holdfast cluster create`",
            "lost: `holdfast node join --replace --config /srv/n1.conf HOST`, or "
            "`holdfast cluster create --config /srv/n1.conf`");
-    expect(remedy_here, "/run/holdfast/holdfast.conf", message,
+    expect(remedy_for_this_node, "/run/holdfast/holdfast.conf", message,
            "evicted: `scripts/compose run --rm --no-deps n2 holdfast node join --replace`, then "
            "look");
 }

@@ -11,7 +11,7 @@
 #include "node/membership/rollback_private.h"
 
 /* Start 5 of a folder, which has acknowledged entry 40 in term 3. */
-static const struct mark_record known = {7, {5, 55}, {3, 40}};
+static const struct generation_record known = {7, {5, 55}, {3, 40}};
 
 static void expect(struct generation_claim claim, const char *words)
 {
@@ -82,7 +82,7 @@ Test(rollback, a_refusal_is_known_however_many_came_before_it)
     char dir[] = "/tmp/hf-marks-XXXXXX", file[48], *why = NULL;
 
     cr_assert_not_null(mkdtemp(dir));
-    cr_assert_eq(mark_store_open(dir, 1, &m->config.store, &why), 0, "%s", why);
+    cr_assert_eq(generation_store_open(dir, 1, &m->config.store, &why), 0, "%s", why);
     for (uint32_t id = 2; id < 3 * OTHERS_MAX; id++) {
         generation_store_put(m->config.store, id, 7, &(struct generation){1, 11});
         cr_assert_not_null(rollback_refuse_disk(m, id, "another folder"));
@@ -91,7 +91,7 @@ Test(rollback, a_refusal_is_known_however_many_came_before_it)
         for (unsigned i = 0; i < OTHERS_MAX; i++) /* Time passes. */
             m->refusals[i].at_ms -= m->refusals[i].id != 0;
     }
-    mark_store_close(m->config.store);
+    generation_store_close(m->config.store);
     rollback_free(m);
     snprintf(file, sizeof file, "%s/marks", dir);
     unlink(file);

@@ -164,7 +164,7 @@ static void hear(struct stage *s, uint32_t id, uint64_t incarnation)
     sink_kv_uint(&m.sink, "incarnation", incarnation);
     sink_kv_str(&m.sink, "text", "they run on");
     cr_assert_eq(msgpack_read(params.data, params.len, &arena, &v), 0);
-    self_report_on_remarks(s->exposure, id, v);
+    self_report_on_peer_report(s->exposure, id, v);
     arena_release(&arena);
     bytes_release(&params);
 }
@@ -179,7 +179,7 @@ Test(self_report, a_member_is_heard_however_many_come_after_it)
     hear(&s, 2, n2->incarnation);
     for (uint32_t id = 3; id < 3 + 3 * NODES_MAX; id++) {
         hear(&s, id, 1);
-        cr_assert_not_null(self_report_of(s.exposure, n2), "after node %u", id);
+        cr_assert_not_null(self_report_exposure_of(s.exposure, n2), "after node %u", id);
     }
     teardown(&s);
 }

@@ -261,7 +261,7 @@ Test(stories, a_lease_that_runs_out_after_a_jump_of_the_clock_makes_no_outage)
     for (unsigned i = 0; i < 2; i++)
         renew(&t, 700, B);
     report(&t, "g0", (struct report){.event = REPORT_FAILED, .code = ERROR_CLUSTER_NODE_DOWN});
-    cr_expect_eq(story_log_newest(t.story_log)->kind, STORY_LAPSE);
+    cr_expect_eq(story_log_newest(t.story_log)->kind, STORY_LEASE_EXPIRY);
     come_online(&t, "g0");
     cr_expect_lt(story_log_newest(t.story_log)->effects[0]->away_ms, 3000u);
     tale_teardown(&t);

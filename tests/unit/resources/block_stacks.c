@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "resources/disk/block.h"
-#include "resources/guard/use.h"
+#include "resources/guard/device_use.h"
 
 static char top[] = "/tmp/holdfast-sysfs-XXXXXX";
 static struct arena a;
@@ -77,10 +77,10 @@ Test(block_stacks, arrays_and_pools_use_a_disk_but_idle_volumes_do_not)
     given("part sda/sda1; map luks CRYPT-LUKS2-1-luks sda/sda1; map vg-lv LVM-1 luks;"
           "part sdb/sdb1; on md0 sdb/sdb1; map vg-p_tmeta LVM-2-tmeta sdc;"
           "map vg-r_rimage_0 LVM-3 sdd");
-    cr_expect_null(use_find_array(at("sda"), &a));
-    cr_expect_not_null(use_find_array(at("sdb"), &a));
-    cr_expect_not_null(use_find_array(at("sdc"), &a));
-    cr_expect_not_null(use_find_array(at("sdd"), &a));
+    cr_expect_null(device_use_find_array(at("sda"), &a));
+    cr_expect_not_null(device_use_find_array(at("sdb"), &a));
+    cr_expect_not_null(device_use_find_array(at("sdc"), &a));
+    cr_expect_not_null(device_use_find_array(at("sdd"), &a));
 }
 
 Test(block_stacks, bcache_and_drbd_are_stacked_but_a_multipath_map_is_not)

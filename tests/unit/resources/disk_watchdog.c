@@ -242,12 +242,12 @@ Test(disk_watchdog, a_pass_counts_until_a_failure_or_other_hardware)
 {
     sh("dog 1 hpwdt");
     cr_assert_not(watchdog_is_tested(root, root));
-    cr_assert(watchdog_note_test(root, root, true) && watchdog_is_tested(root, root));
+    cr_assert(watchdog_record_test(root, root, true) && watchdog_is_tested(root, root));
     sh("dog 2 'Software Watchdog'");
     cr_assert(watchdog_is_tested(root, root));
     sh("dog 1 iTCO_wdt");
     cr_assert_not(watchdog_is_tested(root, root));
-    cr_assert(watchdog_note_test(root, root, true) && watchdog_note_test(root, root, false));
+    cr_assert(watchdog_record_test(root, root, true) && watchdog_record_test(root, root, false));
     cr_assert_not(watchdog_is_tested(root, root));
 }
 

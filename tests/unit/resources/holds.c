@@ -80,11 +80,11 @@ Test(holds, stay_until_they_are_dropped_and_undo_is_left_to_the_driver)
     close(mkstemp(permit));
     take(fd, HOLD_UNDO, "");
     take(fd, HOLD_PERMIT, permit);
-    cr_expect(holds_end(fd, false));
+    cr_expect(holds_release_all(fd, false));
     cr_expect_neq(access(permit, F_OK), 0);
     holds_describe(fd, text, sizeof text);
     cr_expect_not_null(strstr(text, permit));
-    cr_expect(holds_end(fd, true));
+    cr_expect(holds_release_all(fd, true));
     cr_expect_not(holds_find(fd, HOLD_PERMIT, NULL));
     cr_expect(holds_find(fd, HOLD_UNDO, NULL));
 }
@@ -94,7 +94,7 @@ Test(holds, one_that_cannot_be_ended_is_kept)
     int fd = table_new();
 
     take(fd, HOLD_PERMIT, "/tmp"); /* unlink() removes no folder. */
-    cr_expect_not(holds_end(fd, true));
+    cr_expect_not(holds_release_all(fd, true));
     cr_expect(holds_find(fd, HOLD_PERMIT, NULL));
 }
 
@@ -104,7 +104,7 @@ Test(holds, one_of_a_newer_driver_counts)
     char text[128];
 
     take(fd, HOLD_KIND_COUNT + 5, "");
-    cr_expect(holds_end(fd, true));
+    cr_expect(holds_release_all(fd, true));
     cr_expect_not(holds_are_empty(fd));
     holds_describe(fd, text, sizeof text);
     cr_expect_not_null(strstr(text, "newer version of the driver"));
@@ -175,11 +175,11 @@ Test(holds, a_program_is_killed_only_while_it_is_noted)
     pid_t done = sleeper(), running = sleeper();
     int fd = table_new();
 
-    holds_note_program(fd, done);
-    holds_note_program(fd, 0);
+    holds_record_program(fd, done);
+    holds_record_program(fd, 0);
     holds_kill_program(fd);
     cr_expect_eq(end_signal(done), SIGUSR1);
-    holds_note_program(fd, running);
+    holds_record_program(fd, running);
     holds_kill_program(fd);
     cr_expect_eq(end_signal(running), SIGKILL);
 }

@@ -30,7 +30,7 @@ static bool lose(const char *dir)
 static _Noreturn void serve(const char *dir, int ready)
 {
     dup2(ready, STDOUT_FILENO);
-    setenv(ORPHANS_MARK, dir, 1);
+    setenv(ORPHANS_VARIABLE, dir, 1);
     execl("/bin/sh", "sh", "-c", "echo; exec >&-; read word", (char *)NULL);
     _exit(1);
 }

@@ -147,11 +147,11 @@ Test(process_options, rlimits_are_read)
         "nofile=K", "nofile=1X", "nofile=1:2:3", "as=99999999999G", "as=99999999999999999999"};
     struct rlimit_setting s;
 
-    cr_assert_null(rlimit_read("MEMLOCK=64M:unlimited", &s));
+    cr_assert_null(rlimit_parse("MEMLOCK=64M:unlimited", &s));
     cr_expect(s.resource == RLIMIT_MEMLOCK && s.limit.rlim_cur == 64 << 20 &&
               s.limit.rlim_max == RLIM_INFINITY);
     for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++)
-        cr_expect_not_null(rlimit_read(wrong[i], &s), "%s", wrong[i]);
+        cr_expect_not_null(rlimit_parse(wrong[i], &s), "%s", wrong[i]);
 }
 
 Test(process_options, rlimits_are_set_or_refused)

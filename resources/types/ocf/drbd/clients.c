@@ -70,7 +70,7 @@ static int change_rule(uint16_t type, const struct blocked *b)
     netlink_add(&request, FRA_DST, b->client.s6_addr + at, len);
     netlink_add(&request, FRA_IP_PROTO, &(uint8_t){IPPROTO_TCP}, 1);
     netlink_add(&request, FRA_SPORT_RANGE, &ports, sizeof ports);
-    return netlink_ask(&request, NULL, NULL);
+    return netlink_transact(&request, NULL, NULL);
 }
 
 /* A floating IP that has left the node sends nothing. */

@@ -39,7 +39,7 @@ static const char *search_path(struct arena *a)
     return arena_printf(a, "PATH=%s:/usr/sbin:/sbin", either(getenv("PATH"), "/usr/bin"));
 }
 
-const char *drbd_registration(const char *drbd_resource, struct arena *a)
+const char *drbd_registration_path(const char *drbd_resource, struct arena *a)
 {
     const char *dir = files_dir("ocf-drbd", a);
 
@@ -52,7 +52,7 @@ const char *drbd_registration(const char *drbd_resource, struct arena *a)
 enum driver_outcome drbd_register(const struct instance *in)
 {
     static const char *const names[] = {DAEMON_SOCKET_VARIABLE, HOLDS_VARIABLE,
-                                        COPY_VARIABLE,          ORPHANS_MARK,
+                                        COPY_VARIABLE,          ORPHANS_VARIABLE,
                                         "HOLDFAST_NODE",        "HOLDFAST_RESOURCE"};
     struct arena *a = &in->d->call;
     const char *path, *text = search_path(a);
@@ -61,7 +61,7 @@ enum driver_outcome drbd_register(const struct instance *in)
         return DRIVER_DONE;
     for (unsigned i = 0; i < COUNT(names); i++)
         text = arena_printf(a, "%s\n%s=%s", text, names[i], tool_variable(names[i]));
-    path = drbd_registration(action_parameter(in, "drbd_resource"), a);
+    path = drbd_registration_path(action_parameter(in, "drbd_resource"), a);
     if (path != NULL && file_replace(path, text, strlen(text), (struct file_options){0}))
         return DRIVER_DONE;
     return driver_fail(error_from_errno(errno), "cannot write the file for DRBD's handlers: %s",
@@ -114,7 +114,7 @@ static const char *failure_of(const struct instance *in, const struct program_re
 /* Get the file of drbd/clients.h; "" if there is no directory for it. */
 static const char *blocked_path(const struct instance *in)
 {
-    const char *path = drbd_registration(action_parameter(in, "drbd_resource"), &in->d->call);
+    const char *path = drbd_registration_path(action_parameter(in, "drbd_resource"), &in->d->call);
 
     return path != NULL ? arena_printf(&in->d->call, "%s.blocked", path) : "";
 }
@@ -126,7 +126,7 @@ static enum driver_outcome check_writes(const struct instance *in)
     const struct program_result r = run_command(in, "drbd-resume");
 
     /* A timeout means that there is no quorum. Then the lease decides. */
-    if (r.status == 0 || r.timed_out || holds_lease_end_ms(in->d->holds) != 0 ||
+    if (r.status == 0 || r.timed_out || holds_lease_expiry_ms(in->d->holds) != 0 ||
         !is_frozen_by(in, "fencing"))
         return DRIVER_DONE;
     return driver_fail(ERROR_RESOURCE_FAILED,
@@ -279,7 +279,7 @@ static void discard_frozen(const struct instance *in)
 /* Writes are discarded only once no process or floating IP is left that could acknowledge them. */
 void drbd_release_frozen(const struct instance *in)
 {
-    uint64_t end_ms = holds_lease_end_ms(in->d->holds);
+    uint64_t end_ms = holds_lease_expiry_ms(in->d->holds);
 
     if (!is_drbd_copy(in) || !is_frozen_by(in, end_ms == 0 ? "fencing" : "fencing|quorum"))
         return;

@@ -54,6 +54,6 @@ int drbd_fence_failed_disks(void);
 enum { DRBD_STILL_OUTDATED = 2 }; /* An exit status of drbd_unfence_peer(). */
 
 /* Get the file of drbd_register(), with a NAME=VALUE on each line; NULL with errno. */
-const char *drbd_registration(const char *drbd_resource, struct arena *a);
+const char *drbd_registration_path(const char *drbd_resource, struct arena *a);
 
 #endif

@@ -43,7 +43,7 @@ static const char *refresh_view(struct handler *h)
 
 static const char *handler_init(struct handler *h)
 {
-    const char *path = drbd_registration(tool_variable("DRBD_RESOURCE"), &h->arena);
+    const char *path = drbd_registration_path(tool_variable("DRBD_RESOURCE"), &h->arena);
     const char *text = path != NULL ? file_read(path, &h->arena) : NULL;
 
     openlog(DRBD_LOG_NAME, LOG_PERROR, LOG_DAEMON);
@@ -294,14 +294,14 @@ static bool is_fenced(const struct handler *h, const char *node)
 /* The lock lasts until this process and its children have exited. */
 static bool lock_registration(struct handler *h, int how)
 {
-    const char *path = drbd_registration(tool_variable("DRBD_RESOURCE"), &h->arena);
+    const char *path = drbd_registration_path(tool_variable("DRBD_RESOURCE"), &h->arena);
     int fd = path != NULL ? open(path, O_RDONLY) : -1;
 
     return fd >= 0 && flock(fd, how) == 0;
 }
 
 /* Return whether another node may write. A peer that this node sees as UpToDate may lack that. */
-static bool has_rival(const struct handler *h)
+static bool other_node_may_write(const struct handler *h)
 {
     const char *peer;
 
@@ -333,14 +333,15 @@ static int unfence_peers(struct handler *h)
 
     read_state(h);
     for (unsigned i = 0; i < h->state.count; i++)
-        if (h->state.connections[i].is_primary && has_rival(h))
+        if (h->state.connections[i].is_primary && other_node_may_write(h))
             return 0; /* The primary unfences, and warns. */
     for (uint32_t at = 0; (peer = next_peer(h, &at)) != NULL;) {
         const struct attribute_change removal = {.if_value = outdated_value(h, peer)};
 
         if (!is_fenced(h, peer))
             continue;
-        if (!has_rival(h) && is_current(h, peer) && commit_outdated(h, peer, removal) == NULL)
+        if (!other_node_may_write(h) && is_current(h, peer) &&
+            commit_outdated(h, peer, removal) == NULL)
             log_to_syslog(LOG_NOTICE, arena_printf(&h->arena, "%s is up to date again", peer));
         else
             status = DRBD_STILL_OUTDATED;

@@ -1,0 +1,34 @@
+/* A child process that queries the cluster, and sends the results through a pipe. Calls block for
+ * seconds while a node hangs, and the keyboard must work meanwhile; a process, unlike a thread, can
+ * be killed at any point. A zeroed struct is a worker that does not run. */
+#ifndef HOLDFAST_CLIENTS_CLI_WATCH_QUERY_WORKER_H
+#define HOLDFAST_CLIENTS_CLI_WATCH_QUERY_WORKER_H
+
+#include <sys/types.h>
+
+#include "clients/cli/cli.h"
+#include "net/message.h"
+
+struct query_worker {
+    pid_t pid; /* 0: no child runs. */
+    int fd;    /* Readable when query_worker_read() has work. */
+    struct bytes received;
+    struct arena arena;
+    const struct value *latest; /* The newest message, in `arena`; NULL: none yet. */
+};
+
+/* Run `ask` in a child, with its own copy of `cli`, which must not be connected. Any earlier child
+ * is killed. `ask` sends with query_worker_send() on `fd`. Returns false if no process can be made.
+ */
+bool query_worker_start(struct query_worker *a, struct cli *cli,
+                        void (*ask)(struct cli *, int fd, const void *), const void *data);
+/* In the child: send `m`, and release it. */
+void query_worker_send(int fd, struct message *m);
+/* Read the pending messages. Returns whether `latest` has been replaced; the former one is then
+ * freed. If the child has exited, `pid` becomes 0. */
+bool query_worker_read(struct query_worker *a);
+/* Kill the child; `latest` stays valid. */
+void query_worker_stop(struct query_worker *a);
+void query_worker_release(struct query_worker *a);
+
+#endif

@@ -1,0 +1,448 @@
+/* The part of whatif.run that runs in a worker thread: it simulates the steps, and writes the
+ * answer. */
+#include <stdlib.h>
+
+#include "base/error.h"
+#include "base/format/reason.h"
+#include "base/memory.h"
+#include "groupmgr/early_check.h"
+#include "groupmgr/locks.h"
+#include "node/calls/whatif_private.h"
+#include "node/commands/build.h"
+#include "node/explain/settings_warnings.h"
+#include "node/explain/startable.h"
+#include "node/views/disk_verdict.h"
+#include "node/views/locks.h"
+#include "node/views/move_blockers.h"
+
+enum {
+    CHANGES_MAX = 4000, /* Changes in an answer of at most 4 MiB; more are only counted. */
+    CHANGES_BYTES_MAX = 2 << 20,
+    DISK_GUARDS_MAX = 100,
+};
+
+/* ------------------------------------------------------------- the simulation */
+
+static void on_change(const struct event *e, uint64_t after_ms, void *data)
+{
+    struct whatif *w = data;
+
+    /* Without quorum, still report the node failures: callers consider no changes harmless. */
+    if (!w->quorum && e->object != OBJECT_NODE)
+        return;
+    group_traces_add_event(&w->traces, w->view.cluster, e);
+    if (w->change_count >= CHANGES_MAX || w->changes.len > CHANGES_BYTES_MAX) {
+        w->dropped++;
+        return;
+    }
+    w->change_count++;
+    view_whatif_event(&w->view, e, after_ms, &w->to.sink);
+}
+
+static void on_baseline_change(const struct event *e, uint64_t after_ms, void *data)
+{
+    struct whatif *w = data;
+
+    (void)after_ms;
+    group_traces_add_event(&w->traces, w->view.cluster, e);
+}
+
+static uint32_t check_like_real_call(struct cluster *c, const struct command *cmd,
+                                     struct reply *ret)
+{
+    uint32_t code = startable_check(c, cmd, ret);
+
+    return code != 0 ? code : cluster_early_check(c, cmd, ret);
+}
+
+/* Record which groups of `n` wait for fencing. Once the fence devices have answered, none does. */
+static void record_fencing_needs(struct whatif *w, const struct node *n)
+{
+    const struct cluster *c = w->view.cluster;
+    bool is_required = n->fencing_required != 0 || cluster_settings(c)->fencing_required != 0;
+
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;) {
+        struct group_trace *t = g->owner == n->id ? group_traces_find(&w->traces, g->id) : NULL;
+
+        if (t != NULL)
+            t->needs_fencing = is_required || g->fencing_resource != 0;
+    }
+}
+
+/* Add the warnings that the real call would give after the earlier steps. */
+static void on_applied(const struct command *cmd, const struct reply *reply, void *data)
+{
+    struct whatif *w = data;
+    char **warning = &w->built[cmd - w->first_command].warning;
+    struct building b = {.warning = *warning};
+    const char *settings_warning = NULL;
+    bool succeeds = change_succeeds(reply->code);
+
+    if (succeeds && cmd->kind == COMMAND_NODE_DOWN)
+        record_fencing_needs(w, cluster_node(w->view.cluster, cmd->node_down.node));
+    if (succeeds && (cmd->kind == COMMAND_RESOURCE_CREATE || cmd->kind == COMMAND_RESOURCE_SET))
+        settings_warning = settings_warning_of_settings(w->view.cluster, cmd, &b.arena);
+    if (succeeds && cmd->kind == COMMAND_RESOURCE_RESTART && cmd->name != NULL)
+        settings_warning = settings_warning_of_restart(w->view.cluster, cmd->name, &b.arena);
+    if (settings_warning != NULL)
+        build_warn(&b, settings_warning);
+    char *whole = succeeds && b.warning != NULL ? xstrdup(b.warning) : NULL;
+    free(*warning);
+    *warning = whole;
+    arena_release(&b.arena);
+}
+
+/* ------------------------------------------------------------------ the answer */
+
+/* Record the locks before the steps: they may have expired when the replies are written. */
+static void record_locks(struct whatif *w, struct arena *a)
+{
+    struct recorded_lock **end = &w->locks;
+
+    for (const struct group *g = NULL; (g = cluster_next_group(w->view.cluster, g)) != NULL;) {
+        for (unsigned i = 0; i < g->resource_count; i++) {
+            const char *text = resource_lock_text(g->resources[i], a);
+
+            if (text == NULL)
+                continue;
+            *end = arena_alloc(a, sizeof **end);
+            **end = (struct recorded_lock){.resource = arena_printf(a, "%s", g->resources[i]->name),
+                                           .text = text};
+            end = &(*end)->next;
+        }
+    }
+}
+
+static const char *lock_explanation(const struct whatif *w, const struct reply *reply,
+                                    struct arena *a)
+{
+    if (reply->code != ERROR_CLUSTER_RESOURCE_LOCKED_STATUS)
+        return NULL;
+    for (const struct recorded_lock *l = w->locks; l != NULL; l = l->next)
+        if (strcmp(l->resource, reply->detail) == 0)
+            return arena_printf(a, "resource %s", l->text);
+    return refusal_lock_text(w->view.cluster, reply, a);
+}
+
+static void write_replies(const struct whatif *w, const struct reply *replies, unsigned count,
+                          struct sink *s)
+{
+    const struct cluster *c = w->view.cluster;
+    struct arena a = {0};
+
+    sink_kv_array(s, "replies", count);
+    for (unsigned i = 0; i < count; i++) {
+        const struct reason reason = reason_of_error(replies[i].code, replies[i].detail);
+        const char *blockers = move_blocker_for_refusal(c, &replies[i], &a);
+        const char *explanation = lock_explanation(w, &replies[i], &a);
+
+        sink_map_begin(s);
+        if (explanation != NULL)
+            sink_kv_str(s, "explanation", explanation);
+        if (w->built[i].warning != NULL)
+            sink_kv_str(s, "warning", w->built[i].warning);
+        sink_kv_uint(s, "code", replies[i].code);
+        sink_kv_str(s, "name", error_name(replies[i].code));
+        sink_kv_str(s, "message", blockers != NULL ? blockers : error_text(replies[i].code));
+        sink_kv_str(s, "detail", replies[i].detail);
+        reason_write(&reason, s);
+        sink_end(s);
+    }
+    arena_release(&a);
+}
+
+/* Get why a drain has left `g` on its node; NULL: it has not. A lock that kept the group there may
+ * have expired later in the dry run. */
+static const char *why_drain_left_group(const struct whatif *w, const struct group *g,
+                                        struct arena *a)
+{
+    const struct cluster *c = w->view.cluster;
+    const char *blocker = move_blocker_after_drain(c, g, a);
+
+    if (blocker == NULL || g->drain_failed || !drain_heeds_locks(cluster_node(c, g->owner)))
+        return blocker;
+    for (const struct recorded_lock *l = w->locks; l != NULL; l = l->next) {
+        const struct resource *r = cluster_resource_by_name(c, l->resource);
+
+        if (r != NULL && r->group == g)
+            return l->text;
+    }
+    return blocker;
+}
+
+/* `b` NULL: a step has created the group. */
+static void write_group(const struct whatif *w, const struct group *g, const struct group_trace *b,
+                        struct sink *s)
+{
+    const struct cluster *c = w->view.cluster;
+    const struct node *was = b != NULL ? cluster_node(c, b->owner) : NULL;
+    const struct node *is = w->quorum ? cluster_node(c, g->owner) : NULL;
+    const struct node_loss *loss =
+        b != NULL ? prediction_find_loss(&w->prediction, b->owner) : NULL;
+    struct arena a = {0};
+
+    sink_map(s, 15);
+    sink_kv_str(s, "name", g->name);
+    sink_kv_str(s, "owner_before", was != NULL ? was->name : NULL);
+    sink_kv_str(s, "state_before", b != NULL ? group_state_name(b->state) : NULL);
+    sink_kv_str(s, "owner", is != NULL ? is->name : NULL);
+    sink_kv_str(s, "state", group_state_name(w->quorum ? g->state : GROUP_OFFLINE));
+    sink_kv_bool(s, "may_still_run", view_group_may_still_run(&w->view, g));
+    sink_kv_bool(s, "after_fencing",
+                 loss != NULL && loss->step == FENCING_STEP_DEVICE && is != was);
+    sink_kv_bool(s, "needs_fencing", loss != NULL && b->needs_fencing);
+    sink_kv_str(s, "persistent", g->persistent_online ? "Online" : "Offline");
+    sink_kv_str(s, "cause", w->quorum ? cause_name(g->why.cause) : "no-quorum");
+    sink_kv_str(s, "wait", w->quorum && g->operation.queued ? cause_name(g->operation.wait) : NULL);
+    sink_kv_str(s, "stays", w->quorum ? why_drain_left_group(w, g, &a) : NULL);
+    sink_kv_bool(s, "anyway", w->quorum && b != NULL && b->changes == b->changes_alone);
+    sink_kv_bool(s, "spare", g->spare != CAUSE_NONE);
+    sink_kv_bool(s, "ends_maintenance", b != NULL && b->ends_maintenance);
+    arena_release(&a);
+}
+
+/* Without a majority, all groups stop that run or would have been started. */
+static bool group_is_affected(const struct whatif *w, const struct group *g)
+{
+    const struct group_trace *b = group_traces_find(&w->traces, g->id);
+
+    return b == NULL || b->changes != 0 ||
+           (!w->quorum && (b->state != GROUP_OFFLINE || g->state != GROUP_OFFLINE));
+}
+
+static void write_groups(const struct whatif *w, struct sink *s)
+{
+    sink_kv_array_begin(s, "groups");
+    for (const struct group *g = NULL; (g = cluster_next_group(w->view.cluster, g)) != NULL;)
+        if (group_is_affected(w, g))
+            write_group(w, g, group_traces_find(&w->traces, g->id), s);
+    sink_end(s);
+}
+
+/* Record the guards of the disks that run on `n`, before a step takes it down. */
+static void record_disk_guards_on(struct whatif *w, const struct node *n)
+{
+    const struct cluster *c = w->view.cluster;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &w->disk_guards);
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;) {
+        for (unsigned i = 0; g->owner == n->id && i < g->resource_count; i++) {
+            const struct resource *r = g->resources[i];
+
+            if (r->state == RESOURCE_OFFLINE || w->disk_guard_count == DISK_GUARDS_MAX ||
+                !disk_verdict_applies(r))
+                continue;
+            view_disk_guard(c, NULL, r, n, &m.sink);
+            w->disk_guard_count++;
+        }
+    }
+}
+
+static void record_disk_guards(struct whatif *w)
+{
+    unsigned position = 0;
+
+    for (const struct node *n = NULL; (n = cluster_next_node(w->view.cluster, n)) != NULL;)
+        if (w->quorum && (w->down >> position++ & 1) != 0)
+            record_disk_guards_on(w, n);
+}
+
+static void write_fencing(const struct whatif *w, struct sink *s)
+{
+    const struct prediction *p = &w->prediction;
+    struct arena a = {0};
+
+    sink_kv_array_begin(s, "fencing");
+    for (unsigned i = 0; i < p->loss_count; i++) {
+        const char *text = prediction_fencing_text(w->view.cluster, &p->losses[i], &a);
+
+        if (text == NULL)
+            continue;
+        sink_map(s, 3);
+        sink_kv_str(s, "node", cluster_node_name(w->view.cluster, p->losses[i].node));
+        sink_kv_str(s, "by", fencing_step_name(p->losses[i].step));
+        sink_kv_str(s, "text", text);
+    }
+    sink_end(s);
+    arena_release(&a);
+}
+
+/* Write the pair `key`, with an array of the `count` encoded values in `items`. */
+static void write_encoded_array(struct msgpack_sink *m, const char *key, const struct bytes *items,
+                                uint32_t count)
+{
+    struct bytes array = BYTES_INIT;
+    struct msgpack_sink header;
+
+    msgpack_sink_init(&header, &array);
+    sink_array(&header.sink, count);
+    bytes_append(&array, items->data, items->len);
+    sink_str(&m->sink, key);
+    msgpack_sink_encoded(m, array.data, array.len);
+    bytes_release(&array);
+}
+
+static void write_answer(struct whatif *w, const struct rehearsal_result *result,
+                         const struct reply *replies, unsigned count, uint64_t index,
+                         uint64_t began_ms)
+{
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &w->answer);
+    sink_map_begin(&m.sink);
+    if (w->witness_moves)
+        sink_kv_bool(&m.sink, "witness_moves", true);
+    sink_kv_uint(&m.sink, "index", index);
+    sink_kv_uint(&m.sink, "began_ms", began_ms);
+    sink_kv_uint(&m.sink, "horizon_ms", w->horizon_ms);
+    sink_kv_str(&m.sink, "end", w->quorum ? rehearsal_end_name(result->end) : "no-quorum");
+    sink_kv_uint(&m.sink, "after_ms", w->quorum ? result->after_ms : 0);
+    sink_str(&m.sink, "next_ms");
+    if (result->next_ms == UINT64_MAX || !w->quorum)
+        sink_nil(&m.sink);
+    else
+        sink_uint(&m.sink, result->next_ms);
+    sink_kv_bool(&m.sink, "quorum", w->quorum);
+    sink_kv_bool(&m.sink, "outdated", w->outdated);
+    write_replies(w, replies, count, &m.sink);
+    write_groups(w, &m.sink);
+    write_fencing(w, &m.sink);
+    write_encoded_array(&m, "disk_guards", &w->disk_guards, w->disk_guard_count);
+    sink_kv_uint(&m.sink, "dropped", w->dropped);
+    write_encoded_array(&m, "changes", &w->changes, w->change_count);
+    sink_end(&m.sink);
+}
+
+/* -------------------------------------------------------------------- the steps */
+
+/* The steps of a dry run, and the replies to them. */
+struct script {
+    const struct value *list;
+    struct command *commands; /* Not filled in for a wait. */
+    struct reply *replies;
+};
+
+static bool step_is_wait(const struct script *s, unsigned i)
+{
+    return s->list->items[i].type == VALUE_NIL;
+}
+
+static uint32_t script_read(const struct whatif *w, struct arena *a, struct script *s)
+{
+    uint32_t code = msgpack_read(w->commands.data, w->commands.len, a, &s->list);
+
+    if (code != 0)
+        return code;
+    s->commands = arena_alloc(a, (s->list->len + 1) * sizeof *s->commands);
+    s->replies = arena_alloc(a, (s->list->len + 1) * sizeof *s->replies);
+    for (unsigned i = 0; code == 0 && i < s->list->len; i++)
+        code = step_is_wait(s, i) ? 0 : command_read(&s->list->items[i], a, &s->commands[i]);
+    return code;
+}
+
+static struct prediction prediction_of(const struct whatif *w, const struct cluster *copy,
+                                       struct rehearsal how)
+{
+    how.commands_max = REHEARSAL_COMMANDS_MAX;
+    return (struct prediction){.how = how,
+                               .lacks = w->down != 0 ? lacks_with_refusals(&w->lacks, copy)
+                                                     : (struct lacks){0},
+                               .has_no_quorum = !w->quorum};
+}
+
+/* At each wait step, all pending starts and stops complete. Time passes only after the last
+ * step. */
+static struct rehearsal_result script_simulate(struct whatif *w, struct cluster *copy,
+                                               const struct script *s)
+{
+    struct prediction *p = &w->prediction;
+    unsigned first = 0;
+
+    *p = prediction_of(
+        w, copy,
+        (struct rehearsal){
+            .changed = on_change, .check = check_like_real_call, .applied = on_applied, .data = w});
+    w->first_command = s->commands;
+    for (unsigned i = 0; i < s->list->len; i++) {
+        if (!step_is_wait(s, i))
+            continue;
+        prediction_simulate(p, copy, s->commands + first, i - first, s->replies + first);
+        first = i + 1;
+    }
+    p->how.horizon_ms = w->horizon_ms;
+    return prediction_simulate(p, copy, s->commands + first, s->list->len - first,
+                               s->replies + first);
+}
+
+static bool changes_without_steps(const struct cluster *c, uint64_t horizon_ms)
+{
+    const struct group *g = NULL;
+
+    while ((g = cluster_next_group(c, g)) != NULL)
+        if (g->state == GROUP_PENDING || g->state == GROUP_FAILED || g->ending_ms != 0)
+            return true;
+    return cluster_next_deadline(c) <= cluster_now_ms(c) + horizon_ms;
+}
+
+/* Find what happens to the groups without any step: a restart that is due, for example. */
+static void simulate_baseline(struct whatif *w, struct cluster *copy)
+{
+    struct prediction p = prediction_of(
+        w, copy,
+        (struct rehearsal){.horizon_ms = w->horizon_ms, .changed = on_baseline_change, .data = w});
+
+    w->view.cluster = copy;
+    prediction_simulate(&p, copy, NULL, 0, NULL);
+    prediction_release(&p);
+    for (struct group_trace *t = w->traces.all; t < w->traces.all + w->traces.count; t++) {
+        t->changes_alone = t->changes;
+        t->changes = 0;
+        t->ends_maintenance = false;
+    }
+}
+
+/* Get a copy of the state to run the steps on, and start the group traces. */
+static struct cluster *read_state(struct whatif *w)
+{
+    struct arena a = {0};
+    struct cluster *copy = NULL;
+    const struct value *v = state_copy_decode(&w->state, &a);
+
+    if (v == NULL || cluster_read(v, &copy) != 0)
+        copy = NULL;
+    else
+        group_traces_init(&w->traces, copy);
+    if (copy != NULL && changes_without_steps(copy, w->horizon_ms)) {
+        simulate_baseline(w, copy);
+        cluster_free(copy);
+        if (cluster_read(v, &copy) != 0)
+            copy = NULL;
+    }
+    arena_release(&a);
+    state_copy_release(&w->state);
+    return copy;
+}
+
+void whatif_simulate(uv_work_t *work)
+{
+    struct whatif *w = work->data;
+    struct arena a = {0};
+    struct script script;
+    struct cluster *copy = read_state(w);
+
+    if (copy == NULL || script_read(w, &a, &script) != 0) {
+        w->code = ERROR_INVALID_DATA;
+    } else {
+        uint64_t index = cluster_index(copy), began_ms = cluster_now_ms(copy);
+
+        w->view.cluster = copy;
+        record_disk_guards(w);
+        record_locks(w, &a);
+        msgpack_sink_init(&w->to, &w->changes);
+        struct rehearsal_result result = script_simulate(w, copy, &script);
+        write_answer(w, &result, script.replies, script.list->len, index, began_ms);
+    }
+    arena_release(&a);
+    cluster_free(copy);
+}

@@ -1,0 +1,176 @@
+/* How other parts work while the log rests:
+ * - `until_ms`: Nodes add the elapsed time. The state machine refuses an estimate that is too
+ *   far ahead.
+ * - Reads of the status, groups, resources and registry: A majority confirms the leader's term,
+ *   without an entry. Witnesses do not count.
+ * - Other reads, such as `node.list` and `why.get`: They wake the log.
+ * - Corrupt replicas: Each node goes on rehashing, and wakes the log if its digest changes.
+ * - Hanging, frozen or failed disks: A probe that only reads runs every 2 s, and wakes the log. */
+#include "node/lease/idle_log.h"
+
+#include "base/clock.h"
+#include "base/invariant.h"
+#include "consensus/idle.h"
+#include "groupmgr/state/level.h"
+#include "node/lease/pulse_private.h"
+
+enum {
+    QUIET_MS = 1000, /* A rest begins after this idle time plus the longest lease. */
+    NEAR_PULSES = 2, /* A rest ends this many pulses before a deadline. */
+    JUMP_MS = 500,
+    CHECK_MS = 200, /* Least time between two checks of the replica. */
+};
+
+/* ------------------------------------------------------------------- as leader */
+
+/* Get until when a majority has followed and all nodes were healthy; 0: some node is not. */
+static uint64_t healthy_until_ms(struct pulse *p, uint64_t now)
+{
+    uint64_t until_ms = consensus_progress_ms(p->consensus);
+
+    for (const struct node *n = NULL; (n = cluster_next_node(pulse_state(p), n)) != NULL;) {
+        if (n->state == NODE_DOWN)
+            continue;
+        const struct member *m = pulse_member(p, n->id);
+        if (m == NULL || !lag_is_healthy(&m->lag_tracker, n, now))
+            return 0;
+        if (n->id != p->self && m->answered_ms + p->config.config->timing.lease_ms / 2 < now)
+            return 0; /* Only its datagrams arrive. */
+        if (m->lag_tracker.at_ms < until_ms)
+            until_ms = m->lag_tracker.at_ms;
+    }
+    return until_ms;
+}
+
+static bool has_work(const struct pulse *p)
+{
+    uint64_t near_ms = (uint64_t)NEAR_PULSES * p->config.config->timing.pulse_ms;
+
+    return p->gathered_count > 0 || p->phase != PULSE_MEMBER ||
+           !consensus_is_settled(p->consensus) ||
+           cluster_next_deadline(pulse_state(p)) <= clock_wall_ms() + near_ms ||
+           !replica_is_agreed(p->config.replica);
+}
+
+/* Return whether the present rest must end although all nodes are healthy. */
+static bool must_wake_log(const struct pulse *p, uint64_t now)
+{
+    const struct rest *r = &p->rest;
+    uint64_t wall_ms = clock_wall_ms(), expected_ms = now + r->wall_offset_ms;
+
+    return wall_ms > expected_ms + JUMP_MS || wall_ms + JUMP_MS < expected_ms ||
+           now - r->idle_ms > pulse_lease_ms(p) / 2 || /* This process was frozen. */
+           now - r->active_ms > REST_MS_MAX ||
+           r->configuration != consensus_configuration(p->consensus) ||
+           !(p->tick_under_way || replica_rests(p->config.replica));
+}
+
+enum rest_step idle_log_next_step(struct pulse *p)
+{
+    struct rest *r = &p->rest;
+
+    if (cluster_level(pulse_state(p)) < REST_LEVEL)
+        return REST_AWAKE;
+    uint64_t now = clock_boot_ms(), well_ms = healthy_until_ms(p, now);
+    uint64_t lease_ms = pulse_longest_lease_ms(p);
+    if (well_ms == 0 || well_ms + lease_ms / 2 < now || has_work(p) ||
+        consensus_writing_ms(p->consensus) > lease_ms / 2 ||
+        (r->awake_term == 0 && must_wake_log(p, now))) {
+        r->active_ms = now;
+        return REST_AWAKE;
+    }
+    r->idle_ms = now;
+    if (r->awake_term != 0)
+        return now - r->active_ms >= QUIET_MS + lease_ms ? REST_BEGINS : REST_AWAKE;
+    replica_confirm_rest(p->config.replica, well_ms);
+    return REST_GOES_ON;
+}
+
+void idle_log_on_pulse(struct pulse *p, struct command *cmd)
+{
+    uint64_t now = clock_boot_ms(), term = consensus_term(p->consensus);
+    struct rest *r = &p->rest;
+
+    if (r->led_term != term) {
+        r->led_term = term;
+        r->commit_ms = pulse_lease_ms(p) / 2; /* Until it is known, disks may be slow. */
+        for (unsigned i = 0; i <= NODES_MAX; i++)
+            lag_reset(&p->members[i].lag_tracker);
+    }
+    /* A pulse that is still under way shows that most disks wait, so no single node is behind. */
+    if (p->tick_under_way && now - r->pulsed_ms > r->commit_ms)
+        r->commit_ms = now - r->pulsed_ms;
+    if (r->awake_term != term || p->gathered_count > 0)
+        r->active_ms = now;
+    r->awake_term = cmd->pulse.rests ? 0 : term;
+    r->pulsed_ms = now;
+    r->wall_offset_ms = clock_wall_ms() - now;
+    r->configuration = consensus_configuration(p->consensus);
+    cmd->pulse.rest_from_ms = replica_rest(p->config.replica).from_ms;
+    cmd->pulse.rest_ms = replica_rest(p->config.replica).ms;
+}
+
+void idle_log_wake_for_proposal(void *data)
+{
+    struct pulse *p = data;
+
+    if (p->is_pulsing || p->closing || !consensus_is_leader(p->consensus) ||
+        cluster_level(pulse_state(p)) < REST_LEVEL)
+        return;
+    /* Slow disks make pulses rare, too. A NODE_UP would take that for a cold start. */
+    if (p->rest.awake_term != consensus_term(p->consensus) ||
+        (p->tick_under_way && clock_boot_ms() - p->rest.pulsed_ms > pulse_lease_ms(p) / 2))
+        lead_propose_pulse_now(p);
+    INVARIANT(p->rest.awake_term == consensus_term(p->consensus) ||
+              consensus_is_handing_over(p->consensus));
+}
+
+/* --------------------------------------------------------------- on every node */
+
+void idle_log_on_command(struct pulse *p, const struct command *cmd)
+{
+    struct rest *r = &p->rest;
+
+    if (r->seen.from_ms != 0)
+        r->unreported = r->seen;
+    if (cmd->kind != COMMAND_PULSE)
+        r->active_ms = clock_boot_ms();
+    else if (cmd->pulse.rest_from_ms == r->unreported.from_ms)
+        r->unreported.ms = 0;
+    r->seen = replica_rest(p->config.replica);
+    if (r->seen.from_ms != 0)
+        r->seen_term = consensus_term(p->consensus);
+}
+
+/* A leader that has just started does not know how long the log had rested before the outage. */
+static void report_idle_time(struct pulse *p)
+{
+    struct replica_rest *unreported = &p->rest.unreported;
+    struct command cmd = {
+        .kind = COMMAND_PULSE,
+        .pulse = {.rest_from_ms = unreported->from_ms, .rest_ms = unreported->ms}};
+
+    unreported->ms = 0;
+    pulse_propose(p, &cmd, DOWN_TIMEOUT_MS, pulse_ignore_reply);
+}
+
+void idle_log_tick(struct pulse *p)
+{
+    struct replica *replica = p->config.replica;
+    uint64_t now = clock_boot_ms();
+    struct rest *r = &p->rest;
+
+    if (r->unreported.ms != 0)
+        report_idle_time(p);
+    if (!replica_rests(replica))
+        return;
+    /* The leader that began the rest would end it if anything were wrong. */
+    if (!consensus_is_leader(p->consensus) && consensus_term(p->consensus) == r->seen_term)
+        replica_confirm_rest(replica, consensus_idle_ms(p->consensus));
+    r->seen = replica_rest(replica);
+    if (now - r->checked_ms < CHECK_MS)
+        return;
+    r->checked_ms = now;
+    if (!replica_check_at_rest(replica) || consensus_needs_entry(p->consensus))
+        relay_wake(p->config.relay);
+}

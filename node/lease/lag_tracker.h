@@ -1,0 +1,65 @@
+/* Decides whether a node lags too far behind the Raft log to keep its lease.
+ *
+ * The rule: a node keeps its lease while it follows the log, or nothing is outstanding between it
+ * and the cluster. Something is outstanding if the state has work for the node
+ * (groupmgr/liveness/log_lag.h), or if the node has an unreported outcome (`owes`): it cannot show
+ * that the cluster knows what its monitor knows, because it has not joined yet, or an outcome has
+ * not been accepted. The dead port of a running address counts as an outcome, as do the beginning
+ * and the end of a timer's run. Such a node must show its position over its connection to the
+ * leader, since its reports take that way, and datagrams may pass where they do not.
+ *
+ * The leader measures the lag. The node cannot be left to do that: it may have no connection, each
+ * new daemon would begin at zero, and it does not know whether all disks are as slow as its own.
+ *
+ * Invariant: a node that renews its lease and shows no progress is behind after one lease and three
+ * commits. Each of its renewals adds to its lag, and only a position that it shows or a new leader
+ * resets the lag. The rule only withholds leases, so an error in it cannot cause an overlap. Pure;
+ * times are boot times. */
+#ifndef HOLDFAST_NODE_LEASE_LAG_TRACKER_H
+#define HOLDFAST_NODE_LEASE_LAG_TRACKER_H
+
+#include "groupmgr/groupmgr.h"
+
+/* Get for how long a log may lag: a lease, unless that is shorter than a disk's usual hiccups. */
+static inline uint32_t lag_limit_ms(uint32_t lease_ms)
+{
+    enum { PATIENCE_MS_MIN = 800 };
+
+    return lease_ms > PATIENCE_MS_MIN ? lease_ms : PATIENCE_MS_MIN;
+}
+
+/* The progress that a node reports with each renewal. */
+struct node_progress {
+    uint64_t position; /* Entries that it has applied. */
+    bool owes;
+};
+
+/* Return whether a renewal of `n` may be granted, directly or through the log. */
+static inline bool lag_allows_renewal(const struct node *n, struct node_progress e)
+{
+    return n->log == LOG_CURRENT || !e.owes;
+}
+
+struct lag_tracker {
+    struct renewal last; /* The node's newest direct renewal. */
+    uint64_t at_ms;      /* When it came. */
+    uint64_t awaited;    /* A position that is applied here, and awaited of the node; 0: none. */
+    uint64_t lag_ms;     /* For how long the node has renewed without reaching it. */
+    bool has_followed;   /* It has reached such a position since lag_reset(). */
+};
+
+/* A direct renewal `r` of `n` has come. This node has applied `own`. */
+void lag_on_renewal(struct lag_tracker *h, const struct node *n, const struct renewal *r,
+                    struct node_progress e, uint64_t own, uint64_t now_ms);
+/* The node has shown `position` to this leader over its connection. */
+void lag_on_position(struct lag_tracker *h, uint64_t position, uint64_t own);
+/* Forget the lag, since this node has begun to lead. */
+void lag_reset(struct lag_tracker *h);
+/* Return whether the present incarnation of `n` has renewed within half of its lease. */
+bool lag_has_recent_renewal(const struct lag_tracker *h, const struct node *n, uint64_t now_ms);
+/* Get RENEWAL_BEHIND and RENEWAL_LOW for `n`. A majority takes `commit_ms` to store an entry. */
+uint32_t lag_renewal_flags(const struct lag_tracker *h, const struct node *n, uint64_t commit_ms);
+/* Return whether `n` renews its lease, follows the log, and has no new flags for the state. */
+bool lag_is_healthy(const struct lag_tracker *h, const struct node *n, uint64_t now_ms);
+
+#endif

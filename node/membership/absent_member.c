@@ -1,0 +1,85 @@
+#include "node/membership/absent_member.h"
+
+#include <string.h>
+
+#include "base/text.h"
+#include "consensus/consensus.h"
+#include "groupmgr/groupmgr.h"
+#include "node/config/config.h"
+
+bool initial_member_is_absent(const struct cluster *c, uint32_t id)
+{
+    return cluster_node(c, id) == NULL && !cluster_departed(c, id, NULL);
+}
+
+/* Get the name of initial member `id`; NULL if `peers` no longer has the initial members' names. A
+ * peer's `id` may be that of a later namesake, and its address may have been edited. */
+static const char *configured_name_by_id(const struct config *file, uint32_t id)
+{
+    for (const struct config_peer *p = file->peers; p < file->peers + file->peer_count; p++)
+        if ((p->founder_id != 0 ? p->founder_id : p->id) == id)
+            return p->name;
+    return NULL;
+}
+
+/* Get the name that `peers` gives `address`. That is a guess, so no node is evicted by it unless an
+ * operator asks. */
+static const char *configured_name_by_address(const struct config *file, const char *address)
+{
+    for (unsigned i = 0; i < file->peer_count; i++)
+        if (strcmp(file->peers[i].address, address) == 0)
+            return file->peers[i].name;
+    return NULL;
+}
+
+uint32_t absent_member_find(const struct cluster *c, const struct consensus *raft,
+                            const struct config *file, const char *text)
+{
+    struct consensus_server s;
+
+    for (unsigned i = 0; consensus_server_at(raft, i, &s); i++) {
+        const char *name = configured_name_by_id(file, s.id);
+
+        if (name == NULL)
+            name = configured_name_by_address(file, s.address);
+        if (initial_member_is_absent(c, s.id) &&
+            (strcmp(s.address, text) == 0 || (name != NULL && name_equal(name, text))))
+            return s.id;
+    }
+    return 0;
+}
+
+bool initial_address_is_taken(const struct cluster *c, const struct consensus *raft,
+                              const char *address)
+{
+    for (const struct node *n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
+        if (strcmp(n->address, address) == 0 && !cluster_is_vacant(c, n->id) &&
+            consensus_address(raft, n->id) == NULL)
+            return true;
+    return false;
+}
+
+static bool is_superseded(const struct cluster *c, const struct consensus *raft,
+                          const char *address, const char *name)
+{
+    return (name != NULL && cluster_node_by_name(c, name) != NULL) ||
+           initial_address_is_taken(c, raft, address);
+}
+
+uint32_t absent_member_superseded(const struct cluster *c, const struct consensus *raft,
+                                  const struct config *file)
+{
+    uint32_t self = config_self(file)->id;
+    struct consensus_server s;
+
+    for (unsigned i = 0; consensus_server_at(raft, i, &s); i++)
+        if (s.id != self && initial_member_is_absent(c, s.id) &&
+            is_superseded(c, raft, s.address, configured_name_by_id(file, s.id)))
+            return s.id;
+    for (const struct node_keys *k = cluster_next_node_keys(c, NULL); k != NULL;
+         k = cluster_next_node_keys(c, k))
+        if (consensus_is_leader(raft) && initial_member_is_absent(c, k->node) &&
+            consensus_address(raft, k->node) == NULL)
+            return k->node;
+    return 0;
+}

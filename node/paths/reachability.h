@@ -1,0 +1,36 @@
+/* Decides which interfaces of this node are Unreachable, from the probes of its paths.
+ *
+ * If no other node answers over an interface, its node reports the interface as isolated. The other
+ * nodes ignore an interface that is isolated or has no link; they wait longer, so that this report
+ * comes first. A finding counts once it has lasted for seconds. The end of an isolation counts at
+ * once, since the node's groups are about to leave (groupmgr/rules/placement/dead_port.h). Pure. */
+#ifndef HOLDFAST_NODE_PATHS_REACHABILITY_H
+#define HOLDFAST_NODE_PATHS_REACHABILITY_H
+
+#include "groupmgr/groupmgr.h"
+#include "node/paths/route.h"
+
+enum { REACH_HOLD_MS = 3000, REACH_PARTIAL_HOLD_MS = 7000 };
+
+/* The findings about each interface of this node. All zero at first. */
+struct reach_findings {
+    struct reach_finding {
+        uint64_t interface;
+        uint32_t unreached; /* These two as in struct interface_facts. */
+        bool is_isolated;
+        bool has_lasted;
+        uint64_t since_ms;
+    } items[NODE_INTERFACES_MAX];
+};
+
+typedef enum path_verdict (*reach_verdict_of)(const struct net_interface *to, const void *data);
+
+/* Update the findings. Call this about once a second. */
+void reachability_update(struct reach_findings *r, const struct cluster *c, const struct node *self,
+                         uint64_t now_ms, reach_verdict_of verdict_of, const void *data);
+/* Complete the facts that `self` is to report: with a finding that has lasted, or else as they are
+ * in the state. Without `is_probed`, nothing is Unreachable. */
+void reachability_fill_facts(const struct reach_findings *r, const struct node *self,
+                             bool is_probed, struct interface_facts *facts);
+
+#endif

@@ -1,0 +1,275 @@
+#include "node/server/permissions.h"
+
+#include <stdio.h>
+
+#include "base/error.h"
+#include "base/format/reason.h"
+#include "consensus/consensus.h"
+#include "net/tls/check_own_certificate.h"
+#include "node/identity/keyring.h"
+#include "node/relay/relay.h"
+#include "node/replica/replica.h"
+#include "node/server/connection.h"
+#include "node/server/server.h"
+
+static const struct cluster *state_of(const struct api *a)
+{
+    return replica_cluster(a->config.replica);
+}
+
+bool api_is_secured(const struct api *a)
+{
+    return keyring_is_secured(a->config.keyring) ||
+           (cluster_is_secured(state_of(a)) && !keyring_is_ahead(a->config.keyring, state_of(a)));
+}
+
+/* Return whether the permissions in this node's state may be out of date by more than the usual
+ * replication lag. In an open cluster any open state will do, since all callers may read
+ * everything. */
+static bool permissions_are_uncertain(const struct api *a)
+{
+    if (!api_is_secured(a))
+        return cluster_is_secured(state_of(a));
+    return !cluster_is_secured(state_of(a)) || !relay_has_caught_up(a->config.relay) ||
+           keyring_is_ahead(a->config.keyring, state_of(a));
+}
+
+/* Return whether an entry of the access list could match `who`. */
+static bool has_identity(const struct author *who)
+{
+    return who->address == NULL || !key_id_is_none(&who->key) || author_is_web_user(who);
+}
+
+/* Return whether this node cannot know what `who` may do. An open cluster's state may be empty
+ * after a start without a majority, and must not call a good token unknown. */
+static bool access_is_unknown(const struct api *a, const struct author *who)
+{
+    if (author_bypasses_access_list(who))
+        return false;
+    return permissions_are_uncertain(a) ||
+           (who->kind == AUTHOR_TOKEN && consensus_leader(a->consensus) == 0 &&
+            !relay_has_caught_up(a->config.relay) &&
+            cluster_access(state_of(a), who) == ACCESS_NONE);
+}
+
+static uint32_t refuse_with(uint32_t code, const char *why, char fault[PARAMS_FAULT_BYTES])
+{
+    snprintf(fault, PARAMS_FAULT_BYTES, "%s", why);
+    return code;
+}
+
+uint32_t permission_check_access(const struct api *a, const struct author *who, enum access needed,
+                                 char fault[PARAMS_FAULT_BYTES])
+{
+    if (who->kind == AUTHOR_ROOT)
+        return 0;
+    if (!access_is_unknown(a, who)) {
+        if (cluster_access(state_of(a), who) >= needed)
+            return 0;
+        return refuse_with(ERROR_ACCESS_DENIED, author_refusal(state_of(a), who, needed).text,
+                           fault);
+    }
+    if (!has_identity(who) && api_is_secured(a))
+        return refuse_with(ERROR_ACCESS_DENIED, author_refusal(state_of(a), who, needed).text,
+                           fault);
+    return refuse_with(
+        ERROR_NOT_READY,
+        "this node has not caught up with the cluster, so it cannot check permissions: "
+        "ask another node, or this one as root on its own machine",
+        fault);
+}
+
+bool permissions_may_be_stale(const struct api *a, const struct author *who)
+{
+    if (author_bypasses_access_list(who) || !has_identity(who) ||
+        consensus_leader(a->consensus) == 0)
+        return false;
+    if (permissions_are_uncertain(a))
+        return true;
+    return !consensus_is_leader(a->consensus) && cluster_level(state_of(a)) >= ACCESS_LEVEL;
+}
+
+struct author request_author(const struct request *r)
+{
+    const struct api *a = r->api;
+    /* Only a committed entry of ACCESS_LEVEL can have put the keyring ahead. */
+    bool has_authors = cluster_level(state_of(a)) >= ACCESS_LEVEL || api_is_secured(a) ||
+                       keyring_is_ahead(a->config.keyring, state_of(a));
+    struct author who = has_authors ? r->caller->author : (struct author){0};
+
+    who.operates = author_is_web_user(&who) && r->method->right == RIGHT_OPERATE;
+    return who;
+}
+
+/* Authorize a call that needs more than reading. Keep the message for local users of an open
+ * cluster, who mostly need sudo: scripts and people know it. */
+static uint32_t check_write_access(const struct request *r, char fault[PARAMS_FAULT_BYTES])
+{
+    const struct author *who = &r->caller->author;
+    enum access needed = r->method->right == RIGHT_OPERATE ? ACCESS_OPERATE : ACCESS_FULL;
+
+    if (who->kind == AUTHOR_WEB && r->method->command == COMMAND_REGISTRY_WRITE)
+        return 0;
+    bool is_denied = service_may_call(r->method) && author_is_denied(state_of(r->api), who);
+    if (service_caller_resource(r) != NULL && !is_denied)
+        return 0;
+    uint32_t code = permission_check_access(r->api, who, needed, fault);
+    if (code == ERROR_ACCESS_DENIED && who->kind == AUTHOR_UNIX && service_may_call(r->method) &&
+        !is_denied)
+        snprintf(fault, PARAMS_FAULT_BYTES,
+                 "%s needs full access, unless a running service calls it for its own resource",
+                 r->method->name);
+    else if (code == ERROR_ACCESS_DENIED && who->kind == AUTHOR_UNIX && !api_is_secured(r->api) &&
+             cluster_access(state_of(r->api), who) == ACCESS_READ)
+        snprintf(fault, PARAMS_FAULT_BYTES, "%s needs full access: be root or the daemon's user",
+                 r->method->does == CHANGES ? "changing the cluster" : r->method->name);
+    else if (code == ERROR_ACCESS_DENIED && r->method->does != CHANGES && !author_is_web_user(who))
+        snprintf(fault, PARAMS_FAULT_BYTES, "%s needs full access: %s", r->method->name,
+                 author_refusal(state_of(r->api), who, ACCESS_FULL).text);
+    return code;
+}
+
+/* Authorize a caller that claims to be a node, or wants to join as one. */
+static uint32_t check_unauthenticated_node(const struct request *r, char fault[PARAMS_FAULT_BYTES])
+{
+    const struct author *who = &r->caller->author;
+
+    if (!api_is_secured(r->api))
+        return who->kind == AUTHOR_UNIX || who->kind == AUTHOR_WEB ? check_write_access(r, fault)
+                                                                   : 0;
+    if (key_id_is_none(&who->key))
+        return refuse_with(
+            ERROR_ACCESS_DENIED,
+            FORMAT_KEY_REQUIRED
+            "accepts calls between nodes only over TLS with a node's key: initial members need the "
+            "same `[cluster] secret`; to add a node, run `holdfast node invite`",
+            fault);
+    if (cluster_user_with_key(state_of(r->api), &who->key) != NULL)
+        return refuse_with(
+            ERROR_ACCESS_DENIED,
+            "this is a user's key, and calls between nodes need a node's key: to add a "
+            "node, run `holdfast node invite`",
+            fault);
+    return 0;
+}
+
+/* Explain a refusal that is due to an expired certificate. The state sees only an unlisted key. */
+static uint32_t explain_expired_certificate(const struct request *r, uint32_t code,
+                                            char fault[PARAMS_FAULT_BYTES])
+{
+    const struct tls_peer *peer = r->caller->tls;
+
+    if (code == ERROR_ACCESS_DENIED && tls_peer_certificate_is_invalid(peer) &&
+        cluster_user_with_key(state_of(r->api), &peer->key) == NULL)
+        snprintf(fault, PARAMS_FAULT_BYTES,
+                 "the CA does not validate the caller's certificate: %s. Ask the CA for a new "
+                 "certificate",
+                 peer->distrust);
+    return code;
+}
+
+/* This is an allowlist, so that a new permission is closed to web users. */
+static bool is_for_web_users(const struct method *m)
+{
+    return m->right == RIGHT_READ || m->right == RIGHT_OPERATE || m->right == RIGHT_FULL ||
+           m->describes_caller;
+}
+
+uint32_t permission_check_call(const struct request *r, char fault[PARAMS_FAULT_BYTES])
+{
+    const struct caller *c = r->caller;
+    const char *why = NULL;
+
+    if (author_is_web_user(&c->author) && !is_for_web_users(r->method))
+        return refuse_with(ERROR_ACCESS_DENIED,
+                           "this call is not available through holdfast-web, for any role: use the "
+                           "command `holdfast` on a node",
+                           fault);
+    switch (r->method->right) {
+    case RIGHT_NONE:
+        break;
+    case RIGHT_READ:
+        return explain_expired_certificate(
+            r, permission_check_access(r->api, &c->author, ACCESS_READ, fault), fault);
+    case RIGHT_OPERATE:
+    case RIGHT_FULL:
+    case RIGHT_DIRECT:
+        return explain_expired_certificate(r, check_write_access(r, fault), fault);
+    case RIGHT_WEB:
+        if (c->author.kind != AUTHOR_ROOT && c->author.kind != AUTHOR_WEB)
+            why = "only root, the daemon's user and `[node] web_user` may act for a web user, and "
+                  "only through the Unix socket";
+        break;
+    case RIGHT_LOCAL:
+        if (c->author.kind != AUTHOR_ROOT)
+            why = "run this on the machine of a node, as root or as the daemon's user: it works "
+                  "only through the Unix socket";
+        break;
+    case RIGHT_STRANGER:
+        return check_unauthenticated_node(r, fault);
+    case RIGHT_KNOWN:
+        why = c->is_node ? NULL : "peer.hello must be called first";
+        break;
+    case RIGHT_MEMBER:
+        why = c->is_node ? peer_incompatibility(r->api, c) : "peer.hello must be called first";
+        break;
+    }
+    return why != NULL ? refuse_with(ERROR_ACCESS_DENIED, why, fault) : 0;
+}
+
+bool refuse_if_not_permitted(struct api *a, struct rpc_request *rpc, const struct method *m)
+{
+    struct rpc_conn *conn = rpc_request_conn(rpc);
+    char fault[PARAMS_FAULT_BYTES];
+
+    if (conn == NULL) {
+        rpc_reply_error(rpc, ERROR_CONNECTION_ABORTED, NULL);
+        return true;
+    }
+    struct connection *c = rpc_conn_user(conn);
+    struct request r = {.api = a, .method = m, .caller = &c->caller, .rpc = rpc};
+    uint32_t code = permission_check_call(&r, fault);
+    if (code != 0)
+        api_refuse(&r, code, fault);
+    return code != 0;
+}
+
+void dismiss_revoked_callers(struct api *a)
+{
+    uint64_t index = cluster_access_index(state_of(a));
+    char fault[PARAMS_FAULT_BYTES];
+
+    if (index == a->reviewed_index)
+        return;
+    a->reviewed_index = index;
+    for (struct connection *c = a->connections; c != NULL; c = c->next) {
+        if (!c->admitted || cluster_access(state_of(a), &c->caller.author) != ACCESS_NONE)
+            continue;
+        uint32_t code = permission_check_access(a, &c->caller.author, ACCESS_READ, fault);
+        connection_dismiss(c, code, fault);
+    }
+}
+
+/* Return the reason why this node accepts only peer.mark (rollback.h) from the caller, or NULL.
+ * That call must always be accepted, because without it no leader is elected. Also, a node whose
+ * build or settings do not fit needs the log to learn what is in force. So serve_hello() accepts
+ * such a caller, and each later call checks peer_incompatibility(). */
+const char *peer_incompatibility(const struct api *a, const struct caller *caller)
+{
+    const struct cluster *c = replica_cluster(a->config.replica);
+
+    if (keyring_is_departing(a->config.keyring, caller->node_id))
+        return "it was evicted: only its vote is accepted, while quorum depends on it";
+    /* The level is 0 if a node calls only to report how its daemon exited
+     * (exit_and_restart_notices.h). It is also 0 for builds that are older than functional levels;
+     * these cannot come up (groupmgr/state/level.h). */
+    if (caller->level != 0 && caller->level < cluster_level(c))
+        return "the node's version does not support this cluster's functional level: upgrade it";
+    /* At LIFE_FACTS_LEVEL and above, the state holds how long each node's leases last. Below that
+     * level, all configuration files must have the same lease_ms. If this replica has no
+     * cluster name yet, the cluster's level is not known yet. */
+    if (caller->lease_ms == a->config.lease_ms || cluster_name(c)[0] == '\0' ||
+        cluster_level(c) >= LIFE_FACTS_LEVEL)
+        return NULL;
+    return "the two nodes differ in lease_ms: with different leases a group could run twice";
+}

@@ -1,0 +1,79 @@
+#include "resources/driver/system_paths.h"
+
+#include <blkid/blkid.h>
+#include <limits.h>
+#include <mntent.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#include "resources/holds/mount_table.h"
+#include "resources/schema/filesystem_kinds.h"
+#include "resources/types/filesystem/given.h"
+
+static bool would_hide(const char *path, const char *needed)
+{
+    char real[PATH_MAX];
+
+    return realpath(needed, real) != NULL && path_is_within(real, path);
+}
+
+bool machine_needs_path(const struct driver *d, const char *path)
+{
+    char real[PATH_MAX];
+
+    for (const char *const *one = given_kernel_directories; *one != NULL; one++)
+        if (path_is_within(path, *one))
+            return true;
+    for (const char *const *one = given_system_directories; *one != NULL; one++)
+        if (would_hide(path, *one))
+            return true;
+    return would_hide(path, "/proc/self/exe") || would_hide(path, d->dir) ||
+           (realpath(d->dir, real) != NULL && path_is_within(path, real));
+}
+
+bool machine_is_same_file(const char *one, const char *other)
+{
+    struct stat a, b;
+
+    return stat(one, &a) == 0 && stat(other, &b) == 0 && a.st_dev == b.st_dev &&
+           a.st_ino == b.st_ino;
+}
+
+const char *machine_resolve_device(const char *device, struct arena *a)
+{
+    char *tagged = device_is_tag(device) ? blkid_evaluate_tag(device, NULL, NULL) : NULL;
+    char *path = device_is_tag(device) && tagged == NULL
+                     ? NULL
+                     : realpath(tagged != NULL ? tagged : device, NULL);
+    const char *kept = path != NULL ? arena_printf(a, "%s", path) : NULL;
+
+    free(path);
+    free(tagged);
+    return kept;
+}
+
+bool machine_fstab_mounts(dev_t device, const char *image, struct arena *a)
+{
+    FILE *fstab = device != 0 ? setmntent("/etc/fstab", "re") : NULL;
+    const struct mntent *entry;
+    bool found = false;
+    struct stat other;
+
+    if (fstab == NULL)
+        return false;
+    while (!found && (entry = getmntent(fstab)) != NULL) {
+        const char *name = entry->mnt_fsname, *path;
+
+        /* Looking up the source of a bind mount could wait for a file server. */
+        if ((name[0] != '/' && !device_is_tag(name)) || mount_options_are_bind(entry->mnt_opts) ||
+            (list_has(entry->mnt_opts, "noauto") &&
+             !list_has(entry->mnt_opts, "x-systemd.automount")))
+            continue;
+        path = machine_resolve_device(name, a);
+        found =
+            path != NULL && stat(path, &other) == 0 &&
+            (S_ISBLK(other.st_mode) ? other.st_rdev == device : machine_is_same_file(path, image));
+    }
+    endmntent(fstab);
+    return found;
+}

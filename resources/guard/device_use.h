@@ -1,0 +1,19 @@
+/* Finds out how this machine uses a block device, its partitions and the volumes on them. A device
+ * is named by its directory in sysfs. Texts live in `a`. Needs root. */
+#ifndef HOLDFAST_RESOURCES_GUARD_DEVICE_USE_H
+#define HOLDFAST_RESOURCES_GUARD_DEVICE_USE_H
+
+#include "base/value.h"
+
+/* Describe something that may write to the device; NULL if there is nothing. Readers such as udev,
+ * and mappings that only pass writes on, do not count. Claims each device for an instant. */
+const char *device_use_find(const char *directory, struct arena *a);
+/* Like device_use_find(), but only for what writes without any user and keeps its metadata in
+ * memory, such as a RAID or a thin pool. Opens no device. */
+const char *device_use_find_array(const char *directory, struct arena *a);
+/* Write out and drop the cache of one device in /dev. Returns 0 or an errno. Blocks. */
+int device_drop_cache(const char *node);
+/* Do that for the device and all that lies on it. */
+int device_drop_caches(const char *directory, struct arena *a);
+
+#endif

@@ -1,0 +1,96 @@
+#include "resources/handler/service_variables.h"
+
+#include <inttypes.h>
+#include <unistd.h>
+
+#include "resources/guardian/exec.h"
+#include "resources/guardian/orphans.h"
+#include "resources/os/secret_files.h"
+
+#define PATH_DEFAULT "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
+/* Return whether a service inherits this variable of the monitor's environment. Only variables that
+ * most programs need are passed on. Any other may hold a secret of the shell that started the
+ * node. */
+static bool is_inherited_variable(const char *entry)
+{
+    static const char *const names[] = {"PATH=",
+                                        "HOME=",
+                                        "USER=",
+                                        "LOGNAME=",
+                                        "SHELL=",
+                                        "LANG=",
+                                        "LANGUAGE=",
+                                        "LC_",
+                                        "TZ=",
+                                        "OCF_ROOT=",
+                                        "HOLDFAST_NODE_SOCKET="};
+
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+        if (strncmp(entry, names[i], strlen(names[i])) == 0)
+            return true;
+    return false;
+}
+
+const char *const *environment_make(const struct handler_context *c, const char *const *own,
+                                    struct arena *a)
+{
+    const char **all;
+    size_t count = 0, own_count = 0, n = 0;
+
+    while (environ[count] != NULL)
+        count++;
+    while (own[own_count] != NULL)
+        own_count++;
+    all = arena_alloc(a, (count + own_count + 8) * sizeof *all);
+    all[n++] = PATH_DEFAULT;
+    /* Otherwise su has logind move the service into a session, which has none of its limits, and
+     * which systemd kills at the beginning of a shutdown. */
+    all[n++] = "XDG_SESSION_CLASS=none";
+    for (size_t i = 0; i < count; i++)
+        if (is_inherited_variable(environ[i]))
+            all[n++] = environ[i];
+    for (size_t i = 0; i < own_count; i++)
+        all[n++] = own[i];
+    all[n++] = arena_printf(a, "HOLDFAST_NODE=%s", c->node);
+    all[n++] = arena_printf(a, "HOLDFAST_GROUP=%s", c->group);
+    all[n++] = arena_printf(a, "HOLDFAST_RESOURCE=%s", c->resource);
+    all[n++] = arena_printf(a, "HOLDFAST_TOKEN=%" PRIu64, c->token);
+    all[n++] = arena_printf(a, ORPHANS_VARIABLE "=%s", c->dir);
+    return all;
+}
+
+static bool has_host_property(const struct handler_context *c, const char *name)
+{
+    return !c->type->is_container && type_find_property(c->type, name) != NULL;
+}
+
+const char *environment_user(const struct handler_context *c, struct arena *a)
+{
+    const char *user =
+        has_host_property(c, "User") ? type_get_text(c->type, c->properties, "User", a) : "";
+
+    return user[0] != '\0' ? user : NULL;
+}
+
+/* With a User, bare names come first: putenv() then removes the monitor's values. */
+const char *const *environment_of_commands(const struct handler_context *c, struct arena *a)
+{
+    static const char *const inherited[] = {EXEC_USER_VARIABLES};
+    const char **own = has_host_property(c, "Environment")
+                           ? type_get_strings(c->type, c->properties, "Environment", a)
+                           : (const char *[]){NULL};
+    size_t count = 0;
+
+    while (own[count] != NULL)
+        count++;
+    const char **all = arena_alloc(a, sizeof inherited + (count + 2) * sizeof *all);
+    const char **end =
+        mempcpy(all, inherited, environment_user(c, a) != NULL ? sizeof inherited : 0);
+    end = mempcpy(end, own, count * sizeof *own);
+    if (type_find_property(c->type, "Secrets") != NULL &&
+        type_get_strings(c->type, c->properties, "Secrets", a)[0] != NULL)
+        *end = arena_printf(a, "CREDENTIALS_DIRECTORY=%s",
+                            credentials_directory(secret_files_dir(c->dir, c->id, a), a));
+    return environment_make(c, all, a);
+}

@@ -1,0 +1,26 @@
+/* Parses the TCP and HTTP probes of a service. resources/os/probe.h runs them. */
+#ifndef HOLDFAST_RESOURCES_SCHEMA_PROBE_PARSE_H
+#define HOLDFAST_RESOURCES_SCHEMA_PROBE_PARSE_H
+
+#include "base/value.h"
+
+/* The notice of a copy begins with this text until its health check has passed. The text is
+ * replicated, and nodes of other releases recognize it, so it never changes. */
+#define PROBE_AWAITED_NOTICE "its health check has not passed yet"
+
+struct probe {
+    const char *text; /* The probe as the user wrote it. */
+    const char *host, *port;
+    const char *request; /* NULL: a connection is enough. */
+};
+
+/* Read PORT, HOST:PORT or [IPV6]:PORT; the host of a bare port is "localhost". Returns NULL, or
+ * what is wrong. `ret` lives in `a`, and borrows `text`. Pure. */
+const char *probe_parse_tcp(const char *text, struct arena *a, struct probe *ret);
+/* Like probe_parse_tcp(), for http://HOST[:PORT][/PATH]. */
+const char *probe_parse_http(const char *text, struct arena *a, struct probe *ret);
+/* Validators for type_property.fault: get what is wrong with a probe, or NULL. */
+const char *probe_tcp_fault(const char *text, struct arena *a);
+const char *probe_http_fault(const char *text, struct arena *a);
+
+#endif

@@ -1,0 +1,53 @@
+/* The holds (resources/holds/holds.h) with which a guardian kills a container without its engine.
+ *
+ * Invariant: once the guardian has released the holds, the container does not run and cannot begin
+ * to, wherever the engine stood in a request to start it, and however late it goes on.
+ *
+ * - The container mounts a file, its permit. The guardian removes the permit first. A start that
+ *   has not made that mount yet fails; so does any later one, manual or by a restart policy.
+ * - A start that has made the mount has a process already, which waits to run the command. Podman
+ *   makes that process in a request of its own, so it is held before the request to start is sent.
+ *   Docker has one request for both. So the cgroups in which Docker puts such a process are held
+ *   beforehand: their names follow from the container's id.
+ * - HOLD_UNDO stands from the first of these requests until the process is held. If the driver dies
+ *   meanwhile, the resource is offline only once the engine removed the container. This covers a
+ *   Docker that is configured to use other cgroups, for as long as the cluster waits for this node.
+ *
+ * The exit of the first process of a PID namespace kills all others. A container that shares
+ * another namespace is killed through its cgroup. */
+#ifndef HOLDFAST_RESOURCES_TYPES_CONTAINER_CONTAINER_HOLDS_H
+#define HOLDFAST_RESOURCES_TYPES_CONTAINER_CONTAINER_HOLDS_H
+
+#include <jansson.h>
+
+#include "resources/driver/driver.h"
+
+/* Facts with which a driver watches and stops the container while the engine hangs. Kept in the
+ * permit, for the driver's successors. Members are only added at the end. */
+struct container_facts {
+    char id[80];
+    int32_t stop_signal;
+    bool has_terminal; /* The output is one stream, without frames. */
+};
+
+/* Get the path of the permit; NULL with errno. Valid during the driver's call. */
+const char *container_permit_path(struct driver *d);
+/* Take a hold on the permit file, and create the file. */
+enum driver_outcome container_create_permit(struct driver *d);
+
+/* Below, `container` is what the engine answers to an inspection. */
+
+/* Take the holds that must stand before the engine is asked to make the container's process. */
+enum driver_outcome container_hold_before_start(struct driver *d, const json_t *container);
+/* Hold the container's process and cgroup, save the facts, and drop HOLD_UNDO. Sets *ret_exited
+ * instead if the process has exited already. */
+enum driver_outcome container_hold_pid(struct driver *d, const json_t *container, bool *ret_gone);
+
+/* Read what container_hold_pid() has saved; false if it has not run. */
+bool container_read_facts(struct driver *d, struct container_facts *ret);
+/* Drop the holds on a container that the engine has removed. The permit stays. */
+void container_drop_holds(struct driver *d);
+/* Report whether the guardian may freeze the held container. The engine takes no part in that. */
+void container_report_suspendable(struct driver *d, pid_t pid);
+
+#endif

@@ -1,0 +1,390 @@
+#include "resources/types/vm/recorder.h"
+
+#include <errno.h>
+#include <linux/magic.h>
+#include <stdio.h>
+#include <sys/eventfd.h>
+#include <sys/vfs.h>
+
+#include "base/clock.h"
+#include "resources/driver/threads.h"
+#include "resources/types/vm/definition.h"
+#include "resources/types/vm/devices.h"
+#include "resources/types/vm/file.h"
+#include "resources/types/vm/firmware.h"
+#include "resources/types/vm/freezing.h"
+#include "resources/types/vm/ownership.h"
+
+enum {
+    STEP_MS = 100,  /* A step only calls stat(), unless something has changed. */
+    POLL_MS = 5000, /* A poll asks libvirtd. */
+    RETRY_MS = 1000,
+    CATCH_UP_MS = 5000,
+    FINISH_MS = 30000,
+    BUDGET_PARTS = 8, /* After the lease has expired, a wait gets one part of the time left. */
+};
+
+/* The results of a poll. Strings that say what is wrong are "" if nothing is. */
+struct findings {
+    struct arena arena;
+    /* libvirt has no event for a snapshot, but rewrites this file at each change of the guest. */
+    const char *status_file;
+    const char *firmware[FIRMWARE_PARTS]; /* The files; NULL: none. */
+    const char **images;                  /* Ends with NULL. */
+    const char *changes, *risk;
+    bool is_pending;
+    int record_error;
+    struct suspendability suspendable;
+};
+
+/* The state of the recording thread, which no other thread touches. */
+static struct recorder {
+    const char *uri, *given, *state_path, *node, *kept;
+    struct qemu qemu;
+    struct ownership owner;
+    bool has_polled, has_directory;
+    struct findings found;
+    uint64_t poll_ms, status_version;
+    uint64_t stored[FIRMWARE_PARTS], retry_ms[FIRMWARE_PARTS]; /* `stored`: file_version() */
+    /* A write may leave the file's time as it is, so each version is copied in two steps. */
+    bool is_settled[FIRMWARE_PARTS];
+    int store_error[FIRMWARE_PARTS];
+} recorder;
+
+struct report {
+    char failure[DRIVER_TEXT_BYTES], risk[DRIVER_TEXT_BYTES], changes[DRIVER_TEXT_BYTES];
+    bool is_valid, is_pending, has_firmware;
+    char unsuspendable[DRIVER_TEXT_BYTES];
+    uint8_t
+        rating; /* enum suspend_rating. Reports are compared as bytes, so they have no padding. */
+};
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_cond_t changed = PTHREAD_COND_INITIALIZER;
+static int report_fd = -1;
+/* Under the lock: */
+static struct report report;
+static uint64_t asked, answered; /* Count the requests for a complete step. */
+static const char *new_path;     /* Where the directory is to go; NULL: it stays. */
+
+/* --------------------------------------------------------------------- polls */
+
+static bool is_on_nfs(const char *path)
+{
+    struct statfs fs;
+
+    return statfs(path, &fs) == 0 && fs.f_type == NFS_SUPER_MAGIC;
+}
+
+static void find_images(struct recorder *k, virConnectPtr connection, const struct xml *live)
+{
+    struct findings *f = &k->found;
+    const struct xml *first = xml_find(live, "devices/disk");
+    size_t count = 0;
+
+    for (const struct xml *disk = first; disk != NULL; disk = xml_next(disk))
+        count++;
+    f->images = arena_alloc(&f->arena, (count + 2) * sizeof *f->images);
+    count = 0;
+    for (const struct xml *disk = first; disk != NULL; disk = xml_next(disk)) {
+        const char *path = arena_printf(&f->arena, "%s", ownership_image_path(connection, disk));
+
+        f->images[count++] = path;
+        if (k->owner.user != 0 && !ownership_relabel_is_off(disk) && is_on_nfs(path))
+            f->risk = arena_printf(&f->arena,
+                                   "after a failover, libvirt on this node could relabel %s and "
+                                   "cause disk errors in the guest; restart the resource",
+                                   path);
+    }
+    f->images[count] = f->firmware[FIRMWARE_NVRAM];
+}
+
+static void find_firmware(struct recorder *k, const struct xml *live, struct xml *record)
+{
+    struct findings *f = &k->found;
+    const char *root = guest_libvirt_root(k->uri, &f->arena);
+
+    f->status_file = arena_printf(&f->arena, "%s/run/libvirt/qemu/%s.xml", root, k->qemu.name);
+    for (enum firmware_part part = 0; part < FIRMWARE_PARTS; part++) {
+        const char *path = firmware_path(live, part);
+
+        if (path[0] == '\0')
+            continue;
+        xml_set(record, firmware_key(part), path);
+        f->firmware[part] = arena_printf(&f->arena, "%s%s", root, path);
+        if (k->state_path[0] == '\0' && !is_on_nfs(f->firmware[part]))
+            f->risk = arena_printf(&f->arena,
+                                   "the guest's %s cannot be transferred to another node; set "
+                                   "StatePath, and restart the resource",
+                                   firmware_label(part));
+    }
+}
+
+static void compare_devices(struct recorder *k, const struct devices *devices,
+                            const struct xml *live)
+{
+    struct findings *f = &k->found;
+    const char *unkept = devices_unkept_change(devices, live), *changes;
+    const char *overlay = devices_dropped_overlay(devices);
+
+    devices_apply(devices, &changes);
+    f->changes = arena_printf(&f->arena, "%s", changes);
+    f->is_pending = devices_has_pending_edit(devices);
+    if (devices->definition == NULL)
+        f->risk = "the guest's definition is missing or malformed, so it could not boot here again";
+    else if (overlay != NULL)
+        f->risk =
+            arena_printf(&f->arena,
+                         "the next boot would lose the data in %s, because the guest's definition "
+                         "names that overlay's backing file instead; correct the definition",
+                         overlay);
+    else if (k->state_path[0] == '\0' && devices_have_changed(devices, k->given[0] == '/'))
+        f->risk = "the guest's devices were changed, and another node would boot it without these "
+                  "changes; set StatePath, and restart the resource";
+    else if (unkept != NULL)
+        f->risk = arena_printf(&f->arena,
+                               "the next boot would undo a change of <%s> in the running guest; "
+                               "add the change to its definition",
+                               unkept);
+}
+
+static void record_running_guest(struct recorder *k, virDomainPtr domain, const struct xml *live)
+{
+    struct arena *a = live->arena;
+    struct devices devices = {.definition = definition_read(k->given, domain, a),
+                              .place = definition_place(k->given, k->state_path, k->node)};
+    const char *before, *after;
+
+    if (!k->has_polled)
+        k->owner = ownership_of_domain(virDomainGetConnect(domain), live);
+    if (virConnectIsAlive(virDomainGetConnect(domain)) != 1)
+        return;
+    k->has_polled = true;
+    /* Only once: if the directory goes away, a later owner may have renamed it. */
+    k->has_directory = k->has_directory || kept_dir_move(NULL, k->kept, a);
+    arena_release(&k->found.arena);
+    k->found = (struct findings){.risk = ""};
+    devices.record = kept_dir_read_record(k->kept, a);
+    if (devices.record == NULL) {
+        k->found.record_error = errno;
+        devices.record = kept_dir_read_record(NULL, a);
+    }
+    before = xml_print(devices.record);
+    devices_observe(&devices, live, false);
+    xml_set(devices.record, "uuid", k->qemu.uuid);
+    find_firmware(k, live, devices.record);
+    after = xml_print(devices.record);
+    if (k->found.record_error == 0 && strcmp(before, after) != 0 &&
+        !file_write(arena_printf(a, "%s/" KEPT_RECORD, k->kept), after))
+        k->found.record_error = errno;
+    find_images(k, virDomainGetConnect(domain), live);
+    compare_devices(k, &devices, live);
+    k->found.suspendable = freezing_rate_devices(virDomainGetConnect(domain), live);
+}
+
+static void poll_libvirt(struct recorder *k, struct arena *a)
+{
+    virDomainPtr domain = connection_get_guest(k->qemu.uuid, k->has_polled ? 0 : RETRY_MS);
+    const struct xml *live = domain != NULL ? definition_read_live(domain, a) : NULL;
+
+    if (live != NULL && !qemu_has_exited(&k->qemu, 0))
+        record_running_guest(k, domain, live);
+    if (domain != NULL)
+        virDomainFree(domain);
+    k->poll_ms = clock_boot_ms() + (live != NULL ? POLL_MS : RETRY_MS);
+}
+
+/* --------------------------------------------------------------------- steps */
+
+static void store_firmware(struct recorder *k, enum firmware_part part, bool is_asked,
+                           struct arena *a)
+{
+    const char *path = k->found.firmware[part];
+    uint64_t version = path != NULL ? file_version(path) : 0;
+
+    /* libvirt removes the TPM of a guest that it has started without persistent_state. */
+    if (path == NULL || (version == 0 && k->stored[part] != 0))
+        return;
+    if (!is_asked && ((k->is_settled[part] && version == k->stored[part]) ||
+                      clock_boot_ms() < k->retry_ms[part]))
+        return;
+    if (firmware_store(part, path, k->kept, a)) {
+        k->is_settled[part] = k->stored[part] == version;
+        k->stored[part] = version;
+        k->store_error[part] = 0;
+    } else if (errno != EAGAIN) {
+        k->store_error[part] = errno;
+        k->retry_ms[part] = clock_boot_ms() + RETRY_MS;
+    }
+}
+
+static void fill_report(const struct recorder *k, struct report *r)
+{
+    const struct findings *f = &k->found;
+
+    r->is_valid = true;
+    r->is_pending = f->is_pending;
+    r->rating = (uint8_t)f->suspendable.rating;
+    if (f->suspendable.why != NULL)
+        snprintf(r->unsuspendable, sizeof r->unsuspendable, "%s", f->suspendable.why);
+    snprintf(r->risk, sizeof r->risk, "%s", f->risk);
+    snprintf(r->changes, sizeof r->changes, "%s", f->changes);
+    if (f->record_error != 0) /* Without a change, nothing is lost yet. */
+        snprintf(f->changes[0] != '\0' ? r->failure : r->risk, DRIVER_TEXT_BYTES,
+                 "cannot record the guest's devices in %s/" KEPT_RECORD ": %s", k->kept,
+                 strerror(f->record_error));
+    for (enum firmware_part part = 0; part < FIRMWARE_PARTS; part++) {
+        r->has_firmware |= f->firmware[part] != NULL;
+        if (k->store_error[part] != 0)
+            snprintf(r->failure, sizeof r->failure, "cannot copy the guest's %s to %s: %s",
+                     firmware_label(part), k->kept, strerror(k->store_error[part]));
+    }
+}
+
+static void run_recorder_step(struct recorder *k, bool is_asked, struct report *r, struct arena *a)
+{
+    uint64_t version = k->has_polled ? file_version(k->found.status_file) : 0;
+    bool runs = !qemu_has_exited(&k->qemu, 0);
+
+    if (runs && (is_asked || version != k->status_version || clock_boot_ms() >= k->poll_ms))
+        poll_libvirt(k, a);
+    k->status_version = version;
+    if (!k->has_polled)
+        return;
+    for (enum firmware_part part = 0; part < FIRMWARE_PARTS; part++)
+        store_firmware(k, part, is_asked, a);
+    for (const char **image = k->found.images; runs && *image != NULL; image++)
+        ownership_grant_write(&k->owner, *image);
+    fill_report(k, r);
+}
+
+static void *recorder_thread(void *argument)
+{
+    struct recorder *k = argument;
+
+    pthread_mutex_lock(&lock);
+    for (;;) {
+        uint64_t request = asked;
+        bool is_asked = asked != answered;
+        const char *to = new_path;
+        struct report r = {0};
+        struct arena a = {0};
+
+        pthread_mutex_unlock(&lock);
+        if (to != NULL && strcmp(to, k->kept) != 0 && kept_dir_move(k->kept, to, &a))
+            k->kept = to;
+        run_recorder_step(k, is_asked, &r, &a);
+        arena_release(&a);
+        pthread_mutex_lock(&lock);
+        if (memcmp(&r, &report, sizeof r) != 0)
+            eventfd_write(report_fd, 1);
+        report = r;
+        answered = request;
+        pthread_cond_broadcast(&changed);
+        if (asked == answered)
+            thread_wait(&changed, &lock, clock_boot_ms() + STEP_MS);
+    }
+    return NULL;
+}
+
+/* ------------------------------------------------------- for the main thread */
+
+void recorder_start(const struct guest *g)
+{
+    struct driver *d = g->driver;
+
+    if (report_fd >= 0 || g->qemu.fd < 0)
+        return;
+    recorder = (struct recorder){
+        .uri = g->uri,
+        .given = type_get_text(d->type, d->properties, "Domain", &d->arena),
+        .state_path = type_get_text(d->type, d->properties, "StatePath", &d->arena),
+        .node = d->node,
+        .kept = arena_printf(&d->arena, "%s", kept_dir_path(g, d->properties)),
+        .qemu = g->qemu,
+    };
+    report_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    driver_watch(report_fd);
+    thread_start(recorder_thread, &recorder);
+}
+
+static struct report last_report(void)
+{
+    struct report r;
+
+    pthread_mutex_lock(&lock);
+    r = report;
+    pthread_mutex_unlock(&lock);
+    return r;
+}
+
+void recorder_report_notices(const struct guest *g)
+{
+    eventfd_t count;
+    struct report r;
+
+    eventfd_read(report_fd, &count);
+    r = last_report();
+    if (!r.is_valid)
+        return;
+    freezing_report(g, (struct suspendability){(enum suspend_rating)r.rating, r.unsuspendable});
+    if (r.failure[0] != '\0' || r.risk[0] != '\0')
+        driver_report_notice(TOPIC_RISK, NOTICE_WARNING, "%s",
+                             r.failure[0] != '\0' ? r.failure : r.risk);
+    else
+        driver_drop_notice(TOPIC_RISK);
+    if (r.changes[0] != '\0')
+        driver_report_notice(TOPIC_CHANGES, NOTICE_INFO,
+                             "the guest has device changes that are not in its definition: %s",
+                             r.changes);
+    else
+        driver_drop_notice(TOPIC_CHANGES);
+    if (r.is_pending)
+        driver_report_notice(
+            TOPIC_PENDING, NOTICE_INFO,
+            "an edit of the guest's definition is pending until the next boot: take "
+            "it offline with --set vm=shut-down, then bring it online");
+    else
+        driver_drop_notice(TOPIC_PENDING);
+}
+
+/* Return whether a step has begun and finished within the limit. */
+static bool request_step_and_wait(const struct driver *d, uint32_t limit_ms, const char *to)
+{
+    uint32_t part_ms = driver_time_left_ms(d) / BUDGET_PARTS;
+    uint64_t until_ms = clock_boot_ms() + (part_ms < limit_ms ? part_ms : limit_ms);
+    bool is_done;
+
+    driver_progress(limit_ms, "the guest's devices to be recorded");
+    pthread_mutex_lock(&lock);
+    asked++;
+    new_path = to;
+    pthread_cond_broadcast(&changed);
+    while (answered != asked && thread_wait(&changed, &lock, until_ms))
+        continue;
+    is_done = answered == asked;
+    pthread_mutex_unlock(&lock);
+    return is_done;
+}
+
+void recorder_wait_until_current(const struct guest *g)
+{
+    if (report_fd >= 0)
+        request_step_and_wait(g->driver, CATCH_UP_MS, NULL);
+}
+
+const char *recorder_finish(const struct guest *g)
+{
+    struct driver *d = g->driver;
+    struct report r = last_report();
+    const char *to;
+
+    if (!r.is_valid)
+        return NULL;
+    to = arena_printf(&d->arena, "%s", kept_dir_path(g, d->newest));
+    if ((r.has_firmware || strcmp(to, kept_dir_path(g, d->properties)) != 0) &&
+        !request_step_and_wait(d, r.has_firmware ? FINISH_MS : CATCH_UP_MS, to) && r.has_firmware)
+        return "the guest's TPM state or UEFI variables were not copied in time";
+    r = last_report();
+    return r.failure[0] != '\0' ? arena_printf(&d->call, "%s", r.failure) : NULL;
+}
