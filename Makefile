@@ -171,7 +171,7 @@ CLUSAPI    := $(call whole,clients/clusapi)
 
 # ---------------------------------------------------------------- programs
 DAEMON      := $(NODE) $(API) $(CONSENSUS) $(RESOURCES) $(GROUPMGR) $(NET) $(BASE)
-DAEMON_LIBS := raft ini z uv tls
+DAEMON_LIBS := raft ini z uv tls expat
 CLIENT      := $(DEFINITION) $(COMMON) $(API) $(RESOURCES) $(GROUPMGR) $(NET) $(BASE)
 CLI_LIBS    := tls expat z
 WEB_LIBS    := http ini z tls

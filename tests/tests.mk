@@ -69,8 +69,8 @@ CORPORA := $(notdir $(wildcard tests/fuzz/corpus/*))
 FUZZED  := $(call archive,tests/fuzzed,tests/fuzz/fuzz.c $(call sources,consensus) \
     $(filter-out %/driver.c,$(call driver_sources,ocf))) $(filter %.a,$(DAEMON)) $(CLIENT)
 $(foreach name,$(CORPORA), \
-    $(call test_program,corpus-$(name),fuzz/$(name).c fuzz/run_corpus.c,$(FUZZED),$(DAEMON_LIBS) expat) \
-    $(call test_program,fuzz-$(name),fuzz/$(name).c,$(FUZZED),$(DAEMON_LIBS) expat))
+    $(call test_program,corpus-$(name),fuzz/$(name).c fuzz/run_corpus.c,$(FUZZED),$(DAEMON_LIBS)) \
+    $(call test_program,fuzz-$(name),fuzz/$(name).c,$(FUZZED),$(DAEMON_LIBS)))
 $(BUILD)/tests/corpus-%: private LINK_FLAGS = -Wl,--as-needed
 $(BUILD)/tests/fuzz-%: private LINK_FLAGS = -Wl,--as-needed -fsanitize=fuzzer
 

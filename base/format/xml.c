@@ -1,9 +1,9 @@
 #include "base/format/xml.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/bytes.h"
-#include "base/format/xml_line.h"
 
 enum { DEPTH_MAX = 256 }; /* libvirt nests up to 200 backing files. */
 
@@ -11,16 +11,23 @@ struct xml *xml_new(const char *name, struct arena *a)
 {
     struct xml *e = arena_alloc(a, sizeof *e);
 
-    *e = (struct xml){.arena = a, .name = name, .text = ""};
+    *e = (struct xml){.arena = a, .name = name, .text = "", .id = ""};
     return e;
 }
 
-struct xml *xml_add(struct xml *parent, const char *name)
+static struct xml **end_of_children(struct xml *parent)
 {
     struct xml **last = &parent->children;
 
     while (*last != NULL)
         last = &(*last)->next;
+    return last;
+}
+
+struct xml *xml_add(struct xml *parent, const char *name)
+{
+    struct xml **last = end_of_children(parent);
+
     *last = xml_new(name, parent->arena);
     (*last)->parent = parent;
     return *last;
@@ -28,14 +35,14 @@ struct xml *xml_add(struct xml *parent, const char *name)
 
 void xml_set(struct xml *e, const char *name, const char *value)
 {
-    struct xml_attribute **at = &e->attributes, *added = arena_alloc(e->arena, sizeof *added);
+    struct xml_attribute **at = &e->attributes;
 
-    while (*at != NULL && strcmp((*at)->name, name) < 0)
+    while (*at != NULL && strcmp((*at)->name, name) != 0)
         at = &(*at)->next;
-    *added = (struct xml_attribute){name, value, *at};
-    if (*at != NULL && strcmp((*at)->name, name) == 0)
-        added->next = (*at)->next;
-    *at = added;
+    if (*at == NULL)
+        *at = arena_alloc(e->arena, sizeof **at);
+    (*at)->name = name;
+    (*at)->value = value;
 }
 
 struct xml *xml_copy(struct xml *parent, const struct xml *e)
@@ -116,40 +123,92 @@ bool xml_is(const struct xml *e, const char *name, const char *value)
 
 struct parse {
     XML_Parser parser;
+    const struct xml_options *options;
     struct xml *open;
+    struct xml **next; /* Where the next element is linked. */
     struct bytes text; /* Since the last tag. */
-    unsigned depth;
+    unsigned depth, elements;
+    size_t tag_offset;
+    const char *refusal;
 };
 
-static const char *own(const struct parse *p, const char *text)
+/* expat 2.9 has a new function for the line number, and deprecates the old one. */
+static unsigned current_line(const struct parse *p)
 {
-    return arena_strndup(p->open->arena, text, strlen(text));
+#if XML_MAJOR_VERSION > 2 || (XML_MAJOR_VERSION == 2 && XML_MINOR_VERSION >= 9)
+    return (unsigned)XML_GetCurrentLineNumber64(p->parser);
+#else
+    return (unsigned)XML_GetCurrentLineNumber(p->parser);
+#endif
 }
 
-static void on_element(void *data, const char *name, const char **attributes)
+static size_t current_offset(const struct parse *p)
+{
+    XML_Index at = XML_GetCurrentByteIndex(p->parser);
+
+    return at > 0 ? (size_t)at : 0;
+}
+
+static void refuse(struct parse *p, const char *cause)
+{
+    p->refusal = cause;
+    XML_StopParser(p->parser, XML_FALSE);
+}
+
+static void check_limit(struct parse *p, size_t count, unsigned max, const char *fault,
+                        const char *unit)
+{
+    if (max != 0 && count > max)
+        refuse(p, arena_printf(p->open->arena, "%s over %u %s", fault, max, unit));
+}
+
+static const char *copy_value(struct parse *p, const char *text)
+{
+    size_t len = strlen(text);
+
+    check_limit(p, len, p->options->value_bytes_max, "a value is too large:", "bytes");
+    return arena_strndup(p->open->arena, text, len);
+}
+
+static void on_start_tag(void *data, const char *name, const char **pairs)
 {
     struct parse *p = data;
+    struct xml *e = xml_new(copy_value(p, name), p->open->arena);
+    size_t count = 0;
 
-    p->open = xml_add(p->open, own(p, name));
-    for (; attributes[0] != NULL; attributes += 2)
-        xml_set(p->open, own(p, attributes[0]), own(p, attributes[1]));
+    for (struct xml_attribute **at = &e->attributes; *pairs != NULL; pairs += 2, count++) {
+        *at = arena_alloc(e->arena, sizeof **at);
+        (*at)->name = copy_value(p, pairs[0]);
+        (*at)->value = copy_value(p, pairs[1]);
+        at = &(*at)->next;
+    }
+    e->id = xml_get(e, "id");
+    e->line = current_line(p);
+    e->parent = p->open;
+    p->open = *p->next = e;
+    p->next = &e->children;
+    p->tag_offset = current_offset(p);
     bytes_clear(&p->text);
-    if (++p->depth > DEPTH_MAX)
-        XML_StopParser(p->parser, XML_FALSE);
+    check_limit(p, ++p->depth, p->options->depth_max, "the XML is too deep:", "levels");
+    check_limit(p, ++p->elements, p->options->elements_max, "the XML is too large:", "elements");
+    check_limit(p, count, p->options->attributes_max, "an element has", "attributes");
 }
 
-static void on_element_end(void *data, const char *name)
+static void on_end_tag(void *data, const char *name)
 {
     struct parse *p = data;
-    const char *text;
+    struct xml *e = p->open;
 
     (void)name;
     bytes_append(&p->text, "", 1);
-    text = (const char *)p->text.data;
-    if (text[strspn(text, " \t\r\n")] != '\0')
-        p->open->text = own(p, text);
+    const char *text = (const char *)p->text.data;
+
+    if (text[p->options->keeps_white_space ? 0 : strspn(text, " \t\r\n")] != '\0')
+        e->text = arena_strndup(e->arena, text, strlen(text));
     bytes_clear(&p->text);
-    p->open = p->open->parent;
+    e->is_closed = true;
+    p->open = e->parent;
+    p->next = &e->next;
     p->depth--;
 }
 
@@ -158,25 +217,57 @@ static void on_characters(void *data, const char *text, int len)
     bytes_append(&((struct parse *)data)->text, text, (size_t)len);
 }
 
-struct xml *xml_parse(const char *text, struct arena *a, const char **ret_error)
+/* With an external DTD, expat would silently skip unknown entities in values. */
+static void on_doctype(void *data, const char *name, const char *system_id, const char *public_id,
+                       int has_subset)
 {
-    struct xml *document = xml_new("", a);
-    struct parse p = {.parser = XML_ParserCreate(NULL), .open = document};
+    struct parse *p = data;
+
+    (void)name;
+    if (system_id != NULL || public_id != NULL || has_subset)
+        refuse(p, p->options->doctype_refusal);
+}
+
+bool xml_parse_into(struct xml *parent, const char *text, size_t len,
+                    const struct xml_options *options, struct xml_error *ret_error)
+{
+    struct parse p = {.parser = XML_ParserCreate(options->encoding),
+                      .options = options,
+                      .open = parent,
+                      .next = end_of_children(parent)};
 
     if (p.parser == NULL)
-        abort(); /* No memory is left. */
+        abort(); /* Out of memory: see base/memory.h. */
     XML_SetUserData(p.parser, &p);
-    XML_SetElementHandler(p.parser, on_element, on_element_end);
+    XML_SetElementHandler(p.parser, on_start_tag, on_end_tag);
     XML_SetCharacterDataHandler(p.parser, on_characters);
-    if (XML_Parse(p.parser, text, (int)strlen(text), XML_TRUE) != XML_STATUS_OK) {
-        document->children = NULL;
-        if (ret_error != NULL)
-            *ret_error = arena_printf(a, "line %llu: %s", xml_line(p.parser),
-                                      XML_ErrorString(XML_GetErrorCode(p.parser)));
-    }
+    if (options->doctype_refusal != NULL)
+        XML_SetStartDoctypeDeclHandler(p.parser, on_doctype);
+    bool ok = XML_Parse(p.parser, text, (int)len, XML_TRUE) == XML_STATUS_OK;
+    if (!ok)
+        *ret_error = (struct xml_error){.code = XML_GetErrorCode(p.parser),
+                                        .refusal = p.refusal,
+                                        .line = current_line(&p),
+                                        .elements = p.elements,
+                                        .offset = MIN(current_offset(&p), len),
+                                        .tag_offset = p.tag_offset,
+                                        .open = p.open};
     XML_ParserFree(p.parser);
     bytes_release(&p.text);
-    return document->children;
+    return ok;
+}
+
+struct xml *xml_parse(const char *text, struct arena *a, const char **ret_error)
+{
+    static const struct xml_options options = {.depth_max = DEPTH_MAX};
+    struct xml *document = xml_new("", a);
+    struct xml_error error;
+
+    if (xml_parse_into(document, text, strlen(text), &options, &error))
+        return document->children;
+    if (ret_error != NULL)
+        *ret_error = arena_printf(a, "line %u: %s", error.line, XML_ErrorString(error.code));
+    return NULL;
 }
 
 /* ------------------------------------------------------------------ printing */
@@ -191,10 +282,22 @@ static void print_escaped(struct bytes *out, const char *text)
     }
 }
 
-static void print(struct bytes *out, const struct xml *e, int indent)
+/* Get the attribute that follows `name` in alphabetical order; NULL: none. */
+static const struct xml_attribute *attribute_after(const struct xml *e, const char *name)
+{
+    const struct xml_attribute *found = NULL;
+
+    for (const struct xml_attribute *at = e->attributes; at != NULL; at = at->next)
+        if (strcmp(at->name, name) > 0 && (found == NULL || strcmp(at->name, found->name) < 0))
+            found = at;
+    return found;
+}
+
+static void print_element(struct bytes *out, const struct xml *e, int indent)
 {
     bytes_printf(out, "%*s<%s", indent, "", e->name);
-    for (const struct xml_attribute *at = e->attributes; at != NULL; at = at->next) {
+    for (const struct xml_attribute *at = attribute_after(e, ""); at != NULL;
+         at = attribute_after(e, at->name)) {
         bytes_printf(out, " %s='", at->name);
         print_escaped(out, at->value);
         bytes_printf(out, "'");
@@ -205,7 +308,7 @@ static void print(struct bytes *out, const struct xml *e, int indent)
     }
     bytes_printf(out, ">%s", e->children != NULL ? "\n" : "");
     for (const struct xml *child = e->children; child != NULL; child = child->next)
-        print(out, child, indent + 2);
+        print_element(out, child, indent + 2);
     print_escaped(out, e->text);
     bytes_printf(out, "%*s</%s>\n", e->text[0] == '\0' ? indent : 0, "", e->name);
 }
@@ -217,7 +320,7 @@ const char *xml_print(const struct xml *e)
 
     if (e == NULL)
         return "";
-    print(&out, e, 0);
+    print_element(&out, e, 0);
     text = arena_strndup(e->arena, (const char *)out.data, out.len);
     bytes_release(&out);
     return text;

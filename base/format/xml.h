@@ -1,23 +1,54 @@
-/* A tree of XML elements, enough to read and change libvirt's definitions. Comments and the white
- * space between elements are dropped, and a namespace prefix is a part of its name. Everything
- * lives in the arena of the tree. Functions that only read take NULL for an element. No I/O. */
+/* A tree of XML elements, read with expat. Comments are dropped, and a namespace prefix is a part
+ * of its name. Everything lives in the arena of the tree. Functions that only read take NULL for an
+ * element. No I/O. */
 #ifndef HOLDFAST_BASE_FORMAT_XML_H
 #define HOLDFAST_BASE_FORMAT_XML_H
+
+#include <expat.h>
 
 #include "base/value.h"
 
 struct xml_attribute {
     const char *name, *value;
     struct xml_attribute *next;
+    bool is_read; /* For the user of the tree. */
 };
 
 struct xml {
     struct arena *arena;
-    const char *name, *text;
-    struct xml_attribute *attributes; /* Sorted by name. */
+    const char *name;
+    const char *text;                 /* The characters between the last child and the end tag. */
+    struct xml_attribute *attributes; /* In the order of the document. */
     struct xml *parent, *children, *next;
+    struct xml_notes *notes; /* For the user of the tree, who defines the struct. */
+
+    /* Only the parser sets these. */
+    const char *id; /* The attribute `id`; "" if there is none. */
+    unsigned line;
+    bool is_closed; /* The end tag was read. */
 };
 
+struct xml_options {
+    unsigned depth_max, elements_max, attributes_max, value_bytes_max; /* 0: no limit. */
+    const char *doctype_refusal; /* The refusal of a DOCTYPE with a DTD; NULL: it is allowed. */
+    const char *encoding;        /* Overrides the declared one, unless NULL. */
+    bool keeps_white_space;      /* Otherwise a text of only white space becomes "". */
+};
+
+struct xml_error {
+    enum XML_Error code;
+    const char *refusal; /* Which of the options the document violates; or NULL. */
+    unsigned line;
+    unsigned elements; /* How many were added. */
+    size_t offset;
+    size_t tag_offset; /* Of the last start tag that was read. */
+    struct xml *open;  /* The innermost element that is not closed; or else the given parent. */
+};
+
+/* Parse a document, and append its root to `parent`. Returns false and fills `ret_error` if the
+ * document is malformed or refused; the elements before the error stay in the tree. */
+bool xml_parse_into(struct xml *parent, const char *text, size_t len,
+                    const struct xml_options *options, struct xml_error *ret_error);
 /* Returns NULL if `text` is malformed; then `ret_error`, unless NULL, gets line and cause. */
 struct xml *xml_parse(const char *text, struct arena *a, const char **ret_error);
 /* Equal trees give equal strings, however they were laid out. */

@@ -10,9 +10,10 @@ static const char *class_name(struct import *im, const struct link *l)
 {
     struct xml *e = l->set != NULL ? l->set : l->xml;
 
-    if (l->set == NULL || e->class_name == NULL)
-        e->class_name = name_claim(im, &im->class_names, is_plain_word(e->id) ? e->id : "class");
-    return e->class_name;
+    if (l->set == NULL || e->notes->class_name == NULL)
+        e->notes->class_name =
+            name_claim(im, &im->class_names, is_plain_word(e->id) ? e->id : "class");
+    return e->notes->class_name;
 }
 
 static void add_class(struct import *im, const struct link *l, struct value *a, struct value *b)

@@ -62,7 +62,7 @@ void options_read(struct import *im)
         report(im, alert, FATE_DROPPED,
                "alert agents are not run. Set up the alerts of holdfast-web");
     struct xml *acls = xml_child(im->configuration, "acls");
-    for (struct xml *e = acls != NULL ? acls->first : NULL; e != NULL; e = e->next)
+    for (struct xml *e = acls != NULL ? acls->children : NULL; e != NULL; e = e->next)
         report(im, e, FATE_DROPPED, "a definition has no permissions. See `holdfast access`");
 }
 

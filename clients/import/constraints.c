@@ -31,8 +31,8 @@ static void party_add(struct import *im, struct party *p, struct xml *constraint
         element_find(im, "primitive group clone master master_slave bundle template", id);
     struct xml *tag = may_be_tag ? element_find(im, "tag", id) : NULL;
 
-    if (e != NULL && e->resource != NULL) {
-        list_add(im, &p->resources, e->resource);
+    if (e != NULL && e->notes->resource != NULL) {
+        list_add(im, &p->resources, e->notes->resource);
     } else if (e != NULL && strcmp(e->name, "template") == 0) {
         import_spend(im, im->resources.count);
         EACH(cib_resource, r, im->resources)
@@ -370,7 +370,7 @@ static void keep_the_rest(struct import *im)
         if (!s->is_left_out)
             list_add(im, &s->group->services, s);
     EACH(cib_resource, r, im->resources) {
-        bool is_lost = r->services.count > 0 && r->xml->fate != FATE_LEFT_OUT;
+        bool is_lost = r->services.count > 0 && r->xml->notes->fate != FATE_LEFT_OUT;
 
         EACH(service, s, r->services)
             is_lost &= s->is_left_out;
@@ -380,7 +380,7 @@ static void keep_the_rest(struct import *im)
     EACH(link, l, im->links) {
         struct service *lost = l->provider->is_left_out ? l->provider : l->dependent;
 
-        if (lost->is_left_out && l->xml->resource == NULL)
+        if (lost->is_left_out && l->xml->notes->resource == NULL)
             report(im, l->xml, FATE_DROPPED, "%s is left out", lost->name);
         if (lost->is_left_out)
             continue;

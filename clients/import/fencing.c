@@ -241,9 +241,9 @@ static bool names_sbd(struct import *im, const char *name)
 {
     const struct xml *e = element_find(im, "primitive", name);
 
-    if (e == NULL || e->resource == NULL)
+    if (e == NULL || e->notes->resource == NULL)
         return im->sbd_wait_ms > 0 && word_is(name, "watchdog");
-    return im->sbd_wait_ms > 0 && sbd_is_agent(e->resource->type);
+    return im->sbd_wait_ms > 0 && sbd_is_agent(e->notes->resource->type);
 }
 
 /* A level without one of its devices would report success with the power still on. */

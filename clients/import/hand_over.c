@@ -23,8 +23,8 @@ void hand_over_attribute(struct import *im, const struct setting *s, const struc
         is_score ? arena_strndup(im->arena, s->name, strcspn(s->name, ":")) : s->name;
     struct xml *scored = is_score ? element_find(im, "primitive", name + strlen("master-")) : NULL;
 
-    if (scored != NULL && scored->resource != NULL)
-        scored->resource->has_score = true;
+    if (scored != NULL && scored->notes->resource != NULL)
+        scored->notes->resource->has_score = true;
     struct value *call = add_call(im, "attribute.set", name);
 
     table_set(im, call, "value", s->value);

@@ -69,7 +69,7 @@ static void index_ids(struct import *im, struct xml *e)
 {
     if (e->id[0] != '\0')
         list_add(im, &im->ids, e);
-    for (struct xml *child = e->first; child != NULL; child = child->next)
+    for (struct xml *child = e->children; child != NULL; child = child->next)
         index_ids(im, child);
 }
 

@@ -287,7 +287,7 @@ static void read_location(struct import *im, struct xml *e)
                     locate(im, e, rule, r, xml_value(rule, "role", p->role));
             }
         }
-    if (e->fate == FATE_NOT_NEEDED)
+    if (e->notes->fate == FATE_NOT_NEEDED)
         report_unused(im, e, "");
     else if (word_is(e->id, "cli-prefer-* cli-ban-* cli-standby-*"))
         report_task(

@@ -187,8 +187,8 @@ static void read_operation(struct operations *o, struct xml *e, const struct val
     }
     report_carried(im, e);
     texts_add(im, &o->defined, key);
-    for (unsigned i = 0; i < e->attribute_count; i++) {
-        const char *name = e->attributes[i].name;
+    for (const struct xml_attribute *at = e->attributes; at != NULL; at = at->next) {
+        const char *name = at->name;
 
         if (!word_is(name, "id name role"))
             setting_add(im, &settings,

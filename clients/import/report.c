@@ -12,25 +12,27 @@ const char *const fate_words[] = {"not needed", "carried over", "changed",
 void report(struct import *im, struct xml *e, enum fate fate, const char *format, ...)
 {
     static const char more[] = "And more";
+    struct xml_notes *notes = e->notes;
     char text[REMARKS_BYTES_MAX];
     va_list arguments;
 
     import_spend(im, 30);
-    if (e->has_fate && fate < e->fate)
+    if (notes->has_fate && fate < notes->fate)
         return;
     va_start(arguments, format);
     vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
     for (size_t len = strlen(text); !utf8_is_valid(text, len);)
         text[--len] = '\0';
-    if (!e->has_fate || fate > e->fate || fate == FATE_NOT_NEEDED || e->remarks[0] == '\0')
-        e->remarks = TEXT(im, "%s", text);
-    else if (strstr(e->remarks, text) == NULL && strlen(e->remarks) < REMARKS_BYTES_MAX)
-        e->remarks = TEXT(im, "%s. Also: %s", e->remarks, text);
-    else if (strstr(e->remarks, text) == NULL && strstr(e->remarks, more) == NULL)
-        e->remarks = TEXT(im, "%s. %s", e->remarks, more);
-    e->is_read = e->has_fate = true;
-    e->fate = fate;
+    if (!notes->has_fate || fate > notes->fate || fate == FATE_NOT_NEEDED ||
+        notes->remarks[0] == '\0')
+        notes->remarks = TEXT(im, "%s", text);
+    else if (strstr(notes->remarks, text) == NULL && strlen(notes->remarks) < REMARKS_BYTES_MAX)
+        notes->remarks = TEXT(im, "%s. Also: %s", notes->remarks, text);
+    else if (strstr(notes->remarks, text) == NULL && strstr(notes->remarks, more) == NULL)
+        notes->remarks = TEXT(im, "%s. %s", notes->remarks, more);
+    notes->is_read = notes->has_fate = true;
+    notes->fate = fate;
 }
 
 void report_carried(struct import *im, struct xml *e)
@@ -40,16 +42,16 @@ void report_carried(struct import *im, struct xml *e)
 
 void report_unused(struct import *im, struct xml *e, const char *why)
 {
-    for (struct xml *child = e->first; child != NULL; child = child->next) {
+    for (struct xml *child = e->children; child != NULL; child = child->next) {
         if (!word_is(child->name, "nvpair op operations *attributes utilization rule *expression "
                                   "date_spec duration obj_ref resource_set resource_ref"))
             continue;
-        child->is_read = true;
+        child->notes->is_read = true;
         if (word_is(child->name, "nvpair op"))
             report(im, child, FATE_NOT_NEEDED, "%s", why);
         else
-            for (unsigned i = 0; i < child->attribute_count; i++)
-                child->attributes[i].is_read = true;
+            for (struct xml_attribute *at = child->attributes; at != NULL; at = at->next)
+                at->is_read = true;
         report_unused(im, child, why);
     }
 }
@@ -86,14 +88,13 @@ void report_entry(struct import *im, struct xml *e, enum fate fate, const char *
 
 static void report_unread(struct import *im, struct xml *e)
 {
-    if (!e->is_read)
+    if (!e->notes->is_read)
         report(im, e, FATE_DROPPED, "the importer does not know <%s> here", e->name);
-    if (e->has_fate && (e->fate == FATE_NOT_NEEDED || e->fate >= FATE_DROPPED))
+    if (e->notes->has_fate && (e->notes->fate == FATE_NOT_NEEDED || e->notes->fate >= FATE_DROPPED))
         return;
-    for (unsigned i = 0; i < e->attribute_count; i++)
-        if (!e->attributes[i].is_read && !word_is(e->attributes[i].name, "description xmlns*"))
-            report(im, e, FATE_DROPPED, "the importer does not know its attribute %s",
-                   e->attributes[i].name);
+    for (const struct xml_attribute *at = e->attributes; at != NULL; at = at->next)
+        if (!at->is_read && !word_is(at->name, "description xmlns*"))
+            report(im, e, FATE_DROPPED, "the importer does not know its attribute %s", at->name);
 }
 
 /* `lost` is the nearest ancestor that is dropped or left out, whose entry covers its parts. */
@@ -103,18 +104,18 @@ static void account_for(struct import *im, struct xml *e, const struct xml *lost
 
     if (lost == NULL)
         report_unread(im, e);
-    if (lost != NULL && is_setting && (!e->has_fate || lost->fate == FATE_LEFT_OUT))
+    if (lost != NULL && is_setting && (!e->notes->has_fate || lost->notes->fate == FATE_LEFT_OUT))
         report_entry(im, e, FATE_NOT_NEEDED,
-                     TEXT(im, "part of %s, which is %s", lost->id, fate_words[lost->fate]));
-    else if (e->has_fate)
-        report_entry(im, e, e->fate, e->remarks);
-    for (struct xml *child = e->first; child != NULL; child = child->next)
-        account_for(im, child, e->has_fate && e->fate >= FATE_DROPPED ? e : lost);
+                     TEXT(im, "part of %s, which is %s", lost->id, fate_words[lost->notes->fate]));
+    else if (e->notes->has_fate)
+        report_entry(im, e, e->notes->fate, e->notes->remarks);
+    for (struct xml *child = e->children; child != NULL; child = child->next)
+        account_for(im, child, e->notes->has_fate && e->notes->fate >= FATE_DROPPED ? e : lost);
 }
 
 void report_finish(struct import *im)
 {
-    for (struct xml *e = im->configuration->parent->first; e != NULL; e = e->next)
+    for (struct xml *e = im->configuration->parent->children; e != NULL; e = e->next)
         if (e != im->status)
             account_for(im, e, NULL);
     defaults_report(im);

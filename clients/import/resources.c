@@ -196,7 +196,7 @@ static struct cib_resource *resource_add(struct import *im, struct xml *e,
                                .provider =
                                    xml_value(e, "provider", xml_value(template, "provider", "")),
                                .type = xml_value(e, "type", xml_value(template, "type", ""))};
-    e->resource = r;
+    e->notes->resource = r;
     list_add(im, &im->resources, r);
     report_carried(im, e);
     if (template != NULL)
@@ -228,7 +228,7 @@ static void read_resource(struct import *im, struct cib_resource *r, struct dest
 static void read_children(struct import *im, struct xml *e, struct cib_resource *parent,
                           const char *names, struct destination to)
 {
-    for (struct xml *child = e != NULL ? e->first : NULL; child != NULL; child = child->next)
+    for (struct xml *child = e != NULL ? e->children : NULL; child != NULL; child = child->next)
         if (word_is(child->name, names))
             read_resource(im, resource_add(im, child, parent), to);
 }

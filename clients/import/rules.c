@@ -235,7 +235,7 @@ static struct residue reduce(struct import *im, struct xml *e, struct subject su
                              unsigned depth)
 {
     import_spend(im, 100);
-    e->is_read = true;
+    e->notes->is_read = true;
     if (strcmp(e->name, "expression") == 0)
         return reduce_expression(im, e, subject, negate);
     if (strcmp(e->name, "rsc_expression") == 0)
@@ -255,7 +255,7 @@ static struct residue reduce(struct import *im, struct xml *e, struct subject su
     struct residue sum = known(needs_all);
 
     xml_value(rule, "score", NULL); /* Only that of a location's outermost rule counts. */
-    for (struct xml *child = rule->first; child != NULL; child = child->next) {
+    for (struct xml *child = rule->children; child != NULL; child = child->next) {
         struct residue r = reduce(im, child, subject, negate, depth + 1);
 
         sum = needs_all ? both(im, sum, r) : either(sum, r);

@@ -189,7 +189,7 @@ void settings_collect(struct import *im, struct list *settings, struct xml *owne
 {
     struct list sets = {0};
 
-    for (struct xml *e = owner != NULL ? owner->first : NULL; e != NULL; e = e->next)
+    for (struct xml *e = owner != NULL ? owner->children : NULL; e != NULL; e = e->next)
         import_spend(im, 1);
     XML_EACH(reference, owner, set_name) {
         struct xml *set = element_resolve(im, reference);

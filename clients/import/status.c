@@ -40,7 +40,8 @@ static struct xml *primitive_named(struct import *im, const char *name)
     struct xml *e =
         element_find(im, "primitive", arena_strndup(im->arena, name, strcspn(name, ":#")));
 
-    return e != NULL && e->resource != NULL && e->resource->services.count > 0 ? e : NULL;
+    return e != NULL && e->notes->resource != NULL && e->notes->resource->services.count > 0 ? e
+                                                                                             : NULL;
 }
 
 /* Return whether no resource of the definition stands for `history`, whose primitive is `e`. A
@@ -48,12 +49,13 @@ static struct xml *primitive_named(struct import *im, const char *name)
 static bool is_left_behind(struct import *im, struct xml *history, const struct xml *e)
 {
     if (e != NULL)
-        return ((const struct service *)e->resource->services.items[0])->is_left_out;
+        return ((const struct service *)e->notes->resource->services.items[0])->is_left_out;
     const struct xml *other = element_find(
         im, "primitive", arena_strndup(im->arena, history->id, strcspn(history->id, ":")));
 
-    return !word_is(other != NULL && other->resource != NULL ? other->resource->class
-                                                             : xml_value(history, "class", ""),
+    return !word_is(other != NULL && other->notes->resource != NULL
+                        ? other->notes->resource->class
+                        : xml_value(history, "class", ""),
                     "stonith");
 }
 
@@ -83,9 +85,9 @@ static void read_history(struct import *im, struct xml *history, const struct ci
             TEXT(im, "it is left out, but still runs on %s, and must be stopped", node->name));
     if (e == NULL)
         return;
-    EACH(service, s, e->resource->services)
+    EACH(service, s, e->notes->resource->services)
         *(is_known ? &s->running : &s->failed) |= node->bit;
-    EACH(service, s, e->resource->promotions)
+    EACH(service, s, e->notes->resource->promotions)
         s->running |= is_promoted ? node->bit : 0;
 }
 

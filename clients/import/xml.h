@@ -1,26 +1,14 @@
-/* An XML document as a tree that remembers which of its parts were read, so that the report can
- * name all others. Text and comments are discarded. */
+/* Reads the XML of a CIB, and remembers which of its parts were read, so that the report can name
+ * all others. */
 #ifndef HOLDFAST_CLIENTS_IMPORT_XML_H
 #define HOLDFAST_CLIENTS_IMPORT_XML_H
 
+#include "base/format/xml.h"
 #include "clients/import/import.h"
 
-struct xml_attribute {
-    const char *name, *value;
-    bool is_read;
-};
-
-struct xml {
-    const char *name;
-    const char *id; /* "" if it has none. */
-    unsigned line;
-    struct xml_attribute *attributes;
-    unsigned attribute_count;
-    struct xml *parent, *first, *last, *next;
-    bool is_read;
-
-    /* For the reader of the tree. */
-    bool has_fate;
+/* What the importer knows about an element. */
+struct xml_notes {
+    bool is_read, has_fate;
     enum fate fate;
     const char *remarks, *class_name;
     struct cib_resource *resource;

@@ -4,7 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { START_S = 5, CALL_S_MAX = 600 };
+#include "base/array.h"
+#include "base/format/xml_metadata.h"
+
+enum { START_S = 5, CALL_S_MAX = 600, DEPTH_MAX = 256 };
 
 static const struct {
     const char *name;
@@ -17,12 +20,11 @@ static const struct {
     {"power_wait", offsetof(struct fence_times, power_wait)},
     {"retry_on", offsetof(struct fence_times, retry_on)},
 };
-#define WAITS (sizeof waits / sizeof waits[0])
 
-static unsigned *wait_find(struct fence_times *t, const char *name, size_t len)
+static unsigned *wait_find(struct fence_times *t, const char *name)
 {
-    for (unsigned i = 0; i < WAITS; i++)
-        if (strlen(waits[i].name) == len && memcmp(waits[i].name, name, len) == 0)
+    for (unsigned i = 0; i < COUNT(waits); i++)
+        if (strcmp(waits[i].name, name) == 0)
             return (unsigned *)((char *)t + waits[i].offset);
     return NULL;
 }
@@ -35,53 +37,45 @@ static unsigned read_number(const char *text)
     return number > CALL_S_MAX ? CALL_S_MAX : (unsigned)number;
 }
 
-/* Get the value of attribute `name` between `at` and `end`; NULL if it is not there. */
-static const char *attribute(const char *at, const char *end, const char *name, size_t *ret_len)
+/* Get the first attribute `default` of `e` or below it; NULL: none. */
+static const char *find_default(const struct xml *e)
 {
-    size_t len = strlen(name);
+    const char *found = NULL;
 
-    for (; (at = strstr(at, name)) != NULL && at + len + 1 < end; at += len) {
-        const char *value = at + len + 2, *quote;
-
-        if (at[-1] > ' ' || at[len] != '=' || (at[len + 1] != '"' && at[len + 1] != '\''))
-            continue;
-        quote = strchr(value, at[len + 1]);
-        if (quote == NULL || quote >= end)
-            return NULL;
-        *ret_len = (size_t)(quote - value);
-        return value;
-    }
-    return NULL;
+    for (const struct xml_attribute *at = e->attributes; at != NULL; at = at->next)
+        if (strcmp(at->name, "default") == 0)
+            return at->value;
+    for (e = e->children; e != NULL && found == NULL; e = e->next)
+        found = find_default(e);
+    return found;
 }
 
-static const char *end_of(const char *at, const char *mark)
+/* Parameters and actions count at any depth. */
+static void read_element(const struct xml *e, struct fence_metadata *m)
 {
-    const char *end = strstr(at, mark);
+    bool is_parameter = strcmp(e->name, "parameter") == 0;
+    unsigned *wait = is_parameter ? wait_find(&m->times, xml_get(e, "name")) : NULL;
+    const char *preset = wait != NULL ? find_default(e) : NULL;
 
-    return end != NULL ? end : at + strlen(at);
+    if (preset != NULL) {
+        *wait = read_number(preset);
+        m->times.known |= wait == &m->times.power_timeout;
+    }
+    m->on_target |= strcmp(e->name, "action") == 0 && xml_get(e, "on_target")[0] == '1';
+    for (const struct xml *child = e->children; child != NULL; child = child->next)
+        read_element(child, m);
 }
 
 void fence_metadata_read(const char *text, struct fence_metadata *ret)
 {
-    size_t len;
+    const struct xml_metadata_options options = {.depth_max = DEPTH_MAX, .salvages_tags = true};
+    struct arena a = {0};
+    struct xml *document = xml_new("", &a);
 
     *ret = (struct fence_metadata){0};
-    for (const char *at = text; (at = strstr(at, "<parameter ")) != NULL; at++) {
-        const char *end = end_of(at, "</parameter>");
-        const char *name = attribute(at, end, "name", &len);
-        unsigned *wait = name != NULL ? wait_find(&ret->times, name, len) : NULL;
-        const char *preset = wait != NULL ? attribute(at, end, "default", &len) : NULL;
-
-        if (preset == NULL)
-            continue;
-        *wait = read_number(preset);
-        ret->times.known |= wait == &ret->times.power_timeout;
-    }
-    for (const char *at = text; (at = strstr(at, "<action ")) != NULL; at++) {
-        const char *value = attribute(at, end_of(at, ">"), "on_target", &len);
-
-        ret->on_target |= value != NULL && value[0] == '1';
-    }
+    xml_parse_metadata(document, text, strlen(text), options); /* Any part is better than none. */
+    read_element(document, ret);
+    arena_release(&a);
 }
 
 unsigned fence_call_ms(const struct fence_times *t, const char *action,
@@ -91,7 +85,7 @@ unsigned fence_call_ms(const struct fence_times *t, const char *action,
     unsigned seconds, attempts = 1;
 
     for (unsigned i = 0; i < count; i++) {
-        unsigned *wait = wait_find(&now, parameters[i].name, strlen(parameters[i].name));
+        unsigned *wait = wait_find(&now, parameters[i].name);
 
         if (wait == NULL)
             continue;

@@ -11,7 +11,7 @@ SIM_PRODUCT  := $(call archive,sim/product,$(TYPE_SCHEMAS) $(filter-out $(SIM_RE
 SIM_WRAPPED := relay_serve_propose pulse_on_renewal rollback_on_reached cluster_apply consensus_open \
     guard_open guard_close guard_keep_files guard_start_term_writer \
     transport_open transport_send lease_set data_dir_condemn
-$(call test_program,sim/sim,sim/*.c,$(SIM_PRODUCT),raft z tls)
+$(call test_program,sim/sim,sim/*.c,$(SIM_PRODUCT),raft z tls expat)
 $(BUILD)/tests/sim/sim: private LINK_FLAGS = $(SIM_WRAPPED:%=-Wl,--wrap=%)
 
 # The linker's --wrap does not see calls within code that is optimized at link time.

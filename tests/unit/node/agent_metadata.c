@@ -66,6 +66,24 @@ Test(agent_metadata, what_says_nothing_leaves_the_preset)
     }
 }
 
+Test(agent_metadata, metadata_that_is_not_well_formed_is_read)
+{
+    static const char *const texts[] = {
+        "warning: no locale\n" AGENT("150", " on_target=\"1\"") "done",
+        "<![CDATA[ a < b & \xf6" AGENT("150", " on_target=\"1\""),
+        AGENT("150\" example=\"<seconds>", " on_target=\"1\""),
+        AGENT("150\" default=\"1", " automatic=1 on_target=\"1\""),
+    };
+
+    for (unsigned i = 0; i < sizeof texts / sizeof texts[0]; i++) {
+        struct fence_metadata m;
+
+        fence_metadata_read(texts[i], &m);
+        cr_assert(m.on_target, "%s", texts[i]);
+        cr_assert_eq(call_ms(&m, "off"), 171000, "%s", texts[i]);
+    }
+}
+
 Test(agent_metadata, an_agent_that_acts_on_its_target_is_known)
 {
     struct fence_metadata m;
