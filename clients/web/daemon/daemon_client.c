@@ -96,7 +96,7 @@ static void visitor_write(const struct visitor *v, struct arena *a, struct sink 
 {
     const struct account *account = v->account;
 
-    sink_map(s, v->kind == VISITOR_PASSWORD ? 6 : v->kind == VISITOR_ANONYMOUS ? 3 : 4);
+    sink_map_begin(s);
     sink_kv_str(s, "kind", visitor_kind_name(v->kind));
     sink_kv_str(s, "address", v->address);
     if (v->kind == VISITOR_ANONYMOUS) {
@@ -112,6 +112,7 @@ static void visitor_write(const struct visitor *v, struct arena *a, struct sink 
         sink_kv_str(s, "key", key_id_text(&v->key).text);
         sink_kv_str(s, "subject", v->subject);
     }
+    sink_end(s);
 }
 
 uint32_t link_assume(struct client *c, const struct visitor *v, struct arena *a,

@@ -123,11 +123,12 @@ static void answer_rpc_error(struct exchange *x, unsigned status, uint32_t code,
     sink_array(&m.sink, 4);
     sink_uint(&m.sink, 1);
     sink_uint(&m.sink, x->rpc_id);
-    sink_map(&m.sink, 5);
+    sink_map_begin(&m.sink);
     sink_kv_uint(&m.sink, "code", code);
     sink_kv_str(&m.sink, "name", error_name(code));
     sink_kv_str(&m.sink, "message", message);
     reason_write(reason, &m.sink);
+    sink_end(&m.sink);
     sink_nil(&m.sink);
     http_answer_bytes(x, status, HTTP_MSGPACK, &body);
 }
@@ -145,7 +146,7 @@ void http_problem_with(struct exchange *x, unsigned status, uint32_t code,
         return;
     }
     json_sink_init(&j, &body);
-    sink_map(&j.sink, 8 + more->len);
+    sink_map_begin(&j.sink);
     sink_kv_str(&j.sink, "type", arena_printf(x->arena, "urn:holdfast:error:%u", code));
     sink_kv_str(&j.sink, "title", error_name(code));
     sink_kv_uint(&j.sink, "status", status);
@@ -157,6 +158,7 @@ void http_problem_with(struct exchange *x, unsigned status, uint32_t code,
         sink_value(&j.sink, &more->pairs[i].key);
         sink_value(&j.sink, &more->pairs[i].value);
     }
+    sink_end(&j.sink);
     bytes_append(&body, "\n", 1);
     http_answer_bytes(x, status, "application/problem+json", &body);
 }
