@@ -9,7 +9,7 @@
 #include "clients/common/request.h"
 #include "clients/definition/calls.h"
 #include "net/client/exactly_once.h"
-#include "net/msgpack.h"
+#include "net/message.h"
 #include "resources/schema/types.h"
 
 enum {
@@ -288,15 +288,13 @@ static int by_family(const void *a, const void *b)
 
 static size_t step_bytes(const struct step *step)
 {
-    struct bytes encoded = BYTES_INIT;
     struct arena a = {0};
     struct value item = item_of(&a, step);
-    struct msgpack_sink m;
+    struct message m;
 
-    msgpack_sink_init(&m, &encoded);
-    sink_value(&m.sink, &item);
-    size_t len = encoded.len;
-    bytes_release(&encoded);
+    sink_value(message_begin(&m), &item);
+    size_t len = message_bytes(&m)->len;
+    message_release(&m);
     arena_release(&a);
     return len;
 }

@@ -10,7 +10,7 @@
 #include "clients/web/daemon/change_feed.h"
 #include "clients/web/http/server.h"
 #include "clients/web/login/login.h"
-#include "net/msgpack.h"
+#include "net/message.h"
 
 enum {
     CALL_MS = 35000, /* The daemon gives a call up after 30 s. */
@@ -142,11 +142,10 @@ static uint32_t call_daemon(struct exchange *x, const struct method *m, const st
 
 static void forward(struct exchange *x, const struct method *m, const struct value *params)
 {
-    struct bytes response = BYTES_INIT;
     struct client *client = NULL;
     const struct value *result;
     const char *message = "";
-    struct msgpack_sink frame;
+    struct message frame;
     uint32_t code = call_daemon(x, m, params, &client, &result, &message);
 
     if (code != 0) {
@@ -156,12 +155,13 @@ static void forward(struct exchange *x, const struct method *m, const struct val
         client_close(client);
         return;
     }
-    msgpack_sink_init(&frame, &response);
-    sink_array(&frame.sink, 4);
-    sink_uint(&frame.sink, FRAME_RESPONSE);
-    sink_uint(&frame.sink, x->rpc_id);
-    sink_nil(&frame.sink);
-    sink_value(&frame.sink, result);
+    struct sink *s = message_begin(&frame);
+    sink_array(s, 4);
+    sink_uint(s, FRAME_RESPONSE);
+    sink_uint(s, x->rpc_id);
+    sink_nil(s);
+    sink_value(s, result);
+    struct bytes response = message_take(&frame);
     if (strcmp(m->name, "events.follow") == 0) {
         follow(x, client, response);
         return;

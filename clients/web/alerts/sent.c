@@ -4,7 +4,7 @@
 
 #include "base/error.h"
 #include "clients/common/tree.h"
-#include "net/msgpack.h"
+#include "net/message.h"
 
 #define ALERTS_KEY "Holdfast\\Alerts"
 #define SENT_KEY ALERTS_KEY "\\Told"
@@ -120,22 +120,21 @@ uint32_t ledger_write(struct link *link, struct turn *turn, uint64_t hold_ms, co
     struct turn next = {turn->number + 1, hold_ms};
     struct stored_turn from = turn_store(*turn), to = turn_store(next);
     struct value steps = TREE_ARRAY;
-    struct bytes packed = BYTES_INIT;
     struct arena a = {0};
-    struct msgpack_sink m;
+    struct message m;
+    struct sink *s = message_begin(&m);
     const struct value *answer;
     const char *why;
 
-    msgpack_sink_init(&m, &packed);
     if (message != NULL)
-        sink_value(&m.sink, message);
+        sink_value(s, message);
     if (turn->number == 0)
         registry_step_add(&a, &steps, "absent", ALERTS_KEY, TURN_VALUE, NULL, 0);
     else
         registry_step_add(&a, &steps, "equal", ALERTS_KEY, TURN_VALUE, &from, sizeof from);
     registry_step_add(&a, &steps, "set", ALERTS_KEY, TURN_VALUE, &to, sizeof to);
-    registry_step_add(&a, &steps, message != NULL ? "set" : "delete", SENT_KEY, key, packed.data,
-                      packed.len);
+    registry_step_add(&a, &steps, message != NULL ? "set" : "delete", SENT_KEY, key,
+                      message_bytes(&m)->data, message_bytes(&m)->len);
     if (hold_ms == 0) /* The outcome is known only when the turn is given back. */
         add_outcome(&a, &steps, key, message);
     const struct value *params =
@@ -145,6 +144,6 @@ uint32_t ledger_write(struct link *link, struct turn *turn, uint64_t hold_ms, co
     if (code == 0)
         *turn = next;
     arena_release(&a);
-    bytes_release(&packed);
+    message_release(&m);
     return code;
 }

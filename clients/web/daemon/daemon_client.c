@@ -8,7 +8,7 @@
 #include "base/memory.h"
 #include "clients/web/core/account.h"
 #include "clients/web/http/memory_limit.h"
-#include "net/msgpack.h"
+#include "net/message.h"
 
 enum { CONNECT_MS = 2000 };
 
@@ -96,7 +96,6 @@ static void visitor_write(const struct visitor *v, struct arena *a, struct sink 
 {
     const struct account *account = v->account;
 
-    sink_map_begin(s);
     sink_kv_str(s, "kind", visitor_kind_name(v->kind));
     sink_kv_str(s, "address", v->address);
     if (v->kind == VISITOR_ANONYMOUS) {
@@ -112,20 +111,17 @@ static void visitor_write(const struct visitor *v, struct arena *a, struct sink 
         sink_kv_str(s, "key", key_id_text(&v->key).text);
         sink_kv_str(s, "subject", v->subject);
     }
-    sink_end(s);
 }
 
 uint32_t link_assume(struct client *c, const struct visitor *v, struct arena *a,
                      const struct value **ret_you, const char **ret_message)
 {
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
 
-    msgpack_sink_init(&m, &params);
-    visitor_write(v, a, &m.sink);
+    visitor_write(v, a, message_begin_map(&m));
     uint32_t code =
-        client_call(c, "identity.assume", &params, LINK_READ_MS, a, ret_you, ret_message);
-    bytes_release(&params);
+        client_call(c, "identity.assume", message_bytes(&m), LINK_READ_MS, a, ret_you, ret_message);
+    message_release(&m);
     if (code == 0 || code == ERROR_NOT_READY)
         return code;
     /* Any other error of the daemon is a fault of this node, and no refusal of the web user. */

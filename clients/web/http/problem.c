@@ -6,7 +6,7 @@
 #include "base/error.h"
 #include "base/format/json.h"
 #include "clients/web/http/http.h"
-#include "net/msgpack.h"
+#include "net/message.h"
 
 enum { DETAIL_BYTES_MAX = 4096 };
 
@@ -116,20 +116,20 @@ void http_problem_for(struct exchange *x, unsigned status, uint32_t code,
 static void answer_rpc_error(struct exchange *x, unsigned status, uint32_t code,
                              const struct reason *reason, const char *message)
 {
-    struct bytes body = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
+    struct sink *s = message_begin(&m);
 
-    msgpack_sink_init(&m, &body);
-    sink_array(&m.sink, 4);
-    sink_uint(&m.sink, 1);
-    sink_uint(&m.sink, x->rpc_id);
-    sink_map_begin(&m.sink);
-    sink_kv_uint(&m.sink, "code", code);
-    sink_kv_str(&m.sink, "name", error_name(code));
-    sink_kv_str(&m.sink, "message", message);
-    reason_write(reason, &m.sink);
-    sink_end(&m.sink);
-    sink_nil(&m.sink);
+    sink_array(s, 4);
+    sink_uint(s, 1);
+    sink_uint(s, x->rpc_id);
+    sink_map_begin(s);
+    sink_kv_uint(s, "code", code);
+    sink_kv_str(s, "name", error_name(code));
+    sink_kv_str(s, "message", message);
+    reason_write(reason, s);
+    sink_end(s);
+    sink_nil(s);
+    struct bytes body = message_take(&m);
     http_answer_bytes(x, status, HTTP_MSGPACK, &body);
 }
 

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "clients/web/login/sessions.h"
+#include "net/message.h"
 
 #define KEY "Holdfast\\Web\\Sessions"
 
@@ -58,17 +59,17 @@ static struct shared_session decode(const struct key_id *id, const struct value 
     return s;
 }
 
-static void encode(const struct shared_session *s, struct bytes *out)
+static struct bytes encode(const struct shared_session *session)
 {
-    struct msgpack_sink m;
+    struct message m;
+    struct sink *s = message_begin_map(&m);
 
-    msgpack_sink_init(&m, out);
-    sink_map(&m.sink, 5);
-    sink_kv_uint(&m.sink, "expires_ms", s->expires_ms);
-    sink_kv_str(&m.sink, "token", key_id_text(&s->token).text);
-    sink_kv_str(&m.sink, "account", s->account);
-    sink_kv_uint(&m.sink, "uid", s->uid);
-    sink_kv_str(&m.sink, "peer", s->peer);
+    sink_kv_uint(s, "expires_ms", session->expires_ms);
+    sink_kv_str(s, "token", key_id_text(&session->token).text);
+    sink_kv_str(s, "account", session->account);
+    sink_kv_uint(s, "uid", session->uid);
+    sink_kv_str(s, "peer", session->peer);
+    return message_take(&m);
 }
 
 /* Get a step of registry.write; or with a NULL `verb`, one of registry.read. */
@@ -139,7 +140,7 @@ static bool write_steps(struct link *link, struct value steps, struct arena *a)
 bool shared_add(struct link *link, const struct shared_session *s)
 {
     struct arena a = {0};
-    struct bytes data = BYTES_INIT;
+    struct bytes data = encode(s);
     struct value steps = TREE_ARRAY, set = step_of(&a, "set", &s->id);
     struct shared_session *all;
     unsigned count = shared_list(link, &a, &all), own = 1, kept = 1;
@@ -151,7 +152,6 @@ bool shared_add(struct link *link, const struct shared_session *s)
             ++kept > SESSIONS_MAX)
             tree_append(&a, &steps, step_of(&a, "delete", &all[i].id));
     }
-    encode(s, &data);
     tree_put(&a, &set, "type", tree_uint(REG_BINARY_TYPE));
     tree_put(&a, &set, "data", (struct value){VALUE_BIN, (uint32_t)data.len, .bin = data.data});
     tree_append(&a, &steps, set);
