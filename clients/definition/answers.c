@@ -85,7 +85,7 @@ static bool read_group(struct remote *r, const char *name, struct cluster_answer
 
     if (!remote_get(r, "group", name, r->arena, &group))
         return false;
-    const char *set = tree_text_at(group, "set");
+    const char *set = value_text(group, "set");
     if (set[0] != '\0') {
         r->refuse(r, planned_object(r->arena, "group", name), ERROR_INVALID_PARAMETER,
                   "a copy has no definition of its own",
@@ -104,7 +104,7 @@ static bool read_groups(struct remote *r, const struct value *only, struct clust
 
     all->group_count = groups.len;
     for (uint32_t i = 0; ok && i < groups.len; i++) {
-        const char *name = tree_text_at(&groups.items[i], "name");
+        const char *name = value_text(&groups.items[i], "name");
 
         if (only != NULL ? tree_find_sorted(only, name).type != VALUE_NIL
                          : value_number(&groups.items[i], "id") < COPY_ID_MIN)
@@ -181,9 +181,9 @@ bool remote_export_node(struct remote *r, const char *name, struct value *ret, u
     if (!read_settings(r, &all) || !remote_get(r, "node", name, r->arena, &node))
         return false;
     const struct value whole = definition_export(r->arena, &all), nodes = tree_find(&whole, "node");
-    struct value table = tree_find(&nodes, tree_text_at(node, "name"));
+    struct value table = tree_find(&nodes, value_text(node, "name"));
     *ret = tree_map_of(r->arena, "node",
-                       tree_map_of(r->arena, tree_text_at(node, "name"),
+                       tree_map_of(r->arena, value_text(node, "name"),
                                    table.type == VALUE_MAP ? table : TREE_MAP));
     *ret_index = answers_index(&all);
     return true;

@@ -36,7 +36,7 @@ static bool find_busy(struct remote *r, const struct value *groups, struct arena
     bool any_runs = false;
 
     for (uint32_t i = 0; ok && i < operations->len; i++) {
-        const char *group = tree_text_at(&operations->items[i], "group");
+        const char *group = value_text(&operations->items[i], "group");
 
         any_runs |= !value_is_true(&operations->items[i], "queued");
         if (has_name_or_original(groups, group))
@@ -142,7 +142,7 @@ static bool take_step(struct remote *r, struct planned *p, const struct step *st
         disk_guards_take(r, p, call.about, value_get_map(answer, "disk_guard"));
     }
     if (ok && value_get(answer, "warning") != NULL)
-        warnings_take(r, p, call.about, tree_text_at(answer, "warning"));
+        warnings_take(r, p, call.about, value_text(answer, "warning"));
     arena_release(&a);
     return ok;
 }
@@ -217,7 +217,7 @@ static void report_misses(struct remote *r, const struct misses *m)
 /* An alternative that does not fit its node rightly stays Offline. */
 static bool is_unused(const struct value *resource)
 {
-    return tree_text_at(resource, "unused")[0] != '\0';
+    return value_text(resource, "unused")[0] != '\0';
 }
 
 /* Note a miss unless the object that `step` has started or stopped is so now. */
@@ -233,7 +233,7 @@ static bool check_state(struct remote *r, const struct step *step, struct misses
     const struct value *resources = ok ? value_get(object, "resources") : NULL;
     if (ok && !value_is_str(value_get(object, "state"), wanted) && !is_unused(object) &&
         (resources == NULL || resources->len > 0))
-        miss(r, m, step->group, about, tree_text_at(object, "state"), wanted,
+        miss(r, m, step->group, about, value_text(object, "state"), wanted,
              why_remedy(&a, step->name));
     arena_release(&a);
     return ok;
@@ -256,7 +256,7 @@ static const struct goal *find_unmet(const struct goal goals[], unsigned count,
     for (const struct goal *goal = goals; goal < goals + count; goal++) {
         const struct value *found = tree_find_named(&resources, goal->name);
 
-        *ret_state = found != NULL ? tree_text_at(found, "state") : "gone";
+        *ret_state = found != NULL ? value_text(found, "state") : "gone";
         if ((goal->is_online && strcmp(*ret_state, "Online") != 0 && !is_unused(found)) ||
             (goal->is_offline && strcmp(*ret_state, "Offline") != 0 &&
              strcmp(*ret_state, "Failed") != 0))

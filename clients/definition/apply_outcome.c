@@ -16,7 +16,7 @@ static void fail_unconfirmed(struct arena *a, const struct value *object, struct
 {
     f->code = ERROR_CLUSTER_NODE_ISOLATED;
     f->cause = arena_printf(a, "declared offline, but may still run on %s, which is down",
-                            tree_text_at(object, "owner"));
+                            value_text(object, "owner"));
     f->remedy = "apply again when that node is fenced or back, or add --risk-running-twice";
 }
 
@@ -54,9 +54,9 @@ static bool step_look(struct remote *r, const struct planned *p, unsigned i, str
         return true;
     if (stage == STAGE_DECIDED) {
         f->code = (uint32_t)value_number(outcome, "code");
-        f->outcome = arena_printf(r->arena, "%s", tree_text_at(outcome, "outcome"));
-        f->cause = arena_printf(r->arena, "%s It is %s", tree_text_at(outcome, "message"),
-                                tree_text_at(object, "state"));
+        f->outcome = arena_printf(r->arena, "%s", value_text(outcome, "outcome"));
+        f->cause = arena_printf(r->arena, "%s It is %s", value_text(outcome, "message"),
+                                value_text(object, "state"));
     } else if (step_is_stop(step) && value_is_true(object, "may_still_run")) {
         if (!p->risk_running_twice)
             fail_unconfirmed(r->arena, object, f);
@@ -67,7 +67,7 @@ static bool step_look(struct remote *r, const struct planned *p, unsigned i, str
     } else if (step_is_stop(step) && !value_is_str(value_get(object, "state"), "Offline")) {
         f->code = ERROR_INVALID_STATE;
         f->cause = arena_printf(r->arena, "the state is %s and not Offline",
-                                tree_text_at(object, "state"));
+                                value_text(object, "state"));
     }
     return true;
 }
@@ -102,12 +102,8 @@ bool step_await(struct remote *r, const struct planned *p, unsigned i, struct st
 static void goal_look(struct arena *a, const struct goal *goal, const struct value *group,
                       struct step_failure *f)
 {
-    struct value resources = tree_array_at(group, "resources");
-
-    for (uint32_t i = 0; i < resources.len; i++) {
-        const struct value *resource = &resources.items[i];
-
-        if (name_equal(tree_text_at(resource, "name"), goal->name) &&
+    VALUE_EACH(resource, value_get(group, "resources")) {
+        if (name_equal(value_text(resource, "name"), goal->name) &&
             value_is_true(resource, "may_still_run")) {
             fail_unconfirmed(a, group, f);
             f->about = planned_object(a, "resource", goal->name);

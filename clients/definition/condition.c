@@ -44,7 +44,7 @@ static void add_all(struct arena *a, struct planned *p, const char *noun, struct
 {
     for (uint32_t i = 0; i < answers.len; i++)
         add(a, p,
-            (struct expectation){noun, tree_text_at(&answers.items[i], "name"),
+            (struct expectation){noun, value_text(&answers.items[i], "name"),
                                  value_number(&answers.items[i], "changed_index"),
                                  value_number(&answers.items[i], "wanted_index")});
 }
@@ -131,7 +131,7 @@ static bool check_steps(struct remote *r, const struct planned *p,
     struct value groups = TREE_MAP;
 
     for (uint32_t i = 0; i < answers->groups.len; i++)
-        tree_put(r->arena, &groups, tree_text_at(&answers->groups.items[i], "name"),
+        tree_put(r->arena, &groups, value_text(&answers->groups.items[i], "name"),
                  answers->groups.items[i]);
     tree_sort(&groups);
     for (unsigned i = 0; i < p->plan.step_count; i++) {

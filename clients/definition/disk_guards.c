@@ -1,6 +1,7 @@
 /* Asks which guards the disks would get that a plan creates. */
 #include <string.h>
 
+#include "base/array.h"
 #include "base/clock.h"
 #include "base/text.h"
 #include "clients/definition/calls.h"
@@ -23,7 +24,7 @@ static struct value describe(struct arena *a, const struct plan *plan, const cha
     const struct step *step = find_step(plan, "resource.create", name);
     struct value map = tree_map_of(a, "name", tree_text(name));
 
-    for (size_t i = 0; step != NULL && i < sizeof keys / sizeof keys[0]; i++)
+    for (size_t i = 0; step != NULL && i < COUNT(keys); i++)
         if (value_get(&step->params, keys[i]) != NULL)
             tree_put(a, &map, keys[i], *value_get(&step->params, keys[i]));
     return map;
@@ -34,7 +35,7 @@ static void add_providers(struct arena *a, const struct plan *plan, const char *
                           struct value *providers)
 {
     const struct step *step = find_step(plan, "resource.dependencies", name);
-    const char *at = step != NULL ? tree_text_at(&step->params, "expression") : "";
+    const char *at = step != NULL ? value_text(&step->params, "expression") : "";
 
     while ((at = strchr(at, '[')) != NULL && providers->len < DESCRIBED_MAX) {
         at++;
@@ -83,10 +84,8 @@ bool disk_guards_foresee(struct remote *r, struct planned *p)
 void disk_guards_take(struct remote *r, struct planned *p, const char *about,
                       const struct value *guard)
 {
-    const struct value cases = tree_array_at(guard, "cases");
-
-    for (uint32_t i = 0; i < cases.len; i++)
-        if (value_is_str(value_get(&cases.items[i], "mark"), "warning") &&
-            tree_find(&p->predicted, tree_text_at(guard, "resource")).type == VALUE_NIL)
-            warnings_take(r, p, about, tree_text_at(&cases.items[i], "text"));
+    VALUE_EACH(one, value_get(guard, "cases"))
+        if (value_is_str(value_get(one, "mark"), "warning") &&
+            tree_find(&p->predicted, value_text(guard, "resource")).type == VALUE_NIL)
+            warnings_take(r, p, about, value_text(one, "text"));
 }

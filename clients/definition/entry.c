@@ -104,7 +104,7 @@ struct value links_of_answer(struct arena *a, const struct value *group)
     for (uint32_t i = 0; i < providers.len; i++)
         for (enum group_link kind = 0; kind < LINK_KINDS; kind++)
             if (value_is_str(value_get(&providers.items[i], "declared"), link_words[kind].kind))
-                tree_put(a, &links, tree_text_at(&providers.items[i], "name"), tree_number(kind));
+                tree_put(a, &links, value_text(&providers.items[i], "name"), tree_number(kind));
     return links;
 }
 
@@ -130,7 +130,7 @@ const struct type *entry_type_find(struct arena *a, const struct cluster_answers
 
         if (!name_equal(answer->key.str, name))
             continue;
-        if (!name_equal(tree_text_at(&answer->value, "name"), name))
+        if (!name_equal(value_text(&answer->value, "name"), name))
             return family;
         struct type *member = (struct type *)type_of_answer(a, &answer->value);
         member->ending_ms_for = family->ending_ms_for;
@@ -146,7 +146,7 @@ const char *entry_type_word(const struct entry *r)
 
 static void add_member(struct arena *a, struct value *names, const struct value *resource)
 {
-    const char *type = tree_text_at(resource, "type");
+    const char *type = value_text(resource, "type");
 
     if (type_is_member(type) && !value_has_str(names, type))
         tree_append(a, names, tree_text(type));
@@ -164,12 +164,9 @@ struct value definition_members(struct arena *a, const struct value *tree,
         for (uint32_t k = 0; resources != NULL && k < resources->len; k++)
             add_member(a, &names, &resources->pairs[k].value);
     }
-    for (uint32_t i = 0; i < answers->groups.len; i++) {
-        struct value resources = tree_array_at(&answers->groups.items[i], "resources");
-
-        for (uint32_t k = 0; k < resources.len; k++)
-            add_member(a, &names, &resources.items[k]);
-    }
+    VALUE_EACH(group, &answers->groups)
+        VALUE_EACH(resource, value_get(group, "resources"))
+            add_member(a, &names, resource);
     return names;
 }
 

@@ -28,7 +28,7 @@ static void take_properties(struct arena *a, struct entry *e, const struct value
 static struct entry *add(struct arena *a, struct definition *d, enum entry_kind kind,
                          const struct value *answer)
 {
-    const char *name = kind == ENTRY_CLUSTER ? "" : tree_text_at(answer, "name");
+    const char *name = kind == ENTRY_CLUSTER ? "" : value_text(answer, "name");
     struct entry *e = entries_add(a, &d->of[kind], kind, name);
 
     take_properties(a, e, value_get_map(answer, kind == ENTRY_FENCE ? "parameters" : "properties"));
@@ -49,14 +49,11 @@ static void take_level(struct arena *a, struct entry *node, const char *text)
 
 static void add_fencing(struct arena *a, struct definition *d, const struct value *fencing)
 {
-    struct value devices = tree_array_at(fencing, "devices");
-    struct value nodes = tree_array_at(fencing, "nodes");
-
-    for (uint32_t i = 0; i < devices.len; i++)
-        add(a, d, ENTRY_FENCE, &devices.items[i]);
-    for (uint32_t i = 0; i < nodes.len; i++) {
-        struct entry *n = entries_find(&d->of[ENTRY_NODE], tree_text_at(&nodes.items[i], "name"));
-        struct value levels = tree_array_at(&nodes.items[i], "levels");
+    VALUE_EACH(device, value_get(fencing, "devices"))
+        add(a, d, ENTRY_FENCE, device);
+    VALUE_EACH(node, value_get(fencing, "nodes")) {
+        struct entry *n = entries_find(&d->of[ENTRY_NODE], value_text(node, "name"));
+        struct value levels = tree_array_at(node, "levels");
 
         for (uint32_t k = 0; n != NULL && k < levels.len; k++)
             take_level(a, n, levels.items[k].str);
@@ -80,12 +77,6 @@ static bool has_mask(const struct value *v)
     return v->type == VALUE_STR && strstr(v->str, SECRET_MASK) != NULL;
 }
 
-/* Return whether `map` has `key`, even if with nil. */
-static bool has_key(const struct value *map, const char *key)
-{
-    return value_get(map, key) != NULL;
-}
-
 /* Get `in_force` of `r`, which has no properties yet. */
 static const struct entry *in_force_of(struct arena *a, const struct entry *r,
                                        const struct value *answer)
@@ -101,7 +92,7 @@ static const struct entry *in_force_of(struct arena *a, const struct entry *r,
         tree_put(a, &all, former.pairs[i].key.str, former.pairs[i].value);
     }
     for (uint32_t i = 0; set.type == VALUE_MAP && i < set.len; i++)
-        if (!has_key(&former, set.pairs[i].key.str))
+        if (value_get(&former, set.pairs[i].key.str) == NULL)
             tree_put(a, &all, set.pairs[i].key.str, set.pairs[i].value);
     take_properties(a, running, &all);
     return running;
@@ -111,18 +102,18 @@ static void add_resource(struct arena *a, const struct cluster_answers *answers,
                          struct entry *group, const struct value *answer)
 {
     struct entry *r =
-        entries_add(a, &group->resources, ENTRY_RESOURCE, tree_text_at(answer, "name"));
+        entries_add(a, &group->resources, ENTRY_RESOURCE, value_text(answer, "name"));
     const struct value *possible = value_get_array(answer, "possible");
     const struct value *state = value_get(answer, "state");
 
-    r->type_name = tree_text_at(answer, "type");
+    r->type_name = value_text(answer, "type");
     r->type = entry_type_find(a, answers, r->type_name);
-    r->needs = tree_text_at(answer, "expression");
+    r->needs = value_text(answer, "expression");
     r->state = wanted_in(answer, group->state);
     r->runs = !value_is_str(state, "Offline") && !value_is_str(state, "Failed");
-    r->present_state = tree_text_at(answer, "state");
+    r->present_state = value_text(answer, "state");
     r->has_pending = r->runs && tree_find(answer, "pending_properties").len > 0;
-    r->is_unused = tree_text_at(answer, "unused")[0] != '\0';
+    r->is_unused = value_text(answer, "unused")[0] != '\0';
     r->is_unstarted = !r->is_unused && value_is_str(state, "Offline") &&
                       value_is_str(value_get(answer, "cause"), "created");
     r->awaits_cluster_start = value_is_str(value_get(answer, "at_cluster_start"), "starts");
@@ -158,7 +149,7 @@ static bool start_is_coming(const struct value *group)
 {
     const struct value *operation = value_get_map(group, "operation");
 
-    return (operation != NULL && tree_text_at(operation, "resource")[0] == '\0') ||
+    return (operation != NULL && value_text(operation, "resource")[0] == '\0') ||
            value_is_true(group, "recovers");
 }
 
@@ -202,12 +193,9 @@ struct definition definition_from_cluster(struct arena *a, const struct cluster_
         add(a, &d, ENTRY_NODE, &answers->nodes.items[i]);
     entries_sort(&d.of[ENTRY_NODE]);
     add_fencing(a, &d, &answers->fencing);
-    for (uint32_t i = 0; i < answers->networks.len; i++) {
-        const struct value *n = &answers->networks.items[i];
-
+    VALUE_EACH(n, &answers->networks)
         add(a, &d, ENTRY_NETWORK, n)->subnet = arena_printf(
-            a, "%s/%" PRIu64, tree_text_at(n, "address"), value_number(n, "prefix_length"));
-    }
+            a, "%s/%" PRIu64, value_text(n, "address"), value_number(n, "prefix_length"));
     for (uint32_t i = 0; i < answers->groups.len; i++)
         add_group(a, &d, answers, &answers->groups.items[i]);
     for (enum entry_kind kind = ENTRY_CLUSTER; kind <= ENTRY_GROUP; kind++)

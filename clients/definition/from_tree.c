@@ -45,13 +45,13 @@ static bool refuse_property(struct reading *r, const struct entry *e, const stru
     if (e->kind == ENTRY_GROUP && name_equal(name, "DefaultOwner"))
         return REFUSE(r, name, "set the group's preferred nodes with preferred = [\"NODE\"]",
                       "DefaultOwner cannot be set in a definition: the cluster changes it");
-    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
+    for (size_t i = 0; i < COUNT(keys); i++)
         if (entry_key_is_reserved(e->kind, keys[i]) && name_equal(name, keys[i]))
             return REFUSE(r, name, "only property names may contain uppercase letters",
                           "`%s` must be written `%s`", name, keys[i]);
     for (unsigned i = 0; property_at(entry_nouns[e->kind], e->type, i, &info); i++)
         nearest_consider(info.name, &n);
-    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
+    for (size_t i = 0; i < COUNT(keys); i++)
         if (entry_key_is_reserved(e->kind, keys[i]))
             nearest_consider(keys[i], &n);
     for (enum group_link kind = 0; e->kind == ENTRY_GROUP && kind < LINK_KINDS; kind++)
@@ -207,7 +207,7 @@ static bool read_subnet(struct reading *r, struct entry *e, const struct value_p
 
 static bool read_type(struct reading *r, struct entry *e, const struct value *table)
 {
-    const char *name = tree_text_at(table, "type"), *key = e->name;
+    const char *name = value_text(table, "type"), *key = e->name;
     struct nearest n = {.word = name};
     struct property_info info;
 

@@ -46,7 +46,7 @@ static bool follow_all(struct ordering *o, struct entry *g, const struct entry *
 
         if (!name_equal(r->type_name, "Promotion"))
             continue;
-        const char *of = tree_text_at(&r->properties, "Of");
+        const char *of = value_text(&r->properties, "Of");
         struct value set = tree_find_sorted(
             source == g ? &o->groups_of_resources : &o->p->groups_of_resources, of);
         if (set.type == VALUE_STR && !follow(o, g, set.str, distance))

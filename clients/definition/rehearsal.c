@@ -147,12 +147,12 @@ static bool take_replies(struct remote *r, struct planned *p, const struct part 
 
     for (unsigned i = 0; i < part->count && i < replies.len; i++) {
         const struct value *reply = &replies.items[i];
-        const char *detail = tree_text_at(reply, "detail");
+        const char *detail = value_text(reply, "detail");
         const struct step *step = part->items[i];
         uint32_t code = (uint32_t)value_number(reply, "code");
 
         if (step != NULL && value_get(reply, "warning") != NULL)
-            warnings_foresee(a, p, step, tree_text_at(reply, "warning"));
+            warnings_foresee(a, p, step, value_text(reply, "warning"));
         if (step == NULL || code == 0 || code == ERROR_IO_PENDING ||
             code == ERROR_CLUSTER_GROUP_QUEUED)
             continue;
@@ -165,9 +165,9 @@ static bool take_replies(struct remote *r, struct planned *p, const struct part 
             .line = toml_line(&p->toml, step->name),
             .cause =
                 code == ERROR_INVALID_PARAMETER && strchr(detail, ' ') != NULL ? detail : NULL};
-        const char *why = tree_text_at(reply, "explanation");
+        const char *why = value_text(reply, "explanation");
         if (why[0] == '\0')
-            why = arena_printf(a, "%s%s%s", tree_text_at(reply, "message"),
+            why = arena_printf(a, "%s%s%s", value_text(reply, "message"),
                                detail[0] != '\0' ? ": " : "", detail);
         r->refuse(r, step_about(r, p, step), code,
                   arena_printf(a, "%s would be refused: %s", step->method, why),
@@ -181,9 +181,9 @@ static bool is_affected(const struct value *group)
 {
     if (value_is_true(group, "anyway"))
         return false;
-    return strcmp(tree_text_at(group, "state_before"), tree_text_at(group, "state")) != 0 ||
-           strcmp(tree_text_at(group, "owner_before"), tree_text_at(group, "owner")) != 0 ||
-           tree_text_at(group, "wait")[0] != '\0';
+    return strcmp(value_text(group, "state_before"), value_text(group, "state")) != 0 ||
+           strcmp(value_text(group, "owner_before"), value_text(group, "owner")) != 0 ||
+           value_text(group, "wait")[0] != '\0';
 }
 
 /* Add the groups that the part deletes, as far as they run: the dry run's final state lacks them.
@@ -199,9 +199,9 @@ static void take_deletions(struct remote *r, struct planned *p, const struct par
         struct value group = tree_find_sorted(had, step->name), effect = TREE_MAP;
         if (group.type == VALUE_NIL || value_is_str(value_get(&group, "state"), "Offline"))
             continue;
-        tree_put(r->arena, &effect, "name", tree_text(tree_text_at(&group, "name")));
-        tree_put(r->arena, &effect, "state_before", tree_text(tree_text_at(&group, "state")));
-        tree_put(r->arena, &effect, "owner_before", tree_text(tree_text_at(&group, "owner")));
+        tree_put(r->arena, &effect, "name", tree_text(value_text(&group, "name")));
+        tree_put(r->arena, &effect, "state_before", tree_text(value_text(&group, "state")));
+        tree_put(r->arena, &effect, "owner_before", tree_text(value_text(&group, "owner")));
         tree_put(r->arena, &effect, "state", tree_text("Deleted"));
         tree_put(r->arena, &effect, "owner", TREE_NIL);
         tree_put(r->arena, &effect, "wait", TREE_NIL);
@@ -214,22 +214,21 @@ static void take_effects(struct remote *r, struct planned *p, const struct value
 {
     static const char *const fields[] = {"name",  "state_before", "owner_before",
                                          "state", "owner",        "wait"};
-    struct value groups = tree_array_at(answer, "groups"), of_earlier_parts = p->effects;
+    struct value of_earlier_parts = p->effects;
 
-    for (uint32_t i = 0; i < groups.len; i++) {
-        const struct value *g = &groups.items[i];
+    VALUE_EACH(g, value_get(answer, "groups")) {
         struct value effect = TREE_MAP;
 
         if (!is_affected(g) ||
-            tree_find_sorted(&of_earlier_parts, tree_text_at(g, "name")).type != VALUE_NIL)
+            tree_find_sorted(&of_earlier_parts, value_text(g, "name")).type != VALUE_NIL)
             continue;
-        for (size_t k = 0; k < sizeof fields / sizeof fields[0]; k++) {
-            const char *text = tree_text_at(g, fields[k]);
+        for (size_t k = 0; k < COUNT(fields); k++) {
+            const char *text = value_text(g, fields[k]);
 
             tree_put(r->arena, &effect, fields[k],
                      tree_text(text[0] != '\0' ? arena_printf(r->arena, "%s", text) : NULL));
         }
-        tree_put(r->arena, &p->effects, tree_text_at(&effect, "name"), effect);
+        tree_put(r->arena, &p->effects, value_text(&effect, "name"), effect);
     }
     tree_sort(&p->effects);
 }
@@ -377,7 +376,7 @@ bool planned_rehearse(struct remote *r, struct planned *p, const struct cluster_
     if (p->plan.step_count == 0)
         return true;
     for (uint32_t i = 0; i < answers->groups.len; i++)
-        tree_put(r->arena, &had, tree_text_at(&answers->groups.items[i], "name"),
+        tree_put(r->arena, &had, value_text(&answers->groups.items[i], "name"),
                  answers->groups.items[i]);
     tree_sort(&had);
     const unsigned *numbers = number_parts(r->arena, &p->plan, &count);

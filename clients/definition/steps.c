@@ -1,6 +1,7 @@
 /* Makes a plan: all but its groups. */
 #include <inttypes.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "clients/common/answers.h"
 #include "clients/definition/planner.h"
@@ -143,8 +144,8 @@ static struct value groups_of_resources(struct arena *a, const struct value *res
     struct value map = TREE_MAP;
 
     for (uint32_t i = 0; i < resources->len; i++)
-        tree_put(a, &map, tree_text_at(&resources->items[i], "name"),
-                 tree_text(tree_text_at(&resources->items[i], "group")));
+        tree_put(a, &map, value_text(&resources->items[i], "name"),
+                 tree_text(value_text(&resources->items[i], "group")));
     tree_sort(&map);
     return map;
 }
@@ -197,7 +198,7 @@ bool definition_plan(struct arena *a, const struct value *tree,
         for (unsigned i = 0; i < p.groups->count; i++)
             planner_hold_starts(&p, &p.groups->items[i]);
     free_network_names(&p);
-    for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++)
+    for (size_t i = 0; i < COUNT(parts); i++)
         for (unsigned k = 0; k < wanted.of[parts[i].kind].count; k++)
             if (!parts[i].plan(&p, &wanted.of[parts[i].kind].items[k]))
                 return false;

@@ -1,12 +1,13 @@
 /* Lists the resources that a plan starts and stops, from the events of its rehearsal. */
 #include <string.h>
 
+#include "base/array.h"
 #include "clients/definition/calls.h"
 
 /* Get "start" or "stop"; NULL if the event begins neither. */
 static const char *action_of(const struct value *event)
 {
-    const char *from = tree_text_at(event, "from"), *to = tree_text_at(event, "to");
+    const char *from = value_text(event, "from"), *to = value_text(event, "to");
 
     if (!value_is_str(value_get(event, "object"), "resource") || strcmp(from, to) == 0)
         return NULL;
@@ -22,7 +23,7 @@ static struct value changing_anyway(struct arena *a, const struct value *answer)
 
     for (uint32_t i = 0; i < groups.len; i++)
         if (value_is_true(&groups.items[i], "anyway"))
-            tree_put(a, &map, tree_text_at(&groups.items[i], "name"), tree_bool(true));
+            tree_put(a, &map, value_text(&groups.items[i], "name"), tree_bool(true));
     tree_sort(&map);
     return map;
 }
@@ -30,27 +31,26 @@ static struct value changing_anyway(struct arena *a, const struct value *answer)
 void transitions_take(struct arena *a, struct planned *p, const struct value *answer)
 {
     static const char *const fields[] = {"name", "group", "node"};
-    struct value changes = tree_array_at(answer, "changes"), anyway = changing_anyway(a, answer);
+    struct value anyway = changing_anyway(a, answer);
 
     p->lacks_transitions |= value_number(answer, "dropped") > 0;
-    for (uint32_t i = 0; i < changes.len; i++) {
-        const struct value *e = &changes.items[i];
+    VALUE_EACH(e, value_get(answer, "changes")) {
         const char *action = action_of(e);
 
-        if (action == NULL || tree_find_sorted(&anyway, tree_text_at(e, "group")).type != VALUE_NIL)
+        if (action == NULL || tree_find_sorted(&anyway, value_text(e, "group")).type != VALUE_NIL)
             continue;
         struct value item = tree_map_of(a, "action", tree_text(action));
-        for (size_t k = 0; k < sizeof fields / sizeof fields[0]; k++)
+        for (size_t k = 0; k < COUNT(fields); k++)
             tree_put(a, &item, fields[k],
-                     tree_text(arena_printf(a, "%s", tree_text_at(e, fields[k]))));
+                     tree_text(arena_printf(a, "%s", value_text(e, fields[k]))));
         tree_append(a, &p->transitions, item);
     }
 }
 
 static const char *key_of(struct arena *a, const struct value *item)
 {
-    return arena_printf(a, "%s\n%s\n%s", tree_text_at(item, "action"), tree_text_at(item, "name"),
-                        tree_text_at(item, "node"));
+    return arena_printf(a, "%s\n%s\n%s", value_text(item, "action"), value_text(item, "name"),
+                        value_text(item, "node"));
 }
 
 /* A start that fails is repeated, and each part of a long rehearsal has the effects of the steps

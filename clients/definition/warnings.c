@@ -41,32 +41,26 @@ static bool is_known(const struct planned *p, uint32_t first, const char *about,
 void warnings_of_starts(struct arena *a, struct planned *p, const struct value *answer,
                         uint32_t first)
 {
-    struct value changes = tree_array_at(answer, "changes");
-
-    for (uint32_t i = 0; i < changes.len; i++) {
-        const struct value *e = &changes.items[i];
-
+    VALUE_EACH(e, value_get(answer, "changes")) {
         if (!value_is_str(value_get(e, "object"), "resource") ||
             value_number(e, "code") != ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR ||
-            tree_find_sorted(&p->effects, tree_text_at(e, "group")).type == VALUE_NIL)
+            tree_find_sorted(&p->effects, value_text(e, "group")).type == VALUE_NIL)
             continue;
-        const char *about = planned_object(a, "resource", tree_text_at(e, "name"));
-        if (!is_known(p, first, about, tree_text_at(e, "text")))
+        const char *about = planned_object(a, "resource", value_text(e, "name"));
+        if (!is_known(p, first, about, value_text(e, "text")))
             add(a, p, about,
-                arena_printf(a, "the resource cannot come online: %s", tree_text_at(e, "text")));
+                arena_printf(a, "the resource cannot come online: %s", value_text(e, "text")));
     }
 }
 
 void warnings_note_stops(struct arena *a, struct planned *p, const struct value *answer)
 {
-    struct value changes = tree_array_at(answer, "changes");
-
-    for (const struct value *e = changes.items; e < changes.items + changes.len; e++)
+    VALUE_EACH(e, value_get(answer, "changes"))
         if (value_is_str(value_get(e, "object"), "resource") &&
             value_is_str(value_get(e, "from"), "Online") &&
             value_is_str(value_get(e, "cause"), "requested-offline"))
-            tree_put(a, &p->stopped, arena_printf(a, "%s", tree_text_at(e, "name")),
-                     tree_text(arena_printf(a, "%s", tree_text_at(e, "group"))));
+            tree_put(a, &p->stopped, arena_printf(a, "%s", value_text(e, "name")),
+                     tree_text(arena_printf(a, "%s", value_text(e, "group"))));
 }
 
 /* Get a sorted map of the resources that are deleted, or that the definition wants offline. */

@@ -66,7 +66,7 @@ static void append(struct import *im, struct value *table, const char *key, cons
 
 static bool is_valid(struct import *im, const struct value *table)
 {
-    return type_start_fault(type_find(tree_text_at(table, "type")), table, im->arena) == NULL;
+    return type_start_fault(type_find(value_text(table, "type")), table, im->arena) == NULL;
 }
 
 static bool subnet_has(struct import *im, const struct value *address_table, const char *host)
@@ -86,7 +86,7 @@ static bool subnet_has(struct import *im, const struct value *address_table, con
 /* A route of an address leaves by that address's interface. */
 static bool add_route(struct import *im, const struct agent_use *route, struct value *table)
 {
-    const char *text = parameter(route, "destination", ""), *nic = tree_text_at(table, "Interface");
+    const char *text = parameter(route, "destination", ""), *nic = value_text(table, "Interface");
     const char *gateway = parameter(route, "gateway", NULL), *id = parameter(route, "table", NULL);
     const char *source = parameter(route, "source", NULL), *device = parameter(route, "device", "");
 
@@ -95,7 +95,7 @@ static bool add_route(struct import *im, const struct agent_use *route, struct v
           (gateway != NULL && subnet_has(im, table, gateway))))
         return false;
     /* Source would also reach the node's routes within a wider network, and the main table. */
-    if (source != NULL && (strcmp(source, tree_text_at(table, "Address")) != 0 || id != NULL ||
+    if (source != NULL && (strcmp(source, value_text(table, "Address")) != 0 || id != NULL ||
                            word_is(text, "default */0")))
         return false;
     if (source != NULL)

@@ -92,7 +92,7 @@ static const char *shared_directory(const struct guest *g)
         if (s->is_left_out || s->group->copies != ON_ALL_NODES ||
             strcmp(s->primitive->type, "Filesystem") != 0)
             continue;
-        const char *mount = tree_text_at(&s->table, "directory");
+        const char *mount = value_text(&s->table, "directory");
         size_t len = strlen(mount);
 
         if (len > 1 && strncmp(config, mount, len) == 0 &&

@@ -75,12 +75,9 @@ static bool is_implied(const struct value *conditions, const char *name)
 {
     size_t len = strlen(name);
 
-    for (uint32_t i = 0; i < conditions->len; i++) {
-        const struct value *c = &conditions->items[i];
-
+    VALUE_EACH(c, conditions)
         if (c->len > len && strncmp(c->str, name, len) == 0 && strchr("=<>", c->str[len]) != NULL)
             return true;
-    }
     return false;
 }
 

@@ -1,6 +1,7 @@
 /* Translates the operations of a primitive into timeouts, check intervals and failure policy. */
 #include <sys/param.h>
 
+#include "base/array.h"
 #include "clients/import/private.h"
 
 enum { PACEMAKER_TIMEOUT_MS = 20000, INTERVAL_MS_MIN = 10, CHECK_LEVEL_MAX = 100 };
@@ -240,7 +241,7 @@ void operations_translate(struct import *im, struct service *s, struct service *
 
     read_operations(&o, s->primitive->xml);
     read_operations(&o, s->primitive->template);
-    for (size_t i = 0; i < sizeof actions / sizeof actions[0]; i++)
+    for (size_t i = 0; i < COUNT(actions); i++)
         if (timeout_of(&o, actions[i]) != NULL &&
             !value_has_str(&o.defined, TEXT(im, "%s 0", actions[i])))
             translate_action(&o, NULL, actions[i], &(struct list){0});

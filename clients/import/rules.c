@@ -1,6 +1,7 @@
 /* Evaluates rules as far as the CIB fixes their facts, and turns the rest into conditions. */
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "clients/import/private.h"
 #include "groupmgr/attributes.h"
 
@@ -166,7 +167,7 @@ static struct residue reduce_expression(struct import *im, struct xml *e, struct
     if (!fill_in(im, subject, name) &&
         (!attribute_name_fits(name) || word_is(name, "#is_dc #role #ra-version fail-count-*")))
         return obstacle(TEXT(im, "a rule on %s, which Holdfast does not have", name));
-    for (size_t i = 0; i < sizeof comparisons / sizeof comparisons[0]; i++)
+    for (size_t i = 0; i < COUNT(comparisons); i++)
         if (name_equal(operation, comparisons[i].name))
             return reduce_comparison(im, e, subject, &comparisons[i], negate);
     if (!word_is(operation, "defined not_defined"))

@@ -56,7 +56,7 @@ void sbd_write(struct import *im)
 
         if (s->copy != NULL)
             continue;
-        interval_parse(tree_text_at(&s->table, "TerminateBudget"), &budget_ms);
+        interval_parse(value_text(&s->table, "TerminateBudget"), &budget_ms);
         table_set(im, &s->table, "SelfFencing", "on");
         table_set(im, &s->table, "TerminateBudget",
                   duration_text(im, MAX(budget_ms, im->sbd_wait_ms)));

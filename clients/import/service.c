@@ -78,7 +78,7 @@ static void give_script_a_budget(struct import *im, struct service *s)
 
     if (!word_is(s->primitive->class, "lsb service"))
         return;
-    interval_parse(tree_text_at(&s->table, "StopTimeout"), &stop_ms);
+    interval_parse(value_text(&s->table, "StopTimeout"), &stop_ms);
     const char *budget = duration_text(im, stop_ms < BUDGET_MS_MAX ? stop_ms : BUDGET_MS_MAX);
     table_set(im, &s->table, "TerminateBudget", budget);
     report(im, s->primitive->xml, FATE_CHANGED,
@@ -97,8 +97,8 @@ static const char *check_copies(struct import *im, struct service *s, const stru
                                         .text = (char *)p->value,
                                         .text_len = strlen(p->value)};
     const char *why =
-        reason_against_copies(tree_text_at(&s->table, "type"),
-                              &(struct property_list){.items = items, .count = parameters->count});
+        reason_against_copies(value_text(&s->table, "type"),
+                      &(struct property_list){.items = items, .count = parameters->count});
     return why != NULL ? TEXT(im, "it cannot have copies: %s", why) : NULL;
 }
 
@@ -143,7 +143,7 @@ static void translate_parameters(struct import *im, struct service *s,
  * the driver removes the address without the agent: resources/types/ocf/last_resort.h. */
 static void shorten_address_budget(struct import *im, struct service *s)
 {
-    if (strcmp(tree_text_at(&s->table, "type"), "ocf:heartbeat:IPaddr2") == 0 &&
+    if (strcmp(value_text(&s->table, "type"), "ocf:heartbeat:IPaddr2") == 0 &&
         tree_find(&s->table, "network_namespace").type == VALUE_NIL)
         table_set(im, &s->table, "TerminateBudget", "1s");
 }
@@ -152,7 +152,7 @@ static void shorten_address_budget(struct import *im, struct service *s)
  * for the standbys until it is killed. */
 static void shorten_demote_budget(struct import *im, struct service *s, struct service *promotion)
 {
-    if (strcmp(tree_text_at(&s->table, "type"), "ocf:heartbeat:pgsqlms") == 0)
+    if (strcmp(value_text(&s->table, "type"), "ocf:heartbeat:pgsqlms") == 0)
         table_set(im, &promotion->table, "TerminateBudget", "1s");
 }
 
@@ -193,7 +193,7 @@ static void note_migration(struct import *im, struct service *s)
 {
     const struct list *meta = &s->primitive->meta;
 
-    if (strcmp(tree_text_at(&s->table, "type"), "ocf:heartbeat:VirtualDomain") == 0 &&
+    if (strcmp(value_text(&s->table, "type"), "ocf:heartbeat:VirtualDomain") == 0 &&
         s->primitive->clone == NULL && setting_flag(im, meta, "allow-migrate", false))
         s->migration = setting_find(im, meta, "allow-migrate")->xml;
 }

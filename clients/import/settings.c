@@ -1,6 +1,7 @@
 /* Pacemaker's name-value pairs: their precedence, and the syntax of their values. */
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/secret.h"
 #include "clients/import/private.h"
 #include "resources/types/ocf/given_agents.h"
@@ -105,7 +106,7 @@ bool interval_parse(const char *text, uint32_t *ret_ms)
     double count = strtod(text, &end), ms = text[0] == 'P' ? period_ms(text + 1) : -1;
     const char *unit = end + strspn(end, " ");
 
-    for (size_t i = 0; end > text && i < sizeof units / sizeof units[0]; i++)
+    for (size_t i = 0; end > text && i < COUNT(units); i++)
         if (word_is(*unit != '\0' ? unit : "s", units[i].words))
             ms = count * units[i].ms;
     if (!(ms >= 0 && ms < UINT32_MAX))

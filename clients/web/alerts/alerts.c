@@ -4,7 +4,7 @@
 #include <pthread.h>
 #include <semaphore.h>
 #include <stdlib.h>
-#include <time.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -19,6 +19,7 @@
 #include "clients/web/alerts/sent.h"
 #include "clients/web/alerts/sent_local.h"
 #include "clients/web/core/config.h"
+#include "clients/web/core/deadline.h"
 #include "clients/web/core/file.h"
 #include "clients/web/daemon/change_feed.h"
 
@@ -111,7 +112,7 @@ static bool may_end(const char *key, bool has_seen, void *data)
 {
     struct round *r = data;
     const struct value *sent = value_get(&r->sent, key);
-    const char *teller = tree_text_at(sent, "node");
+    const char *teller = value_text(sent, "node");
 
     if (!look_can_miss(&r->look, key) || (sent != NULL && look_has_worse(&r->look, sent)))
         return false;
@@ -125,7 +126,7 @@ static struct value due_message(struct round *r, const struct due *due)
 {
     const struct teller *t = &r->look.teller;
     const char *id = due->sent != NULL
-                         ? tree_text_at(due->sent, "id")
+                         ? value_text(due->sent, "id")
                          : arena_printf(&r->arena, "%s@%s@%" PRIu64, due->key, t->node, t->time_ms);
 
     if (due->item != NULL)
@@ -267,14 +268,9 @@ static bool round_run(struct round *r)
 
 static void rest(struct alerts *a)
 {
-    uint64_t ms = a->schedule.delay_ms / 10;
-    struct timespec until;
+    uint64_t ms = MIN(MAX(a->schedule.delay_ms / 10, LOOK_MS_MIN), LOOK_MS_MAX);
+    struct timespec until = deadline_in((unsigned)ms);
 
-    ms = ms < LOOK_MS_MIN ? LOOK_MS_MIN : ms > LOOK_MS_MAX ? LOOK_MS_MAX : ms;
-    clock_gettime(CLOCK_MONOTONIC, &until);
-    ms += (uint64_t)until.tv_nsec / 1000000;
-    until.tv_sec += (time_t)(ms / 1000);
-    until.tv_nsec = (long)(ms % 1000) * 1000000;
     sem_clockwait(&a->wake, CLOCK_MONOTONIC, &until);
 }
 

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
@@ -50,7 +51,7 @@ static const char *page_url(const struct web_config *config, struct arena *a)
 
 static bool is_severe_enough(const struct value *item, const char *least)
 {
-    const char *severity = tree_text_at(item, "severity");
+    const char *severity = value_text(item, "severity");
 
     if (strcmp(least, "notice") == 0 || strcmp(severity, "critical") == 0)
         return true;
@@ -139,7 +140,7 @@ void look_narrow(struct look *l, struct arena *a)
     struct value own = TREE_ARRAY;
 
     for (uint32_t i = 0; i < l->items.len; i++)
-        if (look_is_own(tree_text_at(&l->items.items[i], "key")))
+        if (look_is_own(value_text(&l->items.items[i], "key")))
             tree_append(a, &own, l->items.items[i]);
     l->items = own;
     l->is_whole = false;
@@ -161,16 +162,12 @@ bool look_can_miss(const struct look *l, const char *key)
 /* Return whether `item` names the group or set `name`, or one of its members. */
 static bool names_group(const struct value *item, const char *name)
 {
-    const struct value names = tree_array_at(item, "names");
     size_t len = strlen(name);
 
-    for (uint32_t i = 0; i < names.len; i++) {
-        const struct value *one = &names.items[i];
-
+    VALUE_EACH(one, value_get(item, "names"))
         if (one->type == VALUE_STR && strncmp(one->str, name, len) == 0 &&
             (one->str[len] == '\0' || one->str[len] == '@'))
             return true;
-    }
     return false;
 }
 
@@ -178,7 +175,7 @@ static bool names_group(const struct value *item, const char *name)
  * as a mere warning does not say that the service is down. */
 static bool covers(const struct value *loop, const struct value *item, const struct value *sent)
 {
-    const struct value *told = value_get(sent, tree_text_at(loop, "key"));
+    const struct value *told = value_get(sent, value_text(loop, "key"));
     const struct value names = tree_array_at(loop, "names");
 
     return value_is_str(value_get(loop, "kind"), "group-failing") &&
@@ -201,9 +198,8 @@ void look_drop_tries(struct look *l, const struct value *sent, struct arena *a)
 {
     struct value kept = TREE_ARRAY;
 
-    for (uint32_t i = 0; i < l->items.len; i++) {
-        const struct value *item = &l->items.items[i];
-        bool may_drop = is_about_a_try(item) && value_get(sent, tree_text_at(item, "key")) == NULL;
+    VALUE_EACH(item, &l->items) {
+        bool may_drop = is_about_a_try(item) && value_get(sent, value_text(item, "key")) == NULL;
         bool is_covered = false;
 
         for (uint32_t k = 0; may_drop && !is_covered && k < l->items.len; k++)
@@ -220,7 +216,7 @@ static bool share_an_object(const struct value *a, const struct value *b)
 
     for (uint32_t i = 0; i < names.len; i++)
         if (names.items[i].type == VALUE_STR && value_has_str(&others, names.items[i].str))
-            return strcmp(tree_text_at(a, "object"), tree_text_at(b, "object")) == 0;
+            return strcmp(value_text(a, "object"), value_text(b, "object")) == 0;
     return false;
 }
 
@@ -235,12 +231,9 @@ static bool is_grave(const struct value *item)
 
 bool look_has_worse(const struct look *l, const struct value *sent)
 {
-    for (uint32_t i = 0; i < l->items.len; i++) {
-        const struct value *item = &l->items.items[i];
-
+    VALUE_EACH(item, &l->items)
         if (is_grave(item) && share_an_object(item, sent))
             return true;
-    }
     return false;
 }
 
@@ -259,7 +252,7 @@ bool look_is_common(const struct web *web, const struct value *item)
         "group-slow",        "cluster-stopped",    "roll-stopped",        "group-unreachable",
         "cluster-released",  "adoption-unfinished"};
 
-    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++)
+    for (size_t i = 0; i < COUNT(kinds); i++)
         if (value_is_str(value_get(item, "kind"), kinds[i]))
             return is_severe_enough(item, web->config->alert_severity);
     return false;

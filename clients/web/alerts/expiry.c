@@ -35,7 +35,7 @@ static uint32_t read_value(const struct web *web, struct arena *a, const char **
 
     *ret = "";
     for (uint32_t i = 0; i < values.len; i++)
-        if (name_equal(tree_text_at(&values.items[i], "name"), web->config->node) &&
+        if (name_equal(value_text(&values.items[i], "name"), web->config->node) &&
             value_get_bin(&values.items[i], "data", &data, &len))
             *ret = arena_strndup(a, (const char *)data, len);
     return code == ERROR_FILE_NOT_FOUND ? 0 : code;

@@ -1,5 +1,6 @@
 #include "clients/web/alerts/message.h"
 
+#include "base/array.h"
 #include "clients/common/tree.h"
 #include "clients/web/http/http.h"
 
@@ -11,7 +12,7 @@ static const char *url_of(struct arena *a, const struct teller *t, const struct 
 
     if (t->index == 0 || names.len != 1 || names.items[0].type != VALUE_STR)
         return t->url;
-    return arena_printf(a, "%s#why=%s:%s", t->url, tree_text_at(item, "object"),
+    return arena_printf(a, "%s#why=%s:%s", t->url, value_text(item, "object"),
                         http_encode(a, names.items[0].str));
 }
 
@@ -19,7 +20,7 @@ static const char *url_of(struct arena *a, const struct teller *t, const struct 
  * it. An earlier message has the cause already. */
 static struct value text_of(struct arena *a, const struct value *item)
 {
-    const char *text = tree_text_at(item, "text"), *detail = tree_text_at(item, "detail");
+    const char *text = value_text(item, "text"), *detail = value_text(item, "detail");
     const char *cause = detail[0] == '\0' ? "" : arena_strndup(a, detail, strlen(detail) - 1);
 
     if (strcasestr(text, cause) != NULL)
@@ -36,7 +37,7 @@ struct value message_of(struct arena *a, const struct teller *t, const char *id,
 
     tree_put(a, &message, "id", tree_text(id));
     tree_put(a, &message, "state", tree_text(state));
-    for (size_t i = 0; i < sizeof of_item / sizeof *of_item; i++)
+    for (size_t i = 0; i < COUNT(of_item); i++)
         tree_put(a, &message, of_item[i], tree_find(item, of_item[i]));
     tree_put(a, &message, "text", text_of(a, item));
     tree_put(a, &message, "cluster", tree_text(t->cluster));

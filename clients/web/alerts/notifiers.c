@@ -200,7 +200,7 @@ static const char *run(const struct programs *p, const char *path, char **enviro
 
 unsigned programs_notify(const struct programs *p, const struct value *message)
 {
-    const char *id = tree_text_at(message, "id"), *state = tree_text_at(message, "state");
+    const char *id = value_text(message, "id"), *state = value_text(message, "state");
     struct arena a = {0};
     struct bytes text = BYTES_INIT;
     char **environment = environment_of(message, &a);

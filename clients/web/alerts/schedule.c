@@ -67,7 +67,7 @@ static void note_items(struct schedule *s, const struct sight *sight)
     for (struct concern *c = s->concerns; c != NULL; c = c->hh.next)
         c->is_listed = false;
     for (uint32_t i = 0; i < sight->items.len; i++) {
-        const char *key = tree_text_at(&sight->items.items[i], "key");
+        const char *key = value_text(&sight->items.items[i], "key");
         struct concern *c = concern_get(s, key, sight->now_ms);
 
         c->is_listed = c->has_seen = true;
@@ -108,9 +108,8 @@ bool schedule_next(struct schedule *s, const struct sight *sight, struct due *re
     note_items(s, sight);
     const struct concern *ended = note_ends(s, sight);
 
-    for (uint32_t i = 0; i < sight->items.len; i++) {
-        const struct value *item = &sight->items.items[i];
-        const struct concern *c = concern_find(s, tree_text_at(item, "key"));
+    VALUE_EACH(item, &sight->items) {
+        const struct concern *c = concern_find(s, value_text(item, "key"));
         const struct value *sent = value_get(&sight->sent, c->key);
 
         if (sight->now_ms >= c->due_ms && !value_is_true(sent, "delivered")) {

@@ -84,7 +84,7 @@ uint32_t ledger_read(struct link *link, struct arena *a, struct turn *ret_turn,
 
         if (value_get_bin(&values.items[i], "data", &data, &len) &&
             msgpack_read(data, len, a, &message) == 0 && is_message(message))
-            tree_put(a, ret_sent, tree_text_at(&values.items[i], "name"), *message);
+            tree_put(a, ret_sent, value_text(&values.items[i], "name"), *message);
     }
     return code;
 }
@@ -110,7 +110,7 @@ static void add_outcome(struct arena *a, struct value *steps, const char *key,
         registry_step_add(a, steps, "delete", FAILED_KEY, key, NULL, 0);
         return;
     }
-    const char *node = tree_text_at(message, "node");
+    const char *node = value_text(message, "node");
     registry_step_add(a, steps, "set", FAILED_KEY, key, node, strlen(node));
 }
 

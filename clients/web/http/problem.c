@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/error.h"
 #include "base/format/json.h"
 #include "clients/web/http/http.h"
@@ -87,7 +88,7 @@ static const char *advice_of(unsigned status, uint32_t code)
     /* These are about HTTP itself, and only borrow a code. Their detail has the remedy. */
     if (status == 405 || status == 413 || status == 415 || status == 421)
         return "";
-    for (size_t i = 0; i < sizeof advices / sizeof advices[0]; i++)
+    for (size_t i = 0; i < COUNT(advices); i++)
         if (advices[i].code == (status == 504 ? ERROR_TIMEOUT : code))
             return advices[i].text;
     const char *advice = error_advice(code);

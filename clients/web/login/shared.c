@@ -54,7 +54,7 @@ static struct shared_session decode(const struct key_id *id, const struct value 
         value_get_str(v, "account", ACCOUNT_NAME_BYTES_MAX, &s.account) &&
         value_get_str(v, "peer", sizeof((struct helper_question){0}).host - 1, &s.peer) &&
         value_get_u32(v, "uid", &s.uid) &&
-        (s.account[0] != '\0' || key_id_parse(tree_text_at(v, "token"), &s.token)))
+        (s.account[0] != '\0' || key_id_parse(value_text(v, "token"), &s.token)))
         s.expires_ms = value_number(v, "expires_ms");
     return s;
 }
@@ -121,7 +121,7 @@ unsigned shared_list(struct link *link, struct arena *a, struct shared_session *
 
     *ret = arena_alloc(a, (values.len + 1) * sizeof **ret);
     for (uint32_t i = 0; i < values.len; i++)
-        if (key_id_parse(tree_text_at(&values.items[i], "name"), &id))
+        if (key_id_parse(value_text(&values.items[i], "name"), &id))
             (*ret)[count++] = decode(&id, &values.items[i], a);
     qsort(*ret, count, sizeof **ret, newest_first);
     return count;

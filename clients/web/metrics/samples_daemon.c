@@ -66,10 +66,10 @@ static void add_names(struct exposition *e, const struct value *answer)
     snprintf(level, sizeof level, "%" PRIu64, value_number(answer, "level"));
     snprintf(epoch, sizeof epoch, "%" PRIu64, value_number(answer, "epoch"));
     exposition_add(e, METRIC_BUILD_INFO,
-                   LABELS("version", tree_text_at(answer, "version"), "level", level), 1);
+                   LABELS("version", value_text(answer, "version"), "level", level), 1);
     exposition_add(e, METRIC_CLUSTER_INFO,
-                   LABELS("cluster", tree_text_at(answer, "cluster"), "node",
-                          tree_text_at(answer, "node"), "epoch", epoch),
+                   LABELS("cluster", value_text(answer, "cluster"), "node",
+                          value_text(answer, "node"), "epoch", epoch),
                    1);
 }
 
@@ -127,31 +127,24 @@ static void add_nodes(struct exposition *e, const struct value *answer)
 
 static void add_interfaces(struct exposition *e, const struct value *answer)
 {
-    const struct value *interfaces = value_get_array(answer, "interfaces");
-
-    for (uint32_t i = 0; interfaces != NULL && i < interfaces->len; i++) {
-        const struct value *one = &interfaces->items[i];
-
+    VALUE_EACH(one, value_get(answer, "interfaces"))
         add_field(e, METRIC_INTERFACE_STATE,
-                  LABELS("adapter", tree_text_at(one, "adapter"), "network",
-                         tree_text_at(one, "network"), "node", tree_text_at(one, "node")),
+                  LABELS("adapter", value_text(one, "adapter"), "network",
+                         value_text(one, "network"), "node", value_text(one, "node")),
                   one, "state_code", 1);
-    }
 }
 
 static void add_resources(struct exposition *e, const struct value *answer)
 {
-    const struct value *resources = value_get_array(answer, "resources");
     const struct value *restarts = value_get(answer, "restarts");
 
     add_counts(e, METRIC_RESTARTS, NULL, NULL, "resource", restarts);
-    for (uint32_t i = 0; resources != NULL && i < resources->len; i++) {
-        const struct value *r = &resources->items[i];
-        const char *name = tree_text_at(r, "name");
+    VALUE_EACH(r, value_get(answer, "resources")) {
+        const char *name = value_text(r, "name");
 
         add_field(e, METRIC_RESOURCE_STATE,
-                  LABELS("group", tree_text_at(r, "group"), "resource", name, "type",
-                         tree_text_at(r, "type")),
+                  LABELS("group", value_text(r, "group"), "resource", name, "type",
+                         value_text(r, "type")),
                   r, "state_code", 1);
         if (value_get(restarts, name) == NULL) /* A query sees a restart only as a rise. */
             exposition_add(e, METRIC_RESTARTS, LABELS("resource", name), 0);
@@ -162,14 +155,11 @@ static void add_resources(struct exposition *e, const struct value *answer)
 static void add_list(struct exposition *e, enum metric m, const struct value *list,
                      const char *first, const char *second)
 {
-    for (uint32_t i = 0; list != NULL && i < list->len; i++) {
-        const struct value *one = &list->items[i];
-
+    VALUE_EACH(one, list)
         add_field(e, m,
-                  LABELS(first, tree_text_at(one, first), second,
-                         second != NULL ? tree_text_at(one, second) : NULL),
+                  LABELS(first, value_text(one, first), second,
+                         second != NULL ? value_text(one, second) : NULL),
                   one, "value", 1);
-    }
 }
 
 void samples_of_node(struct exposition *e, const struct value *answer)
@@ -202,16 +192,13 @@ void samples_of_node(struct exposition *e, const struct value *answer)
 
 void samples_of_groups(struct exposition *e, const struct value *answer)
 {
-    const struct value *groups = value_get_array(answer, "groups");
-
-    for (uint32_t i = 0; groups != NULL && i < groups->len; i++) {
-        const struct value *g = &groups->items[i];
-        const char *name = tree_text_at(g, "name");
+    VALUE_EACH(g, value_get(answer, "groups")) {
+        const char *name = value_text(g, "name");
 
         add_field(e, METRIC_AS_WANTED, LABELS("group", name), g, "as_wanted", 1);
         add_field(e, METRIC_GROUP_STATE, LABELS("group", name), g, "state_code", 1);
         exposition_add(e, METRIC_GROUP_OWNER,
-                       LABELS("group", name, "node", tree_text_at(g, "owner")), 1);
+                       LABELS("group", name, "node", value_text(g, "owner")), 1);
         add_field(e, METRIC_FAILOVERS, LABELS("group", name), g, "failovers", 1);
         add_counts(e, METRIC_MOVES, "group", name, "cause", value_get(g, "moves"));
     }

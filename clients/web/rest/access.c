@@ -39,7 +39,7 @@ static const char *account_of(struct arena *a, const char *name)
 
 static bool applies_to(const struct value *entry, const struct visitor *v)
 {
-    const char *name = tree_text_at(entry, "name");
+    const char *name = value_text(entry, "name");
     uint64_t id;
 
     if (v->kind != VISITOR_PASSWORD)
@@ -59,10 +59,9 @@ void rest_read_access(struct rest *r)
 
     if (list == NULL)
         return;
-    struct value plain = tree_array_at(list, "entries"), entries = TREE_ARRAY;
-    for (uint32_t i = 0; i < plain.len; i++) {
-        const struct value *entry = &plain.items[i];
-        const char *account = account_of(r->arena, tree_text_at(entry, "name"));
+    struct value entries = TREE_ARRAY;
+    VALUE_EACH(entry, value_get(list, "entries")) {
+        const char *account = account_of(r->arena, value_text(entry, "name"));
         const struct value *more = TREE_OF(TREE_PAIR("account", tree_text(account)),
                                            TREE_PAIR("yours", tree_bool(applies_to(entry, v))));
 
@@ -94,7 +93,7 @@ static const char *entry_of(struct arena *a, bool is_user, const char *name)
 
 void rest_change_access(struct rest *r)
 {
-    const char *name = tree_text_at(&r->params, "name");
+    const char *name = value_text(&r->params, "name");
     bool is_user = scan_text(&name, "uid:");
 
     /* A reader's dry run must not reveal which accounts the machine has. */
@@ -124,10 +123,10 @@ static bool choose_members(struct rest *r, struct address_list *ret)
     for (int down = 0; nodes != NULL && down <= 1; down++) {
         for (uint32_t i = 0; i < nodes->len && ret->count < MEMBERS_IN_TOKEN; i++) {
             const struct value *node = &nodes->items[i];
-            const char *address = tree_text_at(node, "client_address");
+            const char *address = value_text(node, "client_address");
 
             if (address[0] == '\0')
-                address = tree_text_at(node, "address");
+                address = value_text(node, "address");
             if (value_is_str(value_get(node, "state"), "Down") == down &&
                 address_parse(address, 0, &ret->items[ret->count]) == 0)
                 ret->count++;

@@ -64,7 +64,7 @@ static void write_steady(const struct value *v, struct bytes *out)
 static const char *testimony(struct rest *r, uint32_t *ret_code)
 {
     const struct witness *w = witnesses;
-    struct value named = rest_named(r->arena, tree_text_at(&r->params, "name"));
+    struct value named = rest_named(r->arena, value_text(&r->params, "name"));
     struct bytes text = BYTES_INIT;
     const struct value *object;
 
@@ -132,7 +132,6 @@ uint64_t rest_idempotent_client(struct rest *r, const char *action)
 {
     const char *key = http_header(r->x, "Idempotency-Key");
     struct bytes identity = BYTES_INIT;
-    uint64_t client = 0;
     uint8_t digest[32];
 
     if (key == NULL || key[0] == '\0')
@@ -141,9 +140,7 @@ uint64_t rest_idempotent_client(struct rest *r, const char *action)
     json_write(&identity, &r->params);
     (void)gnutls_hash_fast(GNUTLS_DIG_SHA256, identity.data, identity.len, digest);
     bytes_release(&identity);
-    for (size_t i = 0; i < sizeof client; i++)
-        client = client << 8 | digest[i];
-    return client | 1; /* 0 stands for no client. */
+    return big_endian(digest, sizeof(uint64_t)) | 1; /* 0 stands for no client. */
 }
 
 bool rest_goes_on(const struct value *reply)
@@ -164,7 +161,7 @@ void rest_answer_begun(struct rest *r, const struct value *reply, const struct v
 
 static void answer_created(struct rest *r, const struct value *body)
 {
-    const char *name = http_encode(r->arena, tree_text_at(&r->params, "name"));
+    const char *name = http_encode(r->arena, value_text(&r->params, "name"));
     const char *path = arena_printf(r->arena, REST_PREFIX "%s/%s", r->endpoint->path, name);
 
     http_add_header(r->x, "Location", http_link(r->x, path));
@@ -195,8 +192,7 @@ void rest_change(struct rest *r)
     uint32_t code;
 
     if (r->expect != 0)
-        tree_put(r->arena, &r->params, "expect",
-                 (struct value){.type = VALUE_UINT, .uint = r->expect});
+        tree_put(r->arena, &r->params, "expect", tree_uint(r->expect));
     if (value_is_true(&r->options, "dry_run")) {
         rehearse(r);
         return;

@@ -77,7 +77,7 @@ static bool decode_steps(struct rest *r, struct value *list)
 
     for (uint32_t i = 0; i < list->len; i++) {
         struct value step = list->items[i];
-        const struct method *m = method_find(tree_text_at(&step, "method"), false);
+        const struct method *m = method_find(value_text(&step, "method"), false);
 
         if (step.type == VALUE_MAP &&
             !(m != NULL ? rest_decode(r, m, &step) : decode_map(r, of_registry, &step)))

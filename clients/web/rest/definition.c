@@ -14,7 +14,7 @@ bool rest_body_is_toml(const struct rest *r)
 void rest_read_definition(struct rest *r)
 {
     const char *accept = http_header(r->x, "Accept");
-    const char *group = tree_text_at(&r->options, "group");
+    const char *group = value_text(&r->options, "group");
     unsigned count = param_is_given(&r->options, "group") ? 1 : 0;
     struct remote remote = rest_remote(r);
     struct bytes text = BYTES_INIT;
@@ -27,7 +27,7 @@ void rest_read_definition(struct rest *r)
         return;
     }
     if (!rest_report_index(r) ||
-        !(of_node ? remote_export_node(&remote, tree_text_at(&r->options, "node"), &tree, &index)
+        !(of_node ? remote_export_node(&remote, value_text(&r->options, "node"), &tree, &index)
                   : remote_export(&remote, &group, count, &tree, &index)))
         return;
     rest_report_tag(r, index);

@@ -3,6 +3,7 @@
  * A daemon that no longer has the outcome of a drain knows only its moves, of which only the first
  * have the id of the call. The drain's state is then read from its node. */
 
+#include "base/array.h"
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/format/units.h"
@@ -31,7 +32,7 @@ struct drain {
 /* Get how `event`, a later one of the node, ends a drain; NULL if it does not. */
 static const char *outcome_by(const struct value *event)
 {
-    const char *cause = tree_text_at(event, "cause");
+    const char *cause = value_text(event, "cause");
 
     if (strcmp(cause, "drain-completed") == 0)
         return "done";
@@ -39,15 +40,14 @@ static const char *outcome_by(const struct value *event)
         return "failed";
     if (strcmp(cause, "resumed") == 0)
         return "cancelled";
-    return strcmp(tree_text_at(event, "to"), "Paused") != 0 ? "aborted" : NULL;
+    return strcmp(value_text(event, "to"), "Paused") != 0 ? "aborted" : NULL;
 }
 
 static uint32_t drain_from_events(struct rest *r, struct arena *a, struct drain *d)
 {
-    struct value params = TREE_MAP;
+    struct value params = tree_map_of(a, "since", tree_number((int64_t)d->id - 1));
     const struct value *events;
 
-    tree_put(a, &params, "since", tree_number((int64_t)d->id - 1));
     tree_put(a, &params, "limit", tree_number(EVENTS_KEPT_MAX));
     uint32_t code = rest_try(r, "events.list", &params, a, &events);
     for (uint32_t i = 0; code == 0 && d->outcome == NULL && i < events->len; i++) {
@@ -61,7 +61,7 @@ static uint32_t drain_from_events(struct rest *r, struct arena *a, struct drain 
         } else if (value_number(e, "index") == d->id &&
                    value_is_str(value_get(e, "command"), "node-pause") &&
                    value_is_str(value_get(e, "cause"), "drain")) {
-            d->node = tree_text_at(e, "name");
+            d->node = value_text(e, "name");
             d->since_ms = value_number(e, "stamp_ms");
             d->by = tree_find(e, "by");
         }
@@ -76,7 +76,7 @@ static uint32_t drain_from_nodes(struct rest *r, struct arena *a, struct drain *
     uint32_t code = rest_try(r, "node.list", NULL, a, &nodes);
 
     for (uint32_t i = 0; code == 0 && d->node == NULL && i < nodes->len; i++) {
-        struct value params = rest_named(a, tree_text_at(&nodes->items[i], "name"));
+        struct value params = rest_named(a, value_text(&nodes->items[i], "name"));
 
         if (value_number(&nodes->items[i], "drain_code") == 0)
             continue;
@@ -84,8 +84,8 @@ static uint32_t drain_from_nodes(struct rest *r, struct arena *a, struct drain *
         code = rest_try(r, "why.get", &params, a, &why);
         if (code != 0 || value_number(value_get(why, "asked"), "index") != d->id)
             continue;
-        const char *drain = tree_text_at(value_get(why, "node"), "drain");
-        d->node = tree_text_at(&params, "name");
+        const char *drain = value_text(value_get(why, "node"), "drain");
+        d->node = value_text(&params, "name");
         d->by = tree_find(why, "asked");
         d->since_ms = value_number(&d->by, "stamp_ms");
         if (strcmp(drain, "in-progress") != 0)
@@ -132,13 +132,13 @@ static struct value drain_from_outcome(struct arena *a, const struct value *outc
     static const char *const kept[] = {"watched",    "code",     "ended_ms", "decided_ms", "fault",
                                        "fault_node", "resource", "text",     "message"};
     struct drain d = {.id = value_number(outcome, "id"),
-                      .node = tree_text_at(outcome, "owner"),
+                      .node = value_text(outcome, "owner"),
                       .since_ms = value_number(outcome, "since_ms"),
                       .by = tree_find(outcome, "by")};
 
     value_get_str(outcome, "outcome", SIZE_MAX, &d.outcome);
     struct value op = drain_document(a, &d);
-    for (size_t i = 0; i < sizeof kept / sizeof kept[0]; i++)
+    for (size_t i = 0; i < COUNT(kept); i++)
         if (value_get(outcome, kept[i]) != NULL)
             tree_put(a, &op, kept[i], tree_find(outcome, kept[i]));
     return op;
@@ -183,7 +183,7 @@ static uint32_t operation_read(struct rest *r, struct arena *a, struct value *re
 
 static bool read_wait(struct rest *r, int64_t *ret_ms)
 {
-    const char *text = tree_text_at(&r->options, "wait");
+    const char *text = value_text(&r->options, "wait");
 
     *ret_ms = 0;
     if (param_is_given(&r->options, "wait") &&

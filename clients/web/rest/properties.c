@@ -14,14 +14,14 @@
  * call itself is then refused, or gets the properties as they are. */
 static const struct type *type_of(struct rest *r, const struct value *params)
 {
-    struct value named = rest_named(r->arena, tree_text_at(params, "name"));
-    const char *name = tree_text_at(params, "type");
+    struct value named = rest_named(r->arena, value_text(params, "name"));
+    const char *name = value_text(params, "type");
     const struct value *answer;
 
     if (name[0] == '\0') {
         if (rest_try(r, "resource.get", &named, r->arena, &answer) != 0)
             return NULL;
-        name = tree_text_at(answer, "type");
+        name = value_text(answer, "type");
     }
     if (!type_is_member(name))
         return type_find(name);

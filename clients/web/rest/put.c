@@ -15,7 +15,7 @@ struct target {
 /* Read the object, and check the request's conditions against it. */
 static bool target_read(struct rest *r, const char *noun, uint32_t absent, struct target *ret)
 {
-    struct target t = {.noun = noun, .name = tree_text_at(&r->params, "name")};
+    struct target t = {.noun = noun, .name = value_text(&r->params, "name")};
 
     if (!name_is_valid(t.name)) {
         http_refusal(r->x, ERROR_INVALID_NAME, NULL);
@@ -35,7 +35,7 @@ static bool target_read(struct rest *r, const char *noun, uint32_t absent, struc
                      "%s has changed_index %" PRIu64 ", not %" PRIu64, t.name, changed_index,
                      r->expect);
     if (code == 0)
-        t.name = tree_text_at(t.have, "name"); /* The path may have its GUID. */
+        t.name = value_text(t.have, "name"); /* The path may have its GUID. */
     else
         t.have = NULL;
     *ret = t;
@@ -59,7 +59,7 @@ static bool claim(struct rest *r, struct planned *p, const struct target *t)
 {
     struct value params = rest_named(r->arena, t->name);
 
-    tree_put(r->arena, &params, "expect", (struct value){.type = VALUE_UINT, .uint = r->expect});
+    tree_put(r->arena, &params, "expect", tree_uint(r->expect));
     const struct value *reply = rest_call(r, arena_printf(r->arena, "%s.set", t->noun), &params);
     const struct step about = {.noun = t->noun, .name = t->name, .group = p->plan.steps->group};
 
@@ -190,14 +190,14 @@ void rest_put_resource(struct rest *r)
 
     if (!target_read(r, "resource", ERROR_RESOURCE_NOT_FOUND, &t))
         return;
-    const char *name = tree_text_at(t.have != NULL ? t.have : r->body, "group");
+    const char *name = value_text(t.have != NULL ? t.have : r->body, "group");
     if (name[0] == '\0') {
         (void)REST_REFUSE(r, "a new resource needs `group`");
         return;
     }
     struct value named = rest_named(r->arena, name);
     const struct value *group = rest_call(r, "group.get", &named);
-    name = tree_text_at(group, "name");
+    name = value_text(group, "name");
     if (group == NULL || !settings_of_resource(r, t.name, group, t.have, &table) ||
         !group_around(&remote, name, t.name, table, &around) ||
         !plan_group(&remote, name, around, false, &p))

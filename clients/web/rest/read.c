@@ -5,16 +5,15 @@
 #include "base/format/iso_time.h"
 #include "base/format/scan.h"
 #include "base/format/units.h"
+#include "clients/common/request.h"
 #include "clients/web/rest/request.h"
 
 enum { PAGE_ITEMS = 1000 };
 
 bool rest_report_index(struct rest *r)
 {
-    struct value at_once = TREE_MAP;
+    const struct value *cluster = rest_call(r, "cluster.get", STALE_READ);
 
-    tree_put(r->arena, &at_once, "stale", tree_bool(true));
-    const struct value *cluster = rest_call(r, "cluster.get", &at_once);
     if (cluster == NULL)
         return false;
     http_add_header(r->x, "Holdfast-Index",
@@ -105,7 +104,7 @@ static bool take_moment(struct rest *r, const char *at)
 
 void rest_read_history(struct rest *r)
 {
-    if (!param_is_given(&r->options, "at") || take_moment(r, tree_text_at(&r->options, "at")))
+    if (!param_is_given(&r->options, "at") || take_moment(r, value_text(&r->options, "at")))
         answer_with(r, "history.get");
 }
 

@@ -16,11 +16,8 @@ static struct value words_of(struct arena *a, const char *text, const char *sepa
 
 static struct value typed(struct arena *a, const char *type, bool nullable)
 {
-    struct value schema = TREE_MAP;
-
-    tree_put(a, &schema, "type",
-             nullable ? words_of(a, arena_printf(a, "%s null", type), " ") : tree_text(type));
-    return schema;
+    return tree_map_of(
+        a, "type", nullable ? words_of(a, arena_printf(a, "%s null", type), " ") : tree_text(type));
 }
 
 static const struct schema *schema_find(const char *name)
@@ -35,7 +32,7 @@ static const struct schema *schema_find(const char *name)
 
 static struct value reference(struct arena *a, const char *name, bool nullable)
 {
-    struct value schema = TREE_MAP, either = TREE_ARRAY, or_null = TREE_MAP;
+    struct value schema = TREE_MAP, either = TREE_ARRAY;
 
     tree_put(a, &schema, "$ref",
              tree_text(arena_printf(a, "#/components/schemas/%s", schema_find(name)->name)));
@@ -43,8 +40,7 @@ static struct value reference(struct arena *a, const char *name, bool nullable)
         return schema;
     tree_append(a, &either, schema);
     tree_append(a, &either, typed(a, "null", false));
-    tree_put(a, &or_null, "anyOf", either);
-    return or_null;
+    return tree_map_of(a, "anyOf", either);
 }
 
 static struct value container(struct arena *a, const char *type, bool nullable)

@@ -40,7 +40,7 @@ static bool check_fields(struct rest *r, const struct value *body, const char *c
 static bool check_name(struct rest *r, const struct value *body, const char *field,
                        const char *name)
 {
-    if (!param_is_given(body, field) || name_equal(tree_text_at(body, field), name))
+    if (!param_is_given(body, field) || name_equal(value_text(body, field), name))
         return true;
     return REST_REFUSE(r, "`%s` in the body must be %s: a PUT cannot rename or move", field, name);
 }
@@ -82,7 +82,7 @@ static bool copy_properties(struct rest *r, const struct value *body, enum entry
 static bool copy_state(struct rest *r, const struct value *body, const char *inherited,
                        struct value *table)
 {
-    const char *word = tree_text_at(body, "persistent");
+    const char *word = value_text(body, "persistent");
 
     if (inherited != NULL && name_equal(word, "inherited"))
         word = inherited;
@@ -100,7 +100,7 @@ static bool copy_state(struct rest *r, const struct value *body, const char *inh
 static bool keeps_state(const struct value *body, const struct value *have)
 {
     return is_answer(body) && have != NULL &&
-           name_equal(tree_text_at(body, "persistent"), tree_text_at(have, "persistent"));
+           name_equal(value_text(body, "persistent"), value_text(have, "persistent"));
 }
 
 static bool resource_table(struct rest *r, const struct value *body, const char *group,
@@ -125,9 +125,9 @@ bool settings_of_resource(struct rest *r, const char *name, const struct value *
                           const struct value *have, struct value *ret)
 {
     return check_name(r, r->body, "name", name) &&
-           resource_table(r, r->body, tree_text_at(group, "name"), have, ret) &&
+           resource_table(r, r->body, value_text(group, "name"), have, ret) &&
            (keeps_state(r->body, have) ||
-            copy_state(r, r->body, tree_text_at(group, "persistent"), ret));
+            copy_state(r, r->body, value_text(group, "persistent"), ret));
 }
 
 static const struct value *resource_in(const struct value *group, const char *name)
@@ -142,7 +142,7 @@ static bool keeps_states(const struct value *body, const struct value *have)
 
     for (uint32_t i = 0; keeps && i < resources.len; i++)
         keeps = keeps_state(&resources.items[i],
-                            resource_in(have, tree_text_at(&resources.items[i], "name")));
+                            resource_in(have, value_text(&resources.items[i], "name")));
     return keeps;
 }
 
@@ -152,7 +152,7 @@ bool settings_of_group(struct rest *r, const char *name, const struct value *hav
     const struct value *body = r->body;
     struct value resources = tree_array_at(body, "resources"), tables = TREE_MAP;
     const char *inherited =
-        tree_text_at(param_is_given(body, "persistent") ? NULL : have, "persistent");
+        value_text(param_is_given(body, "persistent") ? NULL : have, "persistent");
     bool keeps = keeps_states(body, have);
 
     *ret = TREE_MAP;
@@ -164,9 +164,8 @@ bool settings_of_group(struct rest *r, const char *name, const struct value *hav
     copy_field(r, body, "preferred", ret, "preferred");
     /* Dependencies have their own endpoints, and stay as they are. */
     entry_put_links(r->arena, &(struct entry){.links = links_of_answer(r->arena, have)}, ret);
-    for (uint32_t i = 0; i < resources.len; i++) {
-        const struct value *item = &resources.items[i];
-        const char *resource = tree_text_at(item, "name");
+    VALUE_EACH(item, &resources) {
+        const char *resource = value_text(item, "name");
         struct value table;
 
         if (resource[0] == '\0')
@@ -210,7 +209,7 @@ static struct value resource_settings(struct arena *a, const struct value *resou
                                       const struct value *group_table)
 {
     struct value tables = tree_find(group_table, "resource");
-    struct value table = tree_find(&tables, tree_text_at(resource, "name"));
+    struct value table = tree_find(&tables, value_text(resource, "name"));
 
     return without_defaults(a, resource, resource_fields, &table);
 }
@@ -221,17 +220,16 @@ void rest_read_settings(struct rest *r)
     const struct value *object =
         rest_report_index(r) ? rest_call(r, r->method->name, &r->params) : NULL;
     bool is_group = strcmp(r->method->name, "group.get") == 0;
-    const char *group = tree_text_at(object, is_group ? "name" : "group");
+    const char *group = value_text(object, is_group ? "name" : "group");
     struct value tree, settings, list = TREE_ARRAY;
 
     if (object == NULL || !remote_export(&remote, &group, 1, &tree, NULL))
         return;
     struct value table = tree_find(value_get(&tree, "group"), group);
-    struct value resources = tree_array_at(object, "resources");
     if (is_group) {
         settings = without_defaults(r->arena, object, group_fields, &table);
-        for (uint32_t i = 0; i < resources.len; i++)
-            tree_append(r->arena, &list, resource_settings(r->arena, &resources.items[i], &table));
+        VALUE_EACH(resource, value_get(object, "resources"))
+            tree_append(r->arena, &list, resource_settings(r->arena, resource, &table));
         tree_put(r->arena, &settings, "resources", list);
     } else {
         settings = resource_settings(r->arena, object, &table);
