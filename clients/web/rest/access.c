@@ -1,5 +1,4 @@
-#include "clients/web/rest/access.h"
-
+/* The endpoints of the access list that make more than one call. */
 #include <grp.h>
 #include <pwd.h>
 #include <stdlib.h>

@@ -1,5 +1,4 @@
 /* The table of endpoint.h. A new call for clients gets a row here, or one in `unrouted_calls`. */
-#include "clients/web/rest/access.h"
 #include "clients/web/rest/request.h"
 
 #define ROW(method, at, operation, name, text, ...)                                             \

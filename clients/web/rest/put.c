@@ -4,7 +4,7 @@
 
 #include "base/error.h"
 #include "base/text.h"
-#include "clients/web/rest/settings.h"
+#include "clients/web/rest/request.h"
 
 /* The object of a PUT. */
 struct target {

@@ -66,6 +66,17 @@ bool rest_claim_plan(struct rest *r, const struct value *tree);
 /* Get the way to the cluster for clients/definition/remote.h. Its failures answer the request. */
 struct remote rest_remote(struct rest *r);
 
+/* ------------------------------------------------------------------ settings.c */
+
+/* Get the table of the group `name` from the request's body. `have` is the answer to group.get, or
+ * NULL if there is no such group. */
+bool settings_of_group(struct rest *r, const char *name, const struct value *have,
+                       struct value *ret);
+/* Get the table of the resource `name`, of the group that `group` answers to group.get. `have` is
+ * the answer to resource.get, or NULL. */
+bool settings_of_resource(struct rest *r, const char *name, const struct value *group,
+                          const struct value *have, struct value *ret);
+
 /* ------------------------------------------------------------------- answering */
 
 /* Add Holdfast-Index, and Holdfast-Stale if the node has no majority. Call this before the read:
@@ -106,5 +117,12 @@ void rest_release_cluster(struct rest *r);
 void rest_adopt_cluster(struct rest *r);
 void rest_start_cluster(struct rest *r);
 void rest_restart_group(struct rest *r);
+/* Answer as access.list does. Each entry also gets `account`, this machine's name for a uid or gid,
+ * and `yours`, whether it applies to the web user. `own_role` is what that user has without any. */
+void rest_read_access(struct rest *r);
+/* Do as rest_change() does, but also accept uid:NAME and gid:NAME. */
+void rest_change_access(struct rest *r);
+/* Invite a user, and answer with the token for `holdfast login`. */
+void rest_invite_user(struct rest *r);
 
 #endif

@@ -1,9 +1,10 @@
-/* The settings of groups and resources: from the body of a PUT, and as an answer. */
-#include "clients/web/rest/settings.h"
-
+/* The settings of groups and resources, as the body of a PUT and as an answer. The body has the
+ * names of docs/api/calls.md. It becomes a table of a definition, so that the planner finds what
+ * differs. */
 #include "base/error.h"
 #include "base/text.h"
 #include "clients/definition/entry.h"
+#include "clients/web/rest/request.h"
 
 static const char *const group_fields[] = {"name",       "persistent", "preferred",
                                            "properties", "resources",  NULL};
