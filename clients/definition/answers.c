@@ -1,4 +1,4 @@
-/* Reads from the cluster what a definition is made of, or compared with. */
+/* Reads the cluster's objects for an export or a plan. */
 #include "base/error.h"
 #include "clients/common/request.h"
 #include "clients/definition/calls.h"

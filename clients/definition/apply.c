@@ -1,4 +1,4 @@
-/* Takes the steps of a plan, turn by turn. */
+/* Executes the steps of a plan, batch by batch. */
 #include <string.h>
 
 #include "base/clock.h"
@@ -8,7 +8,7 @@
 #include "clients/common/request.h"
 #include "clients/definition/calls.h"
 
-/* Get the groups of the steps from turn `first` to turn `last`, as a sorted map. */
+/* Get the groups of the steps from batch `first` to batch `last`, as a sorted map. */
 static struct value groups_of_turns(struct arena *a, const struct plan *plan, unsigned first,
                                     unsigned last)
 {
@@ -76,7 +76,7 @@ static bool await_rest(struct remote *r, const struct value *groups)
     }
 }
 
-/* Wait until the next step, the first of its turn, may be taken. */
+/* Wait until the next step, the first of its batch, may run. */
 static bool await_turn(struct remote *r, const struct planned *p)
 {
     const struct step *steps = p->plan.steps;
@@ -170,7 +170,7 @@ const char *why_remedy(struct arena *a, const char *name)
     return arena_printf(a, "holdfast why %s", shell_operand(name).text);
 }
 
-/* The objects that are not as the definition says in the end. */
+/* The objects that have not reached their desired state after an apply. */
 struct misses {
     struct value groups;                /* A map of their groups, in the order of the findings. */
     struct step_failure first;
@@ -214,13 +214,13 @@ static void report_misses(struct remote *r, const struct misses *m)
     bytes_release(&cause);
 }
 
-/* An alternative that does not fit its node rightly stays Offline. */
+/* A provider in an `or` stays Offline on a node that cannot run it; that is no failure. */
 static bool is_unused(const struct value *resource)
 {
     return value_text(resource, "unused")[0] != '\0';
 }
 
-/* Note a miss unless the object that `step` has started or stopped is so now. */
+/* Record a mismatch unless the object of a start or stop has the desired state now. */
 static bool check_state(struct remote *r, const struct step *step, struct misses *m)
 {
     const char *about = planned_object(r->arena, step->noun, step->name);
@@ -265,8 +265,8 @@ static const struct goal *find_unmet(const struct goal goals[], unsigned count,
     return NULL;
 }
 
-/* Note a miss unless the `count` goals of one group are met, once no restart or failover is to
- * come. */
+/* Wait for restarts and failovers of one group, and record a mismatch unless its `count` goals are
+ * met. */
 static bool await_goals(struct remote *r, const struct goal goals[], unsigned count,
                         struct misses *m)
 {

@@ -50,7 +50,7 @@ static bool step_look(struct remote *r, const struct planned *p, unsigned i, str
     if (!remote_get(r, step->noun, step->name, a, &object))
         return false;
     const struct value *resources = value_get_array(object, "resources");
-    if (resources != NULL && resources->len == 0) /* A definition may want an empty group online. */
+    if (resources != NULL && resources->len == 0) /* An empty group may be defined online. */
         return true;
     if (stage == STAGE_DECIDED) {
         f->code = (uint32_t)value_number(outcome, "code");

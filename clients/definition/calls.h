@@ -18,8 +18,8 @@ bool answers_for_plan(struct remote *r, const struct value *tree, struct cluster
 bool remote_get(struct remote *r, const char *noun, const char *name, struct arena *a,
                 const struct value **ret);
 
-/* Get an index up to which the answers have all changes of settings; 0 below functional level 3. It
- * is that of cluster.get, which is read first. (answers.c) */
+/* Get the index up to which the answers include all changes of settings; 0 below functional level
+ * 3. It is that of cluster.get, which is read first. (answers.c) */
 uint64_t answers_index(const struct cluster_answers *answers);
 
 #define CREATED_MEANWHILE_REMEDY \
@@ -31,7 +31,7 @@ bool step_is_start(const struct step *step);
 bool step_is_stop(const struct step *step);
 /* Get the key of the setting for which `step` was refused with `code`; NULL: unknown. (blame.c) */
 const char *blamed_key(struct arena *a, const struct step *step, uint32_t code);
-/* Sleep for `*pause_ms`, and make the next pause longer. Fails if the time is over. */
+/* Sleep for `*pause_ms`, and make the next pause longer. Fails at the deadline. */
 enum { POLL_MS_MIN = 5, POLL_MS_MAX = 250 };
 bool remote_pause(struct remote *r, const char *group, const char *cause, const char *remedy,
                   long *pause_ms);
@@ -39,9 +39,9 @@ const char *why_remedy(struct arena *a, const char *name);
 
 /* ----------------------------------------------------------- apply_outcome.c */
 
-/* Why a start or stop is not done. The texts are in the remote's arena. */
+/* Why a start or stop has failed. The texts are in the remote's arena. */
 struct step_failure {
-    uint32_t code;       /* 0: it is done. */
+    uint32_t code;       /* 0: it has succeeded. */
     const char *outcome; /* NULL: the cluster has not decided one. */
     const char *about, *cause, *remedy;
 };
@@ -54,7 +54,7 @@ bool step_await(struct remote *r, const struct planned *p, unsigned i, struct st
 bool earlier_stops_check(struct remote *r, const struct planned *p);
 void step_failure_report(struct remote *r, const struct step_failure *f);
 
-/* Rehearse the steps, and fill in what comes of them. (rehearsal.c) */
+/* Simulate the steps in a dry run, and fill in their effects. (rehearsal.c) */
 bool planned_rehearse(struct remote *r, struct planned *p, const struct cluster_answers *answers);
 
 /* Add the starts and stops in `answer` of whatif.run. (transitions.c) */
@@ -62,7 +62,7 @@ void transitions_take(struct arena *a, struct planned *p, const struct value *an
 /* Drop repetitions, and warn if the list is incomplete. (transitions.c) */
 void transitions_finish(struct arena *a, struct planned *p);
 
-/* Correct the goals' shortfalls by the rehearsal, and fill in `unstarted`. (shortfall.c) */
+/* Update the goals' shortfalls from the dry run, and fill in `unstarted`. (shortfall.c) */
 void shortfalls_settle(struct arena *a, struct planned *p);
 /* Get the command that fixes the shortfall of `goal`. (shortfall.c) */
 const char *shortfall_remedy(struct arena *a, const struct goal *goal);
@@ -72,7 +72,7 @@ const char *shortfall_remedy(struct arena *a, const struct goal *goal);
 /* Add the warning that `step` would be answered with. */
 void warnings_foresee(struct arena *a, struct planned *p, const struct step *step,
                       const char *text);
-/* Add one for each start that fails in `answer` of whatif.run, unless one from `first` on reports
+/* Warn of each start that fails in `answer` of whatif.run, unless a warning from `first` on reports
  * the cause. `effects` must have the answer's groups. */
 void warnings_of_starts(struct arena *a, struct planned *p, const struct value *answer,
                         uint32_t first);
@@ -80,33 +80,33 @@ void warnings_of_starts(struct arena *a, struct planned *p, const struct value *
 void warnings_note_stops(struct arena *a, struct planned *p, const struct value *answer);
 /* Sort `stopped`, and add a warning for each whose stop no difference or effect shows. */
 void warnings_of_stops(struct arena *a, struct planned *p);
-/* Add one for each step that gives its resource a disk or address which an earlier step gives to
- * another group, in another part of the rehearsal. `parts` has the part of each step. */
+/* Warn of each step that gives its resource a disk or address which an earlier step gives to
+ * another group, in another part of the dry run. `parts` has the part of each step. */
 void warnings_of_rivals(struct arena *a, struct planned *p, const unsigned parts[]);
-/* Add one for each fence agent that the answering node lacks. */
+/* Warn of each fence agent that the answering node lacks. */
 bool warnings_of_agents(struct remote *r, struct planned *p);
-/* Add and report the warning that a step was answered with, unless it was foreseen. */
+/* Add and report the warning that a step was answered with, unless it was predicted. */
 void warnings_take(struct remote *r, struct planned *p, const char *about, const char *text);
 
 /* ------------------------------------------------------------ disk_guards.c */
 
 bool disk_guards_foresee(struct remote *r, struct planned *p);
-/* Warn of the `guard` that a step was answered with, unless it was foreseen. It may be NULL. */
+/* Warn of the `guard` that a step was answered with, unless it was predicted. It may be NULL. */
 void disk_guards_take(struct remote *r, struct planned *p, const char *about,
                       const struct value *guard);
 
 /* -------------------------------------------------------------- condition.c */
 
-/* Note `index`, and the `changed_index` of all that the plan is about. */
+/* Record the plan's `index`, and the `changed_index` of each object of the plan. */
 void conditions_gather(struct arena *a, struct planned *p, const struct cluster_answers *answers);
-/* Check `approved_index`. */
+/* Refuse the plan if one of its objects has changed since `approved_index`. */
 bool conditions_check(struct remote *r, const struct planned *p,
                       const struct cluster_answers *answers);
 /* Get the `expect` of the step that is taken next; 0: none. */
 uint64_t condition_of(const struct planned *p, const struct step *step);
-/* Refuse a start or stop, which takes no `expect`, if others have come in between. */
+/* Refuse a start or stop, which takes no `expect`, if another client has changed its object. */
 bool condition_holds(struct remote *r, const struct planned *p, const struct step *step);
-/* Note that `step` has been taken, as the command `index`. */
+/* Update the expected indexes after `step` was applied as the command `index`. */
 void conditions_follow(struct planned *p, const struct step *step, uint64_t index);
 
 #endif

@@ -1,5 +1,5 @@
-/* Keeps an apply from undoing what others change meanwhile: between the plan that somebody has
- * approved and the apply, and between its steps. */
+/* Keeps an apply from undoing concurrent changes: between the approved plan and the apply, and
+ * between its steps. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -123,7 +123,7 @@ bool step_is_about_state(const struct step *step)
            value_get(&step->params, "persistent") != NULL;
 }
 
-/* Refuse a step that the approved plan may not have had, though the named settings are as then. */
+/* Refuse a step that the approved plan may not have had, although no named setting has changed. */
 static bool check_steps(struct remote *r, const struct planned *p,
                         const struct cluster_answers *answers)
 {
@@ -211,7 +211,7 @@ bool condition_holds(struct remote *r, const struct planned *p, const struct ste
     return ok && cause == NULL;
 }
 
-/* After a recovery this is the wrong epoch, and the next step is rightly refused. */
+/* Add the plan's epoch to `index`. After a recovery it is stale, so the next step is refused. */
 static uint64_t in_epoch_of_plan(const struct planned *p, uint64_t index)
 {
     return p->index >> TOKEN_INDEX_BITS << TOKEN_INDEX_BITS | index;

@@ -1,12 +1,12 @@
-/* Definitions: what a cluster is to have, as a tree of base/value.h.
+/* Definitions: a cluster's desired configuration, as a tree of base/value.h.
  * docs/reference/definition-files.md has its form and the rules.
  *
  *     text <-> toml.h <-> tree --- from_tree.c ---> entries (entry.h) --+
  *                         tree <-- to_tree.c --+                        +--> steps.c --> plan
  *     answers of a node ------ from_cluster.c -+--> entries ------------+
  *
- * Pure: no I/O, and no knowledge of TOML or of calls (remote.h has those). All results
- * are in the arena, and borrow from the arguments. Any thread. */
+ * Pure: no I/O, and no knowledge of TOML or of calls (remote.h has those). All results are in the
+ * arena, and borrow from the arguments. Any thread. */
 #ifndef HOLDFAST_CLIENTS_DEFINITION_DEFINITION_H
 #define HOLDFAST_CLIENTS_DEFINITION_DEFINITION_H
 
@@ -38,7 +38,7 @@ struct value definition_export(struct arena *a, const struct cluster_answers *an
 
 enum difference_kind { DIFFERENCE_NEW, DIFFERENCE_CHANGED, DIFFERENCE_DELETED, DIFFERENCE_KEPT };
 
-/* An object that is not as the tree says. DIFFERENCE_KEPT: it would be deleted, if that were
+/* An object that differs from the definition. DIFFERENCE_KEPT: it would be deleted, if that were
  * allowed. */
 struct difference {
     enum difference_kind kind;
@@ -50,21 +50,21 @@ struct difference {
     bool runs; /* The object is a resource that runs now. */
 };
 
-/* A changing call. */
+/* One step of a plan: a call that changes the cluster. */
 struct step {
     const char *method;
     struct value params; /* May hold secrets. */
     const char *noun;    /* Of the object that the call is about. */
-    const char *name;    /* Likewise; as `key` of a fault, if the tree has the object. */
+    const char *name;    /* Of that object; the tree's own pointer, if it has the object. */
     const char *group;   /* The group concerned, or NULL. Equal groups have equal pointers. */
     const char *family;  /* Like `group`, but equal for groups that dependencies connect. */
     const char *type;    /* Of the resource that the call is about, or NULL. */
-    /* A step may be taken when the operations that steps of lower turns began have finished. From
-     * turn 1 on, its group must have no other operation in progress either. */
+    /* A step may run when the operations of all earlier batches have finished. From batch 1 on, its
+     * group must have no other operation in progress either. */
     unsigned turn;
 };
 
-/* The cause for which a resource is not as the tree says, although no step is about that. */
+/* How a resource still differs from the definition after all steps. */
 enum shortfall {
     SHORTFALL_NONE,
     SHORTFALL_NOT_STARTED,   /* Desired state is online, but it has failed or waits. */
@@ -72,7 +72,7 @@ enum shortfall {
     SHORTFALL_NOT_RESTARTED, /* The resource runs with former properties. */
 };
 
-/* The outcome that the tree asks for one of its resources. */
+/* The desired outcome for one resource of the definition. */
 struct goal {
     const char *name, *group; /* Pointers as in struct step. */
     bool is_online, is_offline; /* Both false: unspecified, or a provider is to be offline. */
@@ -96,7 +96,7 @@ struct plan {
 
 /* The first reason why a tree cannot be applied. It quotes no secret. */
 struct definition_fault {
-    const char *key; /* The very pointer that the tree has for the key at fault. */
+    const char *key; /* The tree's own pointer to the faulty key. */
     const char *cause, *remedy;
 };
 

@@ -1,4 +1,4 @@
-/* Asks which guards the disks would get that a plan creates. */
+/* Predicts the guard of each shared disk that a plan creates. */
 #include <string.h>
 
 #include "base/array.h"

@@ -1,5 +1,5 @@
-/* The objects of a definition in one form, whether they come from a tree or from a cluster, so that
- * equal settings are equal values. Private to the files behind definition.h. */
+/* The objects of a definition in a normal form, whether they come from a tree or from a cluster, so
+ * that equal settings are equal values. Private to the files behind definition.h. */
 #ifndef HOLDFAST_CLIENTS_DEFINITION_ENTRY_H
 #define HOLDFAST_CLIENTS_DEFINITION_ENTRY_H
 
@@ -38,9 +38,9 @@ struct entry {
     struct value properties; /* A map, without defaults and without TerminateBudget. */
     struct value defaults;   /* A map of the properties that a tree sets to their defaults. */
     enum wanted state;       /* A resource without one of its own has that of its group. */
-    struct value owners;     /* Preferred, or possible and sorted; nil: none said. */
+    struct value owners;     /* Preferred, or possible and sorted; nil: not given. */
     struct value levels;     /* Of a node: a map from "1" to "9" to arrays of fence devices. */
-    const char *subnet;      /* Of a network; NULL: not said. */
+    const char *subnet;      /* Of a network; NULL: not given. */
 
     /* Of a group. */
     struct entries resources;
@@ -70,8 +70,8 @@ struct entry {
     bool is_unstarted; /* The resource has not been started since its creation. */
     bool is_unused;    /* The resource is an alternative that does not fit its group's node. */
     bool awaits_cluster_start; /* `cluster stop` has taken the resource offline. */
-    bool is_held;              /* The tree wants it online, but the cluster is stopped. */
-    bool lacks_start;  /* Unstarted, although the cluster wants it online. */
+    bool is_held;              /* It is defined as online, but the cluster is stopped. */
+    bool lacks_start;  /* Never started, although its desired state is online. */
     /* COMPAT(level 4): RetryPeriodOnFailure has that level's default, and is not in `properties`. A
      * file that named it would keep the hour after the upgrade. */
     bool has_former_retry;
@@ -112,13 +112,13 @@ bool definition_refuse(struct definition_fault *fault, const char *key, const ch
 #define BUDGET_PROPERTY "TerminateBudget"
 #define RETRY_PROPERTY "RetryPeriodOnFailure"
 
-/* Get what is known of the property `name` of `e`. False if `e` cannot have it. */
+/* Get the description of the property `name` of `e`. False if `e` cannot have it. */
 bool entry_property_info(const struct entry *e, const char *name, struct property_info *ret);
-/* Give `e` the property; it takes words and times for numbers. Returns NULL, or what is wrong with
- * the value. */
+/* Set a property of `e`; a number may be given as a keyword or duration. Returns NULL, or what is
+ * wrong with the value. */
 const char *entry_property_take(struct arena *a, struct entry *e, const struct property_info *info,
                                 const struct value *given);
-/* Call this when `e` has all its properties. */
+/* Sort the properties of `e` and derive its TerminateBudget, once all are set. */
 void entry_properties_finish(struct entry *e);
 /* Get the value of a property as people write it, with secrets masked; `v` nil: the default. */
 struct value entry_property_shown(struct arena *a, const struct entry *e, const char *name,
@@ -128,12 +128,12 @@ bool entry_property_may_be_masked(const struct entry *e, const struct property_i
 
 /* ---------------------------------------------------------------- needs.c */
 
-/* Read `needs` of all resources of `group`, and bring it into its one form. Fills `providers`,
- * `tokens`, `is_blocked` and `in_order`. */
+/* Read `needs` of all resources of `group`, and normalize it. Fills `providers`, `tokens`,
+ * `is_blocked` and `in_order`. */
 bool needs_link(struct arena *a, struct entry *group, struct definition_fault *fault);
-/* Want those providers of `group` online that have no state in the tree, are new or lack their
- * start, and are newly needed by a resource that runs on. `present` is the cluster's entry for the
- * group. */
+/* Set the desired state online for those providers in `group` that have no state in the tree, are
+ * new or were never started, and are newly needed by a resource that keeps running. `present` is
+ * the cluster's entry for the group. */
 void needs_want_new_providers(const struct entry *group, const struct entry *present);
 /* Get the expression for needing all of the array `names`; NULL if it is no such array. */
 const char *needs_all(struct arena *a, const struct value *names);

@@ -1,4 +1,4 @@
-/* The properties of entries: their one form, their defaults, and how people write them. */
+/* The properties of entries: their normal form, their defaults, and their display. */
 #include <inttypes.h>
 
 #include "base/secret.h"
@@ -91,7 +91,7 @@ static const char *take_list(struct arena *a, const struct property_info *info, 
     return NULL;
 }
 
-/* Bring `v` into its one form, which is nil for the default. */
+/* Normalize `v`; the default becomes nil. */
 static const char *take_value(struct arena *a, const struct entry *e,
                               const struct property_info *info, struct value *v)
 {

@@ -1,4 +1,4 @@
-/* Makes entries of a node's answers. */
+/* Converts a node's answers into entries. */
 #include <inttypes.h>
 
 #include "base/secret.h"
@@ -133,7 +133,7 @@ static void add_resource(struct arena *a, const struct cluster_answers *answers,
 }
 
 /* A resource that is created in an online group should be online, but nothing starts it. Count it
- * as offline: then a plan still has its start if the steps were broken off before that. */
+ * as offline: then a plan still has its start if an earlier apply was interrupted before it. */
 static void count_unstarted_as_offline(struct entry *group)
 {
     for (unsigned i = 0; i < group->resources.count; i++) {

@@ -1,4 +1,4 @@
-/* Checks a tree, and makes entries of it. */
+/* Validates the tree of a definition, and converts it into entries. */
 #include "base/format/shell_quote.h"
 #include "base/format/spelling.h"
 #include "base/text.h"

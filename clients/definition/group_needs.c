@@ -188,7 +188,7 @@ void planner_note_links(struct planner *p, const struct entry *want, const struc
     }
 }
 
-/* Additions come first, since a waiting group starts as soon as it lacks nothing. */
+/* Dependencies are added first, since a waiting group starts as soon as all of them are met. */
 void planner_links(struct planner *p, const struct entry *want, const struct entry *have)
 {
     bool runs = count_running(have) > 0,

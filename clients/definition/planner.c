@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-/* Until planner_finish(), a step's turn is its stage times this, and its turn in the stage. */
+/* Until planner_finish(), a step's batch is its stage times this, plus its batch in the stage. */
 enum { PHASE_TURNS = 4 * RESOURCES_MAX };
 
 /* Dependents stop and are deleted before their providers, whose stop would make them busy. */
@@ -46,7 +46,7 @@ struct value *planner_operation(struct planner *p, enum phase phase, const char 
     return params;
 }
 
-/* Steps of one turn keep the order in which they were added. */
+/* Steps of one batch keep the order in which they were added. */
 static int step_compare(const void *a, const void *b)
 {
     const struct step *left = *(const struct step *const *)a;

@@ -27,7 +27,7 @@ struct planner {
     bool deletes;
     struct definition_fault *fault;
     struct definition present;
-    const struct entries *networks;   /* The networks that the file wants. */
+    const struct entries *networks;   /* The networks that the file defines. */
     const struct entries *groups;     /* The groups that the file names. */
     struct value groups_of_resources; /* A sorted map, for the whole cluster. */
     struct plan plan;
@@ -45,7 +45,7 @@ struct value *planner_step(struct planner *p, enum phase phase, const char *meth
 /* Add a step that begins an operation of the group, as planner_step() does. */
 struct value *planner_operation(struct planner *p, enum phase phase, const char *method,
                                 const struct entry *e);
-/* Put the steps into their order, and number the turns. */
+/* Sort the steps, and number their batches. */
 void planner_finish(struct planner *p);
 
 /* Add {name, from, to} to the array `settings`. */
@@ -54,7 +54,7 @@ void planner_note(struct planner *p, struct value *settings, const char *name, s
 /* Call planner_note() if the values differ, and return whether they do. */
 bool planner_compare(struct planner *p, struct value *settings, const char *name, struct value from,
                      struct value to);
-/* Add a difference, unless nothing is changed. */
+/* Add the object's difference to the plan, unless nothing is changed. */
 void planner_difference(struct planner *p, enum difference_kind kind, const struct entry *e,
                         struct value settings, bool runs);
 
@@ -63,7 +63,7 @@ void planner_difference(struct planner *p, enum difference_kind kind, const stru
 bool planner_properties(struct planner *p, const struct entry *want, const struct entry *have,
                         struct value *settings, struct value *ret);
 
-/* Take the starts out of the group `want`, because the cluster is stopped. (stopped_cluster.c) */
+/* Defer the starts of the group `want`, because the cluster is stopped. (stopped_cluster.c) */
 void planner_hold_starts(struct planner *p, struct entry *want);
 /* Plan a group and its resources. (steps_group.c) */
 bool planner_group(struct planner *p, const struct entry *want);
@@ -76,9 +76,10 @@ void planner_note_links(struct planner *p, const struct entry *want, const struc
                         struct value *settings);
 void planner_links(struct planner *p, const struct entry *want, const struct entry *have);
 
-/* Warn of each new resource of a group that is like one which the tree lacks. (renames.c) */
+/* Warn of each new resource of a group that resembles one which the definition drops.
+ * (renames.c) */
 void renames_warn(struct planner *p, const struct entry *want, const struct entry *have);
-/* Get what to do if the group `want` has `resource`, which is in `group` now. (renames.c) */
+/* Get the remedy if the group `want` has `resource`, which is in `group` now. (renames.c) */
 const char *renames_remedy(const struct planner *p, const struct entry *want, const char *resource,
                            const char *group);
 

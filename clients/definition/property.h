@@ -37,7 +37,7 @@ bool property_find(const char *noun, const struct type *type, const char *name,
 /* Call `take` with the name and the short name of each type. */
 void property_types(void (*take)(const char *name, void *data), void *data);
 
-/* Get the type that an answer to type.get describes, in `a`. Its texts are clean. */
+/* Get the type that an answer to type.get describes, in `a`. Its strings are sanitized. */
 const struct type *type_of_answer(struct arena *a, const struct value *answer);
 
 #endif

@@ -1,5 +1,5 @@
-/* Rehearses a plan with whatif.run. A plan that is too long for one rehearsal is cut into parts:
- * each has some whole groups with their providers and dependents, and all steps that are about no
+/* Simulates a plan with whatif.run. A plan that is too long for one dry run is cut into parts: each
+ * has some whole groups with their providers and dependents, and all steps that are about no
  * group. */
 #include <assert.h>
 #include <stdlib.h>
@@ -16,19 +16,19 @@ enum {
     ITEMS_MAX = 1024, /* Of whatif.run: steps, and waits among them. */
     WAITS_MAX = 64,
     PART_STEPS = 512,       /* A part takes more groups while it has fewer steps than this. */
-    PART_BYTES = 512 << 10, /* A part's limit in bytes: a request has a greatest size. */
-    BUSY_PAUSE_MS = 100,    /* A node rehearses for few callers at once: the others try again. */
+    PART_BYTES = 512 << 10, /* Likewise in bytes, since requests have a size limit. */
+    BUSY_PAUSE_MS = 100,    /* A node allows few dry runs at once; other callers retry. */
     BUSY_TRIES = 100,
 };
 
-/* The steps of one rehearsal; NULL stands for a wait. */
+/* The steps of one dry run; NULL stands for a wait. */
 struct part {
     const struct step *items[ITEMS_MAX];
     unsigned count;
-    uint32_t refused; /* By run(). */
+    uint32_t refused; /* By dry_run(). */
 };
 
-/* ------------------------------------------------------------ one rehearsal */
+/* -------------------------------------------------------------- one dry run */
 
 /* Get a step, or a wait, as whatif.run takes it. */
 static struct value item_of(struct arena *a, const struct step *step)
@@ -41,7 +41,7 @@ static struct value item_of(struct arena *a, const struct step *step)
     return item;
 }
 
-/* A node refuses a whole rehearsal if it cannot make a command of one step. */
+/* A node refuses a whole dry run if it cannot make a command of one step. */
 static bool is_about_a_step(uint32_t code)
 {
     return code != 0 && !code_is_transient(code) && code != ERROR_ACCESS_DENIED &&
@@ -59,7 +59,7 @@ static bool is_busy_or_about_a_step(uint32_t code)
     return is_busy(code) || is_about_a_step(code);
 }
 
-/* Rehearse the first `count` items. If `about` is NULL, the refusal of a step is no failure to
+/* Simulate the first `count` items. If `about` is NULL, the refusal of a step is no failure to
  * report: its code is then in `part->refused`. */
 static bool run(struct remote *r, struct part *part, unsigned count, const char *about,
                 struct arena *a, const struct value **ret)
@@ -95,8 +95,8 @@ static const char *step_about(struct remote *r, const struct planned *p, const s
                         planned_object(r->arena, step->noun, step->name));
 }
 
-/* Report the step for which the whole rehearsal was refused: the last of the shortest beginning
- * that is refused. */
+/* Report the step for which the whole dry run was refused: the last of the shortest prefix that is
+ * refused. */
 static bool report_culprit(struct remote *r, const struct planned *p, struct part *part,
                            struct arena *a)
 {
@@ -124,7 +124,7 @@ static bool report_culprit(struct remote *r, const struct planned *p, struct par
     return false;
 }
 
-/* Get how the definition gets round the refusal of `step`; NULL: the usual advice does. */
+/* Get the remedy for the refusal of `step`; NULL: the error's usual advice applies. */
 static const char *way_round(const struct step *step, uint32_t code)
 {
     if (code == ERROR_OBJECT_ALREADY_EXISTS && step_is_creation(step))
@@ -346,7 +346,7 @@ static bool fill_part(struct part *part, const struct plan *plan, const unsigned
     return true;
 }
 
-/* Check the values in steps that the node has not seen, as it would. */
+/* Validate the properties locally, for steps that no dry run has covered. */
 static bool check_values(struct remote *r, const struct planned *p)
 {
     for (const struct step *s = p->plan.steps; s < p->plan.steps + p->plan.step_count; s++) {

@@ -69,7 +69,7 @@ struct planned {
     struct value foreseen;  /* Private to warnings.c. */
     struct value disk_guards; /* An array of DiskGuard, for the disks that the steps create. */
     struct value predicted;   /* Private to disk_guards.c. */
-    bool is_rehearsed;     /* false: not all steps could be rehearsed. */
+    bool is_rehearsed;     /* false: the dry run could not cover all steps. */
     unsigned steps_done;
     uint64_t *indexes;                /* Of the commands of the steps that are done. */
     struct expectation *expectations; /* Private to condition.c. */
@@ -86,12 +86,12 @@ bool remote_export_node(struct remote *r, const char *name, struct value *ret, u
 
 /* Read the `len` bytes of `text` as TOML. */
 bool planned_read(struct remote *r, struct planned *p, const char *text, size_t len);
-/* Make the plan, and rehearse it. Fails if the definition is invalid, or the cluster would refuse a
- * step. Nothing is to be deleted unless `deletes`. */
+/* Make the plan, and check it in a dry run. Fails if the definition is invalid, or the cluster
+ * would refuse a step. Nothing is to be deleted unless `deletes`. */
 bool planned_make(struct remote *r, struct planned *p, bool deletes);
-/* Take the steps. Returns when the last operations have begun. A step is refused if somebody else
- * has changed its object since the plan was made; a start or stop also if somebody else has started
- * or stopped its group. No step follows a stop whose outcome is not done. */
+/* Execute the plan's steps. Returns when the last operations have begun. A step is refused if
+ * somebody else has changed its object since the plan was made; a start or stop also if somebody
+ * else has started or stopped its group. No step follows a stop whose outcome is not done. */
 bool planned_apply(struct remote *r, struct planned *p);
 /* Get an array of the ids of the starts, and of the stops that planned_apply() has not awaited. */
 struct value planned_operations(struct arena *a, const struct planned *p);
@@ -100,16 +100,16 @@ struct value planned_operations(struct arena *a, const struct planned *p);
 void planned_note_change(struct planned *p, const struct step *about, uint64_t index);
 /* Return whether `step` starts or stops something, or sets its desired state. */
 bool step_is_about_state(const struct step *step);
-/* Wait for the end of the operations. Fails unless all resources are then online or offline as the
- * definition says, whether or not a step was about them. The failure names each group that is not.
- */
+/* Wait until the plan's operations have finished. Fails unless all resources are then online or
+ * offline as the definition says, whether or not a step was about them. The failure names each
+ * group that is not. */
 bool planned_await(struct remote *r, const struct planned *p);
 
 /* Get {index, differences, steps, groups, resources, unmet, warnings, rehearsed, applied} of
  * docs/reference/definition-files.md. */
 struct value planned_document(struct arena *a, const struct planned *p, bool applied);
-/* Get an array of {kind, name, group, state, text}: the resources that the steps leave short of the
- * definition. `text` is a sentence with the command that helps. */
+/* Get an array of {kind, name, group, state, text}: the resources that still differ from the
+ * definition after the steps. `text` is a sentence with the command that fixes that. */
 struct value planned_unmet(struct arena *a, const struct planned *p);
 /* Return whether the change `d` is in force only from the resource's next start. */
 bool planned_defers(const struct planned *p, const struct difference *d);

@@ -1,11 +1,12 @@
-/* Reports where the steps of a plan leave a resource short of the definition. A definition gives
- * desired states, so a plan has no step for a resource that should be online and has failed. */
+/* Reports the resources that still differ from the definition after a plan's steps. A definition
+ * gives desired states, so a plan has no step for a resource that should be online and has
+ * failed. */
 #include <string.h>
 
 #include "base/format/shell_quote.h"
 #include "clients/definition/calls.h"
 
-/* A node defers each change of what a handler reads, also one back to what it runs with. */
+/* A node defers each change of a type's property, even a change back to the value in use. */
 static void forget_reverted(struct arena *a, struct planned *p)
 {
     struct value reverted = TREE_MAP, deferred = TREE_MAP;

@@ -1,4 +1,4 @@
-/* Makes a plan: all but its groups. */
+/* Plans the cluster, its nodes, networks and fence devices. steps_group.c plans the groups. */
 #include <inttypes.h>
 
 #include "base/array.h"
@@ -107,7 +107,8 @@ static void plan_rename(struct planner *p, const char *from, const char *to)
              tree_text(to));
 }
 
-/* Networks may exchange their names. One that gives way is called after its subnet meanwhile. */
+/* Networks may exchange their names. One that loses its name is named after its subnet
+ * meanwhile. */
 static void free_network_names(struct planner *p)
 {
     for (unsigned i = 0; i < p->networks->count; i++) {
@@ -150,8 +151,8 @@ static struct value groups_of_resources(struct arena *a, const struct value *res
     return map;
 }
 
-/* Refuse a plan that adds too many objects to the `count` that exist. A rehearsal in parts would
- * not notice that. Deletions do not help, since they come after all creations. */
+/* Refuse a plan that adds too many objects to the `count` that exist. A dry run in parts would not
+ * notice that. Deletions do not help, since they come after all creations. */
 static bool check_limit(const struct planner *p, const char *noun, uint64_t count, unsigned max)
 {
     const char *first_beyond = NULL;

@@ -71,7 +71,7 @@ static void plan_possible(const struct group_plan *g, const struct entry *want)
                  nodes.items[0]);
 }
 
-/* A new alternative must be known as one before its start, which may not fit the node. */
+/* A new provider in an `or` must be declared before its start, since the node may not suit it. */
 static bool providers_run(const struct group_plan *g, const struct entry *want)
 {
     bool runs[PROVIDERS_MAX];
@@ -107,7 +107,7 @@ static bool keep_from_starting(const struct group_plan *g, const struct entry *w
 }
 
 /* Providers are planned first, and after a late dependency those of all running resources are late.
- * So no circle arises while dependencies are turned around. */
+ * So no cycle arises while dependencies are reversed. */
 static void plan_needs(struct group_plan *g, const struct entry *want, const struct entry *have,
                        struct value *settings)
 {
@@ -138,7 +138,7 @@ static bool must_hold_back(const struct group_plan *g, const struct entry *want,
            (have == NULL || (have->is_unstarted && g->has_starts));
 }
 
-/* Get the state that the cluster wants of a resource after the operations of plan_states(). */
+/* Get the desired state of a resource after the operations of plan_states(). */
 static enum wanted state_after_operations(const struct group_plan *g, const struct entry *want,
                                           const struct entry *have)
 {
@@ -151,8 +151,8 @@ static enum wanted state_after_operations(const struct group_plan *g, const stru
     return have != NULL ? have->state : g->have->state;
 }
 
-/* An operation of the whole group would also start or stop the resources that are an exception,
- * if only for a moment. So such a group is brought there resource by resource. */
+/* An operation of the whole group would also start or stop the resources that are an exception, if
+ * only for a moment. So such a group is changed resource by resource. */
 static void plan_states(const struct group_plan *g)
 {
     struct planner *p = g->p;
@@ -304,7 +304,7 @@ static bool plan_resource(struct group_plan *g, const struct entry *want)
     return true;
 }
 
-/* Plan the end of the resources that the tree lacks: dependents before their providers. */
+/* Plan the deletion of the resources that the tree lacks: dependents before their providers. */
 static void plan_deletions(const struct group_plan *g)
 {
     enum phase phase = g->has_late_needs ? PHASE_LATE_DELETE : PHASE_DELETE;
@@ -319,7 +319,7 @@ static void plan_deletions(const struct group_plan *g)
                            r->runs);
         if (!p->deletes)
             continue;
-        /* A late one may have been started with its group. */
+        /* With late dependencies, it may have been started with its group. */
         if (g->want->state != WANTED_ABSENT && (r->runs || g->has_late_needs))
             planner_operation(p, phase, "resource.offline", r);
         planner_step(p, phase, "resource.delete", r);

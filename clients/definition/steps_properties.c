@@ -61,7 +61,7 @@ static bool unmask_items(const struct comparison *c, const struct value *present
     return true;
 }
 
-/* Put what the cluster shows in the place of each mask in `v`. That is a mask again, or a path. */
+/* Replace each mask in `v` by the value that the cluster shows. That is a mask again, or a path. */
 static bool unmask(const struct comparison *c, const struct property_info *info,
                    const struct value *present, struct value *v)
 {
@@ -80,7 +80,7 @@ static bool unmask(const struct comparison *c, const struct property_info *info,
 
 /* ------------------------------------------------------------ differences */
 
-/* Get `v` as a call takes it. */
+/* Convert the value of a property into a call's parameter. */
 static struct value sent(struct arena *a, const struct property_info *info, struct value v)
 {
     if (v.type == VALUE_INT)
@@ -116,7 +116,7 @@ static bool compare(struct comparison *c, const char *name, struct value to)
     return true;
 }
 
-/* A node lets the budget follow other properties, unless the call names it. */
+/* A node derives TerminateBudget from other properties, unless the call names it. */
 static void compare_budget(struct comparison *c)
 {
     const struct entry *want = c->want, *have = c->have;

@@ -28,7 +28,7 @@ static bool will_start(const struct entry *group, const struct entry *r)
     return false;
 }
 
-/* The cluster already wants the object offline, so the plan has no step that could tell it. */
+/* The object's desired state is offline already, so no step can cancel its later start. */
 static void warn_of_start(struct planner *p, const char *noun, const char *name)
 {
     tree_append(p->arena, &p->plan.warnings,

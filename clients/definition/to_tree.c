@@ -1,4 +1,4 @@
-/* Makes a tree of a cluster's entries. */
+/* Exports a cluster's entries as the tree of a definition. */
 #include "clients/definition/entry.h"
 
 static void put_unless_empty(struct arena *a, struct value *table, const char *key, struct value v)

@@ -2,7 +2,7 @@
  *
  * The reader takes TOML 1.0 without what a definition has no use for: floats, dates, octal and
  * binary numbers, arrays of tables, and NUL in a string. It refuses these, and all that is not
- * TOML. A byte order mark at the beginning is passed over. */
+ * TOML. A byte order mark at the beginning is skipped. */
 #ifndef HOLDFAST_CLIENTS_DEFINITION_TOML_H
 #define HOLDFAST_CLIENTS_DEFINITION_TOML_H
 
@@ -28,8 +28,8 @@ struct toml_error {
  * text is refused. */
 bool toml_read(const char *text, size_t len, struct arena *a, struct toml *ret,
                struct toml_error *error);
-/* Get the line on which a key stands first. `key` is the very pointer that the tree has for it;
- * for any other the result is 0. */
+/* Get the line on which a key stands first. `key` is the tree's own pointer to it; for any other
+ * the result is 0. */
 unsigned toml_line(const struct toml *t, const char *key);
 
 /* Append the map `root` as a document. The tree has only maps with texts as keys, arrays, texts,

@@ -5,11 +5,11 @@
 
 #include "clients/definition/toml_scan.h"
 
-/* How a node came to be, which decides what may be added to it. */
+/* How a node of the tree was created, which decides what may be added to it. */
 enum origin {
-    ORIGIN_PASSED, /* A table on the way to a header's: it may still get a header of its own. */
+    ORIGIN_PASSED, /* A table that a header implies; it may still get its own header. */
     ORIGIN_HEADER,
-    ORIGIN_DOTTED, /* A table on the way to a dotted key. */
+    ORIGIN_DOTTED, /* A table that a dotted key implies. */
     ORIGIN_VALUE,  /* A value after a "=" or in an array: nothing can be added to it. */
 };
 
@@ -99,7 +99,7 @@ static struct toml_node *node_open(struct reader *r, struct toml_node *parent, c
     return n;
 }
 
-/* Read a key with its dots, and the sign `end` after it. Returns the node of its last part. */
+/* Read a key with its dots, and the character `end` after it. Returns the node of its last part. */
 static struct toml_node *read_key(struct reader *r, struct toml_node *n, enum origin way,
                                   enum origin last, const char *end)
 {

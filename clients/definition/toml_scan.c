@@ -200,7 +200,7 @@ static bool scan_string(struct toml_scanner *s, const char *end, struct value *r
     return ok;
 }
 
-/* Pass the quotes that begin a string, and return them; NULL if none come next. */
+/* Consume the quotes that begin a string, and return them; NULL if none come next. */
 static const char *take_quotes(struct toml_scanner *s, bool multiline_too)
 {
     static const char *const quotes[] = {"\"\"\"", "'''", "\"", "'"};

@@ -17,7 +17,7 @@ bool toml_scanner_init(struct toml_scanner *s, const char *text, size_t len, str
 /* Fill `error` for the present line. Returns false. */
 bool toml_refuse(struct toml_scanner *s, const char *cause, const char *remedy);
 
-/* Pass `word` if it comes next, and return whether it did. */
+/* Consume `word` if it comes next, and return whether it did. */
 bool toml_take(struct toml_scanner *s, const char *word);
 void toml_skip_blanks(struct toml_scanner *s);
 /* Skip spaces and a comment, up to the end of the line. */

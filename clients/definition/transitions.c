@@ -1,4 +1,4 @@
-/* Lists the resources that a plan starts and stops, from the events of its rehearsal. */
+/* Lists the resources that a plan starts and stops, from the events of its dry run. */
 #include <string.h>
 
 #include "base/array.h"
@@ -53,8 +53,8 @@ static const char *key_of(struct arena *a, const struct value *item)
                         value_text(item, "node"));
 }
 
-/* A start that fails is repeated, and each part of a long rehearsal has the effects of the steps
- * that are about no group. */
+/* A start that fails is repeated, and each part of a long dry run has the effects of the steps that
+ * are about no group. */
 void transitions_finish(struct arena *a, struct planned *p)
 {
     struct value all = p->transitions, positions = TREE_MAP;

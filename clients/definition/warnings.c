@@ -1,6 +1,6 @@
 /* The warnings of a plan: those that its steps would be answered with, of starts that cannot
  * succeed, and of stops that the definition does not ask for. Each is reported once, before the
- * first step if it can be foreseen. */
+ * first step if it can be predicted. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -19,7 +19,7 @@ void warnings_foresee(struct arena *a, struct planned *p, const struct step *ste
     const char *about = planned_object(a, step->noun, step->name);
     const char *line = arena_printf(a, "%s: %s", about, text);
 
-    /* Each part of a long rehearsal has the steps that are about no group. */
+    /* Each part of a long dry run has the steps that are about no group. */
     if (step->group == NULL && tree_find(&p->foreseen, line).type != VALUE_NIL)
         return;
     tree_put(a, &p->foreseen, line, tree_bool(true));
@@ -63,7 +63,7 @@ void warnings_note_stops(struct arena *a, struct planned *p, const struct value 
                      tree_text(arena_printf(a, "%s", value_text(e, "group"))));
 }
 
-/* Get a sorted map of the resources that are deleted, or that the definition wants offline. */
+/* Get a sorted map of the resources that are deleted, or that are defined as offline. */
 static struct value meant_to_stop(struct arena *a, const struct plan *plan)
 {
     struct value meant = TREE_MAP;
@@ -131,15 +131,15 @@ void warnings_of_rivals(struct arena *a, struct planned *p, const unsigned parts
     for (const struct claimant *c = all, *first = all; c < end; c++) {
         if (claim_compare(&first->claim, &c->claim) != 0)
             first = c;
-        /* A group lies in one part, and a rehearsal has warned of the rivals within a part. */
+        /* A group lies in one part, and the dry run has warned of conflicts within a part. */
         if (first->part != c->part)
             warnings_foresee(a, p, c->step,
                              claim_warning(a, &c->claim, first->step->name, first->step->group));
     }
 }
 
-/* A rehearsal does not run an agent, since a reader may ask for it. The list has no paths, and a
- * node without any agent takes each name. */
+/* A dry run executes no agent, since it needs only read access. The list has no paths, and a node
+ * without any agent takes each name. */
 bool warnings_of_agents(struct remote *r, struct planned *p)
 {
     const struct value *agents = NULL;

@@ -83,7 +83,7 @@ static bool subnet_has(struct import *im, const struct value *address_table, con
     return true;
 }
 
-/* A route of an address leaves by that address's interface. */
+/* Add a Route agent's route to an address, if it uses that address's interface. */
 static bool add_route(struct import *im, const struct agent_use *route, struct value *table)
 {
     const char *text = parameter(route, "destination", ""), *nic = value_text(table, "Interface");
@@ -142,7 +142,7 @@ static bool remove_service(struct import *im, struct service *s)
 }
 
 /* With both nic and cidr_netmask, an IPaddr2 may be the node's only address in its subnet. The type
- * address takes such a one for the machine's own, and would refuse to adopt it. */
+ * address takes such an address for the machine's own, and would refuse to adopt it. */
 static bool may_run_alone(const struct agent_use *address)
 {
     return address->service->running != 0 && parameter(address, "nic", NULL) != NULL &&

@@ -5,7 +5,7 @@
 
 enum { PRIORITY_STEP = 10, PRIORITY_RANKS_MAX = 99 }; /* Within the band of `medium`. */
 
-/* Name the class after its constraint, and number it if that has several. */
+/* Name an affinity class after its constraint, with a number if that has several classes. */
 static const char *class_name(struct import *im, const struct link *l)
 {
     struct xml *e = l->set != NULL ? l->set : l->xml;
@@ -82,7 +82,7 @@ static void rank_priorities(struct import *im)
     }
 }
 
-/* Of two groups that exclude each other, Pacemaker runs the one that the other refers to. */
+/* In a mandatory anti-colocation, Pacemaker prefers the with-rsc. Give its group more priority. */
 static void let_providers_displace(struct import *im)
 {
     bool has_changed = true;

@@ -67,7 +67,7 @@ static struct list sets_read(struct import *im, struct xml *constraint, const ch
                             .action = xml_value(set, "action", "start"),
                             .is_sequential = is_true(xml_value(set, "sequential", "true")),
                             .set = set};
-        xml_value(set, "require-all", NULL); /* Only orders heed it. */
+        xml_value(set, "require-all", NULL); /* Only orders use it. */
         XML_EACH(member, set, "resource_ref")
             party_add(im, p, constraint, member->id, true);
         list_add(im, &parties, p);
@@ -99,7 +99,7 @@ static struct list last_of(struct list list, bool is_chain)
     return is_chain && list.count > 1 ? (struct list){list.items + list.count - 1, 1} : list;
 }
 
-/* A resource in a role, or with an action. */
+/* One side of a constraint: a resource with a role or an action. */
 struct end {
     struct cib_resource *resource;
     const char *mode;
@@ -221,7 +221,7 @@ static void read_colocation(struct import *im, struct xml *e)
         with->role = xml_value(e, "with-rsc-role", NULL);
         list_add(im, &parties, with);
     }
-    xml_value(e, "influence", NULL); /* merge.c heeds it. */
+    xml_value(e, "influence", NULL); /* merge.c uses it. */
     EACH(party, p, parties)
         colocate_within(im, e, p, score);
     for (unsigned i = 1; i < parties.count; i++) {
@@ -310,7 +310,7 @@ static void read_order(struct import *im, struct xml *e)
         xml_value(e, "kind", word_is(xml_value(e, "score", ""), "0") ? "Optional" : "Mandatory");
 
     xml_value(e, "symmetrical", NULL);
-    xml_value(e, "require-all", NULL); /* merge.c heeds it. */
+    xml_value(e, "require-all", NULL); /* merge.c uses it. */
     if (parties.count == 0) {
         struct party *first = party_named(im, e, "first"), *then = party_named(im, e, "then");
 

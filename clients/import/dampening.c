@@ -4,7 +4,7 @@
 
 #include "clients/import/private.h"
 
-/* The first is also the agents' default. */
+/* USUAL_DELAY_MS is the default of both ConditionDelay and the agents' `dampen`. */
 enum { USUAL_DELAY_MS = 5000, DELAY_MS_MAX = 3600000 };
 
 static const struct {

@@ -1,4 +1,4 @@
-/* What a CIB does not say: the defaults of Pacemaker 2.1 that affect behaviour.
+/* The defaults of Pacemaker 2.1 that affect behaviour.
  *
  * Each row gives the definition a property, or the report a line, wherever the CIB omits the
  * setting or repeats its default. Other values are translated by the pass that owns the scope.
@@ -122,7 +122,7 @@ static const struct row {
 
 enum { ROW_COUNT = sizeof rows / sizeof rows[0] };
 
-/* Where a row has stood in for a setting. */
+/* The objects to which a default was applied. */
 struct default_use {
     bool is_of_cluster;
     struct list services;

@@ -1,4 +1,4 @@
-/* Turns links into dependencies, within and between groups. They never form a circle. */
+/* Turns links into dependencies, within and between groups. They never form a cycle. */
 #include "clients/import/private.h"
 
 #define STORAGE_AGENTS "Filesystem LVM* ZFS drbd* iscsi Raid1 mdraid crypt sfex *_persist"
@@ -74,8 +74,8 @@ static void report_restarts(struct import *im, const struct link *l)
 }
 
 /* A group keeps its services on one node, so a colocation needs a dependency only to stop the
- * dependent. That also restarts it with its provider, which Pacemaker does not. It is the lesser
- * harm if a service may stay down, or is storage, beneath which the dependent would write. */
+ * dependent. That also restarts it with its provider, which Pacemaker does not. Accept that if a
+ * service may stay down, or is storage: the dependent would write to the bare mount point. */
 static bool colocations_need_dependencies(struct import *im, const struct new_group *g)
 {
     import_spend(im, 10ULL * g->services.count);

@@ -166,7 +166,7 @@ static struct value device_table(struct import *im, struct cib_resource *r, stru
     return table;
 }
 
-/* The outlet `dynamic` stands for that of the target, like none. */
+/* The outlet `dynamic` means the target's own outlet, as a missing one does. */
 static struct list device_parameters(struct import *im, struct cib_resource *r)
 {
     struct list all = resource_settings(im, r, "instance_attributes"), kept = {0};

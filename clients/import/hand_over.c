@@ -98,8 +98,7 @@ static void check_group(struct import *im, struct new_group *g)
         g->runs_whole &= s->running != 0;
 }
 
-/* Pacemaker also promotes by a location alone. Running copies without a score show such an agent.
- */
+/* Report copies that run without a promotion score: Pacemaker promotes by a location alone. */
 static void check_scores(struct import *im)
 {
     EACH(service, s, im->services)
@@ -111,7 +110,7 @@ static void check_scores(struct import *im)
                    s->copy->name);
 }
 
-/* The short budget of a promotion relies on a kill, which misses what Pacemaker has started. */
+/* A promotion's short TerminateBudget relies on a kill, which misses adopted processes. */
 static void extend_budget(struct import *im, const struct service *s)
 {
     const char *set =
@@ -157,7 +156,7 @@ void hand_over_write(struct import *im)
                         "services run. Save it with `cibadmin --query` while Pacemaker runs");
         return;
     }
-    if (im->is_unsettled) /* A part would do harm: copies without their promotion are demoted. */
+    if (im->is_unsettled) /* A partial hand-over could demote a primary. */
         return;
     EACH(cib_node, node, im->nodes)
         if (node->is_standby)

@@ -7,7 +7,8 @@
 
 enum { IMPORT_BYTES_MAX = 32 << 20 };
 
-/* What became of an element of the CIB, from best to worst. A task belongs to no element. */
+/* The result of translating an element of the CIB, from best to worst. A task belongs to no
+ * element. */
 enum fate { FATE_NOT_NEEDED, FATE_CARRIED, FATE_CHANGED, FATE_DROPPED, FATE_LEFT_OUT, FATE_TO_DO };
 
 extern const char *const fate_words[FATE_TO_DO + 1];

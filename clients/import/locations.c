@@ -123,8 +123,8 @@ static struct residue reduce_everywhere(const struct location *l, struct xml *ru
     return common;
 }
 
-/* A ban follows later changes of permanent attributes, if conditions can express it. Other rules
- * keep their scores, which conditions do not have. */
+/* A ban becomes conditions if possible, so that it follows changes of permanent attributes. Other
+ * rules keep their scores, which conditions do not have. */
 static struct residue reduce_location(const struct location *l, struct xml *rule, int score,
                                       uint64_t *ret_nodes)
 {
@@ -148,9 +148,9 @@ static struct residue reduce_location(const struct location *l, struct xml *rule
     return r;
 }
 
-/* In an opt-in cluster any one location admits a node, but Requires has no alternatives. So the
- * first sets the conditions. Returns whether this rule has the same; if not, it only ranks those of
- * its `nodes` that are admitted. */
+/* In an opt-in cluster any one location allows a node, but Requires has no "or". So the first
+ * location sets the conditions. Returns whether this rule has the same; if not, it only ranks those
+ * of its `nodes` that are admitted. */
 static bool admit(const struct location *l, struct value conditions, uint64_t *nodes)
 {
     struct new_group *g = l->group;

@@ -1,10 +1,10 @@
 /* Decides which colocated groups become one.
  *
  * A colocation is one-way, but a group is placed, and needed, as a whole. So groups merge only if
- * that holds none of their services back, or if no dependency could keep them together. */
+ * that restricts none of their services further, or if no dependency could keep them together. */
 #include "clients/import/private.h"
 
-/* Get `groups` and all that they need, and give those the mark im->visit. */
+/* Get `groups` and all their providers, and set `visit` of each to im->visit. */
 static struct list closure(struct import *im, const struct list *groups, bool only_same_node)
 {
     struct list *found = &im->scratch;
@@ -40,8 +40,8 @@ static bool needs(struct import *im, struct new_group *g, const struct new_group
     return other->visit == im->visit;
 }
 
-/* What restricts some of the groups that may merge. Those of a part are a subset of those of the
- * whole, so counts suffice to compare them. */
+/* The placement restrictions of some candidates for a merge. They are a subset of those of all
+ * candidates, so counts suffice to compare them. */
 struct restrictions {
     uint64_t allowed;
     unsigned providers, local_providers, conditions;
@@ -78,7 +78,7 @@ static bool follows_candidate(const struct new_group *g)
     return false;
 }
 
-/* Return whether a link of the candidate `g` would mean more after the merge. */
+/* Return whether a link of the candidate `g` would constrain more services after the merge. */
 static bool link_widens(struct import *im, struct new_group *g, struct link *l,
                         const struct list *all)
 {
@@ -133,7 +133,7 @@ static bool merge_is_harmless(struct import *im, const struct list *all)
     return is_harmless;
 }
 
-/* The name of a group of the CIB is best, and an invented one worst. */
+/* Rank a name for the merged group: that of a CIB group is best, and a generated one worst. */
 static int name_rank(const struct new_group *g)
 {
     return word_is(g->xml->name, "group") ? 2 : word_is(g->xml->name, "primitive");
@@ -286,8 +286,8 @@ static bool covers(struct import *im, struct new_group *set, struct new_group *g
     return own.allowed == both.allowed && own.conditions == both.conditions;
 }
 
-/* Pacemaker waits for all copies that start, but a dependency for one. The local one matters most:
- * it may be a mount, beneath which the dependent would write. */
+/* Pacemaker waits for all copies that start, but a dependency for one. The local copy matters most:
+ * without a mount, the dependent would write to the bare mount point. */
 static void order_after_set(struct import *im, struct link *l)
 {
     struct new_group *d = l->dependent->group, *p = l->provider->group;

@@ -15,7 +15,7 @@ static const struct ruling rulings[] = {
     {"*", "*", FATE_DROPPED, "cannot be set for an operation"},
 };
 
-/* The value that one or more operations give a property. */
+/* A timeout or interval that was chosen among the operations, and its source. */
 struct choice {
     uint32_t ms;
     struct xml *xml;

@@ -4,8 +4,8 @@
  * services. Services start in the groups that the CIB gives them, colocations merge some groups,
  * and only then does a link become a dependency within a group or between two.
  *
- * Nothing is dropped in silence: report.c names every element and attribute that no pass read.
- * Nothing changes in silence either: defaults.c accounts for what the CIB leaves unsaid. */
+ * Nothing is dropped silently: report.c names every element and attribute that no pass read.
+ * Nothing changes silently either: defaults.c reports the defaults that the CIB relies on. */
 #ifndef HOLDFAST_CLIENTS_IMPORT_PRIVATE_H
 #define HOLDFAST_CLIENTS_IMPORT_PRIVATE_H
 
@@ -19,7 +19,7 @@
 enum { SCORE_INFINITY = 1000000, ON_ALL_NODES = -1, PRIORITY_USUAL = 2000 };
 enum { BUDGET_MS_MAX = 600000 };
 
-/* Pointers, in the arena. */
+/* A growing list of pointers, in the arena. */
 struct list {
     void **items;
     unsigned count;
@@ -70,7 +70,7 @@ struct service {
     struct value table;
     struct xml *location; /* The last constraint that gives it a positive score, or NULL. */
     bool is_left_out, is_stopped;
-    unsigned depth; /* Of its dependencies. */
+    unsigned depth; /* Of its longest dependency chain. */
     int stickiness, priority;
     struct list utilization; /* Settings. */
     struct list links;       /* Links in which this service is the provider. */
@@ -80,7 +80,7 @@ struct service {
     uint64_t barred;          /* Nodes whose permanent attributes fail its conditions. */
     uint32_t stop_ms;         /* For a promotion: the time to demote and stop its copy. */
     uint64_t failed_start_ms; /* The longest time from one failure to that of the restart. */
-    uint32_t expiry_hours;    /* After which its failovers no longer count; 0: the default. */
+    uint32_t expiry_hours;    /* Until a failover no longer counts; 0: the default. */
     struct xml *migration;    /* The allow-migrate of a guest, or NULL. */
     uint32_t transfer_ms;     /* For a guest's start or migration; 0: not given. */
 };
@@ -110,7 +110,7 @@ struct new_group {
     bool runs_whole;
 };
 
-/* If links form a circle, the earlier kind wins. */
+/* If links form a cycle, the earlier kind wins. */
 enum link_kind {
     LINK_COPY,         /* From a promotion to its copy. */
     LINK_ORDER,        /* Mandatory and symmetrical. */
@@ -158,7 +158,7 @@ struct import {
     struct value quantities;                              /* The names in utilizations. */
     bool is_unsettled;   /* The status shows a group that cannot be handed over. */
     struct list scratch; /* For searches: has space for all groups or services. */
-    unsigned visit;      /* The mark of the current search. */
+    unsigned visit;      /* The number of the current search. */
 };
 
 #define TEXT(im, ...) arena_printf((im)->arena, __VA_ARGS__)
@@ -172,7 +172,8 @@ _Noreturn void import_refuse(struct import *im, const struct xml *e, const char 
  * of a file does not bound them. */
 void import_spend(struct import *im, uint64_t steps);
 void list_add(struct import *im, struct list *list, void *item);
-/* Get `wanted`, numbered if the map `taken` has it in any case, and add the result to the map. */
+/* Get `desired`, with a number appended if the map `taken` has it in any case, and add the result
+ * to the map. */
 const char *name_claim(struct import *im, struct value *taken, const char *wanted);
 /* Append `text` to an array unless it is there. */
 void texts_add(struct import *im, struct value *texts, const char *text);
@@ -186,7 +187,7 @@ struct xml *element_resolve(struct import *im, struct xml *e);
 
 /* --------------------------------------------------------------- report.c */
 
-/* Record what became of `e`. Its worst fate counts, with the remarks on that. */
+/* Record how `e` was translated. The report gets its worst result, with the remarks on that. */
 void report(struct import *im, struct xml *e, enum fate fate, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 void report_carried(struct import *im, struct xml *e);
@@ -212,14 +213,14 @@ int score_add(int a, int b);
 bool interval_parse(const char *text, uint32_t *ret_ms);
 const char *duration_text(struct import *im, uint32_t ms);
 
-/* What a rule is evaluated for. Each member may be NULL. */
+/* The node, resource or operation that a rule is evaluated for. Each member may be NULL. */
 struct subject {
     const struct cib_node *node;
     const struct cib_resource *resource;
     const char *action;
     uint32_t interval_ms;
     bool is_live;            /* Permanent attributes become conditions, too. */
-    const char **ret_frozen; /* Gets an attribute that was filled in, although it can change. */
+    const char **ret_frozen; /* Gets an attribute that was taken as constant, but can change. */
 };
 
 /* Add a setting, unless `settings` has that name. */
@@ -239,7 +240,7 @@ bool setting_flag(struct import *im, const struct list *settings, const char *na
 int setting_score(struct import *im, const struct list *settings, const char *names, int fallback);
 uint32_t setting_duration(struct import *im, const struct list *settings, const char *names);
 
-/* The fate of settings that are not translated. A table ends with the names "*". */
+/* How to report settings that are not translated. A table ends with the names "*". */
 struct ruling {
     const char *names, *values;
     enum fate fate;
@@ -247,14 +248,14 @@ struct ruling {
 };
 #define FALSE_WORDS "false no off n 0"
 
-/* Report each setting that was not taken, by the first ruling that matches. */
+/* Report each setting that was not taken, by the first row of the table that matches. */
 void settings_finish(struct import *im, const struct list *settings, const struct ruling *rulings);
 /* Get the value of an agent's parameter, or the mask if it is a password. */
 const char *setting_masked(struct import *im, const struct setting *s, const char *owner);
 
 /* ------------------------------------------------------------- defaults.c */
 
-/* What a default applies to. */
+/* The kind of object that a default of Pacemaker applies to. */
 enum scope {
     OF_CLUSTER,
     OF_FENCING,
@@ -290,7 +291,7 @@ void defaults_report(struct import *im);
 
 /* ---------------------------------------------------------------- rules.c */
 
-/* What remains of a rule when all fixed facts are filled in. */
+/* A rule of the CIB, reduced to conditions on the attributes that can change. */
 struct residue {
     const char *obstacle; /* Why no list of conditions expresses it; or NULL. */
     bool is_false;
@@ -320,7 +321,7 @@ struct cib_node *node_named(struct import *im, const char *name);
 void resources_read(struct import *im);
 /* Collect the settings of `r`, its template and its ancestors. */
 struct list resource_settings(struct import *im, struct cib_resource *r, const char *set_name);
-/* Leave out `s`, and report why. */
+/* Omit the service from the definition, and report why. */
 void service_leave_out(struct import *im, struct service *s, const char *why);
 /* Fill the tables of a service and its promotion, which may be NULL. */
 void service_translate(struct import *im, struct service *s, struct service *promotion);
@@ -349,7 +350,7 @@ struct party {
 #define PROMOTED_WORDS "Promoted Master"
 #define UNPROMOTED_WORDS "Unpromoted Slave"
 
-/* Get the resource sets of a constraint, or else the party of its attribute `rsc`. */
+/* Get the resource sets of a constraint, or else one set for its attribute `rsc`. */
 struct list parties_read(struct import *im, struct xml *constraint, const char *role_attribute);
 void link_add(struct import *im, struct link link);
 /* Return whether the dependent cannot run without the provider. */

@@ -1,4 +1,4 @@
-/* Accounts for every element of the configuration. */
+/* Builds the import report, which covers every element of the configuration. */
 #include <stdarg.h>
 #include <stdio.h>
 

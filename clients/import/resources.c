@@ -86,7 +86,7 @@ void service_leave_out(struct import *im, struct service *s, const char *why)
     s->is_left_out = true;
 }
 
-/* Where the primitives below an element go. */
+/* The groups that receive the primitives below an element. */
 struct destination {
     struct new_group *group, *promoted; /* NULL: a group for each; no promotion. */
     const char *obstacle;

@@ -61,7 +61,7 @@ bool attribute_name_fits(const char *name)
     return name_is_valid(name) && strpbrk(name, " ,=!<>%\"") == NULL;
 }
 
-/* Return whether the attribute's present value decides, in place of a condition. */
+/* Return whether a rule uses the attribute's current value, instead of becoming a condition. */
 static bool fill_in(struct import *im, struct subject subject, const char *name)
 {
     if (!attribute_is_fixed(im, name) ||

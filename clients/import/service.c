@@ -31,7 +31,7 @@ static const struct ruling meta_rulings[] = {
     {"*", "*", FATE_DROPPED, "is a meta attribute that the importer does not know"},
 };
 
-/* The functions for a type return why the service must be left out, or NULL. */
+/* The two functions that choose a type return why the service must be left out, or NULL. */
 
 static const char *choose_agent(struct import *im, struct service *s)
 {
@@ -70,7 +70,8 @@ static const char *choose_unit(struct import *im, struct service *s)
     return NULL;
 }
 
-/* systemd knows an init script without a PID file only as active, so only its stop can end it. */
+/* systemd knows an init script without a PID file only as active, so only the script can stop
+ * it. */
 static void give_script_a_budget(struct import *im, struct service *s)
 {
     enum { PACEMAKER_STOP_MS = 20000 };

@@ -1,5 +1,5 @@
-/* Reads from the CIB's status where services run, and reports the state that holds Pacemaker back.
- * A definition has no such state, so Holdfast would start what Pacemaker does not. */
+/* Reads from the CIB's status where services run, and reports the state that blocks starts in
+ * Pacemaker. A definition has no such state, so Holdfast would start what Pacemaker does not. */
 #include <limits.h>
 #include <stdlib.h>
 
@@ -44,8 +44,8 @@ static struct xml *primitive_named(struct import *im, const char *name)
                                                                                              : NULL;
 }
 
-/* Return whether no resource of the definition stands for `history`, whose primitive is `e`. A
- * fence device needs none: it runs nothing. */
+/* Return whether the definition lacks the resource of `history`, whose primitive is `e`. A fence
+ * device needs none: it runs nothing. */
 static bool is_left_behind(struct import *im, struct xml *history, const struct xml *e)
 {
     if (e != NULL)

@@ -93,7 +93,7 @@ static int serve(const struct web *web, struct http_listener *door, int signals)
     return EXIT_SUCCESS;
 }
 
-/* Make the parts that handlers use, serve, and free them. */
+/* Create the components that handlers use, serve, and free them. */
 static int run_parts(struct web *web, struct http_listener *door, int signals)
 {
     pthread_t announcer;
@@ -146,7 +146,7 @@ close_signals:
     return status;
 }
 
-/* Say so if a check is made with more permissions than the service has. */
+/* Warn if a check runs as root, with more permissions than the service has. */
 static void warn_of_root(void)
 {
     if (geteuid() == 0)
@@ -155,7 +155,7 @@ static void warn_of_root(void)
               stderr);
 }
 
-/* The own certificate is not checked: that would make it, perhaps as the wrong user. */
+/* A self-signed certificate is not checked: that would create it, perhaps as the wrong user. */
 static int check(const struct web_config *config, const struct names *names)
 {
     char listen[300];

@@ -9,7 +9,7 @@
 #include "clients/web/rest/rest.h"
 #include "clients/web/rpc_gateway.h"
 
-/* The first route that fits counts. */
+/* The first route that matches is used. */
 static const struct route routes[] = {
     {"/health", ROLE_NONE, changes_handle_health, .is_public = true},
     {"/metrics", ROLE_NONE, metrics_handle, .is_public = false},

@@ -5,7 +5,8 @@
 #include "clients/web/http/server.h"
 
 /* Return whether the request asks for /health or /ready. Load balancers ask with any Host or none,
- * and often without TLS. These paths change nothing and need no login, so no guard applies. */
+ * and often without TLS. These paths change nothing and need no login, so their origin is not
+ * checked. */
 bool routes_is_health_check(const struct exchange *x);
 
 /* Check a request whose headers have come, before its body is read. Returns its route, or NULL if

@@ -134,7 +134,7 @@ static uint32_t call_daemon(struct exchange *x, const struct method *m, const st
 
     if (code != 0)
         return code;
-    /* The meter's "too busy" would tell the caller that an applied change was not applied. */
+    /* The memory limit's "too busy" would report an applied change as not applied. */
     if (m->does == CHANGES)
         client_set_meter(*ret_client, NULL);
     return request_call(*ret_client, m->name, params, CALL_MS, x->arena, ret_result, ret_message);

@@ -14,7 +14,7 @@ struct agent_secrets {
     fence_files_done done;
     void *data;
 
-    /* The thread's alone until it has sent `wake`. */
+    /* Only the reading thread uses these until it has sent `wake`. */
     struct secrets secrets;
     struct fence_call call; /* In the arena of `secrets`. */
     struct fence_parameter *parameters;

@@ -1,8 +1,8 @@
 /* Reads the secret parameters of a fence agent's call that are given as "file:/path".
  *
  * Each reading has a thread of its own. It does not use libuv's pool: a file on a hanging disk
- * would take one more thread of the pool with each attempt to fence, until the log could not be
- * written any more. Loop thread only. */
+ * would take one more thread of the pool with each attempt to fence, until the Raft log could not
+ * be written. Loop thread only. */
 #ifndef HOLDFAST_NODE_FENCING_AGENT_SECRETS_H
 #define HOLDFAST_NODE_FENCING_AGENT_SECRETS_H
 

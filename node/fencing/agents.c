@@ -18,7 +18,7 @@ enum { ANSWER_MS = 15000, AGAIN_MS = 60000 };
 struct agent {
     char *name;
     bool has_answered;
-    uint64_t asked_ms; /* When the last question finished. */
+    uint64_t asked_ms; /* When the last query finished. */
     struct fence_metadata metadata;
     struct agent *next;
 };
@@ -57,7 +57,7 @@ static bool is_being_asked(const struct fence_agents *a, const char *name)
     return q != NULL;
 }
 
-/* Note the answer of an agent. If `text` is NULL, the agent gave no answer, and its last answer
+/* Store the metadata of an agent. If `text` is NULL, the agent gave no answer, and its last answer
  * stays in force. */
 static const struct agent *agent_note(struct fence_agents *a, const char *name, const char *text)
 {

@@ -19,11 +19,11 @@ struct fence_agents;
 struct sink;
 
 struct fence_agents *fence_agents_open(uv_loop_t *loop);
-/* Checks under way end with ERROR_CLUSTER_NODE_SHUTTING_DOWN. */
+/* Checks in progress fail with ERROR_CLUSTER_NODE_SHUTTING_DOWN. */
 void fence_agents_close(struct fence_agents *a);
 void fence_agents_free(struct fence_agents *a); /* Call it once the loop has run. */
 
-/* Ask the agent of `d`, unless its answer is known or another agent is being asked. */
+/* Fetch the metadata of the agent of `d`, unless it is known or another query is running. */
 void fence_agents_learn(struct fence_agents *a, const struct fence_device *d);
 
 /* Get how long one call of the agent of `d` for `action` may take, in ms. The time is the

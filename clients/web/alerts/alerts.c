@@ -26,7 +26,7 @@
 enum {
     LOOK_MS_MIN = 50,
     LOOK_MS_MAX = 2000,
-    TURN_SPARE_MS = 2000, /* For the holder's last write. */
+    TURN_SPARE_MS = 2000, /* For the lock holder's last write. */
 };
 
 struct alerts {
@@ -43,9 +43,9 @@ struct alerts {
      * one. It exists while the node is drained. */
     char *drained_path;
     bool has_drained_file;
-    uint64_t turn_number, turn_since_ms; /* The last turn that was read, and when first. */
+    uint64_t turn_number, turn_since_ms; /* The last lock that was read, and since when. */
     uint64_t daemon_losses;
-    char *complaint;                     /* The last one in the log. */
+    char *complaint;                     /* The last one that was logged. */
 };
 
 /* One poll, and at most one alert. */
@@ -59,7 +59,7 @@ struct round {
     struct value own_sent, sent; /* Maps; `sent` has the own ones first, then the ledger's. */
 };
 
-/* Log `text`, unless it was the last complaint. */
+/* Log the warning `text`, unless it repeats the last one. */
 static void complain(struct alerts *a, const char *text)
 {
     if (a->complaint != NULL && strcmp(a->complaint, text) == 0)
@@ -95,19 +95,19 @@ static void read_sent(struct round *r)
         a->turn_since_ms = clock_boot_ms();
     }
     /* The poll must not be older than the ledger, or it would undo what another node has just sent.
-     * Without the ledger, for a reason that passes, nothing is known to be new or over. */
+     * While the ledger is temporarily unreadable, no shared alert is raised or resolved. */
     if (r->has_ledger)
         look_take(a->web, &a->memory, &r->arena, &r->look);
     else if (error_is_transient(code))
         look_narrow(&r->look, &r->arena);
     r->own_sent = own_ledger_read(&a->own, &r->arena);
-    /* Of a key that both have, the own entry counts: announce() changes only that one. */
+    /* For a key in both ledgers the local entry wins: send_alert() changes only that one. */
     sent_add(r, &r->own_sent);
     sent_add(r, &shared);
 }
 
-/* An item that only other nodes may be able to see is resolved by the node that sent it, or for one
- * that is gone. */
+/* An item that only other nodes may be able to see is resolved by the node that sent it, or by any
+ * node once the sender is gone. */
 static bool may_end(const char *key, bool has_seen, void *data)
 {
     struct round *r = data;
@@ -134,7 +134,7 @@ static struct value due_message(struct round *r, const struct due *due)
     return message_of(&r->arena, t, id, "ends", due->sent);
 }
 
-/* Run the programs. Returns what is to be kept of the alert, in `room`; NULL: nothing. */
+/* Run the programs. Returns what is to be kept of the alert, in `storage`; NULL: nothing. */
 static const struct value *deliver(struct round *r, const struct due *due,
                                    const struct value *message, struct value *room)
 {
@@ -165,7 +165,7 @@ static bool turn_is_held(const struct round *r)
     return clock_boot_ms() - r->alerts->turn_since_ms < r->turn.hold_ms;
 }
 
-/* Take the turn, send, and free the turn. Returns 0, or why the turn could not be taken. */
+/* Send an alert under the cluster's send lock. Returns 0, or why the lock could not be taken. */
 static uint32_t send_for_all(struct round *r, const struct due *due, const struct value *message)
 {
     struct link *link = r->alerts->web->link;
@@ -174,7 +174,7 @@ static uint32_t send_for_all(struct round *r, const struct due *due, const struc
     uint32_t code =
         ledger_write(link, &r->turn, hold_ms, due->key, due->item != NULL ? message : due->sent);
 
-    /* If the second write fails, the turn runs out, and the alert is sent once more. */
+    /* If the second write fails, the lock expires, and the alert is sent once more. */
     if (code == 0)
         ledger_write(link, &r->turn, 0, due->key, deliver(r, due, message, &room));
     return code;
@@ -237,8 +237,8 @@ static void keep_drained(struct alerts *a)
         unlink(a->drained_path);
 }
 
-/* A daemon that has restarted lacks what the former one had heard of other nodes. Its silence about
- * such an item does not resolve it. */
+/* A restarted daemon has lost the reports of other nodes. An item that it no longer lists is
+ * therefore not resolved. */
 static void note_daemon(struct alerts *a)
 {
     struct change now = {0};

@@ -16,11 +16,11 @@
 struct alerts *alerts_new(const struct web *web);
 void alerts_free(struct alerts *a);
 
-/* Get how often a program has taken an alert on this node, or has failed to. Any thread. */
+/* Count the successful or the failed runs of alert programs on this node. Any thread. */
 uint64_t alerts_runs(const struct alerts *a, bool delivered);
 
 /* Give a test message to each program, and log the outcomes. Returns whether there are programs,
- * and all have taken it. */
+ * and all have succeeded. */
 bool alerts_test(const struct web *web);
 
 #endif

@@ -21,7 +21,7 @@ void look_memory_release(struct look_memory *m)
     m->cluster = NULL;
 }
 
-/* Read this node's own copy. `name` may be NULL. */
+/* Read from this node's replica, even without quorum. `name` may be NULL. */
 static uint32_t ask(const struct web *web, const char *method, const char *name, struct arena *a,
                     const struct value **ret, const char **ret_message)
 {
@@ -220,7 +220,7 @@ static bool share_an_object(const struct value *a, const struct value *b)
     return false;
 }
 
-/* Return whether the end of another item about the same object would be misread. */
+/* Return whether `item` is so severe that no other alert about its object may be resolved. */
 static bool is_grave(const struct value *item)
 {
     const struct value *kind = value_get(item, "kind");
@@ -239,7 +239,7 @@ bool look_has_worse(const struct look *l, const struct value *sent)
 
 bool look_is_common(const struct web *web, const struct value *item)
 {
-    /* The kinds that follow from the state alone, of which all nodes have equal copies. */
+    /* The kinds that follow from the state alone, which is equal on all nodes. */
     static const char *const kinds[] = {
         "fencing-blocks",    "group-unfenced",     "group-obstacle",      "group-failed",
         "group-offline",     "node-down",          "node-vacant",         "node-quarantined",

@@ -16,8 +16,8 @@ struct expiry_report {
     uint64_t again_ms;
 };
 
-/* Bring the registry up to date. Call this often: it calls the daemon, and blocks, only when the
- * expiry has changed or a repetition is due. */
+/* Store the certificate's expiry in the registry. Call this often: it calls the daemon, and blocks,
+ * only when the expiry has changed or a repetition is due. */
 void expiry_report(const struct web *web, struct expiry_report *last);
 
 #endif

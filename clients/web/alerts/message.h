@@ -5,22 +5,22 @@
 
 #include "base/value.h"
 
-/* The node that sends, and the moment. */
+/* The node that sends an alert, and when. */
 struct teller {
     const char *cluster; /* NULL: not known, since the daemon has never answered. */
     const char *node, *url;
     uint64_t index, time_ms;
 };
 
-/* Get the message that `item`, of cluster.attention or an earlier message, is in `state`. */
+/* Build the alert for `item`, which is from cluster.attention or an earlier alert. */
 struct value message_of(struct arena *a, const struct teller *t, const char *id, const char *state,
                         const struct value *item);
-/* Get a copy of `message` for the ledger, with `value` as its `mark`. The marks: "delivered", the
- * beginning has arrived; "failed", no program took the last try. A beginning with neither may have
- * arrived: its teller has not lived to say. */
+/* Get a copy of `message` for the ledger, with `flag` set to `value`. "delivered": the alert has
+ * arrived; "failed": no program accepted the last attempt. An alert with neither may have arrived:
+ * its sender stopped before it could record that. */
 struct value message_marked(struct arena *a, const struct value *message, const char *mark,
                             bool value);
-/* Get an item like those of cluster.attention, about the teller's node. Its key is `kind`. */
+/* Get an item like those of cluster.attention, about the sender's node. Its key is `kind`. */
 struct value message_own_item(struct arena *a, const struct teller *t, const char *kind,
                               const char *severity, const char *title, const char *text);
 

@@ -70,7 +70,7 @@ void programs_find(struct programs *p, const char *folder, struct arena *a)
 
 /* --------------------------------------------------------------------- starting */
 
-/* Get this process's environment, and HOLDFAST_STATE and its kin for each text of the message. */
+/* Get this process's environment, plus a variable HOLDFAST_KEY for each string of the message. */
 static char **environment_of(const struct value *message, struct arena *a)
 {
     size_t own = 0, count = 0;
@@ -132,7 +132,7 @@ static void child_listen(struct child *c, int wait_ms)
         bytes_consume(&c->said, c->said.len - OUTPUT_BYTES);
 }
 
-/* Return whether the child has ended in time. What it has left running is not waited for. */
+/* Return whether the child has exited in time. Its descendants are not waited for. */
 static bool child_wait(struct child *c, uint64_t limit_ms, const atomic_bool *stop)
 {
     uint64_t until_ms = clock_boot_ms() + limit_ms;

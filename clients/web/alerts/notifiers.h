@@ -18,7 +18,7 @@ struct programs {
 };
 
 /* Fill count, paths and skipped from `folder`, in `a`. Hidden files and the copies that editors and
- * dpkg leave are passed over in silence, as is a directory that does not exist. */
+ * dpkg leave are skipped silently, as is a directory that does not exist. */
 void programs_find(struct programs *p, const char *folder, struct arena *a);
 
 /* Give `message` to each program: as JSON on standard input, and its texts in the environment. Logs

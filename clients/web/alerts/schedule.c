@@ -10,9 +10,9 @@ enum { RETRY_MS_MIN = 1000 };
 
 struct concern {
     char *key;
-    bool is_present;   /* In the last sight that could know. */
-    bool has_seen;     /* Present at some time since this concern was made, and not forgotten. */
-    bool is_listed;    /* Among the items of the sight at hand. */
+    bool is_present;   /* In the last poll that could detect it. */
+    bool has_seen;     /* Seen since it is tracked, and since the daemon's start. */
+    bool is_listed;    /* Among the items of the current poll. */
     uint64_t due_ms;   /* The earliest time for an alert about the item. */
     uint64_t retry_ms; /* The last wait after a failure; 0: none. */
     UT_hash_handle hh;

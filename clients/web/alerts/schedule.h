@@ -16,13 +16,13 @@ struct sight {
     struct value items; /* An array of items of cluster.attention: those that are worth an alert. */
     struct value sent;  /* A map from key to its last message, which has `delivered`. */
     /* Return whether the absence of `key` from `items` shows that it is resolved. `has_seen`: this
-     * node has seen the item since it last cleared. Nodes differ in what they have heard, and
-     * without that condition one of them would clear what another raises, forever. */
+     * node has seen the item since it last cleared. Nodes receive different reports, and without
+     * that condition one of them would clear what another raises, forever. */
     bool (*may_end)(const char *key, bool has_seen, void *data);
     void *data;
 };
 
-/* Borrows from the sight. */
+/* An alert or resolution that is due. Borrows from the poll. */
 struct due {
     const char *key;
     const struct value *item; /* NULL: the item is resolved. */
@@ -31,14 +31,14 @@ struct due {
 
 struct schedule {
     uint64_t delay_ms;
-    struct concern *concerns; /* Owned. At most one for each key of the last sight. */
+    struct concern *concerns; /* Owned. At most one for each key of the last poll. */
 };
 
 void schedule_release(struct schedule *s);
-/* Take note of `sight`. Returns whether an alert is due, and then fills `ret`: new alerts in the
- * order of the items, then resolutions. */
+/* Update the schedule from a poll. Returns whether an alert is due, and then fills `ret`: new
+ * alerts in the order of the items, then resolutions. */
 bool schedule_next(struct schedule *s, const struct sight *sight, struct due *ret);
-/* Count no item as seen until a sight has it again. */
+/* Count no item as seen until a poll has it again. */
 void schedule_forget_sights(struct schedule *s);
 /* Let `key` wait after a failed delivery, twice as long each time up to RETRY_MS_MAX. Other alerts
  * pass it meanwhile. */

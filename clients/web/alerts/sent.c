@@ -16,7 +16,7 @@ enum {
     HOLD_MS_MAX = 48 * 3600 * 1000, /* More than any settings give. */
 };
 
-/* The value Turn: the fields of struct turn, little-endian. */
+/* The registry value Turn: the fields of struct send_lock, little-endian. */
 struct stored_turn {
     uint64_t words[2];
 };
@@ -135,7 +135,7 @@ uint32_t ledger_write(struct link *link, struct turn *turn, uint64_t hold_ms, co
     registry_step_add(&a, &steps, "set", ALERTS_KEY, TURN_VALUE, &to, sizeof to);
     registry_step_add(&a, &steps, message != NULL ? "set" : "delete", SENT_KEY, key,
                       message_bytes(&m)->data, message_bytes(&m)->len);
-    if (hold_ms == 0) /* The outcome is known only when the turn is given back. */
+    if (hold_ms == 0) /* The outcome is known only when the lock is released. */
         add_outcome(&a, &steps, key, message);
     const struct value *params =
         TREE_OF(TREE_PAIR("timeout_ms", tree_uint(LINK_READ_MS / 2)), TREE_PAIR("steps", steps));

@@ -4,9 +4,9 @@
  * Invariant: while no node fails, one node sends at a time, and sends each alert and resolution
  * once. Every write replaces the value Turn with bytes that it never had, on the condition that
  * Turn is still what the writer read before it read the messages. So a writer knows all earlier
- * writes. A node takes the turn before it runs a program, and another takes it over only after the
- * time that the first has announced. The message is stored when the turn is taken, so an alert that
- * is sent again has the same id.
+ * writes. Turn is the send lock: a node takes it before it runs a program, and another takes it
+ * over only after the time that the first has announced. The message is stored when the lock is
+ * taken, so an alert that is sent again has the same id.
  *
  * Holdfast\Alerts\Failed lists the messages that are marked "failed", each with the name of its
  * node. The daemon makes the item `alerts-fail` of that list.
@@ -19,17 +19,17 @@
 
 struct turn {
     uint64_t number;  /* Rises with each write; 0: nothing was ever written. */
-    uint64_t hold_ms; /* For how long its holder may be sending; 0: the turn is free. */
+    uint64_t hold_ms; /* For how long its holder may be sending; 0: the lock is free. */
 };
 
-/* Read the turn, and a map from key to message in `a`. Returns 0, ERROR_INVALID_DATA if
- * somebody else has overwritten the turn, or the code of a call. */
+/* Read the send lock, and a map from key to message in `a`. Returns 0, ERROR_INVALID_DATA if
+ * somebody else has overwritten the lock, or the code of a call. */
 uint32_t ledger_read(struct link *link, struct arena *a, struct turn *ret_turn,
                      struct value *ret_sent);
 
-/* Store `message` under `key`, or remove the key if `message` is NULL, and hold the turn for
- * `hold_ms`. Returns 0 with the new *turn; 5986, a failed condition,
- * if another node has written since *turn was read; or the code of the call. */
+/* Store `message` under `key`, or remove the key if `message` is NULL, and hold the lock for
+ * `hold_ms`. Returns 0 with the new *lock; 5986, a failed condition, if another node has written
+ * since *lock was read; or the code of the call. */
 uint32_t ledger_write(struct link *link, struct turn *turn, uint64_t hold_ms, const char *key,
                       const struct value *message);
 

@@ -11,7 +11,7 @@ struct own_ledger {
     struct bytes sent; /* A map from key to message, in MessagePack. */
 };
 
-/* Take up what the file in `folder` has, if there is one. */
+/* Load the ledger's file from `directory`, if there is one. */
 void own_ledger_init(struct own_ledger *l, const char *folder);
 void own_ledger_release(struct own_ledger *l);
 /* Get a map from key to message, in `a`. It is empty if the file was damaged. */

@@ -22,12 +22,12 @@ struct web_config {
     char *data;                 /* The directory of holdfast-web itself. */
     struct address listen;      /* For HTTPS. */
     struct address plain;       /* For plain HTTP, on loopback; port 0: none. */
-    char *certificate;          /* NULL, as `key` is then: an own certificate, kept in `data`. */
+    char *certificate;          /* A path; NULL, like `key`: self-signed, in `data`. */
     char *key;
-    char *hosts;              /* More names of this server, between blanks or commas; or NULL. */
+    char *hosts;              /* More names of this server, between spaces or commas; or NULL. */
     char *url;                /* Of the console, for links in alerts; or NULL. */
     bool client_certificates; /* The TLS handshake asks the caller for a certificate. */
-    char *authority;          /* [tls] authority, which vouches for such certificates; or NULL. */
+    char *authority;          /* [tls] authority, the CA of such certificates; or NULL. */
     char *login_socket;       /* Where a holdfast-web that is not root finds its helper. */
     unsigned recheck_s;       /* The account of a session is checked again after this time. */
     bool metrics_open;        /* /metrics needs no login. */

@@ -12,7 +12,7 @@
 #include "clients/web/core/deadline.h"
 
 enum {
-    /* No event reports that the majority is lost, or that the daemon hangs: the follower asks. */
+    /* No event reports a loss of quorum or a hanging daemon, so the follower polls. */
     ASK_EVERY_MS = 250,
     HANGS_MS = 5000,
     RETRY_MS = 200,
@@ -65,7 +65,7 @@ static uint32_t ask_quorum(struct changes *c, struct arena *a, const char **ret_
     return 0;
 }
 
-/* Pass events on until it is time to ask again, or the connection is broken. */
+/* Publish events until the next poll is due, or the connection is broken. */
 static void pass_events(struct changes *c)
 {
     uint64_t end_ms = clock_boot_ms() + ASK_EVERY_MS;

@@ -9,8 +9,8 @@
 struct changes;
 
 struct change {
-    uint64_t serial; /* Grows with each change; 0 until the daemon was looked for. */
-    uint64_t index;  /* Of the newest event, or of the state when the daemon came. */
+    uint64_t serial; /* Grows with each change; 0 before the first attempt to connect. */
+    uint64_t index;  /* Of the newest event, or of the state at connection time. */
     uint64_t losses; /* How often the daemon has ceased to answer. */
     bool daemon;     /* The daemon answers. */
     bool quorum;     /* The daemon answers, and knows a leader. */

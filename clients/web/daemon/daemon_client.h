@@ -8,7 +8,7 @@
 
 struct link;
 
-/* Long enough for a read without a majority, which the daemon refuses after five seconds. */
+/* Long enough for a read without quorum, which the daemon refuses after five seconds. */
 enum { LINK_READ_MS = 10000 };
 
 struct link *link_new(const char *socket);
@@ -31,9 +31,9 @@ uint32_t link_call(struct link *l, const struct visitor *visitor, const char *me
                    const struct value *params, unsigned timeout_ms, struct arena *a,
                    const struct value **ret_result, const char **ret_message);
 
-/* Make the new connection `c` speak for `v`. Returns 0, with {name, kind, access} in *ret_you.
- * Otherwise returns a code with its text in *ret_message (in `a`), and then `c` must be closed,
- * since it still has the permissions of holdfast-web. */
+/* Make the new connection `c` act as the web user `v`. Returns 0, with {name, kind, access} in
+ * *ret_you. Otherwise returns a code with its text in *ret_message (in `a`), and then `c` must be
+ * closed, since it still has the permissions of holdfast-web. */
 uint32_t link_assume(struct client *c, const struct visitor *v, struct arena *a,
                      const struct value **ret_you, const char **ret_message);
 

@@ -16,7 +16,7 @@ struct validity {
     time_t from, until;
 };
 
-/* Sessions do not say when they are done with their credentials, so older ones are kept. */
+/* TLS sessions do not report when they release their credentials, so older ones are kept. */
 struct loaded {
     struct loaded *older;
     gnutls_certificate_credentials_t credentials;

@@ -1,5 +1,5 @@
-/* The certificate that holdfast-web shows: the one of `[web] certificate`, or an own one that is
- * signed by its own key. Failures are logged. */
+/* The certificate that holdfast-web presents: that of `[web] certificate`, or a self-signed one.
+ * Failures are logged. */
 #ifndef HOLDFAST_CLIENTS_WEB_HTTP_CERTIFICATE_H
 #define HOLDFAST_CLIENTS_WEB_HTTP_CERTIFICATE_H
 
@@ -14,8 +14,9 @@ struct certificate;
 /* From this time before its expiry, a certificate needs attention. */
 enum { CERTIFICATE_WARN_S = 30 * 24 * 3600 };
 
-/* Load the certificate, and log its fingerprint. The own one is made first if it is missing, about
- * to expire, or lacks one of `names`. Both arguments are borrowed. Returns NULL on failure. */
+/* Load the certificate, and log its fingerprint. A self-signed one is generated first if it is
+ * missing, about to expire, or lacks one of `names`. Both arguments are borrowed. Returns NULL on
+ * failure. */
 struct certificate *certificate_new(const struct web_config *config, const struct names *names);
 void certificate_free(struct certificate *c); /* No session may be left. */
 /* Do as certificate_new() does, for later sessions. On failure the old certificate stays. A valid
@@ -28,11 +29,11 @@ time_t certificate_near_expiry(struct certificate *c);
 /* Get the key of the certificate, and the first of the server's names that the certificate is valid
  * for, apart from loopback names; NULL if there is none. The name is borrowed. Any thread. */
 bool certificate_identity(struct certificate *c, struct key_id *ret_key, const char **ret_name);
-/* Make `session` show the certificate. Any thread. */
+/* Make `session` present the certificate. Any thread. */
 void certificate_show(struct certificate *c, gnutls_session_t session);
 
-/* See to it that the PEM file `path` holds a key and an own certificate that is valid for `names`.
- * Used by certificate_new(). */
+/* Ensure that the PEM file `path` holds a key and a self-signed certificate that is valid for
+ * `names`. Used by certificate_new(). */
 bool certificate_own_provide(const char *path, const struct names *names);
 
 #endif

@@ -13,7 +13,7 @@
 #include "base/clock.h"
 #include "base/memory.h"
 
-/* An IP address that has seats. */
+/* An IP address that has connection slots. */
 struct peer {
     struct peer *prev, *next;
     char address[INET6_ADDRSTRLEN];
@@ -29,7 +29,7 @@ struct connection_slot {
     enum connection_slot_state state;
     uint64_t since_ms;
     size_t held_bytes;
-    bool ended; /* The seat no longer counts, and its thread is about to leave it. */
+    bool ended; /* The slot no longer counts, and its thread is about to free it. */
 };
 
 struct connection_slots {
@@ -190,7 +190,7 @@ const char *connection_slot_peer(const struct connection_slot *seat)
     return seat->peer->address;
 }
 
-/* A slot that works cannot be closed to make space, and may wait long for its turn
+/* A working connection cannot be closed to make space, and may wait long for memory
  * (clients/web/http/memory_limit.h). */
 static bool has_room_for_body(const struct connection_slot *seat)
 {

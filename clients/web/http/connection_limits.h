@@ -24,11 +24,10 @@ enum {
 };
 
 enum connection_slot_state {
-    CONNECTION_SLOT_READING, /* Waits for a request's headers, or for its body; for READING_MS each.
+    CONNECTION_SLOT_READING, /* Waits for headers or body, for READING_MS each.
                               */
     CONNECTION_SLOT_WORKING, /* Access is being checked, or a handler runs. */
-    CONNECTION_SLOT_AWAITING,  /* A handler waits for the cluster, for as long as the caller has
-                                  asked. */
+    CONNECTION_SLOT_AWAITING,  /* A handler waits for the cluster, at the caller's request. */
     CONNECTION_SLOT_SENDING,   /* Waits for the caller to take an answer; for SENDING_MS in all. */
     CONNECTION_SLOT_STREAMING, /* Sends events as they come. */
 };
@@ -37,19 +36,19 @@ struct connection_slots;
 struct connection_slot;
 
 struct connection_slots *connection_slots_new(void);
-void connection_slots_free(struct connection_slots *s); /* No seat may be left. */
-/* Close the connections whose time is over. Call this a few times a second. */
+void connection_slots_free(struct connection_slots *s); /* No slot may be in use. */
+/* Close the connections that have timed out. Call this a few times a second. */
 void connection_slots_sweep(struct connection_slots *s);
 /* Close the connections that wait for a request. Returns true once all connections are closed. */
 bool connection_slots_close(struct connection_slots *s);
 
-/* Seat the connection `fd` of the IP address `peer`, in CONNECTION_SLOT_READING. Call
- * connection_slot_leave() before `fd` is closed. */
+/* Allocate a slot for the connection `fd` of the IP address `peer`, in CONNECTION_SLOT_READING.
+ * Call connection_slot_leave() before `fd` is closed. */
 struct connection_slot *connection_slot_take(struct connection_slots *s, int fd, const char *peer);
 void connection_slot_leave(struct connection_slot *seat);
 const char *connection_slot_peer(const struct connection_slot *seat);
-/* Go on to `state`. Returns false, and changes nothing, if too many seats are in that state, or
- * the seats that work hold too much. */
+/* Change the slot's state. Returns false, and changes nothing, if too many slots are in that state,
+ * or the working ones hold too much memory. */
 bool connection_slot_enter(struct connection_slot *seat, enum connection_slot_state state);
 /* Note that the connection now holds `bytes` of a body or an answer. If all together hold too much,
  * others that wait for their callers are closed. */

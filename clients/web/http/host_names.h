@@ -1,5 +1,5 @@
-/* The names by which clients may call this server, for its own certificate and the check of Host.
- * Any thread. */
+/* The names by which clients may call this server, for a self-signed certificate and the Host
+ * check. Any thread. */
 #ifndef HOLDFAST_CLIENTS_WEB_HTTP_HOST_NAMES_H
 #define HOLDFAST_CLIENTS_WEB_HTTP_HOST_NAMES_H
 

@@ -48,8 +48,8 @@ struct exchange {
     const char *peer; /* The caller's IP address. */
     unsigned peer_port;
     bool tls; /* False on the port of `[web] plain`. */
-    /* The chain that the caller has shown, its own certificate first. The caller has proved that it
-     * has the key; nothing else was checked. Empty without `[web] client_certificates`. */
+    /* The chain that the caller has presented, its own certificate first. The caller has proved
+     * that it has the key; nothing else was checked. Empty without `[web] client_certificates`. */
     const struct http_certificate *certificates;
     unsigned certificate_count;
     struct visitor visitor;

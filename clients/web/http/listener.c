@@ -21,7 +21,7 @@ enum {
 enum { WAKE, LISTEN_TLS, LISTEN_PLAIN, FIRST_SILENT, POLLED_MAX = FIRST_SILENT + SILENT_MAX };
 
 struct http_listener {
-    struct pollfd polled[POLLED_MAX]; /* The silent connections are in the order of their coming. */
+    struct pollfd polled[POLLED_MAX]; /* Silent connections are in order of arrival. */
     uint64_t since_ms[POLLED_MAX];
     unsigned count;
 };
@@ -90,8 +90,8 @@ void http_listener_free(struct http_listener *d)
     free(d);
 }
 
-/* Hand over the silent connections that have spoken. Close those whose time is over, and the oldest
- * ones, as far as the next turn needs their places. */
+/* Pass the connections that have sent a first byte to the server. Close those that have timed out,
+ * and the oldest ones if the next accepts need their places. */
 static void pass_on(struct http_listener *d, struct http_server *server)
 {
     uint64_t now_ms = clock_boot_ms();

@@ -12,7 +12,7 @@ struct http_listener;
 /* Listen on `[web] listen` and `plain`. Returns NULL on failure. */
 struct http_listener *http_listener_new(const struct web_config *config);
 void http_listener_free(struct http_listener *d);
-/* Wait for callers, at most `timeout_ms` and only until `wake_fd` is readable, and let them in. */
+/* Accept connections. Waits at most `timeout_ms`, and only until `wake_fd` is readable. */
 void http_listener_serve(struct http_listener *d, struct http_server *server, int wake_fd,
                          int timeout_ms);
 

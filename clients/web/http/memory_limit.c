@@ -11,8 +11,8 @@
 
 enum { WAIT_MS = 8000, CLAIM_BYTES_MAX = 8 << 20, MEMORY_PER_INPUT = 8 };
 
-/* A claim needs a turn of each size that it exceeds. All take them in this order, so no two
- * handlers wait for each other. */
+/* A claim needs a slot of each size that it exceeds. All handlers take them in this order, so no
+ * two handlers wait for each other. */
 static const struct size {
     size_t bytes;
     unsigned turns;

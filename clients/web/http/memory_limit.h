@@ -26,8 +26,7 @@ void memory_slot_yield(void);
  * some seconds. Returns 0; or, with a static text in *ret_message, RPC_S_SERVER_TOO_BUSY, or
  * ERROR_MORE_DATA if there is never space for so much. */
 uint32_t memory_slot_claim(size_t bytes, const char **ret_message);
-/* Claim as memory_slot_claim() does, for `bytes` of memory of which the answer is yet to be made.
- */
+/* Claim as memory_slot_claim() does, for `bytes` of decoded data instead of input. */
 uint32_t memory_slot_claim_memory(size_t bytes, const char **ret_message);
 
 #endif

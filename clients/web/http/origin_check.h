@@ -6,8 +6,8 @@
 
 /* Return whether the request may go on; if not, it has been answered.
  *
- * The Host must be an IP address or one of clients/web/http/host_names.h: otherwise a stranger's
- * name that resolves to this machine would make the stranger's page the same origin (DNS
+ * The Host must be an IP address or one of clients/web/http/host_names.h: otherwise an attacker's
+ * name that resolves to this machine would make the attacker's page the same origin (DNS
  * rebinding). A request that is not GET must not come from another origin, and may have no body but
  * one that is declared as JSON: no browser sends that type to another origin unasked. */
 bool guard_admit(struct exchange *x);

@@ -1,5 +1,5 @@
-/* Makes the own certificate of clients/web/http/certificate.h. Key and certificate share one file,
- * so that a crash cannot leave one without the other. */
+/* Generates the self-signed certificate of clients/web/http/certificate.h. Key and certificate
+ * share one file, so that a crash cannot leave one without the other. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>

@@ -14,7 +14,7 @@
 #include "clients/web/http/private.h"
 #include "clients/web/http/tls_input_limit.h"
 
-/* Finite-field groups are left out: a stranger could choose one that costs 100 ms a handshake. */
+/* Finite-field groups are left out: any client could choose one that costs 100 ms a handshake. */
 #define PRIORITIES                                                                         \
     "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2:-GROUP-ALL:+GROUP-X25519:+GROUP-SECP256R1" \
     ":+GROUP-SECP384R1:-KX-ALL:+ECDHE-ECDSA:+ECDHE-RSA"                                    \
@@ -148,7 +148,8 @@ static bool awaits_token(const struct request *r)
     return r->x.status == 0 && r->route->admit_body != NULL && r->x.visitor.role == ROLE_NONE;
 }
 
-/* A token in the body is judged with the first piece, so no stranger's large body is kept. */
+/* A token in the body is checked with the first piece, so a large body is kept only after
+ * authentication. */
 static size_t body_bytes_max(const struct request *r)
 {
     bool is_stranger = r->x.visitor.role == ROLE_NONE && !awaits_token(r);

@@ -1,8 +1,7 @@
-/* Limits what a caller may send by TLS without a request coming of it.
+/* Limits the bytes that a client may send over TLS before they form a request.
  *
- * GnuTLS gathers a message of the handshake, of up to 16 MiB, before it checks its length.
- * TLS 1.3 has such messages after the handshake, too. The count is kept by the connection's thread.
- */
+ * GnuTLS gathers a message of the handshake, of up to 16 MiB, before it checks its length. TLS 1.3
+ * has such messages after the handshake, too. The count is kept by the connection's thread. */
 #ifndef HOLDFAST_CLIENTS_WEB_HTTP_TLS_INPUT_LIMIT_H
 #define HOLDFAST_CLIENTS_WEB_HTTP_TLS_INPUT_LIMIT_H
 

@@ -5,7 +5,7 @@
 #include "clients/web/login/private.h"
 #include "clients/web/login/role_cache.h"
 
-/* Take the web user's role from `you`. Returns as ask(). */
+/* Read the web user's role from `you`. Returns as query_role(). */
 static uint32_t take_verdict(const struct value *you, struct visitor *v, const char **ret_message)
 {
     const char *access;

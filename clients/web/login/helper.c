@@ -17,7 +17,8 @@
 #include "base/value.h"
 #include "clients/web/core/deadline.h"
 
-/* A check of a session waits so long for a slot. A login does not wait: it would hold a handler. */
+/* A session's check waits this long for a free helper. A login does not wait: it would hold a
+ * handler. */
 enum { ROOM_MS = 5000 };
 
 const char HELPER_BUSY[] = "too many logins are in progress";

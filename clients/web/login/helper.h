@@ -7,11 +7,11 @@
 #include "base/value.h"
 #include "clients/web/core/account.h"
 
-/* The limit of checks at once, counted apart for passwords and for sessions: strangers who try
+/* The limit of checks at once, counted apart for passwords and for sessions: clients that guess
  * passwords cannot keep a session from being checked. */
 enum { HELPERS_MAX = 4 };
 
-/* helper_ask() returns this very text if it has not asked, for lack of a slot. */
+/* helper_ask() returns this exact pointer if all helpers are busy. */
 extern const char HELPER_BUSY[];
 
 struct helper;

@@ -100,7 +100,7 @@ void visitor_refuse(struct visitor *v, unsigned status, uint32_t code, const cha
     v->refusal = (struct visitor_refusal){status, code, why};
 }
 
-/* Strangers decide how often this is called, so an address gets only a few lines a minute. */
+/* Unauthenticated clients can cause refusals, so log only a few a minute for each address. */
 static void log_refusal(struct exchange *x, const char *why)
 {
     if (throttle_take(x->web->login->refusals, x->peer, clock_boot_ms()) == 0)
@@ -162,7 +162,8 @@ void visitor_throttle(struct exchange *x, unsigned wait_s)
                                 wait_s));
 }
 
-/* Anybody can make a certificate, and a patient refusal takes seconds without a majority. */
+/* Anybody can make a certificate, and a refusal that waits for the leader takes seconds without
+ * quorum. */
 static void check_certificate(struct exchange *x)
 {
     visitor_check(x, false);
@@ -228,7 +229,7 @@ bool login_require(struct exchange *x, enum role needed)
                                                   role_name(needed), v->name, role_name(v->role))};
     else if (r.status == 0)
         r = (struct visitor_refusal){401, ERROR_ACCESS_DENIED, "log in first"};
-    if (v->role != ROLE_NONE) /* The daemon's journal has the refusals of all others. */
+    if (v->role != ROLE_NONE) /* The daemon's audit log has the refusals of all others. */
         log_refusal(x, r.why);
     if (r.status == 401)
         http_add_header(x, "WWW-Authenticate", "Bearer realm=\"holdfast\"");

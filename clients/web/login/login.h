@@ -2,7 +2,7 @@
  *
  * holdfast-web only proves who a web user is. The daemon says which role that gives, and enforces
  * it on each call: see link_assume(). The role here lets a request be refused before it is read,
- * and guards the answers that holdfast-web makes without a call for the web user. */
+ * and protects the answers that holdfast-web makes without a call for the web user. */
 #ifndef HOLDFAST_CLIENTS_WEB_LOGIN_LOGIN_H
 #define HOLDFAST_CLIENTS_WEB_LOGIN_LOGIN_H
 

@@ -1,8 +1,8 @@
 /* holdfast-web-login: asks PAM about one account for holdfast-web, and exits
  * (clients/web/core/account.h).
  *
- * Only root can check another user's password, and holdfast-web, which reads strangers' input, is
- * not to be root. The question comes on standard input, which is a socket. */
+ * Only root can check another user's password, and holdfast-web, which reads untrusted input, must
+ * not be root. The question comes on standard input, which is a socket. */
 #include <fcntl.h>
 #include <grp.h>
 #include <pwd.h>

@@ -13,7 +13,7 @@ struct web_login {
     const struct web_config *config;
     struct tls_authority *authority; /* NULL: no certificate has a subject. */
     struct helper *helper;
-    struct sessions *sessions; /* Those that hold only on this node. */
+    struct sessions *sessions; /* Those that are valid only on this node. */
     struct sessions *cached;   /* The shared ones that were used here. */
     struct session_notes *notes;
     pthread_t sweeper;
@@ -36,14 +36,16 @@ void visitor_throttle(struct exchange *x, unsigned wait_s);
 void login_note_failure(struct exchange *x, const char *why);
 
 /* authorize.c: give x->visitor its name and role, or its refusal. If this node's daemon gives it no
- * role and `patient` is set, the daemon catches up with the others, and says why. */
+ * role and `catches_up` is set, the daemon first catches up with the leader, and gives the
+ * reason. */
 void visitor_check(struct exchange *x, bool patient);
 
-/* session.c: if the request has the cookie of a session that still holds, make x->visitor its web
- * user, and return true. If the session may hold on other nodes only, *ret_refusal says why. */
+/* session.c: if the request has the cookie of a session that is still valid, make x->visitor its
+ * web user, and return true. If the session may be valid on other nodes only, *ret_refusal says
+ * why. */
 bool session_identify(struct exchange *x, struct visitor_refusal *ret_refusal);
 
-/* roaming.c: get the shared session `id`. If that fails although the session may hold on other
+/* roaming.c: get the shared session `id`. If that fails although the session may be valid on other
  * nodes, *ret_refusal says why. */
 bool roaming_find(struct exchange *x, const struct key_id *id, struct session *ret,
                   struct visitor_refusal *ret_refusal);

@@ -120,7 +120,7 @@ static void remove_copies(const glob_t *files, const char *directory)
 int recheck_start(const char *service, const char *user, const struct pam_conv *conversation,
                   pam_handle_t **ret)
 {
-    char directory[] = "/run/holdfast-pam-XXXXXX"; /* In memory: a full disk must end no session. */
+    char directory[] = "/run/holdfast-pam-XXXXXX"; /* In memory: a full disk must close no session. */
     glob_t files = {0};
     int rc = PAM_SYSTEM_ERR;
 

@@ -1,8 +1,9 @@
-/* Decides whether a shared session (shared.h) holds on this node.
+/* Decides whether a shared session (shared.h) is valid on this node.
  *
  * The registry decides whenever this node can read it. The cache stands in only while the daemon is
- * down, or its replica is older than the one in which the session was seen. So a logout holds here
- * as soon as the replica has applied it, like a revoked token; a change waits for the replica. */
+ * down, or its replica is older than the one in which the session was seen. So a logout takes
+ * effect here as soon as the replica has applied it, like a revoked token; a change waits for the
+ * replica. */
 #include <stdio.h>
 
 #include "base/clock.h"
@@ -28,7 +29,7 @@ static enum session_standing standing_of(const struct web *web, const struct key
     return session_notes_get(web->login->notes, id).standing;
 }
 
-/* Note this machine's account for `s`, unless that was done. Returns NULL, or why it cannot. */
+/* Record, once, whether this machine has the account of `s`. Returns NULL, or why it cannot. */
 static const char *note_account(const struct web *web, const struct shared_session *s,
                                 struct arena *a)
 {

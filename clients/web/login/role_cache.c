@@ -14,7 +14,7 @@
 #include "base/memory.h"
 #include "clients/web/core/account.h"
 
-enum { REFRESH_S = 600 }; /* A verdict that stays the same is written again after this time. */
+enum { REFRESH_S = 600 }; /* An unchanged role is written again after this time. */
 
 struct visitor_id {
     char text[96]; /* "token/sha256:…", "password/1000" */

@@ -1,15 +1,15 @@
 /* Caches each web user's role, for when the daemon is unreachable or cannot decide: Prometheus must
- * be able to learn that the daemon is down. The verdicts are also in a file, so that they outlast a
- * boot of the machine. Any thread.
+ * be able to learn that the daemon is down. The roles are also in a file, so that they survive a
+ * reboot. Any thread.
  *
- * A remembered role gives no call, since the daemon checks each call itself. */
+ * A cached role permits no call, since the daemon checks each call itself. */
 #ifndef HOLDFAST_CLIENTS_WEB_LOGIN_ROLE_CACHE_H
 #define HOLDFAST_CLIENTS_WEB_LOGIN_ROLE_CACHE_H
 
 #include "clients/web/login/login.h"
 
 enum {
-    VERDICT_S = 86400,     /* A verdict counts so long after the daemon has last given it. */
+    VERDICT_S = 86400,     /* How long a role stays cached after the last check. */
     ROLE_CACHE_MAX = 1024, /* Beyond that, the oldest one is forgotten. */
 };
 
@@ -24,7 +24,7 @@ struct role_cache *role_cache_new(const char *folder); /* Reads the file, if the
 void role_cache_free(struct role_cache *v);
 
 /* Remember the name and the role of `visitor`, at `now_s` since 1970. A token or a certificate
- * without a role is forgotten instead, since strangers can make those without limit. */
+ * without a role is forgotten instead, since anybody can make those without limit. */
 void role_cache_note(struct role_cache *v, const struct visitor *visitor, uint64_t now_s);
 bool role_cache_recall(struct role_cache *v, const struct visitor *visitor, uint64_t now_s,
                        struct verdict *ret);

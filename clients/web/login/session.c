@@ -1,6 +1,6 @@
 /* /api/v1/session: logging in and out, and the cookie that names a session.
  *
- * A session is shared by all nodes if the cluster can store it (shared.h). Otherwise it holds on
+ * A session is shared by all nodes if the cluster can store it (shared.h). Otherwise it is valid on
  * this node only, and its cookie is named after the node, so that a browser can have several. */
 #include <inttypes.h>
 
@@ -120,7 +120,7 @@ static enum roaming_closed session_close(struct exchange *x)
     return cookie_id(x, true, &id) ? roaming_close(x, &id) : ROAMING_CLOSED;
 }
 
-/* ------------------------------------------------------ a session that holds */
+/* ------------------------------------------------------ a valid session */
 
 static void become_account(struct exchange *x, const struct account *account)
 {

@@ -1,10 +1,11 @@
-/* The sessions that hold on all nodes: one value each in the cluster's registry, named by the
+/* The sessions that are valid on all nodes: one value each in the cluster's registry, named by the
  * digest of its cookie. Readers of the registry learn who has logged in, but cannot make the
  * cookie.
  *
- * Invariant: a session that was removed never holds again. Its value is written once, before the
- * cookie leaves the node, and after that only deleted. A value gives no role: each node checks the
- * token or the account itself. Any thread; all functions block for a few seconds at most. */
+ * Invariant: a session that was removed never becomes valid again. Its value is written once,
+ * before the cookie leaves the node, and after that only deleted. A value gives no role: each node
+ * checks the token or the account itself. Any thread; all functions block for a few seconds at
+ * most. */
 #ifndef HOLDFAST_CLIENTS_WEB_LOGIN_SHARED_H
 #define HOLDFAST_CLIENTS_WEB_LOGIN_SHARED_H
 

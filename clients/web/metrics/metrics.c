@@ -20,7 +20,7 @@ struct scrape {
 };
 
 /* Add the answer with the groups after `*after`, and set that to where the next one begins; to 0
- * after the last one. Returns ERROR_RETRY if the majority was lost since the first answer. */
+ * after the last one. Returns ERROR_RETRY if quorum was lost since the first answer. */
 static uint32_t add_page(struct scrape *s, uint64_t *after)
 {
     uint64_t now_ms = clock_boot_ms();
@@ -63,7 +63,7 @@ static uint32_t add_daemon(struct scrape *s)
 }
 
 /* Return whether the daemon answers a small call. A scrape that has run out of time may have spent
- * it waiting for its turn among large answers (clients/web/http/memory_limit.h), which is no fault
+ * it waiting for memory behind large answers (clients/web/http/memory_limit.h), which is no fault
  * of the daemon. */
 static bool daemon_answers(struct exchange *x)
 {

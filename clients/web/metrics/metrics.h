@@ -5,8 +5,8 @@
 
 #include "clients/web/http/http.h"
 
-/* Needs the right to read, unless `[web] metrics` is open. A daemon that is gone or hangs is no
- * error: the answer says so. */
+/* Answer a scrape. Needs read permission, unless `[web] metrics` is open. A daemon that is gone or
+ * hangs is no error: the answer says so. */
 void metrics_handle(struct exchange *x);
 
 #endif

@@ -19,7 +19,7 @@ static const struct value_pair *pair_at(const struct value *map, uint32_t index)
     return has && map->pairs[index].key.type == VALUE_STR ? &map->pairs[index] : NULL;
 }
 
-/* Add the number or the truth under `key`, divided by `unit`. */
+/* Add the number or boolean under `key`, divided by `unit`. */
 static void add_field(struct exposition *e, enum metric m, const char *const *labels,
                       const struct value *map, const char *key, double unit)
 {

@@ -43,7 +43,7 @@ static const char *detail_of(const struct rest *r, uint32_t code, const char *me
     const char *meaning = error_text(code);
     struct arena *a = r->arena;
 
-    /* A read adds its object's name, which has no part in the lack of a majority. */
+    /* A read adds its object's name, which is irrelevant to a lack of quorum. */
     if (message == NULL || message[0] == '\0' ||
         (error_is_transient(code) && message_without_meaning(code, message) != message))
         return meaning;
@@ -59,7 +59,7 @@ static const char *detail_of(const struct rest *r, uint32_t code, const char *me
     return arena_printf(a, "%s", message);
 }
 
-/* 503 would prompt the caller to send again what may have been made. */
+/* A change that may have been applied must not get 503, which invites a retry. */
 static void note_failed_change(struct rest *r, uint32_t code)
 {
     struct once once = {0};
@@ -77,8 +77,7 @@ uint32_t rest_try(struct rest *r, const char *method, const struct value *params
     struct bytes encoded = BYTES_INIT;
     struct call_params more = {0};
     const char *message = "";
-    /* An export keeps thousands of small answers. A plan that is being applied is not broken off.
-     */
+    /* An export keeps thousands of small answers. An apply is never interrupted for memory. */
     uint32_t code = r->has_ordered ? 0 : memory_slot_claim_memory(r->arena->bytes, &r->message);
 
     if (code != 0)
@@ -91,8 +90,7 @@ uint32_t rest_try(struct rest *r, const char *method, const struct value *params
         sink_bool(params_add(&more, "stale"), true);
     params_write(params, &more, &encoded);
     params_release(&more);
-    /* A node rehearses for few callers at once, and a call that it is too busy for has no effect.
-     */
+    /* A node allows few dry runs at once. A call refused as too busy had no effect. */
     for (unsigned tries = 1; r->client != NULL; tries++) {
         code = client_call(r->client, method, &encoded, patience_ms(m), a, ret, &message);
         if (code != RPC_S_SERVER_TOO_BUSY || tries == BUSY_TRIES)

@@ -1,4 +1,4 @@
-/* The endpoints that make one changing call, or rehearse it. */
+/* The endpoints that make one changing call, or simulate it. */
 #include <gnutls/crypto.h>
 #include <inttypes.h>
 
@@ -10,8 +10,8 @@
 
 /* ------------------------------------------------------ whether it has changed */
 
-/* The daemon accepts a call that finds everything as it is to be, and does not say so. So the
- * object is read before and after, and these of its fields are compared. */
+/* The daemon does not report whether an accepted call has changed anything. So the object is read
+ * before and after, and these of its fields are compared. */
 static const struct witness {
     const char *calls; /* How their names begin. The first row that fits counts. */
     const char *read;  /* NULL: nothing can be compared, and each accepted call is a change. */
@@ -126,7 +126,7 @@ static void rehearse(struct rest *r)
         http_answer_json(r->x, 200, answer);
 }
 
-/* The request is a part of the number: a key that is used again for another request must not be
+/* The request is a part of the client id: a key that is used again for another request must not be
  * answered as if that one were done. */
 uint64_t rest_idempotent_client(struct rest *r, const char *action)
 {

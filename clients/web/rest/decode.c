@@ -1,6 +1,6 @@
-/* Turns what a body may say in JSON's way into what the daemon takes: hexadecimal texts, as in
- * answers, and instructions as an object into bytes, and named flags into a number. Values of other
- * types are left to the daemon's check. */
+/* Converts a JSON body into the daemon's parameters: hexadecimal strings and objects of
+ * instructions become bytes, and named flags a number. Values of other types are left to the
+ * daemon's check. */
 #include <ctype.h>
 #include <stdlib.h>
 

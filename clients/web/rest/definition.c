@@ -81,7 +81,7 @@ bool rest_claim_plan(struct rest *r, const struct value *tree)
     return rest_claim(r, count_objects(tree) * BYTES_PER_OBJECT);
 }
 
-/* Each table and each value of TOML follows one of these signs. */
+/* Each table and each value of TOML follows one of these characters. */
 static bool read_toml(struct rest *r, struct remote *remote, struct planned *ret)
 {
     size_t signs = 0;

@@ -1,5 +1,5 @@
 /* The table of REST's endpoints. An endpoint names a call of api/calls.def, and takes its
- * parameters, their types and its right from there. Routing, the check of requests and
+ * parameters, their types and its permission from there. Routing, the check of requests and
  * openapi.json all go by this table. Any thread. */
 #ifndef HOLDFAST_CLIENTS_WEB_REST_ENDPOINT_H
 #define HOLDFAST_CLIENTS_WEB_REST_ENDPOINT_H
@@ -27,7 +27,7 @@ struct endpoint {
     const char *verb;
     const char *path; /* After REST_PREFIX. A segment {NAME} is the call's parameter NAME. */
     const char *id;   /* The operationId. */
-    const char *call; /* With `body`: the call whose right the endpoint needs. */
+    const char *call; /* With `body`: the call whose permission it needs. */
     const char *summary;
     const char *answer; /* A type of schema.h. */
     /* NULL: rest_read() or rest_change(), which make just that call. */
@@ -63,7 +63,7 @@ const struct param *endpoint_common_options(const struct endpoint *e);
 /* Return whether a request without a body is refused. */
 bool endpoint_needs_body(const struct endpoint *e);
 bool endpoint_is_patch(const struct endpoint *e);
-/* Such a change is no command: it has no dry run, and a repeat is carried out again. */
+/* A change of a disk is not replicated: it has no dry run, and a retry runs it again. */
 bool endpoint_acts_on_disk(const struct endpoint *e);
 bool endpoint_takes_if_match(const struct endpoint *e);
 

@@ -20,7 +20,7 @@
     ROW("PUT", path, id, call, summary, .answer = "Made", \
         .traits = ENDPOINT_CREATES | ENDPOINT_OPERATES | ENDPOINT_TAGGED, __VA_ARGS__)
 
-/* A routine of several calls. `call` has the highest right that it needs. */
+/* A routine of several calls. `call` has the highest permission that it needs. */
 #define ROUTINE(path, id, call, summary, handler, options)                        \
     ROW("POST", path, id, call, summary, .answer = "Routine", .serve = (handler), \
         .body = (options), .traits = ENDPOINT_OPTIONAL_BODY)

@@ -52,7 +52,7 @@ static void write_beginning(const struct follower *f, struct bytes *out)
         bytes_printf(out, ":\n\n");
 }
 
-/* A node that is cut off has no events, and does not say so; but it refuses a read. */
+/* An isolated node just sends no events, so detect it by a read, which it refuses. */
 static bool has_majority(struct follower *f, struct arena *a)
 {
     const struct value *answer;

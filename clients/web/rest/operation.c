@@ -69,7 +69,7 @@ static uint32_t drain_from_events(struct rest *r, struct arena *a, struct drain 
     return code;
 }
 
-/* A large drain pushes its own beginning out of the kept events. Its node still knows the call. */
+/* The events of a large drain can displace its first event. Its node still knows the call. */
 static uint32_t drain_from_nodes(struct rest *r, struct arena *a, struct drain *d)
 {
     const struct value *nodes, *why;
@@ -203,7 +203,7 @@ static bool await_change(struct rest *r, struct change *seen, unsigned ms, uint6
         return true;
     if (!http_may_wait(r->x))
         return false;
-    /* A large failover is thousands of changes in a second, and one poll does for many. */
+    /* A large failover is thousands of changes in a second, and one poll covers many. */
     sleep_ms(PAUSE_MS);
     return changes_wait(r->x->web->changes,
                         until_ms - now_ms < ms ? (unsigned)(until_ms - now_ms) : ms, seen);

@@ -139,7 +139,7 @@ static struct value without(struct arena *a, const struct value *map, const char
     return rest;
 }
 
-/* Get the table of `group` as it is, but without wanted states, and with `table` for the resource
+/* Get the table of `group` as it is, but without desired states, and with `table` for the resource
  * `name`. The planner must know the other resources, since dependencies name them. */
 static bool group_around(struct remote *remote, const char *group, const char *name,
                          struct value table, struct value *ret)
@@ -161,7 +161,8 @@ static bool group_around(struct remote *remote, const char *group, const char *n
     return true;
 }
 
-/* Drop what is about other objects: it would undo what somebody has changed since the export. */
+/* Drop the steps about other objects: they would undo what somebody has changed since the
+ * export. */
 static void keep_only(struct plan *plan, const struct target *t)
 {
     unsigned steps = 0, differences = 0, goals = 0;

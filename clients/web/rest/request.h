@@ -23,7 +23,7 @@ struct rest {
     struct client *client;    /* To the daemon; NULL until the first call. */
     const char *message;      /* Of the last refusal. */
     bool has_ordered;         /* A changing call was sent. */
-    bool is_uncertain;        /* One has failed, and may yet have been made. */
+    bool is_uncertain;        /* A change has failed, but may have been applied. */
     /* Kept by rest_remote(): */
     const struct value *begun; /* The last answer that began an operation; NULL: none did. */
 };
@@ -63,7 +63,7 @@ struct value rest_named(struct arena *a, const char *name);
 bool rest_claim(struct rest *r, size_t bytes);
 /* Claim the memory for the plan of the definition `tree`. (definition.c) */
 bool rest_claim_plan(struct rest *r, const struct value *tree);
-/* Get the way to the cluster for clients/definition/remote.h. Its failures answer the request. */
+/* Get the callbacks for clients/definition/remote.h. Its failures answer the request. */
 struct remote rest_remote(struct rest *r);
 
 /* ------------------------------------------------------------------ settings.c */
@@ -79,8 +79,8 @@ bool settings_of_resource(struct rest *r, const char *name, const struct value *
 
 /* ------------------------------------------------------------------- answering */
 
-/* Add Holdfast-Index, and Holdfast-Stale if the node has no majority. Call this before the read:
- * its answer is then at least as new as the index. (read.c) */
+/* Add Holdfast-Index, and Holdfast-Stale if the node has no quorum. Call this before the read: its
+ * answer is then at least as new as the index. (read.c) */
 bool rest_report_index(struct rest *r);
 /* Add `index` as the ETag, unless it is 0. (read.c) */
 void rest_report_tag(struct rest *r, uint64_t index);
@@ -89,7 +89,7 @@ void rest_report_tag_of(struct rest *r, const struct value *object);
 /* Get the `client` under which the cluster applies the changes of `action` only once, from the
  * request's Idempotency-Key; 0 without one. (change.c) */
 uint64_t rest_idempotent_client(struct rest *r, const char *action);
-/* Return whether `reply`, the answer to a change, says that an operation goes on. (change.c) */
+/* Return whether `reply`, the answer to a change, has begun an operation. (change.c) */
 bool rest_goes_on(const struct value *reply);
 /* Answer with 202, `body`, and the place of the operation that `reply` has begun. (change.c) */
 void rest_answer_begun(struct rest *r, const struct value *reply, const struct value *body);

@@ -1,6 +1,6 @@
 /* Stops, starts, releases and adopts all groups, and restarts one, by clients/routines/.
  *
- * The request is answered when the routine has ended. Once it has changed something, the routine
+ * The request is answered when the routine has finished. Once it has changed something, the routine
  * goes on without its caller: the stop of a floating address takes the connection away. */
 #include "clients/routines/routines.h"
 #include "clients/routines/hand_over.h"

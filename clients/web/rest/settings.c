@@ -97,7 +97,7 @@ static bool copy_state(struct rest *r, const struct value *body, const char *inh
 }
 
 /* Return whether `body` is an answer to GET whose `persistent` is still that of `have`. Sending it
- * back must start nothing, not even a resource that is wanted online and has never been started. */
+ * back must start nothing, not even a resource that should be online and has never been started. */
 static bool keeps_state(const struct value *body, const struct value *have)
 {
     return is_answer(body) && have != NULL &&
