@@ -9,8 +9,8 @@
 enum { PAGE_ITEMS = 1000 };
 
 /* Get a call that reads the object `name`; `noun` NULL: a call without a name. */
-static struct remote_call reading(struct remote *r, const char *method, const char *noun,
-                                  const char *name, bool stale)
+static struct remote_call make_read_call(struct remote *r, const char *method, const char *noun,
+                                         const char *name, bool stale)
 {
     struct remote_call call = {.method = method, .params = TREE_MAP};
 
@@ -23,7 +23,7 @@ static struct remote_call reading(struct remote *r, const char *method, const ch
     return call;
 }
 
-static bool ask(struct remote *r, struct remote_call *call, struct value *ret)
+static bool call_into(struct remote *r, struct remote_call *call, struct value *ret)
 {
     const struct value *answer;
 
@@ -36,16 +36,16 @@ static bool ask(struct remote *r, struct remote_call *call, struct value *ret)
 bool remote_get(struct remote *r, const char *noun, const char *name, struct arena *a,
                 const struct value **ret)
 {
-    struct remote_call call = reading(r, arena_printf(a, "%s.get", noun), noun, name, false);
+    struct remote_call call = make_read_call(r, arena_printf(a, "%s.get", noun), noun, name, false);
 
     return r->call(r, &call, a, ret);
 }
 
-static bool read_into(struct remote *r, const char *method, struct value *ret)
+static bool read_method(struct remote *r, const char *method, struct value *ret)
 {
-    struct remote_call call = reading(r, method, NULL, NULL, false);
+    struct remote_call call = make_read_call(r, method, NULL, NULL, false);
 
-    return ask(r, &call, ret);
+    return call_into(r, &call, ret);
 }
 
 static bool read_names(struct remote *r, const char *method, const struct cluster_answers *all,
@@ -55,7 +55,7 @@ static bool read_names(struct remote *r, const char *method, const struct cluste
 
     *ret = TREE_ARRAY;
     do {
-        struct remote_call call = reading(r, method, NULL, NULL, false);
+        struct remote_call call = make_read_call(r, method, NULL, NULL, false);
         struct value page;
 
         tree_put(r->arena, &call.params, "detail", tree_text("name"));
@@ -64,7 +64,7 @@ static bool read_names(struct remote *r, const char *method, const struct cluste
             tree_put(r->arena, &call.params, "sets", tree_bool(true));
         if (after != NULL)
             tree_put(r->arena, &call.params, "after", tree_text(after));
-        if (!ask(r, &call, &page))
+        if (!call_into(r, &call, &page))
             return false;
         after = request_take_page(r->arena, ret, &page);
     } while (after != NULL);
@@ -73,10 +73,11 @@ static bool read_names(struct remote *r, const char *method, const struct cluste
 
 static bool read_settings(struct remote *r, struct cluster_answers *all)
 {
-    return read_into(r, "cluster.get", &all->cluster) && read_into(r, "node.list", &all->nodes) &&
-           read_into(r, "fence.list", &all->fencing) &&
+    return read_method(r, "cluster.get", &all->cluster) &&
+           read_method(r, "node.list", &all->nodes) &&
+           read_method(r, "fence.list", &all->fencing) &&
            (value_number(&all->cluster, "level") < NETWORKS_LEVEL ||
-            read_into(r, "network.list", &all->networks));
+            read_method(r, "network.list", &all->networks));
 }
 
 static bool read_group(struct remote *r, const char *name, struct cluster_answers *all)
@@ -113,7 +114,7 @@ static bool read_groups(struct remote *r, const struct value *only, struct clust
     return ok;
 }
 
-static bool is_about_a_type(uint32_t code)
+static bool is_type_error(uint32_t code)
 {
     return code == ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND ||
            code == ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED;
@@ -121,18 +122,18 @@ static bool is_about_a_type(uint32_t code)
 
 static bool read_types(struct remote *r, const struct value *tree, struct cluster_answers *all)
 {
-    struct value names = definition_members(r->arena, tree, all);
-    struct value in_use = definition_members(r->arena, NULL, all);
+    struct value names = definition_family_types(r->arena, tree, all);
+    struct value in_use = definition_family_types(r->arena, NULL, all);
 
     for (uint32_t i = 0; i < names.len; i++) {
         const char *name = names.items[i].str;
         /* For a type in use, only the description that the cluster goes by counts. */
         struct remote_call call =
-            reading(r, "type.get", "type", name, value_has_str(&in_use, name));
+            make_read_call(r, "type.get", "type", name, value_has_str(&in_use, name));
         struct value type = TREE_NIL;
 
-        call.tolerates = is_about_a_type;
-        if (ask(r, &call, &type) || call.refused == ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED)
+        call.tolerates = is_type_error;
+        if (call_into(r, &call, &type) || call.refused == ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED)
             tree_put(r->arena, &all->types, name, type);
         else if (call.refused == 0)
             return false;
@@ -159,7 +160,7 @@ bool remote_export(struct remote *r, const char *const names[], unsigned count, 
 
     /* The index is read first, so that every change that the export lacks has a higher one. */
     if (count > 0 && ret_index != NULL)
-        ok = read_into(r, "cluster.get", &before.cluster);
+        ok = read_method(r, "cluster.get", &before.cluster);
     for (unsigned i = 0; ok && i < count; i++) {
         if (tree_find(&seen, names[i]).type == VALUE_NIL)
             ok = read_group(r, names[i], &all);

@@ -9,15 +9,15 @@
 #include "clients/definition/calls.h"
 
 /* Get the groups of the steps from batch `first` to batch `last`, as a sorted map. */
-static struct value groups_of_turns(struct arena *a, const struct plan *plan, unsigned first,
-                                    unsigned last)
+static struct value groups_of_batches(struct arena *a, const struct plan *plan, unsigned first,
+                                      unsigned last)
 {
     struct value groups = TREE_MAP;
 
     for (unsigned i = 0; i < plan->step_count; i++) {
         const struct step *s = &plan->steps[i];
 
-        if (s->group != NULL && s->turn > 0 && s->turn >= first && s->turn <= last)
+        if (s->group != NULL && s->batch > 0 && s->batch >= first && s->batch <= last)
             tree_put(a, &groups, s->group, tree_bool(true));
     }
     tree_sort(&groups);
@@ -26,8 +26,8 @@ static struct value groups_of_turns(struct arena *a, const struct plan *plan, un
 
 /* Find one of `groups` with an operation in progress. A queued one may wait for ever: it counts
  * only while another operation runs, which may be freeing capacity for it. */
-static bool find_busy(struct remote *r, const struct value *groups, struct arena *a,
-                      const char **ret)
+static bool find_busy_group(struct remote *r, const struct value *groups, struct arena *a,
+                            const char **ret)
 {
     const struct value *operations;
     struct remote_call call = {.method = "operation.list", .params = TREE_MAP};
@@ -46,8 +46,8 @@ static bool find_busy(struct remote *r, const struct value *groups, struct arena
     return ok;
 }
 
-bool remote_pause(struct remote *r, const char *group, const char *cause, const char *remedy,
-                  long *pause_ms)
+bool remote_backoff(struct remote *r, const char *group, const char *cause, const char *remedy,
+                    long *pause_ms)
 {
     if (r->deadline_ms != 0 && clock_boot_ms() + 2 * (uint64_t)*pause_ms >= r->deadline_ms) {
         r->refuse(r, planned_object(r->arena, "group", group), ERROR_TIMEOUT, cause, remedy);
@@ -60,16 +60,16 @@ bool remote_pause(struct remote *r, const char *group, const char *cause, const 
 }
 
 /* Wait until none of `groups` has an operation in progress. */
-static bool await_rest(struct remote *r, const struct value *groups)
+static bool await_idle_groups(struct remote *r, const struct value *groups)
 {
     for (long pause_ms = POLL_MS_MIN;;) {
         struct arena a = {0};
         const char *busy;
-        bool ok = find_busy(r, groups, &a, &busy);
+        bool ok = find_busy_group(r, groups, &a, &busy);
 
         if (busy != NULL)
-            ok = remote_pause(r, busy, "the group's operation is still in progress",
-                              "holdfast operation list", &pause_ms);
+            ok = remote_backoff(r, busy, "the group's operation is still in progress",
+                                "holdfast operation list", &pause_ms);
         arena_release(&a);
         if (!ok || busy == NULL)
             return ok;
@@ -77,18 +77,18 @@ static bool await_rest(struct remote *r, const struct value *groups)
 }
 
 /* Wait until the next step, the first of its batch, may run. */
-static bool await_turn(struct remote *r, const struct planned *p)
+static bool await_next_batch(struct remote *r, const struct planned *p)
 {
     const struct step *steps = p->plan.steps;
-    unsigned turn = steps[p->steps_done].turn;
+    unsigned batch = steps[p->steps_done].batch;
     struct step_failure failure = {0};
     struct arena a = {0};
-    struct value groups = groups_of_turns(&a, &p->plan, turn - 1, turn);
-    bool ok = await_rest(r, &groups);
+    struct value groups = groups_of_batches(&a, &p->plan, batch - 1, batch);
+    bool ok = await_idle_groups(r, &groups);
 
     arena_release(&a);
     for (unsigned i = p->steps_done;
-         ok && failure.code == 0 && i-- > 0 && steps[i].turn == turn - 1;)
+         ok && failure.code == 0 && i-- > 0 && steps[i].batch == batch - 1;)
         if (step_is_stop(&steps[i]))
             ok = step_await(r, p, i, &failure);
     if (failure.code != 0)
@@ -108,7 +108,7 @@ static bool await_earlier_stops(struct remote *r, const struct planned *p)
             tree_put(r->arena, &groups, goal->group, tree_bool(true));
     }
     tree_sort(&groups);
-    return await_rest(r, &groups) && (p->risk_running_twice || earlier_stops_check(r, p));
+    return await_idle_groups(r, &groups) && (p->risk_running_twice || earlier_stops_check(r, p));
 }
 
 static bool exists_already(uint32_t code)
@@ -116,7 +116,7 @@ static bool exists_already(uint32_t code)
     return code == ERROR_OBJECT_ALREADY_EXISTS;
 }
 
-static bool take_step(struct remote *r, struct planned *p, const struct step *step)
+static bool execute_step(struct remote *r, struct planned *p, const struct step *step)
 {
     struct arena a = {0};
     struct remote_call call = {.method = step->method,
@@ -125,7 +125,7 @@ static bool take_step(struct remote *r, struct planned *p, const struct step *st
                                .tolerates = step_is_creation(step) ? exists_already : NULL,
                                .about = planned_object(&a, step->noun, step->name)};
     const struct value *answer;
-    uint64_t expect = condition_of(p, step);
+    uint64_t expect = step_expected_index(p, step);
 
     for (uint32_t i = 0; i < step->params.len; i++)
         tree_put(&a, &call.params, step->params.pairs[i].key.str, step->params.pairs[i].value);
@@ -138,11 +138,11 @@ static bool take_step(struct remote *r, struct planned *p, const struct step *st
                   CREATED_MEANWHILE_REMEDY);
     if (ok) {
         p->indexes[p->steps_done] = value_number(answer, "index");
-        conditions_follow(p, step, p->indexes[p->steps_done]);
-        disk_guards_take(r, p, call.about, value_get_map(answer, "disk_guard"));
+        expectations_update(p, step, p->indexes[p->steps_done]);
+        disk_guards_warn(r, p, call.about, value_get_map(answer, "disk_guard"));
     }
     if (ok && value_get(answer, "warning") != NULL)
-        warnings_take(r, p, call.about, value_text(answer, "warning"));
+        warn_answered(r, p, call.about, value_text(answer, "warning"));
     arena_release(&a);
     return ok;
 }
@@ -171,13 +171,13 @@ const char *why_remedy(struct arena *a, const char *name)
 }
 
 /* The objects that have not reached their desired state after an apply. */
-struct misses {
+struct mismatches {
     struct value groups;                /* A map of their groups, in the order of the findings. */
     struct step_failure first;
 };
 
-static void misses_add(struct remote *r, struct misses *m, const char *group,
-                       const struct step_failure *f)
+static void mismatches_add(struct remote *r, struct mismatches *m, const char *group,
+                           const struct step_failure *f)
 {
     if (m->groups.len == 0)
         m->first = *f;
@@ -185,21 +185,22 @@ static void misses_add(struct remote *r, struct misses *m, const char *group,
         tree_put(r->arena, &m->groups, group, tree_bool(true));
 }
 
-static void miss(struct remote *r, struct misses *m, const char *group, const char *about,
-                 const char *state, const char *wanted, const char *remedy)
+static void add_state_mismatch(struct remote *r, struct mismatches *m, const char *group,
+                               const char *about, const char *state, const char *desired,
+                               const char *remedy)
 {
     struct step_failure f = {
         .code = ERROR_INVALID_STATE,
         .about = arena_printf(r->arena, "%s", about),
         .cause =
             arena_printf(r->arena, "the configuration was applied, but the state is %s and not %s",
-                         state, wanted),
+                         state, desired),
         .remedy = arena_printf(r->arena, "%s", remedy)};
 
-    misses_add(r, m, group, &f);
+    mismatches_add(r, m, group, &f);
 }
 
-static void report_misses(struct remote *r, const struct misses *m)
+static void report_mismatches(struct remote *r, const struct mismatches *m)
 {
     struct bytes cause = BYTES_INIT;
     struct step_failure f = m->first;
@@ -215,31 +216,31 @@ static void report_misses(struct remote *r, const struct misses *m)
 }
 
 /* A provider in an `or` stays Offline on a node that cannot run it; that is no failure. */
-static bool is_unused(const struct value *resource)
+static bool is_unused_provider(const struct value *resource)
 {
     return value_text(resource, "unused")[0] != '\0';
 }
 
 /* Record a mismatch unless the object of a start or stop has the desired state now. */
-static bool check_state(struct remote *r, const struct step *step, struct misses *m)
+static bool check_state(struct remote *r, const struct step *step, struct mismatches *m)
 {
     const char *about = planned_object(r->arena, step->noun, step->name);
-    const char *wanted = step_is_start(step) ? "Online" : "Offline";
+    const char *desired = step_is_start(step) ? "Online" : "Offline";
     const struct value *object;
     struct arena a = {0};
     bool ok = remote_get(r, step->noun, step->name, &a, &object);
 
     /* A group without resources is always Offline. */
     const struct value *resources = ok ? value_get(object, "resources") : NULL;
-    if (ok && !value_is_str(value_get(object, "state"), wanted) && !is_unused(object) &&
+    if (ok && !value_is_str(value_get(object, "state"), desired) && !is_unused_provider(object) &&
         (resources == NULL || resources->len > 0))
-        miss(r, m, step->group, about, value_text(object, "state"), wanted,
-             why_remedy(&a, step->name));
+        add_state_mismatch(r, m, step->group, about, value_text(object, "state"), desired,
+                           why_remedy(&a, step->name));
     arena_release(&a);
     return ok;
 }
 
-static bool is_deleted(const struct plan *plan, const struct step *step)
+static bool object_is_deleted(const struct plan *plan, const struct step *step)
 {
     for (unsigned i = 0; i < plan->difference_count; i++)
         if (plan->differences[i].name == step->name)
@@ -248,8 +249,8 @@ static bool is_deleted(const struct plan *plan, const struct step *step)
 }
 
 /* Find the first of `count` goals that `group`, an answer to group.get, does not meet. */
-static const struct goal *find_unmet(const struct goal goals[], unsigned count,
-                                     const struct value *group, const char **ret_state)
+static const struct goal *find_unmet_goal(const struct goal goals[], unsigned count,
+                                          const struct value *group, const char **ret_state)
 {
     struct value resources = tree_array_at(group, "resources");
 
@@ -257,7 +258,7 @@ static const struct goal *find_unmet(const struct goal goals[], unsigned count,
         const struct value *found = tree_find_named(&resources, goal->name);
 
         *ret_state = found != NULL ? value_text(found, "state") : "gone";
-        if ((goal->is_online && strcmp(*ret_state, "Online") != 0 && !is_unused(found)) ||
+        if ((goal->is_online && strcmp(*ret_state, "Online") != 0 && !is_unused_provider(found)) ||
             (goal->is_offline && strcmp(*ret_state, "Offline") != 0 &&
              strcmp(*ret_state, "Failed") != 0))
             return goal;
@@ -268,7 +269,7 @@ static const struct goal *find_unmet(const struct goal goals[], unsigned count,
 /* Wait for restarts and failovers of one group, and record a mismatch unless its `count` goals are
  * met. */
 static bool await_goals(struct remote *r, const struct goal goals[], unsigned count,
-                        struct misses *m)
+                        struct mismatches *m)
 {
     bool ok = true, waits = true;
 
@@ -278,21 +279,22 @@ static bool await_goals(struct remote *r, const struct goal goals[], unsigned co
         const char *state = "";
 
         ok = remote_get(r, "group", goals->group, &a, &group);
-        const struct goal *unmet = ok ? find_unmet(goals, count, group, &state) : NULL;
+        const struct goal *unmet = ok ? find_unmet_goal(goals, count, group, &state) : NULL;
         waits = unmet != NULL && tree_find(&m->groups, goals->group).type == VALUE_NIL &&
                 (value_is_true(group, "recovers") || strstr(state, "Pending"));
         if (waits) {
-            ok = remote_pause(r, goals->group, "the group has not reached its desired state yet",
-                              why_remedy(&a, goals->group), &pause_ms);
+            ok = remote_backoff(r, goals->group, "the group has not reached its desired state yet",
+                                why_remedy(&a, goals->group), &pause_ms);
         } else if (unmet != NULL) {
             bool is_left = unmet->shortfall == SHORTFALL_NOT_STARTED ||
                            unmet->shortfall == SHORTFALL_NOT_STOPPED;
-            const char *wanted = unmet->is_held     ? "Online, because the cluster is stopped"
-                                 : unmet->is_online ? "Online"
-                                                    : "Offline";
+            const char *desired = unmet->is_held     ? "Online, because the cluster is stopped"
+                                  : unmet->is_online ? "Online"
+                                                     : "Offline";
 
-            miss(r, m, unmet->group, planned_object(&a, "resource", unmet->name), state, wanted,
-                 is_left ? shortfall_remedy(&a, unmet) : why_remedy(&a, unmet->name));
+            add_state_mismatch(r, m, unmet->group, planned_object(&a, "resource", unmet->name),
+                               state, desired,
+                               is_left ? shortfall_remedy(&a, unmet) : why_remedy(&a, unmet->name));
         }
         arena_release(&a);
     }
@@ -302,7 +304,7 @@ static bool await_goals(struct remote *r, const struct goal goals[], unsigned co
 /* Get the groups of the goals and of the operations, as a sorted map. */
 static struct value groups_to_await(struct arena *a, const struct plan *plan)
 {
-    struct value groups = groups_of_turns(a, plan, 1, UINT32_MAX);
+    struct value groups = groups_of_batches(a, plan, 1, UINT32_MAX);
 
     for (unsigned i = 0; i < plan->goal_count; i++)
         if (plan->goals[i].is_online || plan->goals[i].is_offline)
@@ -315,29 +317,29 @@ bool planned_await(struct remote *r, const struct planned *p)
 {
     const struct plan *plan = &p->plan;
     struct value groups = groups_to_await(r->arena, plan);
-    struct misses misses = {.groups = TREE_MAP};
-    bool ok = await_rest(r, &groups);
+    struct mismatches mismatches = {.groups = TREE_MAP};
+    bool ok = await_idle_groups(r, &groups);
 
     for (unsigned i = 0; ok && i < plan->step_count; i++) {
         const struct step *step = &plan->steps[i];
         struct step_failure failure;
 
-        if (!step_is_start(step) && (!step_is_stop(step) || is_deleted(plan, step)))
+        if (!step_is_start(step) && (!step_is_stop(step) || object_is_deleted(plan, step)))
             continue;
         ok = step_await(r, p, i, &failure);
         if (failure.code != 0)
-            misses_add(r, &misses, step->group, &failure);
+            mismatches_add(r, &mismatches, step->group, &failure);
         else if (ok)
-            ok = check_state(r, step, &misses);
+            ok = check_state(r, step, &mismatches);
     }
     for (unsigned first = 0, next = 0; ok && first < plan->goal_count; first = next) {
         while (next < plan->goal_count && plan->goals[next].group == plan->goals[first].group)
             next++;
-        ok = await_goals(r, &plan->goals[first], next - first, &misses);
+        ok = await_goals(r, &plan->goals[first], next - first, &mismatches);
     }
-    if (ok && misses.groups.len > 0)
-        report_misses(r, &misses);
-    return ok && misses.groups.len == 0;
+    if (ok && mismatches.groups.len > 0)
+        report_mismatches(r, &mismatches);
+    return ok && mismatches.groups.len == 0;
 }
 
 struct value planned_operations(struct arena *a, const struct planned *p)
@@ -347,7 +349,7 @@ struct value planned_operations(struct arena *a, const struct planned *p)
 
     for (unsigned i = 0; i < p->steps_done; i++)
         if (step_is_start(&steps[i]) ||
-            (step_is_stop(&steps[i]) && steps[i].turn == steps[p->steps_done - 1].turn))
+            (step_is_stop(&steps[i]) && steps[i].batch == steps[p->steps_done - 1].batch))
             tree_append(a, &ids, tree_number((int64_t)p->indexes[i]));
     return ids;
 }
@@ -360,11 +362,11 @@ bool planned_apply(struct remote *r, struct planned *p)
     p->indexes = arena_alloc(r->arena, (plan->step_count + 1) * sizeof *p->indexes);
     for (p->steps_done = 0; p->steps_done < plan->step_count; p->steps_done++) {
         const struct step *step = &plan->steps[p->steps_done];
-        unsigned turn_before = p->steps_done > 0 ? step[-1].turn : 0;
+        unsigned batch_before = p->steps_done > 0 ? step[-1].batch : 0;
 
-        if ((step->turn != turn_before && !await_turn(r, p)) ||
+        if ((step->batch != batch_before && !await_next_batch(r, p)) ||
             (step_is_start(step) && !has_started && !await_earlier_stops(r, p)) ||
-            !condition_holds(r, p, step) || !take_step(r, p, step))
+            !check_step_precondition(r, p, step) || !execute_step(r, p, step))
             return false;
         has_started |= step_is_start(step);
     }

@@ -35,7 +35,7 @@ static bool outcome_read(struct remote *r, uint64_t index, struct arena *a,
 }
 
 /* Poll step `i` once. *ret_stage is STAGE_DECIDED if nothing is left to wait for. */
-static bool step_look(struct remote *r, const struct planned *p, unsigned i, struct arena *a,
+static bool step_poll(struct remote *r, const struct planned *p, unsigned i, struct arena *a,
                       enum outcome_stage *ret_stage, struct step_failure *f)
 {
     const struct step *step = &p->plan.steps[i];
@@ -66,8 +66,8 @@ static bool step_look(struct remote *r, const struct planned *p, unsigned i, str
             *ret_stage = stage;
     } else if (step_is_stop(step) && !value_is_str(value_get(object, "state"), "Offline")) {
         f->code = ERROR_INVALID_STATE;
-        f->cause = arena_printf(r->arena, "the state is %s and not Offline",
-                                value_text(object, "state"));
+        f->cause =
+            arena_printf(r->arena, "the state is %s and not Offline", value_text(object, "state"));
     }
     return true;
 }
@@ -82,7 +82,7 @@ bool step_await(struct remote *r, const struct planned *p, unsigned i, struct st
     for (long pause_ms = POLL_MS_MIN;;) {
         enum outcome_stage stage;
         struct arena a = {0};
-        bool ok = step_look(r, p, i, &a, &stage, ret);
+        bool ok = step_poll(r, p, i, &a, &stage, ret);
 
         arena_release(&a);
         if (!ok || stage == STAGE_DECIDED)
@@ -92,17 +92,17 @@ bool step_await(struct remote *r, const struct planned *p, unsigned i, struct st
             r->deadline_ms = clock_boot_ms() + WATCHED_MS_MAX;
             extended = true;
         }
-        if (!remote_pause(r, step->group, "the group has not reached its desired state yet",
-                          ret->remedy, &pause_ms))
+        if (!remote_backoff(r, step->group, "the group has not reached its desired state yet",
+                            ret->remedy, &pause_ms))
             return false;
     }
 }
 
 /* Fill in `f` if the resource of `goal` in `group` may still run on a lost node. */
-static void goal_look(struct arena *a, const struct goal *goal, const struct value *group,
-                      struct step_failure *f)
+static void check_goal_stopped(struct arena *a, const struct goal *goal, const struct value *group,
+                               struct step_failure *f)
 {
-    VALUE_EACH(resource, value_get(group, "resources")) {
+    VALUE_EACH (resource, value_get(group, "resources")) {
         if (name_equal(value_text(resource, "name"), goal->name) &&
             value_is_true(resource, "may_still_run")) {
             fail_unconfirmed(a, group, f);
@@ -130,7 +130,7 @@ bool earlier_stops_check(struct remote *r, const struct planned *p)
             read = goal->group;
         }
         if (ok)
-            goal_look(r->arena, goal, group, &f);
+            check_goal_stopped(r->arena, goal, group, &f);
     }
     arena_release(&a);
     if (f.code != 0)

@@ -6,7 +6,7 @@
 #include "clients/definition/remote.h"
 
 /* Get "cluster.toml:12" for a key of the definition; the path alone if its line is unknown. */
-const char *planned_place(struct arena *a, const struct planned *p, const char *key);
+const char *planned_location(struct arena *a, const struct planned *p, const char *key);
 
 /* Return whether the sorted `map` has `name`, or the set or resource that `name` is a copy of. */
 bool has_name_or_original(const struct value *map, const char *name);
@@ -33,8 +33,8 @@ bool step_is_stop(const struct step *step);
 const char *blamed_key(struct arena *a, const struct step *step, uint32_t code);
 /* Sleep for `*pause_ms`, and make the next pause longer. Fails at the deadline. */
 enum { POLL_MS_MIN = 5, POLL_MS_MAX = 250 };
-bool remote_pause(struct remote *r, const char *group, const char *cause, const char *remedy,
-                  long *pause_ms);
+bool remote_backoff(struct remote *r, const char *group, const char *cause, const char *remedy,
+                    long *pause_ms);
 const char *why_remedy(struct arena *a, const char *name);
 
 /* ----------------------------------------------------------- apply_outcome.c */
@@ -55,58 +55,57 @@ bool earlier_stops_check(struct remote *r, const struct planned *p);
 void step_failure_report(struct remote *r, const struct step_failure *f);
 
 /* Simulate the steps in a dry run, and fill in their effects. (rehearsal.c) */
-bool planned_rehearse(struct remote *r, struct planned *p, const struct cluster_answers *answers);
+bool planned_dry_run(struct remote *r, struct planned *p, const struct cluster_answers *answers);
 
 /* Add the starts and stops in `answer` of whatif.run. (transitions.c) */
-void transitions_take(struct arena *a, struct planned *p, const struct value *answer);
+void transitions_add(struct arena *a, struct planned *p, const struct value *answer);
 /* Drop repetitions, and warn if the list is incomplete. (transitions.c) */
 void transitions_finish(struct arena *a, struct planned *p);
 
 /* Update the goals' shortfalls from the dry run, and fill in `unstarted`. (shortfall.c) */
-void shortfalls_settle(struct arena *a, struct planned *p);
+void shortfalls_update(struct arena *a, struct planned *p);
 /* Get the command that fixes the shortfall of `goal`. (shortfall.c) */
 const char *shortfall_remedy(struct arena *a, const struct goal *goal);
 
 /* --------------------------------------------------------------- warnings.c */
 
 /* Add the warning that `step` would be answered with. */
-void warnings_foresee(struct arena *a, struct planned *p, const struct step *step,
-                      const char *text);
+void warn_predicted(struct arena *a, struct planned *p, const struct step *step, const char *text);
 /* Warn of each start that fails in `answer` of whatif.run, unless a warning from `first` on reports
  * the cause. `effects` must have the answer's groups. */
-void warnings_of_starts(struct arena *a, struct planned *p, const struct value *answer,
-                        uint32_t first);
+void warn_of_failing_starts(struct arena *a, struct planned *p, const struct value *answer,
+                            uint32_t first);
 /* Add to `stopped` the resources that are stopped in `answer` of whatif.run. */
-void warnings_note_stops(struct arena *a, struct planned *p, const struct value *answer);
+void record_stopped_resources(struct arena *a, struct planned *p, const struct value *answer);
 /* Sort `stopped`, and add a warning for each whose stop no difference or effect shows. */
-void warnings_of_stops(struct arena *a, struct planned *p);
+void warn_of_implied_stops(struct arena *a, struct planned *p);
 /* Warn of each step that gives its resource a disk or address which an earlier step gives to
  * another group, in another part of the dry run. `parts` has the part of each step. */
-void warnings_of_rivals(struct arena *a, struct planned *p, const unsigned parts[]);
+void warn_of_claim_conflicts(struct arena *a, struct planned *p, const unsigned parts[]);
 /* Warn of each fence agent that the answering node lacks. */
-bool warnings_of_agents(struct remote *r, struct planned *p);
+bool warn_of_missing_agents(struct remote *r, struct planned *p);
 /* Add and report the warning that a step was answered with, unless it was predicted. */
-void warnings_take(struct remote *r, struct planned *p, const char *about, const char *text);
+void warn_answered(struct remote *r, struct planned *p, const char *about, const char *text);
 
 /* ------------------------------------------------------------ disk_guards.c */
 
-bool disk_guards_foresee(struct remote *r, struct planned *p);
+bool disk_guards_predict(struct remote *r, struct planned *p);
 /* Warn of the `guard` that a step was answered with, unless it was predicted. It may be NULL. */
-void disk_guards_take(struct remote *r, struct planned *p, const char *about,
+void disk_guards_warn(struct remote *r, struct planned *p, const char *about,
                       const struct value *guard);
 
 /* -------------------------------------------------------------- condition.c */
 
 /* Record the plan's `index`, and the `changed_index` of each object of the plan. */
-void conditions_gather(struct arena *a, struct planned *p, const struct cluster_answers *answers);
+void expectations_init(struct arena *a, struct planned *p, const struct cluster_answers *answers);
 /* Refuse the plan if one of its objects has changed since `approved_index`. */
-bool conditions_check(struct remote *r, const struct planned *p,
-                      const struct cluster_answers *answers);
+bool check_approved_index(struct remote *r, const struct planned *p,
+                          const struct cluster_answers *answers);
 /* Get the `expect` of the step that is taken next; 0: none. */
-uint64_t condition_of(const struct planned *p, const struct step *step);
+uint64_t step_expected_index(const struct planned *p, const struct step *step);
 /* Refuse a start or stop, which takes no `expect`, if another client has changed its object. */
-bool condition_holds(struct remote *r, const struct planned *p, const struct step *step);
+bool check_step_precondition(struct remote *r, const struct planned *p, const struct step *step);
 /* Update the expected indexes after `step` was applied as the command `index`. */
-void conditions_follow(struct planned *p, const struct step *step, uint64_t index);
+void expectations_update(struct planned *p, const struct step *step, uint64_t index);
 
 #endif

@@ -25,7 +25,8 @@ static int expectation_compare(const void *a, const void *b)
 }
 
 /* Fence devices and networks count as settings of the cluster. */
-static struct expectation *find(const struct planned *p, const char *noun, const char *name)
+static struct expectation *expectation_find(const struct planned *p, const char *noun,
+                                            const char *name)
 {
     bool of_cluster = strcmp(noun, "fence") == 0 || strcmp(noun, "network") == 0;
     struct expectation key = {.noun = of_cluster ? "cluster" : noun,
@@ -34,19 +35,19 @@ static struct expectation *find(const struct planned *p, const char *noun, const
     return bsearch(&key, p->expectations, p->expectation_count, sizeof key, expectation_compare);
 }
 
-static void add(struct arena *a, struct planned *p, struct expectation e)
+static void expectation_add(struct arena *a, struct planned *p, struct expectation e)
 {
     p->expectations = tree_grow(a, p->expectations, p->expectation_count, sizeof e);
     p->expectations[p->expectation_count++] = e;
 }
 
-static void add_all(struct arena *a, struct planned *p, const char *noun, struct value answers)
+static void expect_all(struct arena *a, struct planned *p, const char *noun, struct value answers)
 {
     for (uint32_t i = 0; i < answers.len; i++)
-        add(a, p,
-            (struct expectation){noun, value_text(&answers.items[i], "name"),
-                                 value_number(&answers.items[i], "changed_index"),
-                                 value_number(&answers.items[i], "wanted_index")});
+        expectation_add(a, p,
+                        (struct expectation){noun, value_text(&answers.items[i], "name"),
+                                             value_number(&answers.items[i], "changed_index"),
+                                             value_number(&answers.items[i], "wanted_index")});
 }
 
 static bool is_call(const struct step *step, const char *method)
@@ -54,22 +55,23 @@ static bool is_call(const struct step *step, const char *method)
     return strcmp(step->method, method) == 0;
 }
 
-void conditions_gather(struct arena *a, struct planned *p, const struct cluster_answers *answers)
+void expectations_init(struct arena *a, struct planned *p, const struct cluster_answers *answers)
 {
     p->index = answers_index(answers);
     if (p->index == 0)
         return;
-    add(a, p,
+    expectation_add(
+        a, p,
         (struct expectation){"cluster", "", value_number(&answers->cluster, "changed_index"), 0});
-    add_all(a, p, "node", answers->nodes);
-    add_all(a, p, "group", answers->groups);
+    expect_all(a, p, "node", answers->nodes);
+    expect_all(a, p, "group", answers->groups);
     for (uint32_t i = 0; i < answers->groups.len; i++)
-        add_all(a, p, "resource", tree_array_at(&answers->groups.items[i], "resources"));
+        expect_all(a, p, "resource", tree_array_at(&answers->groups.items[i], "resources"));
     for (unsigned i = 0; i < p->plan.step_count; i++) {
         const struct step *step = &p->plan.steps[i];
 
         if (step_is_creation(step))
-            add(a, p, (struct expectation){step->noun, step->name, 0, 0});
+            expectation_add(a, p, (struct expectation){step->noun, step->name, 0, 0});
     }
     qsort(p->expectations, p->expectation_count, sizeof *p->expectations, expectation_compare);
 }
@@ -79,7 +81,7 @@ void conditions_gather(struct arena *a, struct planned *p, const struct cluster_
 static bool refuse_changed(struct remote *r, const struct planned *p, const char *key,
                            const char *what, uint64_t index)
 {
-    r->refuse(r, planned_place(r->arena, p, key), ERROR_REVISION_MISMATCH,
+    r->refuse(r, planned_location(r->arena, p, key), ERROR_REVISION_MISMATCH,
               arena_printf(r->arena,
                            "%s at index %" PRIu64 ", after the plan was made at index %" PRIu64,
                            what, index, p->approved_index),
@@ -90,7 +92,7 @@ static bool refuse_changed(struct remote *r, const struct planned *p, const char
 static bool check_object(struct remote *r, const struct planned *p, const char *key,
                          const char *noun, const char *name)
 {
-    const struct expectation *e = find(p, noun, name);
+    const struct expectation *e = expectation_find(p, noun, name);
 
     return e == NULL || e->index <= p->approved_index ||
            refuse_changed(
@@ -117,7 +119,7 @@ static bool check_tables(struct remote *r, const struct planned *p)
     return ok;
 }
 
-bool step_is_about_state(const struct step *step)
+bool step_sets_desired_state(const struct step *step)
 {
     return step_is_start(step) || step_is_stop(step) ||
            value_get(&step->params, "persistent") != NULL;
@@ -139,7 +141,7 @@ static bool check_steps(struct remote *r, const struct planned *p,
 
         if (is_call(step, "group.create") && removed > p->approved_index)
             return refuse_changed(r, p, step->name, "a group was deleted or renamed", removed);
-        if (!step_is_about_state(step))
+        if (!step_sets_desired_state(step))
             continue;
         struct value group = tree_find_sorted(&groups, step->group);
         uint64_t index = value_number(&group, "wanted_index");
@@ -151,8 +153,8 @@ static bool check_steps(struct remote *r, const struct planned *p,
     return true;
 }
 
-bool conditions_check(struct remote *r, const struct planned *p,
-                      const struct cluster_answers *answers)
+bool check_approved_index(struct remote *r, const struct planned *p,
+                          const struct cluster_answers *answers)
 {
     if (p->approved_index == 0)
         return true;
@@ -176,21 +178,21 @@ bool conditions_check(struct remote *r, const struct planned *p,
 
 /* ------------------------------------------------------------ between steps */
 
-uint64_t condition_of(const struct planned *p, const struct step *step)
+uint64_t step_expected_index(const struct planned *p, const struct step *step)
 {
     if (p->index == 0 || step_is_start(step) || step_is_stop(step))
         return 0;
     if (is_call(step, "resource.create"))
-        return find(p, "group", step->group)->index;
-    return find(p, step->noun, step->name)->index;
+        return expectation_find(p, "group", step->group)->index;
+    return expectation_find(p, step->noun, step->name)->index;
 }
 
 /* A change that comes between this check and the step is not lost: the step sets no setting, and
  * the group was not yet as the step leaves it. The stop of a resource takes its dependents along,
  * so no resource of its group may have been changed. */
-bool condition_holds(struct remote *r, const struct planned *p, const struct step *step)
+bool check_step_precondition(struct remote *r, const struct planned *p, const struct step *step)
 {
-    if (p->index == 0 || !step_is_about_state(step))
+    if (p->index == 0 || !step_sets_desired_state(step))
         return true;
     const char *noun = step_is_stop(step) ? "group" : step->noun;
     const char *name = step_is_stop(step) ? step->group : step->name;
@@ -199,10 +201,10 @@ bool condition_holds(struct remote *r, const struct planned *p, const struct ste
     bool ok = remote_get(r, noun, name, &a, &object);
     const char *cause = NULL;
 
-    if (ok && value_number(object, "changed_index") > find(p, noun, name)->index)
+    if (ok && value_number(object, "changed_index") > expectation_find(p, noun, name)->index)
         cause = "another client has changed this object since the plan was made";
-    else if (ok &&
-             value_number(object, "wanted_index") > find(p, "group", step->group)->wanted_index)
+    else if (ok && value_number(object, "wanted_index") >
+                       expectation_find(p, "group", step->group)->wanted_index)
         cause = "the group has been started or stopped since the plan was made";
     if (cause != NULL)
         r->refuse(r, planned_object(&a, noun, name), ERROR_REVISION_MISMATCH, cause,
@@ -217,9 +219,9 @@ static uint64_t in_epoch_of_plan(const struct planned *p, uint64_t index)
     return p->index >> TOKEN_INDEX_BITS << TOKEN_INDEX_BITS | index;
 }
 
-static void note_change(struct planned *p, const char *noun, const char *name, uint64_t index)
+static void expect_index(struct planned *p, const char *noun, const char *name, uint64_t index)
 {
-    struct expectation *e = p->index != 0 ? find(p, noun, name) : NULL;
+    struct expectation *e = p->index != 0 ? expectation_find(p, noun, name) : NULL;
 
     if (e != NULL)
         e->index = in_epoch_of_plan(p, index);
@@ -227,15 +229,15 @@ static void note_change(struct planned *p, const char *noun, const char *name, u
 
 void planned_note_change(struct planned *p, const struct step *about, uint64_t index)
 {
-    note_change(p, about->noun, about->name, index);
+    expect_index(p, about->noun, about->name, index);
     if (about->group != NULL)
-        note_change(p, "group", about->group, index);
+        expect_index(p, "group", about->group, index);
 }
 
-void conditions_follow(struct planned *p, const struct step *step, uint64_t index)
+void expectations_update(struct planned *p, const struct step *step, uint64_t index)
 {
-    if (p->index != 0 && (step_is_about_state(step) || is_call(step, "group.create")))
-        find(p, "group", step->group)->wanted_index = in_epoch_of_plan(p, index);
+    if (p->index != 0 && (step_sets_desired_state(step) || is_call(step, "group.create")))
+        expectation_find(p, "group", step->group)->wanted_index = in_epoch_of_plan(p, index);
     if (!step_is_start(step) && !step_is_stop(step))
         planned_note_change(p, step, index);
 }

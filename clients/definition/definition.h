@@ -21,15 +21,15 @@ struct cluster_answers {
     struct value fencing;   /* fence.list */
     struct value groups;    /* An array: group.get of the groups to export, or of a tree's. */
     struct value resources; /* resource.list; names suffice. Only for a plan. */
-    struct value types;     /* A map: type.get for each name of definition_members(); nil for a
+    struct value types;     /* A map: type.get for each name of definition_family_types(); nil for a
                              * type that exists and cannot be described. */
     uint32_t group_count;   /* Of the whole cluster. Only for a plan. */
 };
 
 /* Get the names of the members of families (ocf:...) that `tree` or the groups of `answers` use,
  * as an array. `tree` may be NULL, or invalid. */
-struct value definition_members(struct arena *a, const struct value *tree,
-                                const struct cluster_answers *answers);
+struct value definition_family_types(struct arena *a, const struct value *tree,
+                                     const struct cluster_answers *answers);
 
 /* Get the definition of all that is in `answers`. */
 struct value definition_export(struct arena *a, const struct cluster_answers *answers);
@@ -61,7 +61,7 @@ struct step {
     const char *type;    /* Of the resource that the call is about, or NULL. */
     /* A step may run when the operations of all earlier batches have finished. From batch 1 on, its
      * group must have no other operation in progress either. */
-    unsigned turn;
+    unsigned batch;
 };
 
 /* How a resource still differs from the definition after all steps. */

@@ -8,7 +8,7 @@
 #include "groupmgr/claim.h"
 
 /* A slow node delays each question. The steps themselves report the disks that are left out. */
-enum { PATIENCE_MS = 5000, DESCRIBED_MAX = 64 };
+enum { PREDICTION_MS_MAX = 5000, DESCRIBED_MAX = 64 };
 
 static const struct step *find_step(const struct plan *plan, const char *method, const char *name)
 {
@@ -18,7 +18,7 @@ static const struct step *find_step(const struct plan *plan, const char *method,
     return NULL;
 }
 
-static struct value describe(struct arena *a, const struct plan *plan, const char *name)
+static struct value describe_resource(struct arena *a, const struct plan *plan, const char *name)
 {
     static const char *const keys[] = {"group", "type", "properties"};
     const struct step *step = find_step(plan, "resource.create", name);
@@ -42,7 +42,7 @@ static void add_providers(struct arena *a, const struct plan *plan, const char *
         const char *provider = arena_strndup(a, at, strcspn(at, "]"));
         if (tree_find_named(providers, provider) != NULL)
             continue;
-        tree_append(a, providers, describe(a, plan, provider));
+        tree_append(a, providers, describe_resource(a, plan, provider));
         add_providers(a, plan, provider, providers);
     }
 }
@@ -53,9 +53,9 @@ static bool tolerates_all(uint32_t code)
     return code != 0;
 }
 
-bool disk_guards_foresee(struct remote *r, struct planned *p)
+bool disk_guards_predict(struct remote *r, struct planned *p)
 {
-    uint64_t until_ms = clock_boot_ms() + PATIENCE_MS;
+    uint64_t until_ms = clock_boot_ms() + PREDICTION_MS_MAX;
 
     p->disk_guards = TREE_ARRAY;
     p->predicted = TREE_MAP;
@@ -69,7 +69,7 @@ bool disk_guards_foresee(struct remote *r, struct planned *p)
               claim_types_overlap(s->type, "ocf:heartbeat:LVM-activate")) ||
             clock_boot_ms() >= until_ms)
             continue;
-        call.params = describe(r->arena, &p->plan, s->name);
+        call.params = describe_resource(r->arena, &p->plan, s->name);
         add_providers(r->arena, &p->plan, s->name, &providers);
         tree_put(r->arena, &call.params, "providers", providers);
         if (!r->call(r, &call, r->arena, &answer))
@@ -81,11 +81,11 @@ bool disk_guards_foresee(struct remote *r, struct planned *p)
     return true;
 }
 
-void disk_guards_take(struct remote *r, struct planned *p, const char *about,
+void disk_guards_warn(struct remote *r, struct planned *p, const char *about,
                       const struct value *guard)
 {
-    VALUE_EACH(one, value_get(guard, "cases"))
+    VALUE_EACH (one, value_get(guard, "cases"))
         if (value_is_str(value_get(one, "mark"), "warning") &&
             tree_find(&p->predicted, value_text(guard, "resource")).type == VALUE_NIL)
-            warnings_take(r, p, about, value_text(one, "text"));
+            warn_answered(r, p, about, value_text(one, "text"));
 }

@@ -9,8 +9,8 @@ const char *const entry_nouns[] = {
     [ENTRY_CLUSTER] = "cluster", [ENTRY_FENCE] = "fence", [ENTRY_NODE] = "node",
     [ENTRY_NETWORK] = "network", [ENTRY_GROUP] = "group", [ENTRY_RESOURCE] = "resource"};
 
-const char *const wanted_words[] = {
-    [WANTED_OFFLINE] = "offline", [WANTED_ONLINE] = "online", [WANTED_ABSENT] = "absent"};
+const char *const desired_names[] = {
+    [DESIRED_OFFLINE] = "offline", [DESIRED_ONLINE] = "online", [DESIRED_ABSENT] = "absent"};
 
 const struct link_words link_words[] = {[LINK_ANY_NODE] = {"needs", "any-node"},
                                         [LINK_SAME_NODE] = {"needs-here", "same-node"},
@@ -139,7 +139,7 @@ const struct type *entry_type_find(struct arena *a, const struct cluster_answers
     return NULL;
 }
 
-const char *entry_type_word(const struct entry *r)
+const char *entry_type_alias(const struct entry *r)
 {
     return r->type != NULL && !type_is_member(r->type_name) ? r->type->alias : r->type_name;
 }
@@ -152,8 +152,8 @@ static void add_member(struct arena *a, struct value *names, const struct value 
         tree_append(a, names, tree_text(type));
 }
 
-struct value definition_members(struct arena *a, const struct value *tree,
-                                const struct cluster_answers *answers)
+struct value definition_family_types(struct arena *a, const struct value *tree,
+                                     const struct cluster_answers *answers)
 {
     const struct value *groups = value_get_map(tree, "group");
     struct value names = TREE_ARRAY;
@@ -164,8 +164,8 @@ struct value definition_members(struct arena *a, const struct value *tree,
         for (uint32_t k = 0; resources != NULL && k < resources->len; k++)
             add_member(a, &names, &resources->pairs[k].value);
     }
-    VALUE_EACH(group, &answers->groups)
-        VALUE_EACH(resource, value_get(group, "resources"))
+    VALUE_EACH (group, &answers->groups)
+        VALUE_EACH (resource, value_get(group, "resources"))
             add_member(a, &names, resource);
     return names;
 }

@@ -18,8 +18,8 @@ enum entry_kind {
 };
 extern const char *const entry_nouns[ENTRY_RESOURCE + 1];
 
-enum wanted { WANTED_AS_IS, WANTED_OFFLINE, WANTED_ONLINE, WANTED_ABSENT };
-extern const char *const wanted_words[WANTED_ABSENT + 1]; /* NULL for WANTED_AS_IS. */
+enum desired_state { DESIRED_AS_IS, DESIRED_OFFLINE, DESIRED_ONLINE, DESIRED_ABSENT };
+extern const char *const desired_names[DESIRED_ABSENT + 1]; /* NULL for DESIRED_AS_IS. */
 
 /* The kinds of dependencies between groups, with their words in a tree and in calls. */
 enum group_link { LINK_ANY_NODE, LINK_SAME_NODE, LINK_START_ONLY, LINK_KINDS };
@@ -37,8 +37,8 @@ struct entry {
     const char *name;
     struct value properties; /* A map, without defaults and without TerminateBudget. */
     struct value defaults;   /* A map of the properties that a tree sets to their defaults. */
-    enum wanted state;       /* A resource without one of its own has that of its group. */
-    struct value owners;     /* Preferred, or possible and sorted; nil: not given. */
+    enum desired_state state; /* A resource without one of its own has that of its group. */
+    struct value owners;      /* Preferred, or possible and sorted; nil: not given. */
     struct value levels;     /* Of a node: a map from "1" to "9" to arrays of fence devices. */
     const char *subnet;      /* Of a network; NULL: not given. */
 
@@ -60,7 +60,7 @@ struct entry {
     unsigned provider_count;
     const uint32_t *tokens; /* As in groupmgr/state/resources/expression.h. */
     unsigned token_count;
-    enum { UNSEEN, ON_THE_WAY, ORDERED } visit; /* For needs.c and group_needs.c. */
+    enum { UNSEEN, VISITING, ORDERED } visit;   /* For needs.c and group_needs.c. */
     bool is_blocked;                            /* A provider should be offline. */
     bool runs;
     const char *present_state; /* As the cluster names it: "Failed". */
@@ -71,7 +71,7 @@ struct entry {
     bool is_unused;    /* The resource is an alternative that does not fit its group's node. */
     bool awaits_cluster_start; /* `cluster stop` has taken the resource offline. */
     bool is_held;              /* It is defined as online, but the cluster is stopped. */
-    bool lacks_start;  /* Never started, although its desired state is online. */
+    bool lacks_start;          /* Never started, although its desired state is online. */
     /* COMPAT(level 4): RetryPeriodOnFailure has that level's default, and is not in `properties`. A
      * file that named it would keep the hour after the upgrade. */
     bool has_former_retry;
@@ -101,7 +101,7 @@ void entry_put_links(struct arena *a, const struct entry *group, struct value *t
 const struct type *entry_type_find(struct arena *a, const struct cluster_answers *answers,
                                    const char *name);
 /* Get the name of a resource's type as people write it: "process". */
-const char *entry_type_word(const struct entry *r);
+const char *entry_type_alias(const struct entry *r);
 
 /* Fill `fault`, and return false. */
 bool definition_refuse(struct definition_fault *fault, const char *key, const char *cause,
@@ -116,13 +116,13 @@ bool definition_refuse(struct definition_fault *fault, const char *key, const ch
 bool entry_property_info(const struct entry *e, const char *name, struct property_info *ret);
 /* Set a property of `e`; a number may be given as a keyword or duration. Returns NULL, or what is
  * wrong with the value. */
-const char *entry_property_take(struct arena *a, struct entry *e, const struct property_info *info,
-                                const struct value *given);
+const char *entry_property_set(struct arena *a, struct entry *e, const struct property_info *info,
+                               const struct value *given);
 /* Sort the properties of `e` and derive its TerminateBudget, once all are set. */
 void entry_properties_finish(struct entry *e);
 /* Get the value of a property as people write it, with secrets masked; `v` nil: the default. */
-struct value entry_property_shown(struct arena *a, const struct entry *e, const char *name,
-                                  struct value v);
+struct value entry_property_display(struct arena *a, const struct entry *e, const char *name,
+                                    struct value v);
 /* Return whether the mask in this property stands for the present value. */
 bool entry_property_may_be_masked(const struct entry *e, const struct property_info *info);
 
@@ -130,13 +130,13 @@ bool entry_property_may_be_masked(const struct entry *e, const struct property_i
 
 /* Read `needs` of all resources of `group`, and normalize it. Fills `providers`, `tokens`,
  * `is_blocked` and `in_order`. */
-bool needs_link(struct arena *a, struct entry *group, struct definition_fault *fault);
+bool needs_resolve(struct arena *a, struct entry *group, struct definition_fault *fault);
 /* Set the desired state online for those providers in `group` that have no state in the tree, are
  * new or were never started, and are newly needed by a resource that keeps running. `present` is
  * the cluster's entry for the group. */
-void needs_want_new_providers(const struct entry *group, const struct entry *present);
+void needs_start_new_providers(const struct entry *group, const struct entry *present);
 /* Get the expression for needing all of the array `names`; NULL if it is no such array. */
-const char *needs_all(struct arena *a, const struct value *names);
+const char *needs_from_names(struct arena *a, const struct value *names);
 
 /* ------------------------------------------- from_cluster.c, from_tree.c */
 

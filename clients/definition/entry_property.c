@@ -7,7 +7,7 @@
 #include "groupmgr/properties.h"
 #include "resources/schema/types.h"
 
-static bool is_of_member(const struct entry *e)
+static bool has_family_member_type(const struct entry *e)
 {
     return e->kind == ENTRY_RESOURCE && type_is_member(e->type_name);
 }
@@ -24,18 +24,19 @@ bool entry_property_info(const struct entry *e, const char *name, struct propert
     *ret = (struct property_info){.name = name, .kind = SETTING_SZ, .own = true, .secret = true};
     if (e->kind == ENTRY_FENCE)
         ret->secret = !name_equal(name, "agent") && !secret_may_show(name);
-    return e->kind == ENTRY_FENCE || is_of_member(e);
+    return e->kind == ENTRY_FENCE || has_family_member_type(e);
 }
 
 /* All parameters of a member are masked while the cluster has no description of it. */
 bool entry_property_may_be_masked(const struct entry *e, const struct property_info *info)
 {
-    return info->secret || (info->own && is_of_member(e));
+    return info->secret || (info->own && has_family_member_type(e));
 }
 
 /* ---------------------------------------------------------------- taking */
 
-static const char *take_number(struct arena *a, const struct property_info *info, struct value *v)
+static const char *normalize_number(struct arena *a, const struct property_info *info,
+                                    struct value *v)
 {
     int64_t number = 0, least = info->is_signed ? -(int64_t)info->max : (int64_t)info->min;
 
@@ -63,7 +64,8 @@ static const char *take_number(struct arena *a, const struct property_info *info
     return NULL;
 }
 
-static const char *take_text(struct arena *a, const struct property_info *info, struct value *v)
+static const char *normalize_text(struct arena *a, const struct property_info *info,
+                                  struct value *v)
 {
     if (v->type == VALUE_UINT)
         *v = tree_text(arena_printf(a, "%" PRIu64, v->uint));
@@ -74,7 +76,8 @@ static const char *take_text(struct arena *a, const struct property_info *info, 
     return NULL;
 }
 
-static const char *take_list(struct arena *a, const struct property_info *info, struct value *v)
+static const char *normalize_list(struct arena *a, const struct property_info *info,
+                                  struct value *v)
 {
     const struct value *items = v->type == VALUE_ARRAY ? v->items : v;
     uint32_t count = v->type == VALUE_ARRAY ? v->len : 1;
@@ -92,28 +95,28 @@ static const char *take_list(struct arena *a, const struct property_info *info, 
 }
 
 /* Normalize `v`; the default becomes nil. */
-static const char *take_value(struct arena *a, const struct entry *e,
-                              const struct property_info *info, struct value *v)
+static const char *normalize_value(struct arena *a, const struct entry *e,
+                                   const struct property_info *info, struct value *v)
 {
     char message[400];
     const char *wrong;
 
     if (value_is_str(v, SECRET_MASK) && entry_property_may_be_masked(e, info))
         return NULL;
-    wrong = info->kind == SETTING_DWORD ? take_number(a, info, v)
-            : info->kind == SETTING_SZ  ? take_text(a, info, v)
-                                        : take_list(a, info, v);
+    wrong = info->kind == SETTING_DWORD ? normalize_number(a, info, v)
+            : info->kind == SETTING_SZ  ? normalize_text(a, info, v)
+                                        : normalize_list(a, info, v);
     if (wrong == NULL && info->own && e->type != NULL &&
         type_check_property(e->type, info->name, v, message, sizeof message) != 0)
         return arena_printf(a, "%s", message);
     return wrong;
 }
 
-const char *entry_property_take(struct arena *a, struct entry *e, const struct property_info *info,
-                                const struct value *given)
+const char *entry_property_set(struct arena *a, struct entry *e, const struct property_info *info,
+                               const struct value *given)
 {
     struct value v = *given;
-    const char *wrong = take_value(a, e, info, &v);
+    const char *wrong = normalize_value(a, e, info, &v);
 
     if (wrong != NULL || v.type == VALUE_NIL)
         return wrong;
@@ -151,7 +154,7 @@ void entry_properties_finish(struct entry *e)
 /* --------------------------------------------------------------- showing */
 
 /* Get a word, or a time in the largest unit that divides it, or else the number. */
-static struct value number_shown(struct arena *a, const struct measure *m, struct value v)
+static struct value display_number(struct arena *a, const struct measure *m, struct value v)
 {
     const char *word = v.type == VALUE_UINT ? measure_word_of(m, (uint32_t)v.uint) : NULL;
 
@@ -167,7 +170,7 @@ static struct value number_shown(struct arena *a, const struct measure *m, struc
                                   measure_unit_name(unit)));
 }
 
-static struct value masked(struct arena *a, const struct property_info *info, struct value v)
+static struct value mask_secret(struct arena *a, const struct property_info *info, struct value v)
 {
     struct value list = TREE_ARRAY;
 
@@ -182,12 +185,12 @@ static struct value masked(struct arena *a, const struct property_info *info, st
     if (v.type != VALUE_ARRAY)
         return tree_text(SECRET_MASK);
     for (uint32_t i = 0; i < v.len; i++)
-        tree_append(a, &list, masked(a, info, v.items[i]));
+        tree_append(a, &list, mask_secret(a, info, v.items[i]));
     return list;
 }
 
-struct value entry_property_shown(struct arena *a, const struct entry *e, const char *name,
-                                  struct value v)
+struct value entry_property_display(struct arena *a, const struct entry *e, const char *name,
+                                    struct value v)
 {
     struct property_info info;
 
@@ -197,6 +200,6 @@ struct value entry_property_shown(struct arena *a, const struct entry *e, const 
     if (v.type == VALUE_NIL)
         v = tree_number(info.preset);
     if (info.secret)
-        return masked(a, &info, v);
-    return v.type == VALUE_UINT || v.type == VALUE_INT ? number_shown(a, &info.measure, v) : v;
+        return mask_secret(a, &info, v);
+    return v.type == VALUE_UINT || v.type == VALUE_INT ? display_number(a, &info.measure, v) : v;
 }

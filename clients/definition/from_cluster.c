@@ -8,7 +8,7 @@
 
 /* A property that only a newer program knows is left out, and so is never changed. A value that
  * today's description of its type would refuse is kept as it is. */
-static void take_properties(struct arena *a, struct entry *e, const struct value *map)
+static void read_properties(struct arena *a, struct entry *e, const struct value *map)
 {
     struct property_info info;
 
@@ -19,24 +19,24 @@ static void take_properties(struct arena *a, struct entry *e, const struct value
             continue;
         if (p->key.type == VALUE_STR && p->value.type != VALUE_NIL &&
             entry_property_info(e, p->key.str, &info) &&
-            entry_property_take(a, e, &info, &p->value) != NULL)
+            entry_property_set(a, e, &info, &p->value) != NULL)
             tree_put(a, &e->properties, info.name, p->value);
     }
     entry_properties_finish(e);
 }
 
-static struct entry *add(struct arena *a, struct definition *d, enum entry_kind kind,
-                         const struct value *answer)
+static struct entry *add_entry(struct arena *a, struct definition *d, enum entry_kind kind,
+                               const struct value *answer)
 {
     const char *name = kind == ENTRY_CLUSTER ? "" : value_text(answer, "name");
     struct entry *e = entries_add(a, &d->of[kind], kind, name);
 
-    take_properties(a, e, value_get_map(answer, kind == ENTRY_FENCE ? "parameters" : "properties"));
+    read_properties(a, e, value_get_map(answer, kind == ENTRY_FENCE ? "parameters" : "properties"));
     return e;
 }
 
 /* Take a fence level, such as "2=pdu1:4,pdu2:4". */
-static void take_level(struct arena *a, struct entry *node, const char *text)
+static void read_fence_level(struct arena *a, struct entry *node, const char *text)
 {
     struct value devices = TREE_ARRAY;
 
@@ -49,24 +49,24 @@ static void take_level(struct arena *a, struct entry *node, const char *text)
 
 static void add_fencing(struct arena *a, struct definition *d, const struct value *fencing)
 {
-    VALUE_EACH(device, value_get(fencing, "devices"))
-        add(a, d, ENTRY_FENCE, device);
-    VALUE_EACH(node, value_get(fencing, "nodes")) {
+    VALUE_EACH (device, value_get(fencing, "devices"))
+        add_entry(a, d, ENTRY_FENCE, device);
+    VALUE_EACH (node, value_get(fencing, "nodes")) {
         struct entry *n = entries_find(&d->of[ENTRY_NODE], value_text(node, "name"));
         struct value levels = tree_array_at(node, "levels");
 
         for (uint32_t k = 0; n != NULL && k < levels.len; k++)
-            take_level(a, n, levels.items[k].str);
+            read_fence_level(a, n, levels.items[k].str);
     }
 }
 
-static enum wanted wanted_in(const struct value *answer, enum wanted inherited)
+static enum desired_state desired_state_in(const struct value *answer, enum desired_state inherited)
 {
     const struct value *persistent = value_get(answer, "persistent");
 
     if (value_is_str(persistent, "Online"))
-        return WANTED_ONLINE;
-    return value_is_str(persistent, "Offline") ? WANTED_OFFLINE : inherited;
+        return DESIRED_ONLINE;
+    return value_is_str(persistent, "Offline") ? DESIRED_OFFLINE : inherited;
 }
 
 static bool has_mask(const struct value *v)
@@ -78,8 +78,8 @@ static bool has_mask(const struct value *v)
 }
 
 /* Get `in_force` of `r`, which has no properties yet. */
-static const struct entry *in_force_of(struct arena *a, const struct entry *r,
-                                       const struct value *answer)
+static const struct entry *running_settings_of(struct arena *a, const struct entry *r,
+                                               const struct value *answer)
 {
     const struct value set = tree_find(answer, "properties");
     const struct value former = tree_find(answer, "pending_properties");
@@ -94,22 +94,21 @@ static const struct entry *in_force_of(struct arena *a, const struct entry *r,
     for (uint32_t i = 0; set.type == VALUE_MAP && i < set.len; i++)
         if (value_get(&former, set.pairs[i].key.str) == NULL)
             tree_put(a, &all, set.pairs[i].key.str, set.pairs[i].value);
-    take_properties(a, running, &all);
+    read_properties(a, running, &all);
     return running;
 }
 
 static void add_resource(struct arena *a, const struct cluster_answers *answers,
                          struct entry *group, const struct value *answer)
 {
-    struct entry *r =
-        entries_add(a, &group->resources, ENTRY_RESOURCE, value_text(answer, "name"));
+    struct entry *r = entries_add(a, &group->resources, ENTRY_RESOURCE, value_text(answer, "name"));
     const struct value *possible = value_get_array(answer, "possible");
     const struct value *state = value_get(answer, "state");
 
     r->type_name = value_text(answer, "type");
     r->type = entry_type_find(a, answers, r->type_name);
     r->needs = value_text(answer, "expression");
-    r->state = wanted_in(answer, group->state);
+    r->state = desired_state_in(answer, group->state);
     r->runs = !value_is_str(state, "Offline") && !value_is_str(state, "Failed");
     r->present_state = value_text(answer, "state");
     r->has_pending = r->runs && tree_find(answer, "pending_properties").len > 0;
@@ -117,7 +116,7 @@ static void add_resource(struct arena *a, const struct cluster_answers *answers,
     r->is_unstarted = !r->is_unused && value_is_str(state, "Offline") &&
                       value_is_str(value_get(answer, "cause"), "created");
     r->awaits_cluster_start = value_is_str(value_get(answer, "at_cluster_start"), "starts");
-    r->lacks_start = r->is_unstarted && r->state == WANTED_ONLINE;
+    r->lacks_start = r->is_unstarted && r->state == DESIRED_ONLINE;
     if (possible != NULL) {
         r->owners = TREE_ARRAY;
         for (uint32_t i = 0; i < possible->len; i++)
@@ -125,11 +124,11 @@ static void add_resource(struct arena *a, const struct cluster_answers *answers,
         tree_sort(&r->owners);
     }
     if (r->has_pending)
-        r->in_force = in_force_of(a, r, answer);
+        r->in_force = running_settings_of(a, r, answer);
     const struct value *properties = value_get_map(answer, "properties");
     r->has_former_retry = value_number(&answers->cluster, "level") < BACKOFF_LEVEL &&
                           value_number(properties, RETRY_PROPERTY) == RETRY_PERIOD_MS_FORMER;
-    take_properties(a, r, properties);
+    read_properties(a, r, properties);
 }
 
 /* A resource that is created in an online group should be online, but nothing starts it. Count it
@@ -140,7 +139,7 @@ static void count_unstarted_as_offline(struct entry *group)
         struct entry *r = &group->resources.items[i];
 
         if (r->is_unstarted && !r->is_blocked)
-            r->state = WANTED_OFFLINE;
+            r->state = DESIRED_OFFLINE;
     }
 }
 
@@ -162,18 +161,18 @@ static bool has_only_partial_members(const struct value *set)
 static void add_group(struct arena *a, struct definition *d, const struct cluster_answers *answers,
                       const struct value *answer)
 {
-    struct entry *g = add(a, d, ENTRY_GROUP, answer);
+    struct entry *g = add_entry(a, d, ENTRY_GROUP, answer);
     struct value resources = tree_array_at(answer, "resources");
     struct value preferred = tree_array_at(answer, "preferred");
     struct definition_fault fault;
 
-    g->state = wanted_in(answer, WANTED_OFFLINE);
+    g->state = desired_state_in(answer, DESIRED_OFFLINE);
     g->owners = preferred.len > 0 ? preferred : TREE_NIL;
     g->links = links_of_answer(a, answer);
     for (uint32_t i = 0; i < resources.len; i++)
         add_resource(a, answers, g, &resources.items[i]);
     entries_sort(&g->resources);
-    if (!needs_link(a, g, &fault)) /* No cluster has such dependencies: any order will do. */
+    if (!needs_resolve(a, g, &fault)) /* No cluster has such dependencies: any order will do. */
         for (unsigned i = 0; i < g->resources.count; i++)
             g->in_order[i] = &g->resources.items[i];
     g->start_is_coming = start_is_coming(answer);
@@ -188,13 +187,13 @@ struct definition definition_from_cluster(struct arena *a, const struct cluster_
     struct definition d = {0};
 
     if (answers->cluster.type != VALUE_NIL)
-        add(a, &d, ENTRY_CLUSTER, &answers->cluster);
+        add_entry(a, &d, ENTRY_CLUSTER, &answers->cluster);
     for (uint32_t i = 0; i < answers->nodes.len; i++)
-        add(a, &d, ENTRY_NODE, &answers->nodes.items[i]);
+        add_entry(a, &d, ENTRY_NODE, &answers->nodes.items[i]);
     entries_sort(&d.of[ENTRY_NODE]);
     add_fencing(a, &d, &answers->fencing);
-    VALUE_EACH(n, &answers->networks)
-        add(a, &d, ENTRY_NETWORK, n)->subnet = arena_printf(
+    VALUE_EACH (n, &answers->networks)
+        add_entry(a, &d, ENTRY_NETWORK, n)->subnet = arena_printf(
             a, "%s/%" PRIu64, value_text(n, "address"), value_number(n, "prefix_length"));
     for (uint32_t i = 0; i < answers->groups.len; i++)
         add_group(a, &d, answers, &answers->groups.items[i]);

@@ -1,4 +1,5 @@
 /* Validates the tree of a definition, and converts it into entries. */
+#include "base/array.h"
 #include "base/format/shell_quote.h"
 #include "base/format/spelling.h"
 #include "base/text.h"
@@ -25,7 +26,7 @@ static bool check_table(struct reading *r, const struct value_pair *p)
 
 /* ------------------------------------------------------------- properties */
 
-static const char *help_on(struct reading *r, const struct entry *e)
+static const char *help_command_for(struct reading *r, const struct entry *e)
 {
     if (e->kind == ENTRY_FENCE)
         return "holdfast fence create --help";
@@ -59,7 +60,7 @@ static bool refuse_property(struct reading *r, const struct entry *e, const stru
     return REFUSE(r, name,
                   p->value.type == VALUE_MAP && n.best == NULL
                       ? "put a name in quotes if it has a dot, as in [group.\"a.b\"]"
-                      : help_on(r, e),
+                      : help_command_for(r, e),
                   "%s%s%s has no property `%s`%s", entry_nouns[e->kind],
                   e->name[0] != '\0' ? " " : "", e->name, name, nearest_suggestion(r->arena, &n));
 }
@@ -84,10 +85,10 @@ static bool read_property(struct reading *r, struct entry *e, const struct value
         return REFUSE(r, p->key.str, "`holdfast cluster update-level` once all nodes are upgraded",
                       "resource %s: %s=auto needs functional level %d", e->name, info.name,
                       BACKOFF_LEVEL);
-    wrong = entry_property_take(r->arena, e, &info, &p->value);
+    wrong = entry_property_set(r->arena, e, &info, &p->value);
     if (tree_find(&e->properties, info.name).type == VALUE_NIL)
         tree_put(r->arena, &e->defaults, info.name, tree_bool(true));
-    return wrong == NULL || REFUSE(r, p->key.str, help_on(r, e), "%s", wrong);
+    return wrong == NULL || REFUSE(r, p->key.str, help_command_for(r, e), "%s", wrong);
 }
 
 static bool read_parameters(struct reading *r, struct entry *e, const struct value_pair *p)
@@ -106,11 +107,11 @@ static bool read_state(struct reading *r, struct entry *e, const struct value_pa
     static const char *const allowed[] = {[ENTRY_FENCE] = "\"absent\"",
                                           [ENTRY_GROUP] = "\"online\", \"offline\" or \"absent\"",
                                           [ENTRY_RESOURCE] = "\"online\" or \"offline\""};
-    enum wanted first = e->kind == ENTRY_FENCE ? WANTED_ABSENT : WANTED_OFFLINE;
-    enum wanted last = e->kind == ENTRY_RESOURCE ? WANTED_ONLINE : WANTED_ABSENT;
+    enum desired_state first = e->kind == ENTRY_FENCE ? DESIRED_ABSENT : DESIRED_OFFLINE;
+    enum desired_state last = e->kind == ENTRY_RESOURCE ? DESIRED_ONLINE : DESIRED_ABSENT;
 
     for (e->state = first; p->value.type == VALUE_STR && e->state <= last; e->state++)
-        if (name_equal(p->value.str, wanted_words[e->state]))
+        if (name_equal(p->value.str, desired_names[e->state]))
             return true;
     return REFUSE(r, p->key.str,
                   e->kind == ENTRY_GROUP
@@ -147,7 +148,7 @@ static bool read_owners(struct reading *r, struct entry *e, const struct value_p
     return true;
 }
 
-static bool read_levels(struct reading *r, struct entry *node, const struct value_pair *p)
+static bool read_fence_levels(struct reading *r, struct entry *node, const struct value_pair *p)
 {
     if (!check_table(r, p))
         return false;
@@ -166,16 +167,16 @@ static bool read_levels(struct reading *r, struct entry *node, const struct valu
     return true;
 }
 
-static bool read_needs(struct reading *r, struct entry *e, const struct value_pair *p)
+static bool read_dependencies(struct reading *r, struct entry *e, const struct value_pair *p)
 {
     e->needs_key = p->key.str;
-    e->needs = p->value.type == VALUE_STR ? p->value.str : needs_all(r->arena, &p->value);
+    e->needs = p->value.type == VALUE_STR ? p->value.str : needs_from_names(r->arena, &p->value);
     return e->needs != NULL ||
            REFUSE(r, p->key.str, "write the dependencies as in \"[disk] and [ip]\"",
                   "`needs` must be an expression, or a list of up to %d names", PROVIDERS_MAX);
 }
 
-static bool read_links(struct reading *r, struct entry *group, const struct value_pair *p)
+static bool read_group_needs(struct reading *r, struct entry *group, const struct value_pair *p)
 {
     if (!check_names(r, p))
         return false;
@@ -247,7 +248,7 @@ static bool read_key(struct reading *r, struct entry *e, const struct value *tab
     const char *key = p->key.str;
 
     if (e->kind == ENTRY_GROUP && entry_link_kind(p) != LINK_KINDS)
-        return read_links(r, e, p);
+        return read_group_needs(r, e, p);
     if (!entry_key_is_reserved(e->kind, key))
         return read_property(r, e, table, p);
     if (strcmp(key, "state") == 0)
@@ -255,11 +256,11 @@ static bool read_key(struct reading *r, struct entry *e, const struct value *tab
     if (strcmp(key, "preferred") == 0 || strcmp(key, "possible") == 0)
         return read_owners(r, e, p);
     if (strcmp(key, "needs") == 0)
-        return read_needs(r, e, p);
+        return read_dependencies(r, e, p);
     if (strcmp(key, "parameters") == 0)
         return read_parameters(r, e, p);
     if (strcmp(key, "fence") == 0)
-        return read_levels(r, e, p);
+        return read_fence_levels(r, e, p);
     if (strcmp(key, "subnet") == 0)
         return read_subnet(r, e, p);
     if (strcmp(key, "resource") == 0)
@@ -269,13 +270,13 @@ static bool read_key(struct reading *r, struct entry *e, const struct value *tab
 
 static bool finish_group(struct reading *r, struct entry *group)
 {
-    if (group->state == WANTED_ABSENT && group->resources.count > 0)
+    if (group->state == DESIRED_ABSENT && group->resources.count > 0)
         return REFUSE(r, group->name, "remove the group's resources from the definition",
                       "group %s is declared absent, but has resources", group->name);
     for (unsigned i = 0; i < group->resources.count; i++)
-        if (group->resources.items[i].state == WANTED_AS_IS)
+        if (group->resources.items[i].state == DESIRED_AS_IS)
             group->resources.items[i].state = group->state;
-    return needs_link(r->arena, group, r->fault);
+    return needs_resolve(r->arena, group, r->fault);
 }
 
 static bool read_entry(struct reading *r, struct entry *e, const struct value_pair *p)

@@ -18,15 +18,15 @@ static struct entry *family_head(struct entry *g)
     return g;
 }
 
-static bool visit(struct ordering *o, struct entry *g, unsigned distance);
+static bool visit_group(struct ordering *o, struct entry *g, unsigned distance);
 
-static bool follow(struct ordering *o, struct entry *g, const char *name, unsigned distance)
+static bool visit_provider(struct ordering *o, struct entry *g, const char *name, unsigned distance)
 {
     struct entry *provider = entries_find(o->p->groups, name);
 
     if (provider == NULL)
         return true;
-    if (!visit(o, provider, distance + 1))
+    if (!visit_group(o, provider, distance + 1))
         return false;
     family_head(g)->relative = family_head(provider);
     if (g->depth <= provider->depth && provider->depth + 1 < GROUP_DEPTH_MAX)
@@ -35,11 +35,11 @@ static bool follow(struct ordering *o, struct entry *g, const char *name, unsign
 }
 
 /* Follow the dependencies and promotions of `g` as `source` has them. */
-static bool follow_all(struct ordering *o, struct entry *g, const struct entry *source,
-                       unsigned distance)
+static bool visit_providers(struct ordering *o, struct entry *g, const struct entry *source,
+                            unsigned distance)
 {
     for (uint32_t i = 0; i < source->links.len; i++)
-        if (!follow(o, g, source->links.pairs[i].key.str, distance))
+        if (!visit_provider(o, g, source->links.pairs[i].key.str, distance))
             return false;
     for (unsigned i = 0; i < source->resources.count; i++) {
         const struct entry *r = &source->resources.items[i];
@@ -49,19 +49,19 @@ static bool follow_all(struct ordering *o, struct entry *g, const struct entry *
         const char *of = value_text(&r->properties, "Of");
         struct value set = tree_find_sorted(
             source == g ? &o->groups_of_resources : &o->p->groups_of_resources, of);
-        if (set.type == VALUE_STR && !follow(o, g, set.str, distance))
+        if (set.type == VALUE_STR && !visit_provider(o, g, set.str, distance))
             return false;
     }
     return true;
 }
 
-static bool visit(struct ordering *o, struct entry *g, unsigned distance)
+static bool visit_group(struct ordering *o, struct entry *g, unsigned distance)
 {
     const struct entry *have = entries_find(&o->p->present.of[ENTRY_GROUP], g->name);
 
     if (g->visit == ORDERED)
         return true;
-    if (g->visit == ON_THE_WAY)
+    if (g->visit == VISITING)
         return definition_refuse(
             o->p->fault, g->name,
             arena_printf(o->p->arena, "group %s depends on itself, directly or indirectly",
@@ -72,17 +72,17 @@ static bool visit(struct ordering *o, struct entry *g, unsigned distance)
                                  arena_printf(o->p->arena, "%d groups depend on %s in a chain",
                                               GROUP_DEPTH_MAX, g->name),
                                  "shorten the dependency chain");
-    g->visit = ON_THE_WAY;
-    if (!follow_all(o, g, g, distance) ||
-        (have != NULL && (o->with_present || g->state == WANTED_ABSENT) &&
-         !follow_all(o, g, have, distance)))
+    g->visit = VISITING;
+    if (!visit_providers(o, g, g, distance) ||
+        (have != NULL && (o->with_present || g->state == DESIRED_ABSENT) &&
+         !visit_providers(o, g, have, distance)))
         return false;
     g->visit = ORDERED;
     *o->next++ = g;
     return true;
 }
 
-static bool visit_all(struct ordering *o, struct entry **order)
+static bool sort_groups_topologically(struct ordering *o, struct entry **order)
 {
     const struct entries *groups = o->p->groups;
 
@@ -95,7 +95,7 @@ static bool visit_all(struct ordering *o, struct entry **order)
         g->relative = g;
     }
     for (unsigned i = 0; i < groups->count; i++)
-        if (!visit(o, &groups->items[i], 0))
+        if (!visit_group(o, &groups->items[i], 0))
             return false;
     for (unsigned i = 0; i < groups->count; i++)
         groups->items[i].relative = family_head(&groups->items[i]);
@@ -104,10 +104,10 @@ static bool visit_all(struct ordering *o, struct entry **order)
 
 static bool check_providers(const struct planner *p, const struct entry *g)
 {
-    for (uint32_t i = 0; g->state != WANTED_ABSENT && i < g->links.len; i++) {
+    for (uint32_t i = 0; g->state != DESIRED_ABSENT && i < g->links.len; i++) {
         const struct entry *provider = entries_find(p->groups, g->links.pairs[i].key.str);
 
-        if (provider != NULL && provider->state == WANTED_ABSENT)
+        if (provider != NULL && provider->state == DESIRED_ABSENT)
             return definition_refuse(
                 p->fault, g->name,
                 arena_printf(p->arena, "group %s depends on %s, which is declared absent", g->name,
@@ -132,10 +132,10 @@ struct entry **planner_order_groups(struct planner *p)
                      tree_text(g->name));
     }
     tree_sort(&o.groups_of_resources);
-    if (visit_all(&o, order))
+    if (sort_groups_topologically(&o, order))
         return order;
     o.with_present = false; /* The plan may turn a dependency around. */
-    return visit_all(&o, order) ? order : NULL;
+    return sort_groups_topologically(&o, order) ? order : NULL;
 }
 
 /* ------------------------------------------------------------------ steps */
@@ -173,8 +173,8 @@ static bool has_link(const struct entry *g, const struct value_pair *link)
     return tree_equal(&kind, &link->value);
 }
 
-void planner_note_links(struct planner *p, const struct entry *want, const struct entry *have,
-                        struct value *settings)
+void planner_compare_links(struct planner *p, const struct entry *want, const struct entry *have,
+                           struct value *settings)
 {
     for (enum group_link kind = 0; kind < LINK_KINDS; kind++) {
         struct value from = entry_links(p->arena, have, kind),
@@ -184,15 +184,15 @@ void planner_note_links(struct planner *p, const struct entry *want, const struc
         for (uint32_t i = 0; !differs && i < to.len; i++)
             differs = !name_equal(from.items[i].str, to.items[i].str);
         if (differs)
-            planner_note(p, settings, link_words[kind].key, from, to);
+            planner_add_change(p, settings, link_words[kind].key, from, to);
     }
 }
 
 /* Dependencies are added first, since a waiting group starts as soon as all of them are met. */
-void planner_links(struct planner *p, const struct entry *want, const struct entry *have)
+void plan_group_dependencies(struct planner *p, const struct entry *want, const struct entry *have)
 {
     bool runs = count_running(have) > 0,
-         stops = want->state == WANTED_OFFLINE && have->state == WANTED_ONLINE;
+         stops = want->state == DESIRED_OFFLINE && have->state == DESIRED_ONLINE;
 
     for (uint32_t i = 0; i < want->links.len; i++) {
         const struct value_pair *link = &want->links.pairs[i];
@@ -202,14 +202,14 @@ void planner_links(struct planner *p, const struct entry *want, const struct ent
         if (has_link(have, link))
             continue;
         struct value *params =
-            planner_step(p, late ? PHASE_LATE_NEEDS : PHASE_SETTINGS, "group.depend", want);
+            planner_add_step(p, late ? PHASE_LATE_NEEDS : PHASE_SETTINGS, "group.depend", want);
         tree_put(p->arena, params, "on", link->key);
         tree_put(p->arena, params, "kind", tree_text(link_words[link->value.uint].kind));
     }
     for (uint32_t i = 0; i < have->links.len; i++)
         if (tree_find(&want->links, have->links.pairs[i].key.str).type == VALUE_NIL)
             tree_put(p->arena,
-                     planner_step(p, stops && !runs ? PHASE_DELETE : PHASE_SETTINGS,
-                                  "group.undepend", want),
+                     planner_add_step(p, stops && !runs ? PHASE_DELETE : PHASE_SETTINGS,
+                                      "group.undepend", want),
                      "on", have->links.pairs[i].key);
 }

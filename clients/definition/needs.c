@@ -3,7 +3,8 @@
 #include "clients/definition/entry.h"
 #include "groupmgr/state/resources/expression.h"
 
-static const char *text_of(struct arena *a, const struct expression *e, const char *const names[])
+static const char *format_expression(struct arena *a, const struct expression *e,
+                                     const char *const names[])
 {
     struct bytes text = BYTES_INIT;
     const char *copy;
@@ -14,7 +15,7 @@ static const char *text_of(struct arena *a, const struct expression *e, const ch
     return copy;
 }
 
-const char *needs_all(struct arena *a, const struct value *names)
+const char *needs_from_names(struct arena *a, const struct value *names)
 {
     const char *texts[PROVIDERS_MAX];
     struct expression e;
@@ -27,7 +28,7 @@ const char *needs_all(struct arena *a, const struct value *names)
         texts[i] = names->items[i].str;
     }
     expression_all(&e, names->len);
-    return text_of(a, &e, texts);
+    return format_expression(a, &e, texts);
 }
 
 static bool find_providers(struct arena *a, const struct entry *group, struct entry *r,
@@ -61,7 +62,7 @@ static bool find_providers(struct arena *a, const struct entry *group, struct en
         r->tokens = memcpy(arena_alloc(a, size), e.tokens, size);
         r->token_count = e.len;
     }
-    r->needs = text_of(a, &e, names);
+    r->needs = format_expression(a, &e, names);
     return true;
 }
 
@@ -70,7 +71,7 @@ static bool is_blocked(const struct entry *r)
     bool holds[PROVIDERS_MAX];
 
     for (unsigned i = 0; i < r->provider_count; i++)
-        holds[i] = r->providers[i]->state != WANTED_OFFLINE && !r->providers[i]->is_blocked;
+        holds[i] = r->providers[i]->state != DESIRED_OFFLINE && !r->providers[i]->is_blocked;
     return !expression_holds(r->tokens, r->token_count, holds, r->provider_count);
 }
 
@@ -80,11 +81,11 @@ struct ordering {
     struct definition_fault *fault;
 };
 
-static bool order(struct ordering *o, struct entry *r, unsigned depth)
+static bool append_after_providers(struct ordering *o, struct entry *r, unsigned depth)
 {
     if (r->visit == ORDERED)
         return true;
-    if (r->visit == ON_THE_WAY)
+    if (r->visit == VISITING)
         return definition_refuse(
             o->fault, r->needs_key,
             arena_printf(o->arena, "%s depends on itself, directly or indirectly", r->name),
@@ -95,9 +96,9 @@ static bool order(struct ordering *o, struct entry *r, unsigned depth)
                                               "more than %d resources depend on %s in a chain",
                                               DEPENDENCY_DEPTH_MAX, r->name),
                                  "shorten the dependency chain");
-    r->visit = ON_THE_WAY;
+    r->visit = VISITING;
     for (unsigned i = 0; i < r->provider_count; i++)
-        if (!order(o, r->providers[i], depth + 1))
+        if (!append_after_providers(o, r->providers[i], depth + 1))
             return false;
     r->visit = ORDERED;
     r->is_blocked = is_blocked(r);
@@ -105,7 +106,7 @@ static bool order(struct ordering *o, struct entry *r, unsigned depth)
     return true;
 }
 
-bool needs_link(struct arena *a, struct entry *group, struct definition_fault *fault)
+bool needs_resolve(struct arena *a, struct entry *group, struct definition_fault *fault)
 {
     const struct entries *all = &group->resources;
 
@@ -115,38 +116,38 @@ bool needs_link(struct arena *a, struct entry *group, struct definition_fault *f
         if (!find_providers(a, group, &all->items[i], fault))
             return false;
     for (unsigned i = 0; i < all->count; i++)
-        if (!order(&o, &all->items[i], 0))
+        if (!append_after_providers(&o, &all->items[i], 0))
             return false;
     return true;
 }
 
-static void want_new_providers(const struct entry *r, const struct entries *present)
+static void start_new_providers(const struct entry *r, const struct entries *present)
 {
     bool holds[PROVIDERS_MAX], is_new[PROVIDERS_MAX];
 
     for (unsigned i = 0; i < r->provider_count; i++) {
         const struct entry *want = r->providers[i], *have = entries_find(present, want->name);
 
-        is_new[i] = want->state == WANTED_AS_IS && (have == NULL || have->lacks_start);
+        is_new[i] = want->state == DESIRED_AS_IS && (have == NULL || have->lacks_start);
         holds[i] =
-            !want->is_blocked && (want->state == WANTED_ONLINE ||
-                                  (want->state == WANTED_AS_IS && have != NULL && have->runs));
+            !want->is_blocked && (want->state == DESIRED_ONLINE ||
+                                  (want->state == DESIRED_AS_IS && have != NULL && have->runs));
     }
     if (expression_holds(r->tokens, r->token_count, holds, r->provider_count))
         return;
     for (unsigned i = 0; i < r->provider_count; i++)
         if (is_new[i])
-            r->providers[i]->state = WANTED_ONLINE;
+            r->providers[i]->state = DESIRED_ONLINE;
 }
 
-void needs_want_new_providers(const struct entry *group, const struct entry *present)
+void needs_start_new_providers(const struct entry *group, const struct entry *present)
 {
     for (unsigned i = 0; i < group->resources.count; i++) {
         const struct entry *want = group->in_order[i];
         const struct entry *have = entries_find(&present->resources, want->name);
 
-        if (have != NULL && have->runs && want->state != WANTED_OFFLINE && !want->is_blocked &&
+        if (have != NULL && have->runs && want->state != DESIRED_OFFLINE && !want->is_blocked &&
             !name_equal(have->needs, want->needs))
-            want_new_providers(want, &present->resources);
+            start_new_providers(want, &present->resources);
     }
 }

@@ -6,7 +6,7 @@
 #include "base/text.h"
 #include "clients/definition/calls.h"
 
-const char *planned_place(struct arena *a, const struct planned *p, const char *key)
+const char *planned_location(struct arena *a, const struct planned *p, const char *key)
 {
     unsigned line = toml_line(&p->toml, key);
 
@@ -71,18 +71,18 @@ bool planned_make(struct remote *r, struct planned *p, bool deletes)
         return false;
     if (!definition_plan(r->arena, &p->toml.root, &answers, deletes, &p->plan, &fault)) {
         r->blame = (struct blame){.key = fault.key, .line = toml_line(&p->toml, fault.key)};
-        r->refuse(r, planned_place(r->arena, p, fault.key), ERROR_INVALID_DATA, fault.cause,
+        r->refuse(r, planned_location(r->arena, p, fault.key), ERROR_INVALID_DATA, fault.cause,
                   fault.remedy);
         return false;
     }
     for (unsigned i = 0; p->risk_running_twice && i < p->plan.step_count; i++)
         if (may_run_twice(&p->plan.steps[i]))
             tree_put(r->arena, &p->plan.steps[i].params, "risk_running_twice", tree_bool(true));
-    conditions_gather(r->arena, p, &answers);
-    if (!conditions_check(r, p, &answers) || !planned_rehearse(r, p, &answers))
+    expectations_init(r->arena, p, &answers);
+    if (!check_approved_index(r, p, &answers) || !planned_dry_run(r, p, &answers))
         return false;
-    shortfalls_settle(r->arena, p);
-    return disk_guards_foresee(r, p);
+    shortfalls_update(r->arena, p);
+    return disk_guards_predict(r, p);
 }
 
 bool planned_defers(const struct planned *p, const struct difference *d)

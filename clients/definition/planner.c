@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 /* Until planner_finish(), a step's batch is its stage times this, plus its batch in the stage. */
-enum { PHASE_TURNS = 4 * RESOURCES_MAX };
+enum { PHASE_BATCHES = 4 * RESOURCES_MAX };
 
 /* Dependents stop and are deleted before their providers, whose stop would make them busy. */
 static unsigned stage_of(const struct planner *p, enum phase phase)
@@ -17,8 +17,8 @@ static unsigned stage_of(const struct planner *p, enum phase phase)
                         : GROUP_DEPTH_MAX - 1 - p->depth);
 }
 
-struct value *planner_step(struct planner *p, enum phase phase, const char *method,
-                           const struct entry *e)
+struct value *planner_add_step(struct planner *p, enum phase phase, const char *method,
+                               const struct entry *e)
 {
     struct plan *plan = &p->plan;
 
@@ -31,18 +31,18 @@ struct value *planner_step(struct planner *p, enum phase phase, const char *meth
                        .group = p->group,
                        .family = p->family,
                        .type = e->type_name,
-                       .turn = stage_of(p, phase) * PHASE_TURNS + p->turns[phase]};
+                       .batch = stage_of(p, phase) * PHASE_BATCHES + p->batches[phase]};
     if (e->kind != ENTRY_CLUSTER)
         tree_put(p->arena, &s->params, "name", tree_text(e->name));
     return &s->params;
 }
 
-struct value *planner_operation(struct planner *p, enum phase phase, const char *method,
-                                const struct entry *e)
+struct value *planner_add_operation(struct planner *p, enum phase phase, const char *method,
+                                    const struct entry *e)
 {
-    struct value *params = planner_step(p, phase, method, e);
+    struct value *params = planner_add_step(p, phase, method, e);
 
-    p->turns[phase]++;
+    p->batches[phase]++;
     return params;
 }
 
@@ -52,8 +52,8 @@ static int step_compare(const void *a, const void *b)
     const struct step *left = *(const struct step *const *)a;
     const struct step *right = *(const struct step *const *)b;
 
-    if (left->turn != right->turn)
-        return left->turn < right->turn ? -1 : 1;
+    if (left->batch != right->batch)
+        return left->batch < right->batch ? -1 : 1;
     return left < right ? -1 : left > right;
 }
 
@@ -62,15 +62,15 @@ void planner_finish(struct planner *p)
     size_t count = p->plan.step_count;
     const struct step **order = arena_alloc(p->arena, (count + 1) * sizeof(struct step *));
     struct step *sorted = arena_alloc(p->arena, (count + 1) * sizeof *sorted);
-    unsigned turn = 0;
+    unsigned batch = 0;
 
     for (size_t i = 0; i < count; i++)
         order[i] = &p->plan.steps[i];
     qsort(order, count, sizeof(struct step *), step_compare);
     for (size_t i = 0; i < count; i++) {
-        turn += order[i]->turn != (i > 0 ? order[i - 1]->turn : 0);
+        batch += order[i]->batch != (i > 0 ? order[i - 1]->batch : 0);
         sorted[i] = *order[i];
-        sorted[i].turn = turn;
+        sorted[i].batch = batch;
     }
     p->plan.steps = sorted;
 }
@@ -80,12 +80,12 @@ bool planner_compare(struct planner *p, struct value *settings, const char *name
 {
     if (tree_equal(&from, &to))
         return false;
-    planner_note(p, settings, name, from, to);
+    planner_add_change(p, settings, name, from, to);
     return true;
 }
 
-void planner_note(struct planner *p, struct value *settings, const char *name, struct value from,
-                  struct value to)
+void planner_add_change(struct planner *p, struct value *settings, const char *name,
+                        struct value from, struct value to)
 {
     struct value setting = TREE_MAP;
 
@@ -95,8 +95,8 @@ void planner_note(struct planner *p, struct value *settings, const char *name, s
     tree_append(p->arena, settings, setting);
 }
 
-void planner_difference(struct planner *p, enum difference_kind kind, const struct entry *e,
-                        struct value settings, bool runs)
+void planner_add_difference(struct planner *p, enum difference_kind kind, const struct entry *e,
+                            struct value settings, bool runs)
 {
     struct plan *plan = &p->plan;
 

@@ -35,28 +35,28 @@ struct planner {
     const char *family;          /* As in struct step. */
     unsigned depth;              /* Of that group. */
     bool start_can_wait;         /* The cluster queues its start until its providers are Online. */
-    unsigned turns[PHASE_COUNT]; /* Operations that its steps begin in each phase. */
+    unsigned batches[PHASE_COUNT]; /* Operations that its steps begin in each phase. */
 };
 
 /* Add a step about `e` with the parameter `name`, and return its parameters. They are valid until
  * the next step is added. */
-struct value *planner_step(struct planner *p, enum phase phase, const char *method,
-                           const struct entry *e);
-/* Add a step that begins an operation of the group, as planner_step() does. */
-struct value *planner_operation(struct planner *p, enum phase phase, const char *method,
-                                const struct entry *e);
+struct value *planner_add_step(struct planner *p, enum phase phase, const char *method,
+                               const struct entry *e);
+/* Add a step that begins an operation of the group, as planner_add_step() does. */
+struct value *planner_add_operation(struct planner *p, enum phase phase, const char *method,
+                                    const struct entry *e);
 /* Sort the steps, and number their batches. */
 void planner_finish(struct planner *p);
 
 /* Add {name, from, to} to the array `settings`. */
-void planner_note(struct planner *p, struct value *settings, const char *name, struct value from,
-                  struct value to);
-/* Call planner_note() if the values differ, and return whether they do. */
+void planner_add_change(struct planner *p, struct value *settings, const char *name,
+                        struct value from, struct value to);
+/* Call planner_add_change() if the values differ, and return whether they do. */
 bool planner_compare(struct planner *p, struct value *settings, const char *name, struct value from,
                      struct value to);
 /* Add the object's difference to the plan, unless nothing is changed. */
-void planner_difference(struct planner *p, enum difference_kind kind, const struct entry *e,
-                        struct value settings, bool runs);
+void planner_add_difference(struct planner *p, enum difference_kind kind, const struct entry *e,
+                            struct value settings, bool runs);
 
 /* Get the `properties` that make `have` like `want`, and add their differences to `settings`.
  * `have` NULL: the object is new. (steps_properties.c) */
@@ -64,7 +64,7 @@ bool planner_properties(struct planner *p, const struct entry *want, const struc
                         struct value *settings, struct value *ret);
 
 /* Defer the starts of the group `want`, because the cluster is stopped. (stopped_cluster.c) */
-void planner_hold_starts(struct planner *p, struct entry *want);
+void planner_defer_starts(struct planner *p, struct entry *want);
 /* Plan a group and its resources. (steps_group.c) */
 bool planner_group(struct planner *p, const struct entry *want);
 
@@ -72,9 +72,9 @@ bool planner_group(struct planner *p, const struct entry *want);
  * NULL: the tree is invalid. (group_needs.c) */
 struct entry **planner_order_groups(struct planner *p);
 /* Note and plan the changes of a group's dependencies on others. (group_needs.c) */
-void planner_note_links(struct planner *p, const struct entry *want, const struct entry *have,
-                        struct value *settings);
-void planner_links(struct planner *p, const struct entry *want, const struct entry *have);
+void planner_compare_links(struct planner *p, const struct entry *want, const struct entry *have,
+                           struct value *settings);
+void plan_group_dependencies(struct planner *p, const struct entry *want, const struct entry *have);
 
 /* Warn of each new resource of a group that resembles one which the definition drops.
  * (renames.c) */

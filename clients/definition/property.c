@@ -6,7 +6,7 @@
 #include "groupmgr/properties.h"
 #include "resources/schema/types.h"
 
-static void from_type(const struct type_property *p, struct property_info *ret)
+static void info_from_type_property(const struct type_property *p, struct property_info *ret)
 {
     static const enum setting_kind kinds[] = {
         [TYPE_SZ] = SETTING_SZ, [TYPE_DWORD] = SETTING_DWORD, [TYPE_MULTI_SZ] = SETTING_MULTI_SZ};
@@ -25,8 +25,8 @@ static void from_type(const struct type_property *p, struct property_info *ret)
                                   .description = p->description};
 }
 
-static void from_common(const struct common_property *p, const struct common_meaning *m,
-                        struct property_info *ret)
+static void info_from_common_property(const struct common_property *p,
+                                      const struct common_meaning *m, struct property_info *ret)
 {
     static const enum setting_kind kinds[] = {[PROPERTY_SZ] = SETTING_SZ,
                                               [PROPERTY_DWORD] = SETTING_DWORD,
@@ -43,7 +43,7 @@ static void from_common(const struct common_property *p, const struct common_mea
                                   .description = m->text};
 }
 
-static bool object_of(const char *noun, enum object_kind *ret)
+static bool object_kind_of_noun(const char *noun, enum object_kind *ret)
 {
     static const char *const nouns[] = {[OBJECT_CLUSTER] = "cluster",
                                         [OBJECT_NODE] = "node",
@@ -69,21 +69,21 @@ bool property_at(const char *noun, const struct type *type, unsigned position,
     if (strcmp(noun, "fence") == 0) {
         p = fence_property(position);
         if (p != NULL)
-            from_common(p, fence_meaning(p->name), ret);
+            info_from_common_property(p, fence_meaning(p->name), ret);
         /* `preset` is only the minimum: node/fencing/agents.h. */
         if (p != NULL && name_equal(p->name, "FenceTimeout"))
             ret->preset_text = "the agent's own timeout, at least 20 s";
         return p != NULL;
     }
-    if (!object_of(noun, &object))
+    if (!object_kind_of_noun(noun, &object))
         return false;
     if (position < own) {
-        from_type(&type->properties[position], ret);
+        info_from_type_property(&type->properties[position], ret);
         return true;
     }
     p = common_property(object, position - own);
     if (p != NULL)
-        from_common(p, common_meaning(object, p->name), ret);
+        info_from_common_property(p, common_meaning(object, p->name), ret);
     return p != NULL;
 }
 

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/error.h"
 #include "clients/common/request.h"
 #include "clients/definition/calls.h"
@@ -31,7 +32,7 @@ struct part {
 /* -------------------------------------------------------------- one dry run */
 
 /* Get a step, or a wait, as whatif.run takes it. */
-static struct value item_of(struct arena *a, const struct step *step)
+static struct value whatif_item(struct arena *a, const struct step *step)
 {
     struct value item = TREE_MAP;
 
@@ -42,7 +43,7 @@ static struct value item_of(struct arena *a, const struct step *step)
 }
 
 /* A node refuses a whole dry run if it cannot make a command of one step. */
-static bool is_about_a_step(uint32_t code)
+static bool is_step_error(uint32_t code)
 {
     return code != 0 && !code_is_transient(code) && code != ERROR_ACCESS_DENIED &&
            code != RPC_S_SERVER_TOO_BUSY && code != ERROR_TIMEOUT && code != ERROR_RETRY &&
@@ -54,24 +55,24 @@ static bool is_busy(uint32_t code)
     return code == RPC_S_SERVER_TOO_BUSY;
 }
 
-static bool is_busy_or_about_a_step(uint32_t code)
+static bool is_busy_or_step_error(uint32_t code)
 {
-    return is_busy(code) || is_about_a_step(code);
+    return is_busy(code) || is_step_error(code);
 }
 
 /* Simulate the first `count` items. If `about` is NULL, the refusal of a step is no failure to
  * report: its code is then in `part->refused`. */
-static bool run(struct remote *r, struct part *part, unsigned count, const char *about,
-                struct arena *a, const struct value **ret)
+static bool dry_run(struct remote *r, struct part *part, unsigned count, const char *about,
+                    struct arena *a, const struct value **ret)
 {
     struct remote_call call = {.method = "whatif.run",
                                .params = TREE_MAP,
                                .about = about,
-                               .tolerates = about == NULL ? is_busy_or_about_a_step : is_busy};
+                               .tolerates = about == NULL ? is_busy_or_step_error : is_busy};
     struct value items = TREE_ARRAY;
 
     for (unsigned i = 0; i < count; i++)
-        tree_append(a, &items, item_of(a, part->items[i]));
+        tree_append(a, &items, whatif_item(a, part->items[i]));
     tree_put(a, &call.params, "steps", items);
     for (unsigned tries = 0; tries < BUSY_TRIES; tries++) {
         call.refused = 0;
@@ -87,18 +88,18 @@ static bool run(struct remote *r, struct part *part, unsigned count, const char 
     return false;
 }
 
-static const char *step_about(struct remote *r, const struct planned *p, const struct step *step)
+static const char *step_location(struct remote *r, const struct planned *p, const struct step *step)
 {
     if (step == NULL)
         return p->path;
-    return arena_printf(r->arena, "%s: %s", planned_place(r->arena, p, step->name),
+    return arena_printf(r->arena, "%s: %s", planned_location(r->arena, p, step->name),
                         planned_object(r->arena, step->noun, step->name));
 }
 
 /* Report the step for which the whole dry run was refused: the last of the shortest prefix that is
  * refused. */
-static bool report_culprit(struct remote *r, const struct planned *p, struct part *part,
-                           struct arena *a)
+static bool report_refused_step(struct remote *r, const struct planned *p, struct part *part,
+                                struct arena *a)
 {
     unsigned accepted = 0, refused = part->count;
     uint32_t code = part->refused;
@@ -107,7 +108,7 @@ static bool report_culprit(struct remote *r, const struct planned *p, struct par
     assert(refused > 0);
     while (refused - accepted > 1) {
         unsigned middle = (accepted + refused) / 2;
-        bool ok = run(r, part, middle, NULL, a, &answer);
+        bool ok = dry_run(r, part, middle, NULL, a, &answer);
 
         if (!ok && part->refused == 0)
             return ok;
@@ -117,7 +118,7 @@ static bool report_culprit(struct remote *r, const struct planned *p, struct par
     if (step != NULL)
         r->blame = (struct blame){.key = blamed_key(r->arena, step, code),
                                   .line = toml_line(&p->toml, step->name)};
-    bool ok = run(r, part, refused, step_about(r, p, step), a, &answer);
+    bool ok = dry_run(r, part, refused, step_location(r, p, step), a, &answer);
     if (ok)
         r->refuse(r, p->path, ERROR_RETRY, "the cluster has changed during the dry run",
                   "try again");
@@ -125,7 +126,7 @@ static bool report_culprit(struct remote *r, const struct planned *p, struct par
 }
 
 /* Get the remedy for the refusal of `step`; NULL: the error's usual advice applies. */
-static const char *way_round(const struct step *step, uint32_t code)
+static const char *refusal_remedy(const struct step *step, uint32_t code)
 {
     if (code == ERROR_OBJECT_ALREADY_EXISTS && step_is_creation(step))
         return CREATED_MEANWHILE_REMEDY;
@@ -139,8 +140,8 @@ static const char *way_round(const struct step *step, uint32_t code)
            "first";
 }
 
-static bool take_replies(struct remote *r, struct planned *p, const struct part *part,
-                         const struct value *answer)
+static bool check_replies(struct remote *r, struct planned *p, const struct part *part,
+                          const struct value *answer)
 {
     struct value replies = tree_array_at(answer, "replies");
     struct arena *a = r->arena;
@@ -152,7 +153,7 @@ static bool take_replies(struct remote *r, struct planned *p, const struct part 
         uint32_t code = (uint32_t)value_number(reply, "code");
 
         if (step != NULL && value_get(reply, "warning") != NULL)
-            warnings_foresee(a, p, step, value_text(reply, "warning"));
+            warn_predicted(a, p, step, value_text(reply, "warning"));
         if (step == NULL || code == 0 || code == ERROR_IO_PENDING ||
             code == ERROR_CLUSTER_GROUP_QUEUED)
             continue;
@@ -169,9 +170,9 @@ static bool take_replies(struct remote *r, struct planned *p, const struct part 
         if (why[0] == '\0')
             why = arena_printf(a, "%s%s%s", value_text(reply, "message"),
                                detail[0] != '\0' ? ": " : "", detail);
-        r->refuse(r, step_about(r, p, step), code,
+        r->refuse(r, step_location(r, p, step), code,
                   arena_printf(a, "%s would be refused: %s", step->method, why),
-                  way_round(step, code));
+                  refusal_remedy(step, code));
         return false;
     }
     return true;
@@ -188,8 +189,8 @@ static bool is_affected(const struct value *group)
 
 /* Add the groups that the part deletes, as far as they run: the dry run's final state lacks them.
  * `had` is the sorted map of the groups before the plan. */
-static void take_deletions(struct remote *r, struct planned *p, const struct part *part,
-                           const struct value *had)
+static void add_deletion_effects(struct remote *r, struct planned *p, const struct part *part,
+                                 const struct value *had)
 {
     for (unsigned i = 0; i < part->count; i++) {
         const struct step *step = part->items[i];
@@ -210,13 +211,13 @@ static void take_deletions(struct remote *r, struct planned *p, const struct par
     tree_sort(&p->effects);
 }
 
-static void take_effects(struct remote *r, struct planned *p, const struct value *answer)
+static void add_group_effects(struct remote *r, struct planned *p, const struct value *answer)
 {
     static const char *const fields[] = {"name",  "state_before", "owner_before",
                                          "state", "owner",        "wait"};
     struct value of_earlier_parts = p->effects;
 
-    VALUE_EACH(g, value_get(answer, "groups")) {
+    VALUE_EACH (g, value_get(answer, "groups")) {
         struct value effect = TREE_MAP;
 
         if (!is_affected(g) ||
@@ -234,7 +235,7 @@ static void take_effects(struct remote *r, struct planned *p, const struct value
 }
 
 /* A node checks an address against the networks as they are, not as earlier steps leave them. */
-static bool is_misjudged(const struct part *part, uint32_t code)
+static bool is_false_network_refusal(const struct part *part, uint32_t code)
 {
     bool is_of_any =
         code == ERROR_CLUSTER_NETWORK_NOT_FOUND || code == ERROR_CLUSTER_INVALID_NETWORK;
@@ -251,25 +252,25 @@ static bool is_misjudged(const struct part *part, uint32_t code)
     return false;
 }
 
-static bool rehearse_part(struct remote *r, struct planned *p, struct part *part)
+static bool simulate_part(struct remote *r, struct planned *p, struct part *part)
 {
     const struct value *answer;
     struct arena a = {0}; /* An answer may have megabytes. */
-    bool ok = run(r, part, part->count, NULL, &a, &answer);
+    bool ok = dry_run(r, part, part->count, NULL, &a, &answer);
 
     if (ok) {
         uint32_t first_warning = p->warnings.len;
 
-        ok = take_replies(r, p, part, answer);
-        take_effects(r, p, answer);
-        transitions_take(r->arena, p, answer);
-        warnings_of_starts(r->arena, p, answer, first_warning);
-        warnings_note_stops(r->arena, p, answer);
-    } else if (is_misjudged(part, part->refused)) {
+        ok = check_replies(r, p, part, answer);
+        add_group_effects(r, p, answer);
+        transitions_add(r->arena, p, answer);
+        warn_of_failing_starts(r->arena, p, answer, first_warning);
+        record_stopped_resources(r->arena, p, answer);
+    } else if (is_false_network_refusal(part, part->refused)) {
         p->is_rehearsed = false;
         ok = true;
     } else if (part->refused != 0) {
-        ok = report_culprit(r, p, part, &a);
+        ok = report_refused_step(r, p, part, &a);
     }
     arena_release(&a);
     return ok;
@@ -277,7 +278,7 @@ static bool rehearse_part(struct remote *r, struct planned *p, struct part *part
 
 /* ------------------------------------------------------------------- parts */
 
-static int by_family(const void *a, const void *b)
+static int compare_by_family(const void *a, const void *b)
 {
     const char *left = (*(const struct step *const *)a)->family;
     const char *right = (*(const struct step *const *)b)->family;
@@ -288,7 +289,7 @@ static int by_family(const void *a, const void *b)
 static size_t step_bytes(const struct step *step)
 {
     struct arena a = {0};
-    struct value item = item_of(&a, step);
+    struct value item = whatif_item(&a, step);
     struct message m;
 
     sink_value(message_begin(&m), &item);
@@ -308,7 +309,7 @@ static unsigned *number_parts(struct arena *a, const struct plan *plan, unsigned
 
     for (unsigned i = 0; i < plan->step_count; i++)
         order[i] = &plan->steps[i];
-    qsort(order, plan->step_count, sizeof(struct step *), by_family);
+    qsort(order, plan->step_count, sizeof(struct step *), compare_by_family);
     for (unsigned i = 0; i < plan->step_count; i++) {
         if (i > 0 && (steps >= PART_STEPS || bytes >= PART_BYTES) &&
             order[i]->family != order[i - 1]->family) {
@@ -328,7 +329,7 @@ static unsigned *number_parts(struct arena *a, const struct plan *plan, unsigned
 static bool fill_part(struct part *part, const struct plan *plan, const unsigned numbers[],
                       unsigned number)
 {
-    unsigned turn = 0, waits = 0;
+    unsigned batch = 0, waits = 0;
 
     part->count = 0;
     for (unsigned i = 0; i < plan->step_count; i++) {
@@ -336,11 +337,11 @@ static bool fill_part(struct part *part, const struct plan *plan, const unsigned
 
         if (step->group != NULL && numbers[i] != number)
             continue;
-        if (part->count + 2 > ITEMS_MAX || (step->turn != turn && waits++ == WAITS_MAX))
+        if (part->count + 2 > ITEMS_MAX || (step->batch != batch && waits++ == WAITS_MAX))
             return false;
-        if (step->turn != turn)
+        if (step->batch != batch)
             part->items[part->count++] = NULL;
-        turn = step->turn;
+        batch = step->batch;
         part->items[part->count++] = step;
     }
     return true;
@@ -355,21 +356,21 @@ static bool check_values(struct remote *r, const struct planned *p)
             t != NULL ? type_values_fault(t, value_get(&s->params, "properties"), r->arena) : NULL;
 
         if (fault != NULL) {
-            r->refuse(r, step_about(r, p, s), ERROR_INVALID_PARAMETER, fault, NULL);
+            r->refuse(r, step_location(r, p, s), ERROR_INVALID_PARAMETER, fault, NULL);
             return false;
         }
     }
     return true;
 }
 
-bool planned_rehearse(struct remote *r, struct planned *p, const struct cluster_answers *answers)
+bool planned_dry_run(struct remote *r, struct planned *p, const struct cluster_answers *answers)
 {
     struct value had = TREE_MAP;
     bool ok = true;
     struct part part;
     unsigned count;
 
-    p->effects = p->deferred = p->foreseen = p->stopped = TREE_MAP;
+    p->effects = p->deferred = p->predicted_warnings = p->stopped = TREE_MAP;
     p->warnings = p->plan.warnings;
     p->transitions = TREE_ARRAY;
     p->is_rehearsed = true;
@@ -382,13 +383,13 @@ bool planned_rehearse(struct remote *r, struct planned *p, const struct cluster_
     const unsigned *numbers = number_parts(r->arena, &p->plan, &count);
     for (unsigned i = 0; ok && i < count; i++) {
         p->is_rehearsed &= fill_part(&part, &p->plan, numbers, i);
-        ok = rehearse_part(r, p, &part);
-        take_deletions(r, p, &part, &had);
+        ok = simulate_part(r, p, &part);
+        add_deletion_effects(r, p, &part, &had);
     }
-    warnings_of_rivals(r->arena, p, numbers);
+    warn_of_claim_conflicts(r->arena, p, numbers);
     tree_sort(&p->deferred);
-    tree_sort(&p->foreseen);
-    warnings_of_stops(r->arena, p);
+    tree_sort(&p->predicted_warnings);
+    warn_of_implied_stops(r->arena, p);
     transitions_finish(r->arena, p);
-    return ok && (p->is_rehearsed || check_values(r, p)) && warnings_of_agents(r, p);
+    return ok && (p->is_rehearsed || check_values(r, p)) && warn_of_missing_agents(r, p);
 }

@@ -66,10 +66,10 @@ struct planned {
     struct value stopped; /* A sorted map from the resources that the steps stop to their groups. */
     struct value unstarted; /* A sorted map of the resources with SHORTFALL_NOT_STARTED. */
     struct value warnings;  /* An array of texts; planned_apply() may add more. */
-    struct value foreseen;  /* Private to warnings.c. */
+    struct value predicted_warnings; /* Private to warnings.c. */
     struct value disk_guards; /* An array of DiskGuard, for the disks that the steps create. */
     struct value predicted;   /* Private to disk_guards.c. */
-    bool is_rehearsed;     /* false: the dry run could not cover all steps. */
+    bool is_rehearsed;        /* false: the dry run could not cover all steps. */
     unsigned steps_done;
     uint64_t *indexes;                /* Of the commands of the steps that are done. */
     struct expectation *expectations; /* Private to condition.c. */
@@ -99,7 +99,7 @@ struct value planned_operations(struct arena *a, const struct planned *p);
  * `index`, so that this change refuses no step. */
 void planned_note_change(struct planned *p, const struct step *about, uint64_t index);
 /* Return whether `step` starts or stops something, or sets its desired state. */
-bool step_is_about_state(const struct step *step);
+bool step_sets_desired_state(const struct step *step);
 /* Wait until the plan's operations have finished. Fails unless all resources are then online or
  * offline as the definition says, whether or not a step was about them. The failure names each
  * group that is not. */

@@ -7,7 +7,7 @@
 
 /* Get a text that is equal for resources that are alike: their type, and the properties that say
  * what they run. Those are the required ones, or all if `exact` or if none is required. */
-static const char *likeness(struct arena *a, const struct entry *r, bool exact)
+static const char *resource_signature(struct arena *a, const struct entry *r, bool exact)
 {
     struct bytes text = BYTES_INIT;
     const char *copy;
@@ -27,13 +27,13 @@ static const char *likeness(struct arena *a, const struct entry *r, bool exact)
     }
     copy = arena_strndup(a, (const char *)text.data, text.len);
     bytes_release(&text);
-    return has_any || exact ? copy : likeness(a, r, true);
+    return has_any || exact ? copy : resource_signature(a, r, true);
 }
 
 /* Get a sorted map from likeness to position, of the resources of `group` that `other` lacks and
  * that are not `paired`. */
-static struct value candidates(struct arena *a, const struct entry *group,
-                               const struct entry *other, const bool paired[], bool exact)
+static struct value rename_candidates(struct arena *a, const struct entry *group,
+                                      const struct entry *other, const bool paired[], bool exact)
 {
     struct value map = TREE_MAP;
 
@@ -41,7 +41,7 @@ static struct value candidates(struct arena *a, const struct entry *group,
         const struct entry *r = &group->resources.items[i];
 
         if (!paired[i] && entries_find(&other->resources, r->name) == NULL)
-            tree_put(a, &map, likeness(a, r, exact), tree_number(i));
+            tree_put(a, &map, resource_signature(a, r, exact), tree_number(i));
     }
     tree_sort(&map);
     return map;
@@ -53,7 +53,7 @@ static const char *rename_command(struct arena *a, const char *noun, const char 
     return arena_printf(a, "holdfast %s rename %s", noun, shell_operands(from, to).text);
 }
 
-static void warn(struct planner *p, const struct entry *from, const struct entry *to)
+static void warn_of_rename(struct planner *p, const struct entry *from, const struct entry *to)
 {
     struct arena *a = p->arena;
     const char *text = arena_printf(a,
@@ -74,8 +74,8 @@ void renames_warn(struct planner *p, const struct entry *want, const struct entr
     bool *is_target = arena_alloc(&a, want->resources.count + 1);
 
     for (int pass = 0; pass < 2; pass++) {
-        struct value gone = candidates(&a, have, want, is_source, pass == 0);
-        struct value added = candidates(&a, want, have, is_target, pass == 0);
+        struct value gone = rename_candidates(&a, have, want, is_source, pass == 0);
+        struct value added = rename_candidates(&a, want, have, is_target, pass == 0);
 
         for (uint32_t i = 0, k = 0; i < gone.len && k < added.len;) {
             int order = name_compare(gone.pairs[i].key.str, added.pairs[k].key.str);
@@ -83,7 +83,7 @@ void renames_warn(struct planner *p, const struct entry *want, const struct entr
 
             if (order == 0) {
                 is_source[from] = is_target[to] = true;
-                warn(p, &have->resources.items[from], &want->resources.items[to]);
+                warn_of_rename(p, &have->resources.items[from], &want->resources.items[to]);
             }
             i += order <= 0;
             k += order >= 0;
@@ -94,7 +94,7 @@ void renames_warn(struct planner *p, const struct entry *want, const struct entr
 
 /* Return whether the new group `want` takes the place of `group`: the tree does not keep that, and
  * gives `want` at least half of its resources. */
-static bool replaces(const struct planner *p, const struct entry *want, const char *group)
+static bool replaces_group(const struct planner *p, const struct entry *want, const char *group)
 {
     const struct entry *kept = entries_find(p->groups, group);
     unsigned count = 0, taken = 0;
@@ -107,7 +107,7 @@ static bool replaces(const struct planner *p, const struct entry *want, const ch
         count++;
         taken += entries_find(&want->resources, r->key.str) != NULL;
     }
-    return (kept == NULL || kept->state == WANTED_ABSENT) && 2 * taken >= count;
+    return (kept == NULL || kept->state == DESIRED_ABSENT) && 2 * taken >= count;
 }
 
 const char *renames_remedy(const struct planner *p, const struct entry *want, const char *resource,
@@ -119,7 +119,7 @@ const char *renames_remedy(const struct planner *p, const struct entry *want, co
 
     if (entries_find(&p->present.of[ENTRY_GROUP], want->name) != NULL)
         return arena_printf(a, "give the resource another name, or first run `%s`", move);
-    if (replaces(p, want, group))
+    if (replaces_group(p, want, group))
         return arena_printf(a,
                             "if you have renamed the group in the file, first run `%s`; otherwise "
                             "give the resource another name",

@@ -7,7 +7,7 @@
 #include "clients/definition/calls.h"
 
 /* A node defers each change of a type's property, even a change back to the value in use. */
-static void forget_reverted(struct arena *a, struct planned *p)
+static void drop_reverted_from_deferred(struct arena *a, struct planned *p)
 {
     struct value reverted = TREE_MAP, deferred = TREE_MAP;
 
@@ -21,9 +21,9 @@ static void forget_reverted(struct arena *a, struct planned *p)
     p->deferred = deferred;
 }
 
-void shortfalls_settle(struct arena *a, struct planned *p)
+void shortfalls_update(struct arena *a, struct planned *p)
 {
-    forget_reverted(a, p);
+    drop_reverted_from_deferred(a, p);
     p->unstarted = TREE_MAP;
     for (unsigned i = 0; i < p->plan.goal_count; i++) {
         struct goal *goal = &p->plan.goals[i];
@@ -58,17 +58,17 @@ static const char *remedy_command(struct arena *a, const struct goal *goal)
                         shell_operand(goal->name).text);
 }
 
-static const char *remedy_sequel(const struct goal *goal)
+static const char *remedy_suffix(const struct goal *goal)
 {
     return goal->needs_new_apply ? "; then apply the definition again" : "";
 }
 
 const char *shortfall_remedy(struct arena *a, const struct goal *goal)
 {
-    return arena_printf(a, "%s%s", remedy_command(a, goal), remedy_sequel(goal));
+    return arena_printf(a, "%s%s", remedy_command(a, goal), remedy_suffix(goal));
 }
 
-static const char *sentence(struct arena *a, const struct goal *goal)
+static const char *shortfall_text(struct arena *a, const struct goal *goal)
 {
     const char *what =
         goal->shortfall == SHORTFALL_NOT_RESTARTED
@@ -78,7 +78,7 @@ static const char *sentence(struct arena *a, const struct goal *goal)
 
     return arena_printf(a, "resource %s/%s %s%s: `%s`%s", goal->group, goal->name, what,
                         goal->is_held ? " while the cluster is stopped" : "",
-                        remedy_command(a, goal), remedy_sequel(goal));
+                        remedy_command(a, goal), remedy_suffix(goal));
 }
 
 struct value planned_unmet(struct arena *a, const struct planned *p)
@@ -97,7 +97,7 @@ struct value planned_unmet(struct arena *a, const struct planned *p)
         tree_put(a, &item, "name", tree_text(goal->name));
         tree_put(a, &item, "group", tree_text(goal->group));
         tree_put(a, &item, "state", tree_text(goal->state));
-        tree_put(a, &item, "text", tree_text(sentence(a, goal)));
+        tree_put(a, &item, "text", tree_text(shortfall_text(a, goal)));
         tree_append(a, &unmet, item);
     }
     return unmet;

@@ -15,7 +15,8 @@ static bool plan_properties(struct planner *p, const char *method, const struct 
     if (!planner_properties(p, want, have, settings, &properties))
         return false;
     if (properties.len > 0 || have == NULL)
-        tree_put(p->arena, planner_step(p, PHASE_SETTINGS, method, want), "properties", properties);
+        tree_put(p->arena, planner_add_step(p, PHASE_SETTINGS, method, want), "properties",
+                 properties);
     return true;
 }
 
@@ -25,7 +26,7 @@ static bool plan_cluster(struct planner *p, const struct entry *want)
     const struct entry *have = entries_find(&p->present.of[ENTRY_CLUSTER], want->name);
     bool ok = plan_properties(p, "cluster.set", want, have, &settings);
 
-    planner_difference(p, DIFFERENCE_CHANGED, want, settings, false);
+    planner_add_difference(p, DIFFERENCE_CHANGED, want, settings, false);
     return ok;
 }
 
@@ -34,23 +35,23 @@ static bool plan_fence(struct planner *p, const struct entry *want)
     const struct entry *have = entries_find(&p->present.of[ENTRY_FENCE], want->name);
     struct value settings = TREE_ARRAY;
 
-    if (want->state != WANTED_ABSENT) {
+    if (want->state != DESIRED_ABSENT) {
         bool ok = plan_properties(p, "fence.create", want, have, &settings);
 
-        planner_difference(p, have != NULL ? DIFFERENCE_CHANGED : DIFFERENCE_NEW, want, settings,
-                           false);
+        planner_add_difference(p, have != NULL ? DIFFERENCE_CHANGED : DIFFERENCE_NEW, want,
+                               settings, false);
         return ok;
     }
     if (have != NULL)
-        planner_difference(p, p->deletes ? DIFFERENCE_DELETED : DIFFERENCE_KEPT, want, settings,
-                           false);
+        planner_add_difference(p, p->deletes ? DIFFERENCE_DELETED : DIFFERENCE_KEPT, want, settings,
+                               false);
     if (have != NULL && p->deletes)
-        planner_step(p, PHASE_DELETE, "fence.delete", want);
+        planner_add_step(p, PHASE_DELETE, "fence.delete", want);
     return true;
 }
 
-static void plan_levels(struct planner *p, const struct entry *want, const struct entry *have,
-                        struct value *settings)
+static void plan_fence_levels(struct planner *p, const struct entry *want, const struct entry *have,
+                              struct value *settings)
 {
     for (int level = 1; level <= FENCE_LEVELS_MAX; level++) {
         const char key[] = {(char)('0' + level), '\0'};
@@ -59,7 +60,7 @@ static void plan_levels(struct planner *p, const struct entry *want, const struc
         if (!planner_compare(p, settings, arena_printf(p->arena, "fence.%s", key),
                              tree_find(&have->levels, key), to))
             continue;
-        struct value *params = planner_step(p, PHASE_SETTINGS, "fence.level", want);
+        struct value *params = planner_add_step(p, PHASE_SETTINGS, "fence.level", want);
         tree_put(p->arena, params, "level", tree_number(level));
         tree_put(p->arena, params, "devices", to.type != VALUE_NIL ? to : TREE_ARRAY);
     }
@@ -75,9 +76,9 @@ static bool plan_node(struct planner *p, const struct entry *want)
                definition_refuse(p->fault, want->name,
                                  arena_printf(p->arena, "the cluster has no node %s", want->name),
                                  "let the node join first, or take it out of the definition");
-    plan_levels(p, want, have, &settings);
+    plan_fence_levels(p, want, have, &settings);
     bool ok = plan_properties(p, "node.set", want, have, &settings);
-    planner_difference(p, DIFFERENCE_CHANGED, want, settings, false);
+    planner_add_difference(p, DIFFERENCE_CHANGED, want, settings, false);
     return ok;
 }
 
@@ -92,18 +93,18 @@ static const struct entry *network_find(const struct entries *present, const str
 }
 
 /* Return whether the tree gives the name of `have` to another network. */
-static bool gives_way(const struct planner *p, const struct entry *have)
+static bool network_loses_name(const struct planner *p, const struct entry *have)
 {
     const struct entry *heir = entries_find(p->networks, have->name);
 
     return heir != NULL && heir->subnet != NULL && !name_equal(heir->subnet, have->subnet);
 }
 
-static void plan_rename(struct planner *p, const char *from, const char *to)
+static void plan_network_rename(struct planner *p, const char *from, const char *to)
 {
     const struct entry network = {.kind = ENTRY_NETWORK, .name = from};
 
-    tree_put(p->arena, planner_step(p, PHASE_SETTINGS, "network.rename", &network), "new_name",
+    tree_put(p->arena, planner_add_step(p, PHASE_SETTINGS, "network.rename", &network), "new_name",
              tree_text(to));
 }
 
@@ -115,8 +116,8 @@ static void free_network_names(struct planner *p)
         const struct entry *have =
             network_find(&p->present.of[ENTRY_NETWORK], &p->networks->items[i]);
 
-        if (have != NULL && gives_way(p, have))
-            plan_rename(p, have->name, have->subnet);
+        if (have != NULL && network_loses_name(p, have))
+            plan_network_rename(p, have->name, have->subnet);
     }
 }
 
@@ -132,11 +133,11 @@ static bool plan_network(struct planner *p, const struct entry *want)
                                  "give the network a subnet from `holdfast network list`, or "
                                  "remove it from the definition");
     if (!name_equal(have->name, want->name)) {
-        planner_note(p, &settings, "name", tree_text(have->name), tree_text(want->name));
-        plan_rename(p, gives_way(p, have) ? have->subnet : have->name, want->name);
+        planner_add_change(p, &settings, "name", tree_text(have->name), tree_text(want->name));
+        plan_network_rename(p, network_loses_name(p, have) ? have->subnet : have->name, want->name);
     }
     bool ok = plan_properties(p, "network.set", want, have, &settings);
-    planner_difference(p, DIFFERENCE_CHANGED, want, settings, false);
+    planner_add_difference(p, DIFFERENCE_CHANGED, want, settings, false);
     return ok;
 }
 
@@ -189,19 +190,19 @@ bool definition_plan(struct arena *a, const struct value *tree,
                         .plan.warnings = TREE_ARRAY,
                         .present = definition_from_cluster(a, answers),
                         .groups_of_resources = groups_of_resources(a, &answers->resources)};
-    struct definition wanted;
+    struct definition desired;
 
-    if (!definition_from_tree(a, tree, answers, &p.present, &wanted, fault))
+    if (!definition_from_tree(a, tree, answers, &p.present, &desired, fault))
         return false;
-    p.networks = &wanted.of[ENTRY_NETWORK];
-    p.groups = &wanted.of[ENTRY_GROUP];
+    p.networks = &desired.of[ENTRY_NETWORK];
+    p.groups = &desired.of[ENTRY_GROUP];
     if (cluster_mode(&answers->cluster, "cluster-stopped") != NULL)
         for (unsigned i = 0; i < p.groups->count; i++)
-            planner_hold_starts(&p, &p.groups->items[i]);
+            planner_defer_starts(&p, &p.groups->items[i]);
     free_network_names(&p);
     for (size_t i = 0; i < COUNT(parts); i++)
-        for (unsigned k = 0; k < wanted.of[parts[i].kind].count; k++)
-            if (!parts[i].plan(&p, &wanted.of[parts[i].kind].items[k]))
+        for (unsigned k = 0; k < desired.of[parts[i].kind].count; k++)
+            if (!parts[i].plan(&p, &desired.of[parts[i].kind].items[k]))
                 return false;
     struct entry **groups = planner_order_groups(&p);
     for (unsigned i = 0; i < p.groups->count; i++)

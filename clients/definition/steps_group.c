@@ -21,17 +21,17 @@ static const struct entry *present_resource(const struct group_plan *g, const st
 
 static bool must_stop(const struct entry *want, const struct entry *have)
 {
-    if (have == NULL || have->state != WANTED_ONLINE)
+    if (have == NULL || have->state != DESIRED_ONLINE)
         return false;
-    return want->state == WANTED_OFFLINE ||
-           (want->state == WANTED_ONLINE && want->is_blocked && !have->is_blocked);
+    return want->state == DESIRED_OFFLINE ||
+           (want->state == DESIRED_ONLINE && want->is_blocked && !have->is_blocked);
 }
 
 /* The start of a blocked resource would start a provider that should be offline. */
 static bool must_start(const struct entry *want, const struct entry *have)
 {
-    return want->state == WANTED_ONLINE && !want->is_blocked &&
-           (have == NULL || have->state == WANTED_OFFLINE || (have->is_blocked && !have->runs));
+    return want->state == DESIRED_ONLINE && !want->is_blocked &&
+           (have == NULL || have->state == DESIRED_OFFLINE || (have->is_blocked && !have->runs));
 }
 
 /* --------------------------------------------------------------- settings */
@@ -55,7 +55,7 @@ static bool check_resource(const struct group_plan *g, const struct entry *want,
     return true;
 }
 
-static void plan_possible(const struct group_plan *g, const struct entry *want)
+static void plan_possible_owners(const struct group_plan *g, const struct entry *want)
 {
     struct planner *p = g->p;
     struct value nodes = want->owners.type != VALUE_NIL ? want->owners : TREE_ARRAY;
@@ -65,10 +65,11 @@ static void plan_possible(const struct group_plan *g, const struct entry *want)
 
     if (nowhere)
         tree_append(p->arena, &nodes, tree_text(p->present.of[ENTRY_NODE].items[0].name));
-    tree_put(p->arena, planner_step(p, PHASE_SETTINGS, "resource.set", want), "possible", nodes);
+    tree_put(p->arena, planner_add_step(p, PHASE_SETTINGS, "resource.set", want), "possible",
+             nodes);
     if (nowhere)
-        tree_put(p->arena, planner_step(p, PHASE_SETTINGS, "resource.remove_owner", want), "node",
-                 nodes.items[0]);
+        tree_put(p->arena, planner_add_step(p, PHASE_SETTINGS, "resource.remove_owner", want),
+                 "node", nodes.items[0]);
 }
 
 /* A new provider in an `or` must be declared before its start, since the node may not suit it. */
@@ -97,19 +98,19 @@ static struct value text_or_nil(const char *text)
 static bool keep_from_starting(const struct group_plan *g, const struct entry *want,
                                const struct entry *have)
 {
-    if (have == NULL || have->runs || have->state != WANTED_ONLINE || !have->is_blocked)
+    if (have == NULL || have->runs || have->state != DESIRED_ONLINE || !have->is_blocked)
         return true;
     if (!must_start(want, have) && !must_stop(want, have))
         return false;
-    tree_put(g->p->arena, planner_step(g->p, PHASE_SETTINGS, "resource.set", want), "persistent",
-             tree_bool(false));
+    tree_put(g->p->arena, planner_add_step(g->p, PHASE_SETTINGS, "resource.set", want),
+             "persistent", tree_bool(false));
     return true;
 }
 
 /* Providers are planned first, and after a late dependency those of all running resources are late.
  * So no cycle arises while dependencies are reversed. */
-static void plan_needs(struct group_plan *g, const struct entry *want, const struct entry *have,
-                       struct value *settings)
+static void plan_dependencies(struct group_plan *g, const struct entry *want,
+                              const struct entry *have, struct value *settings)
 {
     const char *before = have != NULL ? have->needs : "";
     enum phase phase = PHASE_SETTINGS;
@@ -120,10 +121,10 @@ static void plan_needs(struct group_plan *g, const struct entry *want, const str
         phase = must_stop(want, have) ? PHASE_LATE_DELETE : PHASE_LATE_NEEDS;
         g->has_late_needs = true;
     }
-    planner_note(g->p, settings, "needs", text_or_nil(before), text_or_nil(want->needs));
+    planner_add_change(g->p, settings, "needs", text_or_nil(before), text_or_nil(want->needs));
     struct value *params = keep_from_starting(g, want, have)
-                               ? planner_step(g->p, phase, "resource.dependencies", want)
-                               : planner_operation(g->p, phase, "resource.dependencies", want);
+                               ? planner_add_step(g->p, phase, "resource.dependencies", want)
+                               : planner_add_operation(g->p, phase, "resource.dependencies", want);
     tree_put(g->p->arena, params, "expression", tree_text(want->needs));
 }
 
@@ -131,23 +132,23 @@ static void plan_needs(struct group_plan *g, const struct entry *want, const str
 
 /* A resource that is new, or was never started, has its group's desired state. The start of another
  * one may move the group, and a group that arrives starts all that should be online. */
-static bool must_hold_back(const struct group_plan *g, const struct entry *want,
-                           const struct entry *have)
+static bool must_stay_offline(const struct group_plan *g, const struct entry *want,
+                              const struct entry *have)
 {
-    return want->state == WANTED_OFFLINE && g->have->state == WANTED_ONLINE &&
+    return want->state == DESIRED_OFFLINE && g->have->state == DESIRED_ONLINE &&
            (have == NULL || (have->is_unstarted && g->has_starts));
 }
 
 /* Get the desired state of a resource after the operations of plan_states(). */
-static enum wanted state_after_operations(const struct group_plan *g, const struct entry *want,
-                                          const struct entry *have)
+static enum desired_state state_after_operations(const struct group_plan *g,
+                                                 const struct entry *want, const struct entry *have)
 {
     if (g->changes_state)
         return g->want->state;
-    if (must_stop(want, have) || must_hold_back(g, want, have))
-        return WANTED_OFFLINE;
+    if (must_stop(want, have) || must_stay_offline(g, want, have))
+        return DESIRED_OFFLINE;
     if (must_start(want, have))
-        return WANTED_ONLINE;
+        return DESIRED_ONLINE;
     return have != NULL ? have->state : g->have->state;
 }
 
@@ -156,53 +157,53 @@ static enum wanted state_after_operations(const struct group_plan *g, const stru
 static void plan_states(const struct group_plan *g)
 {
     struct planner *p = g->p;
-    bool online = g->want->state == WANTED_ONLINE;
+    bool online = g->want->state == DESIRED_ONLINE;
     unsigned count = g->want->resources.count;
     enum phase stops = g->has_late_needs ? PHASE_LATE_STOP : PHASE_STOP;
     enum phase last = g->has_late_needs ? PHASE_LATE_STOP : PHASE_START;
 
     if (g->as_a_whole) {
-        planner_operation(p, online ? PHASE_START : PHASE_STOP,
-                          online ? "group.online" : "group.offline", g->want);
+        planner_add_operation(p, online ? PHASE_START : PHASE_STOP,
+                              online ? "group.online" : "group.offline", g->want);
         return;
     }
     for (unsigned i = 0; i < count; i++) {
         const struct entry *early = g->want->in_order[i], *late = g->want->in_order[count - 1 - i];
 
         if (must_stop(late, present_resource(g, late)))
-            planner_operation(p, stops, "resource.offline", late);
+            planner_add_operation(p, stops, "resource.offline", late);
         if (must_start(early, present_resource(g, early)))
-            tree_put(p->arena, planner_operation(p, PHASE_START, "resource.online", early), "flags",
-                     tree_number(FLAG_BEST_NODE));
+            tree_put(p->arena, planner_add_operation(p, PHASE_START, "resource.online", early),
+                     "flags", tree_number(FLAG_BEST_NODE));
     }
     if (g->changes_state)
-        tree_put(p->arena, planner_step(p, last, "group.set", g->want), "persistent",
+        tree_put(p->arena, planner_add_step(p, last, "group.set", g->want), "persistent",
                  tree_bool(online));
     for (unsigned i = 0; i < count; i++) {
         const struct entry *r = g->want->in_order[i];
 
-        if (r->state != WANTED_AS_IS &&
+        if (r->state != DESIRED_AS_IS &&
             r->state != state_after_operations(g, r, present_resource(g, r)))
-            tree_put(p->arena, planner_step(p, last, "resource.set", r), "persistent",
-                     tree_bool(r->state == WANTED_ONLINE));
+            tree_put(p->arena, planner_add_step(p, last, "resource.set", r), "persistent",
+                     tree_bool(r->state == DESIRED_ONLINE));
     }
 }
 
 /* Note the state of a resource, unless the difference of its group says it. */
-static void note_state(const struct group_plan *g, const struct entry *want,
-                       const struct entry *have, struct value *settings)
+static void add_state_difference(const struct group_plan *g, const struct entry *want,
+                                 const struct entry *have, struct value *settings)
 {
-    struct value to = tree_text(wanted_words[want->state]);
+    struct value to = tree_text(desired_names[want->state]);
 
-    if (want->state == WANTED_AS_IS ||
+    if (want->state == DESIRED_AS_IS ||
         (want->state == g->want->state && (g->changes_state || have == NULL)))
         return;
     if (have == NULL)
-        planner_note(g->p, settings, "state", TREE_NIL, to);
+        planner_add_change(g->p, settings, "state", TREE_NIL, to);
     else
         planner_compare(
             g->p, settings, "state",
-            tree_text(wanted_words[must_start(want, have) ? WANTED_OFFLINE : have->state]), to);
+            tree_text(desired_names[must_start(want, have) ? DESIRED_OFFLINE : have->state]), to);
 }
 
 /* Return whether `want` sets the properties back to those that the resource runs with. */
@@ -240,16 +241,16 @@ static enum shortfall shortfall_of(const struct group_plan *g, const struct goal
 static void plan_goals(const struct group_plan *g)
 {
     struct plan *plan = &g->p->plan;
-    bool whole = g->want->state == WANTED_ONLINE;
+    bool whole = g->want->state == DESIRED_ONLINE;
 
     for (unsigned i = 0; i < g->want->resources.count; i++)
-        whole &= g->want->resources.items[i].state == WANTED_ONLINE;
+        whole &= g->want->resources.items[i].state == DESIRED_ONLINE;
     for (unsigned i = 0; i < g->want->resources.count; i++) {
         const struct entry *want = g->want->in_order[i], *have = present_resource(g, want);
         struct goal goal = {.name = want->name,
                             .group = g->want->name,
-                            .is_online = want->state == WANTED_ONLINE && !want->is_blocked,
-                            .is_offline = want->state == WANTED_OFFLINE,
+                            .is_online = want->state == DESIRED_ONLINE && !want->is_blocked,
+                            .is_offline = want->state == DESIRED_OFFLINE,
                             .is_of_whole_group = whole,
                             .is_reverted = is_reverted(want, have),
                             .state = have != NULL ? have->present_state : NULL};
@@ -277,30 +278,30 @@ static bool plan_resource(struct group_plan *g, const struct entry *want)
     struct planner *p = g->p;
 
     if (have == NULL)
-        planner_note(p, &settings, "type", TREE_NIL, tree_text(entry_type_word(want)));
-    note_state(g, want, have, &settings);
+        planner_add_change(p, &settings, "type", TREE_NIL, tree_text(entry_type_alias(want)));
+    add_state_difference(g, want, have, &settings);
     if (!check_resource(g, want, have) ||
         !planner_properties(p, want, have, &settings, &properties))
         return false;
     if (have == NULL) {
-        struct value *params = planner_step(p, PHASE_SETTINGS, "resource.create", want);
+        struct value *params = planner_add_step(p, PHASE_SETTINGS, "resource.create", want);
 
         tree_put(p->arena, params, "group", tree_text(g->want->name));
         tree_put(p->arena, params, "type", tree_text(want->type_name));
         tree_put(p->arena, params, "properties", properties);
     } else if (properties.len > 0) {
-        tree_put(p->arena, planner_step(p, PHASE_SETTINGS, "resource.set", want), "properties",
+        tree_put(p->arena, planner_add_step(p, PHASE_SETTINGS, "resource.set", want), "properties",
                  properties);
     }
-    if (must_hold_back(g, want, have))
-        tree_put(p->arena, planner_step(p, PHASE_SETTINGS, "resource.set", want), "persistent",
+    if (must_stay_offline(g, want, have))
+        tree_put(p->arena, planner_add_step(p, PHASE_SETTINGS, "resource.set", want), "persistent",
                  tree_bool(false));
     if (planner_compare(p, &settings, "possible", have != NULL ? have->owners : TREE_NIL,
                         want->owners))
-        plan_possible(g, want);
-    plan_needs(g, want, have, &settings);
-    planner_difference(p, have != NULL ? DIFFERENCE_CHANGED : DIFFERENCE_NEW, want, settings,
-                       have != NULL && have->runs);
+        plan_possible_owners(g, want);
+    plan_dependencies(g, want, have, &settings);
+    planner_add_difference(p, have != NULL ? DIFFERENCE_CHANGED : DIFFERENCE_NEW, want, settings,
+                           have != NULL && have->runs);
     return true;
 }
 
@@ -315,30 +316,30 @@ static void plan_deletions(const struct group_plan *g)
 
         if (entries_find(&g->want->resources, r->name) != NULL)
             continue;
-        planner_difference(p, p->deletes ? DIFFERENCE_DELETED : DIFFERENCE_KEPT, r, TREE_ARRAY,
-                           r->runs);
+        planner_add_difference(p, p->deletes ? DIFFERENCE_DELETED : DIFFERENCE_KEPT, r, TREE_ARRAY,
+                               r->runs);
         if (!p->deletes)
             continue;
         /* With late dependencies, it may have been started with its group. */
-        if (g->want->state != WANTED_ABSENT && (r->runs || g->has_late_needs))
-            planner_operation(p, phase, "resource.offline", r);
-        planner_step(p, phase, "resource.delete", r);
+        if (g->want->state != DESIRED_ABSENT && (r->runs || g->has_late_needs))
+            planner_add_operation(p, phase, "resource.offline", r);
+        planner_add_step(p, phase, "resource.delete", r);
     }
 }
 
 /* ----------------------------------------------------------------- groups */
 
-static void plan_absent(const struct group_plan *g)
+static void plan_group_deletion(const struct group_plan *g)
 {
     struct planner *p = g->p;
 
-    planner_difference(p, p->deletes ? DIFFERENCE_DELETED : DIFFERENCE_KEPT, g->want, TREE_ARRAY,
-                       false);
+    planner_add_difference(p, p->deletes ? DIFFERENCE_DELETED : DIFFERENCE_KEPT, g->want,
+                           TREE_ARRAY, false);
     if (p->deletes)
-        planner_operation(p, PHASE_STOP, "group.offline", g->want);
+        planner_add_operation(p, PHASE_STOP, "group.offline", g->want);
     plan_deletions(g);
     if (p->deletes)
-        planner_step(p, PHASE_DELETE, "group.delete", g->want);
+        planner_add_step(p, PHASE_DELETE, "group.delete", g->want);
 }
 
 static bool plan_settings(const struct group_plan *g, const struct entry *have)
@@ -348,19 +349,19 @@ static bool plan_settings(const struct group_plan *g, const struct entry *have)
     struct planner *p = g->p;
 
     if (g->changes_state)
-        planner_note(p, &settings, "state",
-                     have != NULL ? tree_text(wanted_words[have->state]) : TREE_NIL,
-                     tree_text(wanted_words[want->state]));
+        planner_add_change(p, &settings, "state",
+                           have != NULL ? tree_text(desired_names[have->state]) : TREE_NIL,
+                           tree_text(desired_names[want->state]));
     bool prefers_others = planner_compare(p, &settings, "preferred", g->have->owners, want->owners);
-    planner_note_links(p, want, g->have, &settings);
+    planner_compare_links(p, want, g->have, &settings);
     if (!planner_properties(p, want, have, &settings, &properties))
         return false;
-    planner_difference(p, have != NULL ? DIFFERENCE_CHANGED : DIFFERENCE_NEW, want, settings,
-                       false);
+    planner_add_difference(p, have != NULL ? DIFFERENCE_CHANGED : DIFFERENCE_NEW, want, settings,
+                           false);
     if (have != NULL && !prefers_others && properties.len == 0)
         return true;
     struct value *params =
-        planner_step(p, PHASE_SETTINGS, have != NULL ? "group.set" : "group.create", want);
+        planner_add_step(p, PHASE_SETTINGS, have != NULL ? "group.set" : "group.create", want);
     tree_put(p->arena, params, "properties", properties);
     if (prefers_others)
         tree_put(p->arena, params, "preferred",
@@ -371,21 +372,21 @@ static bool plan_settings(const struct group_plan *g, const struct entry *have)
 bool planner_group(struct planner *p, const struct entry *want)
 {
     static const struct entry new_group = {
-        .kind = ENTRY_GROUP, .state = WANTED_OFFLINE, .links.type = VALUE_MAP};
+        .kind = ENTRY_GROUP, .state = DESIRED_OFFLINE, .links.type = VALUE_MAP};
     const struct entry *have = entries_find(&p->present.of[ENTRY_GROUP], want->name);
     struct group_plan g = {.p = p, .want = want, .have = have != NULL ? have : &new_group};
 
     p->group = want->name;
     p->family = want->relative->name;
     p->depth = want->depth;
-    memset(p->turns, 0, sizeof p->turns);
-    if (want->state == WANTED_ABSENT) {
+    memset(p->batches, 0, sizeof p->batches);
+    if (want->state == DESIRED_ABSENT) {
         if (have != NULL)
-            plan_absent(&g);
+            plan_group_deletion(&g);
         return true;
     }
-    needs_want_new_providers(want, g.have);
-    g.changes_state = want->state != WANTED_AS_IS && want->state != g.have->state;
+    needs_start_new_providers(want, g.have);
+    g.changes_state = want->state != DESIRED_AS_IS && want->state != g.have->state;
     g.as_a_whole = g.changes_state;
     for (unsigned i = 0; i < want->resources.count; i++) {
         const struct entry *r = &want->resources.items[i];
@@ -401,7 +402,7 @@ bool planner_group(struct planner *p, const struct entry *want)
             return false;
     if (have != NULL)
         renames_warn(p, want, have);
-    planner_links(p, want, g.have);
+    plan_group_dependencies(p, want, g.have);
     plan_deletions(&g);
     plan_states(&g);
     plan_goals(&g);

@@ -81,7 +81,8 @@ static bool unmask(const struct comparison *c, const struct property_info *info,
 /* ------------------------------------------------------------ differences */
 
 /* Convert the value of a property into a call's parameter. */
-static struct value sent(struct arena *a, const struct property_info *info, struct value v)
+static struct value value_for_call(struct arena *a, const struct property_info *info,
+                                   struct value v)
 {
     if (v.type == VALUE_INT)
         return tree_text(arena_printf(a, "%" PRId64, v.integer));
@@ -92,16 +93,17 @@ static struct value sent(struct arena *a, const struct property_info *info, stru
     return info->kind == SETTING_MULTI_SZ ? TREE_ARRAY : tree_text("");
 }
 
-static void note(struct comparison *c, const char *name, struct value from, struct value to)
+static void add_difference(struct comparison *c, const char *name, struct value from,
+                           struct value to)
 {
     struct arena *a = c->planner->arena;
 
-    planner_note(c->planner, c->settings, name,
-                 c->have != NULL ? entry_property_shown(a, c->want, name, from) : TREE_NIL,
-                 entry_property_shown(a, c->want, name, to));
+    planner_add_change(c->planner, c->settings, name,
+                       c->have != NULL ? entry_property_display(a, c->want, name, from) : TREE_NIL,
+                       entry_property_display(a, c->want, name, to));
 }
 
-static bool compare(struct comparison *c, const char *name, struct value to)
+static bool compare_property(struct comparison *c, const char *name, struct value to)
 {
     struct value from = present_value(c, name);
     struct property_info info;
@@ -111,8 +113,8 @@ static bool compare(struct comparison *c, const char *name, struct value to)
         return false;
     if (tree_equal(&from, &to))
         return true;
-    note(c, name, from, to);
-    tree_put(c->planner->arena, &c->properties, name, sent(c->planner->arena, &info, to));
+    add_difference(c, name, from, to);
+    tree_put(c->planner->arena, &c->properties, name, value_for_call(c->planner->arena, &info, to));
     return true;
 }
 
@@ -125,8 +127,8 @@ static void compare_budget(struct comparison *c)
         have != NULL && c->properties.len > 0 && (want->has_budget || want->budget_ms > 0);
 
     if (differs)
-        note(c, BUDGET_PROPERTY, tree_number(have != NULL ? have->budget_ms : 0),
-             tree_number(want->budget_ms));
+        add_difference(c, BUDGET_PROPERTY, tree_number(have != NULL ? have->budget_ms : 0),
+                       tree_number(want->budget_ms));
     if (differs || may_follow)
         tree_put(c->planner->arena, &c->properties, BUDGET_PROPERTY, tree_number(want->budget_ms));
 }
@@ -147,14 +149,15 @@ bool planner_properties(struct planner *p, const struct entry *want, const struc
     struct comparison c = {p, want, have, settings, TREE_MAP};
 
     for (uint32_t i = 0; i < want->properties.len; i++)
-        if (!compare(&c, want->properties.pairs[i].key.str, want->properties.pairs[i].value))
+        if (!compare_property(&c, want->properties.pairs[i].key.str,
+                              want->properties.pairs[i].value))
             return false;
     for (uint32_t i = 0; have != NULL && i < have->properties.len; i++) {
         const char *name = have->properties.pairs[i].key.str;
 
         if (tree_find(&want->properties, name).type == VALUE_NIL &&
             (!stays_if_omitted(&have->properties.pairs[i]) || value_is_true(&want->defaults, name)))
-            compare(&c, name, TREE_NIL);
+            compare_property(&c, name, TREE_NIL);
     }
     compare_budget(&c);
     *ret = c.properties;

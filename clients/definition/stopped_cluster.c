@@ -4,23 +4,23 @@
 #include "clients/definition/planner.h"
 
 /* Return whether an operator has started the group during the stop. */
-static bool is_started(const struct entry *have)
+static bool was_started_during_stop(const struct entry *have)
 {
     for (unsigned i = 0; have != NULL && i < have->resources.count; i++) {
         const struct entry *r = &have->resources.items[i];
 
-        if (r->state == WANTED_ONLINE && r->runs)
+        if (r->state == DESIRED_ONLINE && r->runs)
             return true;
     }
     return false;
 }
 
 /* Return whether `cluster start` will start `r`. NULL: a new one, which follows its `group`. */
-static bool will_start(const struct entry *group, const struct entry *r)
+static bool starts_with_cluster(const struct entry *group, const struct entry *r)
 {
     if (r != NULL)
         return r->awaits_cluster_start;
-    if (group == NULL || group->state == WANTED_ONLINE)
+    if (group == NULL || group->state == DESIRED_ONLINE)
         return false;
     for (unsigned i = 0; i < group->resources.count; i++)
         if (group->resources.items[i].awaits_cluster_start)
@@ -39,29 +39,29 @@ static void warn_of_start(struct planner *p, const char *noun, const char *name)
                                        noun, name, noun, shell_operand(name).text)));
 }
 
-void planner_hold_starts(struct planner *p, struct entry *want)
+void planner_defer_starts(struct planner *p, struct entry *want)
 {
     const struct entry *have = entries_find(&p->present.of[ENTRY_GROUP], want->name);
-    bool is_desired = have != NULL && have->state == WANTED_ONLINE, would_start = false;
+    bool is_desired = have != NULL && have->state == DESIRED_ONLINE, would_start = false;
 
-    if (want->state == WANTED_ABSENT || is_started(have))
+    if (want->state == DESIRED_ABSENT || was_started_during_stop(have))
         return;
     for (unsigned i = 0; i < want->resources.count; i++) {
         struct entry *r = &want->resources.items[i];
         const struct entry *now = have != NULL ? entries_find(&have->resources, r->name) : NULL;
 
-        if (r->state == WANTED_ONLINE) {
+        if (r->state == DESIRED_ONLINE) {
             r->is_held = !r->is_blocked;
             /* A new resource would inherit Online from a group that was stopped by resources. */
-            r->state = now == NULL && is_desired ? WANTED_OFFLINE : WANTED_AS_IS;
-        } else if (r->state == WANTED_OFFLINE && will_start(have, now)) {
+            r->state = now == NULL && is_desired ? DESIRED_OFFLINE : DESIRED_AS_IS;
+        } else if (r->state == DESIRED_OFFLINE && starts_with_cluster(have, now)) {
             would_start = true;
-            if (want->state != WANTED_OFFLINE)
+            if (want->state != DESIRED_OFFLINE)
                 warn_of_start(p, "resource", r->name);
         }
     }
-    if (would_start && want->state == WANTED_OFFLINE && !is_desired)
+    if (would_start && want->state == DESIRED_OFFLINE && !is_desired)
         warn_of_start(p, "group", want->name);
-    if (want->state == WANTED_ONLINE)
-        want->state = WANTED_AS_IS;
+    if (want->state == DESIRED_ONLINE)
+        want->state = DESIRED_AS_IS;
 }

@@ -17,11 +17,11 @@ static void put_properties(struct arena *a, struct value *table, const struct en
         if (e->kind == ENTRY_GROUP && strcmp(name, "Copies") == 0)
             name = "copies";
         tree_put(a, entry_key_is_reserved(e->kind, name) ? &parameters : table, name,
-                 entry_property_shown(a, e, name, e->properties.pairs[i].value));
+                 entry_property_display(a, e, name, e->properties.pairs[i].value));
     }
     if (e->has_budget)
         tree_put(a, table, BUDGET_PROPERTY,
-                 entry_property_shown(a, e, BUDGET_PROPERTY, tree_number(e->budget_ms)));
+                 entry_property_display(a, e, BUDGET_PROPERTY, tree_number(e->budget_ms)));
     put_unless_empty(a, table, "parameters", parameters);
 }
 
@@ -30,9 +30,9 @@ static struct value resource_table(struct arena *a, const struct entry *group,
 {
     struct value table = TREE_MAP;
 
-    tree_put(a, &table, "type", tree_text(entry_type_word(r)));
+    tree_put(a, &table, "type", tree_text(entry_type_alias(r)));
     if (r->state != group->state)
-        tree_put(a, &table, "state", tree_text(wanted_words[r->state]));
+        tree_put(a, &table, "state", tree_text(desired_names[r->state]));
     put_unless_empty(a, &table, "needs", tree_text(r->needs));
     if (r->owners.type != VALUE_NIL)
         tree_put(a, &table, "possible", r->owners);
@@ -45,7 +45,7 @@ static struct value table_of(struct arena *a, const struct entry *e)
     struct value table = TREE_MAP, resources = TREE_MAP;
 
     put_unless_empty(a, &table, "subnet", tree_text(e->subnet));
-    put_unless_empty(a, &table, "state", tree_text(wanted_words[e->state]));
+    put_unless_empty(a, &table, "state", tree_text(desired_names[e->state]));
     put_unless_empty(a, &table, "preferred", e->owners);
     entry_put_links(a, e, &table);
     put_properties(a, &table, e);
@@ -74,10 +74,10 @@ static void disregard_cluster_stop(struct entry *group)
         struct entry *r = &group->resources.items[i];
 
         awaiting += r->awaits_cluster_start;
-        r->state = r->awaits_cluster_start ? WANTED_ONLINE : r->state;
+        r->state = r->awaits_cluster_start ? DESIRED_ONLINE : r->state;
     }
     if (awaiting > 0 && awaiting == group->resources.count)
-        group->state = WANTED_ONLINE;
+        group->state = DESIRED_ONLINE;
 }
 
 struct value definition_export(struct arena *a, const struct cluster_answers *answers)

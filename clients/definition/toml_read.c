@@ -7,7 +7,7 @@
 
 /* How a node of the tree was created, which decides what may be added to it. */
 enum origin {
-    ORIGIN_PASSED, /* A table that a header implies; it may still get its own header. */
+    ORIGIN_IMPLIED, /* A table that a header implies; it may still get its own header. */
     ORIGIN_HEADER,
     ORIGIN_DOTTED, /* A table that a dotted key implies. */
     ORIGIN_VALUE,  /* A value after a "=" or in an array: nothing can be added to it. */
@@ -77,7 +77,7 @@ static bool may_reopen(const struct toml_node *n, enum origin as)
 {
     if (as == ORIGIN_VALUE || n->origin == ORIGIN_VALUE)
         return false;
-    return as == ORIGIN_PASSED || n->origin == ORIGIN_PASSED ||
+    return as == ORIGIN_IMPLIED || n->origin == ORIGIN_IMPLIED ||
            (as == ORIGIN_DOTTED && n->origin == ORIGIN_DOTTED);
 }
 
@@ -94,7 +94,7 @@ static struct toml_node *node_open(struct reader *r, struct toml_node *parent, c
                     "remove the duplicate, or merge the two");
         return NULL;
     }
-    if (as != ORIGIN_PASSED)
+    if (as != ORIGIN_IMPLIED)
         n->origin = as;
     return n;
 }
@@ -106,13 +106,13 @@ static struct toml_node *read_key(struct reader *r, struct toml_node *n, enum or
     while (n != NULL) {
         const char *key;
 
-        toml_skip_blanks(&r->s);
+        toml_skip_spaces(&r->s);
         if (!toml_scan_key(&r->s, &key))
             return NULL;
-        toml_skip_blanks(&r->s);
-        if (toml_take(&r->s, end))
+        toml_skip_spaces(&r->s);
+        if (toml_accept(&r->s, end))
             return node_open(r, n, key, last);
-        if (!toml_take(&r->s, ".")) {
+        if (!toml_accept(&r->s, ".")) {
             toml_refuse(&r->s, arena_printf(r->s.arena, "`%s` is expected after a name", end),
                         "put a name in quotes if it has more than A-Z, a-z, 0-9, _ and -");
             return NULL;
@@ -128,20 +128,20 @@ static bool read_pair(struct reader *r, struct toml_node *table)
 {
     struct toml_node *n = read_key(r, table, ORIGIN_DOTTED, ORIGIN_VALUE, "=");
 
-    toml_skip_blanks(&r->s);
+    toml_skip_spaces(&r->s);
     return n != NULL && read_value(r, n);
 }
 
 static bool read_array(struct reader *r, struct toml_node *array)
 {
     array->value.type = VALUE_ARRAY;
-    for (toml_skip_lines(&r->s); !toml_take(&r->s, "]"); toml_skip_lines(&r->s)) {
+    for (toml_skip_lines(&r->s); !toml_accept(&r->s, "]"); toml_skip_lines(&r->s)) {
         struct toml_node *item = node_add(r, array, NULL, ORIGIN_VALUE);
 
         if (item == NULL || !read_value(r, item))
             return false;
         toml_skip_lines(&r->s);
-        if (!toml_take(&r->s, ",") && *r->s.at != ']')
+        if (!toml_accept(&r->s, ",") && *r->s.at != ']')
             return toml_refuse(&r->s,
                                arena_printf(r->s.arena,
                                             "the list that begins in line %u is not closed",
@@ -153,26 +153,26 @@ static bool read_array(struct reader *r, struct toml_node *array)
 
 static bool read_inline_table(struct reader *r, struct toml_node *table)
 {
-    toml_skip_blanks(&r->s);
-    if (toml_take(&r->s, "}"))
+    toml_skip_spaces(&r->s);
+    if (toml_accept(&r->s, "}"))
         return true;
     do {
         if (!read_pair(r, table))
             return false;
-        toml_skip_blanks(&r->s);
-    } while (toml_take(&r->s, ","));
-    return toml_take(&r->s, "}") ||
+        toml_skip_spaces(&r->s);
+    } while (toml_accept(&r->s, ","));
+    return toml_accept(&r->s, "}") ||
            toml_refuse(&r->s, "an inline table is not closed",
                        "put a comma between the items, and } on the same line");
 }
 
 static bool read_value(struct reader *r, struct toml_node *n)
 {
-    if (toml_take(&r->s, "["))
+    if (toml_accept(&r->s, "["))
         return read_array(r, n);
-    if (toml_take(&r->s, "{"))
+    if (toml_accept(&r->s, "{"))
         return read_inline_table(r, n);
-    return toml_scan_plain(&r->s, &n->value);
+    return toml_scan_scalar(&r->s, &n->value);
 }
 
 static bool read_lines(struct reader *r, struct toml_node *root)
@@ -180,11 +180,11 @@ static bool read_lines(struct reader *r, struct toml_node *root)
     struct toml_node *table = root;
 
     for (toml_skip_lines(&r->s); *r->s.at != '\0'; toml_skip_lines(&r->s)) {
-        if (toml_take(&r->s, "[["))
+        if (toml_accept(&r->s, "[["))
             return toml_refuse(&r->s, "[[arrays of tables]] are not supported in a definition",
                                "give each table a name, as in [group.NAME]");
-        if (toml_take(&r->s, "["))
-            table = read_key(r, root, ORIGIN_PASSED, ORIGIN_HEADER, "]");
+        if (toml_accept(&r->s, "["))
+            table = read_key(r, root, ORIGIN_IMPLIED, ORIGIN_HEADER, "]");
         else if (!read_pair(r, table))
             return false;
         if (table == NULL)
@@ -197,7 +197,7 @@ static bool read_lines(struct reader *r, struct toml_node *root)
     return true;
 }
 
-static struct value value_of(const struct toml_node *n, struct arena *a)
+static struct value node_to_value(const struct toml_node *n, struct arena *a)
 {
     struct value v = n->value;
 
@@ -206,7 +206,7 @@ static struct value value_of(const struct toml_node *n, struct arena *a)
 
         v.items = item;
         for (const struct toml_node *c = n->first; c != NULL; c = c->next)
-            *item++ = value_of(c, a);
+            *item++ = node_to_value(c, a);
     } else if (v.type == VALUE_MAP) {
         struct value_pair *pair = arena_alloc(a, (v.len + (size_t)1) * sizeof *pair);
 
@@ -214,12 +214,12 @@ static struct value value_of(const struct toml_node *n, struct arena *a)
         for (const struct toml_node *c = n->first; c != NULL; c = c->next)
             *pair++ = (struct value_pair){
                 {.type = VALUE_STR, .len = (uint32_t)strlen(c->key), .str = c->key},
-                value_of(c, a)};
+                node_to_value(c, a)};
     }
     return v;
 }
 
-static void leave_to_arena(void *node)
+static void free_nothing(void *node)
 {
     (void)node;
 }
@@ -232,9 +232,9 @@ bool toml_read(const char *text, size_t len, struct arena *a, struct toml *ret,
 
     root->value.type = VALUE_MAP;
     bool ok = toml_scanner_init(&r.s, text, len, a, error) && read_lines(&r, root);
-    tdestroy(r.index, leave_to_arena);
+    tdestroy(r.index, free_nothing);
     if (ok)
-        *ret = (struct toml){.root = value_of(root, a), .keys = r.newest};
+        *ret = (struct toml){.root = node_to_value(root, a), .keys = r.newest};
     return ok;
 }
 

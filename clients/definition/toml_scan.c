@@ -76,7 +76,7 @@ bool toml_scanner_init(struct toml_scanner *s, const char *text, size_t len, str
     return true;
 }
 
-bool toml_take(struct toml_scanner *s, const char *word)
+bool toml_accept(struct toml_scanner *s, const char *word)
 {
     if (strncmp(s->at, word, strlen(word)) != 0)
         return false;
@@ -85,7 +85,7 @@ bool toml_take(struct toml_scanner *s, const char *word)
     return true;
 }
 
-void toml_skip_blanks(struct toml_scanner *s)
+void toml_skip_spaces(struct toml_scanner *s)
 {
     while (*s->at == ' ' || *s->at == '\t')
         s->at++;
@@ -93,7 +93,7 @@ void toml_skip_blanks(struct toml_scanner *s)
 
 void toml_skip_comment(struct toml_scanner *s)
 {
-    toml_skip_blanks(s);
+    toml_skip_spaces(s);
     if (*s->at != '#')
         return;
     while (*s->at != '\n' && *s->at != '\0')
@@ -104,7 +104,7 @@ void toml_skip_lines(struct toml_scanner *s)
 {
     do
         toml_skip_comment(s);
-    while (toml_take(s, "\n"));
+    while (toml_accept(s, "\n"));
 }
 
 /* ---------------------------------------------------------------- strings */
@@ -144,35 +144,35 @@ static bool scan_escape(struct toml_scanner *s, bool multiline, struct bytes *te
         s->at++;
         return true;
     }
-    if (toml_take(s, "u"))
+    if (toml_accept(s, "u"))
         return scan_code_point(s, 4, text);
-    if (toml_take(s, "U"))
+    if (toml_accept(s, "U"))
         return scan_code_point(s, 8, text);
-    toml_skip_blanks(s);
+    toml_skip_spaces(s);
     if (!multiline || *s->at != '\n')
         return toml_refuse(s, "invalid escape sequence after a backslash",
                            "write \\\\ for a backslash, or put the text in single quotes");
-    while (toml_take(s, "\n"))
-        toml_skip_blanks(s);
+    while (toml_accept(s, "\n"))
+        toml_skip_spaces(s);
     return true;
 }
 
 /* Read up to and with `end`, the quotes that the string began with. */
-static bool scan_until(struct toml_scanner *s, const char *end, struct bytes *text)
+static bool scan_to_closing_quotes(struct toml_scanner *s, const char *end, struct bytes *text)
 {
     bool multiline = end[1] != '\0';
     unsigned first_line = s->line;
 
     if (multiline)
-        toml_take(s, "\n");
-    while (!toml_take(s, end)) {
+        toml_accept(s, "\n");
+    while (!toml_accept(s, end)) {
         if (*s->at == '\0' || (*s->at == '\n' && !multiline)) {
             s->line = first_line;
             return toml_refuse(
                 s, "a quoted string is not closed",
                 arena_printf(s->arena, "close the string with %s, a straight quote", end));
         }
-        if (end[0] == '"' && toml_take(s, "\\")) {
+        if (end[0] == '"' && toml_accept(s, "\\")) {
             if (!scan_escape(s, multiline, text))
                 return false;
             continue;
@@ -189,7 +189,7 @@ static bool scan_until(struct toml_scanner *s, const char *end, struct bytes *te
 static bool scan_string(struct toml_scanner *s, const char *end, struct value *ret)
 {
     struct bytes text = BYTES_INIT;
-    bool ok = scan_until(s, end, &text);
+    bool ok = scan_to_closing_quotes(s, end, &text);
 
     if (ok)
         *ret = (struct value){
@@ -201,12 +201,12 @@ static bool scan_string(struct toml_scanner *s, const char *end, struct value *r
 }
 
 /* Consume the quotes that begin a string, and return them; NULL if none come next. */
-static const char *take_quotes(struct toml_scanner *s, bool multiline_too)
+static const char *scan_opening_quotes(struct toml_scanner *s, bool multiline_too)
 {
     static const char *const quotes[] = {"\"\"\"", "'''", "\"", "'"};
 
     for (unsigned i = multiline_too ? 0 : 2; i < 4; i++)
-        if (toml_take(s, quotes[i]))
+        if (toml_accept(s, quotes[i]))
             return quotes[i];
     return NULL;
 }
@@ -222,7 +222,7 @@ size_t toml_bare_len(const char *text)
 
 bool toml_scan_key(struct toml_scanner *s, const char **ret)
 {
-    const char *quotes = take_quotes(s, false);
+    const char *quotes = scan_opening_quotes(s, false);
     size_t len = quotes == NULL ? toml_bare_len(s->at) : 0;
     struct value quoted;
 
@@ -244,14 +244,14 @@ bool toml_scan_key(struct toml_scanner *s, const char **ret)
 
 static bool scan_integer(struct toml_scanner *s, struct value *ret)
 {
-    unsigned base = toml_take(s, "0x") ? 16 : 10;
+    unsigned base = toml_accept(s, "0x") ? 16 : 10;
     bool negative = base == 10 && *s->at == '-';
     uint64_t number = 0, most = (uint64_t)INT64_MAX + negative;
 
     s->at += base == 10 && (*s->at == '-' || *s->at == '+');
     if (digit_of(*s->at) >= base)
         return toml_refuse(s, "a value is expected", quote_remedy);
-    bool is_zero = base == 10 && toml_take(s, "0"); /* No other number begins with 0. */
+    bool is_zero = base == 10 && toml_accept(s, "0"); /* No other number begins with 0. */
     while (!is_zero && digit_of(*s->at) < base) {
         unsigned digit = digit_of(*s->at++);
 
@@ -269,14 +269,14 @@ static bool scan_integer(struct toml_scanner *s, struct value *ret)
     return true;
 }
 
-bool toml_scan_plain(struct toml_scanner *s, struct value *ret)
+bool toml_scan_scalar(struct toml_scanner *s, struct value *ret)
 {
-    const char *quotes = take_quotes(s, true);
+    const char *quotes = scan_opening_quotes(s, true);
 
     if (quotes != NULL)
         return scan_string(s, quotes, ret);
-    bool is_true = toml_take(s, "true");
-    if (!is_true && !toml_take(s, "false"))
+    bool is_true = toml_accept(s, "true");
+    if (!is_true && !toml_accept(s, "false"))
         return scan_integer(s, ret);
     *ret = (struct value){.type = VALUE_BOOL, .boolean = is_true};
     return true;

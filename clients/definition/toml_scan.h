@@ -11,15 +11,15 @@ struct toml_scanner {
     struct toml_error *error;
 };
 
-/* Each function that returns false has filled `error`, except for toml_take(). */
+/* Each function that returns false has filled `error`, except for toml_accept(). */
 bool toml_scanner_init(struct toml_scanner *s, const char *text, size_t len, struct arena *a,
                        struct toml_error *error);
 /* Fill `error` for the present line. Returns false. */
 bool toml_refuse(struct toml_scanner *s, const char *cause, const char *remedy);
 
 /* Consume `word` if it comes next, and return whether it did. */
-bool toml_take(struct toml_scanner *s, const char *word);
-void toml_skip_blanks(struct toml_scanner *s);
+bool toml_accept(struct toml_scanner *s, const char *word);
+void toml_skip_spaces(struct toml_scanner *s);
 /* Skip spaces and a comment, up to the end of the line. */
 void toml_skip_comment(struct toml_scanner *s);
 /* Skip spaces, comments and ends of lines. */
@@ -28,7 +28,7 @@ void toml_skip_lines(struct toml_scanner *s);
 /* Read one part of a key, bare or in quotes. */
 bool toml_scan_key(struct toml_scanner *s, const char **ret);
 /* Read a string, an integer or a boolean. */
-bool toml_scan_plain(struct toml_scanner *s, struct value *ret);
+bool toml_scan_scalar(struct toml_scanner *s, struct value *ret);
 
 /* Get the length of the longest beginning of `text` that is a key without quotes. */
 size_t toml_bare_len(const char *text);

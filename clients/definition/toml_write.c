@@ -19,7 +19,7 @@ static bool is_control(uint32_t code)
 }
 
 /* Return whether single quotes can hold the text, and spare it backslashes. */
-static bool reads_better_literally(const struct value *v)
+static bool suits_literal_string(const struct value *v)
 {
     for (uint32_t i = 0; i < v->len; i++)
         if (v->str[i] == '\'' || is_control((uint8_t)v->str[i]) || (uint8_t)v->str[i] == 0xc2)
@@ -31,7 +31,7 @@ static bool reads_better_literally(const struct value *v)
  * better than a text that has silently become another one. */
 static void write_string(const struct value *v, struct bytes *out)
 {
-    if (reads_better_literally(v)) {
+    if (suits_literal_string(v)) {
         bytes_printf(out, "'%s'", v->str);
         return;
     }

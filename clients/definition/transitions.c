@@ -5,7 +5,7 @@
 #include "clients/definition/calls.h"
 
 /* Get "start" or "stop"; NULL if the event begins neither. */
-static const char *action_of(const struct value *event)
+static const char *event_action(const struct value *event)
 {
     const char *from = value_text(event, "from"), *to = value_text(event, "to");
 
@@ -17,7 +17,7 @@ static const char *action_of(const struct value *event)
 }
 
 /* Get a sorted map of the groups that change in the same way without the plan. */
-static struct value changing_anyway(struct arena *a, const struct value *answer)
+static struct value groups_changing_anyway(struct arena *a, const struct value *answer)
 {
     struct value groups = tree_array_at(answer, "groups"), map = TREE_MAP;
 
@@ -28,14 +28,14 @@ static struct value changing_anyway(struct arena *a, const struct value *answer)
     return map;
 }
 
-void transitions_take(struct arena *a, struct planned *p, const struct value *answer)
+void transitions_add(struct arena *a, struct planned *p, const struct value *answer)
 {
     static const char *const fields[] = {"name", "group", "node"};
-    struct value anyway = changing_anyway(a, answer);
+    struct value anyway = groups_changing_anyway(a, answer);
 
     p->lacks_transitions |= value_number(answer, "dropped") > 0;
-    VALUE_EACH(e, value_get(answer, "changes")) {
-        const char *action = action_of(e);
+    VALUE_EACH (e, value_get(answer, "changes")) {
+        const char *action = event_action(e);
 
         if (action == NULL || tree_find_sorted(&anyway, value_text(e, "group")).type != VALUE_NIL)
             continue;
@@ -47,7 +47,7 @@ void transitions_take(struct arena *a, struct planned *p, const struct value *an
     }
 }
 
-static const char *key_of(struct arena *a, const struct value *item)
+static const char *transition_key(struct arena *a, const struct value *item)
 {
     return arena_printf(a, "%s\n%s\n%s", value_text(item, "action"), value_text(item, "name"),
                         value_text(item, "node"));
@@ -62,12 +62,13 @@ void transitions_finish(struct arena *a, struct planned *p)
     bool *is_listed = arena_alloc(&scratch, all.len + (size_t)1);
 
     for (uint32_t i = 0; i < all.len; i++)
-        tree_put(&scratch, &positions, key_of(&scratch, &all.items[i]), tree_number(i));
+        tree_put(&scratch, &positions, transition_key(&scratch, &all.items[i]), tree_number(i));
     tree_sort(&positions);
     p->transitions = TREE_ARRAY;
     for (uint32_t i = 0; i < all.len; i++) {
         /* Equal keys find the same position. */
-        uint64_t position = tree_find_sorted(&positions, key_of(&scratch, &all.items[i])).uint;
+        uint64_t position =
+            tree_find_sorted(&positions, transition_key(&scratch, &all.items[i])).uint;
 
         if (!is_listed[position])
             tree_append(a, &p->transitions, all.items[i]);

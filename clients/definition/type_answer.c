@@ -6,19 +6,19 @@
 #include "clients/definition/property.h"
 #include "resources/schema/types.h"
 
-static const char *clean_or(struct arena *a, const struct value *text, const char *otherwise)
+static const char *sanitized_or(struct arena *a, const struct value *text, const char *otherwise)
 {
     return text != NULL && text->type == VALUE_STR ? text_clean(a, text->str, text->len)
                                                    : otherwise;
 }
 
-static const char *text_or(struct arena *a, const struct value *v, const char *key,
-                           const char *otherwise)
+static const char *text_field_or(struct arena *a, const struct value *v, const char *key,
+                                 const char *otherwise)
 {
-    return clean_or(a, value_get(v, key), otherwise);
+    return sanitized_or(a, value_get(v, key), otherwise);
 }
 
-static struct measure measure_in(struct arena *a, const struct value *v)
+static struct measure read_measure(struct arena *a, const struct value *v)
 {
     const struct value *map = value_get_map(v, "words");
     struct measure m = {0};
@@ -33,22 +33,22 @@ static struct measure measure_in(struct arena *a, const struct value *v)
     for (uint32_t i = 0; i < map->len; i++) {
         const struct value *number = &map->pairs[i].value;
 
-        words[i].word = clean_or(a, &map->pairs[i].key, "-");
+        words[i].word = sanitized_or(a, &map->pairs[i].key, "-");
         words[i].number = number->type == VALUE_UINT ? (uint32_t)number->uint : 0;
     }
     return m;
 }
 
-static struct type_property property_in(struct arena *a, const struct value *v)
+static struct type_property read_property(struct arena *a, const struct value *v)
 {
-    struct type_property p = {.name = text_or(a, v, "name", "-"),
+    struct type_property p = {.name = text_field_or(a, v, "name", "-"),
                               .required = value_is_true(v, "required"),
                               .secret = value_is_true(v, "secret"),
                               .assignments = value_is_true(v, "assignments"),
                               .max = UINT32_MAX,
-                              .measure = measure_in(a, v),
-                              .default_text = text_or(a, v, "default", ""),
-                              .description = text_or(a, v, "description", "")};
+                              .measure = read_measure(a, v),
+                              .default_text = text_field_or(a, v, "default", ""),
+                              .description = text_field_or(a, v, "description", "")};
 
     for (enum type_property_kind kind = TYPE_SZ; kind <= TYPE_MULTI_SZ; kind++)
         if (value_is_str(value_get(v, "type"), type_property_kind_name(kind)))
@@ -68,20 +68,20 @@ const struct type *type_of_answer(struct arena *a, const struct value *answer)
     struct type *t = arena_alloc(a, sizeof *t);
 
     for (uint32_t i = 0; i < count; i++)
-        properties[i] = property_in(a, &list->items[i]);
-    *t = (struct type){.name = text_or(a, answer, "name", "-"),
-                       .alias = text_or(a, answer, "alias", ""),
-                       .description = text_or(a, answer, "description", "-"),
+        properties[i] = read_property(a, &list->items[i]);
+    *t = (struct type){.name = text_field_or(a, answer, "name", "-"),
+                       .alias = text_field_or(a, answer, "alias", ""),
+                       .description = text_field_or(a, answer, "description", "-"),
                        .looks_alive_ms = (uint32_t)value_number(answer, "looks_alive_ms"),
                        .is_alive_ms = (uint32_t)value_number(answer, "is_alive_ms"),
                        .properties = properties,
                        .property_count = count,
                        .instruction_max = (uint32_t)value_number(instruction, "max"),
                        .instruction_is_text = value_is_true(instruction, "text"),
-                       .instruction = measure_in(a, instruction),
-                       .family = text_or(a, answer, "family", NULL),
-                       .shorthand = text_or(a, answer, "shorthand", NULL),
-                       .shorthand_property = text_or(a, answer, "shorthand_property", ""),
+                       .instruction = read_measure(a, instruction),
+                       .family = text_field_or(a, answer, "family", NULL),
+                       .shorthand = text_field_or(a, answer, "shorthand", NULL),
+                       .shorthand_property = text_field_or(a, answer, "shorthand_property", ""),
                        .ending_ms = (uint32_t)value_number(answer, "ending_ms")};
     return t;
 }

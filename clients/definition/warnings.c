@@ -9,25 +9,26 @@
 #include "clients/definition/calls.h"
 #include "groupmgr/claim.h"
 
-static void add(struct arena *a, struct planned *p, const char *about, const char *text)
+static void add_warning(struct arena *a, struct planned *p, const char *about, const char *text)
 {
     tree_append(a, &p->warnings, tree_text(arena_printf(a, "%s: %s", about, text)));
 }
 
-void warnings_foresee(struct arena *a, struct planned *p, const struct step *step, const char *text)
+void warn_predicted(struct arena *a, struct planned *p, const struct step *step, const char *text)
 {
     const char *about = planned_object(a, step->noun, step->name);
     const char *line = arena_printf(a, "%s: %s", about, text);
 
     /* Each part of a long dry run has the steps that are about no group. */
-    if (step->group == NULL && tree_find(&p->foreseen, line).type != VALUE_NIL)
+    if (step->group == NULL && tree_find(&p->predicted_warnings, line).type != VALUE_NIL)
         return;
-    tree_put(a, &p->foreseen, line, tree_bool(true));
+    tree_put(a, &p->predicted_warnings, line, tree_bool(true));
     tree_append(a, &p->warnings, tree_text(line));
 }
 
 /* Return whether a warning from `first` on is about `about`, and has `text`. */
-static bool is_known(const struct planned *p, uint32_t first, const char *about, const char *text)
+static bool has_warning(const struct planned *p, uint32_t first, const char *about,
+                        const char *text)
 {
     size_t len = strlen(about);
 
@@ -38,24 +39,25 @@ static bool is_known(const struct planned *p, uint32_t first, const char *about,
     return false;
 }
 
-void warnings_of_starts(struct arena *a, struct planned *p, const struct value *answer,
-                        uint32_t first)
+void warn_of_failing_starts(struct arena *a, struct planned *p, const struct value *answer,
+                            uint32_t first)
 {
-    VALUE_EACH(e, value_get(answer, "changes")) {
+    VALUE_EACH (e, value_get(answer, "changes")) {
         if (!value_is_str(value_get(e, "object"), "resource") ||
             value_number(e, "code") != ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR ||
             tree_find_sorted(&p->effects, value_text(e, "group")).type == VALUE_NIL)
             continue;
         const char *about = planned_object(a, "resource", value_text(e, "name"));
-        if (!is_known(p, first, about, value_text(e, "text")))
-            add(a, p, about,
+        if (!has_warning(p, first, about, value_text(e, "text")))
+            add_warning(
+                a, p, about,
                 arena_printf(a, "the resource cannot come online: %s", value_text(e, "text")));
     }
 }
 
-void warnings_note_stops(struct arena *a, struct planned *p, const struct value *answer)
+void record_stopped_resources(struct arena *a, struct planned *p, const struct value *answer)
 {
-    VALUE_EACH(e, value_get(answer, "changes"))
+    VALUE_EACH (e, value_get(answer, "changes"))
         if (value_is_str(value_get(e, "object"), "resource") &&
             value_is_str(value_get(e, "from"), "Online") &&
             value_is_str(value_get(e, "cause"), "requested-offline"))
@@ -64,7 +66,7 @@ void warnings_note_stops(struct arena *a, struct planned *p, const struct value 
 }
 
 /* Get a sorted map of the resources that are deleted, or that are defined as offline. */
-static struct value meant_to_stop(struct arena *a, const struct plan *plan)
+static struct value resources_meant_to_stop(struct arena *a, const struct plan *plan)
 {
     struct value meant = TREE_MAP;
 
@@ -78,9 +80,9 @@ static struct value meant_to_stop(struct arena *a, const struct plan *plan)
     return meant;
 }
 
-void warnings_of_stops(struct arena *a, struct planned *p)
+void warn_of_implied_stops(struct arena *a, struct planned *p)
 {
-    struct value meant = meant_to_stop(a, &p->plan);
+    struct value meant = resources_meant_to_stop(a, &p->plan);
 
     tree_sort(&p->stopped);
     for (uint32_t i = 0; i < p->stopped.len; i++) {
@@ -89,7 +91,8 @@ void warnings_of_stops(struct arena *a, struct planned *p)
 
         if (!has_name_or_original(&meant, name) &&
             !value_is_str(value_get(&effect, "state"), "Offline"))
-            add(a, p, planned_object(a, "resource", name),
+            add_warning(
+                a, p, planned_object(a, "resource", name),
                 "the running resource will be stopped, because it depends on a resource that is "
                 "declared offline");
     }
@@ -101,7 +104,7 @@ struct claimant {
     unsigned part;
 };
 
-static int by_claim_and_step(const void *a, const void *b)
+static int compare_claimants(const void *a, const void *b)
 {
     const struct claimant *left = a, *right = b;
     int order = claim_compare(&left->claim, &right->claim);
@@ -119,7 +122,7 @@ static struct claim claim_of_step(const struct step *step)
     return given.type == VALUE_STR ? claim_from_text(step->type, given.str) : (struct claim){0};
 }
 
-void warnings_of_rivals(struct arena *a, struct planned *p, const unsigned parts[])
+void warn_of_claim_conflicts(struct arena *a, struct planned *p, const unsigned parts[])
 {
     struct claimant *all = arena_alloc(a, p->plan.step_count * sizeof *all), *end = all;
 
@@ -127,20 +130,20 @@ void warnings_of_rivals(struct arena *a, struct planned *p, const unsigned parts
         *end = (struct claimant){claim_of_step(&p->plan.steps[i]), &p->plan.steps[i], parts[i]};
         end += end->claim.len > 0;
     }
-    qsort(all, (size_t)(end - all), sizeof *all, by_claim_and_step);
+    qsort(all, (size_t)(end - all), sizeof *all, compare_claimants);
     for (const struct claimant *c = all, *first = all; c < end; c++) {
         if (claim_compare(&first->claim, &c->claim) != 0)
             first = c;
         /* A group lies in one part, and the dry run has warned of conflicts within a part. */
         if (first->part != c->part)
-            warnings_foresee(a, p, c->step,
-                             claim_warning(a, &c->claim, first->step->name, first->step->group));
+            warn_predicted(a, p, c->step,
+                           claim_warning(a, &c->claim, first->step->name, first->step->group));
     }
 }
 
 /* A dry run executes no agent, since it needs only read access. The list has no paths, and a node
  * without any agent takes each name. */
-bool warnings_of_agents(struct remote *r, struct planned *p)
+bool warn_of_missing_agents(struct remote *r, struct planned *p)
 {
     const struct value *agents = NULL;
 
@@ -157,20 +160,20 @@ bool warnings_of_agents(struct remote *r, struct planned *p)
         if (agents == NULL && !r->call(r, &call, r->arena, &agents))
             return false;
         if (agents->len > 0 && !value_has_str(agents, agent.str))
-            add(r->arena, p, planned_object(r->arena, s->noun, s->name),
-                arena_printf(r->arena,
-                             "this node has no fence agent \"%s\": apply is refused unless "
-                             "another node has it",
-                             agent.str));
+            add_warning(r->arena, p, planned_object(r->arena, s->noun, s->name),
+                        arena_printf(r->arena,
+                                     "this node has no fence agent \"%s\": apply is refused unless "
+                                     "another node has it",
+                                     agent.str));
     }
     return true;
 }
 
-void warnings_take(struct remote *r, struct planned *p, const char *about, const char *text)
+void warn_answered(struct remote *r, struct planned *p, const char *about, const char *text)
 {
     const char *line = arena_printf(r->arena, "%s: %s", about, text);
 
-    if (tree_find_sorted(&p->foreseen, line).type != VALUE_NIL)
+    if (tree_find_sorted(&p->predicted_warnings, line).type != VALUE_NIL)
         return;
     tree_append(r->arena, &p->warnings, tree_text(line));
     if (r->warn != NULL)

@@ -12,7 +12,7 @@ static const char *class_name(struct import *im, const struct link *l)
 
     if (l->set == NULL || e->notes->class_name == NULL)
         e->notes->class_name =
-            name_claim(im, &im->class_names, is_plain_word(e->id) ? e->id : "class");
+            make_unique_name(im, &im->class_names, is_plain_word(e->id) ? e->id : "class");
     return e->notes->class_name;
 }
 
@@ -23,13 +23,14 @@ static void add_class(struct import *im, const struct link *l, struct value *a, 
         return;
     }
     const char *name = class_name(im, l);
-    texts_add(im, a, name);
-    texts_add(im, b, name);
+    add_unique(im, a, name);
+    add_unique(im, b, name);
 }
 
-static bool avoids(struct import *im, const struct new_group *g, const struct new_group *other)
+static bool has_anti_colocation(struct import *im, const struct new_group *g,
+                                const struct new_group *other)
 {
-    import_spend(im, g->links.count);
+    import_count_work(im, g->links.count);
     EACH(link, l, g->links)
         if ((l->kind == LINK_APART || l->kind == LINK_NEVER_TOGETHER) && l->dependent->group == g &&
             l->provider->group == other)
@@ -37,7 +38,7 @@ static bool avoids(struct import *im, const struct new_group *g, const struct ne
     return false;
 }
 
-static void keep_apart(struct import *im, const struct link *l, bool is_enforced)
+static void add_anti_affinity(struct import *im, const struct link *l, bool is_enforced)
 {
     struct new_group *d = l->dependent->group, *p = l->provider->group;
 
@@ -51,7 +52,7 @@ static void keep_apart(struct import *im, const struct link *l, bool is_enforced
                d->name, p->name);
     } else {
         add_class(im, l, &d->apart, &p->apart);
-        d->gives_way |= d->copies == 0 && !(p->gives_way && avoids(im, p, d));
+        d->gives_way |= d->copies == 0 && !(p->gives_way && has_anti_colocation(im, p, d));
     }
 }
 
@@ -63,7 +64,7 @@ static void rank_priorities(struct import *im)
     EACH(service, s, im->services) {
         bool is_new = s->priority != 0;
 
-        import_spend(im, 2ULL * distinct.count);
+        import_count_work(im, 2ULL * distinct.count);
         EACH(service, other, distinct)
             is_new &= other->priority != s->priority;
         if (is_new)
@@ -83,7 +84,7 @@ static void rank_priorities(struct import *im)
 }
 
 /* In a mandatory anti-colocation, Pacemaker prefers the with-rsc. Give its group more priority. */
-static void let_providers_displace(struct import *im)
+static void lower_dependent_priorities(struct import *im)
 {
     bool has_changed = true;
 
@@ -93,7 +94,7 @@ static void let_providers_displace(struct import *im)
             struct new_group *d = l->dependent->group, *p = l->provider->group;
 
             if (l->kind == LINK_NEVER_TOGETHER && d->priority >= p->priority && p->priority > 1 &&
-                !avoids(im, p, d)) {
+                !has_anti_colocation(im, p, d)) {
                 d->priority = p->priority - 1;
                 has_changed = true;
             }
@@ -114,7 +115,7 @@ void affinities_make(struct import *im)
         struct new_group *d = l->dependent->group, *p = l->provider->group;
 
         if (l->kind == LINK_APART || l->kind == LINK_NEVER_TOGETHER) {
-            keep_apart(im, l, is_enforced);
+            add_anti_affinity(im, l, is_enforced);
         } else if (l->kind == LINK_TOGETHER && d != p) {
             add_class(im, l, &d->together, &p->together);
             report(im, l->xml, FATE_CHANGED,
@@ -122,10 +123,11 @@ void affinities_make(struct import *im)
         }
     }
     EACH(link, l, im->links)
-        if (l->kind == LINK_LEAVE && !(l->dependent->group->gives_way &&
-                                       avoids(im, l->dependent->group, l->provider->group)))
+        if (l->kind == LINK_LEAVE &&
+            !(l->dependent->group->gives_way &&
+              has_anti_colocation(im, l->dependent->group, l->provider->group)))
             report(im, l->xml, FATE_DROPPED, "the stop of %s does not wait for the start of %s",
                    l->dependent->name, l->provider->name);
     rank_priorities(im);
-    let_providers_displace(im);
+    lower_dependent_priorities(im);
 }

@@ -2,7 +2,7 @@
 #include "clients/import/private.h"
 #include "groupmgr/attributes.h"
 
-static const struct ruling option_rulings[] = {
+static const struct report_rule option_rules[] = {
     {"dc-version cluster-infrastructure last-lrm-refresh have-watchdog expected-quorum-votes "
      "probe_complete",
      "*", FATE_NOT_NEEDED, "is Pacemaker's own record"},
@@ -35,7 +35,7 @@ static const struct ruling option_rulings[] = {
 };
 
 /* Report the values of a section of defaults as unused, until a resource takes them. */
-static void offer_defaults(struct import *im, const char *section)
+static void report_defaults_unused(struct import *im, const char *section)
 {
     XML_EACH(set, xml_child(im->configuration, section), "meta_attributes") {
         xml_value(set, "score", xml_value(set, "id-ref", NULL));
@@ -56,8 +56,8 @@ void options_read(struct import *im)
     if (im->uses_capacity && !name_equal(strategy->value, "utilization"))
         report(im, strategy->xml, FATE_CHANGED,
                "capacities are limits only: groups are spread by their number");
-    offer_defaults(im, "rsc_defaults");
-    offer_defaults(im, "op_defaults");
+    report_defaults_unused(im, "rsc_defaults");
+    report_defaults_unused(im, "op_defaults");
     XML_EACH(alert, xml_child(im->configuration, "alerts"), "alert")
         report(im, alert, FATE_DROPPED,
                "alert agents are not run. Set up the alerts of holdfast-web");
@@ -66,7 +66,7 @@ void options_read(struct import *im)
         report(im, e, FATE_DROPPED, "a definition has no permissions. See `holdfast access`");
 }
 
-bool attribute_fits(const struct setting *s)
+bool attribute_is_importable(const struct setting *s)
 {
     return s->name[0] != '-' && attribute_name_is_valid(s->name) &&
            attribute_value_is_valid(s->value);
@@ -75,19 +75,19 @@ bool attribute_fits(const struct setting *s)
 void options_finish(struct import *im)
 {
     EACH(setting, s, im->options)
-        if (attribute_is_of_agent(s->name) && attribute_fits(s)) {
+        if (attribute_is_set_by_agent(s->name) && attribute_is_importable(s)) {
             s->is_taken = true;
             hand_over_attribute(im, s, NULL, false);
         }
     defaults_apply(im, OF_CLUSTER, &im->options, NULL, &im->cluster);
     if (im->fenced_nodes != 0)
         defaults_apply(im, OF_FENCING, &im->options, NULL, NULL);
-    settings_finish(im, &im->options, option_rulings);
+    settings_report_unused(im, &im->options, option_rules);
 }
 
 struct cib_node *node_named(struct import *im, const char *name)
 {
-    import_spend(im, im->nodes.count);
+    import_count_work(im, im->nodes.count);
     EACH(cib_node, node, im->nodes)
         if (name_equal(node->name, name))
             return node;
@@ -100,24 +100,24 @@ static void translate_attributes(struct import *im, struct cib_node *node)
 
     EACH(setting, s, node->attributes) {
         report_carried(im, s->xml);
-        if (word_is(s->name, "standby maintenance") && !is_true(s->value))
+        if (word_in(s->name, "standby maintenance") && !is_true(s->value))
             continue;
-        if (word_is(s->name, "standby")) {
+        if (word_in(s->name, "standby")) {
             report(im, s->xml, FATE_CHANGED,
                    "a definition has no standby: the hand-over pauses %s. Unlike standby, a drain "
                    "stops no group that has nowhere to go",
                    node->name);
             node->is_standby = true;
-        } else if (word_is(s->name, "maintenance")) {
+        } else if (word_in(s->name, "maintenance")) {
             report(im, s->xml, FATE_DROPPED,
                    "a node has no maintenance mode. Resources on %s will be managed", node->name);
-        } else if (!attribute_fits(s) || list.len == ATTRIBUTES_MAX) {
+        } else if (!attribute_is_importable(s) || list.len == ATTRIBUTES_MAX) {
             report(im, s->xml, FATE_DROPPED,
                    "its name, its size or the number of attributes is beyond the limits");
-        } else if (attribute_is_of_agent(s->name)) {
+        } else if (attribute_is_set_by_agent(s->name)) {
             hand_over_attribute(im, s, node, false);
         } else {
-            texts_add(im, &list, TEXT(im, "%s=%s", s->name, s->value));
+            add_unique(im, &list, TEXT(im, "%s=%s", s->name, s->value));
         }
     }
     if (list.len > 0)
@@ -129,7 +129,7 @@ static void read_node(struct import *im, struct xml *e)
     struct cib_node *node = arena_alloc(im->arena, sizeof *node);
     const char *name = xml_value(e, "uname", "");
 
-    if (!word_is(xml_value(e, "type", "member"), "member normal")) {
+    if (!word_in(xml_value(e, "type", "member"), "member normal")) {
         report(im, e, FATE_LEFT_OUT, "Holdfast has no %s nodes", xml_value(e, "type", ""));
         return;
     }
@@ -162,8 +162,8 @@ void nodes_read(struct import *im)
     XML_EACH(state, im->status, "node_state")
         XML_EACH(set, xml_child(state, "transient_attributes"), "instance_attributes")
             XML_EACH(pair, set, "nvpair")
-                if (!word_is(xml_value(pair, "name", ""), "fail-count-* last-failure-* standby"))
-                    texts_add(im, &im->transients, xml_value(pair, "name", ""));
+                if (!word_in(xml_value(pair, "name", ""), "fail-count-* last-failure-* standby"))
+                    add_unique(im, &im->transients, xml_value(pair, "name", ""));
     XML_EACH(e, xml_child(im->configuration, "nodes"), "node")
         read_node(im, e);
     if (im->nodes.count == 2)

@@ -24,8 +24,8 @@ void link_add(struct import *im, struct link link)
 
 /* ---------------------------------------------------------------- parties */
 
-static void party_add(struct import *im, struct party *p, struct xml *constraint, const char *id,
-                      bool may_be_tag)
+static void set_add_resource(struct import *im, struct resource_set *p, struct xml *constraint,
+                             const char *id, bool may_be_tag)
 {
     struct xml *e =
         element_find(im, "primitive group clone master master_slave bundle template", id);
@@ -34,103 +34,104 @@ static void party_add(struct import *im, struct party *p, struct xml *constraint
     if (e != NULL && e->notes->resource != NULL) {
         list_add(im, &p->resources, e->notes->resource);
     } else if (e != NULL && strcmp(e->name, "template") == 0) {
-        import_spend(im, im->resources.count);
+        import_count_work(im, im->resources.count);
         EACH(cib_resource, r, im->resources)
             if (r->template == e)
                 list_add(im, &p->resources, r);
     } else if (tag != NULL) {
         report_carried(im, tag);
         XML_EACH(member, tag, "obj_ref")
-            party_add(im, p, constraint, member->id, false);
+            set_add_resource(im, p, constraint, member->id, false);
     } else {
         report(im, constraint, FATE_DROPPED, "the CIB has no resource `%s`", id);
     }
 }
 
-static struct party *party_named(struct import *im, struct xml *constraint, const char *attribute)
+static struct resource_set *set_from_attribute(struct import *im, struct xml *constraint,
+                                               const char *attribute)
 {
-    struct party *p = arena_alloc(im->arena, sizeof *p);
+    struct resource_set *p = arena_alloc(im->arena, sizeof *p);
 
-    party_add(im, p, constraint, xml_value(constraint, attribute, ""), true);
+    set_add_resource(im, p, constraint, xml_value(constraint, attribute, ""), true);
     return p;
 }
 
 static struct list sets_read(struct import *im, struct xml *constraint, const char *role)
 {
-    struct list parties = {0};
+    struct list sets = {0};
 
     XML_EACH(reference, constraint, "resource_set") {
         struct xml *set = element_resolve(im, reference);
-        struct party *p = arena_alloc(im->arena, sizeof *p);
+        struct resource_set *p = arena_alloc(im->arena, sizeof *p);
 
-        *p = (struct party){.role = xml_value(set, "role", role),
-                            .action = xml_value(set, "action", "start"),
-                            .is_sequential = is_true(xml_value(set, "sequential", "true")),
-                            .set = set};
+        *p = (struct resource_set){.role = xml_value(set, "role", role),
+                                   .action = xml_value(set, "action", "start"),
+                                   .is_sequential = is_true(xml_value(set, "sequential", "true")),
+                                   .set = set};
         xml_value(set, "require-all", NULL); /* Only orders use it. */
         XML_EACH(member, set, "resource_ref")
-            party_add(im, p, constraint, member->id, true);
-        list_add(im, &parties, p);
+            set_add_resource(im, p, constraint, member->id, true);
+        list_add(im, &sets, p);
     }
-    return parties;
+    return sets;
 }
 
-struct list parties_read(struct import *im, struct xml *constraint, const char *role_attribute)
+struct list constraint_sets(struct import *im, struct xml *constraint, const char *role_attribute)
 {
     const char *role = xml_value(constraint, role_attribute, NULL);
-    struct list parties = sets_read(im, constraint, role);
+    struct list sets = sets_read(im, constraint, role);
 
-    if (parties.count == 0) {
-        struct party *p = party_named(im, constraint, "rsc");
+    if (sets.count == 0) {
+        struct resource_set *p = set_from_attribute(im, constraint, "rsc");
 
         p->role = role;
-        list_add(im, &parties, p);
+        list_add(im, &sets, p);
     }
-    return parties;
+    return sets;
 }
 
-static struct list first_of(struct list list, bool is_chain)
+static struct list first_if_chain(struct list list, bool is_chain)
 {
     return is_chain && list.count > 1 ? (struct list){list.items, 1} : list;
 }
 
-static struct list last_of(struct list list, bool is_chain)
+static struct list last_if_chain(struct list list, bool is_chain)
 {
     return is_chain && list.count > 1 ? (struct list){list.items + list.count - 1, 1} : list;
 }
 
 /* One side of a constraint: a resource with a role or an action. */
-struct end {
+struct side {
     struct cib_resource *resource;
     const char *mode;
 };
 
-static bool is_promoted(struct end end)
+static bool is_promoted(struct side side)
 {
-    return word_is(end.mode, PROMOTED_WORDS " promote demote");
+    return word_in(side.mode, PROMOTED_WORDS " promote demote");
 }
 
-static struct list services_of(struct import *im, struct xml *e, struct end end)
+static struct list services_of(struct import *im, struct xml *e, struct side side)
 {
-    struct cib_resource *r = end.resource;
+    struct cib_resource *r = side.resource;
 
     if (r->services.count == 0)
         report(im, e, FATE_CHANGED, "%s is a fence device or empty, so it is ignored here",
                r->xml->id);
-    else if (is_promoted(end) && r->promotions.count == 0 && !word_is(end.mode, PROMOTED_WORDS))
+    else if (is_promoted(side) && r->promotions.count == 0 && !word_in(side.mode, PROMOTED_WORDS))
         report(im, e, FATE_DROPPED, "%s is not promotable", r->xml->id);
-    else if (!is_promoted(end) || r->promotions.count == 0)
+    else if (!is_promoted(side) || r->promotions.count == 0)
         return r->services;
     return r->promotions;
 }
 
-static void link_ends(struct import *im, struct link link, struct end dependent,
-                      struct end provider)
+static void link_sides(struct import *im, struct link link, struct side dependent,
+                       struct side provider)
 {
     struct list dependents =
-        first_of(services_of(im, link.xml, dependent), !dependent.resource->is_loose);
+        first_if_chain(services_of(im, link.xml, dependent), !dependent.resource->is_loose);
     struct list providers =
-        last_of(services_of(im, link.xml, provider), !provider.resource->is_loose);
+        last_if_chain(services_of(im, link.xml, provider), !provider.resource->is_loose);
 
     EACH(service, d, dependents)
         EACH(service, p, providers) {
@@ -142,15 +143,15 @@ static void link_ends(struct import *im, struct link link, struct end dependent,
 
 /* ------------------------------------------------------------ colocations */
 
-static void colocate(struct import *im, struct link link, int score, struct end dependent,
-                     struct end provider)
+static void add_colocation(struct import *im, struct link link, int score, struct side dependent,
+                           struct side provider)
 {
     bool has_roles = provider.resource->promotions.count > 0;
-    bool with_unpromoted = has_roles && word_is(provider.mode, UNPROMOTED_WORDS);
+    bool with_unpromoted = has_roles && word_in(provider.mode, UNPROMOTED_WORDS);
 
     if (score == 0)
         return;
-    if ((word_is(dependent.mode, UNPROMOTED_WORDS) && dependent.resource->promotions.count > 0) ||
+    if ((word_in(dependent.mode, UNPROMOTED_WORDS) && dependent.resource->promotions.count > 0) ||
         (with_unpromoted && score < 0)) {
         report(im, link.xml, FATE_DROPPED,
                "a colocation for unpromoted copies only. %s may run "
@@ -168,22 +169,22 @@ static void colocate(struct import *im, struct link link, int score, struct end 
         report(im, link.xml, FATE_CHANGED, "now mandatory: %s runs only where %s is promoted",
                dependent.resource->xml->id, provider.resource->xml->id);
     }
-    link_ends(im, link, dependent, provider);
+    link_sides(im, link, dependent, provider);
     if (with_unpromoted)
-        colocate(im, link, -score, dependent, (struct end){provider.resource, "Promoted"});
+        add_colocation(im, link, -score, dependent, (struct side){provider.resource, "Promoted"});
 }
 
-static void colocate_within(struct import *im, struct xml *e, struct party *p, int score)
+static void colocate_within_set(struct import *im, struct xml *e, struct resource_set *p, int score)
 {
     bool follows_previous = name_equal(xml_value(p->set, "ordering", "group"), "group");
 
     score_parse(xml_value(p->set, "score", ""), &score);
     struct link link = {.xml = e, .set = score < 0 ? p->set : NULL};
     for (unsigned i = 1; p->is_sequential && i < p->resources.count; i++) {
-        struct end pair[] = {{p->resources.items[i - 1], p->role},
-                             {p->resources.items[i], p->role}};
+        struct side pair[] = {{p->resources.items[i - 1], p->role},
+                              {p->resources.items[i], p->role}};
 
-        colocate(im, link, score, pair[follows_previous], pair[!follows_previous]);
+        add_colocation(im, link, score, pair[follows_previous], pair[!follows_previous]);
     }
 }
 
@@ -193,14 +194,14 @@ static bool identifies_nodes(struct import *im, const char *attribute)
     struct value values = TREE_ARRAY;
 
     EACH(cib_node, node, im->nodes)
-        if (attribute_on(im, node, attribute) != NULL)
-            texts_add(im, &values, attribute_on(im, node, attribute));
+        if (node_attribute_value(im, node, attribute) != NULL)
+            add_unique(im, &values, node_attribute_value(im, node, attribute));
     return values.len == im->nodes.count;
 }
 
 static void read_colocation(struct import *im, struct xml *e)
 {
-    struct list parties = parties_read(im, e, "rsc-role");
+    struct list sets = constraint_sets(im, e, "rsc-role");
     const char *attribute = xml_value(e, "node-attribute", NULL);
     int score;
 
@@ -216,22 +217,22 @@ static void read_colocation(struct import *im, struct xml *e)
         return;
     }
     if (xml_child(e, "resource_set") == NULL) {
-        struct party *with = party_named(im, e, "with-rsc");
+        struct resource_set *with = set_from_attribute(im, e, "with-rsc");
 
         with->role = xml_value(e, "with-rsc-role", NULL);
-        list_add(im, &parties, with);
+        list_add(im, &sets, with);
     }
     xml_value(e, "influence", NULL); /* merge.c uses it. */
-    EACH(party, p, parties)
-        colocate_within(im, e, p, score);
-    for (unsigned i = 1; i < parties.count; i++) {
-        struct party *a = parties.items[i - 1], *b = parties.items[i];
+    EACH(resource_set, p, sets)
+        colocate_within_set(im, e, p, score);
+    for (unsigned i = 1; i < sets.count; i++) {
+        struct resource_set *a = sets.items[i - 1], *b = sets.items[i];
 
-        EACH(cib_resource, d, first_of(a->resources, a->is_sequential))
-            EACH(cib_resource, p, last_of(b->resources, b->is_sequential)) {
-                import_spend(im, 50);
-                colocate(im, (struct link){.xml = e}, score, (struct end){d, a->role},
-                         (struct end){p, b->role});
+        EACH(cib_resource, d, first_if_chain(a->resources, a->is_sequential))
+            EACH(cib_resource, p, last_if_chain(b->resources, b->is_sequential)) {
+                import_count_work(im, 50);
+                add_colocation(im, (struct link){.xml = e}, score, (struct side){d, a->role},
+                               (struct side){p, b->role});
             }
     }
 }
@@ -241,52 +242,52 @@ static void read_colocation(struct import *im, struct xml *e)
 static bool has_only_addresses(const struct cib_resource *r)
 {
     EACH(service, s, r->services)
-        if (!word_is(s->primitive->type, "IPaddr IPaddr2 IPv6addr"))
+        if (!word_in(s->primitive->type, "IPaddr IPaddr2 IPv6addr"))
             return false;
     return true;
 }
 
-static bool is_interleaved(struct import *im, struct end dependent, struct end provider)
+static bool is_interleaved(struct import *im, struct side dependent, struct side provider)
 {
     return dependent.resource->clone != NULL && provider.resource->clone != NULL &&
            !is_promoted(provider) &&
            setting_flag(im, &dependent.resource->clone->meta, "interleave", false);
 }
 
-static void order(struct import *im, struct xml *e, const char *kind, struct end first,
-                  struct end then)
+static void add_order(struct import *im, struct xml *e, const char *kind, struct side first,
+                      struct side then)
 {
     bool is_symmetrical = is_true(xml_value(e, "symmetrical", "true"));
     bool is_optional = name_equal(kind, "Optional");
-    bool starts = word_is(first.mode, "start promote"),
-         then_stops = word_is(then.mode, "stop demote");
+    bool starts = word_in(first.mode, "start promote"),
+         then_stops = word_in(then.mode, "stop demote");
     struct link link = {.xml = e, .kind = is_optional ? LINK_OPTIONAL : LINK_ORDER};
 
-    if (!word_is(kind, "Mandatory Optional")) {
+    if (!word_in(kind, "Mandatory Optional")) {
         report(im, e, FATE_DROPPED, "an order of the kind %s. The actions may overlap", kind);
-    } else if (starts && word_is(then.mode, "start promote")) {
+    } else if (starts && word_in(then.mode, "start promote")) {
         if (!is_optional && !is_symmetrical)
             link.kind = LINK_START;
         link.is_same_node = !is_optional && is_interleaved(im, then, first) &&
                             is_true(xml_value(e, "require-all", "true"));
-        link_ends(im, link, then, first);
-    } else if (word_is(first.mode, "stop demote") && then_stops) {
+        link_sides(im, link, then, first);
+    } else if (word_in(first.mode, "stop demote") && then_stops) {
         if (!is_symmetrical)
             link.kind = !is_optional && is_promoted(first) && has_only_addresses(then.resource)
                             ? LINK_ADDRESS_STOP
                             : LINK_STOP;
-        link_ends(im, link, first, then);
+        link_sides(im, link, first, then);
     } else if (starts && then_stops && is_optional) {
         link.kind = LINK_LEAVE;
-        link_ends(im, link, then, first);
+        link_sides(im, link, then, first);
     } else {
         report(im, e, FATE_DROPPED, "the %s of %s does not wait for the %s of %s", then.mode,
                then.resource->xml->id, first.mode, first.resource->xml->id);
     }
 }
 
-static void order_parties(struct import *im, struct xml *e, const char *kind, struct party *a,
-                          struct party *b)
+static void order_sets(struct import *im, struct xml *e, const char *kind, struct resource_set *a,
+                       struct resource_set *b)
 {
     bool needs_all = is_true(xml_value(a->set, "require-all", "true")) || a->resources.count == 1;
 
@@ -296,36 +297,37 @@ static void order_parties(struct import *im, struct xml *e, const char *kind, st
                "resources start even if none of the set runs");
         kind = "Optional";
     }
-    EACH(cib_resource, first, last_of(a->resources, a->is_sequential && needs_all))
-        EACH(cib_resource, then, first_of(b->resources, b->is_sequential)) {
-            import_spend(im, 50);
-            order(im, e, kind, (struct end){first, a->action}, (struct end){then, b->action});
+    EACH(cib_resource, first, last_if_chain(a->resources, a->is_sequential && needs_all))
+        EACH(cib_resource, then, first_if_chain(b->resources, b->is_sequential)) {
+            import_count_work(im, 50);
+            add_order(im, e, kind, (struct side){first, a->action}, (struct side){then, b->action});
         }
 }
 
 static void read_order(struct import *im, struct xml *e)
 {
-    struct list parties = sets_read(im, e, NULL);
+    struct list sets = sets_read(im, e, NULL);
     const char *kind =
-        xml_value(e, "kind", word_is(xml_value(e, "score", ""), "0") ? "Optional" : "Mandatory");
+        xml_value(e, "kind", word_in(xml_value(e, "score", ""), "0") ? "Optional" : "Mandatory");
 
     xml_value(e, "symmetrical", NULL);
     xml_value(e, "require-all", NULL); /* merge.c uses it. */
-    if (parties.count == 0) {
-        struct party *first = party_named(im, e, "first"), *then = party_named(im, e, "then");
+    if (sets.count == 0) {
+        struct resource_set *first = set_from_attribute(im, e, "first"),
+                            *then = set_from_attribute(im, e, "then");
 
         first->action = xml_value(e, "first-action", "start");
         then->action = xml_value(e, "then-action", first->action);
-        order_parties(im, e, kind, first, then);
+        order_sets(im, e, kind, first, then);
     }
-    EACH(party, p, parties) {
+    EACH(resource_set, p, sets) {
         const char *own_kind = xml_value(p->set, "kind", kind);
 
         for (unsigned i = 1; p->is_sequential && i < p->resources.count; i++)
-            order(im, e, own_kind, (struct end){p->resources.items[i - 1], p->action},
-                  (struct end){p->resources.items[i], p->action});
+            add_order(im, e, own_kind, (struct side){p->resources.items[i - 1], p->action},
+                      (struct side){p->resources.items[i], p->action});
         if (p_at > 0)
-            order_parties(im, e, kind, parties.items[p_at - 1], p);
+            order_sets(im, e, kind, sets.items[p_at - 1], p);
     }
 }
 
@@ -333,12 +335,12 @@ static void read_order(struct import *im, struct xml *e)
 
 static void read_ticket(struct import *im, struct xml *e)
 {
-    struct list parties = parties_read(im, e, "rsc-role");
+    struct list sets = constraint_sets(im, e, "rsc-role");
 
     report(im, e, FATE_DROPPED, "Holdfast has no tickets");
-    EACH(party, p, parties)
+    EACH(resource_set, p, sets)
         EACH(cib_resource, r, p->resources) {
-            struct list services = services_of(im, e, (struct end){r, p->role});
+            struct list services = services_of(im, e, (struct side){r, p->role});
 
             EACH(service, s, services)
                 service_leave_out(im, s, "without its ticket it could run at two sites");
@@ -362,7 +364,7 @@ static void leave_out_dependents(struct import *im)
             }
 }
 
-static void keep_the_rest(struct import *im)
+static void remove_left_out_services(struct import *im)
 {
     struct list links = {0};
 
@@ -411,5 +413,5 @@ void constraints_read(struct import *im)
     XML_EACH(e, section, "rsc_ticket")
         read_ticket(im, e);
     leave_out_dependents(im);
-    keep_the_rest(im);
+    remove_left_out_services(im);
 }

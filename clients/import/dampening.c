@@ -21,13 +21,13 @@ void pingd_replace(struct import *im, struct cib_resource *r, struct list *param
 {
     struct list kept = {0};
 
-    if (strcmp(r->type, "pingd") != 0 || !word_is(r->provider, "pacemaker heartbeat"))
+    if (strcmp(r->type, "pingd") != 0 || !word_in(r->provider, "pacemaker heartbeat"))
         return;
     r->provider = "pacemaker";
     r->type = "ping";
     report(im, r->xml, FATE_CHANGED, "ocf:pacemaker:ping replaces the agent pingd");
     EACH(setting, p, *parameters) {
-        if (word_is(p->name, "name dampen multiplier host_list attempts timeout options"))
+        if (word_in(p->name, "name dampen multiplier host_list attempts timeout options"))
             list_add(im, &kept, p);
         else
             report(im, p->xml, FATE_NOT_NEEDED, "the agent ping has no such parameter");
@@ -38,7 +38,7 @@ void pingd_replace(struct import *im, struct cib_resource *r, struct list *param
 void dampening_read(struct import *im, struct cib_resource *r, const struct list *parameters)
 {
     for (size_t i = 0; i < sizeof writers / sizeof writers[0]; i++) {
-        if (!word_is(r->type, writers[i].agents))
+        if (!word_in(r->type, writers[i].agents))
             continue;
         struct setting *name = setting_find(im, parameters, "name");
         struct setting *dampen = setting_find(im, parameters, "dampen");
@@ -63,7 +63,7 @@ static struct dampening *dampening_of(struct import *im, const char *condition)
 {
     size_t len = strcspn(condition, "=!<>");
 
-    import_spend(im, im->dampenings.count);
+    import_count_work(im, im->dampenings.count);
     EACH(dampening, d, im->dampenings)
         if (strlen(d->attribute) == len && strncmp(d->attribute, condition, len) == 0)
             return d;

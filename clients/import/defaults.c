@@ -14,7 +14,7 @@ enum { NAMES_SHOWN_MAX = 3 };
 
 static const struct row {
     enum scope scope;
-    const char *names, *values; /* As for word_is(). The first of each is the usual spelling. */
+    const char *names, *values; /* For word_in(); the first is the usual spelling. */
     enum fate fate;
     const char *text, *property, *to;
 } rows[] = {
@@ -133,12 +133,12 @@ static const char *first_word(struct import *im, const char *words)
     return arena_strndup(im->arena, words, strcspn(words, " "));
 }
 
-static const char *line_of(struct import *im, const struct row *row)
+static const char *default_text(struct import *im, const struct row *row)
 {
     return TEXT(im, "Pacemaker's default is %s. %s", first_word(im, row->values), row->text);
 }
 
-static void note_use(struct import *im, const struct row *row, struct service *s)
+static void record_default_use(struct import *im, const struct row *row, struct service *s)
 {
     if (im->default_uses == NULL)
         im->default_uses = arena_alloc(im->arena, ROW_COUNT * sizeof *im->default_uses);
@@ -159,13 +159,13 @@ void defaults_apply(struct import *im, enum scope scope, const struct list *sett
         struct setting *given = settings != NULL ? setting_find(im, settings, row->names) : NULL;
         int number;
 
-        if (given != NULL && !word_is(given->value, row->values))
+        if (given != NULL && !word_in(given->value, row->values))
             continue;
         if (given != NULL)
             report(im, setting_take(im, settings, row->names)->xml, row->fate, "%s",
-                   line_of(im, row));
+                   default_text(im, row));
         else
-            note_use(im, row, s);
+            record_default_use(im, row, s);
         if (row->property != NULL)
             table_put(im, table, row->property,
                       score_parse(row->to, &number) ? tree_number(number) : tree_text(row->to));
@@ -196,6 +196,7 @@ void defaults_report(struct import *im)
                         .line = im->configuration->line};
 
         if (subjects != NULL)
-            report_entry(im, &e, rows[i].fate, TEXT(im, "%s%s", line_of(im, &rows[i]), subjects));
+            report_entry(im, &e, rows[i].fate,
+                         TEXT(im, "%s%s", default_text(im, &rows[i]), subjects));
     }
 }

@@ -11,7 +11,7 @@ bool service_needs(struct import *im, struct service *first, const struct servic
     found->items[0] = first;
     found->count = 1;
     EACH(service, s, *found) {
-        import_spend(im, s->needs.count + 1);
+        import_count_work(im, s->needs.count + 1);
         EACH(service, p, s->needs)
             if (p->visit != im->visit) {
                 p->visit = im->visit;
@@ -29,7 +29,7 @@ static bool group_needs(struct import *im, struct new_group *first, const struct
     found->items[0] = first;
     found->count = 1;
     EACH(new_group, g, *found) {
-        import_spend(im, g->dependencies.count + 1);
+        import_count_work(im, g->dependencies.count + 1);
         EACH(link, l, g->dependencies)
             if (l->provider->group->visit != im->visit) {
                 l->provider->group->visit = im->visit;
@@ -39,7 +39,7 @@ static bool group_needs(struct import *im, struct new_group *first, const struct
     return other->visit == im->visit;
 }
 
-static void report_circle(struct import *im, const struct link *l)
+static void report_cycle(struct import *im, const struct link *l)
 {
     report(im, l->xml, FATE_DROPPED, "it would close a circle of dependencies. %s %s %s",
            l->dependent->name,
@@ -49,7 +49,7 @@ static void report_circle(struct import *im, const struct link *l)
            l->provider->name);
 }
 
-static void report_symmetry(struct import *im, const struct link *l)
+static void report_now_symmetrical(struct import *im, const struct link *l)
 {
     if (l->kind == LINK_START)
         report(im, l->xml, FATE_CHANGED, "now symmetrical: %s also stops before %s",
@@ -58,7 +58,7 @@ static void report_symmetry(struct import *im, const struct link *l)
 
 static bool waits_for_address(struct import *im, const struct link *start)
 {
-    import_spend(im, start->provider->group->links.count);
+    import_count_work(im, start->provider->group->links.count);
     EACH(link, l, start->provider->group->links)
         if (l->kind == LINK_ADDRESS_STOP && l->dependent == start->provider &&
             service_needs(im, l->provider, start->dependent))
@@ -66,7 +66,7 @@ static bool waits_for_address(struct import *im, const struct link *start)
     return false;
 }
 
-static void report_restarts(struct import *im, const struct link *l)
+static void report_now_ordered(struct import *im, const struct link *l)
 {
     report(im, l->xml, FATE_CHANGED,
            "now also a mandatory order: %s starts after %s, and restarts with it",
@@ -78,15 +78,15 @@ static void report_restarts(struct import *im, const struct link *l)
  * service may stay down, or is storage: the dependent would write to the bare mount point. */
 static bool colocations_need_dependencies(struct import *im, const struct new_group *g)
 {
-    import_spend(im, 10ULL * g->services.count);
+    import_count_work(im, 10ULL * g->services.count);
     EACH(service, s, g->services)
-        if (s->is_stopped || s->copy != NULL || word_is(s->primitive->type, STORAGE_AGENTS) ||
+        if (s->is_stopped || s->copy != NULL || word_in(s->primitive->type, STORAGE_AGENTS) ||
             tree_find(&s->table, "RestartAction").type != VALUE_NIL)
             return true;
     return false;
 }
 
-static void depend_within(struct import *im, struct link *l)
+static void depend_within_group(struct import *im, struct link *l)
 {
     struct service *d = l->dependent, *p = l->provider;
 
@@ -100,15 +100,15 @@ static void depend_within(struct import *im, struct link *l)
                    d->name, p->name);
         } else {
             list_add(im, &d->needs, p);
-            report_symmetry(im, l);
+            report_now_symmetrical(im, l);
             if (l->kind >= LINK_COLOCATION)
-                report_restarts(im, l);
+                report_now_ordered(im, l);
         }
     } else if (l->kind == LINK_COLOCATION || (l->kind == LINK_START && waits_for_address(im, l))) {
         report(im, l->xml, FATE_CHANGED, "%s starts before %s on its node, and stops after it",
                d->name, p->name);
     } else {
-        report_circle(im, l);
+        report_cycle(im, l);
     }
 }
 
@@ -120,7 +120,7 @@ static struct link *dependency_on(const struct new_group *g, const struct new_gr
     return NULL;
 }
 
-static void depend_between(struct import *im, struct link *l)
+static void depend_between_groups(struct import *im, struct link *l)
 {
     struct new_group *d = l->dependent->group, *p = l->provider->group;
     struct link *present = dependency_on(d, p);
@@ -128,7 +128,7 @@ static void depend_between(struct import *im, struct link *l)
     if (present != NULL) {
         present->is_same_node |= l->is_same_node;
         if (present->kind == LINK_COLOCATION && l->kind == LINK_COLOCATION)
-            report_restarts(im, l);
+            report_now_ordered(im, l);
     } else if (l->kind == LINK_STOP) {
         if (!group_needs(im, d, p))
             report(im, l->xml, FATE_DROPPED, "an order of stops only. %s may stop before %s",
@@ -137,9 +137,9 @@ static void depend_between(struct import *im, struct link *l)
         report(im, l->xml, FATE_DROPPED, "%s depends on too many groups", d->name);
     } else if (!group_needs(im, p, d)) {
         if (l->kind == LINK_COLOCATION && !group_needs(im, d, p))
-            report_restarts(im, l);
+            report_now_ordered(im, l);
         list_add(im, &d->dependencies, l);
-        report_symmetry(im, l);
+        report_now_symmetrical(im, l);
     } else if (l->kind == LINK_COLOCATION && (d->copies == 0) == (p->copies == 0)) {
         struct service *dependent = l->dependent;
 
@@ -147,20 +147,20 @@ static void depend_between(struct import *im, struct link *l)
                p->name, d->name);
         l->dependent = l->provider;
         l->provider = dependent;
-        depend_between(im, l);
+        depend_between_groups(im, l);
     } else {
-        report_circle(im, l);
+        report_cycle(im, l);
     }
 }
 
 /* Report if a dependency between groups binds more services than its constraints did. */
-static void report_widening(struct import *im, struct new_group *g, struct link *dependency)
+static void report_wider_dependency(struct import *im, struct new_group *g, struct link *dependency)
 {
     struct new_group *p = dependency->provider->group;
     struct list links = {0};
     bool is_exact = true;
 
-    import_spend(im, g->links.count);
+    import_count_work(im, g->links.count);
     EACH(link, l, g->links)
         if (link_is_mandatory(l) && l->provider->group == p)
             list_add(im, &links, l);
@@ -179,7 +179,7 @@ static void report_widening(struct import *im, struct new_group *g, struct link 
 }
 
 /* Get the length of the longest chain of dependencies from `s`, and refuse one that is too long. */
-static unsigned depth_of(struct import *im, struct service *s, unsigned above)
+static unsigned dependency_depth(struct import *im, struct service *s, unsigned above)
 {
     if (above + s->depth >= DEPENDENCY_DEPTH_MAX)
         import_refuse(im, s->primitive->xml,
@@ -187,7 +187,7 @@ static unsigned depth_of(struct import *im, struct service *s, unsigned above)
                            s->group->name, DEPENDENCY_DEPTH_MAX));
     if (s->depth == 0)
         EACH(service, p, s->needs) {
-            unsigned depth = depth_of(im, p, above + 1) + 1;
+            unsigned depth = dependency_depth(im, p, above + 1) + 1;
 
             s->depth = depth > s->depth ? depth : s->depth;
         }
@@ -195,7 +195,7 @@ static unsigned depth_of(struct import *im, struct service *s, unsigned above)
 }
 
 /* Report where the failure of one end of a colocation has another effect on the other. */
-static void report_failures(struct import *im, const struct link *l)
+static void report_failure_effects(struct import *im, const struct link *l)
 {
     struct service *d = l->dependent, *p = l->provider;
 
@@ -214,17 +214,17 @@ void dependencies_make(struct import *im)
     for (enum link_kind kind = LINK_COPY; kind <= LINK_OPTIONAL; kind++)
         EACH(link, l, im->links) {
             if (l->kind == kind && l->dependent->group == l->provider->group)
-                depend_within(im, l);
+                depend_within_group(im, l);
             else if (l->kind == kind)
-                depend_between(im, l);
+                depend_between_groups(im, l);
         }
     EACH(link, l, im->links)
         if (l->kind == LINK_COLOCATION)
-            report_failures(im, l);
+            report_failure_effects(im, l);
     EACH(service, s, im->services)
-        depth_of(im, s, 0);
+        dependency_depth(im, s, 0);
     EACH(new_group, g, im->groups)
         EACH(link, l, g->dependencies)
             if (link_is_mandatory(l) && l->kind != LINK_COPY)
-                report_widening(im, g, l);
+                report_wider_dependency(im, g, l);
 }

@@ -19,7 +19,7 @@ struct device {
     bool takes_outlet, is_in_topology;
 };
 
-static const struct ruling rulings[] = {
+static const struct report_rule rules[] = {
     {"pcmk_delay_*", "*", FATE_NOT_NEEDED, "settles fence races, which quorum prevents"},
     {"pcmk_host_check pcmk_action_limit pcmk_monitor_* pcmk_list_* pcmk_status_*", "*",
      FATE_NOT_NEEDED, "tunes Pacemaker's fencer"},
@@ -29,22 +29,22 @@ static const struct ruling rulings[] = {
     {"*", "*", FATE_DROPPED, "cannot be set for a fence device"},
 };
 
-static const char *agent_obstacle(struct import *im, const char *agent)
+static const char *why_agent_unsupported(struct import *im, const char *agent)
 {
     if (sbd_is_agent(agent))
         return "fencing is disabled, so nothing replaces SBD";
-    if (word_is(agent, "fence_scsi fence_mpath"))
+    if (word_in(agent, "fence_scsi fence_mpath"))
         return "Holdfast takes reservations itself. Make the services depend on a resource of the "
                "type disk";
-    if (word_is(agent, "fence_kdump fence_heuristics_* fence_compute fence_evacuate"))
+    if (word_in(agent, "fence_kdump fence_heuristics_* fence_compute fence_evacuate"))
         return "the agent cannot report that a node is off";
-    if (!word_is(agent, "fence_*") || !is_plain_word(agent))
+    if (!word_in(agent, "fence_*") || !is_plain_word(agent))
         return TEXT(im, "%s is a plugin of cluster-glue. Use an agent of the package fence-agents",
                     agent);
     return NULL;
 }
 
-static struct list split(struct import *im, const char *text, const char *separators)
+static struct list split_words(struct import *im, const char *text, const char *separators)
 {
     struct list words = {0};
 
@@ -59,7 +59,7 @@ static struct list split(struct import *im, const char *text, const char *separa
 static bool read_hosts(struct import *im, struct device *d, struct setting *s,
                        const char *separators)
 {
-    struct list words = split(im, s != NULL ? s->value : "", separators);
+    struct list words = split_words(im, s != NULL ? s->value : "", separators);
 
     for (unsigned i = 0; s != NULL && i < words.count; i++) {
         char *name = words.items[i], *outlets = strpbrk(name, ":=");
@@ -81,12 +81,12 @@ static bool read_hosts(struct import *im, struct device *d, struct setting *s,
 
 /* Pacemaker asks a device without hosts for its machines, and does not use it for others. Holdfast
  * tries it, so it must fail for those: otherwise a running node would count as fenced. */
-static void distrust_missing_machines(struct import *im, struct list *parameters)
+static void drop_missing_as_off(struct import *im, struct list *parameters)
 {
     struct list kept = {0};
 
     EACH(setting, p, *parameters) {
-        if (word_is(p->name, "missing_as_off"))
+        if (word_in(p->name, "missing_as_off"))
             report(im, p->xml, FATE_CHANGED,
                    "missing_as_off is omitted, because the device lists no hosts: a node that it "
                    "does not know would count as off. To keep it, set pcmk_host_list");
@@ -104,16 +104,16 @@ static void find_hosts(struct import *im, struct device *d, struct cib_resource 
     bool has_list = read_hosts(im, d, setting_take(im, parameters, "pcmk_host_list"), " \t,;");
     bool has_map = read_hosts(im, d, setting_take(im, parameters, "pcmk_host_map"), " \t;");
 
-    if (argument != NULL && !word_is(argument->value, "none port plug"))
+    if (argument != NULL && !word_in(argument->value, "none port plug"))
         report(im, argument->xml, FATE_DROPPED, "the outlet is always passed as port and plug");
-    d->takes_outlet = plug == NULL && (argument == NULL || !word_is(argument->value, "none")) &&
-                      !(word_is(r->type, ONE_MACHINE_AGENTS) &&
+    d->takes_outlet = plug == NULL && (argument == NULL || !word_in(argument->value, "none")) &&
+                      !(word_in(r->type, ONE_MACHINE_AGENTS) &&
                         setting_take(im, parameters, "ip ipaddr") != NULL);
     if (has_list || has_map)
         return;
-    distrust_missing_machines(im, parameters);
+    drop_missing_as_off(im, parameters);
     /* A guess could power off the wrong machine, and count the lost one as fenced. */
-    if (d->takes_outlet && word_is(r->type, BY_NAME_AGENTS) &&
+    if (d->takes_outlet && word_in(r->type, BY_NAME_AGENTS) &&
         setting_take(im, parameters, "uuid domain") == NULL) {
         d->hosts = im->all_nodes;
         report(im, r->xml, FATE_CHANGED,
@@ -154,7 +154,7 @@ static struct value device_table(struct import *im, struct cib_resource *r, stru
     if (attempts > 0)
         put_number(im, &table, "FenceRetries", (uint32_t)attempts - 1, r->xml);
     EACH(setting, p, *parameters) {
-        if (word_is(p->name, "pcmk_* stonith-timeout priority state parameters") ||
+        if (word_in(p->name, "pcmk_* stonith-timeout priority state parameters") ||
             fence_value_fault(p->name, p->value) != NULL || table.len == FENCE_VALUES_MAX ||
             tree_find(&table, p->name).type != VALUE_NIL)
             continue;
@@ -162,7 +162,7 @@ static struct value device_table(struct import *im, struct cib_resource *r, stru
         report_carried(im, p->xml);
         table_set(im, &table, p->name, setting_masked(im, p, r->xml->id));
     }
-    settings_finish(im, parameters, rulings);
+    settings_report_unused(im, parameters, rules);
     return table;
 }
 
@@ -172,7 +172,7 @@ static struct list device_parameters(struct import *im, struct cib_resource *r)
     struct list all = resource_settings(im, r, "instance_attributes"), kept = {0};
 
     EACH(setting, p, all) {
-        if (word_is(p->name, "plug port") && word_is(p->value, "dynamic"))
+        if (word_in(p->name, "plug port") && word_in(p->value, "dynamic"))
             report_carried(im, p->xml);
         else
             list_add(im, &kept, p);
@@ -184,11 +184,11 @@ static void read_device(struct import *im, struct cib_resource *r, struct list *
 {
     struct list parameters = device_parameters(im, r);
     struct setting *role = setting_take(im, &r->meta, "target-role");
-    const char *obstacle = agent_obstacle(im, r->type);
+    const char *obstacle = why_agent_unsupported(im, r->type);
     struct device *d = arena_alloc(im->arena, sizeof *d);
 
     d->name = r->xml->id;
-    if (role != NULL && word_is(role->value, "Stopped")) {
+    if (role != NULL && word_in(role->value, "Stopped")) {
         obstacle = "the device is disabled";
     } else if (sbd_is_agent(r->type) && im->is_fencing_enabled) {
         sbd_read_device(im, r, &parameters);
@@ -212,7 +212,7 @@ static bool level_add(struct import *im, struct value *level, const struct devic
                       const struct cib_node *node)
 {
     const char *mapped = d->outlets[node->index];
-    struct list outlets = split(im, mapped != NULL ? mapped : node->name, ",");
+    struct list outlets = split_words(im, mapped != NULL ? mapped : node->name, ",");
     struct fence_item parsed;
 
     for (unsigned i = 0; i < outlets.count; i++) {
@@ -221,28 +221,28 @@ static bool level_add(struct import *im, struct value *level, const struct devic
 
         if (!fence_item_parse(item, strlen(item), &parsed))
             return false;
-        texts_add(im, level, item);
+        add_unique(im, level, item);
     }
     return outlets.count > 0 && level->len <= FENCE_ITEMS_MAX;
 }
 
-static bool level_targets(struct import *im, struct xml *e, const struct cib_node *node)
+static bool level_targets_node(struct import *im, struct xml *e, const struct cib_node *node)
 {
     const char *pattern = xml_value(e, "target-pattern", NULL),
                *wanted = xml_value(e, "target-value", "");
-    const char *value = attribute_on(im, node, xml_value(e, "target-attribute", ""));
+    const char *value = node_attribute_value(im, node, xml_value(e, "target-attribute", ""));
 
     return name_equal(xml_value(e, "target", ""), node->name) ||
            (value != NULL && strcmp(value, wanted) == 0) ||
            (pattern != NULL && pattern_matches(im, e, pattern, node->name));
 }
 
-static bool names_sbd(struct import *im, const char *name)
+static bool is_sbd_device(struct import *im, const char *name)
 {
     const struct xml *e = element_find(im, "primitive", name);
 
     if (e == NULL || e->notes->resource == NULL)
-        return im->sbd_wait_ms > 0 && word_is(name, "watchdog");
+        return im->sbd_wait_ms > 0 && word_in(name, "watchdog");
     return im->sbd_wait_ms > 0 && sbd_is_agent(e->notes->resource->type);
 }
 
@@ -250,12 +250,12 @@ static bool names_sbd(struct import *im, const char *name)
 static void read_level(struct import *im, struct xml *e, const struct list *devices,
                        const struct cib_node *node, struct value *levels)
 {
-    struct list names = split(im, xml_value(e, "devices", ""), ", ");
+    struct list names = split_words(im, xml_value(e, "devices", ""), ", ");
     const char *index = xml_value(e, "index", "");
     struct value level = TREE_ARRAY;
     unsigned found = 0;
 
-    import_spend(im, (uint64_t)names.count * devices->count);
+    import_count_work(im, (uint64_t)names.count * devices->count);
     for (unsigned i = 0; i < names.count; i++)
         EACH(device, d, *devices) {
             if (strcmp(d->name, names.items[i]) != 0)
@@ -265,26 +265,26 @@ static void read_level(struct import *im, struct xml *e, const struct list *devi
                 (d->hosts == 0 || (d->hosts & node->bit) != 0) && level_add(im, &level, d, node);
         }
     report_carried(im, e);
-    if (names.count == 1 && names_sbd(im, names.items[0]))
+    if (names.count == 1 && is_sbd_device(im, names.items[0]))
         report(im, e, FATE_CHANGED, "SelfFencing replaces it, and applies if no level succeeds");
     else if (found == 0 || found < names.count)
         report(im, e, FATE_DROPPED, "one of its devices is left out, or cannot fence %s",
                node->name);
-    else if (!word_is(index, "1 2 3 4 5 6 7 8 9") || value_get(levels, index) != NULL)
+    else if (!word_in(index, "1 2 3 4 5 6 7 8 9") || value_get(levels, index) != NULL)
         report(im, e, FATE_DROPPED, "its index is not a free level from 1 to 9");
     else
         tree_put(im->arena, levels, index, level);
 }
 
-static struct value levels_of(struct import *im, const struct cib_node *node,
-                              const struct list *devices)
+static struct value node_fence_levels(struct import *im, const struct cib_node *node,
+                                      const struct list *devices)
 {
     struct value levels = TREE_MAP;
     bool has_topology = false;
 
     XML_EACH(e, xml_child(im->configuration, "fencing-topology"), "fencing-level") {
         report(im, e, FATE_NOT_NEEDED, "it targets no cluster node");
-        if (level_targets(im, e, node)) {
+        if (level_targets_node(im, e, node)) {
             has_topology = true;
             read_level(im, e, devices, node, &levels);
         }
@@ -324,9 +324,9 @@ void fencing_read(struct import *im)
     }
     sbd_read_option(im);
     EACH(cib_node, node, im->nodes) {
-        struct value levels = levels_of(im, node, &devices);
+        struct value levels = node_fence_levels(im, node, &devices);
 
-        if (action != NULL && word_is(action->value, "off poweroff"))
+        if (action != NULL && word_in(action->value, "off poweroff"))
             table_set(im, &node->table, "FencingStaysOff", "on");
         if (levels.len > 0) {
             fenced |= node->bit;

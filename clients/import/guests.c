@@ -5,7 +5,7 @@
     "config hypervisor force_stop snapshot migration_transport migration_user " \
     "migration_network_suffix remoteuri migrateuri monitor_scripts"
 
-static const struct ruling rulings[] = {
+static const struct report_rule rules[] = {
     {"autoset_utilization_* unset_utilization_* *_config_on_stop stateless start_resources",
      FALSE_WORDS, FATE_NOT_NEEDED, "is off"},
     {"migration_downtime migration_speed", "0", FATE_NOT_NEEDED, "is off"},
@@ -23,7 +23,7 @@ struct guest {
     struct value table;
 };
 
-static const char *parameter(const struct guest *g, const char *name)
+static const char *guest_param(const struct guest *g, const char *name)
 {
     const struct setting *s = setting_find(g->im, &g->parameters, name);
 
@@ -31,13 +31,13 @@ static const char *parameter(const struct guest *g, const char *name)
 }
 
 /* Get a URI of the agent with {node} in place of each %n. */
-static const char *with_node(struct import *im, const char *uri)
+static const char *uri_with_node(struct import *im, const char *uri)
 {
     const char *text = "";
 
-    for (const char *mark; (mark = strstr(uri, "%n")) != NULL; uri = mark + 2) {
-        import_spend(im, strlen(text));
-        text = TEXT(im, "%s%.*s{node}", text, (int)(mark - uri), uri);
+    for (const char *found; (found = strstr(uri, "%n")) != NULL; uri = found + 2) {
+        import_count_work(im, strlen(text));
+        text = TEXT(im, "%s%.*s{node}", text, (int)(found - uri), uri);
     }
     return TEXT(im, "%s%s", text, uri);
 }
@@ -45,18 +45,18 @@ static const char *with_node(struct import *im, const char *uri)
 static void set_uris(struct guest *g)
 {
     struct import *im = g->im;
-    const char *transport = parameter(g, "migration_transport");
-    const char *user = parameter(g, "migration_user");
-    const char *suffix = parameter(g, "migration_network_suffix");
-    const char *remote = parameter(g, "remoteuri"), *data = parameter(g, "migrateuri");
+    const char *transport = guest_param(g, "migration_transport");
+    const char *user = guest_param(g, "migration_user");
+    const char *suffix = guest_param(g, "migration_network_suffix");
+    const char *remote = guest_param(g, "remoteuri"), *data = guest_param(g, "migrateuri");
 
     table_set(im, &g->table, "MigrationUri",
               remote[0] != '\0'
-                  ? with_node(im, remote)
+                  ? uri_with_node(im, remote)
                   : TEXT(im, "qemu%s%s://%s%s{node}%s/system", transport[0] != '\0' ? "+" : "",
                          transport, user, user[0] != '\0' ? "@" : "", suffix));
     table_set(im, &g->table, "MigrationDataUri",
-              data[0] != '\0' ? with_node(im, data) : TEXT(im, "tcp://{node}%s", suffix));
+              data[0] != '\0' ? uri_with_node(im, data) : TEXT(im, "tcp://{node}%s", suffix));
     EACH(cib_node, node, im->nodes)
         if (suffix[0] != '\0' && strchr(node->name, '.') != NULL)
             report(im, setting_find(im, &g->parameters, "migration_network_suffix")->xml,
@@ -66,9 +66,9 @@ static void set_uris(struct guest *g)
 }
 
 /* The agent runs each word as a script, and all must succeed. */
-static void set_check(struct guest *g)
+static void set_check_command(struct guest *g)
 {
-    const char *scripts = parameter(g, "monitor_scripts");
+    const char *scripts = guest_param(g, "monitor_scripts");
 
     if (scripts[0] == '\0')
         return;
@@ -85,9 +85,9 @@ static void set_check(struct guest *g)
 static const char *shared_directory(const struct guest *g)
 {
     struct import *im = g->im;
-    const char *config = parameter(g, "config");
+    const char *config = guest_param(g, "config");
 
-    import_spend(im, im->services.count);
+    import_count_work(im, im->services.count);
     EACH(service, s, im->services) {
         if (s->is_left_out || s->group->copies != ON_ALL_NODES ||
             strcmp(s->primitive->type, "Filesystem") != 0)
@@ -102,15 +102,15 @@ static const char *shared_directory(const struct guest *g)
     return NULL;
 }
 
-static void set_stop(struct guest *g)
+static void set_offline_action(struct guest *g)
 {
-    const char *snapshot = parameter(g, "snapshot");
+    const char *snapshot = guest_param(g, "snapshot");
     const char *directory = snapshot[0] != '\0' ? snapshot : shared_directory(g);
 
     table_set(g->im, &g->table, "OfflineAction",
-              is_true(parameter(g, "force_stop")) ? "turn-off"
-              : snapshot[0] != '\0'               ? "save"
-                                                  : "shut-down-force");
+              is_true(guest_param(g, "force_stop")) ? "turn-off"
+              : snapshot[0] != '\0'                 ? "save"
+                                                    : "shut-down-force");
     table_set(g->im, &g->table, "ShutdownAction", "fail"); /* The monitor would find it stopped. */
     if (directory != NULL)
         table_set(g->im, &g->table, "StatePath", directory);
@@ -130,20 +130,20 @@ static void set_stop(struct guest *g)
                "is not resumed");
 }
 
-static void make_table(struct guest *g)
+static void make_vm_table(struct guest *g)
 {
     const struct service *s = g->service;
 
     table_set(g->im, &g->table, "type", "vm");
-    table_set(g->im, &g->table, "Domain", parameter(g, "config"));
+    table_set(g->im, &g->table, "Domain", guest_param(g, "config"));
     table_set(g->im, &g->table, "LiveMigration", "on");
     for (uint32_t i = 0; i < s->table.len; i++)
-        if (word_is(s->table.pairs[i].key.str, NEUTRAL_KEYS " StopTimeout"))
+        if (word_in(s->table.pairs[i].key.str, NEUTRAL_KEYS " StopTimeout"))
             table_put(g->im, &g->table, s->table.pairs[i].key.str, s->table.pairs[i].value);
     if (s->transfer_ms > 0)
         table_set(g->im, &g->table, "TransferTimeout", duration_text(g->im, s->transfer_ms));
     set_uris(g);
-    set_check(g);
+    set_check_command(g);
 }
 
 /* Return whether the guest must stop before a resource that moves with it. */
@@ -156,21 +156,21 @@ static bool has_moving_provider(const struct service *s)
 }
 
 /* Get why the type vm cannot replace the agent, or NULL. */
-static const char *guest_obstacle(struct guest *g)
+static const char *why_vm_type_unusable(struct guest *g)
 {
-    const char *hypervisor = parameter(g, "hypervisor");
+    const char *hypervisor = guest_param(g, "hypervisor");
 
     if (hypervisor[0] != '\0' && strcmp(hypervisor, "qemu:///system") != 0)
         return "it runs only guests of qemu:///system";
-    if (parameter(g, "backingfile")[0] != '\0' || is_true(parameter(g, "start_resources")))
+    if (guest_param(g, "backingfile")[0] != '\0' || is_true(guest_param(g, "start_resources")))
         return "it prepares no disks or networks";
-    if (parameter(g, "config")[0] != '/')
+    if (guest_param(g, "config")[0] != '/')
         return "config is not an absolute path";
     EACH(setting, p, g->parameters)
-        if (word_is(p->name, TRANSLATED_PARAMETERS) &&
+        if (word_in(p->name, TRANSLATED_PARAMETERS) &&
             (strpbrk(p->value, "{}'\"`$;&|<>()\\\n") != NULL ||
              strcmp(setting_masked(g->im, p, g->service->name), p->value) != 0 ||
-             (word_is(p->name, "snapshot") && p->value[0] != '/' && p->value[0] != '\0')))
+             (word_in(p->name, "snapshot") && p->value[0] != '/' && p->value[0] != '\0')))
             return TEXT(g->im, "it cannot take the value of %s", p->name);
     return NULL;
 }
@@ -178,7 +178,7 @@ static const char *guest_obstacle(struct guest *g)
 static void translate_guest(struct import *im, struct service *s)
 {
     struct guest g = {im, s, resource_settings(im, s->primitive, "instance_attributes"), TREE_MAP};
-    const char *obstacle = guest_obstacle(&g);
+    const char *obstacle = why_vm_type_unusable(&g);
 
     if (has_moving_provider(s)) {
         report(im, s->migration, FATE_CHANGED,
@@ -191,12 +191,12 @@ static void translate_guest(struct import *im, struct service *s)
                s->name);
         return;
     }
-    make_table(&g);
-    set_stop(&g);
+    make_vm_table(&g);
+    set_offline_action(&g);
     s->table = g.table;
     EACH(setting, p, g.parameters)
-        p->is_taken = word_is(p->name, TRANSLATED_PARAMETERS);
-    settings_finish(im, &g.parameters, rulings);
+        p->is_taken = word_in(p->name, TRANSLATED_PARAMETERS);
+    settings_report_unused(im, &g.parameters, rules);
     report(im, s->primitive->xml, FATE_CHANGED, "%s has the type vm, for live migration", s->name);
 }
 

@@ -8,7 +8,7 @@ static struct value *add_call(struct import *im, const char *method, const char 
 {
     struct value call = tree_map_of(im->arena, "method", tree_text(method));
 
-    import_spend(im, 1);
+    import_count_work(im, 1);
     table_set(im, &call, "name", name);
     tree_append(im->arena, &im->calls, call);
     return (struct value *)&im->calls.items[im->calls.len - 1];
@@ -17,7 +17,7 @@ static struct value *add_call(struct import *im, const char *method, const char 
 void hand_over_attribute(struct import *im, const struct setting *s, const struct cib_node *node,
                          bool is_temporary)
 {
-    bool is_score = word_is(s->name, "master-*");
+    bool is_score = word_in(s->name, "master-*");
     /* Old agents append the number of their copy. */
     const char *name =
         is_score ? arena_strndup(im->arena, s->name, strcspn(s->name, ":")) : s->name;
@@ -49,7 +49,7 @@ void hand_over_refuse(struct import *im, const char *name, const char *why)
 }
 
 /* Get why the group cannot be adopted as it runs, or NULL. */
-static const char *adoption_obstacle(const struct import *im, const struct new_group *g)
+static const char *why_not_adoptable(const struct import *im, const struct new_group *g)
 {
     EACH(service, s, g->services) {
         if (s->copy != NULL && s->running != 0 && !s->primitive->has_score)
@@ -86,7 +86,7 @@ static void check_group(struct import *im, struct new_group *g)
         check_group(im, l->provider->group);
     EACH(service, s, g->services)
         g->running |= s->running;
-    const char *obstacle = adoption_obstacle(im, g);
+    const char *obstacle = why_not_adoptable(im, g);
 
     EACH(link, l, g->dependencies)
         if (g->running != 0 && link_is_mandatory(l) && !l->provider->group->runs_whole)
@@ -99,7 +99,7 @@ static void check_group(struct import *im, struct new_group *g)
 }
 
 /* Report copies that run without a promotion score: Pacemaker promotes by a location alone. */
-static void check_scores(struct import *im)
+static void check_promotion_scores(struct import *im)
 {
     EACH(service, s, im->services)
         if (s->copy != NULL && s->copy->running != 0 && s->location != NULL &&
@@ -111,7 +111,7 @@ static void check_scores(struct import *im)
 }
 
 /* A promotion's short TerminateBudget relies on a kill, which misses adopted processes. */
-static void extend_budget(struct import *im, const struct service *s)
+static void extend_terminate_budget(struct import *im, const struct service *s)
 {
     const char *set =
         TEXT(im, "holdfast resource set %s TerminateBudget", shell_operand(s->name).text);
@@ -135,7 +135,7 @@ static void describe_services(struct import *im)
 
             EACH(cib_node, node, im->nodes)
                 if ((s->running & node->bit) != 0)
-                    texts_add(im, &nodes, node->name);
+                    add_unique(im, &nodes, node->name);
             tree_put(im->arena, &running, s->name, nodes);
             if (!s->is_stopped)
                 tree_put(im->arena, &wanted, s->name, tree_bool(true));
@@ -147,7 +147,7 @@ static void describe_services(struct import *im)
 
 void hand_over_write(struct import *im)
 {
-    check_scores(im);
+    check_promotion_scores(im);
     im->visit++;
     EACH(new_group, g, im->groups)
         check_group(im, g);
@@ -163,6 +163,6 @@ void hand_over_write(struct import *im)
             add_call(im, "node.pause", node->name);
     EACH(service, s, im->services)
         if (s->copy != NULL && !s->is_left_out && (s->copy->running & ~im->fenced_nodes) != 0)
-            extend_budget(im, s);
+            extend_terminate_budget(im, s);
     describe_services(im);
 }

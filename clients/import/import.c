@@ -12,7 +12,7 @@ void import_refuse(struct import *im, const struct xml *e, const char *cause)
     longjmp(im->refused, 1);
 }
 
-void import_spend(struct import *im, uint64_t steps)
+void import_count_work(struct import *im, uint64_t steps)
 {
     im->work += steps;
     if (im->work <= WORK_MAX && im->arena->bytes - im->bytes_before <= MEMORY_BYTES_MAX)
@@ -23,27 +23,27 @@ void import_spend(struct import *im, uint64_t steps)
 
 void list_add(struct import *im, struct list *list, void *item)
 {
-    import_spend(im, 1);
+    import_count_work(im, 1);
     list->items = tree_grow(im->arena, list->items, list->count, sizeof *list->items);
     list->items[list->count++] = item;
 }
 
-const char *name_claim(struct import *im, struct value *taken, const char *wanted)
+const char *make_unique_name(struct import *im, struct value *taken, const char *desired)
 {
-    const char *name = wanted;
+    const char *name = desired;
 
-    import_spend(im, taken->len);
+    import_count_work(im, taken->len);
     for (unsigned n = 2; tree_find(taken, name).type != VALUE_NIL; n++) {
-        import_spend(im, taken->len);
-        name = TEXT(im, "%s-%u", wanted, n);
+        import_count_work(im, taken->len);
+        name = TEXT(im, "%s-%u", desired, n);
     }
     tree_put(im->arena, taken, name, tree_bool(true));
     return name;
 }
 
-void texts_add(struct import *im, struct value *texts, const char *text)
+void add_unique(struct import *im, struct value *texts, const char *text)
 {
-    import_spend(im, texts->len);
+    import_count_work(im, texts->len);
     texts->type = VALUE_ARRAY;
     if (!value_has_str(texts, text))
         tree_append(im->arena, texts, tree_text(text));
@@ -53,7 +53,7 @@ void table_put(struct import *im, struct value *table, const char *key, struct v
 {
     struct value *present = (struct value *)value_get(table, key);
 
-    import_spend(im, table->len + v.len);
+    import_count_work(im, table->len + v.len);
     if (present != NULL)
         *present = v;
     else
@@ -96,10 +96,10 @@ struct xml *element_find(struct import *im, const char *names, const char *id)
     for (; low < im->ids.count; low++) {
         struct xml *e = im->ids.items[low];
 
-        import_spend(im, 20);
+        import_count_work(im, 20);
         if (strcmp(e->id, id) != 0)
             break;
-        if (word_is(e->name, names))
+        if (word_in(e->name, names))
             return e;
     }
     return NULL;
@@ -110,7 +110,7 @@ struct xml *element_resolve(struct import *im, struct xml *e)
     const char *id = xml_value(e, "id-ref", NULL);
     struct xml *target = id != NULL ? element_find(im, e->name, id) : e;
 
-    import_spend(im, 20);
+    import_count_work(im, 20);
     if (id != NULL && (target == NULL || xml_value(target, "id-ref", NULL) != NULL)) {
         report(im, e, FATE_DROPPED, "it refers to %s, which the CIB does not define", id);
         return NULL;
@@ -134,7 +134,7 @@ static void find_sections(struct import *im, struct xml *root)
         qsort(im->ids.items, im->ids.count, sizeof *im->ids.items, compare_ids);
 }
 
-static bool translate(struct import *im, struct xml *root)
+static bool run_passes(struct import *im, struct xml *root)
 {
     if (setjmp(im->refused) != 0)
         return false;
@@ -187,7 +187,7 @@ bool import_pacemaker(struct arena *a, const char *text, size_t len, bool with_s
         return false;
     }
     struct xml *root = xml_load(a, text, len, error);
-    if (root == NULL || !translate(&im, root))
+    if (root == NULL || !run_passes(&im, root))
         return false;
     *ret = im.result;
     return true;

@@ -28,7 +28,7 @@ bool pattern_matches(struct import *im, struct xml *e, const char *pattern, cons
     bool is_inverted = pattern[0] == '!';
     regex_t regex;
 
-    import_spend(im, 100 * strlen(pattern) + 100);
+    import_count_work(im, 100 * strlen(pattern) + 100);
     if (!pattern_is_cheap(pattern) ||
         regcomp(&regex, pattern + is_inverted, REG_EXTENDED | REG_NOSUB) != 0) {
         report(im, e, FATE_DROPPED, "its pattern is invalid or too complex");
@@ -48,7 +48,7 @@ struct location {
     bool is_exclusive;
 };
 
-static void report_widening(const struct location *l)
+static void report_restricts_group(const struct location *l)
 {
     if (l->service != l->group->services.items[0])
         report(l->im, l->xml, FATE_CHANGED, "it restricts all of %s, not only %s", l->group->name,
@@ -63,7 +63,7 @@ static void add_score(const struct location *l, const struct cib_node *node, int
     if (score > 0)
         l->service->location = l->xml;
     if (score == -SCORE_INFINITY)
-        report_widening(l);
+        report_restricts_group(l);
     else if (l->service->copy != NULL && score != 0)
         report(l->im, l->xml, FATE_CHANGED,
                "it decides only between equal promotion scores, and a node without one is never "
@@ -81,15 +81,15 @@ static bool is_implied(const struct value *conditions, const char *name)
     return false;
 }
 
-static void add_conditions(const struct location *l, struct residue r, bool is_required)
+static void add_conditions(const struct location *l, struct reduced_rule r, bool is_required)
 {
     struct value *list = is_required ? &l->group->required : &l->group->preferred;
 
     for (uint32_t i = 0; i < r.conditions.len; i++)
         if (!is_implied(&r.conditions, r.conditions.items[i].str))
-            texts_add(l->im, list, r.conditions.items[i].str);
+            add_unique(l->im, list, r.conditions.items[i].str);
     if (is_required)
-        report_widening(l);
+        report_restricts_group(l);
     else
         report(l->im, l->xml, FATE_CHANGED,
                "Prefers outranks the preferred nodes, but excludes no node and moves no running "
@@ -101,22 +101,25 @@ static void add_conditions(const struct location *l, struct residue r, bool is_r
 
 /* Reduce the rule for each node. Returns the conditions, which must be the same for all nodes but
  * those where the rule is false. `ret_nodes` gets the others. */
-static struct residue reduce_everywhere(const struct location *l, struct xml *rule, bool negate,
-                                        struct subject subject, uint64_t *ret_nodes)
+static struct reduced_rule reduce_for_all_nodes(const struct location *l, struct xml *rule,
+                                                bool negate, struct subject subject,
+                                                uint64_t *ret_nodes)
 {
-    struct residue common = {.obstacle = l->im->nodes.count == 0 ? "a rule, but no nodes" : NULL};
+    struct reduced_rule common = {.obstacle =
+                                      l->im->nodes.count == 0 ? "a rule, but no nodes" : NULL};
 
     *ret_nodes = 0;
     EACH(cib_node, node, l->im->nodes) {
         subject.node = node;
-        struct residue r = rule_reduce(l->im, rule, subject, negate);
+        struct reduced_rule r = rule_reduce(l->im, rule, subject, negate);
 
         if (r.obstacle != NULL)
             return r;
         if (r.is_false)
             continue;
         if (*ret_nodes != 0 && !tree_equal(&r.conditions, &common.conditions))
-            return (struct residue){.obstacle = "a rule whose conditions differ between nodes"};
+            return (struct reduced_rule){.obstacle =
+                                             "a rule whose conditions differ between nodes"};
         common = r;
         *ret_nodes |= node->bit;
     }
@@ -125,17 +128,17 @@ static struct residue reduce_everywhere(const struct location *l, struct xml *ru
 
 /* A ban becomes conditions if possible, so that it follows changes of permanent attributes. Other
  * rules keep their scores, which conditions do not have. */
-static struct residue reduce_location(const struct location *l, struct xml *rule, int score,
-                                      uint64_t *ret_nodes)
+static struct reduced_rule reduce_location(const struct location *l, struct xml *rule, int score,
+                                           uint64_t *ret_nodes)
 {
     const char *frozen = NULL, *still_frozen = NULL;
-    struct residue r =
-        reduce_everywhere(l, rule, score < 0, (struct subject){.ret_frozen = &frozen}, ret_nodes);
+    struct reduced_rule r = reduce_for_all_nodes(
+        l, rule, score < 0, (struct subject){.ret_frozen = &frozen}, ret_nodes);
 
     if (score == -SCORE_INFINITY && frozen != NULL && r.obstacle == NULL) {
         struct subject subject = {.is_live = true, .ret_frozen = &still_frozen};
         uint64_t nodes;
-        struct residue live = reduce_everywhere(l, rule, true, subject, &nodes);
+        struct reduced_rule live = reduce_for_all_nodes(l, rule, true, subject, &nodes);
 
         if (live.obstacle == NULL) {
             l->service->barred |= ~*ret_nodes;
@@ -144,14 +147,14 @@ static struct residue reduce_location(const struct location *l, struct xml *rule
             r = live;
         }
     }
-    report_frozen(l->im, l->xml, frozen);
+    report_evaluated_once(l->im, l->xml, frozen);
     return r;
 }
 
 /* In an opt-in cluster any one location allows a node, but Requires has no "or". So the first
  * location sets the conditions. Returns whether this rule has the same; if not, it only ranks those
  * of its `nodes` that are admitted. */
-static bool admit(const struct location *l, struct value conditions, uint64_t *nodes)
+static bool opt_in_nodes(const struct location *l, struct value conditions, uint64_t *nodes)
 {
     struct new_group *g = l->group;
 
@@ -175,7 +178,7 @@ static void apply_rule(const struct location *l, struct xml *rule)
     int score = 0;
     bool has_score = score_parse(xml_value(rule, "score", ""), &score);
     uint64_t favored;
-    struct residue r = reduce_location(l, rule, score, &favored);
+    struct reduced_rule r = reduce_location(l, rule, score, &favored);
     bool is_required = score == -SCORE_INFINITY;
 
     if (!has_score && !attribute_name_fits(attribute))
@@ -186,17 +189,17 @@ static void apply_rule(const struct location *l, struct xml *rule)
         return;
     }
     if (!has_score && !attribute_is_fixed(im, attribute))
-        texts_add(im, &r.conditions, TEXT(im, "%s>0", attribute));
+        add_unique(im, &r.conditions, TEXT(im, "%s>0", attribute));
     else if (!has_score)
-        report_frozen(im, l->xml, attribute);
+        report_evaluated_once(im, l->xml, attribute);
     if (score >= 0 && im->is_opt_in && l->service->copy == NULL && favored != 0)
-        is_required = admit(l, r.conditions, &favored);
+        is_required = opt_in_nodes(l, r.conditions, &favored);
     EACH(cib_node, node, im->nodes) {
         int own = score > 0 && r.conditions.len > 0 ? 0 : score;
 
         if (!has_score && attribute_is_fixed(im, attribute) &&
-            attribute_on(im, node, attribute) != NULL)
-            score_parse(attribute_on(im, node, attribute), &own);
+            node_attribute_value(im, node, attribute) != NULL)
+            score_parse(node_attribute_value(im, node, attribute), &own);
         if (((favored & node->bit) != 0) == (score >= 0))
             add_score(l, node, own);
     }
@@ -204,7 +207,7 @@ static void apply_rule(const struct location *l, struct xml *rule)
         add_conditions(l, r, is_required);
 }
 
-static void apply_node(const struct location *l)
+static void apply_node_score(const struct location *l)
 {
     const char *name = xml_value(l->xml, "node", "");
     struct cib_node *node = node_named(l->im, name);
@@ -221,10 +224,10 @@ static void apply_node(const struct location *l)
 }
 
 /* `rule` NULL: the constraint names a node. */
-static void locate(struct import *im, struct xml *e, struct xml *rule, struct cib_resource *r,
-                   const char *role)
+static void apply_location(struct import *im, struct xml *e, struct xml *rule,
+                           struct cib_resource *r, const char *role)
 {
-    bool is_promoted = word_is(role, PROMOTED_WORDS);
+    bool is_promoted = word_in(role, PROMOTED_WORDS);
     struct location l = {.im = im,
                          .xml = e,
                          .is_exclusive =
@@ -247,51 +250,51 @@ static void locate(struct import *im, struct xml *e, struct xml *rule, struct ci
         else if (rule != NULL)
             apply_rule(&l, rule);
         else
-            apply_node(&l);
+            apply_node_score(&l);
     }
 }
 
-static struct list parties_of(struct import *im, struct xml *e)
+static struct list location_sets(struct import *im, struct xml *e)
 {
     const char *pattern = xml_value(e, "rsc-pattern", NULL);
-    struct list parties = {0};
+    struct list sets = {0};
 
     if (pattern == NULL)
-        return parties_read(im, e, "role");
-    struct party *p = arena_alloc(im->arena, sizeof *p);
+        return constraint_sets(im, e, "role");
+    struct resource_set *p = arena_alloc(im->arena, sizeof *p);
     p->role = xml_value(e, "role", NULL);
     EACH(cib_resource, r, im->resources)
         if (r->parent == NULL && pattern_matches(im, e, pattern, r->xml->id))
             list_add(im, &p->resources, r);
-    list_add(im, &parties, p);
-    return parties;
+    list_add(im, &sets, p);
+    return sets;
 }
 
 static void read_location(struct import *im, struct xml *e)
 {
-    struct list parties = parties_of(im, e);
+    struct list sets = location_sets(im, e);
 
     report(im, e, FATE_NOT_NEEDED, "it matches no resource");
-    EACH(party, p, parties)
+    EACH(resource_set, p, sets)
         EACH(cib_resource, r, p->resources) {
-            import_spend(im, r->services.count);
+            import_count_work(im, r->services.count);
             if (xml_child(e, "rule") == NULL)
-                locate(im, e, NULL, r, p->role);
+                apply_location(im, e, NULL, r, p->role);
             XML_EACH(reference, e, "rule") {
                 struct xml *rule = element_resolve(im, reference);
 
                 if (rule != NULL)
-                    locate(im, e, rule, r, xml_value(rule, "role", p->role));
+                    apply_location(im, e, rule, r, xml_value(rule, "role", p->role));
             }
         }
     if (e->notes->fate == FATE_NOT_NEEDED)
         report_unused(im, e, "");
-    else if (word_is(e->id, "cli-prefer-* cli-ban-* cli-standby-*"))
+    else if (word_in(e->id, "cli-prefer-* cli-ban-* cli-standby-*"))
         report_task(
             im,
             TEXT(im, "%s is left from a move or ban. If it is obsolete, clear it and import again",
                  e->id));
-    else if (word_is(e->id, "drbd-fence-by-handler-*"))
+    else if (word_in(e->id, "drbd-fence-by-handler-*"))
         report_task(im,
                     TEXT(im, "%s shows an outdated DRBD peer. Resynchronize that, and import again",
                          e->id));
@@ -317,7 +320,7 @@ static bool stays_despite_score(struct import *im, struct new_group *g, const st
     return true;
 }
 
-static void allow_nodes(struct import *im, struct new_group *g)
+static void set_possible_owners(struct import *im, struct new_group *g)
 {
     const struct service *first = g->services.items[0];
 
@@ -352,5 +355,5 @@ void locations_read(struct import *im)
                 read_location(im, e);
     EACH(new_group, g, im->groups)
         if (g->services.count > 0)
-            allow_nodes(im, g);
+            set_possible_owners(im, g);
 }

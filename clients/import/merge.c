@@ -5,7 +5,8 @@
 #include "clients/import/private.h"
 
 /* Get `groups` and all their providers, and set `visit` of each to im->visit. */
-static struct list closure(struct import *im, const struct list *groups, bool only_same_node)
+static struct list provider_closure(struct import *im, const struct list *groups,
+                                    bool only_same_node)
 {
     struct list *found = &im->scratch;
 
@@ -16,7 +17,7 @@ static struct list closure(struct import *im, const struct list *groups, bool on
         found->items[found->count++] = g;
     }
     EACH(new_group, g, *found) {
-        import_spend(im, g->links.count + 1);
+        import_count_work(im, g->links.count + 1);
         EACH(link, l, g->links) {
             struct new_group *p = l->provider->group;
 
@@ -33,10 +34,10 @@ static struct list closure(struct import *im, const struct list *groups, bool on
 #define ONE(g) (&(struct list){(void *[]){g}, 1})
 #define TWO(a, b) (&(struct list){(void *[]){a, b}, 2})
 
-static bool needs(struct import *im, struct new_group *g, const struct new_group *other,
-                  bool same_node)
+static bool group_depends_on(struct import *im, struct new_group *g, const struct new_group *other,
+                             bool same_node)
 {
-    closure(im, ONE(g), same_node);
+    provider_closure(im, ONE(g), same_node);
     return other->visit == im->visit;
 }
 
@@ -52,16 +53,16 @@ static struct restrictions restrictions_of(struct import *im, const struct list 
 {
     struct restrictions r = {.allowed = im->all_nodes};
     struct value conditions = TREE_ARRAY;
-    struct list found = closure(im, part, false);
+    struct list found = provider_closure(im, part, false);
 
     EACH(new_group, g, found)
         r.providers += !g->is_candidate;
-    found = closure(im, part, true);
+    found = provider_closure(im, part, true);
     EACH(new_group, g, found) {
         r.allowed &= g->allowed;
         r.local_providers += !g->is_candidate;
         for (uint32_t i = 0; i < g->required.len; i++)
-            texts_add(im, &conditions, g->required.items[i].str);
+            add_unique(im, &conditions, g->required.items[i].str);
         EACH(service, s, g->services)
             r.is_stopped |= s->is_stopped;
     }
@@ -87,22 +88,22 @@ static bool link_widens(struct import *im, struct new_group *g, struct link *l,
     if (d == p)
         return false;
     if (d->is_candidate && p->is_candidate && l->kind == LINK_OPTIONAL)
-        return !needs(im, d, p, false) && !needs(im, p, d, false);
+        return !group_depends_on(im, d, p, false) && !group_depends_on(im, p, d, false);
     if (d->is_candidate && p->is_candidate)
         return l->kind == LINK_NEVER_TOGETHER || !is_true(xml_value(l->xml, "influence", "true"));
     if (l->kind == LINK_NEVER_TOGETHER)
         return follows_candidate(g);
     if (d->is_candidate || !link_is_mandatory(l))
         return false;
-    closure(im, ONE(d), false);
+    provider_closure(im, ONE(d), false);
     EACH(new_group, other, *all)
         if (other->visit != im->visit)
             return true;
     return false;
 }
 
-static bool is_unaffected(struct import *im, struct new_group *g, const struct list *all,
-                          struct restrictions whole)
+static bool is_unaffected_by_merge(struct import *im, struct new_group *g, const struct list *all,
+                                   struct restrictions whole)
 {
     struct restrictions own = restrictions_of(im, ONE(g));
 
@@ -127,7 +128,7 @@ static bool merge_is_harmless(struct import *im, const struct list *all)
         g->is_candidate = true;
     struct restrictions whole = restrictions_of(im, all);
     EACH(new_group, g, *all)
-        is_harmless = is_harmless && is_unaffected(im, g, all, whole);
+        is_harmless = is_harmless && is_unaffected_by_merge(im, g, all, whole);
     EACH(new_group, g, *all)
         g->is_candidate = false;
     return is_harmless;
@@ -136,7 +137,7 @@ static bool merge_is_harmless(struct import *im, const struct list *all)
 /* Rank a name for the merged group: that of a CIB group is best, and a generated one worst. */
 static int name_rank(const struct new_group *g)
 {
-    return word_is(g->xml->name, "group") ? 2 : word_is(g->xml->name, "primitive");
+    return word_in(g->xml->name, "group") ? 2 : word_in(g->xml->name, "primitive");
 }
 
 static void add_preferences(struct import *im, struct new_group *to, const struct new_group *from)
@@ -144,10 +145,10 @@ static void add_preferences(struct import *im, struct new_group *to, const struc
     EACH(cib_node, node, im->nodes)
         to->scores[node->index] = score_add(to->scores[node->index], from->scores[node->index]);
     for (uint32_t i = 0; i < from->preferred.len; i++)
-        texts_add(im, &to->preferred, from->preferred.items[i].str);
+        add_unique(im, &to->preferred, from->preferred.items[i].str);
 }
 
-static void merge(struct import *im, struct new_group *into, struct new_group *from)
+static void merge_into(struct import *im, struct new_group *into, struct new_group *from)
 {
     if (name_rank(from) > name_rank(into)) {
         into->name = from->name;
@@ -156,7 +157,7 @@ static void merge(struct import *im, struct new_group *into, struct new_group *f
     into->allowed &= from->allowed;
     add_preferences(im, into, from);
     for (uint32_t i = 0; i < from->required.len; i++)
-        texts_add(im, &into->required, from->required.items[i].str);
+        add_unique(im, &into->required, from->required.items[i].str);
     EACH(link, l, from->links)
         if (l->dependent->group != into && l->provider->group != into)
             list_add(im, &into->links, l);
@@ -167,7 +168,7 @@ static void merge(struct import *im, struct new_group *into, struct new_group *f
     from->services = from->links = (struct list){0};
 }
 
-static bool joins_plain_groups(const struct link *l)
+static bool colocates_plain_groups(const struct link *l)
 {
     const struct new_group *d = l->dependent->group, *p = l->provider->group;
 
@@ -186,7 +187,7 @@ static void merge_component(struct import *im, struct new_group *first)
             struct new_group *other =
                 l->provider->group == g ? l->dependent->group : l->provider->group;
 
-            if (joins_plain_groups(l) && !other->has_component) {
+            if (colocates_plain_groups(l) && !other->has_component) {
                 other->has_component = true;
                 list_add(im, &all, other);
                 list_add(im, &links, l);
@@ -194,10 +195,10 @@ static void merge_component(struct import *im, struct new_group *first)
         }
     if (links.count > 0 && merge_is_harmless(im, &all))
         EACH(link, l, links)
-            merge(im, l->provider->group, l->dependent->group);
+            merge_into(im, l->provider->group, l->dependent->group);
 }
 
-static bool are_kept_apart(const struct new_group *a, const struct new_group *b)
+static bool cannot_share_node(const struct new_group *a, const struct new_group *b)
 {
     EACH(link, l, a->links)
         if (l->kind == LINK_NEVER_TOGETHER && (l->provider->group == b || l->dependent->group == b))
@@ -210,18 +211,19 @@ static struct new_group *inseparable_from_provider(struct import *im, const stru
 {
     struct new_group *d = l->dependent->group, *p = l->provider->group;
 
-    import_spend(im, d->links.count);
+    import_count_work(im, d->links.count);
     EACH(link, other, d->links) {
         struct new_group *second = other->provider->group;
 
         if (link_is_mandatory(other) && other->dependent->group == p)
             return d; /* Two groups cannot depend on each other. */
-        if (joins_plain_groups(other) && second != d && second != p && !are_kept_apart(p, second) &&
-            !needs(im, p, second, false) && !needs(im, second, p, false))
+        if (colocates_plain_groups(other) && second != d && second != p &&
+            !cannot_share_node(p, second) && !group_depends_on(im, p, second, false) &&
+            !group_depends_on(im, second, p, false))
             return second; /* Nothing else would bring the two providers to one node. */
     }
     /* A dependent's condition does not move its provider, so the service would stay down. */
-    if (!are_kept_apart(p, d) &&
+    if (!cannot_share_node(p, d) &&
         restrictions_of(im, ONE(d)).conditions > restrictions_of(im, ONE(p)).conditions &&
         d->required.len > 0 && is_true(xml_value(l->xml, "influence", "true")))
         return d;
@@ -242,7 +244,7 @@ static bool merge_pair(struct import *im, struct link *l, bool may_harm)
                "%s and %s form one group, so the constraints of each apply to both", p->name,
                other->name);
     }
-    merge(im, p, other);
+    merge_into(im, p, other);
     return true;
 }
 
@@ -255,14 +257,14 @@ bool group_has_promotion(const struct new_group *g)
 }
 
 /* A dependent follows its provider, so the provider must have its preferences. */
-static void pass_preferences_on(struct import *im)
+static void pass_preferences_to_providers(struct import *im)
 {
     struct new_group *before = arena_alloc(im->arena, im->groups.count * sizeof *before);
 
     EACH(new_group, g, im->groups)
         before[g_at] = *g;
     EACH(new_group, g, im->groups) {
-        struct list providers = closure(im, ONE(g), true);
+        struct list providers = provider_closure(im, ONE(g), true);
         bool has_promotion = group_has_promotion(g);
 
         EACH(new_group, p, providers) {
@@ -274,13 +276,13 @@ static void pass_preferences_on(struct import *im)
 }
 
 /* Return whether `set` has a copy on each node where `g` can run. */
-static bool covers(struct import *im, struct new_group *set, struct new_group *g)
+static bool set_covers_group(struct import *im, struct new_group *set, struct new_group *g)
 {
     struct restrictions own = restrictions_of(im, ONE(g)), both = restrictions_of(im, TWO(g, set));
-    struct list needed = closure(im, ONE(set), true);
+    struct list needed = provider_closure(im, ONE(set), true);
 
     EACH(new_group, p, needed)
-        if (group_has_promotion(p) || are_kept_apart(p, g) ||
+        if (group_has_promotion(p) || cannot_share_node(p, g) ||
             (p->copies != ON_ALL_NODES && p->copies < __builtin_popcountll(p->allowed)))
             return false;
     return own.allowed == both.allowed && own.conditions == both.conditions;
@@ -295,9 +297,10 @@ static void order_after_set(struct import *im, struct link *l)
     if (!link_is_mandatory(l) || l->is_same_node || d == p || p->copies == 0 || p->copies == 1 ||
         !is_true(xml_value(l->xml, "require-all", "true")))
         return;
-    l->is_same_node = covers(im, p, d);
+    l->is_same_node = set_covers_group(im, p, d);
     report(im, l->xml, FATE_CHANGED, "%s needs a copy of %s on %s node, and waits for no other",
-           d->name, p->name, l->is_same_node || needs(im, d, p, true) ? "its own" : "any");
+           d->name, p->name,
+           l->is_same_node || group_depends_on(im, d, p, true) ? "its own" : "any");
 }
 
 void groups_merge(struct import *im)
@@ -309,19 +312,19 @@ void groups_merge(struct import *im)
             merge_component(im, g);
     for (bool has_merged = true; has_merged;) {
         has_merged = false;
-        import_spend(im, im->links.count);
+        import_count_work(im, im->links.count);
         EACH(link, l, im->links)
             has_merged |=
-                joins_plain_groups(l) && (merge_pair(im, l, false) || merge_pair(im, l, true));
+                colocates_plain_groups(l) && (merge_pair(im, l, false) || merge_pair(im, l, true));
     }
-    pass_preferences_on(im);
+    pass_preferences_to_providers(im);
     EACH(link, l, im->links)
         order_after_set(im, l);
     EACH(cib_resource, r, im->resources) {
         const struct service *s = r->services.count > 0 ? r->services.items[0] : NULL;
 
         if (s != NULL && r->parent == NULL && !r->is_loose && s->group->xml != r->xml)
-            report(im, r->xml, word_is(r->xml->name, "group") ? FATE_CHANGED : FATE_CARRIED,
+            report(im, r->xml, word_in(r->xml->name, "group") ? FATE_CHANGED : FATE_CARRIED,
                    "it is part of the group %s", s->group->name);
     }
 }

@@ -7,7 +7,7 @@
 enum { PACEMAKER_TIMEOUT_MS = 20000, INTERVAL_MS_MIN = 10, CHECK_LEVEL_MAX = 100 };
 enum { UNIT_TIMEOUT_MS = 100000, THOROUGH_INTERVAL_MS = 60000 }; /* Holdfast's defaults. */
 
-static const struct ruling rulings[] = {
+static const struct report_rule rules[] = {
     {"record-pending description", "*", FATE_NOT_NEEDED, "affects only what Pacemaker displays"},
     {"start-delay interval-origin", "*", FATE_CHANGED, "is ignored: actions begin without delay"},
     {"requires prereq", "*", FATE_CHANGED, "is the same for all resources"},
@@ -16,7 +16,7 @@ static const struct ruling rulings[] = {
 };
 
 /* A timeout or interval that was chosen among the operations, and its source. */
-struct choice {
+struct chosen_time {
     uint32_t ms;
     struct xml *xml;
 };
@@ -25,24 +25,24 @@ struct operations {
     struct import *im;
     struct service *service, *promotion;
     struct value defined; /* For each operation so far: its action, and 1 if promoted or else 0. */
-    struct choice start, stop, demote, notify, migrate, monitor, quick, promoted, thorough;
+    struct chosen_time start, stop, demote, notify, migrate, monitor, quick, promoted, thorough;
     int check_level;
     bool is_agent;
 };
 
-static void choose_longest(struct choice *c, uint32_t ms, struct xml *e)
+static void choose_longest(struct chosen_time *c, uint32_t ms, struct xml *e)
 {
     if (c != NULL && ms > c->ms)
-        *c = (struct choice){ms, e};
+        *c = (struct chosen_time){ms, e};
 }
 
-static void choose_interval(struct operations *o, struct choice *c, uint32_t ms, struct xml *e)
+static void choose_interval(struct operations *o, struct chosen_time *c, uint32_t ms, struct xml *e)
 {
     if (c->ms != 0)
         report(o->im, ms < c->ms ? c->xml : e, FATE_CHANGED,
                "a more frequent monitor of %s replaces it", o->service->name);
     if (c->ms == 0 || ms < c->ms)
-        *c = (struct choice){ms > INTERVAL_MS_MIN ? ms : INTERVAL_MS_MIN, e};
+        *c = (struct chosen_time){ms > INTERVAL_MS_MIN ? ms : INTERVAL_MS_MIN, e};
 }
 
 static void translate_on_fail(struct operations *o, struct setting *s, const char *action,
@@ -50,52 +50,52 @@ static void translate_on_fail(struct operations *o, struct setting *s, const cha
 {
     struct import *im = o->im;
 
-    if (word_is(action, "stop demote")) {
-        if (!word_is(s->value, "block"))
+    if (word_in(action, "stop demote")) {
+        if (!word_in(s->value, "block"))
             report(im, s->xml, FATE_CHANGED,
                    "on-fail=%s: a failed %s is repeated, and blocks the group", s->value, action);
-    } else if (word_is(action, "monitor") && word_is(s->value, "stop block")) {
+    } else if (word_in(action, "monitor") && word_in(s->value, "stop block")) {
         table_set(im, &target->table, "RestartAction", "none");
-        if (word_is(s->value, "block"))
+        if (word_in(s->value, "block"))
             report(im, s->xml, FATE_CHANGED,
                    "on-fail=block: a failed resource is stopped, and not restarted");
-    } else if (word_is(action, "monitor") && word_is(s->value, "fence standby")) {
+    } else if (word_in(action, "monitor") && word_in(s->value, "fence standby")) {
         table_put(im, &target->table, "RestartThreshold", tree_number(0));
         report(im, s->xml, FATE_CHANGED,
                "on-fail=%s: the group fails over, but its node stays in use", s->value);
-    } else if (!word_is(s->value, "restart")) {
-        report(im, s->xml, word_is(s->value, "ignore") ? FATE_DROPPED : FATE_CHANGED,
+    } else if (!word_in(s->value, "restart")) {
+        report(im, s->xml, word_in(s->value, "ignore") ? FATE_DROPPED : FATE_CHANGED,
                "on-fail=%s: a failed %s leads to a restart or failover", s->value, action);
     }
 }
 
 /* Get the timeout of an action, or NULL if the service does not have that action. */
-static struct choice *timeout_of(struct operations *o, const char *action)
+static struct chosen_time *timeout_of(struct operations *o, const char *action)
 {
     const struct cib_resource *r = o->service->primitive;
 
-    if (word_is(action, o->promotion != NULL ? "start promote" : "start"))
+    if (word_in(action, o->promotion != NULL ? "start promote" : "start"))
         return &o->start;
-    if (word_is(action, "stop"))
+    if (word_in(action, "stop"))
         return &o->stop;
-    if (word_is(action, "demote") && o->promotion != NULL)
+    if (word_in(action, "demote") && o->promotion != NULL)
         return &o->demote;
-    if (word_is(action, "notify") && r->clone != NULL && o->is_agent)
+    if (word_in(action, "notify") && r->clone != NULL && o->is_agent)
         return &o->notify;
-    if (word_is(action, "migrate_to migrate_from") && o->service->migration != NULL)
+    if (word_in(action, "migrate_to migrate_from") && o->service->migration != NULL)
         return &o->migrate;
-    return word_is(action, "monitor") ? &o->monitor : NULL;
+    return word_in(action, "monitor") ? &o->monitor : NULL;
 }
 
 /* Get the scope of the action's default for on-fail. */
 static enum scope failure_scope(const struct operations *o, const char *action)
 {
-    if (word_is(action, "monitor"))
+    if (word_in(action, "monitor"))
         return o->is_agent ? OF_AGENT_MONITOR : OF_UNIT_MONITOR;
-    if (word_is(action, "stop"))
+    if (word_in(action, "stop"))
         return o->im->is_fencing_enabled ? OF_FENCED_STOP : OF_STOP;
-    return word_is(action, "promote")  ? OF_PROMOTE
-           : word_is(action, "demote") ? OF_DEMOTE
+    return word_in(action, "promote")  ? OF_PROMOTE
+           : word_in(action, "demote") ? OF_DEMOTE
                                        : OF_START;
 }
 
@@ -108,7 +108,7 @@ static void translate_failure(struct operations *o, const char *action, struct l
     if (on_fail == NULL || on_fail->is_taken)
         return;
     translate_on_fail(o, setting_take(o->im, settings, "on-fail"), action, target);
-    if (word_is(action, "monitor") && o->is_agent && !word_is(on_fail->value, "ignore"))
+    if (word_in(action, "monitor") && o->is_agent && !word_in(on_fail->value, "ignore"))
         table_put(o->im, &o->service->table, "CheckFailures", tree_number(1));
 }
 
@@ -124,7 +124,7 @@ static void translate_timeout(struct operations *o, const char *action, struct l
     } else if (o->is_agent) {
         choose_longest(timeout_of(o, action), PACEMAKER_TIMEOUT_MS, NULL);
         defaults_apply(o->im, OF_AGENT_TIMEOUT, NULL, o->service, NULL);
-    } else if (!word_is(action, "monitor")) {
+    } else if (!word_in(action, "monitor")) {
         defaults_apply(o->im, OF_UNIT_TIMEOUT, NULL, o->service, NULL);
     }
 }
@@ -135,7 +135,7 @@ static void translate_action(struct operations *o, struct xml *e, const char *ac
 {
     struct import *im = o->im;
     uint32_t interval_ms = setting_duration(im, settings, "interval");
-    bool is_promoted = o->promotion != NULL && word_is(xml_value(e, "role", ""), PROMOTED_WORDS);
+    bool is_promoted = o->promotion != NULL && word_in(xml_value(e, "role", ""), PROMOTED_WORDS);
 
     settings_collect(im, settings, xml_child(im->configuration, "op_defaults"), "meta_attributes",
                      (struct subject){.resource = o->service->primitive,
@@ -147,7 +147,7 @@ static void translate_action(struct operations *o, struct xml *e, const char *ac
     if (!setting_flag(im, settings, "enabled", true)) {
         report(im, setting_take(im, settings, "enabled")->xml, FATE_CHANGED,
                "the operation is disabled, but Holdfast always runs %s", action);
-    } else if (e != NULL && word_is(action, "monitor") && interval_ms > 0) {
+    } else if (e != NULL && word_in(action, "monitor") && interval_ms > 0) {
         choose_interval(o,
                         level > 0     ? &o->thorough
                         : is_promoted ? &o->promoted
@@ -157,23 +157,23 @@ static void translate_action(struct operations *o, struct xml *e, const char *ac
             o->check_level = level < CHECK_LEVEL_MAX ? level : CHECK_LEVEL_MAX;
     }
     translate_timeout(o, action, settings);
-    if (word_is(action, "notify")) /* A failed notify is ignored. */
+    if (word_in(action, "notify")) /* A failed notify is ignored. */
         setting_take(im, settings, "on-fail");
     else
         translate_failure(o, action, settings, is_promoted ? o->promotion : o->service);
     defaults_apply(im, OF_OPERATION, settings, o->service, NULL);
-    settings_finish(im, settings, rulings);
+    settings_report_unused(im, settings, rules);
 }
 
 static void read_operation(struct operations *o, struct xml *e, const struct value *overriding)
 {
     struct import *im = o->im;
     const char *action = xml_value(e, "name", ""), *role = xml_value(e, "role", "Started");
-    const char *key = TEXT(im, "%s %d", action, word_is(role, PROMOTED_WORDS));
+    const char *key = TEXT(im, "%s %d", action, word_in(role, PROMOTED_WORDS));
     struct subject subject = {.resource = o->service->primitive};
     struct list settings = {0};
 
-    import_spend(im, 100 + overriding->len);
+    import_count_work(im, 100 + overriding->len);
     if (value_has_str(overriding, key))
         return;
     if (timeout_of(o, action) == NULL) {
@@ -181,17 +181,17 @@ static void read_operation(struct operations *o, struct xml *e, const struct val
         report_unused(im, e, "its operation is not needed");
         return;
     }
-    if (word_is(role, "Stopped")) {
+    if (word_in(role, "Stopped")) {
         report(im, e, FATE_DROPPED, "%s is not checked on nodes where it should not run",
                o->service->name);
         return;
     }
     report_carried(im, e);
-    texts_add(im, &o->defined, key);
+    add_unique(im, &o->defined, key);
     for (const struct xml_attribute *at = e->attributes; at != NULL; at = at->next) {
         const char *name = at->name;
 
-        if (!word_is(name, "id name role"))
+        if (!word_in(name, "id name role"))
             setting_add(im, &settings,
                         (struct setting){.name = name, .value = xml_value(e, name, ""), .xml = e});
     }
@@ -209,13 +209,14 @@ static void read_operations(struct operations *o, struct xml *owner)
             read_operation(o, e, &earlier);
 }
 
-static void put_time(struct operations *o, struct service *s, const char *property, struct choice c)
+static void put_time(struct operations *o, struct service *s, const char *property,
+                     struct chosen_time c)
 {
     if (c.ms > 0)
         table_set(o->im, &s->table, property, duration_text(o->im, c.ms));
 }
 
-static void note_times(struct operations *o)
+static void record_service_times(struct operations *o)
 {
     struct service *s = o->service;
     uint64_t start_ms = o->start.ms > 0 ? o->start.ms : UNIT_TIMEOUT_MS;
@@ -245,7 +246,7 @@ void operations_translate(struct import *im, struct service *s, struct service *
         if (timeout_of(&o, actions[i]) != NULL &&
             !value_has_str(&o.defined, TEXT(im, "%s 0", actions[i])))
             translate_action(&o, NULL, actions[i], &(struct list){0});
-    note_times(&o);
+    record_service_times(&o);
     if (o.quick.ms == 0 && o.thorough.ms == 0 && o.promoted.ms == 0)
         defaults_apply(im, OF_UNMONITORED, NULL, s, NULL);
     if (o.thorough.ms == 0 && o.quick.ms > THOROUGH_INTERVAL_MS) /* Both checks run the monitor. */

@@ -154,7 +154,7 @@ struct import {
     struct value cluster, fences; /* Tables. */
     struct value tasks;
     struct value calls;                                   /* Of the hand-over. */
-    struct value group_names, service_names, class_names; /* For name_claim(). */
+    struct value group_names, service_names, class_names; /* For make_unique_name(). */
     struct value quantities;                              /* The names in utilizations. */
     bool is_unsettled;   /* The status shows a group that cannot be handed over. */
     struct list scratch; /* For searches: has space for all groups or services. */
@@ -170,13 +170,13 @@ struct import {
 _Noreturn void import_refuse(struct import *im, const struct xml *e, const char *cause);
 /* Count steps of work, and refuse if time or memory are used up. References multiply, so the size
  * of a file does not bound them. */
-void import_spend(struct import *im, uint64_t steps);
+void import_count_work(struct import *im, uint64_t steps);
 void list_add(struct import *im, struct list *list, void *item);
 /* Get `desired`, with a number appended if the map `taken` has it in any case, and add the result
  * to the map. */
-const char *name_claim(struct import *im, struct value *taken, const char *wanted);
+const char *make_unique_name(struct import *im, struct value *taken, const char *desired);
 /* Append `text` to an array unless it is there. */
-void texts_add(struct import *im, struct value *texts, const char *text);
+void add_unique(struct import *im, struct value *texts, const char *text);
 /* Add a key to a table, or replace its value. */
 void table_put(struct import *im, struct value *table, const char *key, struct value v);
 void table_set(struct import *im, struct value *table, const char *key, const char *text);
@@ -194,7 +194,7 @@ void report_carried(struct import *im, struct xml *e);
 /* Report the settings and operations below `e` as not needed, unless a pass uses them. */
 void report_unused(struct import *im, struct xml *e, const char *why);
 /* Report that a rule of `e` was evaluated only once, unless `attribute` is NULL. */
-void report_frozen(struct import *im, struct xml *e, const char *attribute);
+void report_evaluated_once(struct import *im, struct xml *e, const char *attribute);
 void report_task(struct import *im, const char *text);
 /* Append an entry at once. `e` is NULL for a task. */
 void report_entry(struct import *im, struct xml *e, enum fate fate, const char *text);
@@ -204,7 +204,7 @@ void report_finish(struct import *im);
 
 /* Return whether `word` matches one of the space-separated `words`, ignoring case and the
  * difference of - and _. A word in the list may begin or end with *. NULL matches nothing. */
-bool word_is(const char *word, const char *words);
+bool word_in(const char *word, const char *words);
 bool is_true(const char *text);
 /* Return whether `text` is a short word of ASCII letters, digits and _-. */
 bool is_plain_word(const char *text);
@@ -241,7 +241,7 @@ int setting_score(struct import *im, const struct list *settings, const char *na
 uint32_t setting_duration(struct import *im, const struct list *settings, const char *names);
 
 /* How to report settings that are not translated. A table ends with the names "*". */
-struct ruling {
+struct report_rule {
     const char *names, *values;
     enum fate fate;
     const char *text;
@@ -249,7 +249,8 @@ struct ruling {
 #define FALSE_WORDS "false no off n 0"
 
 /* Report each setting that was not taken, by the first row of the table that matches. */
-void settings_finish(struct import *im, const struct list *settings, const struct ruling *rulings);
+void settings_report_unused(struct import *im, const struct list *settings,
+                            const struct report_rule *rules);
 /* Get the value of an agent's parameter, or the mask if it is a password. */
 const char *setting_masked(struct import *im, const struct setting *s, const char *owner);
 
@@ -292,22 +293,22 @@ void defaults_report(struct import *im);
 /* ---------------------------------------------------------------- rules.c */
 
 /* A rule of the CIB, reduced to conditions on the attributes that can change. */
-struct residue {
+struct reduced_rule {
     const char *obstacle; /* Why no list of conditions expresses it; or NULL. */
     bool is_false;
     struct value conditions; /* All must hold. None: the rule is true. */
     const char *assumed;     /* An attribute that the conditions require, unlike the rule. */
 };
 
-struct residue rule_reduce(struct import *im, struct xml *rule, struct subject subject,
-                           bool negate);
+struct reduced_rule rule_reduce(struct import *im, struct xml *rule, struct subject subject,
+                                bool negate);
 /* Return whether agents are known to write the attribute. */
-bool attribute_is_of_agent(const char *name);
+bool attribute_is_set_by_agent(const char *name);
 bool attribute_is_fixed(struct import *im, const char *name);
 /* Return whether a condition, or a list of NAME=VALUE, can contain this name. */
 bool attribute_name_fits(const char *name);
 /* Get the value of a fixed attribute, or NULL. */
-const char *attribute_on(struct import *im, const struct cib_node *node, const char *name);
+const char *node_attribute_value(struct import *im, const struct cib_node *node, const char *name);
 
 /* ----------------------------------------------------------------- passes */
 
@@ -315,7 +316,7 @@ void options_read(struct import *im);
 void options_finish(struct import *im);
 void nodes_read(struct import *im);
 /* Return whether a Holdfast attribute can have this name and value. */
-bool attribute_fits(const struct setting *s);
+bool attribute_is_importable(const struct setting *s);
 struct cib_node *node_named(struct import *im, const char *name);
 
 void resources_read(struct import *im);
@@ -341,7 +342,7 @@ void sbd_read_device(struct import *im, struct cib_resource *r, const struct lis
 void sbd_write(struct import *im);
 
 /* Resources that a constraint treats alike. */
-struct party {
+struct resource_set {
     struct list resources;
     const char *role, *action;
     bool is_sequential;
@@ -351,7 +352,7 @@ struct party {
 #define UNPROMOTED_WORDS "Unpromoted Slave"
 
 /* Get the resource sets of a constraint, or else one set for its attribute `rsc`. */
-struct list parties_read(struct import *im, struct xml *constraint, const char *role_attribute);
+struct list constraint_sets(struct import *im, struct xml *constraint, const char *role_attribute);
 void link_add(struct import *im, struct link link);
 /* Return whether the dependent cannot run without the provider. */
 bool link_is_mandatory(const struct link *l);

@@ -16,7 +16,7 @@ void report(struct import *im, struct xml *e, enum fate fate, const char *format
     char text[REMARKS_BYTES_MAX];
     va_list arguments;
 
-    import_spend(im, 30);
+    import_count_work(im, 30);
     if (notes->has_fate && fate < notes->fate)
         return;
     va_start(arguments, format);
@@ -43,11 +43,11 @@ void report_carried(struct import *im, struct xml *e)
 void report_unused(struct import *im, struct xml *e, const char *why)
 {
     for (struct xml *child = e->children; child != NULL; child = child->next) {
-        if (!word_is(child->name, "nvpair op operations *attributes utilization rule *expression "
+        if (!word_in(child->name, "nvpair op operations *attributes utilization rule *expression "
                                   "date_spec duration obj_ref resource_set resource_ref"))
             continue;
         child->notes->is_read = true;
-        if (word_is(child->name, "nvpair op"))
+        if (word_in(child->name, "nvpair op"))
             report(im, child, FATE_NOT_NEEDED, "%s", why);
         else
             for (struct xml_attribute *at = child->attributes; at != NULL; at = at->next)
@@ -56,7 +56,7 @@ void report_unused(struct import *im, struct xml *e, const char *why)
     }
 }
 
-void report_frozen(struct import *im, struct xml *e, const char *attribute)
+void report_evaluated_once(struct import *im, struct xml *e, const char *attribute)
 {
     if (attribute != NULL)
         report(im, e, FATE_CHANGED,
@@ -65,7 +65,7 @@ void report_frozen(struct import *im, struct xml *e, const char *attribute)
 
 void report_task(struct import *im, const char *text)
 {
-    texts_add(im, &im->tasks, text);
+    add_unique(im, &im->tasks, text);
 }
 
 void report_entry(struct import *im, struct xml *e, enum fate fate, const char *text)
@@ -93,14 +93,14 @@ static void report_unread(struct import *im, struct xml *e)
     if (e->notes->has_fate && (e->notes->fate == FATE_NOT_NEEDED || e->notes->fate >= FATE_DROPPED))
         return;
     for (const struct xml_attribute *at = e->attributes; at != NULL; at = at->next)
-        if (!at->is_read && !word_is(at->name, "description xmlns*"))
+        if (!at->is_read && !word_in(at->name, "description xmlns*"))
             report(im, e, FATE_DROPPED, "the importer does not know its attribute %s", at->name);
 }
 
 /* `lost` is the nearest ancestor that is dropped or left out, whose entry covers its parts. */
-static void account_for(struct import *im, struct xml *e, const struct xml *lost)
+static void report_subtree(struct import *im, struct xml *e, const struct xml *lost)
 {
-    bool is_setting = word_is(e->name, "nvpair op");
+    bool is_setting = word_in(e->name, "nvpair op");
 
     if (lost == NULL)
         report_unread(im, e);
@@ -110,14 +110,14 @@ static void account_for(struct import *im, struct xml *e, const struct xml *lost
     else if (e->notes->has_fate)
         report_entry(im, e, e->notes->fate, e->notes->remarks);
     for (struct xml *child = e->children; child != NULL; child = child->next)
-        account_for(im, child, e->notes->has_fate && e->notes->fate >= FATE_DROPPED ? e : lost);
+        report_subtree(im, child, e->notes->has_fate && e->notes->fate >= FATE_DROPPED ? e : lost);
 }
 
 void report_finish(struct import *im)
 {
     for (struct xml *e = im->configuration->parent->children; e != NULL; e = e->next)
         if (e != im->status)
-            account_for(im, e, NULL);
+            report_subtree(im, e, NULL);
     defaults_report(im);
     if (im->is_unsettled)
         report_entry(im, im->status, FATE_DROPPED,

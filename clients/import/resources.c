@@ -28,12 +28,12 @@ static void read_meta(struct import *im, struct cib_resource *r)
 }
 
 static const char *unique_name(struct import *im, struct value *taken, struct xml *e,
-                               const char *wanted)
+                               const char *desired)
 {
-    const char *name = name_claim(im, taken, wanted);
+    const char *name = make_unique_name(im, taken, desired);
 
-    if (name != wanted)
-        report(im, e, FATE_CHANGED, "%s is named %s, because names ignore case", wanted, name);
+    if (name != desired)
+        report(im, e, FATE_CHANGED, "%s is named %s, because names ignore case", desired, name);
     return name;
 }
 
@@ -134,7 +134,7 @@ static struct destination read_clone(struct import *im, struct cib_resource *r)
     if (setting_flag(im, &r->meta, "ordered", false))
         report(im, r->xml, FATE_CHANGED,
                "its copies may start at the same time, despite `ordered`");
-    if (setting_flag(im, &r->meta, "promotable", false) || word_is(r->xml->name, "master*")) {
+    if (setting_flag(im, &r->meta, "promotable", false) || word_in(r->xml->name, "master*")) {
         to.promoted = group_add(im, r->xml, promoted_name(im, r->xml->id));
         if (promoted != 1)
             set_copies(to.promoted, promoted);
@@ -142,7 +142,7 @@ static struct destination read_clone(struct import *im, struct cib_resource *r)
     return to;
 }
 
-static void chain(struct import *im, struct xml *e, const struct list *services)
+static void link_in_order(struct import *im, struct xml *e, const struct list *services)
 {
     for (unsigned i = 1; i < services->count; i++)
         link_add(im, (struct link){.kind = LINK_ORDER,
@@ -167,8 +167,8 @@ static void read_group(struct import *im, struct cib_resource *r, struct destina
     if (!is_ordered && is_together && r->services.count > 1)
         report(im, r->xml, FATE_CHANGED, "its members now start in order");
     if (is_ordered || is_together) {
-        chain(im, r->xml, &r->services);
-        chain(im, r->xml, &r->promotions);
+        link_in_order(im, r->xml, &r->services);
+        link_in_order(im, r->xml, &r->promotions);
     }
     if (r->promotions.count > 1)
         report(im, r->xml, FATE_CHANGED, "it is promoted only where each member has a score");
@@ -189,7 +189,7 @@ static struct cib_resource *resource_add(struct import *im, struct xml *e,
     *r = (struct cib_resource){.xml = e,
                                .template = template,
                                .parent = parent,
-                               .clone = word_is(e->name, CLONE_ELEMENTS) ? r
+                               .clone = word_in(e->name, CLONE_ELEMENTS) ? r
                                         : parent != NULL                 ? parent->clone
                                                                          : NULL,
                                .class = xml_value(e, "class", xml_value(template, "class", "")),
@@ -207,13 +207,13 @@ static struct cib_resource *resource_add(struct import *im, struct xml *e,
 
 static void read_resource(struct import *im, struct cib_resource *r, struct destination to)
 {
-    if (word_is(r->xml->name, "primitive")) {
+    if (word_in(r->xml->name, "primitive")) {
         read_primitive(im, r, to);
         return;
     }
-    if (word_is(r->xml->name, "group")) {
+    if (word_in(r->xml->name, "group")) {
         read_group(im, r, to);
-    } else if (word_is(r->xml->name, "bundle")) {
+    } else if (word_in(r->xml->name, "bundle")) {
         to.obstacle = "Holdfast has no bundles";
         to.group = to.promoted = group_add(im, r->xml, r->xml->id);
         read_primitive(im, r, to);
@@ -229,7 +229,7 @@ static void read_children(struct import *im, struct xml *e, struct cib_resource 
                           const char *names, struct destination to)
 {
     for (struct xml *child = e != NULL ? e->children : NULL; child != NULL; child = child->next)
-        if (word_is(child->name, names))
+        if (word_in(child->name, names))
             read_resource(im, resource_add(im, child, parent), to);
 }
 

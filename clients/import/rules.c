@@ -16,16 +16,16 @@ static const struct comparison {
     {"gt", ">", "<=", false, false, true}, {"gte", ">=", "<", false, true, true},
 };
 
-static const char *value_in(struct import *im, const struct list *settings, const char *name)
+static const char *setting_value(struct import *im, const struct list *settings, const char *name)
 {
-    import_spend(im, settings->count);
+    import_count_work(im, settings->count);
     EACH(setting, s, *settings)
         if (strcmp(s->name, name) == 0)
             return s->value;
     return NULL;
 }
 
-const char *attribute_on(struct import *im, const struct cib_node *node, const char *name)
+const char *node_attribute_value(struct import *im, const struct cib_node *node, const char *name)
 {
     if (strcmp(name, "#uname") == 0)
         return node->name;
@@ -33,27 +33,27 @@ const char *attribute_on(struct import *im, const struct cib_node *node, const c
         return node->xml->id;
     if (strcmp(name, "#kind") == 0)
         return "cluster";
-    if (strcmp(name, "#site-name") == 0 && value_in(im, &node->attributes, name + 1) != NULL)
-        return value_in(im, &node->attributes, name + 1);
-    if (word_is(name, "#site-name #cluster-name"))
-        return value_in(im, &im->options, "cluster-name");
-    return value_in(im, &node->attributes, name);
+    if (strcmp(name, "#site-name") == 0 && setting_value(im, &node->attributes, name + 1) != NULL)
+        return setting_value(im, &node->attributes, name + 1);
+    if (word_in(name, "#site-name #cluster-name"))
+        return setting_value(im, &im->options, "cluster-name");
+    return setting_value(im, &node->attributes, name);
 }
 
-bool attribute_is_of_agent(const char *name)
+bool attribute_is_set_by_agent(const char *name)
 {
-    return word_is(name, "master-* *-data-status hana_* lpa_* runs_ers_* pingd *_REPL_INFO");
+    return word_in(name, "master-* *-data-status hana_* lpa_* runs_ers_* pingd *_REPL_INFO");
 }
 
 bool attribute_is_fixed(struct import *im, const char *name)
 {
-    import_spend(im, im->transients.len);
-    if (attribute_is_of_agent(name) || value_has_str(&im->transients, name))
+    import_count_work(im, im->transients.len);
+    if (attribute_is_set_by_agent(name) || value_has_str(&im->transients, name))
         return false;
     EACH(cib_node, node, im->nodes)
-        if (attribute_on(im, node, name) != NULL)
+        if (node_attribute_value(im, node, name) != NULL)
             return true;
-    return word_is(name, "#site-name #cluster-name");
+    return word_in(name, "#site-name #cluster-name");
 }
 
 bool attribute_name_fits(const char *name)
@@ -62,24 +62,24 @@ bool attribute_name_fits(const char *name)
 }
 
 /* Return whether a rule uses the attribute's current value, instead of becoming a condition. */
-static bool fill_in(struct import *im, struct subject subject, const char *name)
+static bool treat_as_constant(struct import *im, struct subject subject, const char *name)
 {
     if (!attribute_is_fixed(im, name) ||
-        (subject.is_live && !word_is(name, "#* standby maintenance")))
+        (subject.is_live && !word_in(name, "#* standby maintenance")))
         return false;
-    if (subject.ret_frozen != NULL && !word_is(name, "#uname #id #kind"))
+    if (subject.ret_frozen != NULL && !word_in(name, "#uname #id #kind"))
         *subject.ret_frozen = name;
     return true;
 }
 
-static struct residue known(bool truth)
+static struct reduced_rule constant_rule(bool truth)
 {
-    return (struct residue){.is_false = !truth};
+    return (struct reduced_rule){.is_false = !truth};
 }
 
-static struct residue obstacle(const char *text)
+static struct reduced_rule unsupported_rule(const char *text)
 {
-    return (struct residue){.obstacle = text};
+    return (struct reduced_rule){.obstacle = text};
 }
 
 static int compare_versions(const char *a, const char *b)
@@ -96,7 +96,7 @@ static int compare_versions(const char *a, const char *b)
     return 0;
 }
 
-static int compare(const char *a, const char *b, const char *type)
+static int compare_typed(const char *a, const char *b, const char *type)
 {
     char *a_end, *b_end;
     bool is_integer = name_equal(type, "integer");
@@ -117,24 +117,27 @@ static bool condition_compares_alike(const char *a, const char *b, const char *t
     int64_t x, y;
     bool are_equal = attribute_number(a, &x) && attribute_number(b, &y) ? x == y : name_equal(a, b);
 
-    return are_equal == (compare(a, b, type) == 0);
+    return are_equal == (compare_typed(a, b, type) == 0);
 }
 
-static struct residue reduce_comparison(struct import *im, struct xml *e, struct subject subject,
-                                        const struct comparison *c, bool negate)
+static struct reduced_rule reduce_comparison(struct import *im, struct xml *e,
+                                             struct subject subject, const struct comparison *c,
+                                             bool negate)
 {
     const char *name = xml_value(e, "attribute", ""), *value = xml_value(e, "value", "");
     bool is_ordering = c->if_less != c->if_greater;
     const char *type = xml_value(e, "type", is_ordering ? "number" : "string");
-    struct residue r = {0};
-    const char *present = attribute_on(im, subject.node, name);
+    struct reduced_rule r = {0};
+    const char *present = node_attribute_value(im, subject.node, name);
     int64_t number;
 
-    if (fill_in(im, subject, name)) {
+    if (treat_as_constant(im, subject, name)) {
         if (present == NULL)
-            return known((c->if_less && c->if_greater) != negate);
-        int order = compare(present, value, type);
-        return known((order < 0 ? c->if_less : order > 0 ? c->if_greater : c->if_equal) != negate);
+            return constant_rule((c->if_less && c->if_greater) != negate);
+        int order = compare_typed(present, value, type);
+        return constant_rule((order < 0   ? c->if_less
+                              : order > 0 ? c->if_greater
+                                          : c->if_equal) != negate);
     }
     bool may_differ = is_ordering ? name_equal(type, "string") || present == NULL ||
                                         !attribute_number(present, &number)
@@ -142,43 +145,43 @@ static struct residue reduce_comparison(struct import *im, struct xml *e, struct
 
     if (attribute_is_fixed(im, name) &&
         (may_differ || (present != NULL && !condition_compares_alike(present, value, type))))
-        return obstacle("a comparison that a condition would decide differently");
+        return unsupported_rule("a comparison that a condition would decide differently");
     if (!attribute_name_fits(value) ||
         (is_ordering && (name_equal(type, "version") || !attribute_number(value, &number))))
-        return obstacle("a comparison that conditions do not have");
-    texts_add(im, &r.conditions, TEXT(im, "%s%s%s", name, negate ? c->opposite : c->sign, value));
+        return unsupported_rule("a comparison that conditions do not have");
+    add_unique(im, &r.conditions, TEXT(im, "%s%s%s", name, negate ? c->opposite : c->sign, value));
     r.assumed = negate && is_ordering ? name : NULL;
     return r;
 }
 
-static struct residue reduce_expression(struct import *im, struct xml *e, struct subject subject,
-                                        bool negate)
+static struct reduced_rule reduce_expression(struct import *im, struct xml *e,
+                                             struct subject subject, bool negate)
 {
     const char *name = xml_value(e, "attribute", ""), *operation = xml_value(e, "operation", "");
     bool must_exist = name_equal(operation, "defined") != negate;
-    struct residue r = {0};
+    struct reduced_rule r = {0};
 
-    if (subject.node == NULL && word_is(name, "#cluster-name") && im->nodes.count > 0)
+    if (subject.node == NULL && word_in(name, "#cluster-name") && im->nodes.count > 0)
         subject.node = im->nodes.items[0];
     if (subject.node == NULL)
-        return obstacle("a rule on nodes");
+        return unsupported_rule("a rule on nodes");
     if (!name_equal(xml_value(e, "value-source", "literal"), "literal"))
-        return obstacle("a rule on a resource's parameters");
-    if (!fill_in(im, subject, name) &&
-        (!attribute_name_fits(name) || word_is(name, "#is_dc #role #ra-version fail-count-*")))
-        return obstacle(TEXT(im, "a rule on %s, which Holdfast does not have", name));
+        return unsupported_rule("a rule on a resource's parameters");
+    if (!treat_as_constant(im, subject, name) &&
+        (!attribute_name_fits(name) || word_in(name, "#is_dc #role #ra-version fail-count-*")))
+        return unsupported_rule(TEXT(im, "a rule on %s, which Holdfast does not have", name));
     for (size_t i = 0; i < COUNT(comparisons); i++)
         if (name_equal(operation, comparisons[i].name))
             return reduce_comparison(im, e, subject, &comparisons[i], negate);
-    if (!word_is(operation, "defined not_defined"))
-        return obstacle("a rule with an unknown operation");
+    if (!word_in(operation, "defined not_defined"))
+        return unsupported_rule("a rule with an unknown operation");
     xml_value(e, "type", xml_value(e, "value", NULL)); /* Without effect here. */
-    if (fill_in(im, subject, name))
-        return known((attribute_on(im, subject.node, name) != NULL) == must_exist);
+    if (treat_as_constant(im, subject, name))
+        return constant_rule((node_attribute_value(im, subject.node, name) != NULL) == must_exist);
     if (!must_exist)
-        return (struct residue){.obstacle = "a rule that needs an attribute to be missing",
-                                .assumed = name};
-    texts_add(im, &r.conditions, name);
+        return (struct reduced_rule){.obstacle = "a rule that needs an attribute to be missing",
+                                     .assumed = name};
+    add_unique(im, &r.conditions, name);
     return r;
 }
 
@@ -198,73 +201,74 @@ static bool matches_action(struct xml *e, struct subject subject)
            ms == subject.interval_ms;
 }
 
-static struct residue both(struct import *im, struct residue a, struct residue b)
+static struct reduced_rule rule_and(struct import *im, struct reduced_rule a, struct reduced_rule b)
 {
     if (a.is_false || b.is_false)
-        return known(false);
+        return constant_rule(false);
     if (a.obstacle != NULL || b.obstacle != NULL)
-        return obstacle(a.obstacle != NULL ? a.obstacle : b.obstacle);
+        return unsupported_rule(a.obstacle != NULL ? a.obstacle : b.obstacle);
     for (uint32_t i = 0; i < b.conditions.len; i++)
-        texts_add(im, &a.conditions, b.conditions.items[i].str);
+        add_unique(im, &a.conditions, b.conditions.items[i].str);
     if (a.assumed == NULL || value_has_str(&a.conditions, a.assumed))
         a.assumed =
             b.assumed != NULL && !value_has_str(&a.conditions, b.assumed) ? b.assumed : NULL;
     return a;
 }
 
-static bool is_certain(struct residue r)
+static bool is_always_true(struct reduced_rule r)
 {
     return !r.is_false && r.obstacle == NULL && r.conditions.len == 0;
 }
 
-static struct residue either(struct residue a, struct residue b)
+static struct reduced_rule rule_or(struct reduced_rule a, struct reduced_rule b)
 {
-    if (is_certain(a) || b.is_false)
+    if (is_always_true(a) || b.is_false)
         return a;
-    if (is_certain(b) || a.is_false)
+    if (is_always_true(b) || a.is_false)
         return b;
     /* "X is missing, or X is not below 1" says no more than its second half. */
     if (a.assumed != NULL && b.assumed != NULL && strcmp(a.assumed, b.assumed) == 0 &&
         a.conditions.len + b.conditions.len == 1)
         return a.obstacle == NULL ? a : b;
     if (a.obstacle != NULL || b.obstacle != NULL)
-        return obstacle(a.obstacle != NULL ? a.obstacle : b.obstacle);
-    return obstacle("a rule with alternatives on changing attributes");
+        return unsupported_rule(a.obstacle != NULL ? a.obstacle : b.obstacle);
+    return unsupported_rule("a rule with alternatives on changing attributes");
 }
 
-static struct residue reduce(struct import *im, struct xml *e, struct subject subject, bool negate,
-                             unsigned depth)
+static struct reduced_rule reduce_element(struct import *im, struct xml *e, struct subject subject,
+                                          bool negate, unsigned depth)
 {
-    import_spend(im, 100);
+    import_count_work(im, 100);
     e->notes->is_read = true;
     if (strcmp(e->name, "expression") == 0)
         return reduce_expression(im, e, subject, negate);
     if (strcmp(e->name, "rsc_expression") == 0)
-        return known(matches_agent(e, subject.resource) != negate);
+        return constant_rule(matches_agent(e, subject.resource) != negate);
     if (strcmp(e->name, "op_expression") == 0)
-        return known(matches_action(e, subject) != negate);
+        return constant_rule(matches_action(e, subject) != negate);
     if (strcmp(e->name, "date_expression") == 0)
-        return obstacle("a rule on dates");
+        return unsupported_rule("a rule on dates");
     if (depth > RULE_DEPTH_MAX)
         import_refuse(im, e, "the rules are too deep: a rule refers to itself");
     struct xml *rule = strcmp(e->name, "rule") == 0 ? element_resolve(im, e) : NULL;
     if (rule == NULL)
-        return obstacle("a rule with an unknown part");
+        return unsupported_rule("a rule with an unknown part");
 
     const char *junction = xml_value(rule, "boolean-op", xml_value(rule, "boolean_op", "and"));
     bool needs_all = name_equal(junction, "or") == negate;
-    struct residue sum = known(needs_all);
+    struct reduced_rule sum = constant_rule(needs_all);
 
     xml_value(rule, "score", NULL); /* Only that of a location's outermost rule counts. */
     for (struct xml *child = rule->children; child != NULL; child = child->next) {
-        struct residue r = reduce(im, child, subject, negate, depth + 1);
+        struct reduced_rule r = reduce_element(im, child, subject, negate, depth + 1);
 
-        sum = needs_all ? both(im, sum, r) : either(sum, r);
+        sum = needs_all ? rule_and(im, sum, r) : rule_or(sum, r);
     }
     return sum;
 }
 
-struct residue rule_reduce(struct import *im, struct xml *rule, struct subject subject, bool negate)
+struct reduced_rule rule_reduce(struct import *im, struct xml *rule, struct subject subject,
+                                bool negate)
 {
-    return reduce(im, rule, subject, negate, 0);
+    return reduce_element(im, rule, subject, negate, 0);
 }

@@ -11,7 +11,7 @@ enum { USUAL_WAIT_MS = 10000 };
 
 bool sbd_is_agent(const char *agent)
 {
-    return word_is(agent, "*sbd fence_watchdog");
+    return word_in(agent, "*sbd fence_watchdog");
 }
 
 void sbd_read_option(struct import *im)
@@ -37,7 +37,7 @@ void sbd_read_device(struct import *im, struct cib_resource *r, const struct lis
     report(im, r->xml, FATE_CHANGED,
            "each resource has SelfFencing instead: a node that loses its lease stops its "
            "resources, or its watchdog resets it. Nothing is written to SBD's disks");
-    if (im->nodes.count == 2 && word_is(r->type, "*sbd"))
+    if (im->nodes.count == 2 && word_in(r->type, "*sbd"))
         report_task(im, TEXT(im,
                              "in place of SBD's disk%s%s, give the two nodes a witness disk: "
                              "`holdfast cluster witness --disk DEVICE`. That formats the disk, so "

@@ -8,7 +8,7 @@
 
 enum { PARAMETERS_MAX = 100 };
 
-static const struct ruling meta_rulings[] = {
+static const struct report_rule meta_rules[] = {
     {"clone-max clone-node-max master-max master-node-max promoted-max promoted-node-max "
      "promotable "
      "globally-unique interleave ordered collocated",
@@ -42,7 +42,7 @@ static const char *choose_agent(struct import *im, struct service *s)
     const char *type = TEXT(im, "ocf:%s:%s", r->provider, r->type);
     if (given_agent_obstacle(type) != NULL)
         return given_agent_obstacle(type);
-    if (word_is(r->type, "drbd"))
+    if (word_in(r->type, "drbd"))
         report_task(im, "before you stop Pacemaker, give DRBD `fencing resource-and-stonith` and "
                         "Holdfast's fence-peer handler, or a stale disk can be promoted "
                         "(docs/how-to/nfs-on-drbd.md)");
@@ -53,11 +53,11 @@ static const char *choose_agent(struct import *im, struct service *s)
 static const char *choose_unit(struct import *im, struct service *s)
 {
     const struct cib_resource *r = s->primitive;
-    const char *unit = word_is(r->type, "/etc/init.d/*") ? strrchr(r->type, '/') + 1 : r->type;
+    const char *unit = word_in(r->type, "/etc/init.d/*") ? strrchr(r->type, '/') + 1 : r->type;
 
     if (r->class[0] == '\0')
         return "it has no class, or its template is missing";
-    if (!word_is(r->class, "systemd service lsb upstart"))
+    if (!word_in(r->class, "systemd service lsb upstart"))
         return TEXT(im, "Holdfast cannot run the class %s", r->class);
     if (given_unit_fault(unit, im->arena) != NULL)
         return TEXT(im, "%s is not the name of a systemd service or timer", unit);
@@ -72,12 +72,12 @@ static const char *choose_unit(struct import *im, struct service *s)
 
 /* systemd knows an init script without a PID file only as active, so only the script can stop
  * it. */
-static void give_script_a_budget(struct import *im, struct service *s)
+static void set_init_script_budget(struct import *im, struct service *s)
 {
     enum { PACEMAKER_STOP_MS = 20000 };
     uint32_t stop_ms = PACEMAKER_STOP_MS;
 
-    if (!word_is(s->primitive->class, "lsb service"))
+    if (!word_in(s->primitive->class, "lsb service"))
         return;
     interval_parse(value_text(&s->table, "StopTimeout"), &stop_ms);
     const char *budget = duration_text(im, stop_ms < BUDGET_MS_MAX ? stop_ms : BUDGET_MS_MAX);
@@ -99,7 +99,7 @@ static const char *check_copies(struct import *im, struct service *s, const stru
                                         .text_len = strlen(p->value)};
     const char *why =
         reason_against_copies(value_text(&s->table, "type"),
-                      &(struct property_list){.items = items, .count = parameters->count});
+                              &(struct property_list){.items = items, .count = parameters->count});
     return why != NULL ? TEXT(im, "it cannot have copies: %s", why) : NULL;
 }
 
@@ -108,10 +108,10 @@ static bool needs_environment(const struct service *s, const struct setting *p)
 {
     struct property_info info;
 
-    return p->value[0] == '\0' || word_is(p->name, "trace_ra trace_file trace_dir CRM_meta_*") ||
+    return p->value[0] == '\0' || word_in(p->name, "trace_ra trace_file trace_dir CRM_meta_*") ||
            property_find("resource", type_find("ocf"), p->name, &info) ||
            (!entry_key_is_reserved(ENTRY_RESOURCE, p->name) &&
-            (word_is(p->name, "type state needs possible parameters") ||
+            (word_in(p->name, "type state needs possible parameters") ||
              tree_find(&s->table, p->name).type != VALUE_NIL));
 }
 
@@ -125,11 +125,11 @@ static void translate_parameters(struct import *im, struct service *s,
         if (!is_plain_word(p->name) || p_at >= PARAMETERS_MAX)
             report(im, p->xml, FATE_DROPPED,
                    "its name is invalid, or the resource has over %d parameters", PARAMETERS_MAX);
-        else if (word_is(p->name, "target-role is-managed"))
+        else if (word_in(p->name, "target-role is-managed"))
             report(im, p->xml, FATE_DROPPED, "%s belongs among the meta attributes", p->name);
         else if (needs_environment(s, p))
-            texts_add(im, &environment,
-                      TEXT(im, "OCF_RESKEY_%s=%s", p->name, setting_masked(im, p, s->name)));
+            add_unique(im, &environment,
+                       TEXT(im, "OCF_RESKEY_%s=%s", p->name, setting_masked(im, p, s->name)));
         else
             table_set(im, entry_key_is_reserved(ENTRY_RESOURCE, p->name) ? &reserved : &s->table,
                       p->name, setting_masked(im, p, s->name));
@@ -167,7 +167,7 @@ static void translate_meta(struct import *im, struct service *s)
     s->is_stopped =
         setting_flag(im, &im->options, "stop-all-resources", false) ||
         (role != NULL &&
-         word_is(role->value, s->copy != NULL ? "Stopped " UNPROMOTED_WORDS : "Stopped"));
+         word_in(role->value, s->copy != NULL ? "Stopped " UNPROMOTED_WORDS : "Stopped"));
     defaults_apply(im, OF_RESOURCE, &r->meta, s, &s->table);
     recovery_translate(im, s);
 }
@@ -180,7 +180,7 @@ static void apply_defaults(struct import *im, struct service *s, bool is_ocf)
         defaults_apply(im, OF_CLONE, &r->clone->meta, s, NULL);
     else
         defaults_apply(im, OF_SINGLE, &r->meta, s, NULL);
-    if (r->parent != NULL && word_is(r->parent->xml->name, "group"))
+    if (r->parent != NULL && word_in(r->parent->xml->name, "group"))
         defaults_apply(im, OF_GROUP, &r->parent->meta, s, NULL);
     if (r->promotions.count > 0)
         defaults_apply(im, OF_PROMOTABLE, &r->meta, s, NULL);
@@ -190,7 +190,7 @@ static void apply_defaults(struct import *im, struct service *s, bool is_ocf)
         defaults_apply(im, OF_AGENT, NULL, s, &s->table);
 }
 
-static void note_migration(struct import *im, struct service *s)
+static void record_live_migration(struct import *im, struct service *s)
 {
     const struct list *meta = &s->primitive->meta;
 
@@ -222,18 +222,18 @@ void service_translate(struct import *im, struct service *s, struct service *pro
         dampening_read(im, r, &parameters);
     }
     shorten_address_budget(im, s);
-    note_migration(im, s);
+    record_live_migration(im, s);
     if (promotion != NULL) {
         table_set(im, &promotion->table, "type", "promotion");
         table_set(im, &promotion->table, "Of", s->name);
         shorten_demote_budget(im, s, promotion);
     }
     operations_translate(im, s, promotion);
-    give_script_a_budget(im, s);
+    set_init_script_budget(im, s);
     translate_meta(im, s);
     if (promotion != NULL)
         translate_meta(im, promotion);
     apply_defaults(im, s, is_ocf);
-    settings_finish(im, &r->meta, meta_rulings);
+    settings_report_unused(im, &r->meta, meta_rules);
     s->utilization = resource_settings(im, r, "utilization");
 }

@@ -14,7 +14,7 @@ static bool same_letters(const char *a, const char *b, size_t len)
     return true;
 }
 
-bool word_is(const char *word, const char *words)
+bool word_in(const char *word, const char *words)
 {
     size_t word_len = word != NULL ? strlen(word) : 0;
 
@@ -33,7 +33,7 @@ bool word_is(const char *word, const char *words)
 
 bool is_true(const char *text)
 {
-    return word_is(text, "true yes on y 1");
+    return word_in(text, "true yes on y 1");
 }
 
 bool is_plain_word(const char *text)
@@ -56,7 +56,7 @@ bool score_parse(const char *text, int *ret)
     char *end;
     long long score = strtoll(text, &end, 10);
 
-    if (word_is(text, "INFINITY +INFINITY -INFINITY inf +inf -inf"))
+    if (word_in(text, "INFINITY +INFINITY -INFINITY inf +inf -inf"))
         score = text[0] == '-' ? -SCORE_INFINITY : SCORE_INFINITY;
     else if (end == text || end[strspn(end, " .0123456789")] != '\0')
         return false;
@@ -107,7 +107,7 @@ bool interval_parse(const char *text, uint32_t *ret_ms)
     const char *unit = end + strspn(end, " ");
 
     for (size_t i = 0; end > text && i < COUNT(units); i++)
-        if (word_is(*unit != '\0' ? unit : "s", units[i].words))
+        if (word_in(*unit != '\0' ? unit : "s", units[i].words))
             ms = count * units[i].ms;
     if (!(ms >= 0 && ms < UINT32_MAX))
         return false;
@@ -122,7 +122,7 @@ const char *duration_text(struct import *im, uint32_t ms)
 
 void setting_add(struct import *im, struct list *settings, struct setting s)
 {
-    import_spend(im, settings->count);
+    import_count_work(im, settings->count);
     EACH(setting, earlier, *settings)
         if (strcmp(earlier->name, s.name) == 0) {
             report(im, s.xml, FATE_NOT_NEEDED, "%s overrides it", earlier->xml->id);
@@ -147,7 +147,7 @@ static bool set_applies(struct import *im, struct xml *set, struct subject subje
 
     subject.ret_frozen = &frozen;
     XML_EACH(rule, set, "rule") {
-        struct residue r = rule_reduce(im, rule, subject, false);
+        struct reduced_rule r = rule_reduce(im, rule, subject, false);
 
         report_unused(im, set, "its rule does not apply");
         if (r.obstacle != NULL || r.conditions.len > 0)
@@ -156,7 +156,7 @@ static bool set_applies(struct import *im, struct xml *set, struct subject subje
         else
             applies |= !r.is_false;
     }
-    report_frozen(im, set, frozen);
+    report_evaluated_once(im, set, frozen);
     return applies;
 }
 
@@ -191,7 +191,7 @@ void settings_collect(struct import *im, struct list *settings, struct xml *owne
     struct list sets = {0};
 
     for (struct xml *e = owner != NULL ? owner->children : NULL; e != NULL; e = e->next)
-        import_spend(im, 1);
+        import_count_work(im, 1);
     XML_EACH(reference, owner, set_name) {
         struct xml *set = element_resolve(im, reference);
         unsigned at = sets.count;
@@ -200,7 +200,7 @@ void settings_collect(struct import *im, struct list *settings, struct xml *owne
             continue;
         list_add(im, &sets, set);
         for (int own = precedence(set); at > 0 && precedence(sets.items[at - 1]) < own; at--) {
-            import_spend(im, 20);
+            import_count_work(im, 20);
             sets.items[at] = sets.items[at - 1];
         }
         sets.items[at] = set;
@@ -211,9 +211,9 @@ void settings_collect(struct import *im, struct list *settings, struct xml *owne
 
 struct setting *setting_find(struct import *im, const struct list *settings, const char *names)
 {
-    import_spend(im, 4ULL * settings->count);
+    import_count_work(im, 4ULL * settings->count);
     EACH(setting, s, *settings)
-        if (word_is(s->name, names))
+        if (word_in(s->name, names))
             return s;
     return NULL;
 }
@@ -222,9 +222,9 @@ struct setting *setting_take(struct import *im, const struct list *settings, con
 {
     struct setting *first = NULL;
 
-    import_spend(im, 4ULL * settings->count);
+    import_count_work(im, 4ULL * settings->count);
     EACH(setting, s, *settings) {
-        if (!word_is(s->name, names))
+        if (!word_in(s->name, names))
             continue;
         s->is_taken = true;
         if (first == NULL)
@@ -239,7 +239,7 @@ bool setting_flag(struct import *im, const struct list *settings, const char *na
 {
     struct setting *s = setting_take(im, settings, names);
 
-    if (s != NULL && (is_true(s->value) || word_is(s->value, FALSE_WORDS)))
+    if (s != NULL && (is_true(s->value) || word_in(s->value, FALSE_WORDS)))
         return is_true(s->value);
     if (s != NULL)
         report(im, s->xml, FATE_DROPPED, "%s=%s is neither true nor false", s->name, s->value);
@@ -265,16 +265,17 @@ uint32_t setting_duration(struct import *im, const struct list *settings, const 
     return ms;
 }
 
-void settings_finish(struct import *im, const struct list *settings, const struct ruling *rulings)
+void settings_report_unused(struct import *im, const struct list *settings,
+                            const struct report_rule *rules)
 {
     EACH(setting, s, *settings) {
-        const struct ruling *r = rulings;
+        const struct report_rule *r = rules;
 
         if (s->is_taken)
             continue;
-        while (!word_is(s->name, r->names) || !word_is(s->value, r->values))
+        while (!word_in(s->name, r->names) || !word_in(s->value, r->values))
             r++;
-        import_spend(im, 100);
+        import_count_work(im, 100);
         report(im, s->xml, r->fate, "%s %s", s->name, r->text);
     }
 }

@@ -13,14 +13,14 @@ static long call_id(struct xml *e)
 }
 
 /* The success and the failure of a recurring monitor are two entries with one call id. */
-static bool is_later(struct xml *e, struct xml *other)
+static bool is_later_operation(struct xml *e, struct xml *other)
 {
     long long changed = strtoll(xml_value(e, "last-rc-change", "0"), NULL, 10),
               other_changed = strtoll(xml_value(other, "last-rc-change", "0"), NULL, 10);
 
     if (call_id(e) != call_id(other))
         return call_id(e) > call_id(other);
-    return changed != other_changed ? changed > other_changed : word_is(e->id, "*_last_failure_0");
+    return changed != other_changed ? changed > other_changed : word_in(e->id, "*_last_failure_0");
 }
 
 static struct xml *last_operation(struct xml *history)
@@ -28,8 +28,8 @@ static struct xml *last_operation(struct xml *history)
     struct xml *last = NULL;
 
     XML_EACH(e, history, "lrm_rsc_op")
-        if (!word_is(xml_value(e, "operation", ""), "notify reload*") &&
-            (last == NULL || is_later(e, last)))
+        if (!word_in(xml_value(e, "operation", ""), "notify reload*") &&
+            (last == NULL || is_later_operation(e, last)))
             last = e;
     return last;
 }
@@ -46,14 +46,14 @@ static struct xml *primitive_named(struct import *im, const char *name)
 
 /* Return whether the definition lacks the resource of `history`, whose primitive is `e`. A fence
  * device needs none: it runs nothing. */
-static bool is_left_behind(struct import *im, struct xml *history, const struct xml *e)
+static bool is_not_imported(struct import *im, struct xml *history, const struct xml *e)
 {
     if (e != NULL)
         return ((const struct service *)e->notes->resource->services.items[0])->is_left_out;
     const struct xml *other = element_find(
         im, "primitive", arena_strndup(im->arena, history->id, strcspn(history->id, ":")));
 
-    return !word_is(other != NULL && other->notes->resource != NULL
+    return !word_in(other != NULL && other->notes->resource != NULL
                         ? other->notes->resource->class
                         : xml_value(history, "class", ""),
                     "stonith");
@@ -67,19 +67,19 @@ static void read_history(struct import *im, struct xml *history, const struct ci
     if (last == NULL)
         return;
     const char *action = xml_value(last, "operation", ""), *code = xml_value(last, "rc-code", "");
-    bool is_monitor = word_is(action, "monitor");
-    bool is_promoted = is_monitor ? word_is(code, "8 191") : word_is(action, "promote");
-    bool is_known = call_id(last) != LONG_MAX && !word_is(action, "migrate_to") &&
-                    word_is(code, is_monitor ? "0 5 7 8 190 191" : "0");
+    bool is_monitor = word_in(action, "monitor");
+    bool is_promoted = is_monitor ? word_in(code, "8 191") : word_in(action, "promote");
+    bool is_known = call_id(last) != LONG_MAX && !word_in(action, "migrate_to") &&
+                    word_in(code, is_monitor ? "0 5 7 8 190 191" : "0");
 
-    if (e != NULL && !is_known && call_id(last) != LONG_MAX && !word_is(code, "0"))
+    if (e != NULL && !is_known && call_id(last) != LONG_MAX && !word_in(code, "0"))
         report_task(im, TEXT(im,
                              "the %s of %s failed on %s. Make sure that it is stopped there before "
                              "Holdfast starts it on another node",
                              action, e->id, node->name));
-    if (is_known && (word_is(action, "stop") || word_is(code, "5 7")))
+    if (is_known && (word_in(action, "stop") || word_in(code, "5 7")))
         return;
-    if (is_left_behind(im, history, e))
+    if (is_not_imported(im, history, e))
         hand_over_refuse(
             im, history->id,
             TEXT(im, "it is left out, but still runs on %s, and must be stopped", node->name));
@@ -109,16 +109,16 @@ static void read_transient(struct import *im, struct xml *pair, struct cib_node 
     struct setting s = {
         .name = xml_value(pair, "name", ""), .value = xml_value(pair, "value", ""), .xml = pair};
 
-    if (word_is(s.name, "standby") && is_true(s.value)) {
+    if (word_in(s.name, "standby") && is_true(s.value)) {
         node->is_standby = true;
         report_task(im, TEXT(im,
                              "%s is in standby until it reboots, but the hand-over pauses it until "
                              "`holdfast node resume`",
                              node->name));
-    } else if (word_is(s.name, "fail-count-*")) {
+    } else if (word_in(s.name, "fail-count-*")) {
         report_fail_count(im, &s, node);
-    } else if (!word_is(s.name, "last-failure-* #* probe_complete shutdown terminate standby") &&
-               attribute_fits(&s)) {
+    } else if (!word_in(s.name, "last-failure-* #* probe_complete shutdown terminate standby") &&
+               attribute_is_importable(&s)) {
         hand_over_attribute(im, &s, node, true);
     }
 }
@@ -126,9 +126,9 @@ static void read_transient(struct import *im, struct xml *pair, struct cib_node 
 /* Return whether the node is online, or has left cleanly. */
 static bool read_node_state(struct import *im, struct xml *state, struct cib_node *node)
 {
-    if (word_is(xml_value(state, "in_ccm", "true"), FALSE_WORDS) ||
-        word_is(xml_value(state, "crmd", ""), "offline 0"))
-        return !word_is(xml_value(state, "expected", ""), "member");
+    if (word_in(xml_value(state, "in_ccm", "true"), FALSE_WORDS) ||
+        word_in(xml_value(state, "crmd", ""), "offline 0"))
+        return !word_in(xml_value(state, "expected", ""), "member");
     XML_EACH(history, xml_child(xml_child(state, "lrm"), "lrm_resources"), "lrm_resource")
         read_history(im, history, node);
     /* An agent that finds its service running may not write its score again. */
@@ -141,7 +141,7 @@ static bool read_node_state(struct import *im, struct xml *state, struct cib_nod
 void status_read(struct import *im)
 {
     if (xml_child(im->status, "node_state") != NULL &&
-        word_is(xml_value(im->status->parent, "have-quorum", ""), FALSE_WORDS))
+        word_in(xml_value(im->status->parent, "have-quorum", ""), FALSE_WORDS))
         report_task(im, "Pacemaker has no quorum, so services may run on nodes that it cannot see. "
                         "Check those nodes. Holdfast runs nothing without quorum");
     XML_EACH(state, im->status, "node_state") {

@@ -17,7 +17,8 @@ void description_copy(struct import *im, struct xml *e, struct value *table)
         table_set(im, table, "Description", text);
 }
 
-static void put_filled(struct import *im, struct value *table, const char *key, struct value v)
+static void put_unless_empty(struct import *im, struct value *table, const char *key,
+                             struct value v)
 {
     if (v.len > 0)
         tree_put(im->arena, table, key, v);
@@ -29,7 +30,7 @@ static struct value node_names(struct import *im, uint64_t nodes)
 
     EACH(cib_node, node, im->nodes)
         if ((nodes & node->bit) != 0)
-            texts_add(im, &names, node->name);
+            add_unique(im, &names, node->name);
     return names;
 }
 
@@ -51,7 +52,7 @@ static void add_amounts(struct import *im, const struct list *settings,
                    "its name or amount is invalid, or there are over %d names", QUANTITIES_MAX);
         } else {
             if (at == im->quantities.len)
-                texts_add(im, &im->quantities, s->name);
+                add_unique(im, &im->quantities, s->name);
             sums[at] += strtoull(s->value, NULL, 10);
             report_carried(im, s->xml);
         }
@@ -65,7 +66,7 @@ static struct value amounts_list(struct import *im, const uint64_t sums[QUANTITI
 
     for (uint32_t i = 0; i < im->quantities.len; i++)
         if (with_zeros || sums[i] > 0)
-            texts_add(im, &list, TEXT(im, "%s=%" PRIu64, im->quantities.items[i].str, sums[i]));
+            add_unique(im, &list, TEXT(im, "%s=%" PRIu64, im->quantities.items[i].str, sums[i]));
     return list;
 }
 
@@ -87,8 +88,8 @@ static void put_preferred(struct import *im, struct value *table, const struct n
     }
     for (unsigned i = 0;
          i < count && g->scores[ranked[i]->index] > g->scores[ranked[count - 1]->index]; i++)
-        texts_add(im, &names, ranked[i]->name);
-    put_filled(im, table, "preferred", names);
+        add_unique(im, &names, ranked[i]->name);
+    put_unless_empty(im, table, "preferred", names);
     EACH(service, s, g->services)
         stickiness = score_add(stickiness, s->stickiness);
     if (count < 2 || names.len == 0 || g->copies != 0 ||
@@ -109,14 +110,14 @@ static void put_dependencies(struct import *im, struct value *table, const struc
 
     EACH(link, l, g->dependencies)
         if (l->kind != LINK_COPY)
-            texts_add(im,
-                      l->is_same_node        ? &here
-                      : link_is_mandatory(l) ? &anywhere
-                                             : &after,
-                      l->provider->group->name);
-    put_filled(im, table, "needs", anywhere);
-    put_filled(im, table, "needs-here", here);
-    put_filled(im, table, "starts-after", after);
+            add_unique(im,
+                       l->is_same_node        ? &here
+                       : link_is_mandatory(l) ? &anywhere
+                                              : &after,
+                       l->provider->group->name);
+    put_unless_empty(im, table, "needs", anywhere);
+    put_unless_empty(im, table, "needs-here", here);
+    put_unless_empty(im, table, "starts-after", after);
 }
 
 static void put_failover_period(struct import *im, struct value *table, const struct new_group *g)
@@ -135,12 +136,12 @@ static struct value service_table(struct import *im, struct service *s)
     struct value needs = TREE_ARRAY;
 
     EACH(service, p, s->needs)
-        texts_add(im, &needs, p->name);
-    put_filled(im, &s->table, "needs", needs);
+        add_unique(im, &needs, p->name);
+    put_unless_empty(im, &s->table, "needs", needs);
     if (s->group->allowed != im->all_nodes)
         table_put(im, &s->table, "possible", node_names(im, s->group->allowed));
     if (s->is_stopped) {
-        texts_add(im, &im->result.stopped, s->name);
+        add_unique(im, &im->result.stopped, s->name);
         report_task(im, TEXT(im, "Pacemaker keeps %s stopped: leave it offline", s->name));
     }
     return s->table;
@@ -163,11 +164,11 @@ static struct value group_table(struct import *im, struct new_group *g)
     description_copy(im, g->xml, &table);
     put_preferred(im, &table, g);
     put_dependencies(im, &table, g);
-    put_filled(im, &table, "Requires", g->required);
+    put_unless_empty(im, &table, "Requires", g->required);
     dampening_write(im, g, &table);
-    put_filled(im, &table, "Prefers", g->preferred);
-    put_filled(im, &table, "AffinityClassNames", g->together);
-    put_filled(im, &table, "AntiAffinityClassNames", g->apart);
+    put_unless_empty(im, &table, "Prefers", g->preferred);
+    put_unless_empty(im, &table, "AffinityClassNames", g->together);
+    put_unless_empty(im, &table, "AntiAffinityClassNames", g->apart);
     if (g->gives_way)
         table_set(im, &table, "GivesWay", "on");
     if (g->priority != PRIORITY_USUAL)
@@ -177,8 +178,8 @@ static struct value group_table(struct import *im, struct new_group *g)
         add_amounts(im, &s->utilization, needs);
         tree_put(im->arena, &resources, s->name, service_table(im, s));
     }
-    put_filled(im, &table, "Needs", amounts_list(im, needs, false));
-    put_filled(im, &table, "resource", resources);
+    put_unless_empty(im, &table, "Needs", amounts_list(im, needs, false));
+    put_unless_empty(im, &table, "resource", resources);
     return table;
 }
 
@@ -194,13 +195,13 @@ void definition_write(struct import *im)
 
         /* A capacity that a node does not list is 0 in Pacemaker, but unlimited here. */
         add_amounts(im, &node->capacities, capacities);
-        put_filled(im, &node->table, "Capacities", amounts_list(im, capacities, true));
+        put_unless_empty(im, &node->table, "Capacities", amounts_list(im, capacities, true));
         description_copy(im, node->xml, &node->table);
-        put_filled(im, &nodes, node->name, node->table);
+        put_unless_empty(im, &nodes, node->name, node->table);
     }
-    put_filled(im, root, "cluster", im->cluster);
-    put_filled(im, root, "fence", im->fences);
-    put_filled(im, root, "node", nodes);
+    put_unless_empty(im, root, "cluster", im->cluster);
+    put_unless_empty(im, root, "fence", im->fences);
+    put_unless_empty(im, root, "node", nodes);
     table_put(im, root, "group", groups); /* Even if empty: `plan` refuses an empty file. */
     if (groups.len == 0)
         report_task(im, "no service was imported: define the groups manually");

@@ -8,9 +8,10 @@
 #include "clients/web/http/certificate.h"
 #include "net/msgpack.h"
 
-enum { LOOK_MS = 1000, CALL_MS = 2000 };
+enum { POLL_MS = 1000, CALL_MS = 2000 };
 
-static bool describe(const struct web *web, const struct value *question, struct bytes *out)
+static bool encode_server_info(const struct web *web, const struct value *question,
+                               struct bytes *out)
 {
     struct msgpack_sink m;
     struct key_id key;
@@ -40,7 +41,7 @@ static bool is_stored(const struct value *values, const char *node, const struct
 }
 
 /* A call that fails is made again in the next round. */
-static void answer_if_asked(const struct web *web, struct arena *a)
+static void publish_if_requested(const struct web *web, struct arena *a)
 {
     const struct value *read =
         TREE_OF(TREE_PAIR("key", tree_text(WEB_SERVERS_KEY)), TREE_PAIR("stale", tree_bool(true)));
@@ -54,7 +55,7 @@ static void answer_if_asked(const struct web *web, struct arena *a)
     const struct value values = tree_array_at(key, "values");
     const struct value *question =
         value_get(tree_find_named(&values, WEB_SERVERS_QUESTION), "data");
-    if (question != NULL && describe(web, question, &answer) &&
+    if (question != NULL && encode_server_info(web, question, &answer) &&
         !is_stored(&values, web->config->node, &answer)) {
         registry_step_add(a, &steps, "set", WEB_SERVERS_KEY, web->config->node, answer.data,
                           answer.len);
@@ -70,13 +71,13 @@ void *announce_run(void *data)
     struct change now = {0};
     uint64_t next_ms = 0;
 
-    while (changes_wait(web->changes, LOOK_MS, &now)) {
+    while (changes_wait(web->changes, POLL_MS, &now)) {
         struct arena a = {0};
 
         if (!now.quorum || clock_boot_ms() < next_ms)
             continue;
-        next_ms = clock_boot_ms() + LOOK_MS / 2;
-        answer_if_asked(web, &a);
+        next_ms = clock_boot_ms() + POLL_MS / 2;
+        publish_if_requested(web, &a);
         arena_release(&a);
     }
     return NULL;

@@ -21,7 +21,7 @@
 #include "clients/web/login/login.h"
 #include "clients/web/routes.h"
 
-enum { EXIT_USAGE = 2, SWEEP_MS = 500, STOP_MS = 5000, STOP_LOOK_MS = 10 };
+enum { EXIT_USAGE = 2, SWEEP_MS = 500, STOP_MS = 5000, STOP_POLL_MS = 10 };
 enum { MAPPED_FROM_BYTES = 128 << 10 };
 
 static const char usage[] =
@@ -51,25 +51,25 @@ static int signals_open(void)
 
 /* Let the requests under way get their answers. A handler may wait for minutes and cannot be
  * interrupted, so the process exits despite one that takes too long. */
-static void finish_requests(struct connection_slots *seats)
+static void finish_requests(struct connection_slots *slots)
 {
     uint64_t end_ms = clock_boot_ms() + STOP_MS;
 
-    while (!connection_slots_close(seats)) {
+    while (!connection_slots_close(slots)) {
         if (clock_boot_ms() > end_ms) {
             log_warn("web", "stopping with some requests unanswered");
             _exit(EXIT_SUCCESS);
         }
-        poll(NULL, 0, STOP_LOOK_MS);
+        poll(NULL, 0, STOP_POLL_MS);
     }
 }
 
 /* Serve until a signal says to stop. */
-static int serve(const struct web *web, struct http_listener *door, int signals)
+static int serve(const struct web *web, struct http_listener *listener, int signals)
 {
-    struct connection_slots *seats = connection_slots_new();
+    struct connection_slots *slots = connection_slots_new();
     struct router router = {routes_is_health_check, routes_admit};
-    struct http_server *server = http_server_new(web, router, seats, web->certificate);
+    struct http_server *server = http_server_new(web, router, slots, web->certificate);
     struct signalfd_siginfo got;
 
     if (server == NULL) {
@@ -77,8 +77,8 @@ static int serve(const struct web *web, struct http_listener *door, int signals)
         log_exit(EXIT_FAILURE);
     }
     for (;;) {
-        http_listener_serve(door, server, signals, SWEEP_MS);
-        connection_slots_sweep(seats);
+        http_listener_serve(listener, server, signals, SWEEP_MS);
+        connection_slots_sweep(slots);
         if (read(signals, &got, sizeof got) != sizeof got)
             continue;
         if (got.ssi_signo != SIGHUP)
@@ -87,14 +87,14 @@ static int serve(const struct web *web, struct http_listener *door, int signals)
     }
     log_info("web", "stopping");
     changes_stop(web->changes);
-    finish_requests(seats);
+    finish_requests(slots);
     http_server_free(server);
-    connection_slots_free(seats);
+    connection_slots_free(slots);
     return EXIT_SUCCESS;
 }
 
 /* Create the components that handlers use, serve, and free them. */
-static int run_parts(struct web *web, struct http_listener *door, int signals)
+static int run_components(struct web *web, struct http_listener *listener, int signals)
 {
     pthread_t announcer;
 
@@ -110,7 +110,7 @@ static int run_parts(struct web *web, struct http_listener *door, int signals)
         log_exit(EXIT_FAILURE);
     }
 
-    int status = serve(web, door, signals);
+    int status = serve(web, listener, signals);
 
     pthread_join(announcer, NULL);
     web_login_stop(web->login);
@@ -121,7 +121,7 @@ static int run_parts(struct web *web, struct http_listener *door, int signals)
     return status;
 }
 
-static int run(const struct web_config *config, const struct names *names)
+static int run_server(const struct web_config *config, const struct names *names)
 {
     struct web web = {.config = config, .names = names};
     int signals = signals_open();
@@ -134,11 +134,11 @@ static int run(const struct web_config *config, const struct names *names)
     web.certificate = certificate_new(config, names);
     if (web.certificate == NULL)
         goto close_signals;
-    struct http_listener *door = http_listener_new(config);
-    if (door == NULL)
+    struct http_listener *listener = http_listener_new(config);
+    if (listener == NULL)
         goto free_certificate;
-    status = run_parts(&web, door, signals);
-    http_listener_free(door);
+    status = run_components(&web, listener, signals);
+    http_listener_free(listener);
 free_certificate:
     certificate_free(web.certificate);
 close_signals:
@@ -156,7 +156,7 @@ static void warn_of_root(void)
 }
 
 /* A self-signed certificate is not checked: that would create it, perhaps as the wrong user. */
-static int check(const struct web_config *config, const struct names *names)
+static int check_config(const struct web_config *config, const struct names *names)
 {
     char listen[300];
 
@@ -189,7 +189,7 @@ static int test_alerts(const struct web_config *config, const struct names *name
 typedef int (*task)(const struct web_config *config, const struct names *names);
 
 /* `log_format` is that of the arguments, or NULL. */
-static int start(const char *path, task perform, const enum log_format *log_format)
+static int run_with_config(const char *path, task perform, const enum log_format *log_format)
 {
     struct web_config config;
     struct names names;
@@ -223,7 +223,7 @@ int main(int argc, char **argv)
     const char *path = CONFIG_DEFAULT;
     char version[VERSION_BYTES_MAX + 1];
     enum log_format log_format;
-    task perform = run;
+    task perform = run_server;
     bool format_given = false;
 
     for (int option; (option = getopt_long(argc, argv, "c:h", options, NULL)) != -1;) {
@@ -232,7 +232,7 @@ int main(int argc, char **argv)
             path = optarg;
             break;
         case 'k':
-            perform = check;
+            perform = check_config;
             break;
         case 'a':
             perform = test_alerts;
@@ -259,5 +259,5 @@ int main(int argc, char **argv)
         fprintf(stderr, "holdfast-web: unknown argument %s\n%s", argv[optind], usage);
         return EXIT_USAGE;
     }
-    return start(path, perform, format_given ? &log_format : NULL);
+    return run_with_config(path, perform, format_given ? &log_format : NULL);
 }

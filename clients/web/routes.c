@@ -24,7 +24,7 @@ static const struct route routes[] = {
 static const struct route rpc_route = {REST_PREFIX "/rpc", ROLE_READ, rpc_gateway_handle,
                                        .admit_body = rpc_gateway_admit};
 
-static bool route_fits(const struct route *route, const char *path)
+static bool route_matches(const struct route *route, const char *path)
 {
     size_t len = strlen(route->path);
 
@@ -41,13 +41,13 @@ const struct route *routes_admit(struct exchange *x)
 {
     /* The gateway accepts no cookie, certificate or anonymous role. So a page of another origin
      * gains nothing by it, and clients may reach it under any host name. */
-    x->is_rpc = route_fits(&rpc_route, x->path);
+    x->is_rpc = route_matches(&rpc_route, x->path);
     if (x->is_rpc)
         return &rpc_route;
-    if (!routes_is_health_check(x) && !guard_admit(x))
+    if (!routes_is_health_check(x) && !origin_check_request(x))
         return NULL;
     for (size_t i = 0; i < sizeof routes / sizeof routes[0]; i++) {
-        if (!route_fits(&routes[i], x->path))
+        if (!route_matches(&routes[i], x->path))
             continue;
         if (!routes[i].is_public)
             login_identify(x);

@@ -116,7 +116,7 @@ static void follower_release(void *state)
 }
 
 /* Answer with `response` and then the notifications of `client`. Both are taken. */
-static void follow(struct exchange *x, struct client *client, struct bytes response)
+static void stream_notifications(struct exchange *x, struct client *client, struct bytes response)
 {
     struct follower *f = xmalloc(sizeof *f);
 
@@ -130,7 +130,7 @@ static uint32_t call_daemon(struct exchange *x, const struct method *m, const st
                             struct client **ret_client, const struct value **ret_result,
                             const char **ret_message)
 {
-    uint32_t code = link_open(x->web->link, &x->visitor, x->arena, ret_client, ret_message);
+    uint32_t code = link_open(x->web->link, &x->user, x->arena, ret_client, ret_message);
 
     if (code != 0)
         return code;
@@ -140,7 +140,7 @@ static uint32_t call_daemon(struct exchange *x, const struct method *m, const st
     return request_call(*ret_client, m->name, params, CALL_MS, x->arena, ret_result, ret_message);
 }
 
-static void forward(struct exchange *x, const struct method *m, const struct value *params)
+static void forward_call(struct exchange *x, const struct method *m, const struct value *params)
 {
     struct client *client = NULL;
     const struct value *result;
@@ -163,7 +163,7 @@ static void forward(struct exchange *x, const struct method *m, const struct val
     sink_value(s, result);
     struct bytes response = message_take(&frame);
     if (strcmp(m->name, "events.follow") == 0) {
-        follow(x, client, response);
+        stream_notifications(x, client, response);
         return;
     }
     http_answer_bytes(x, 200, HTTP_MSGPACK, &response);
@@ -185,5 +185,5 @@ void rpc_gateway_handle(struct exchange *x)
     }
     /* The C API knows only read and full access, and each of its changes needs the latter. */
     if (m->right != RIGHT_OPERATE || login_require(x, ROLE_FULL))
-        forward(x, m, params);
+        forward_call(x, m, params);
 }

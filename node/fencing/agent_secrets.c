@@ -20,11 +20,11 @@ struct agent_secrets {
     struct fence_parameter *parameters;
 
     pthread_mutex_t lock;
-    unsigned holders; /* The two handles, and the thread. The last one frees. */
+    unsigned references; /* The two handles, and the thread. The last one frees. */
     bool closing;     /* `wake` must not be sent any more. */
 };
 
-static bool names_file(const struct fence_parameter *p)
+static bool refers_to_file(const struct fence_parameter *p)
 {
     return !secret_may_show(p->name) && secret_path(p->value) != NULL;
 }
@@ -32,15 +32,15 @@ static bool names_file(const struct fence_parameter *p)
 bool fence_call_has_files(const struct fence_call *call)
 {
     for (unsigned i = 0; i < call->parameter_count; i++)
-        if (names_file(&call->parameters[i]))
+        if (refers_to_file(&call->parameters[i]))
             return true;
     return false;
 }
 
-static void let_go(struct agent_secrets *f)
+static void drop_reference(struct agent_secrets *f)
 {
     pthread_mutex_lock(&f->lock);
-    bool is_last = --f->holders == 0;
+    bool is_last = --f->references == 0;
     pthread_mutex_unlock(&f->lock);
     if (!is_last)
         return;
@@ -57,27 +57,27 @@ static void wake_loop(struct agent_secrets *f)
     pthread_mutex_unlock(&f->lock);
 }
 
-static void *read_all(void *data)
+static void *read_secret_files(void *data)
 {
     struct agent_secrets *f = data;
 
     for (unsigned i = 0; i < f->call.parameter_count; i++) {
         struct fence_parameter *p = &f->parameters[i];
 
-        if (!names_file(p))
+        if (!refers_to_file(p))
             continue;
         if (!secrets_read(&f->secrets, p->name, p->value))
             break;
         p->value = secrets_text(&f->secrets, p->name, &f->secrets.arena);
     }
     wake_loop(f);
-    let_go(f);
+    drop_reference(f);
     return NULL;
 }
 
 static void on_closed(uv_handle_t *handle)
 {
-    let_go(handle->data);
+    drop_reference(handle->data);
 }
 
 void agent_secrets_cancel(struct agent_secrets *f)
@@ -131,20 +131,20 @@ struct agent_secrets *agent_secrets_read(uv_loop_t *loop, const struct fence_cal
 
     f->done = done;
     f->data = data;
-    f->holders = 3;
+    f->references = 3;
     copy_call(f, call);
     pthread_mutex_init(&f->lock, NULL);
     uv_async_init(loop, &f->wake, on_read);
     uv_timer_init(loop, &f->timer);
     f->wake.data = f->timer.data = f;
     uv_timer_start(&f->timer, on_timeout, call->timeout_ms, 0);
-    if (pthread_create(&thread, NULL, read_all, f) == 0) {
+    if (pthread_create(&thread, NULL, read_secret_files, f) == 0) {
         pthread_detach(thread);
         return f;
     }
     snprintf(f->secrets.why, sizeof f->secrets.why,
              "no thread is available to read the fence device's secret file");
-    f->holders--;
+    f->references--;
     wake_loop(f);
     return f;
 }

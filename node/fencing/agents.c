@@ -23,19 +23,19 @@ struct agent {
     struct agent *next;
 };
 
-struct question {
+struct query {
     struct fence_agents *agents;
     char *name;
     struct fence_agent *run;
     fence_agents_checked done; /* NULL: no caller waits. */
     void *data;
-    struct question *next, **at;
+    struct query *next, **at;
 };
 
 struct fence_agents {
     uv_loop_t *loop;
     struct agent *known;
-    struct question *questions;
+    struct query *queries;
     bool closing;
 };
 
@@ -48,9 +48,9 @@ static struct agent *agent_find(const struct fence_agents *a, const char *name)
     return g;
 }
 
-static bool is_being_asked(const struct fence_agents *a, const char *name)
+static bool is_being_queried(const struct fence_agents *a, const char *name)
 {
-    const struct question *q = a->questions;
+    const struct query *q = a->queries;
 
     while (q != NULL && strcmp(q->name, name) != 0)
         q = q->next;
@@ -59,7 +59,8 @@ static bool is_being_asked(const struct fence_agents *a, const char *name)
 
 /* Store the metadata of an agent. If `text` is NULL, the agent gave no answer, and its last answer
  * stays in force. */
-static const struct agent *agent_note(struct fence_agents *a, const char *name, const char *text)
+static const struct agent *store_metadata(struct fence_agents *a, const char *name,
+                                          const char *text)
 {
     struct agent *g = agent_find(a, name);
 
@@ -79,7 +80,8 @@ static const struct agent *agent_note(struct fence_agents *a, const char *name, 
 
 /* -------------------------------------------------------------------- asking */
 
-static void tell(const struct agent *g, const char *metadata, fence_agents_checked done, void *data)
+static void report_check_result(const struct agent *g, const char *metadata,
+                                fence_agents_checked done, void *data)
 {
     char why[300];
 
@@ -94,7 +96,7 @@ static void tell(const struct agent *g, const char *metadata, fence_agents_check
     done(ERROR_NOT_SUPPORTED, why, data);
 }
 
-static void question_free(struct question *q)
+static void query_free(struct query *q)
 {
     *q->at = q->next;
     if (q->next != NULL)
@@ -103,33 +105,34 @@ static void question_free(struct question *q)
     free(q);
 }
 
-static void on_answer(enum fence_outcome outcome, const char *text, void *data)
+static void on_metadata(enum fence_outcome outcome, const char *text, void *data)
 {
-    struct question *q = data;
+    struct query *q = data;
     const char *metadata = outcome == FENCE_DONE ? text : NULL;
-    const struct agent *g = agent_note(q->agents, q->name, metadata);
+    const struct agent *g = store_metadata(q->agents, q->name, metadata);
     fence_agents_checked done = q->done;
     void *waiting = q->data;
 
-    question_free(q);
+    query_free(q);
     if (done != NULL)
-        tell(g, metadata, done, waiting);
+        report_check_result(g, metadata, done, waiting);
 }
 
-static void ask(struct fence_agents *a, const char *name, fence_agents_checked done, void *data)
+static void query_metadata(struct fence_agents *a, const char *name, fence_agents_checked done,
+                           void *data)
 {
     struct fence_call call = {
         .agent = name, .action = "metadata", .timeout_ms = ANSWER_MS, .whole = true};
-    struct question *q = xcalloc(1, sizeof *q);
+    struct query *q = xcalloc(1, sizeof *q);
 
-    *q = (struct question){.agents = a, .name = xstrdup(name), .done = done, .data = data};
-    q->next = a->questions;
-    q->at = &a->questions;
+    *q = (struct query){.agents = a, .name = xstrdup(name), .done = done, .data = data};
+    q->next = a->queries;
+    q->at = &a->queries;
     if (q->next != NULL)
         q->next->at = &q->next;
-    a->questions = q;
-    if (fence_agent_start(a->loop, &call, on_answer, q, &q->run) != 0)
-        on_answer(FENCE_FAILED, "", q);
+    a->queries = q;
+    if (fence_agent_start(a->loop, &call, on_metadata, q, &q->run) != 0)
+        on_metadata(FENCE_FAILED, "", q);
 }
 
 void fence_agents_check(struct fence_agents *a, const char *agent, fence_agents_checked done,
@@ -140,7 +143,7 @@ void fence_agents_check(struct fence_agents *a, const char *agent, fence_agents_
     else if (!fence_agent_exists(agent))
         done(ERROR_FILE_NOT_FOUND, NULL, data);
     else
-        ask(a, agent, done, data);
+        query_metadata(a, agent, done, data);
 }
 
 static int is_agent(const struct dirent *entry)
@@ -182,12 +185,12 @@ void fence_agents_list(struct sink *s)
 
 /* --------------------------------------------------------------------- using */
 
-static bool is_due(const struct agent *g)
+static bool needs_query(const struct agent *g)
 {
     return g == NULL || (!g->has_answered && clock_boot_ms() > g->asked_ms + AGAIN_MS);
 }
 
-static bool has_own_time(const struct fence_device *d)
+static bool has_explicit_timeout(const struct fence_device *d)
 {
     for (unsigned i = 0; i < d->value_count; i++)
         if (name_equal(d->values[i].name, "FenceTimeout"))
@@ -199,8 +202,9 @@ void fence_agents_learn(struct fence_agents *a, const struct fence_device *d)
 {
     const char *name = fence_device_agent(d);
 
-    if (a->questions == NULL && !a->closing && !has_own_time(d) && is_due(agent_find(a, name)))
-        ask(a, name, NULL, NULL);
+    if (a->queries == NULL && !a->closing && !has_explicit_timeout(d) &&
+        needs_query(agent_find(a, name)))
+        query_metadata(a, name, NULL, NULL);
 }
 
 unsigned fence_agents_call_ms(struct fence_agents *a, const struct fence_device *d,
@@ -211,10 +215,10 @@ unsigned fence_agents_call_ms(struct fence_agents *a, const struct fence_device 
     unsigned preset_ms = fence_device_number(d, "FenceTimeout");
     const struct agent *g;
 
-    if (has_own_time(d))
+    if (has_explicit_timeout(d))
         return preset_ms;
-    if (agent_find(a, name) == NULL && !is_being_asked(a, name) && !a->closing)
-        ask(a, name, NULL, NULL);
+    if (agent_find(a, name) == NULL && !is_being_queried(a, name) && !a->closing)
+        query_metadata(a, name, NULL, NULL);
     g = agent_find(a, name);
     if (g == NULL)
         return a->closing ? preset_ms : 0;
@@ -234,10 +238,10 @@ struct fence_agents *fence_agents_open(uv_loop_t *loop)
 void fence_agents_close(struct fence_agents *a)
 {
     a->closing = true;
-    while (a->questions != NULL) {
-        struct question *q = a->questions;
+    while (a->queries != NULL) {
+        struct query *q = a->queries;
 
-        a->questions = q->next;
+        a->queries = q->next;
         fence_agent_cancel(q->run);
         if (q->done != NULL)
             q->done(ERROR_CLUSTER_NODE_SHUTTING_DOWN, NULL, q->data);
@@ -248,7 +252,7 @@ void fence_agents_close(struct fence_agents *a)
 
 void fence_agents_free(struct fence_agents *a)
 {
-    assert(a->questions == NULL);
+    assert(a->queries == NULL);
     while (a->known != NULL) {
         struct agent *g = a->known;
 

@@ -15,15 +15,15 @@
 #define DAEMON_GONE "daemon-gone"
 #define NO_QUORUM "no-quorum"
 
-void look_memory_release(struct look_memory *m)
+void poll_memory_release(struct poll_memory *m)
 {
     free(m->cluster);
     m->cluster = NULL;
 }
 
 /* Read from this node's replica, even without quorum. `name` may be NULL. */
-static uint32_t ask(const struct web *web, const char *method, const char *name, struct arena *a,
-                    const struct value **ret, const char **ret_message)
+static uint32_t read_replica(const struct web *web, const char *method, const char *name,
+                             struct arena *a, const struct value **ret, const char **ret_message)
 {
     struct value params = tree_map_of(a, "stale", tree_bool(true));
 
@@ -73,8 +73,8 @@ static bool is_about_own_pause(const struct web *web, const struct value *item)
 }
 
 /* Note whether this node is drained. `items` says whether that is worth asking. */
-static void note_drain(const struct web *web, struct look_memory *m, const struct value *items,
-                       struct arena *a)
+static void update_drained_flag(const struct web *web, struct poll_memory *m,
+                                const struct value *items, struct arena *a)
 {
     const struct value *node;
     const char *why;
@@ -84,37 +84,38 @@ static void note_drain(const struct web *web, struct look_memory *m, const struc
         may_be |= is_about_own_pause(web, &items->items[i]);
     if (!may_be)
         m->is_drained = false;
-    else if (ask(web, "node.get", web->config->node, a, &node, &why) == 0)
+    else if (read_replica(web, "node.get", web->config->node, a, &node, &why) == 0)
         m->is_drained = value_is_true(node, "paused") && value_number(node, "groups") == 0;
 }
 
 static void add_daemon_gone(const struct web_config *config, const char *why, struct arena *a,
-                            struct look *l)
+                            struct attention_poll *l)
 {
     enum stop_marker mark = stop_marker_get(config->socket);
     bool was_stopped = mark != STOP_MARKER_NONE;
     const char *title = arena_printf(a, "the daemon of %s %s", config->node,
                                      was_stopped ? "was stopped" : "does not answer");
-    const struct value item = message_own_item(a, &l->teller, DAEMON_GONE,
+    const struct value item = alert_local_item(a, &l->sender, DAEMON_GONE,
                                                was_stopped ? "warning" : "critical", title, why);
 
     if (mark != STOP_MARKER_PAUSED && is_severe_enough(&item, config->alert_severity))
         tree_append(a, &l->items, item);
 }
 
-void look_take(const struct web *web, struct look_memory *m, struct arena *a, struct look *ret)
+void poll_attention(const struct web *web, struct poll_memory *m, struct arena *a,
+                    struct attention_poll *ret)
 {
     const struct web_config *config = web->config;
     const struct value *answer = NULL;
     const char *why = "", *cluster;
-    struct look l = {.items = TREE_ARRAY};
+    struct attention_poll l = {.items = TREE_ARRAY};
 
-    bool has_daemon = ask(web, "cluster.attention", NULL, a, &answer, &why) == 0;
+    bool has_daemon = read_replica(web, "cluster.attention", NULL, a, &answer, &why) == 0;
     if (has_daemon && value_get_str(value_get(answer, "copy"), "cluster", SIZE_MAX, &cluster)) {
         free(m->cluster);
         m->cluster = xstrdup(cluster);
     }
-    l.teller = (struct teller){m->cluster, config->node, page_url(config, a),
+    l.sender = (struct sender){m->cluster, config->node, page_url(config, a),
                                has_daemon ? value_number(answer, "index") : 0, clock_wall_ms()};
     if (!has_daemon) {
         /* Nothing ran on a drained node. The other nodes report whether it is off as planned. */
@@ -127,36 +128,36 @@ void look_take(const struct web *web, struct look_memory *m, struct arena *a, st
     for (uint32_t i = 0; i < all.len; i++)
         if (is_worth_an_alert(&all.items[i], config->alert_severity))
             tree_append(a, &l.items, all.items[i]);
-    l.is_whole = l.has_quorum = value_is_true(answer, "quorum");
+    l.is_complete = l.has_quorum = value_is_true(answer, "quorum");
     if (l.has_quorum)
-        note_drain(web, m, &all, a);
+        update_drained_flag(web, m, &all, a);
     else
-        look_narrow(&l, a);
+        poll_keep_local_items(&l, a);
     *ret = l;
 }
 
-void look_narrow(struct look *l, struct arena *a)
+void poll_keep_local_items(struct attention_poll *l, struct arena *a)
 {
     struct value own = TREE_ARRAY;
 
     for (uint32_t i = 0; i < l->items.len; i++)
-        if (look_is_own(value_text(&l->items.items[i], "key")))
+        if (item_is_local(value_text(&l->items.items[i], "key")))
             tree_append(a, &own, l->items.items[i]);
     l->items = own;
-    l->is_whole = false;
+    l->is_complete = false;
 }
 
-bool look_is_own(const char *key)
+bool item_is_local(const char *key)
 {
     return strcmp(key, DAEMON_GONE) == 0 || strcmp(key, NO_QUORUM) == 0 ||
            strcmp(key, "read-only") == 0;
 }
 
-bool look_can_miss(const struct look *l, const char *key)
+bool poll_can_detect(const struct attention_poll *l, const char *key)
 {
     if (strcmp(key, DAEMON_GONE) == 0)
         return true;
-    return look_is_own(key) ? l->has_quorum : l->is_whole;
+    return item_is_local(key) ? l->has_quorum : l->is_complete;
 }
 
 /* Return whether `item` names the group or set `name`, or one of its members. */
@@ -164,7 +165,7 @@ static bool names_group(const struct value *item, const char *name)
 {
     size_t len = strlen(name);
 
-    VALUE_EACH(one, value_get(item, "names"))
+    VALUE_EACH (one, value_get(item, "names"))
         if (one->type == VALUE_STR && strncmp(one->str, name, len) == 0 &&
             (one->str[len] == '\0' || one->str[len] == '@'))
             return true;
@@ -173,7 +174,8 @@ static bool names_group(const struct value *item, const char *name)
 
 /* Return whether `loop` is a crash loop whose alert says all that `item` would. One that was sent
  * as a mere warning does not say that the service is down. */
-static bool covers(const struct value *loop, const struct value *item, const struct value *sent)
+static bool crash_loop_covers(const struct value *loop, const struct value *item,
+                              const struct value *sent)
 {
     const struct value *told = value_get(sent, value_text(loop, "key"));
     const struct value names = tree_array_at(loop, "names");
@@ -186,7 +188,7 @@ static bool covers(const struct value *loop, const struct value *item, const str
            names_group(item, names.items[0].str);
 }
 
-static bool is_about_a_try(const struct value *item)
+static bool is_start_attempt(const struct value *item)
 {
     const struct value *kind = value_get(item, "kind");
 
@@ -194,16 +196,16 @@ static bool is_about_a_try(const struct value *item)
            value_is_str(kind, "group-late") || value_is_str(kind, "copies-missing");
 }
 
-void look_drop_tries(struct look *l, const struct value *sent, struct arena *a)
+void poll_drop_start_attempts(struct attention_poll *l, const struct value *sent, struct arena *a)
 {
     struct value kept = TREE_ARRAY;
 
-    VALUE_EACH(item, &l->items) {
-        bool may_drop = is_about_a_try(item) && value_get(sent, value_text(item, "key")) == NULL;
+    VALUE_EACH (item, &l->items) {
+        bool may_drop = is_start_attempt(item) && value_get(sent, value_text(item, "key")) == NULL;
         bool is_covered = false;
 
         for (uint32_t k = 0; may_drop && !is_covered && k < l->items.len; k++)
-            is_covered = covers(&l->items.items[k], item, sent);
+            is_covered = crash_loop_covers(&l->items.items[k], item, sent);
         if (!is_covered)
             tree_append(a, &kept, *item);
     }
@@ -221,7 +223,7 @@ static bool share_an_object(const struct value *a, const struct value *b)
 }
 
 /* Return whether `item` is so severe that no other alert about its object may be resolved. */
-static bool is_grave(const struct value *item)
+static bool blocks_resolution(const struct value *item)
 {
     const struct value *kind = value_get(item, "kind");
 
@@ -229,15 +231,15 @@ static bool is_grave(const struct value *item)
            value_is_str(kind, "node-down") || value_is_str(kind, "maintenance-overdue");
 }
 
-bool look_has_worse(const struct look *l, const struct value *sent)
+bool poll_has_worse_item(const struct attention_poll *l, const struct value *sent)
 {
-    VALUE_EACH(item, &l->items)
-        if (is_grave(item) && share_an_object(item, sent))
+    VALUE_EACH (item, &l->items)
+        if (blocks_resolution(item) && share_an_object(item, sent))
             return true;
     return false;
 }
 
-bool look_is_common(const struct web *web, const struct value *item)
+bool item_is_seen_by_all(const struct web *web, const struct value *item)
 {
     /* The kinds that follow from the state alone, which is equal on all nodes. */
     static const char *const kinds[] = {
@@ -258,12 +260,12 @@ bool look_is_common(const struct web *web, const struct value *item)
     return false;
 }
 
-bool look_node_is_gone(const struct web *web, const char *name)
+bool node_is_absent(const struct web *web, const char *name)
 {
     struct arena a = {0};
     const struct value *node;
     const char *why;
-    uint32_t code = ask(web, "node.get", name, &a, &node, &why);
+    uint32_t code = read_replica(web, "node.get", name, &a, &node, &why);
     bool is_gone = code == 0 ? value_is_str(value_get(node, "state"), "Down")
                              : code == ERROR_CLUSTER_NODE_NOT_FOUND;
 

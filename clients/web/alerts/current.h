@@ -5,42 +5,43 @@
 #include "clients/web/alerts/message.h"
 #include "clients/web/core/web.h"
 
-struct look {
-    struct teller teller;
+struct attention_poll {
+    struct sender sender;
     /* The items of cluster.attention that are severe enough, or one for a daemon that is gone from
      * a node that was not drained. Without quorum it has only the local items (item_is_local()),
      * since the others are stale. */
     struct value items;
     bool has_quorum;
-    bool is_whole; /* `items` has more than the local ones. */
+    bool is_complete; /* `items` has more than the local ones. */
 };
 
 /* The facts that a poll keeps for later ones. A zeroed struct is ready. */
-struct look_memory {
+struct poll_memory {
     char *cluster; /* Owned. */
     bool is_drained; /* This node was paused and owned no group when it last had quorum. */
 };
-void look_memory_release(struct look_memory *m);
+void poll_memory_release(struct poll_memory *m);
 
 /* Poll the daemon for the attention items. The result is in `a`, and borrows from `m` until the
  * next call. */
-void look_take(const struct web *web, struct look_memory *m, struct arena *a, struct look *ret);
+void poll_attention(const struct web *web, struct poll_memory *m, struct arena *a,
+                    struct attention_poll *ret);
 /* Keep only the local items: see item_is_local(). */
-void look_narrow(struct look *l, struct arena *a);
+void poll_keep_local_items(struct attention_poll *l, struct arena *a);
 /* Return whether each node sends the item `key` separately, since it means that the nodes can agree
  * on nothing. */
-bool look_is_own(const char *key);
+bool item_is_local(const char *key);
 /* Return whether the poll would list the item `key` if its problem existed. */
-bool look_can_miss(const struct look *l, const char *key);
+bool poll_can_detect(const struct attention_poll *l, const char *key);
 /* Return whether an object of the alert `sent` is in a critical item, is a node that is down, or is
  * overdue in maintenance. A problem that has become worse must not be reported as resolved. */
-bool look_has_worse(const struct look *l, const struct value *sent);
+bool poll_has_worse_item(const struct attention_poll *l, const struct value *sent);
 /* Drop the items about single start attempts that a crash loop's alert covers. `sent` maps the keys
  * of sent alerts to their messages. */
-void look_drop_tries(struct look *l, const struct value *sent, struct arena *a);
+void poll_drop_start_attempts(struct attention_poll *l, const struct value *sent, struct arena *a);
 /* Return whether every node with quorum sees `item` if one does. */
-bool look_is_common(const struct web *web, const struct value *item);
+bool item_is_seen_by_all(const struct web *web, const struct value *item);
 /* Return whether the node `name` is Down, or no member. */
-bool look_node_is_gone(const struct web *web, const char *name);
+bool node_is_absent(const struct web *web, const char *name);
 
 #endif

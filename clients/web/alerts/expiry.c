@@ -16,8 +16,8 @@ enum {
     REPEAT_MS = 600 * 1000, /* The value may be deleted, or the node may join another cluster. */
 };
 
-static uint32_t call(const struct web *web, const char *method, struct value params,
-                     struct arena *a, const struct value **ret)
+static uint32_t call_daemon(const struct web *web, const char *method, struct value params,
+                            struct arena *a, const struct value **ret)
 {
     const char *message;
 
@@ -25,10 +25,11 @@ static uint32_t call(const struct web *web, const char *method, struct value par
 }
 
 /* Get this node's value; "" if it has none. */
-static uint32_t read_value(const struct web *web, struct arena *a, const char **ret)
+static uint32_t read_stored_expiry(const struct web *web, struct arena *a, const char **ret)
 {
     const struct value *key = NULL;
-    uint32_t code = call(web, "registry.get", tree_map_of(a, "key", tree_text(KEY)), a, &key);
+    uint32_t code =
+        call_daemon(web, "registry.get", tree_map_of(a, "key", tree_text(KEY)), a, &key);
     struct value values = code == 0 ? tree_array_at(key, "values") : TREE_ARRAY;
     const uint8_t *data;
     size_t len;
@@ -42,14 +43,14 @@ static uint32_t read_value(const struct web *web, struct arena *a, const char **
 }
 
 /* Set this node's value; "" deletes it. */
-static uint32_t write_value(const struct web *web, struct arena *a, const char *text)
+static uint32_t write_stored_expiry(const struct web *web, struct arena *a, const char *text)
 {
     const char *data = text[0] != '\0' ? text : NULL;
     struct value steps = TREE_ARRAY;
 
     registry_step_add(a, &steps, data != NULL ? "set" : "delete", KEY, web->config->node, data,
                       strlen(text));
-    return call(web, "registry.write", tree_map_of(a, "steps", steps), a, NULL);
+    return call_daemon(web, "registry.write", tree_map_of(a, "steps", steps), a, NULL);
 }
 
 void expiry_report(const struct web *web, struct expiry_report *last)
@@ -64,10 +65,10 @@ void expiry_report(const struct web *web, struct expiry_report *last)
     if (!changes_wait(web->changes, 0, &now) || !now.quorum)
         return;
     const char *text = expiry != 0 ? arena_printf(&a, "%lld", (long long)expiry) : "";
-    uint32_t code = read_value(web, &a, &stored);
+    uint32_t code = read_stored_expiry(web, &a, &stored);
     if (code == 0 && strcmp(stored, text) != 0)
-        code = write_value(web, &a, text);
-    bool may_pass = code == ERROR_TIMEOUT || error_is_transient(code);
-    *last = (struct expiry_report){expiry, clock_boot_ms() + (may_pass ? RETRY_MS : REPEAT_MS)};
+        code = write_stored_expiry(web, &a, text);
+    bool is_transient = code == ERROR_TIMEOUT || error_is_transient(code);
+    *last = (struct expiry_report){expiry, clock_boot_ms() + (is_transient ? RETRY_MS : REPEAT_MS)};
     arena_release(&a);
 }

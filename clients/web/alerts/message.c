@@ -6,7 +6,7 @@
 
 /* Get the address of the dialog about the item's object, if it has just one. Without its daemon,
  * the page can show no dialog. */
-static const char *url_of(struct arena *a, const struct teller *t, const struct value *item)
+static const char *console_url_of(struct arena *a, const struct sender *t, const struct value *item)
 {
     const struct value names = tree_array_at(item, "names");
 
@@ -18,7 +18,7 @@ static const char *url_of(struct arena *a, const struct teller *t, const struct 
 
 /* Many programs pass on `text` alone, so it gets the cause from `detail`, unless that only repeats
  * it. An earlier message has the cause already. */
-static struct value text_of(struct arena *a, const struct value *item)
+static struct value text_with_cause(struct arena *a, const struct value *item)
 {
     const char *text = value_text(item, "text"), *detail = value_text(item, "detail");
     const char *cause = detail[0] == '\0' ? "" : arena_strndup(a, detail, strlen(detail) - 1);
@@ -28,8 +28,8 @@ static struct value text_of(struct arena *a, const struct value *item)
     return tree_text(arena_printf(a, "%s. %s", text, cause));
 }
 
-struct value message_of(struct arena *a, const struct teller *t, const char *id, const char *state,
-                        const struct value *item)
+struct value alert_message(struct arena *a, const struct sender *t, const char *id,
+                           const char *state, const struct value *item)
 {
     static const char *const of_item[] = {"severity", "kind",   "key",   "title", "detail",  "does",
                                           "advice",   "object", "names", "count", "since_ms"};
@@ -39,28 +39,28 @@ struct value message_of(struct arena *a, const struct teller *t, const char *id,
     tree_put(a, &message, "state", tree_text(state));
     for (size_t i = 0; i < COUNT(of_item); i++)
         tree_put(a, &message, of_item[i], tree_find(item, of_item[i]));
-    tree_put(a, &message, "text", text_of(a, item));
+    tree_put(a, &message, "text", text_with_cause(a, item));
     tree_put(a, &message, "cluster", tree_text(t->cluster));
     tree_put(a, &message, "node", tree_text(t->node));
-    tree_put(a, &message, "url", tree_text(url_of(a, t, item)));
+    tree_put(a, &message, "url", tree_text(console_url_of(a, t, item)));
     tree_put(a, &message, "index", tree_number((int64_t)t->index));
     tree_put(a, &message, "time_ms", tree_number((int64_t)t->time_ms));
     return message;
 }
 
-struct value message_marked(struct arena *a, const struct value *message, const char *mark,
-                            bool value)
+struct value alert_with_flag(struct arena *a, const struct value *message, const char *flag,
+                             bool value)
 {
     struct value copy = TREE_MAP;
 
     for (uint32_t i = 0; i < message->len; i++)
-        if (!value_is_str(&message->pairs[i].key, mark))
+        if (!value_is_str(&message->pairs[i].key, flag))
             tree_put(a, &copy, message->pairs[i].key.str, message->pairs[i].value);
-    tree_put(a, &copy, mark, tree_bool(value));
+    tree_put(a, &copy, flag, tree_bool(value));
     return copy;
 }
 
-struct value message_own_item(struct arena *a, const struct teller *t, const char *kind,
+struct value alert_local_item(struct arena *a, const struct sender *t, const char *kind,
                               const char *severity, const char *title, const char *text)
 {
     struct value item = TREE_MAP, names = TREE_ARRAY;

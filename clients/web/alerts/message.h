@@ -6,22 +6,22 @@
 #include "base/value.h"
 
 /* The node that sends an alert, and when. */
-struct teller {
+struct sender {
     const char *cluster; /* NULL: not known, since the daemon has never answered. */
     const char *node, *url;
     uint64_t index, time_ms;
 };
 
 /* Build the alert for `item`, which is from cluster.attention or an earlier alert. */
-struct value message_of(struct arena *a, const struct teller *t, const char *id, const char *state,
-                        const struct value *item);
+struct value alert_message(struct arena *a, const struct sender *t, const char *id,
+                           const char *state, const struct value *item);
 /* Get a copy of `message` for the ledger, with `flag` set to `value`. "delivered": the alert has
  * arrived; "failed": no program accepted the last attempt. An alert with neither may have arrived:
  * its sender stopped before it could record that. */
-struct value message_marked(struct arena *a, const struct value *message, const char *mark,
-                            bool value);
+struct value alert_with_flag(struct arena *a, const struct value *message, const char *flag,
+                             bool value);
 /* Get an item like those of cluster.attention, about the sender's node. Its key is `kind`. */
-struct value message_own_item(struct arena *a, const struct teller *t, const char *kind,
+struct value alert_local_item(struct arena *a, const struct sender *t, const char *kind,
                               const char *severity, const char *title, const char *text);
 
 #endif

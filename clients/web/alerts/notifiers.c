@@ -21,18 +21,18 @@
 #include "base/os/script_flaw.h"
 #include "clients/common/tree.h"
 
-enum { LOOK_MS = 20, KILLED_MS = 1000, OUTPUT_BYTES = 400 };
+enum { POLL_MS = 20, KILLED_MS = 1000, OUTPUT_BYTES = 400 };
 
 /* ---------------------------------------------------------------------- finding */
 
-static int is_meant(const struct dirent *e)
+static int is_program_name(const struct dirent *e)
 {
     const char *name = e->d_name;
 
     return name[0] != '.' && name[strlen(name) - 1] != '~' && strstr(name, ".dpkg-") == NULL;
 }
 
-static void take_file(struct programs *p, const char *path, struct arena *a)
+static void add_program(struct programs *p, const char *path, struct arena *a)
 {
     struct stat st;
     const char *fault = NULL;
@@ -49,20 +49,20 @@ static void take_file(struct programs *p, const char *path, struct arena *a)
         p->skipped = arena_printf(a, "%s is skipped: %s", path, fault);
 }
 
-void programs_find(struct programs *p, const char *folder, struct arena *a)
+void programs_find(struct programs *p, const char *directory, struct arena *a)
 {
     struct dirent **entries;
-    int count = scandir(folder, &entries, is_meant, alphasort);
+    int count = scandir(directory, &entries, is_program_name, alphasort);
 
     p->count = 0;
     p->skipped = NULL;
     if (count < 0) {
         if (errno != ENOENT)
-            p->skipped = arena_printf(a, "%s cannot be read: %m", folder);
+            p->skipped = arena_printf(a, "%s cannot be read: %m", directory);
         return;
     }
     for (int i = 0; i < count; i++) {
-        take_file(p, arena_printf(a, "%s/%s", folder, entries[i]->d_name), a);
+        add_program(p, arena_printf(a, "%s/%s", directory, entries[i]->d_name), a);
         free(entries[i]);
     }
     free(entries);
@@ -111,11 +111,11 @@ static int input_open(const struct bytes *text)
 struct child {
     pid_t pid;
     int output;        /* The pipe's end; -1 once it is closed. */
-    struct bytes said; /* The last OUTPUT_BYTES of its output. */
+    struct bytes tail; /* The last OUTPUT_BYTES of its output. */
     int status;
 };
 
-static void child_listen(struct child *c, int wait_ms)
+static void child_read_output(struct child *c, int wait_ms)
 {
     char chunk[4096];
 
@@ -127,9 +127,9 @@ static void child_listen(struct child *c, int wait_ms)
         c->output = -1;
         return;
     }
-    bytes_append(&c->said, chunk, (size_t)got);
-    if (c->said.len > OUTPUT_BYTES)
-        bytes_consume(&c->said, c->said.len - OUTPUT_BYTES);
+    bytes_append(&c->tail, chunk, (size_t)got);
+    if (c->tail.len > OUTPUT_BYTES)
+        bytes_consume(&c->tail, c->tail.len - OUTPUT_BYTES);
 }
 
 /* Return whether the child has exited in time. Its descendants are not waited for. */
@@ -140,9 +140,9 @@ static bool child_wait(struct child *c, uint64_t limit_ms, const atomic_bool *st
     while (waitpid(c->pid, &c->status, WNOHANG) == 0) {
         if (clock_boot_ms() >= until_ms || (stop != NULL && *stop))
             return false;
-        child_listen(c, LOOK_MS);
+        child_read_output(c, POLL_MS);
     }
-    child_listen(c, 0);
+    child_read_output(c, 0);
     return true;
 }
 
@@ -164,8 +164,8 @@ static const char *child_finish(struct child *c, const struct programs *p, struc
 }
 
 /* Returns as child_finish() does, with the end of the program's output. */
-static const char *run(const struct programs *p, const char *path, char **environment,
-                       const struct bytes *text, struct arena *a)
+static const char *run_program(const struct programs *p, const char *path, char **environment,
+                               const struct bytes *text, struct arena *a)
 {
     struct child c = {0};
     int input = input_open(text), ends[2] = {-1, -1};
@@ -189,12 +189,12 @@ static const char *run(const struct programs *p, const char *path, char **enviro
     const char *flaw = fault != NULL ? script_flaw(path) : NULL;
     if (flaw != NULL)
         fault = arena_printf(a, "cannot be run: it %s", flaw);
-    c.said.len = escapes_strip((char *)c.said.data, c.said.len);
-    if (fault != NULL && c.said.len > 0)
-        fault = arena_printf(a, "%s: %.*s", fault, (int)c.said.len, (const char *)c.said.data);
+    c.tail.len = escapes_strip((char *)c.tail.data, c.tail.len);
+    if (fault != NULL && c.tail.len > 0)
+        fault = arena_printf(a, "%s: %.*s", fault, (int)c.tail.len, (const char *)c.tail.data);
     if (c.output >= 0)
         close(c.output);
-    bytes_release(&c.said);
+    bytes_release(&c.tail);
     return fault;
 }
 
@@ -209,7 +209,7 @@ unsigned programs_notify(const struct programs *p, const struct value *message)
     json_write(&text, message);
     bytes_append(&text, "\n", 1);
     for (unsigned i = 0; i < p->count && (p->stop == NULL || !*p->stop); i++) {
-        const char *fault = run(p, p->paths[i], environment, &text, &a);
+        const char *fault = run_program(p, p->paths[i], environment, &text, &a);
 
         if (fault == NULL)
             log_info("alerts", "%s %s: delivered to %s", id, state, p->paths[i]);

@@ -17,9 +17,9 @@ struct programs {
     const char *skipped; /* NULL, or a sentence about the first file that is left out. */
 };
 
-/* Fill count, paths and skipped from `folder`, in `a`. Hidden files and the copies that editors and
- * dpkg leave are skipped silently, as is a directory that does not exist. */
-void programs_find(struct programs *p, const char *folder, struct arena *a);
+/* Fill count, paths and skipped from `directory`, in `a`. Hidden files and the copies that editors
+ * and dpkg leave are skipped silently, as is a directory that does not exist. */
+void programs_find(struct programs *p, const char *directory, struct arena *a);
 
 /* Give `message` to each program: as JSON on standard input, and its texts in the environment. Logs
  * each outcome. Returns how many programs exited with 0. */

@@ -11,14 +11,14 @@
 enum { RETRY_MS_MAX = 5 * 60 * 1000 };
 
 /* One poll of the cluster. */
-struct sight {
+struct observation {
     uint64_t now_ms;
     struct value items; /* An array of items of cluster.attention: those that are worth an alert. */
     struct value sent;  /* A map from key to its last message, which has `delivered`. */
     /* Return whether the absence of `key` from `items` shows that it is resolved. `has_seen`: this
      * node has seen the item since it last cleared. Nodes receive different reports, and without
      * that condition one of them would clear what another raises, forever. */
-    bool (*may_end)(const char *key, bool has_seen, void *data);
+    bool (*may_resolve)(const char *key, bool has_seen, void *data);
     void *data;
 };
 
@@ -31,17 +31,17 @@ struct due {
 
 struct schedule {
     uint64_t delay_ms;
-    struct concern *concerns; /* Owned. At most one for each key of the last poll. */
+    struct tracked_item *tracked; /* Owned. At most one for each key of the last poll. */
 };
 
 void schedule_release(struct schedule *s);
 /* Update the schedule from a poll. Returns whether an alert is due, and then fills `ret`: new
  * alerts in the order of the items, then resolutions. */
-bool schedule_next(struct schedule *s, const struct sight *sight, struct due *ret);
+bool schedule_next(struct schedule *s, const struct observation *observation, struct due *ret);
 /* Count no item as seen until a poll has it again. */
-void schedule_forget_sights(struct schedule *s);
+void schedule_forget_seen(struct schedule *s);
 /* Let `key` wait after a failed delivery, twice as long each time up to RETRY_MS_MAX. Other alerts
  * pass it meanwhile. */
-void schedule_put_off(struct schedule *s, const char *key, uint64_t now_ms);
+void schedule_back_off(struct schedule *s, const char *key, uint64_t now_ms);
 
 #endif

@@ -9,7 +9,7 @@
 #define ALERTS_KEY "Holdfast\\Alerts"
 #define SENT_KEY ALERTS_KEY "\\Told"
 #define FAILED_KEY ALERTS_KEY "\\Failed"
-#define TURN_VALUE "Turn"
+#define LOCK_VALUE "Turn"
 
 enum {
     REG_BINARY_TYPE = 3,
@@ -17,13 +17,13 @@ enum {
 };
 
 /* The registry value Turn: the fields of struct send_lock, little-endian. */
-struct stored_turn {
+struct stored_lock {
     uint64_t words[2];
 };
 
-static struct stored_turn turn_store(struct turn t)
+static struct stored_lock lock_encode(struct send_lock t)
 {
-    return (struct stored_turn){{htole64(t.number), htole64(t.hold_ms)}};
+    return (struct stored_lock){{htole64(t.number), htole64(t.hold_ms)}};
 }
 
 /* Get the values of a registry key; none if it is absent. */
@@ -38,23 +38,23 @@ static uint32_t read_values(struct link *link, const char *key, struct arena *a,
     return code == ERROR_FILE_NOT_FOUND ? 0 : code;
 }
 
-static uint32_t read_turn(struct link *link, struct arena *a, struct turn *ret)
+static uint32_t read_send_lock(struct link *link, struct arena *a, struct send_lock *ret)
 {
     struct value values;
     uint32_t code = read_values(link, ALERTS_KEY, a, &values);
 
-    *ret = (struct turn){0};
+    *ret = (struct send_lock){0};
     for (uint32_t i = 0; i < values.len; i++) {
-        struct stored_turn stored;
+        struct stored_lock stored;
         const uint8_t *data;
         size_t len;
 
-        if (!value_is_str(value_get(&values.items[i], "name"), TURN_VALUE))
+        if (!value_is_str(value_get(&values.items[i], "name"), LOCK_VALUE))
             continue;
         if (!value_get_bin(&values.items[i], "data", &data, &len) || len != sizeof stored)
             return ERROR_INVALID_DATA;
         memcpy(&stored, data, len);
-        *ret = (struct turn){le64toh(stored.words[0]), le64toh(stored.words[1])};
+        *ret = (struct send_lock){le64toh(stored.words[0]), le64toh(stored.words[1])};
     }
     return ret->hold_ms > HOLD_MS_MAX ? ERROR_INVALID_DATA : code;
 }
@@ -68,11 +68,11 @@ static bool is_message(const struct value *v)
     return v->type == VALUE_MAP;
 }
 
-uint32_t ledger_read(struct link *link, struct arena *a, struct turn *ret_turn,
+uint32_t ledger_read(struct link *link, struct arena *a, struct send_lock *ret_lock,
                      struct value *ret_sent)
 {
     struct value values = TREE_ARRAY;
-    uint32_t code = read_turn(link, a, ret_turn);
+    uint32_t code = read_send_lock(link, a, ret_lock);
 
     if (code == 0)
         code = read_values(link, SENT_KEY, a, &values);
@@ -114,11 +114,11 @@ static void add_outcome(struct arena *a, struct value *steps, const char *key,
     registry_step_add(a, steps, "set", FAILED_KEY, key, node, strlen(node));
 }
 
-uint32_t ledger_write(struct link *link, struct turn *turn, uint64_t hold_ms, const char *key,
+uint32_t ledger_write(struct link *link, struct send_lock *lock, uint64_t hold_ms, const char *key,
                       const struct value *message)
 {
-    struct turn next = {turn->number + 1, hold_ms};
-    struct stored_turn from = turn_store(*turn), to = turn_store(next);
+    struct send_lock next = {lock->number + 1, hold_ms};
+    struct stored_lock from = lock_encode(*lock), to = lock_encode(next);
     struct value steps = TREE_ARRAY;
     struct arena a = {0};
     struct message m;
@@ -128,11 +128,11 @@ uint32_t ledger_write(struct link *link, struct turn *turn, uint64_t hold_ms, co
 
     if (message != NULL)
         sink_value(s, message);
-    if (turn->number == 0)
-        registry_step_add(&a, &steps, "absent", ALERTS_KEY, TURN_VALUE, NULL, 0);
+    if (lock->number == 0)
+        registry_step_add(&a, &steps, "absent", ALERTS_KEY, LOCK_VALUE, NULL, 0);
     else
-        registry_step_add(&a, &steps, "equal", ALERTS_KEY, TURN_VALUE, &from, sizeof from);
-    registry_step_add(&a, &steps, "set", ALERTS_KEY, TURN_VALUE, &to, sizeof to);
+        registry_step_add(&a, &steps, "equal", ALERTS_KEY, LOCK_VALUE, &from, sizeof from);
+    registry_step_add(&a, &steps, "set", ALERTS_KEY, LOCK_VALUE, &to, sizeof to);
     registry_step_add(&a, &steps, message != NULL ? "set" : "delete", SENT_KEY, key,
                       message_bytes(&m)->data, message_bytes(&m)->len);
     if (hold_ms == 0) /* The outcome is known only when the lock is released. */
@@ -142,7 +142,7 @@ uint32_t ledger_write(struct link *link, struct turn *turn, uint64_t hold_ms, co
     uint32_t code =
         link_call(link, NULL, "registry.write", params, LINK_READ_MS, &a, &answer, &why);
     if (code == 0)
-        *turn = next;
+        *lock = next;
     arena_release(&a);
     message_release(&m);
     return code;

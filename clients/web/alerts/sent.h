@@ -17,20 +17,20 @@
 
 #include "clients/web/daemon/daemon_client.h"
 
-struct turn {
+struct send_lock {
     uint64_t number;  /* Rises with each write; 0: nothing was ever written. */
     uint64_t hold_ms; /* For how long its holder may be sending; 0: the lock is free. */
 };
 
 /* Read the send lock, and a map from key to message in `a`. Returns 0, ERROR_INVALID_DATA if
  * somebody else has overwritten the lock, or the code of a call. */
-uint32_t ledger_read(struct link *link, struct arena *a, struct turn *ret_turn,
+uint32_t ledger_read(struct link *link, struct arena *a, struct send_lock *ret_lock,
                      struct value *ret_sent);
 
 /* Store `message` under `key`, or remove the key if `message` is NULL, and hold the lock for
  * `hold_ms`. Returns 0 with the new *lock; 5986, a failed condition, if another node has written
  * since *lock was read; or the code of the call. */
-uint32_t ledger_write(struct link *link, struct turn *turn, uint64_t hold_ms, const char *key,
+uint32_t ledger_write(struct link *link, struct send_lock *lock, uint64_t hold_ms, const char *key,
                       const struct value *message);
 
 /* Append a step of registry.write about the binary value `name`. `data` is borrowed; it is NULL

@@ -6,17 +6,17 @@
 #include "base/bytes.h"
 #include "base/value.h"
 
-struct own_ledger {
+struct local_ledger {
     char *path;        /* Owned. */
     struct bytes sent; /* A map from key to message, in MessagePack. */
 };
 
 /* Load the ledger's file from `directory`, if there is one. */
-void own_ledger_init(struct own_ledger *l, const char *folder);
-void own_ledger_release(struct own_ledger *l);
+void local_ledger_init(struct local_ledger *l, const char *directory);
+void local_ledger_release(struct local_ledger *l);
 /* Get a map from key to message, in `a`. It is empty if the file was damaged. */
-struct value own_ledger_read(const struct own_ledger *l, struct arena *a);
+struct value local_ledger_read(const struct local_ledger *l, struct arena *a);
 /* Keep `message` under `key`, or forget the key if `message` is NULL. */
-void own_ledger_write(struct own_ledger *l, const char *key, const struct value *message);
+void local_ledger_write(struct local_ledger *l, const char *key, const struct value *message);
 
 #endif

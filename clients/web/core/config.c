@@ -28,7 +28,7 @@ static const char *set_path(const char *value, void *field)
     return value[0] == '/' ? set_text(value, field) : "an absolute path";
 }
 
-static const char *set_yes(const char *value, void *field)
+static const char *set_yes_or_no(const char *value, void *field)
 {
     bool *yes = field;
 
@@ -77,7 +77,7 @@ static const char *set_role(const char *value, void *field)
     return role_parse(value, field) ? NULL : "none, read, operate or full";
 }
 
-static const char *set_open(const char *value, void *field)
+static const char *set_metrics_access(const char *value, void *field)
 {
     bool *open = field;
 
@@ -133,11 +133,11 @@ static const struct key {
     {"web", "key", set_path, FIELD(key), NULL},
     {"web", "hosts", set_hosts, FIELD(hosts), NULL},
     {"web", "url", set_url, FIELD(url), NULL},
-    {"web", "client_certificates", set_yes, FIELD(client_certificates), "no"},
+    {"web", "client_certificates", set_yes_or_no, FIELD(client_certificates), "no"},
     {"tls", "authority", set_path, FIELD(authority), NULL},
     {"web", "login_socket", set_path, FIELD(login_socket), "/run/holdfast-web-login.sock"},
     {"web", "recheck_s", set_recheck, FIELD(recheck_s), "30"},
-    {"web", "metrics", set_open, FIELD(metrics_open), "login"},
+    {"web", "metrics", set_metrics_access, FIELD(metrics_open), "login"},
     {"web", "anonymous", set_role, FIELD(anonymous), "none"},
     {"web", "alert_folder", set_path, FIELD(alert_dir), "/etc/holdfast/alert.d"},
     {"web", "alert_severity", set_severity, FIELD(alert_severity), "warning"},
@@ -156,8 +156,8 @@ struct loading {
     unsigned seen[KEY_COUNT]; /* The line of each key; 0 if it is absent. */
 };
 
-__attribute__((format(printf, 2, 3))) static void complain(struct loading *l, const char *format,
-                                                           ...)
+__attribute__((format(printf, 2, 3))) static void report_error(struct loading *l,
+                                                               const char *format, ...)
 {
     va_list args;
 
@@ -185,20 +185,20 @@ static char *read_line(char *str, int size, void *user)
         l->line++;
         text[strcspn(text, "\r\n")] = '\0';
         if (snprintf(str, (size_t)size, "%s", text + strspn(text, " \t\v\f")) >= size - 1)
-            complain(l, "the line is longer than %d characters", size - 2);
+            report_error(l, "the line is longer than %d characters", size - 2);
     }
     free(text);
     return got ? str : NULL;
 }
 
-static void take_value(struct loading *l, const struct key *k, const char *given)
+static void apply_value(struct loading *l, const struct key *k, const char *given)
 {
     char *copy = xstrdup(given);
     const char *value = config_text_value(copy);
     const char *must = value[0] == '\0' ? "given" : k->set(value, (char *)l->config + k->field);
 
     if (must != NULL)
-        complain(l, "%s must be %s", k->name, must);
+        report_error(l, "%s must be %s", k->name, must);
     free(copy);
 }
 
@@ -210,24 +210,24 @@ static int on_key(void *user, const char *section, const char *name, const char 
         if (strcmp(keys[i].section, section) != 0 || strcmp(keys[i].name, name) != 0)
             continue;
         if (l->seen[i] != 0)
-            complain(l, "%s was already given in line %u", name, l->seen[i]);
+            report_error(l, "%s was already given in line %u", name, l->seen[i]);
         l->seen[i] = l->line;
-        take_value(l, &keys[i], value);
+        apply_value(l, &keys[i], value);
         return 1;
     }
     if (strcmp(section, "web") == 0)
-        complain(l, "there is no key \"%s\" in section [web]", name);
+        report_error(l, "there is no key \"%s\" in section [web]", name);
     return 1;
 }
 
-static void check_whole(struct loading *l)
+static void check_required_keys(struct loading *l)
 {
     const struct web_config *c = l->config;
 
     if (c->node == NULL)
-        complain(l, "name is missing in section [node]");
+        report_error(l, "name is missing in section [node]");
     if ((c->certificate == NULL) != (c->key == NULL))
-        complain(l, "%s is missing in section [web]", c->key == NULL ? "key" : "certificate");
+        report_error(l, "%s is missing in section [web]", c->key == NULL ? "key" : "certificate");
 }
 
 uint32_t web_config_load(const char *path, FILE *errors, struct web_config *ret)
@@ -240,21 +240,21 @@ uint32_t web_config_load(const char *path, FILE *errors, struct web_config *ret)
     if (l.file == NULL) {
         int error = errno;
 
-        complain(&l, "%s%s", strerror(error),
-                 error == EACCES ? "; to pass the file in as root: " WEB_AS_SERVICE : "");
+        report_error(&l, "%s%s", strerror(error),
+                     error == EACCES ? "; to pass the file in as root: " WEB_AS_SERVICE : "");
         return error_from_errno(error);
     }
     for (unsigned i = 0; i < KEY_COUNT; i++)
         if (keys[i].otherwise != NULL)
-            take_value(&l, &keys[i], keys[i].otherwise);
+            apply_value(&l, &keys[i], keys[i].otherwise);
     int bad_line = ini_parse_stream(read_line, &l, on_key, &l);
     if (!is_input)
         fclose(l.file);
     l.line = bad_line > 0 ? (unsigned)bad_line : 0;
     if (bad_line > 0)
-        complain(&l, "this is neither [section] nor key = value");
+        report_error(&l, "this is neither [section] nor key = value");
     if (l.error_count == 0)
-        check_whole(&l);
+        check_required_keys(&l);
     if (l.error_count > 0) {
         web_config_release(&c);
         return ERROR_INVALID_DATA;

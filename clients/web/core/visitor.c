@@ -19,7 +19,7 @@ bool role_parse(const char *name, enum role *ret)
     return false;
 }
 
-const char *visitor_kind_name(enum visitor_kind kind)
+const char *web_user_kind_name(enum web_user_kind kind)
 {
     static const char *const names[] = {"anonymous", "password", "token", "certificate"};
 

@@ -15,21 +15,21 @@ enum role { ROLE_NONE, ROLE_READ, ROLE_OPERATE, ROLE_FULL };
 const char *role_name(enum role role);
 bool role_parse(const char *name, enum role *ret);
 
-enum visitor_kind { VISITOR_ANONYMOUS, VISITOR_PASSWORD, VISITOR_TOKEN, VISITOR_CERTIFICATE };
+enum web_user_kind { WEB_USER_ANONYMOUS, WEB_USER_PASSWORD, WEB_USER_TOKEN, WEB_USER_CERTIFICATE };
 
-const char *visitor_kind_name(enum visitor_kind kind);
+const char *web_user_kind_name(enum web_user_kind kind);
 
 /* All pointers live as long as the exchange. */
-struct visitor {
+struct web_user {
     const char *name;
     enum role role;
-    enum visitor_kind kind;
+    enum web_user_kind kind;
     const char *address;
-    const struct account *account; /* VISITOR_PASSWORD. */
+    const struct account *account; /* WEB_USER_PASSWORD. */
     struct key_id key;             /* Of the certificate, or the digest of the token. */
     const char *subject;           /* Of the certificate, if the CA validates it. */
     /* Why the role is ROLE_NONE; status 0: the web user has not tried to log in. */
-    struct visitor_refusal {
+    struct login_refusal {
         unsigned status;
         uint32_t code;
         const char *why;

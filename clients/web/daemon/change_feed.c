@@ -13,7 +13,7 @@
 
 enum {
     /* No event reports a loss of quorum or a hanging daemon, so the follower polls. */
-    ASK_EVERY_MS = 250,
+    POLL_MS = 250,
     HANGS_MS = 5000,
     RETRY_MS = 200,
 };
@@ -30,7 +30,7 @@ struct changes {
 
 /* ------------------------------------------------------------- the follower */
 
-static void publish(struct changes *c, struct change next)
+static void publish_change(struct changes *c, struct change next)
 {
     pthread_mutex_lock(&c->lock);
     bool news = !c->stopped && (next.daemon != c->now.daemon || c->now.serial == 0);
@@ -45,7 +45,7 @@ static void publish(struct changes *c, struct change next)
         log_warn("web", "%s", next.why);
 }
 
-static uint32_t ask_quorum(struct changes *c, struct arena *a, const char **ret_message)
+static uint32_t poll_quorum(struct changes *c, struct arena *a, const char **ret_message)
 {
     const struct value *v;
     uint32_t code =
@@ -60,15 +60,15 @@ static uint32_t ask_quorum(struct changes *c, struct arena *a, const char **ret_
     bool quorum = value_is_true(value_get(v, "copy"), "quorum");
     link_set_hanging(c->link, false);
     if (!c->now.daemon || quorum != c->now.quorum)
-        publish(c, (struct change){
-                       .index = value_number(v, "index"), .daemon = true, .quorum = quorum});
+        publish_change(c, (struct change){
+                              .index = value_number(v, "index"), .daemon = true, .quorum = quorum});
     return 0;
 }
 
 /* Publish events until the next poll is due, or the connection is broken. */
-static void pass_events(struct changes *c)
+static void publish_events(struct changes *c)
 {
-    uint64_t end_ms = clock_boot_ms() + ASK_EVERY_MS;
+    uint64_t end_ms = clock_boot_ms() + POLL_MS;
     uint32_t code = 0;
 
     for (uint64_t now_ms; code == 0 && (now_ms = clock_boot_ms()) < end_ms;) {
@@ -81,7 +81,7 @@ static void pass_events(struct changes *c)
             client_wait_notification(c->client, (unsigned)(end_ms - now_ms), &a, &method, &event);
         if (code == 0 && value_number(event, "index") > next.index) {
             next.index = value_number(event, "index");
-            publish(c, next);
+            publish_change(c, next);
         }
         arena_release(&a);
     }
@@ -97,22 +97,22 @@ static bool set_client(struct changes *c, struct client *client)
 }
 
 /* Follow one connection until it fails. Returns the code that it failed with. */
-static uint32_t follow(struct changes *c, struct client *client, struct arena *a,
-                       const char **ret_message)
+static uint32_t follow_connection(struct changes *c, struct client *client, struct arena *a,
+                                  const char **ret_message)
 {
     uint32_t code = RPC_S_CALL_FAILED;
 
     if (set_client(c, client))
         code = request_call(client, "events.follow", STALE_READ, HANGS_MS, a, NULL, ret_message);
-    while (code == 0 && (code = ask_quorum(c, a, ret_message)) == 0) {
+    while (code == 0 && (code = poll_quorum(c, a, ret_message)) == 0) {
         arena_release(a);
-        pass_events(c);
+        publish_events(c);
     }
     set_client(c, NULL);
     return code;
 }
 
-static void follow_once(struct changes *c)
+static void connect_and_follow(struct changes *c)
 {
     struct change gone = {.index = c->now.index};
     const char *message = "";
@@ -121,7 +121,7 @@ static void follow_once(struct changes *c)
     uint32_t code = link_probe(c->link, &a, &client, &message);
 
     if (code == 0) {
-        code = follow(c, client, &a, &message);
+        code = follow_connection(c, client, &a, &message);
         client_close(client);
         message = arena_printf(&a, "holdfastd %s: %s",
                                code == ERROR_TIMEOUT ? "hangs" : "is unavailable", message);
@@ -130,17 +130,17 @@ static void follow_once(struct changes *c)
     link_set_hanging(c->link, code == ERROR_TIMEOUT);
     snprintf(gone.why, sizeof gone.why, "%s", message);
     if (c->now.daemon || strcmp(gone.why, c->now.why) != 0)
-        publish(c, gone);
+        publish_change(c, gone);
     arena_release(&a);
 }
 
-static void *follower(void *user)
+static void *follower_thread(void *user)
 {
     struct changes *c = user;
     struct change seen;
 
     do {
-        follow_once(c);
+        connect_and_follow(c);
         seen = c->now;
     } while (changes_wait(c, RETRY_MS, &seen));
     return NULL;
@@ -155,7 +155,7 @@ struct changes *changes_new(struct link *link)
     c->link = link;
     pthread_mutex_init(&c->lock, NULL);
     pthread_cond_init(&c->changed, NULL);
-    if (pthread_create(&c->thread, NULL, follower, c) != 0) {
+    if (pthread_create(&c->thread, NULL, follower_thread, c) != 0) {
         log_error("web", "cannot start a thread");
         log_exit(EXIT_FAILURE);
     }

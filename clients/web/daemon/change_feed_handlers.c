@@ -59,7 +59,7 @@ void changes_handle_stream(struct exchange *x)
 }
 
 /* Just after the start, wait for the follower's first poll. */
-static struct change present(struct exchange *x)
+static struct change current_state(struct exchange *x)
 {
     struct change now = {.why = ""};
 
@@ -77,24 +77,24 @@ static void answer_state(struct exchange *x, const struct change *now)
 }
 
 /* HAProxy asks with OPTIONS unless its configuration names a method. */
-static bool require_check(struct exchange *x)
+static bool require_get_or_options(struct exchange *x)
 {
     return strcmp(x->method, "OPTIONS") == 0 || http_require_get(x);
 }
 
 void changes_handle_health(struct exchange *x)
 {
-    struct change now = present(x);
+    struct change now = current_state(x);
 
-    if (require_check(x))
+    if (require_get_or_options(x))
         answer_state(x, &now);
 }
 
 void changes_handle_ready(struct exchange *x)
 {
-    struct change now = present(x);
+    struct change now = current_state(x);
 
-    if (!require_check(x))
+    if (!require_get_or_options(x))
         return;
     if (!now.daemon)
         http_refusal(x, RPC_S_SERVER_UNAVAILABLE, now.why);

@@ -60,7 +60,7 @@ static uint32_t connect_daemon(struct link *l, struct arena *a, struct client **
     return code;
 }
 
-uint32_t link_open(struct link *l, const struct visitor *visitor, struct arena *a,
+uint32_t link_open(struct link *l, const struct web_user *user, struct arena *a,
                    struct client **ret, const char **ret_message)
 {
     const struct value *you;
@@ -69,8 +69,8 @@ uint32_t link_open(struct link *l, const struct visitor *visitor, struct arena *
 
     if (code != 0)
         return code;
-    if (visitor != NULL)
-        code = link_assume(c, visitor, a, &you, ret_message);
+    if (user != NULL)
+        code = link_assume_user(c, user, a, &you, ret_message);
     if (code == 0)
         *ret = c;
     else
@@ -78,12 +78,12 @@ uint32_t link_open(struct link *l, const struct visitor *visitor, struct arena *
     return code;
 }
 
-uint32_t link_call(struct link *l, const struct visitor *visitor, const char *method,
+uint32_t link_call(struct link *l, const struct web_user *user, const char *method,
                    const struct value *params, unsigned timeout_ms, struct arena *a,
                    const struct value **ret_result, const char **ret_message)
 {
     struct client *c;
-    uint32_t code = link_open(l, visitor, a, &c, ret_message);
+    uint32_t code = link_open(l, user, a, &c, ret_message);
 
     if (code != 0)
         return code;
@@ -92,15 +92,15 @@ uint32_t link_call(struct link *l, const struct visitor *visitor, const char *me
     return code;
 }
 
-static void visitor_write(const struct visitor *v, struct arena *a, struct sink *s)
+static void web_user_write(const struct web_user *v, struct arena *a, struct sink *s)
 {
     const struct account *account = v->account;
 
-    sink_kv_str(s, "kind", visitor_kind_name(v->kind));
+    sink_kv_str(s, "kind", web_user_kind_name(v->kind));
     sink_kv_str(s, "address", v->address);
-    if (v->kind == VISITOR_ANONYMOUS) {
+    if (v->kind == WEB_USER_ANONYMOUS) {
         sink_kv_str(s, "role", role_name(v->role));
-    } else if (v->kind == VISITOR_PASSWORD) {
+    } else if (v->kind == WEB_USER_PASSWORD) {
         sink_kv_str(s, "role", role_name(account->role));
         sink_kv_str(s, "name", account->name);
         sink_kv_uint(s, "uid", account->uid);
@@ -113,12 +113,12 @@ static void visitor_write(const struct visitor *v, struct arena *a, struct sink 
     }
 }
 
-uint32_t link_assume(struct client *c, const struct visitor *v, struct arena *a,
-                     const struct value **ret_you, const char **ret_message)
+uint32_t link_assume_user(struct client *c, const struct web_user *v, struct arena *a,
+                          const struct value **ret_you, const char **ret_message)
 {
     struct message m;
 
-    visitor_write(v, a, message_begin_map(&m));
+    web_user_write(v, a, message_begin_map(&m));
     uint32_t code =
         client_call(c, "identity.assume", message_bytes(&m), LINK_READ_MS, a, ret_you, ret_message);
     message_release(&m);

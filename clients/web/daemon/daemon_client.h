@@ -14,10 +14,10 @@ enum { LINK_READ_MS = 10000 };
 struct link *link_new(const char *socket);
 void link_free(struct link *l);
 
-/* Connect to the daemon for `visitor`, or as holdfast-web itself if `visitor` is NULL. Returns 0
- * with a client that the caller closes; or an error code with its text in *ret_message
- * (in `a`): RPC_S_SERVER_UNAVAILABLE (1722) if the daemon is gone or hangs. */
-uint32_t link_open(struct link *l, const struct visitor *visitor, struct arena *a,
+/* Connect to the daemon for `user`, or as holdfast-web itself if `user` is NULL. Returns 0 with a
+ * client that the caller closes; or an error code with its text in *ret_message (in `a`):
+ * RPC_S_SERVER_UNAVAILABLE (1722) if the daemon is gone or hangs. */
+uint32_t link_open(struct link *l, const struct web_user *user, struct arena *a,
                    struct client **ret, const char **ret_message);
 
 /* For the follower of clients/web/daemon/change_feed.h. While the daemon is said to hang,
@@ -27,14 +27,14 @@ uint32_t link_probe(struct link *l, struct arena *a, struct client **ret, const 
 
 /* Make one call on a connection of its own. The arguments are those of link_open() and
  * request_call(). */
-uint32_t link_call(struct link *l, const struct visitor *visitor, const char *method,
+uint32_t link_call(struct link *l, const struct web_user *user, const char *method,
                    const struct value *params, unsigned timeout_ms, struct arena *a,
                    const struct value **ret_result, const char **ret_message);
 
 /* Make the new connection `c` act as the web user `v`. Returns 0, with {name, kind, access} in
  * *ret_you. Otherwise returns a code with its text in *ret_message (in `a`), and then `c` must be
  * closed, since it still has the permissions of holdfast-web. */
-uint32_t link_assume(struct client *c, const struct visitor *v, struct arena *a,
-                     const struct value **ret_you, const char **ret_message);
+uint32_t link_assume_user(struct client *c, const struct web_user *v, struct arena *a,
+                          const struct value **ret_you, const char **ret_message);
 
 #endif

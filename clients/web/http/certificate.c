@@ -105,7 +105,7 @@ static bool is_readable(const char *path)
     return false;
 }
 
-static bool load(struct certificate *c, const char *path, const char *key_path)
+static bool load_certificate(struct certificate *c, const char *path, const char *key_path)
 {
     gnutls_certificate_credentials_t credentials = NULL;
 
@@ -141,13 +141,13 @@ static bool load(struct certificate *c, const char *path, const char *key_path)
 bool certificate_reload(struct certificate *c)
 {
     if (c->config->certificate != NULL)
-        return load(c, c->config->certificate, c->config->key);
+        return load_certificate(c, c->config->certificate, c->config->key);
     if (mkdir(c->config->data, 0700) != 0 && errno != EEXIST) {
         log_error("web", "cannot create directory %s: %s", c->config->data, strerror(errno));
         return false;
     }
     char *path = xasprintf("%s/https.pem", c->config->data);
-    bool loaded = certificate_own_provide(path, c->names) && load(c, path, path);
+    bool loaded = self_signed_ensure(path, c->names) && load_certificate(c, path, path);
     free(path);
     return loaded;
 }
@@ -186,7 +186,7 @@ time_t certificate_near_expiry(struct certificate *c)
     return expires_soon(v) ? v.until : 0;
 }
 
-static const char *first_name(gnutls_x509_crt_t crt, const struct names *names)
+static const char *first_certified_name(gnutls_x509_crt_t crt, const struct names *names)
 {
     for (unsigned i = 0; i < names->count; i++) {
         struct address address = {0};
@@ -210,12 +210,12 @@ bool certificate_identity(struct certificate *c, struct key_id *ret_key, const c
         gnutls_x509_crt_get_key_id(crt, GNUTLS_KEYID_USE_SHA256, ret_key->bytes, &len) >= 0;
 
     if (is_read)
-        *ret_name = first_name(crt, c->names);
+        *ret_name = first_certified_name(crt, c->names);
     gnutls_x509_crt_deinit(crt);
     return is_read;
 }
 
-void certificate_show(struct certificate *c, gnutls_session_t session)
+void certificate_present(struct certificate *c, gnutls_session_t session)
 {
     gnutls_credentials_set(session, GNUTLS_CRD_CERTIFICATE, atomic_load(&c->newest)->credentials);
 }

@@ -30,10 +30,10 @@ time_t certificate_near_expiry(struct certificate *c);
  * for, apart from loopback names; NULL if there is none. The name is borrowed. Any thread. */
 bool certificate_identity(struct certificate *c, struct key_id *ret_key, const char **ret_name);
 /* Make `session` present the certificate. Any thread. */
-void certificate_show(struct certificate *c, gnutls_session_t session);
+void certificate_present(struct certificate *c, gnutls_session_t session);
 
 /* Ensure that the PEM file `path` holds a key and a self-signed certificate that is valid for
  * `names`. Used by certificate_new(). */
-bool certificate_own_provide(const char *path, const struct names *names);
+bool self_signed_ensure(const char *path, const struct names *names);
 
 #endif

@@ -23,13 +23,13 @@ struct peer {
 
 struct connection_slot {
     struct connection_slot *prev, *next;
-    struct connection_slots *seats;
+    struct connection_slots *slots;
     struct peer *peer;
     int fd;
     enum connection_slot_state state;
     uint64_t since_ms;
     size_t held_bytes;
-    bool ended; /* The slot no longer counts, and its thread is about to free it. */
+    bool is_shut_down; /* The slot no longer counts, and its thread is about to free it. */
 };
 
 struct connection_slots {
@@ -56,36 +56,36 @@ void connection_slots_free(struct connection_slots *s)
     free(s);
 }
 
-static void count_in(struct connection_slot *seat)
+static void add_to_counts(struct connection_slot *slot)
 {
-    seat->seats->count++;
-    seat->seats->in_state[seat->state]++;
-    seat->peer->in_state[seat->state]++;
-    seat->seats->held_bytes += seat->held_bytes;
+    slot->slots->count++;
+    slot->slots->in_state[slot->state]++;
+    slot->peer->in_state[slot->state]++;
+    slot->slots->held_bytes += slot->held_bytes;
 }
 
-static void count_out(struct connection_slot *seat)
+static void remove_from_counts(struct connection_slot *slot)
 {
-    seat->seats->count--;
-    seat->seats->in_state[seat->state]--;
-    seat->peer->in_state[seat->state]--;
-    seat->seats->held_bytes -= seat->held_bytes;
+    slot->slots->count--;
+    slot->slots->in_state[slot->state]--;
+    slot->peer->in_state[slot->state]--;
+    slot->slots->held_bytes -= slot->held_bytes;
 }
 
-static void seat_end(struct connection_slot *seat)
+static void slot_shut_down(struct connection_slot *slot)
 {
-    count_out(seat);
-    seat->ended = true;
-    shutdown(seat->fd, SHUT_RDWR);
+    remove_from_counts(slot);
+    slot->is_shut_down = true;
+    shutdown(slot->fd, SHUT_RDWR);
 }
 
-static bool waits_for_caller(const struct connection_slot *seat)
+static bool waits_for_caller(const struct connection_slot *slot)
 {
-    return !seat->ended &&
-           (seat->state == CONNECTION_SLOT_READING || seat->state == CONNECTION_SLOT_SENDING);
+    return !slot->is_shut_down &&
+           (slot->state == CONNECTION_SLOT_READING || slot->state == CONNECTION_SLOT_SENDING);
 }
 
-static unsigned waiting_of(const struct peer *peer)
+static unsigned waiting_count(const struct peer *peer)
 {
     return peer->in_state[CONNECTION_SLOT_READING] + peer->in_state[CONNECTION_SLOT_SENDING];
 }
@@ -93,19 +93,21 @@ static unsigned waiting_of(const struct peer *peer)
 /* Close the slot that has waited longest, of the address with the most slots that wait. With
  * `holding`, choose among the slots that hold memory. Returns false if there is none but `spared`.
  */
-static bool end_one(struct connection_slots *s, const struct connection_slot *spared, bool holding)
+static bool evict_one_slot(struct connection_slots *s, const struct connection_slot *spared,
+                           bool holding)
 {
     struct connection_slot *worst = NULL;
 
-    for (struct connection_slot *seat = s->list; seat != NULL; seat = seat->next) {
-        if (seat == spared || !waits_for_caller(seat) || (holding && seat->held_bytes == 0))
+    for (struct connection_slot *slot = s->list; slot != NULL; slot = slot->next) {
+        if (slot == spared || !waits_for_caller(slot) || (holding && slot->held_bytes == 0))
             continue;
-        if (worst == NULL || waiting_of(seat->peer) > waiting_of(worst->peer) ||
-            (waiting_of(seat->peer) == waiting_of(worst->peer) && seat->since_ms < worst->since_ms))
-            worst = seat;
+        if (worst == NULL || waiting_count(slot->peer) > waiting_count(worst->peer) ||
+            (waiting_count(slot->peer) == waiting_count(worst->peer) &&
+             slot->since_ms < worst->since_ms))
+            worst = slot;
     }
     if (worst != NULL)
-        seat_end(worst);
+        slot_shut_down(worst);
     return worst != NULL;
 }
 
@@ -113,20 +115,20 @@ void connection_slots_sweep(struct connection_slots *s)
 {
     pthread_mutex_lock(&s->lock);
     uint64_t now_ms = clock_boot_ms();
-    for (struct connection_slot *seat = s->list; seat != NULL; seat = seat->next)
-        if (waits_for_caller(seat) &&
-            now_ms - seat->since_ms >
-                (seat->state == CONNECTION_SLOT_READING ? READING_MS : SENDING_MS))
-            seat_end(seat);
+    for (struct connection_slot *slot = s->list; slot != NULL; slot = slot->next)
+        if (waits_for_caller(slot) &&
+            now_ms - slot->since_ms >
+                (slot->state == CONNECTION_SLOT_READING ? READING_MS : SENDING_MS))
+            slot_shut_down(slot);
     pthread_mutex_unlock(&s->lock);
 }
 
 bool connection_slots_close(struct connection_slots *s)
 {
     pthread_mutex_lock(&s->lock);
-    for (struct connection_slot *seat = s->list; seat != NULL; seat = seat->next)
-        if (!seat->ended && seat->state == CONNECTION_SLOT_READING)
-            seat_end(seat);
+    for (struct connection_slot *slot = s->list; slot != NULL; slot = slot->next)
+        if (!slot->is_shut_down && slot->state == CONNECTION_SLOT_READING)
+            slot_shut_down(slot);
     bool closed = s->count == 0;
     pthread_mutex_unlock(&s->lock);
     return closed;
@@ -149,19 +151,19 @@ static struct peer *peer_of(struct connection_slots *s, const char *address)
 struct connection_slot *connection_slot_take(struct connection_slots *s, int fd, const char *peer)
 {
     _Static_assert(WORKING_MAX + WAITERS_MAX + STREAMS_MAX < CONNECTION_SLOTS_MAX,
-                   "some seat always waits for its caller");
-    struct connection_slot *seat = xcalloc(1, sizeof *seat);
+                   "some slot always waits for its caller");
+    struct connection_slot *slot = xcalloc(1, sizeof *slot);
 
     pthread_mutex_lock(&s->lock);
     if (s->count >= CONNECTION_SLOTS_MAX)
-        end_one(s, NULL, false);
-    *seat = (struct connection_slot){.seats = s, .peer = peer_of(s, peer), .fd = fd};
-    seat->since_ms = clock_boot_ms();
-    seat->peer->count++;
-    DL_APPEND(s->list, seat);
-    count_in(seat);
+        evict_one_slot(s, NULL, false);
+    *slot = (struct connection_slot){.slots = s, .peer = peer_of(s, peer), .fd = fd};
+    slot->since_ms = clock_boot_ms();
+    slot->peer->count++;
+    DL_APPEND(s->list, slot);
+    add_to_counts(slot);
     pthread_mutex_unlock(&s->lock);
-    return seat;
+    return slot;
 }
 
 static void peer_drop(struct connection_slots *s, struct peer *peer)
@@ -172,75 +174,75 @@ static void peer_drop(struct connection_slots *s, struct peer *peer)
     free(peer);
 }
 
-void connection_slot_leave(struct connection_slot *seat)
+void connection_slot_leave(struct connection_slot *slot)
 {
-    struct connection_slots *s = seat->seats;
+    struct connection_slots *s = slot->slots;
 
     pthread_mutex_lock(&s->lock);
-    if (!seat->ended)
-        count_out(seat);
-    DL_DELETE(s->list, seat);
-    peer_drop(s, seat->peer);
+    if (!slot->is_shut_down)
+        remove_from_counts(slot);
+    DL_DELETE(s->list, slot);
+    peer_drop(s, slot->peer);
     pthread_mutex_unlock(&s->lock);
-    free(seat);
+    free(slot);
 }
 
-const char *connection_slot_peer(const struct connection_slot *seat)
+const char *connection_slot_peer(const struct connection_slot *slot)
 {
-    return seat->peer->address;
+    return slot->peer->address;
 }
 
 /* A working connection cannot be closed to make space, and may wait long for memory
  * (clients/web/http/memory_limit.h). */
-static bool has_room_for_body(const struct connection_slot *seat)
+static bool has_memory_for_body(const struct connection_slot *slot)
 {
-    return seat->held_bytes <= SMALL_BODY_BYTES || seat->seats->held_bytes <= HELD_BYTES_MAX;
+    return slot->held_bytes <= SMALL_BODY_BYTES || slot->slots->held_bytes <= HELD_BYTES_MAX;
 }
 
-static bool has_room(const struct connection_slot *seat, enum connection_slot_state state)
+static bool has_capacity(const struct connection_slot *slot, enum connection_slot_state state)
 {
-    unsigned all = seat->seats->in_state[state], own = seat->peer->in_state[state];
+    unsigned all = slot->slots->in_state[state], own = slot->peer->in_state[state];
 
     if (state == CONNECTION_SLOT_WORKING)
-        return all < WORKING_MAX && own < WORKING_PER_PEER_MAX && has_room_for_body(seat);
+        return all < WORKING_MAX && own < WORKING_PER_PEER_MAX && has_memory_for_body(slot);
     if (state == CONNECTION_SLOT_AWAITING)
-        return seat->state == state || (all < WAITERS_MAX && own < WAITERS_PER_PEER_MAX &&
-                                        seat->held_bytes <= SMALL_BODY_BYTES);
+        return slot->state == state || (all < WAITERS_MAX && own < WAITERS_PER_PEER_MAX &&
+                                        slot->held_bytes <= SMALL_BODY_BYTES);
     return state != CONNECTION_SLOT_STREAMING || (all < STREAMS_MAX && own < STREAMS_PER_PEER_MAX);
 }
 
-bool connection_slot_enter(struct connection_slot *seat, enum connection_slot_state state)
+bool connection_slot_enter(struct connection_slot *slot, enum connection_slot_state state)
 {
-    pthread_mutex_lock(&seat->seats->lock);
-    bool enters = !seat->ended && has_room(seat, state);
+    pthread_mutex_lock(&slot->slots->lock);
+    bool enters = !slot->is_shut_down && has_capacity(slot, state);
     if (enters) {
-        count_out(seat);
-        seat->state = state;
-        seat->since_ms = clock_boot_ms();
-        count_in(seat);
+        remove_from_counts(slot);
+        slot->state = state;
+        slot->since_ms = clock_boot_ms();
+        add_to_counts(slot);
     }
-    pthread_mutex_unlock(&seat->seats->lock);
+    pthread_mutex_unlock(&slot->slots->lock);
     return enters;
 }
 
-void connection_slot_hold(struct connection_slot *seat, size_t bytes)
+void connection_slot_set_bytes(struct connection_slot *slot, size_t bytes)
 {
-    struct connection_slots *s = seat->seats;
+    struct connection_slots *s = slot->slots;
 
     pthread_mutex_lock(&s->lock);
-    if (!seat->ended) {
-        count_out(seat);
-        seat->held_bytes = bytes;
-        count_in(seat);
+    if (!slot->is_shut_down) {
+        remove_from_counts(slot);
+        slot->held_bytes = bytes;
+        add_to_counts(slot);
     }
-    while (s->held_bytes > HELD_BYTES_MAX && end_one(s, seat, true))
+    while (s->held_bytes > HELD_BYTES_MAX && evict_one_slot(s, slot, true))
         continue;
     pthread_mutex_unlock(&s->lock);
 }
 
-bool connection_slot_is_gone(const struct connection_slot *seat)
+bool connection_slot_is_gone(const struct connection_slot *slot)
 {
-    struct pollfd p = {.fd = seat->fd, .events = POLLRDHUP};
+    struct pollfd p = {.fd = slot->fd, .events = POLLRDHUP};
 
     return poll(&p, 1, 0) > 0;
 }

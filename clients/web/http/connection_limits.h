@@ -24,9 +24,9 @@ enum {
 };
 
 enum connection_slot_state {
-    CONNECTION_SLOT_READING, /* Waits for headers or body, for READING_MS each.
-                              */
-    CONNECTION_SLOT_WORKING, /* Access is being checked, or a handler runs. */
+    CONNECTION_SLOT_READING,   /* Waits for headers or body, for READING_MS each.
+                                */
+    CONNECTION_SLOT_WORKING,   /* Access is being checked, or a handler runs. */
     CONNECTION_SLOT_AWAITING,  /* A handler waits for the cluster, at the caller's request. */
     CONNECTION_SLOT_SENDING,   /* Waits for the caller to take an answer; for SENDING_MS in all. */
     CONNECTION_SLOT_STREAMING, /* Sends events as they come. */
@@ -45,15 +45,15 @@ bool connection_slots_close(struct connection_slots *s);
 /* Allocate a slot for the connection `fd` of the IP address `peer`, in CONNECTION_SLOT_READING.
  * Call connection_slot_leave() before `fd` is closed. */
 struct connection_slot *connection_slot_take(struct connection_slots *s, int fd, const char *peer);
-void connection_slot_leave(struct connection_slot *seat);
-const char *connection_slot_peer(const struct connection_slot *seat);
+void connection_slot_leave(struct connection_slot *slot);
+const char *connection_slot_peer(const struct connection_slot *slot);
 /* Change the slot's state. Returns false, and changes nothing, if too many slots are in that state,
  * or the working ones hold too much memory. */
-bool connection_slot_enter(struct connection_slot *seat, enum connection_slot_state state);
+bool connection_slot_enter(struct connection_slot *slot, enum connection_slot_state state);
 /* Note that the connection now holds `bytes` of a body or an answer. If all together hold too much,
  * others that wait for their callers are closed. */
-void connection_slot_hold(struct connection_slot *seat, size_t bytes);
+void connection_slot_set_bytes(struct connection_slot *slot, size_t bytes);
 /* True if the connection was closed here, or the caller has closed it. */
-bool connection_slot_is_gone(const struct connection_slot *seat);
+bool connection_slot_is_gone(const struct connection_slot *slot);
 
 #endif

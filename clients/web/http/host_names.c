@@ -23,7 +23,7 @@ bool names_have(const struct names *n, const char *host)
 }
 
 /* Add the first `len` bytes of `text`, unless they cannot be a host: a node may have any name. */
-static void add(struct names *n, const char *text, size_t len)
+static void add_name(struct names *n, const char *text, size_t len)
 {
     char *name = arena_strndup(&n->arena, text, len);
 
@@ -34,15 +34,15 @@ static void add(struct names *n, const char *text, size_t len)
         n->items[n->count++] = name;
 }
 
-static void add_list(struct names *n, const char *list)
+static void add_names(struct names *n, const char *list)
 {
     for (size_t len; list != NULL && *list != '\0'; list += len + (list[len] != '\0')) {
         len = strcspn(list, " \t,");
-        add(n, list, len);
+        add_name(n, list, len);
     }
 }
 
-static void add_machine(struct names *n)
+static void add_machine_names(struct names *n)
 {
     const struct addrinfo hints = {.ai_flags = AI_CANONNAME, .ai_socktype = SOCK_STREAM};
     char host[HOST_NAME_MAX + 1] = "";
@@ -50,11 +50,11 @@ static void add_machine(struct names *n)
 
     if (gethostname(host, sizeof host - 1) != 0)
         return;
-    add_list(n, host);
-    add(n, host, strcspn(host, "."));
+    add_names(n, host);
+    add_name(n, host, strcspn(host, "."));
     if (getaddrinfo(host, NULL, &hints, &found) != 0)
         return;
-    add_list(n, found->ai_canonname);
+    add_names(n, found->ai_canonname);
     freeaddrinfo(found);
 }
 
@@ -63,12 +63,12 @@ void names_init(struct names *n, const struct web_config *config)
     const char *listen = config->listen.host;
 
     *n = (struct names){0};
-    add(n, config->node, strlen(config->node));
-    add_machine(n);
-    add_list(n, "localhost 127.0.0.1 ::1");
+    add_name(n, config->node, strlen(config->node));
+    add_machine_names(n);
+    add_names(n, "localhost 127.0.0.1 ::1");
     if (strcmp(listen, "0.0.0.0") != 0 && strcmp(listen, "::") != 0)
-        add_list(n, listen);
-    add_list(n, config->hosts);
+        add_names(n, listen);
+    add_names(n, config->hosts);
 }
 
 void names_release(struct names *n)

@@ -52,7 +52,7 @@ struct exchange {
      * that it has the key; nothing else was checked. Empty without `[web] client_certificates`. */
     const struct http_certificate *certificates;
     unsigned certificate_count;
-    struct visitor visitor;
+    struct web_user user;
     struct http_session session;
     /* The caller speaks MessagePack-RPC, and gets each problem as a response to `rpc_id`. */
     bool is_rpc;

@@ -13,7 +13,7 @@
 
 enum {
     SILENT_MAX = 256,
-    ACCEPTS_A_TURN = 16,
+    ACCEPT_BATCH = 16,
     TLS_HANDSHAKE = 22, /* The first byte of a ClientHello. */
     NO_DESCRIPTORS_MS = 50,
 };
@@ -92,20 +92,20 @@ void http_listener_free(struct http_listener *d)
 
 /* Pass the connections that have sent a first byte to the server. Close those that have timed out,
  * and the oldest ones if the next accepts need their places. */
-static void pass_on(struct http_listener *d, struct http_server *server)
+static void dispatch_silent_connections(struct http_listener *d, struct http_server *server)
 {
     uint64_t now_ms = clock_boot_ms();
     unsigned kept = FIRST_SILENT;
 
     for (unsigned i = FIRST_SILENT; i < d->count; i++) {
         int fd = d->polled[i].fd;
-        bool stirred = d->polled[i].revents != 0;
+        bool has_event = d->polled[i].revents != 0;
         uint8_t first;
 
-        if (stirred && recv(fd, &first, 1, MSG_PEEK) == 1) {
+        if (has_event && recv(fd, &first, 1, MSG_PEEK) == 1) {
             http_server_add(server, fd, first == TLS_HANDSHAKE ? HTTP_TLS : HTTP_MISDIRECTED);
-        } else if (stirred || now_ms - d->since_ms[i] > READING_MS ||
-                   d->count - i > SILENT_MAX - ACCEPTS_A_TURN) {
+        } else if (has_event || now_ms - d->since_ms[i] > READING_MS ||
+                   d->count - i > SILENT_MAX - ACCEPT_BATCH) {
             close(fd);
         } else {
             d->polled[kept].fd = fd;
@@ -137,9 +137,8 @@ void http_listener_serve(struct http_listener *d, struct http_server *server, in
     d->polled[WAKE].fd = wake_fd;
     if (poll(d->polled, d->count, timeout_ms) < 0)
         return;
-    pass_on(d, server);
-    for (unsigned i = 0; i < ACCEPTS_A_TURN && (fd = accept_from(&d->polled[LISTEN_TLS])) >= 0;
-         i++) {
+    dispatch_silent_connections(d, server);
+    for (unsigned i = 0; i < ACCEPT_BATCH && (fd = accept_from(&d->polled[LISTEN_TLS])) >= 0; i++) {
         d->polled[d->count].fd = fd;
         d->since_ms[d->count++] = clock_boot_ms();
     }

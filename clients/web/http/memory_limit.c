@@ -15,7 +15,7 @@ enum { WAIT_MS = 8000, CLAIM_BYTES_MAX = 8 << 20, MEMORY_PER_INPUT = 8 };
  * two handlers wait for each other. */
 static const struct size {
     size_t bytes;
-    unsigned turns;
+    unsigned memory;
 } sizes[] = {{32 << 10, 3}, {1536 << 10, 1}};
 enum { SIZE_COUNT = sizeof sizes / sizeof sizes[0] };
 
@@ -25,7 +25,7 @@ struct memory_slots {
 
 /* The claim is the thread's, since it is made deep below a handler that does not pass it on. */
 static _Thread_local struct claim {
-    struct memory_slots *turns;
+    struct memory_slots *memory;
     unsigned held; /* Of how many sizes. */
 } claim;
 
@@ -34,7 +34,7 @@ struct memory_slots *memory_slots_new(void)
     struct memory_slots *t = xmalloc(sizeof *t);
 
     for (unsigned i = 0; i < SIZE_COUNT; i++)
-        sem_init(&t->free[i], 0, sizes[i].turns);
+        sem_init(&t->free[i], 0, sizes[i].memory);
     return t;
 }
 
@@ -47,7 +47,7 @@ void memory_slots_free(struct memory_slots *t)
 
 void memory_slot_begin(struct memory_slots *t)
 {
-    claim = (struct claim){.turns = t};
+    claim = (struct claim){.memory = t};
 }
 
 void memory_slot_yield(void)
@@ -55,18 +55,18 @@ void memory_slot_yield(void)
     if (claim.held == SIZE_COUNT)
         malloc_trim(0);
     while (claim.held > 0)
-        sem_post(&claim.turns->free[--claim.held]);
+        sem_post(&claim.memory->free[--claim.held]);
 }
 
 void memory_slot_end(void)
 {
     memory_slot_yield();
-    claim.turns = NULL;
+    claim.memory = NULL;
 }
 
 uint32_t memory_slot_claim(size_t bytes, const char **ret_message)
 {
-    if (claim.turns == NULL)
+    if (claim.memory == NULL)
         return 0;
     if (bytes > CLAIM_BYTES_MAX) {
         *ret_message = "the response exceeds 8 MiB: request less, or use paging";
@@ -74,7 +74,7 @@ uint32_t memory_slot_claim(size_t bytes, const char **ret_message)
     }
     struct timespec end = deadline_in(WAIT_MS);
     while (claim.held < SIZE_COUNT && bytes > sizes[claim.held].bytes) {
-        if (sem_clockwait(&claim.turns->free[claim.held], CLOCK_MONOTONIC, &end) == 0) {
+        if (sem_clockwait(&claim.memory->free[claim.held], CLOCK_MONOTONIC, &end) == 0) {
             claim.held++;
         } else if (errno != EINTR) {
             *ret_message = "too many large requests are in progress";
@@ -84,7 +84,7 @@ uint32_t memory_slot_claim(size_t bytes, const char **ret_message)
     return 0;
 }
 
-uint32_t memory_slot_claim_memory(size_t bytes, const char **ret_message)
+uint32_t memory_slot_claim_decoded(size_t bytes, const char **ret_message)
 {
     uint32_t code = memory_slot_claim(bytes / MEMORY_PER_INPUT, ret_message);
 

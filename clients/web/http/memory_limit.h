@@ -27,6 +27,6 @@ void memory_slot_yield(void);
  * ERROR_MORE_DATA if there is never space for so much. */
 uint32_t memory_slot_claim(size_t bytes, const char **ret_message);
 /* Claim as memory_slot_claim() does, for `bytes` of decoded data instead of input. */
-uint32_t memory_slot_claim_memory(size_t bytes, const char **ret_message);
+uint32_t memory_slot_claim_decoded(size_t bytes, const char **ret_message);
 
 #endif

@@ -44,7 +44,7 @@ static bool type_is_allowed(struct exchange *x)
     return false;
 }
 
-bool guard_admit(struct exchange *x)
+bool origin_check_request(struct exchange *x)
 {
     const char *host = http_header(x, "Host");
 

@@ -10,6 +10,6 @@
  * name that resolves to this machine would make the attacker's page the same origin (DNS
  * rebinding). A request that is not GET must not come from another origin, and may have no body but
  * one that is declared as JSON: no browser sends that type to another origin unasked. */
-bool guard_admit(struct exchange *x);
+bool origin_check_request(struct exchange *x);
 
 #endif

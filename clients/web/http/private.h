@@ -16,7 +16,7 @@ struct request {
     struct exchange x; /* First, so that a pointer to one is a pointer to the other. */
     struct arena arena;
     struct MHD_Connection *connection;
-    struct connection_slot *seat; /* clients/web/http/connection_limits.h */
+    struct connection_slot *slot; /* clients/web/http/connection_limits.h */
     const struct route *route;
     struct bytes body;
     struct answer_header *headers; /* In the arena. */

@@ -7,19 +7,20 @@
 #include "base/format/json.h"
 #include "clients/web/http/private.h"
 
-static const char *look_up(const struct exchange *x, enum MHD_ValueKind kind, const char *name)
+static const char *request_value(const struct exchange *x, enum MHD_ValueKind kind,
+                                 const char *name)
 {
     return MHD_lookup_connection_value(((const struct request *)x)->connection, kind, name);
 }
 
 const char *http_header(const struct exchange *x, const char *name)
 {
-    return look_up(x, MHD_HEADER_KIND, name);
+    return request_value(x, MHD_HEADER_KIND, name);
 }
 
 const char *http_cookie(const struct exchange *x, const char *name)
 {
-    return look_up(x, MHD_COOKIE_KIND, name);
+    return request_value(x, MHD_COOKIE_KIND, name);
 }
 
 char *http_encode(struct arena *a, const char *text)

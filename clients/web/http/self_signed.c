@@ -23,7 +23,7 @@ enum {
     COMMON_NAME_BYTES_MAX = 64,
 };
 
-static bool still_fits(const char *path, const struct names *names)
+static bool certificate_is_reusable(const char *path, const struct names *names)
 {
     gnutls_x509_crt_t crt = NULL;
     gnutls_datum_t pem = {0};
@@ -55,8 +55,8 @@ static int add_name(gnutls_x509_crt_t crt, const char *name)
     return add_alt_name(crt, GNUTLS_SAN_DNSNAME, name, strlen(name));
 }
 
-/* Add the addresses that the machine has now. still_fits() does not ask for them: addresses come
- * and go with groups, and each new certificate makes browsers warn again. */
+/* Add the addresses that the machine has now. certificate_is_reusable() does not ask for them:
+ * addresses come and go with groups, and each new certificate makes browsers warn again. */
 static int add_addresses(gnutls_x509_crt_t crt, const struct names *names)
 {
     struct ifaddrs *all;
@@ -77,7 +77,8 @@ static int add_addresses(gnutls_x509_crt_t crt, const struct names *names)
     return rc;
 }
 
-static int fill(gnutls_x509_crt_t crt, gnutls_x509_privkey_t key, const struct names *names)
+static int fill_and_sign(gnutls_x509_crt_t crt, gnutls_x509_privkey_t key,
+                         const struct names *names)
 {
     const char *name = names->items[0];
     uint8_t serial[16];
@@ -111,7 +112,7 @@ static int fill(gnutls_x509_crt_t crt, gnutls_x509_privkey_t key, const struct n
 }
 
 /* Client files list the key, so a renewal keeps the one in `path`. */
-static int provide_key(const char *path, gnutls_x509_privkey_t *ret)
+static int load_or_generate_key(const char *path, gnutls_x509_privkey_t *ret)
 {
     gnutls_datum_t pem = {0};
     int rc = gnutls_x509_privkey_init(ret);
@@ -130,12 +131,12 @@ static int make_pem(const char *path, const struct names *names, struct bytes *o
     gnutls_x509_privkey_t key = NULL;
     gnutls_x509_crt_t crt = NULL;
     gnutls_datum_t crt_pem = {0}, key_pem = {0};
-    int rc = provide_key(path, &key);
+    int rc = load_or_generate_key(path, &key);
 
     if (rc >= 0)
         rc = gnutls_x509_crt_init(&crt);
     if (rc >= 0)
-        rc = fill(crt, key, names);
+        rc = fill_and_sign(crt, key, names);
     if (rc >= 0)
         rc = gnutls_x509_crt_export2(crt, GNUTLS_X509_FMT_PEM, &crt_pem);
     if (rc >= 0)
@@ -150,11 +151,11 @@ static int make_pem(const char *path, const struct names *names, struct bytes *o
     return rc;
 }
 
-bool certificate_own_provide(const char *path, const struct names *names)
+bool self_signed_ensure(const char *path, const struct names *names)
 {
     struct bytes pem = BYTES_INIT;
 
-    if (still_fits(path, names))
+    if (certificate_is_reusable(path, names))
         return true;
     int rc = make_pem(path, names, &pem);
     bool made = rc >= 0 && web_file_store(path, &pem);

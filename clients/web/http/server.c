@@ -22,14 +22,14 @@
 
 enum {
     BODY_BYTES_MAX = 1 << 20,
-    STRANGER_BODY_BYTES_MAX = 16 << 10, /* Enough to log in. */
-    CONNECTION_BYTES = 32 << 10,        /* Holds the headers of a request, and buffers. */
+    LOGIN_BODY_BYTES_MAX = 16 << 10, /* Enough to log in. */
+    CONNECTION_BYTES = 32 << 10,     /* Holds the headers of a request, and buffers. */
     STACK_BYTES = 512 << 10,
     STALLED_S = 60, /* Closes a stream whose caller reads nothing. */
 };
 
 /* A daemon of libmicrohttpd speaks either TLS or not, so each kind has its own. */
-struct speaker {
+struct http_daemon {
     struct http_server *server;
     enum http_kind kind;
     struct MHD_Daemon *daemon;
@@ -38,16 +38,16 @@ struct speaker {
 struct http_server {
     const struct web *web;
     struct router router;
-    struct connection_slots *seats;
+    struct connection_slots *slots;
     struct certificate *certificate;
-    struct memory_slots *turns;
-    struct speaker speakers[HTTP_KIND_COUNT];
+    struct memory_slots *memory;
+    struct http_daemon daemons[HTTP_KIND_COUNT];
 };
 
 /* -------------------------------------------------------------- connections */
 
-static const union MHD_ConnectionInfo *info(struct MHD_Connection *c,
-                                            enum MHD_ConnectionInfoType type)
+static const union MHD_ConnectionInfo *connection_info(struct MHD_Connection *c,
+                                                       enum MHD_ConnectionInfoType type)
 {
     return MHD_get_connection_info(c, type);
 }
@@ -55,30 +55,30 @@ static const union MHD_ConnectionInfo *info(struct MHD_Connection *c,
 static void on_connection(void *user, struct MHD_Connection *c, void **context,
                           enum MHD_ConnectionNotificationCode code)
 {
-    const struct speaker *speaker = user;
-    const struct http_server *s = speaker->server;
+    const struct http_daemon *http_daemon = user;
+    const struct http_server *s = http_daemon->server;
     char peer[INET6_ADDRSTRLEN] = "";
 
     if (code == MHD_CONNECTION_NOTIFY_CLOSED) {
         connection_slot_leave(*context);
         return;
     }
-    getnameinfo(info(c, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr,
+    getnameinfo(connection_info(c, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr,
                 sizeof(struct sockaddr_storage), peer, sizeof peer, NULL, 0, NI_NUMERICHOST);
     /* A socket for both families reports an IPv4 caller as ::ffff:10.0.0.1. */
-    *context =
-        connection_slot_take(s->seats, info(c, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd,
-                             peer + (strncmp(peer, "::ffff:", 7) == 0 ? 7 : 0));
-    if (speaker->kind != HTTP_TLS)
+    *context = connection_slot_take(
+        s->slots, connection_info(c, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd,
+        peer + (strncmp(peer, "::ffff:", 7) == 0 ? 7 : 0));
+    if (http_daemon->kind != HTTP_TLS)
         return;
-    gnutls_session_t session = info(c, MHD_CONNECTION_INFO_GNUTLS_SESSION)->tls_session;
-    certificate_show(s->certificate, session);
-    tls_input_limit_limit(session);
+    gnutls_session_t session = connection_info(c, MHD_CONNECTION_INFO_GNUTLS_SESSION)->tls_session;
+    certificate_present(s->certificate, session);
+    tls_input_limit_install(session);
     if (s->web->config->client_certificates)
         gnutls_certificate_server_set_request(session, GNUTLS_CERT_REQUEST);
 }
 
-/* libmicrohttpd demands a source of certificates. certificate_show() takes its place in each
+/* libmicrohttpd demands a source of certificates. certificate_present() takes its place in each
  * session. */
 static int no_certificate(void)
 {
@@ -99,37 +99,38 @@ static unsigned port_of(struct MHD_Connection *c)
 {
     char port[sizeof "65535"] = "0";
 
-    getnameinfo(info(c, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr,
+    getnameinfo(connection_info(c, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr,
                 sizeof(struct sockaddr_storage), NULL, 0, port, sizeof port, NI_NUMERICSERV);
     return (unsigned)strtoul(port, NULL, 10);
 }
 
-static struct request *request_new(const struct speaker *speaker, struct MHD_Connection *c,
+static struct request *request_new(const struct http_daemon *http_daemon, struct MHD_Connection *c,
                                    const char *path, const char *method)
 {
     struct request *r = xcalloc(1, sizeof *r);
 
     r->connection = c;
-    r->seat = info(c, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
+    r->slot = connection_info(c, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
     r->x = (struct exchange){
-        .web = speaker->server->web,
+        .web = http_daemon->server->web,
         .arena = &r->arena,
         .method = strcmp(method, "HEAD") == 0 ? "GET" : method,
         .path = path,
         .body = "",
-        .peer = connection_slot_peer(r->seat),
+        .peer = connection_slot_peer(r->slot),
         .peer_port = port_of(c),
-        .tls = speaker->kind == HTTP_TLS,
+        .tls = http_daemon->kind == HTTP_TLS,
     };
     if (r->x.tls)
         r->x.certificates = (const struct http_certificate *)gnutls_certificate_get_peers(
-            info(c, MHD_CONNECTION_INFO_GNUTLS_SESSION)->tls_session, &r->x.certificate_count);
+            connection_info(c, MHD_CONNECTION_INFO_GNUTLS_SESSION)->tls_session,
+            &r->x.certificate_count);
     return r;
 }
 
 /* A browser goes on to HTTPS automatically. A program is not led there: it would go on sending its
  * token in the clear first, and nobody would notice. */
-static void point_to_https(struct exchange *x)
+static void redirect_to_https(struct exchange *x)
 {
     const char *host = http_header(x, "Host");
     const char *accept = http_header(x, "Accept");
@@ -145,16 +146,16 @@ static void point_to_https(struct exchange *x)
 
 static bool awaits_token(const struct request *r)
 {
-    return r->x.status == 0 && r->route->admit_body != NULL && r->x.visitor.role == ROLE_NONE;
+    return r->x.status == 0 && r->route->admit_body != NULL && r->x.user.role == ROLE_NONE;
 }
 
 /* A token in the body is checked with the first piece, so a large body is kept only after
  * authentication. */
 static size_t body_bytes_max(const struct request *r)
 {
-    bool is_stranger = r->x.visitor.role == ROLE_NONE && !awaits_token(r);
+    bool is_unauthenticated = r->x.user.role == ROLE_NONE && !awaits_token(r);
 
-    return is_stranger ? STRANGER_BODY_BYTES_MAX : BODY_BYTES_MAX;
+    return is_unauthenticated ? LOGIN_BODY_BYTES_MAX : BODY_BYTES_MAX;
 }
 
 static void refuse_body(struct request *r)
@@ -163,9 +164,9 @@ static void refuse_body(struct request *r)
                  body_bytes_max(r) >> 10);
 }
 
-static bool begin_work(struct request *r)
+static bool enter_working_state(struct request *r)
 {
-    if (connection_slot_enter(r->seat, CONNECTION_SLOT_WORKING))
+    if (connection_slot_enter(r->slot, CONNECTION_SLOT_WORKING))
         return true;
     http_problem(&r->x, 503, RPC_S_SERVER_TOO_BUSY, "too many requests are in progress");
     return false;
@@ -176,31 +177,31 @@ static void on_headers(struct request *r, const struct router *router, enum http
     const char *length = http_header(&r->x, "Content-Length");
 
     if (kind == HTTP_MISDIRECTED && !router->is_health_check(&r->x)) {
-        if (guard_admit(&r->x))
-            point_to_https(&r->x);
+        if (origin_check_request(&r->x))
+            redirect_to_https(&r->x);
         return;
     }
     request_read_query(r);
     /* The daemon and PAM may take long to identify the user. That time is not the caller's. */
-    if (r->x.status == 0 && begin_work(r)) {
+    if (r->x.status == 0 && enter_working_state(r)) {
         r->route = router->admit(&r->x);
-        connection_slot_enter(r->seat, CONNECTION_SLOT_READING);
+        connection_slot_enter(r->slot, CONNECTION_SLOT_READING);
     }
     if (r->x.status == 0 && length != NULL && strtoull(length, NULL, 10) > body_bytes_max(r))
         refuse_body(r);
     /* Such a caller writes its body apart, and Nagle's algorithm holds that until the headers are
      * acknowledged. A delayed acknowledgement would cost each call 40 ms. */
     if (awaits_token(r))
-        setsockopt(info(r->connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd, IPPROTO_TCP,
-                   TCP_QUICKACK, &(int){1}, sizeof(int));
+        setsockopt(connection_info(r->connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd,
+                   IPPROTO_TCP, TCP_QUICKACK, &(int){1}, sizeof(int));
 }
 
 static void admit_body(struct request *r)
 {
-    if (!awaits_token(r) || !begin_work(r))
+    if (!awaits_token(r) || !enter_working_state(r))
         return;
     r->route->admit_body(&r->x, &r->body);
-    connection_slot_enter(r->seat, CONNECTION_SLOT_READING);
+    connection_slot_enter(r->slot, CONNECTION_SLOT_READING);
 }
 
 /* No answer can be sent in the middle of a body. So the rest of a refused one is dropped, until it
@@ -215,14 +216,14 @@ static void on_body(struct request *r, const char *data, size_t len)
         admit_body(r);
     if (r->x.status != 0)
         bytes_release(&r->body);
-    connection_slot_hold(r->seat, r->body.len);
+    connection_slot_set_bytes(r->slot, r->body.len);
 }
 
 static void run_handler(struct request *r)
 {
     const char *message;
 
-    if (!begin_work(r))
+    if (!enter_working_state(r))
         return;
     uint32_t code = memory_slot_claim(r->body.len, &message);
     if (code != 0) {
@@ -238,11 +239,11 @@ static void run_handler(struct request *r)
     request_compress(r);
 }
 
-static enum MHD_Result finish(struct request *r)
+static enum MHD_Result send_response(struct request *r)
 {
     if (r->stream == NULL)
-        connection_slot_enter(r->seat, CONNECTION_SLOT_SENDING);
-    connection_slot_hold(r->seat, r->answer.len);
+        connection_slot_enter(r->slot, CONNECTION_SLOT_SENDING);
+    connection_slot_set_bytes(r->slot, r->answer.len);
     return request_send(r);
 }
 
@@ -252,17 +253,18 @@ static enum MHD_Result on_request(void *user, struct MHD_Connection *c, const ch
                                   const char *method, const char *version, const char *data,
                                   size_t *len, void **context)
 {
-    const struct speaker *speaker = user;
+    const struct http_daemon *http_daemon = user;
     struct request *r = *context;
 
     (void)version;
-    tls_input_limit_renew();
+    tls_input_limit_reset();
     if (r == NULL) {
-        *context = r = request_new(speaker, c, path, method);
-        on_headers(r, &speaker->server->router, speaker->kind);
+        *context = r = request_new(http_daemon, c, path, method);
+        on_headers(r, &http_daemon->server->router, http_daemon->kind);
         /* An answer before the body closes the connection, and a caller that is still sending may
          * then miss it. A caller that has asked first is not sending. */
-        return r->x.status != 0 && http_header(&r->x, "Expect") != NULL ? finish(r) : MHD_YES;
+        return r->x.status != 0 && http_header(&r->x, "Expect") != NULL ? send_response(r)
+                                                                        : MHD_YES;
     }
     if (*len > 0) {
         on_body(r, data, *len);
@@ -270,10 +272,10 @@ static enum MHD_Result on_request(void *user, struct MHD_Connection *c, const ch
         return MHD_YES;
     }
     admit_body(r);
-    memory_slot_begin(speaker->server->turns);
+    memory_slot_begin(http_daemon->server->memory);
     if (r->x.status == 0)
         run_handler(r);
-    enum MHD_Result result = finish(r);
+    enum MHD_Result result = send_response(r);
     memory_slot_end();
     return result;
 }
@@ -289,21 +291,21 @@ static void on_completed(void *user, struct MHD_Connection *c, void **context,
     if (r == NULL)
         return;
     request_release(r);
-    connection_slot_hold(r->seat, 0);
-    connection_slot_enter(r->seat, CONNECTION_SLOT_READING);
+    connection_slot_set_bytes(r->slot, 0);
+    connection_slot_enter(r->slot, CONNECTION_SLOT_READING);
     free(r);
     *context = NULL;
 }
 
 /* --------------------------------------------------------------- the server */
 
-static struct MHD_Daemon *daemon_start(struct speaker *speaker)
+static struct MHD_Daemon *daemon_start(struct http_daemon *http_daemon)
 {
-    bool tls = speaker->kind == HTTP_TLS;
+    bool tls = http_daemon->kind == HTTP_TLS;
     unsigned flags = MHD_USE_THREAD_PER_CONNECTION | MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_ITC |
                      MHD_USE_NO_LISTEN_SOCKET | (tls ? MHD_USE_TLS : 0);
     struct MHD_OptionItem options[] = {
-        {MHD_OPTION_NOTIFY_CONNECTION, (intptr_t)on_connection, speaker},
+        {MHD_OPTION_NOTIFY_CONNECTION, (intptr_t)on_connection, http_daemon},
         {MHD_OPTION_NOTIFY_COMPLETED, (intptr_t)on_completed, NULL},
         {MHD_OPTION_UNESCAPE_CALLBACK, (intptr_t)keep_escapes, NULL},
         /* Slots are the limit. This one allows for threads that are about to exit. */
@@ -315,25 +317,25 @@ static struct MHD_Daemon *daemon_start(struct speaker *speaker)
         {MHD_OPTION_END, 0, NULL},
     };
 
-    return MHD_start_daemon(flags, 0, NULL, NULL, on_request, speaker, MHD_OPTION_ARRAY, options,
-                            tls ? MHD_OPTION_HTTPS_CERT_CALLBACK2 : MHD_OPTION_END, no_certificate,
-                            MHD_OPTION_END);
+    return MHD_start_daemon(flags, 0, NULL, NULL, on_request, http_daemon, MHD_OPTION_ARRAY,
+                            options, tls ? MHD_OPTION_HTTPS_CERT_CALLBACK2 : MHD_OPTION_END,
+                            no_certificate, MHD_OPTION_END);
 }
 
 struct http_server *http_server_new(const struct web *web, struct router router,
-                                    struct connection_slots *seats, struct certificate *certificate)
+                                    struct connection_slots *slots, struct certificate *certificate)
 {
     struct http_server *s = xmalloc(sizeof *s);
 
     *s = (struct http_server){
-        .web = web, .router = router, .seats = seats, .certificate = certificate};
-    s->turns = memory_slots_new();
+        .web = web, .router = router, .slots = slots, .certificate = certificate};
+    s->memory = memory_slots_new();
     for (enum http_kind kind = 0; kind < HTTP_KIND_COUNT; kind++) {
-        struct speaker *speaker = &s->speakers[kind];
+        struct http_daemon *http_daemon = &s->daemons[kind];
 
-        *speaker = (struct speaker){.server = s, .kind = kind};
-        speaker->daemon = daemon_start(speaker);
-        if (speaker->daemon == NULL) {
+        *http_daemon = (struct http_daemon){.server = s, .kind = kind};
+        http_daemon->daemon = daemon_start(http_daemon);
+        if (http_daemon->daemon == NULL) {
             http_server_free(s);
             return NULL;
         }
@@ -344,9 +346,9 @@ struct http_server *http_server_new(const struct web *web, struct router router,
 void http_server_free(struct http_server *s)
 {
     for (enum http_kind kind = 0; kind < HTTP_KIND_COUNT; kind++)
-        if (s->speakers[kind].daemon != NULL)
-            MHD_stop_daemon(s->speakers[kind].daemon);
-    memory_slots_free(s->turns);
+        if (s->daemons[kind].daemon != NULL)
+            MHD_stop_daemon(s->daemons[kind].daemon);
+    memory_slots_free(s->memory);
     free(s);
 }
 
@@ -358,5 +360,5 @@ void http_server_add(struct http_server *s, int fd, enum http_kind kind)
     if (getpeername(fd, (struct sockaddr *)&peer, &len) != 0)
         close(fd);
     else /* The size of the whole struct, so that on_connection() need not know the family. */
-        MHD_add_connection(s->speakers[kind].daemon, fd, (struct sockaddr *)&peer, sizeof peer);
+        MHD_add_connection(s->daemons[kind].daemon, fd, (struct sockaddr *)&peer, sizeof peer);
 }

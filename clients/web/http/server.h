@@ -37,7 +37,7 @@ struct http_server;
 /* All arguments are borrowed until http_server_free(). Returns NULL if threads or descriptors are
  * lacking. */
 struct http_server *http_server_new(const struct web *web, struct router router,
-                                    struct connection_slots *seats,
+                                    struct connection_slots *slots,
                                     struct certificate *certificate);
 /* Close all connections, and wait for their handlers. */
 void http_server_free(struct http_server *s);

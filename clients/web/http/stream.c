@@ -13,13 +13,13 @@ enum {
     /* A caller that has vanished is noticed only by writing, and proxies close a silent stream. */
     SILENCE_MS = 15000,
     /* A browser then connects again automatically, and its login is checked again. */
-    LIFE_MS = 10 * 60 * 1000,
+    STREAM_MS_MAX = 10 * 60 * 1000,
     SESSION_CHECK_MS = 1000,
 };
 
 struct stream {
     struct http_source source;
-    struct connection_slot *seat;
+    struct connection_slot *slot;
     struct bytes unsent;
     uint64_t end_ms;
     bool over;
@@ -39,15 +39,15 @@ static bool has_lost_session(struct stream *s)
 static ssize_t stream_read(void *user, uint64_t position, char *buffer, size_t size)
 {
     struct stream *s = user;
-    uint64_t speak_ms = clock_boot_ms() + SILENCE_MS;
+    uint64_t keepalive_ms = clock_boot_ms() + SILENCE_MS;
 
     (void)position;
     while (s->unsent.len == 0) {
-        if (s->over || clock_boot_ms() > s->end_ms || connection_slot_is_gone(s->seat) ||
+        if (s->over || clock_boot_ms() > s->end_ms || connection_slot_is_gone(s->slot) ||
             has_lost_session(s))
             return MHD_CONTENT_READER_END_OF_STREAM;
         s->over = !s->source.next(s->source.state, &s->unsent);
-        if (s->unsent.len == 0 && clock_boot_ms() > speak_ms)
+        if (s->unsent.len == 0 && clock_boot_ms() > keepalive_ms)
             bytes_printf(&s->unsent, ":\n\n");
     }
     size_t len = s->unsent.len < size ? s->unsent.len : size;
@@ -71,12 +71,12 @@ void http_stream(struct exchange *x, struct http_source source)
     struct stream *s = xmalloc(sizeof *s);
 
     *s = (struct stream){.source = source,
-                         .seat = r->seat,
-                         .end_ms = x->is_rpc ? UINT64_MAX : clock_boot_ms() + LIFE_MS,
+                         .slot = r->slot,
+                         .end_ms = x->is_rpc ? UINT64_MAX : clock_boot_ms() + STREAM_MS_MAX,
                          .web = x->web,
                          .session = x->session,
                          .check_ms = clock_boot_ms() + SESSION_CHECK_MS};
-    if (connection_slot_enter(r->seat, CONNECTION_SLOT_STREAMING))
+    if (connection_slot_enter(r->slot, CONNECTION_SLOT_STREAMING))
         r->stream = MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, BLOCK_BYTES, stream_read, s,
                                                       stream_free);
     if (r->stream == NULL) {
@@ -93,10 +93,10 @@ void http_stream(struct exchange *x, struct http_source source)
 
 bool http_may_wait(struct exchange *x)
 {
-    struct connection_slot *seat = request_of(x)->seat;
+    struct connection_slot *slot = request_of(x)->slot;
 
     memory_slot_yield();
-    if (!connection_slot_is_gone(seat) && connection_slot_enter(seat, CONNECTION_SLOT_AWAITING))
+    if (!connection_slot_is_gone(slot) && connection_slot_enter(slot, CONNECTION_SLOT_AWAITING))
         return true;
     http_problem(x, 503, RPC_S_SERVER_TOO_BUSY,
                  "too many requests are waiting: at most %d, and %d from one address", WAITERS_MAX,

@@ -6,7 +6,7 @@
 
 static _Thread_local size_t taken_bytes;
 
-static ssize_t pull(gnutls_transport_ptr_t transport, void *buffer, size_t size)
+static ssize_t recv_limited(gnutls_transport_ptr_t transport, void *buffer, size_t size)
 {
     if (taken_bytes > TLS_INPUT_LIMIT_BYTES_MAX) {
         errno = ENOBUFS;
@@ -18,12 +18,12 @@ static ssize_t pull(gnutls_transport_ptr_t transport, void *buffer, size_t size)
     return len;
 }
 
-void tls_input_limit_limit(gnutls_session_t session)
+void tls_input_limit_install(gnutls_session_t session)
 {
-    gnutls_transport_set_pull_function(session, pull);
+    gnutls_transport_set_pull_function(session, recv_limited);
 }
 
-void tls_input_limit_renew(void)
+void tls_input_limit_reset(void)
 {
     taken_bytes = 0;
 }

@@ -11,9 +11,9 @@
 enum { TLS_INPUT_LIMIT_BYTES_MAX = 64 << 10 };
 
 /* Make `session` fail once it has read TLS_INPUT_LIMIT_BYTES_MAX since the last
- * tls_input_limit_renew(). Its transport must be a descriptor, which only one thread reads. */
-void tls_input_limit_limit(gnutls_session_t session);
+ * tls_input_limit_reset(). Its transport must be a descriptor, which only one thread reads. */
+void tls_input_limit_install(gnutls_session_t session);
 /* Note that the headers of a request, or a piece of its body, have come in this thread. */
-void tls_input_limit_renew(void);
+void tls_input_limit_reset(void);
 
 #endif

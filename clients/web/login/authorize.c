@@ -6,7 +6,7 @@
 #include "clients/web/login/role_cache.h"
 
 /* Read the web user's role from `you`. Returns as query_role(). */
-static uint32_t take_verdict(const struct value *you, struct visitor *v, const char **ret_message)
+static uint32_t read_role(const struct value *you, struct web_user *v, const char **ret_message)
 {
     const char *access;
 
@@ -16,66 +16,66 @@ static uint32_t take_verdict(const struct value *you, struct visitor *v, const c
             "another node, or start the other nodes. Root on this node can use `holdfast watch`";
         return ERROR_NOT_READY;
     }
-    if (v->kind != VISITOR_PASSWORD)
+    if (v->kind != WEB_USER_PASSWORD)
         value_get_str(you, "name", SIZE_MAX, &v->name);
     *ret_message = "this user has no access to the cluster";
     return v->role != ROLE_NONE ? 0 : ERROR_ACCESS_DENIED;
 }
 
 /* Returns 0 with the web user's role, ERROR_ACCESS_DENIED, or why the daemon cannot know. */
-static uint32_t ask(struct client *c, struct visitor *v, bool patient, struct arena *a,
-                    const char **ret_message)
+static uint32_t query_role(struct client *c, struct web_user *v, bool catches_up, struct arena *a,
+                           const char **ret_message)
 {
     const struct value *answer;
-    uint32_t code = link_assume(c, v, a, &answer, ret_message);
+    uint32_t code = link_assume_user(c, v, a, &answer, ret_message);
 
     if (code != 0)
         return code;
-    code = take_verdict(answer, v, ret_message);
-    if (code == 0 || !patient)
+    code = read_role(answer, v, ret_message);
+    if (code == 0 || !catches_up)
         return code;
     /* A token may have been made on another node a moment ago. The daemon catches up before it
      * refuses a read, and its refusal has the remedy. */
     code = request_call(c, "cluster.time", STALE_READ, LINK_READ_MS, a, &answer, ret_message);
     if (code == 0)
         code = request_call(c, "identity.get", STALE_READ, LINK_READ_MS, a, &answer, ret_message);
-    return code != 0 ? code : take_verdict(value_get(answer, "you"), v, ret_message);
+    return code != 0 ? code : read_role(value_get(answer, "you"), v, ret_message);
 }
 
 /* Find a role without the daemon. An account has that of its groups, unless the daemon has last
  * refused it; only without one does it have what the daemon last said. */
-static void recall(struct exchange *x)
+static void use_cached_role(struct exchange *x)
 {
-    struct visitor *v = &x->visitor;
-    struct verdict last;
-    bool is_known = role_cache_recall(x->web->login->verdicts, v, clock_wall_ms() / 1000, &last);
+    struct web_user *v = &x->user;
+    struct cached_role last;
+    bool is_known = role_cache_get(x->web->login->roles, v, clock_wall_ms() / 1000, &last);
 
     v->role = is_known ? last.role : ROLE_NONE;
-    if (v->kind != VISITOR_PASSWORD && is_known)
+    if (v->kind != WEB_USER_PASSWORD && is_known)
         v->name = arena_printf(x->arena, "%s", last.name);
-    if (v->kind == VISITOR_PASSWORD && v->account->role != ROLE_NONE &&
+    if (v->kind == WEB_USER_PASSWORD && v->account->role != ROLE_NONE &&
         (!is_known || last.role != ROLE_NONE))
         v->role = v->account->role;
 }
 
-void visitor_check(struct exchange *x, bool patient)
+void web_user_authorize(struct exchange *x, bool catches_up)
 {
-    struct visitor *v = &x->visitor;
+    struct web_user *v = &x->user;
     const char *message = "";
     struct client *c;
     uint32_t code = link_open(x->web->link, NULL, x->arena, &c, &message);
 
     if (code == 0) {
-        code = ask(c, v, patient, x->arena, &message);
+        code = query_role(c, v, catches_up, x->arena, &message);
         client_close(c);
     }
     if (code == ERROR_ACCESS_DENIED)
-        visitor_refuse(v, v->kind == VISITOR_TOKEN ? 401 : 403, code, message);
+        web_user_refuse(v, v->kind == WEB_USER_TOKEN ? 401 : 403, code, message);
     if (code == 0 || code == ERROR_ACCESS_DENIED) {
-        role_cache_note(x->web->login->verdicts, v, clock_wall_ms() / 1000);
+        role_cache_put(x->web->login->roles, v, clock_wall_ms() / 1000);
         return;
     }
-    recall(x);
+    use_cached_role(x);
     if (v->role == ROLE_NONE)
-        visitor_refuse(v, 503, code, message[0] != '\0' ? message : error_text(code));
+        web_user_refuse(v, 503, code, message[0] != '\0' ? message : error_text(code));
 }

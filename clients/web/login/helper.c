@@ -19,7 +19,7 @@
 
 /* A session's check waits this long for a free helper. A login does not wait: it would hold a
  * handler. */
-enum { ROOM_MS = 5000 };
+enum { HELPER_WAIT_MS = 5000 };
 
 const char HELPER_BUSY[] = "too many logins are in progress";
 
@@ -61,7 +61,7 @@ void helper_free(struct helper *h)
     free(h);
 }
 
-static void limit_time(int fd)
+static void set_socket_timeouts(int fd)
 {
     const struct timeval limit = {.tv_sec = HELPER_SECONDS + 1};
 
@@ -69,7 +69,7 @@ static void limit_time(int fd)
     setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
 }
 
-static bool talk(int fd, const struct helper_question *q, struct helper_answer *ret)
+static bool exchange_with_helper(int fd, const struct helper_question *q, struct helper_answer *ret)
 {
     if (!account_send(fd, q, sizeof *q) || !account_receive(fd, ret, sizeof *ret))
         return false;
@@ -80,26 +80,26 @@ static bool talk(int fd, const struct helper_question *q, struct helper_answer *
 
 static const char SILENT[] = "holdfast-web-login did not answer: check the system log";
 
-static const char *ask_socket(const char *path, const struct helper_question *q, struct arena *a,
-                              struct helper_answer *ret)
+static const char *ask_via_socket(const char *path, const struct helper_question *q,
+                                  struct arena *a, struct helper_answer *ret)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     const char *why;
 
     snprintf(address.sun_path, sizeof address.sun_path, "%s", path);
-    limit_time(fd);
+    set_socket_timeouts(fd);
     if (fd < 0 || connect(fd, (struct sockaddr *)&address, sizeof address) != 0)
         why = arena_printf(a, "%s: %m: is holdfast-web-login.socket started?", path);
     else
-        why = talk(fd, q, ret) ? NULL : SILENT;
+        why = exchange_with_helper(fd, q, ret) ? NULL : SILENT;
     if (fd >= 0)
         close(fd);
     return why;
 }
 
-static const char *ask_child(char *program, const struct helper_question *q, struct arena *a,
-                             struct helper_answer *ret)
+static const char *ask_via_child(char *program, const struct helper_question *q, struct arena *a,
+                                 struct helper_answer *ret)
 {
     int fds[2];
     pid_t pid;
@@ -110,8 +110,8 @@ static const char *ask_child(char *program, const struct helper_question *q, str
         .path = program, .environment = (char *[]){NULL}, .input = fds[1], .output = -1};
     int error = process_spawn(&plan, &pid);
     close(fds[1]);
-    limit_time(fds[0]);
-    bool answered = error == 0 && talk(fds[0], q, ret);
+    set_socket_timeouts(fds[0]);
+    bool answered = error == 0 && exchange_with_helper(fds[0], q, ret);
     close(fds[0]);
     if (error != 0)
         return arena_printf(a, "%s cannot be started: %s", program, strerror(error));
@@ -125,17 +125,17 @@ const char *helper_ask(struct helper *h, const char *name, const char *password,
                        struct arena *a, struct helper_answer *ret)
 {
     struct helper_question q = {.version = HELPER_VERSION, .has_password = password != NULL};
-    struct timespec end = deadline_in(password != NULL ? 0 : ROOM_MS);
-    sem_t *room = password != NULL ? &h->logins : &h->checks;
+    struct timespec end = deadline_in(password != NULL ? 0 : HELPER_WAIT_MS);
+    sem_t *free_helpers = password != NULL ? &h->logins : &h->checks;
 
-    if (sem_clockwait(room, CLOCK_MONOTONIC, &end) != 0)
+    if (sem_clockwait(free_helpers, CLOCK_MONOTONIC, &end) != 0)
         return HELPER_BUSY;
     snprintf(q.name, sizeof q.name, "%s", name);
     snprintf(q.password, sizeof q.password, "%s", password != NULL ? password : "");
     snprintf(q.host, sizeof q.host, "%s", host);
-    const char *why =
-        h->program != NULL ? ask_child(h->program, &q, a, ret) : ask_socket(h->socket, &q, a, ret);
+    const char *why = h->program != NULL ? ask_via_child(h->program, &q, a, ret)
+                                         : ask_via_socket(h->socket, &q, a, ret);
     explicit_bzero(&q, sizeof q);
-    sem_post(room);
+    sem_post(free_helpers);
     return why;
 }

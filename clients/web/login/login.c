@@ -42,7 +42,7 @@ struct web_login *web_login_new(const struct web_config *config)
     l->authority = authority;
     l->helper = helper_new(config->login_socket);
     l->sessions = sessions_new();
-    l->verdicts = role_cache_new(config->data);
+    l->roles = role_cache_new(config->data);
     l->cached = sessions_new();
     l->notes = session_notes_new(config->data);
     l->cookies = throttle_new();
@@ -62,7 +62,7 @@ void web_login_free(struct web_login *l)
     throttle_free(l->cookies);
     session_notes_free(l->notes);
     sessions_free(l->cached);
-    role_cache_free(l->verdicts);
+    role_cache_free(l->roles);
     sessions_free(l->sessions);
     helper_free(l->helper);
     tls_authority_free(l->authority);
@@ -84,32 +84,32 @@ void web_login_stop(struct web_login *l)
 
 /* ----------------------------------------------------------------- web users */
 
-struct visitor *visitor_begin(struct exchange *x, enum visitor_kind kind)
+struct web_user *web_user_init(struct exchange *x, enum web_user_kind kind)
 {
     const char *address = strchr(x->peer, ':') != NULL
                               ? arena_printf(x->arena, "[%s]:%u", x->peer, x->peer_port)
                               : arena_printf(x->arena, "%s:%u", x->peer, x->peer_port);
 
-    x->visitor = (struct visitor){.name = "anonymous", .kind = kind, .address = address};
-    return &x->visitor;
+    x->user = (struct web_user){.name = "anonymous", .kind = kind, .address = address};
+    return &x->user;
 }
 
-void visitor_refuse(struct visitor *v, unsigned status, uint32_t code, const char *why)
+void web_user_refuse(struct web_user *v, unsigned status, uint32_t code, const char *why)
 {
     v->role = ROLE_NONE;
-    v->refusal = (struct visitor_refusal){status, code, why};
+    v->refusal = (struct login_refusal){status, code, why};
 }
 
 /* Unauthenticated clients can cause refusals, so log only a few a minute for each address. */
 static void log_refusal(struct exchange *x, const char *why)
 {
     if (throttle_take(x->web->login->refusals, x->peer, clock_boot_ms()) == 0)
-        log_warn("login", "refused: %s from %s: %s", x->visitor.name, x->peer, why);
+        log_warn("login", "refused: %s from %s: %s", x->user.name, x->peer, why);
 }
 
 void login_note_failure(struct exchange *x, const char *why)
 {
-    const struct visitor *v = &x->visitor;
+    const struct web_user *v = &x->user;
     enum login_result result = v->refusal.status == 429   ? LOGIN_THROTTLED
                                : v->refusal.status == 503 ? LOGIN_ERROR
                                                           : LOGIN_REFUSED;
@@ -117,7 +117,7 @@ void login_note_failure(struct exchange *x, const char *why)
     x->web->login->counts[result]++;
     if (result == LOGIN_REFUSED)
         log_warn("login", "failed: %s from %s by %s: %s", v->name, x->peer,
-                 visitor_kind_name(v->kind), why);
+                 web_user_kind_name(v->kind), why);
     else
         log_refusal(x, why);
 }
@@ -127,23 +127,23 @@ void login_note_failure(struct exchange *x, const char *why)
 void login_by_token(struct exchange *x, const char *text)
 {
     struct throttle *tokens = x->web->login->tokens;
-    struct visitor *v = visitor_begin(x, VISITOR_TOKEN);
+    struct web_user *v = web_user_init(x, WEB_USER_TOKEN);
     bool is_token = api_token_digest(text, &v->key);
 
     if (is_token)
-        visitor_check(x, false);
+        web_user_authorize(x, false);
     else
-        visitor_refuse(v, 401, ERROR_ACCESS_DENIED,
-                       "this token was not issued by `holdfast token create`");
+        web_user_refuse(v, 401, ERROR_ACCESS_DENIED,
+                        "this token was not issued by `holdfast token create`");
     if (v->role != ROLE_NONE)
         return;
     unsigned wait_s = throttle_take(tokens, x->peer, clock_boot_ms());
     if (wait_s == 0 && is_token)
-        visitor_check(x, true);
+        web_user_authorize(x, true);
     if (wait_s == 0 && (v->role != ROLE_NONE || v->refusal.status == 503))
-        throttle_return(tokens, x->peer);
+        throttle_refund(tokens, x->peer);
     if (wait_s != 0 && v->refusal.status != 503) {
-        visitor_throttle(x, wait_s);
+        web_user_throttle(x, wait_s);
         /* A program that retries soon gets only this refusal, and waiting would not help it. */
         v->refusal.why = "this token is unknown or revoked, and there were too many failed logins "
                          "from this address: create a new token with `holdfast token create`";
@@ -152,29 +152,29 @@ void login_by_token(struct exchange *x, const char *text)
         login_note_failure(x, v->refusal.why);
 }
 
-void visitor_throttle(struct exchange *x, unsigned wait_s)
+void web_user_throttle(struct exchange *x, unsigned wait_s)
 {
     http_add_header(x, "Retry-After", arena_printf(x->arena, "%u", wait_s));
-    visitor_refuse(&x->visitor, 429, ERROR_ACCESS_DENIED,
-                   arena_printf(x->arena,
-                                "too many failed logins from this address: try again in "
-                                "%u s",
-                                wait_s));
+    web_user_refuse(&x->user, 429, ERROR_ACCESS_DENIED,
+                    arena_printf(x->arena,
+                                 "too many failed logins from this address: try again in "
+                                 "%u s",
+                                 wait_s));
 }
 
 /* Anybody can make a certificate, and a refusal that waits for the leader takes seconds without
  * quorum. */
 static void check_certificate(struct exchange *x)
 {
-    visitor_check(x, false);
-    if (x->visitor.role == ROLE_NONE &&
+    web_user_authorize(x, false);
+    if (x->user.role == ROLE_NONE &&
         throttle_take(x->web->login->certificates, x->peer, clock_boot_ms()) == 0)
-        visitor_check(x, true);
+        web_user_authorize(x, true);
 }
 
 static void identify_by_certificate(struct exchange *x)
 {
-    struct visitor *v = visitor_begin(x, VISITOR_CERTIFICATE);
+    struct web_user *v = web_user_init(x, WEB_USER_CERTIFICATE);
     char *subject = NULL;
     const char *wrong =
         tls_client_certificates_check((const gnutls_datum_t *)x->certificates, x->certificate_count,
@@ -186,7 +186,7 @@ static void identify_by_certificate(struct exchange *x)
     if (wrong == NULL)
         check_certificate(x);
     else
-        visitor_refuse(v, 401, ERROR_ACCESS_DENIED, wrong);
+        web_user_refuse(v, 401, ERROR_ACCESS_DENIED, wrong);
     /* A browser may show a certificate that is meant for others. Its user can still log in. */
     if (v->refusal.status == 403)
         v->refusal.status = 401;
@@ -197,7 +197,7 @@ void login_identify(struct exchange *x)
     static const char BEARER[] = "Bearer ";
     const char *header = http_header(x, "Authorization");
     enum role anonymous = x->web->config->anonymous;
-    struct visitor_refusal of_session = {0};
+    struct login_refusal of_session = {0};
 
     if (header != NULL && strncasecmp(header, BEARER, strlen(BEARER)) == 0) {
         header += strlen(BEARER);
@@ -208,27 +208,27 @@ void login_identify(struct exchange *x)
         return;
     if (x->certificate_count > 0) {
         identify_by_certificate(x);
-        if (x->visitor.role != ROLE_NONE || anonymous == ROLE_NONE)
+        if (x->user.role != ROLE_NONE || anonymous == ROLE_NONE)
             return;
     }
-    visitor_begin(x, VISITOR_ANONYMOUS)->role = anonymous;
-    x->visitor.refusal = of_session;
+    web_user_init(x, WEB_USER_ANONYMOUS)->role = anonymous;
+    x->user.refusal = of_session;
 }
 
 bool login_require(struct exchange *x, enum role needed)
 {
-    const struct visitor *v = &x->visitor;
-    struct visitor_refusal r = v->refusal;
+    const struct web_user *v = &x->user;
+    struct login_refusal r = v->refusal;
 
     if (v->role >= needed)
         return true;
     if (v->role != ROLE_NONE)
-        r = (struct visitor_refusal){403, ERROR_ACCESS_DENIED,
-                                     arena_printf(x->arena,
-                                                  "this request needs the role %s, and %s has %s",
-                                                  role_name(needed), v->name, role_name(v->role))};
+        r = (struct login_refusal){403, ERROR_ACCESS_DENIED,
+                                   arena_printf(x->arena,
+                                                "this request needs the role %s, and %s has %s",
+                                                role_name(needed), v->name, role_name(v->role))};
     else if (r.status == 0)
-        r = (struct visitor_refusal){401, ERROR_ACCESS_DENIED, "log in first"};
+        r = (struct login_refusal){401, ERROR_ACCESS_DENIED, "log in first"};
     if (v->role != ROLE_NONE) /* The daemon's audit log has the refusals of all others. */
         log_refusal(x, r.why);
     if (r.status == 401)

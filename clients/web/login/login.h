@@ -1,8 +1,8 @@
 /* Authenticates and authorizes a request (docs/reference/web-login.md). Any thread.
  *
  * holdfast-web only proves who a web user is. The daemon says which role that gives, and enforces
- * it on each call: see link_assume(). The role here lets a request be refused before it is read,
- * and protects the answers that holdfast-web makes without a call for the web user. */
+ * it on each call: see link_assume_user(). The role here lets a request be refused before it is
+ * read, and protects the answers that holdfast-web makes without a call for the web user. */
 #ifndef HOLDFAST_CLIENTS_WEB_LOGIN_LOGIN_H
 #define HOLDFAST_CLIENTS_WEB_LOGIN_LOGIN_H
 
@@ -21,10 +21,10 @@ void web_login_free(struct web_login *l);
 void web_login_start(struct web *web);
 void web_login_stop(struct web_login *l); /* After changes_stop(). */
 
-/* Set `x->visitor` from the headers and the certificate of the request; the body has not been read
+/* Set `x->user` from the headers and the certificate of the request; the body has not been read
  * yet. May ask the daemon and PAM. */
 void login_identify(struct exchange *x);
-/* Make x->visitor the holder of the token `text`, as a login. */
+/* Make x->user the holder of the token `text`, as a login. */
 void login_by_token(struct exchange *x, const char *text);
 /* Return whether the web user has the role `needed`. If not, answer with 401, 403 or 429; or with
  * 503 if nobody can know the role now. */

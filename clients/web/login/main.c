@@ -24,8 +24,8 @@ static const char *const role_groups[] = {[ROLE_READ] = "holdfast-reader",
                                           [ROLE_FULL] = "holdfast-admin"};
 
 /* Answer each prompt for a secret with the password. Nobody is there for any other question. */
-static int converse(int count, const struct pam_message **messages, struct pam_response **ret,
-                    void *data)
+static int answer_pam_prompts(int count, const struct pam_message **messages,
+                              struct pam_response **ret, void *data)
 {
     const struct helper_question *q = data;
 
@@ -49,7 +49,7 @@ static int converse(int count, const struct pam_message **messages, struct pam_r
 static const char *ask_pam(struct helper_question *q)
 {
     const int flags = PAM_SILENT | PAM_DISALLOW_NULL_AUTHTOK;
-    const struct pam_conv conversation = {converse, q};
+    const struct pam_conv conversation = {answer_pam_prompts, q};
     const void *user = NULL;
     pam_handle_t *pam;
     int rc = q->has_password ? pam_start(SERVICE, q->name, &conversation, &pam)
@@ -87,7 +87,7 @@ static enum role role_of(const struct account *a)
 }
 
 /* Fill in all of `a` but its name. Returns NULL, or why the account cannot be used. */
-static const char *describe(struct account *a, uid_t uid, gid_t gid)
+static const char *fill_account(struct account *a, uid_t uid, gid_t gid)
 {
     int count = ACCOUNT_GIDS_MAX;
 
@@ -104,7 +104,7 @@ static const char *describe(struct account *a, uid_t uid, gid_t gid)
     return NULL;
 }
 
-static const char *judge(struct helper_question *q, struct account *ret)
+static const char *authenticate_account(struct helper_question *q, struct account *ret)
 {
     const char *why =
         q->has_password && q->password[0] == '\0' ? "the password is empty" : ask_pam(q);
@@ -114,11 +114,11 @@ static const char *judge(struct helper_question *q, struct account *ret)
         return "there is no such account";
     if (snprintf(ret->name, sizeof ret->name, "%s", user->pw_name) >= (int)sizeof ret->name)
         return "the name of the account has more than 64 bytes";
-    return why != NULL ? why : describe(ret, user->pw_uid, user->pw_gid);
+    return why != NULL ? why : fill_account(ret, user->pw_uid, user->pw_gid);
 }
 
 /* Move the socket away from the standard descriptors, on which a module of PAM might write. */
-static int take_socket(void)
+static int move_socket_off_stdin(void)
 {
     int fd = fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
     int null = open("/dev/null", O_RDWR | O_CLOEXEC);
@@ -135,7 +135,7 @@ int main(void)
 
     alarm(HELPER_SECONDS);
     prctl(PR_SET_DUMPABLE, 0);
-    int fd = take_socket();
+    int fd = move_socket_off_stdin();
     if (!account_receive(fd, &q, sizeof q) || q.version != HELPER_VERSION) {
         fputs("holdfast-web-login: this program answers only holdfast-web of the same version\n",
               stderr);
@@ -148,7 +148,7 @@ int main(void)
         fputs("holdfast-web-login: /etc/pam.d/holdfast is missing, so the PAM service `other` "
               "decides. Copy lib/pam.d/holdfast of the installation there\n",
               stderr);
-    const char *why = judge(&q, &answer.account);
+    const char *why = authenticate_account(&q, &answer.account);
     explicit_bzero(q.password, sizeof q.password);
     if (why != NULL)
         snprintf(answer.refusal, sizeof answer.refusal, "%s", why);

@@ -17,7 +17,7 @@ struct web_login {
     struct sessions *cached;   /* The shared ones that were used here. */
     struct session_notes *notes;
     pthread_t sweeper;
-    struct role_cache *verdicts;
+    struct role_cache *roles;
     /* Wrong tokens are counted apart: a program with an old one must not lock out the people on its
      * machine. `certificates` and `cookies` limit only the daemon's work, and `refusals` the lines
      * of the log.
@@ -26,31 +26,30 @@ struct web_login {
     _Atomic uint64_t counts[LOGIN_RESULT_COUNT];
 };
 
-/* login.c: make x->visitor a web user of this kind, who has no role yet. */
-struct visitor *visitor_begin(struct exchange *x, enum visitor_kind kind);
+/* login.c: make x->user a web user of this kind, who has no role yet. */
+struct web_user *web_user_init(struct exchange *x, enum web_user_kind kind);
 /* Take the web user's role away, and keep the reason for login_require(). */
-void visitor_refuse(struct visitor *v, unsigned status, uint32_t code, const char *why);
-/* Refuse x->visitor, whose address has no try left for `wait_s`. */
-void visitor_throttle(struct exchange *x, unsigned wait_s);
+void web_user_refuse(struct web_user *v, unsigned status, uint32_t code, const char *why);
+/* Refuse x->user, whose address has no try left for `wait_s`. */
+void web_user_throttle(struct exchange *x, unsigned wait_s);
 /* Count the web user's refusal as a failed login, and log it. */
 void login_note_failure(struct exchange *x, const char *why);
 
-/* authorize.c: give x->visitor its name and role, or its refusal. If this node's daemon gives it no
+/* authorize.c: give x->user its name and role, or its refusal. If this node's daemon gives it no
  * role and `catches_up` is set, the daemon first catches up with the leader, and gives the
  * reason. */
-void visitor_check(struct exchange *x, bool patient);
+void web_user_authorize(struct exchange *x, bool catches_up);
 
-/* session.c: if the request has the cookie of a session that is still valid, make x->visitor its
- * web user, and return true. If the session may be valid on other nodes only, *ret_refusal says
- * why. */
-bool session_identify(struct exchange *x, struct visitor_refusal *ret_refusal);
+/* session.c: if the request has the cookie of a session that is still valid, make x->user its web
+ * user, and return true. If the session may be valid on other nodes only, *ret_refusal says why. */
+bool session_identify(struct exchange *x, struct login_refusal *ret_refusal);
 
 /* roaming.c: get the shared session `id`. If that fails although the session may be valid on other
  * nodes, *ret_refusal says why. */
 bool roaming_find(struct exchange *x, const struct key_id *id, struct session *ret,
-                  struct visitor_refusal *ret_refusal);
+                  struct login_refusal *ret_refusal);
 /* Return false once this node knows that the session is closed or has expired. */
-bool roaming_holds(const struct web *web, const struct key_id *id);
+bool roaming_is_valid(const struct web *web, const struct key_id *id);
 /* Share the new session `s`. After a failure the registry may yet get it: discard its cookie. */
 bool roaming_begin(struct exchange *x, struct session *s);
 enum roaming_closed {

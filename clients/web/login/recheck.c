@@ -31,7 +31,7 @@ static char *read_text(const char *path)
 }
 
 /* Replace the counting modules in the owned `*text`. Returns whether there were any. */
-static bool replace_counters(char **text)
+static bool replace_faillock_modules(char **text)
 {
     bool found = false;
 
@@ -47,14 +47,14 @@ static bool replace_counters(char **text)
     return found;
 }
 
-static bool counts_failures(const glob_t *files)
+static bool has_faillock_module(const glob_t *files)
 {
     bool found = false;
 
     for (size_t i = 0; !found && i < files->gl_pathc; i++) {
         char *text = read_text(files->gl_pathv[i]);
 
-        found = replace_counters(&text);
+        found = replace_faillock_modules(&text);
         free(text);
     }
     return found;
@@ -95,7 +95,7 @@ static bool copy_file(const char *path, const char *directory)
     FILE *file = fopen(copy, "we");
     bool copied = false;
 
-    replace_counters(&text);
+    replace_faillock_modules(&text);
     if (file != NULL) {
         write_rules(file, text != NULL ? text : "", directory);
         copied = !ferror(file);
@@ -120,11 +120,11 @@ static void remove_copies(const glob_t *files, const char *directory)
 int recheck_start(const char *service, const char *user, const struct pam_conv *conversation,
                   pam_handle_t **ret)
 {
-    char directory[] = "/run/holdfast-pam-XXXXXX"; /* In memory: a full disk must close no session. */
+    char directory[] = "/run/holdfast-pam-XXXXXX"; /* In memory, in case the disk is full. */
     glob_t files = {0};
     int rc = PAM_SYSTEM_ERR;
 
-    if (glob(SITE_FILES, GLOB_BRACE, NULL, &files) != 0 || !counts_failures(&files)) {
+    if (glob(SITE_FILES, GLOB_BRACE, NULL, &files) != 0 || !has_faillock_module(&files)) {
         rc = pam_start(service, user, conversation, ret);
     } else if (mkdtemp(directory) != NULL) {
         size_t copied = 0;

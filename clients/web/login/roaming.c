@@ -24,18 +24,18 @@ static uint64_t expiry_from_now_ms(void)
     return clock_wall_ms() + SESSION_S * UINT64_C(1000);
 }
 
-static enum session_standing standing_of(const struct web *web, const struct key_id *id)
+static enum session_state local_session_state(const struct web *web, const struct key_id *id)
 {
-    return session_notes_get(web->login->notes, id).standing;
+    return session_notes_get(web->login->notes, id).state;
 }
 
 /* Record, once, whether this machine has the account of `s`. Returns NULL, or why it cannot. */
-static const char *note_account(const struct web *web, const struct shared_session *s,
-                                struct arena *a)
+static const char *record_local_account(const struct web *web, const struct shared_session *s,
+                                        struct arena *a)
 {
     struct helper_answer now;
 
-    if (s->account[0] == '\0' || standing_of(web, &s->id) != SESSION_UNSEEN)
+    if (s->account[0] == '\0' || local_session_state(web, &s->id) != SESSION_UNSEEN)
         return NULL;
     const char *why = helper_ask(web->login->helper, s->account, NULL, s->peer, a, &now);
     if (why != NULL)
@@ -49,7 +49,7 @@ static const char *note_account(const struct web *web, const struct shared_sessi
 }
 
 /* Call this only after the replica has shown the session. */
-static void cache(const struct web *web, struct session *s)
+static void cache_session(const struct web *web, struct session *s)
 {
     s->is_shared = true;
     s->seen_index = shared_replica(web->link).index;
@@ -57,23 +57,23 @@ static void cache(const struct web *web, struct session *s)
     sessions_add(web->login->cached, s);
 }
 
-static bool refuse(struct visitor_refusal *ret, unsigned status, uint32_t code, const char *why)
+static bool refuse(struct login_refusal *ret, unsigned status, uint32_t code, const char *why)
 {
-    *ret = (struct visitor_refusal){status, code, why};
+    *ret = (struct login_refusal){status, code, why};
     return false;
 }
 
 /* Take a session into the cache that another node, or an earlier process, has begun. */
-static bool adopt(struct exchange *x, const struct shared_session *s, struct session *ret,
-                  struct visitor_refusal *ret_refusal)
+static bool adopt_session(struct exchange *x, const struct shared_session *s, struct session *ret,
+                          struct login_refusal *ret_refusal)
 {
-    const char *why = note_account(x->web, s, x->arena);
+    const char *why = record_local_account(x->web, s, x->arena);
     struct session_note note = session_notes_get(x->web->login->notes, &s->id);
 
     if (why != NULL)
         return refuse(ret_refusal, 503, ERROR_NOT_READY,
                       arena_printf(x->arena, "the account cannot be checked: %s", why));
-    if (note.standing == SESSION_FOREIGN)
+    if (note.state == SESSION_FOREIGN)
         return refuse(ret_refusal, 401, ERROR_INVALID_HANDLE,
                       arena_printf(x->arena,
                                    "this address now leads to a node without a usable account %s "
@@ -82,19 +82,19 @@ static bool adopt(struct exchange *x, const struct shared_session *s, struct ses
                                    s->account, s->uid));
     *ret = (struct session){.id = s->id,
                             .begun_ms = clock_boot_ms(),
-                            .kind = s->account[0] != '\0' ? VISITOR_PASSWORD : VISITOR_TOKEN,
+                            .kind = s->account[0] != '\0' ? WEB_USER_PASSWORD : WEB_USER_TOKEN,
                             .token = s->token,
                             .account = {.uid = s->uid, .stamp = note.stamp},
                             .expires_ms = s->expires_ms};
     snprintf(ret->account.name, sizeof ret->account.name, "%s", s->account);
-    cache(x->web, ret);
+    cache_session(x->web, ret);
     return true;
 }
 
 /* Read again, since the login may have happened on another node a moment ago. A barrier can add to
  * the Raft log, so an address that keeps sending unknown cookies gets a short wait instead. */
-static uint32_t read_missing(struct exchange *x, const struct key_id *id,
-                             struct shared_session *ret)
+static uint32_t reread_missing_session(struct exchange *x, const struct key_id *id,
+                                       struct shared_session *ret)
 {
     struct throttle *cookies = x->web->login->cookies;
     bool fresh = throttle_take(cookies, x->peer, clock_boot_ms()) == 0;
@@ -103,7 +103,7 @@ static uint32_t read_missing(struct exchange *x, const struct key_id *id,
         sleep_ms(REPLICATION_MS);
     uint32_t code = shared_get(x->web->link, id, fresh, x->arena, ret);
     if (fresh && code != ERROR_NOT_FOUND)
-        throttle_return(cookies, x->peer);
+        throttle_refund(cookies, x->peer);
     return code;
 }
 
@@ -119,21 +119,21 @@ static uint32_t read_session(struct exchange *x, const struct key_id *id,
         return shared_get(link, id, true, x->arena, ret) == ERROR_NOT_FOUND ? ERROR_NOT_FOUND : 0;
     if (code != ERROR_NOT_FOUND || (cached != NULL && before.index >= cached->seen_index))
         return code;
-    return before.can_share ? read_missing(x, id, ret) : ERROR_CLUSTER_NO_QUORUM;
+    return before.can_share ? reread_missing_session(x, id, ret) : ERROR_CLUSTER_NO_QUORUM;
 }
 
 bool roaming_find(struct exchange *x, const struct key_id *id, struct session *ret,
-                  struct visitor_refusal *ret_refusal)
+                  struct login_refusal *ret_refusal)
 {
     struct sessions *cached = x->web->login->cached;
     bool is_cached = sessions_get(cached, id, clock_boot_ms(), ret);
     struct shared_session s;
 
-    if (standing_of(x->web, id) == SESSION_CLOSED)
+    if (local_session_state(x->web, id) == SESSION_CLOSED)
         return false;
     uint32_t code = read_session(x, id, is_cached ? ret : NULL, &s);
     if (code == 0)
-        return is_cached || adopt(x, &s, ret, ret_refusal);
+        return is_cached || adopt_session(x, &s, ret, ret_refusal);
     if (code == ERROR_NOT_FOUND) {
         sessions_remove(cached, id);
         return false;
@@ -145,11 +145,11 @@ bool roaming_find(struct exchange *x, const struct key_id *id, struct session *r
                   "does not answer. Log in again, or use another node");
 }
 
-bool roaming_holds(const struct web *web, const struct key_id *id)
+bool roaming_is_valid(const struct web *web, const struct key_id *id)
 {
     struct shared_session s;
     struct arena a = {0};
-    bool holds = standing_of(web, id) != SESSION_CLOSED &&
+    bool holds = local_session_state(web, id) != SESSION_CLOSED &&
                  shared_get(web->link, id, false, &a, &s) != ERROR_NOT_FOUND;
 
     arena_release(&a);
@@ -163,13 +163,13 @@ bool roaming_begin(struct exchange *x, struct session *s)
 
     if (!shared_add(x->web->link, &shared))
         return false;
-    if (s->kind == VISITOR_PASSWORD)
+    if (s->kind == WEB_USER_PASSWORD)
         session_notes_put(
             x->web->login->notes,
             (struct session_note){s->id, SESSION_ACCEPTED, s->account.stamp, shared.expires_ms});
     s->expires_ms = shared.expires_ms;
     if (shared_get(x->web->link, &s->id, true, x->arena, &shared) == 0)
-        cache(x->web, s);
+        cache_session(x->web, s);
     return true;
 }
 
@@ -191,7 +191,7 @@ enum roaming_closed roaming_close(struct exchange *x, const struct key_id *id)
 }
 
 /* Wait `ms`. Returns false if holdfast-web stops. */
-static bool pause_ms(const struct web *web, unsigned ms)
+static bool sleep_unless_stopping(const struct web *web, unsigned ms)
 {
     uint64_t now_ms = clock_boot_ms(), end_ms = now_ms + ms;
     struct change seen = {0};
@@ -204,15 +204,15 @@ static bool pause_ms(const struct web *web, unsigned ms)
 
 /* Drop the cached sessions that the replica has removed: the cache must not bring them back when
  * the daemon is down. `all` only saves reads; it is also empty if the daemon has not answered. */
-static void drop_removed(const struct web *web, const struct shared_session *all, unsigned count,
-                         struct arena *a)
+static void drop_removed_sessions(const struct web *web, const struct shared_session *all,
+                                  unsigned count, struct arena *a)
 {
     struct sessions *cached = web->login->cached;
     struct key_id ids[SESSIONS_MAX];
     struct shared_session shared;
     struct session s;
 
-    for (unsigned i = sessions_ids(cached, ids); i-- > 0 && pause_ms(web, 0);) {
+    for (unsigned i = sessions_ids(cached, ids); i-- > 0 && sleep_unless_stopping(web, 0);) {
         unsigned at = 0;
 
         while (at < count && !key_id_equal(&all[at].id, &ids[i]))
@@ -237,16 +237,15 @@ static void check_passwords(const struct web *web, const struct shared_session *
 
     for (unsigned i = 0; i < count; i++)
         notes[i] = session_notes_get(web->login->notes, &all[i].id);
-    for (unsigned i = 0; i < count && pause_ms(web, 0); i++) {
-        if (notes[i].standing != SESSION_ACCEPTED || all[i].expires_ms <= clock_wall_ms())
+    for (unsigned i = 0; i < count && sleep_unless_stopping(web, 0); i++) {
+        if (notes[i].state != SESSION_ACCEPTED || all[i].expires_ms <= clock_wall_ms())
             continue;
         if (helper_ask(web->login->helper, all[i].account, NULL, all[i].peer, a, &now) != NULL)
             return;
         for (unsigned j = i; j < count && now.refusal[0] == '\0'; j++) {
-            if (notes[j].standing != SESSION_ACCEPTED ||
-                strcmp(all[j].account, all[i].account) != 0)
+            if (notes[j].state != SESSION_ACCEPTED || strcmp(all[j].account, all[i].account) != 0)
                 continue;
-            notes[j].standing = SESSION_CLOSED; /* In this copy, it also marks the note as done. */
+            notes[j].state = SESSION_CLOSED; /* In this copy, it also marks the note as done. */
             if (notes[j].stamp == now.account.stamp)
                 continue;
             session_notes_put(web->login->notes, notes[j]);
@@ -263,22 +262,22 @@ void *roaming_sweep(void *data)
     const struct web *web = data;
     uint64_t check_ms = 0;
 
-    while (pause_ms(web, SWEEP_MS)) {
+    while (sleep_unless_stopping(web, SWEEP_MS)) {
         struct shared_session *all;
         struct arena a = {0};
         unsigned count = shared_list(web->link, &a, &all);
         bool helper_works = true;
 
-        drop_removed(web, all, count, &a);
+        drop_removed_sessions(web, all, count, &a);
         if (clock_boot_ms() >= check_ms) {
             check_passwords(web, all, count, &a);
             check_ms = clock_boot_ms() + web->config->recheck_s * UINT64_C(1000);
         }
-        for (unsigned i = 0; i < count && pause_ms(web, 0); i++) {
-            if (standing_of(web, &all[i].id) == SESSION_CLOSED)
+        for (unsigned i = 0; i < count && sleep_unless_stopping(web, 0); i++) {
+            if (local_session_state(web, &all[i].id) == SESSION_CLOSED)
                 shared_remove(web->link, &all[i].id);
             else if (helper_works && all[i].expires_ms > clock_wall_ms())
-                helper_works = note_account(web, &all[i], &a) == NULL;
+                helper_works = record_local_account(web, &all[i], &a) == NULL;
         }
         arena_release(&a);
     }

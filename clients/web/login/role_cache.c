@@ -16,13 +16,13 @@
 
 enum { REFRESH_S = 600 }; /* An unchanged role is written again after this time. */
 
-struct visitor_id {
+struct web_user_id {
     char text[96]; /* "token/sha256:…", "password/1000" */
 };
 
 struct entry {
-    struct visitor_id id;
-    struct verdict verdict;
+    struct web_user_id id;
+    struct cached_role cached_role;
     uint64_t given_s;
 };
 
@@ -39,22 +39,22 @@ static bool entry_parse(char *line, struct entry *ret)
     const char *id = strsep(&line, " "), *role = strsep(&line, " "), *time = strsep(&line, " ");
     const char *name = strsep(&line, "\n");
 
-    if (line == NULL || !role_parse(role, &ret->verdict.role))
+    if (line == NULL || !role_parse(role, &ret->cached_role.role))
         return false;
     snprintf(ret->id.text, sizeof ret->id.text, "%s", id);
-    snprintf(ret->verdict.name, sizeof ret->verdict.name, "%s", name);
+    snprintf(ret->cached_role.name, sizeof ret->cached_role.name, "%s", name);
     ret->given_s = strtoull(time, NULL, 10);
     return true;
 }
 
-struct role_cache *role_cache_new(const char *folder)
+struct role_cache *role_cache_new(const char *directory)
 {
     struct role_cache *v = xcalloc(1, sizeof *v);
     char line[512];
 
     pthread_mutex_init(&v->lock, NULL);
-    (void)mkdir(folder, 0700); /* A failure is logged when the file is written. */
-    v->path = xasprintf("%s/visitors", folder);
+    (void)mkdir(directory, 0700); /* A failure is logged when the file is written. */
+    v->path = xasprintf("%s/visitors", directory);
     FILE *file = fopen(v->path, "re");
     if (file == NULL)
         return v;
@@ -72,15 +72,15 @@ void role_cache_free(struct role_cache *v)
 }
 
 /* A file that cannot be replaced is removed: it may hold a token that was revoked. */
-static void store(const struct role_cache *v)
+static void save_cache(const struct role_cache *v)
 {
     const struct file_options options = {
         .suffix = ".new", .flags = O_NOFOLLOW, .durability = FILE_SYNC_NOTHING};
     struct bytes text = BYTES_INIT;
 
     for (const struct entry *e = v->all; e < v->all + v->count; e++)
-        bytes_printf(&text, "%s %s %" PRIu64 " %s\n", e->id.text, role_name(e->verdict.role),
-                     e->given_s, e->verdict.name);
+        bytes_printf(&text, "%s %s %" PRIu64 " %s\n", e->id.text, role_name(e->cached_role.role),
+                     e->given_s, e->cached_role.name);
     if (!file_replace(v->path, text.data, text.len, options)) {
         log_warn("login", "cannot write %s: %m", v->path);
         unlink(v->path);
@@ -88,19 +88,19 @@ static void store(const struct role_cache *v)
     bytes_release(&text);
 }
 
-static struct visitor_id id_of(const struct visitor *visitor)
+static struct web_user_id id_of(const struct web_user *user)
 {
-    const char *kind = visitor_kind_name(visitor->kind);
-    struct visitor_id id;
+    const char *kind = web_user_kind_name(user->kind);
+    struct web_user_id id;
 
-    if (visitor->kind == VISITOR_PASSWORD)
-        snprintf(id.text, sizeof id.text, "%s/%u", kind, visitor->account->uid);
+    if (user->kind == WEB_USER_PASSWORD)
+        snprintf(id.text, sizeof id.text, "%s/%u", kind, user->account->uid);
     else
-        snprintf(id.text, sizeof id.text, "%s/%s", kind, key_id_text(&visitor->key).text);
+        snprintf(id.text, sizeof id.text, "%s/%s", kind, key_id_text(&user->key).text);
     return id;
 }
 
-static struct entry *find(struct role_cache *v, const struct visitor_id *id)
+static struct entry *entry_find(struct role_cache *v, const struct web_user_id *id)
 {
     for (struct entry *e = v->all; e < v->all + v->count; e++)
         if (strcmp(e->id.text, id->text) == 0)
@@ -108,7 +108,7 @@ static struct entry *find(struct role_cache *v, const struct visitor_id *id)
     return NULL;
 }
 
-static struct entry *new_place(struct role_cache *v)
+static struct entry *entry_allocate(struct role_cache *v)
 {
     struct entry *oldest = v->all;
 
@@ -120,35 +120,35 @@ static struct entry *new_place(struct role_cache *v)
     return oldest;
 }
 
-void role_cache_note(struct role_cache *v, const struct visitor *visitor, uint64_t now_s)
+void role_cache_put(struct role_cache *v, const struct web_user *user, uint64_t now_s)
 {
-    struct entry now = {.id = id_of(visitor), .verdict.role = visitor->role, .given_s = now_s};
+    struct entry now = {.id = id_of(user), .cached_role.role = user->role, .given_s = now_s};
 
-    snprintf(now.verdict.name, sizeof now.verdict.name, "%s", visitor->name);
+    snprintf(now.cached_role.name, sizeof now.cached_role.name, "%s", user->name);
     pthread_mutex_lock(&v->lock);
-    struct entry *e = find(v, &now.id);
-    if (visitor->role == ROLE_NONE && visitor->kind != VISITOR_PASSWORD) {
+    struct entry *e = entry_find(v, &now.id);
+    if (user->role == ROLE_NONE && user->kind != WEB_USER_PASSWORD) {
         if (e != NULL) {
             *e = v->all[--v->count];
-            store(v);
+            save_cache(v);
         }
-    } else if (e == NULL || e->verdict.role != visitor->role || now_s >= e->given_s + REFRESH_S) {
-        *(e != NULL ? e : new_place(v)) = now;
-        store(v);
+    } else if (e == NULL || e->cached_role.role != user->role || now_s >= e->given_s + REFRESH_S) {
+        *(e != NULL ? e : entry_allocate(v)) = now;
+        save_cache(v);
     }
     pthread_mutex_unlock(&v->lock);
 }
 
-bool role_cache_recall(struct role_cache *v, const struct visitor *visitor, uint64_t now_s,
-                       struct verdict *ret)
+bool role_cache_get(struct role_cache *v, const struct web_user *user, uint64_t now_s,
+                    struct cached_role *ret)
 {
-    struct visitor_id id = id_of(visitor);
+    struct web_user_id id = id_of(user);
 
     pthread_mutex_lock(&v->lock);
-    const struct entry *e = find(v, &id);
-    bool counts = e != NULL && now_s < e->given_s + VERDICT_S;
+    const struct entry *e = entry_find(v, &id);
+    bool counts = e != NULL && now_s < e->given_s + ROLE_CACHE_S;
     if (counts)
-        *ret = e->verdict;
+        *ret = e->cached_role;
     pthread_mutex_unlock(&v->lock);
     return counts;
 }

@@ -9,24 +9,24 @@
 #include "clients/web/login/login.h"
 
 enum {
-    VERDICT_S = 86400,     /* How long a role stays cached after the last check. */
+    ROLE_CACHE_S = 86400,  /* How long a role stays cached after the last check. */
     ROLE_CACHE_MAX = 1024, /* Beyond that, the oldest one is forgotten. */
 };
 
-struct verdict {
+struct cached_role {
     char name[256];
     enum role role;
 };
 
 struct role_cache;
 
-struct role_cache *role_cache_new(const char *folder); /* Reads the file, if there is one. */
+struct role_cache *role_cache_new(const char *directory); /* Reads the file, if there is one. */
 void role_cache_free(struct role_cache *v);
 
-/* Remember the name and the role of `visitor`, at `now_s` since 1970. A token or a certificate
- * without a role is forgotten instead, since anybody can make those without limit. */
-void role_cache_note(struct role_cache *v, const struct visitor *visitor, uint64_t now_s);
-bool role_cache_recall(struct role_cache *v, const struct visitor *visitor, uint64_t now_s,
-                       struct verdict *ret);
+/* Remember the name and the role of `user`, at `now_s` since 1970. A token or a certificate without
+ * a role is forgotten instead, since anybody can make those without limit. */
+void role_cache_put(struct role_cache *v, const struct web_user *user, uint64_t now_s);
+bool role_cache_get(struct role_cache *v, const struct web_user *user, uint64_t now_s,
+                    struct cached_role *ret);
 
 #endif

@@ -20,7 +20,7 @@
 
 /* A browser sends the cookies of a host to all its ports. So the name has the port as
  * the browser knows it. The prefix keeps other hosts of the domain from setting the cookie. */
-static const char *cookie_stem(struct exchange *x)
+static const char *cookie_prefix(struct exchange *x)
 {
     struct address host = {0};
 
@@ -35,8 +35,8 @@ static const char *cookie_name(struct exchange *x, bool shared)
     const char *node = x->web->config->node;
 
     if (shared)
-        return arena_printf(x->arena, "%sshared", cookie_stem(x));
-    return arena_printf(x->arena, "%s%08" PRIx32, cookie_stem(x),
+        return arena_printf(x->arena, "%sshared", cookie_prefix(x));
+    return arena_printf(x->arena, "%s%08" PRIx32, cookie_prefix(x),
                         (uint32_t)digest_bytes(node, strlen(node)));
 }
 
@@ -50,7 +50,7 @@ static bool cookie_id(struct exchange *x, bool shared, struct key_id *ret)
 /* Get the names of the request's cookies that are for one node only, and return their number. */
 static unsigned node_cookies(struct exchange *x, const char *ret[NODE_COOKIES_MAX])
 {
-    const char *at = http_header(x, "Cookie"), *stem = cookie_stem(x);
+    const char *at = http_header(x, "Cookie"), *stem = cookie_prefix(x);
     size_t len = strlen(stem);
     unsigned count = 0;
 
@@ -83,8 +83,7 @@ static void delete_shared_cookie(struct exchange *x)
         cookie_set(x, cookie_name(x, true), "");
 }
 
-static bool session_find(struct exchange *x, struct session *ret,
-                         struct visitor_refusal *ret_refusal)
+static bool session_find(struct exchange *x, struct session *ret, struct login_refusal *ret_refusal)
 {
     const char *names[NODE_COOKIES_MAX];
     struct key_id id;
@@ -95,7 +94,7 @@ static bool session_find(struct exchange *x, struct session *ret,
     if (has_own && sessions_get(x->web->login->sessions, &id, clock_boot_ms(), ret))
         return true;
     if (node_cookies(x, names) > (has_own ? 1 : 0))
-        *ret_refusal = (struct visitor_refusal){
+        *ret_refusal = (struct login_refusal){
             401, ERROR_INVALID_HANDLE,
             "this address now leads to another node, and a session that began without quorum or "
             "below functional level 4 is valid on one node only. Log in again. Below that level, "
@@ -103,7 +102,7 @@ static bool session_find(struct exchange *x, struct session *ret,
     return false;
 }
 
-static bool holds_here(const struct web *web, const struct key_id *id)
+static bool is_valid_here(const struct web *web, const struct key_id *id)
 {
     struct session s;
 
@@ -122,9 +121,9 @@ static enum roaming_closed session_close(struct exchange *x)
 
 /* ------------------------------------------------------ a valid session */
 
-static void become_account(struct exchange *x, const struct account *account)
+static void set_user_from_account(struct exchange *x, const struct account *account)
 {
-    struct visitor *v = visitor_begin(x, VISITOR_PASSWORD);
+    struct web_user *v = web_user_init(x, WEB_USER_PASSWORD);
 
     v->account = memcpy(arena_alloc(x->arena, sizeof *account), account, sizeof *account);
     v->name = v->account->name;
@@ -140,21 +139,21 @@ static const char *account_fault(const struct session *s, const struct helper_an
     return now->account.stamp != s->account.stamp ? "the password was changed or locked" : NULL;
 }
 
-/* Make x->visitor the account of `s`, as it is now. Returns NULL, or why the session must close. */
+/* Make x->user the account of `s`, as it is now. Returns NULL, or why the session must close. */
 static const char *identify_account(struct exchange *x, struct session *s)
 {
     struct web_login *l = x->web->login;
     uint64_t now_ms = clock_boot_ms();
     const char *why = NULL;
 
-    become_account(x, &s->account);
+    set_user_from_account(x, &s->account);
     if (s->checked_ms == 0 || now_ms >= s->checked_ms + l->config->recheck_s * UINT64_C(1000)) {
         struct helper_answer *now = arena_alloc(x->arena, sizeof *now);
 
         why = helper_ask(l->helper, s->account.name, NULL, x->peer, x->arena, now);
         if (why != NULL) {
-            visitor_refuse(&x->visitor, 503, ERROR_NOT_READY,
-                           arena_printf(x->arena, "the account cannot be checked: %s", why));
+            web_user_refuse(&x->user, 503, ERROR_NOT_READY,
+                            arena_printf(x->arena, "the account cannot be checked: %s", why));
             return NULL;
         }
         if ((why = account_fault(s, now)) != NULL)
@@ -162,35 +161,35 @@ static const char *identify_account(struct exchange *x, struct session *s)
         s->account = now->account;
         s->checked_ms = now_ms;
         sessions_update(s->is_shared ? l->cached : l->sessions, s);
-        x->visitor.account = &now->account;
+        x->user.account = &now->account;
     }
-    visitor_check(x, true);
+    web_user_authorize(x, true);
     return NULL;
 }
 
 /* Do as identify_account() does, for a session that was begun with a token. */
 static const char *identify_token(struct exchange *x, const struct session *s)
 {
-    struct visitor *v = visitor_begin(x, VISITOR_TOKEN);
+    struct web_user *v = web_user_init(x, WEB_USER_TOKEN);
 
     v->key = s->token;
-    visitor_check(x, true);
+    web_user_authorize(x, true);
     return v->refusal.status == 401 ? v->refusal.why : NULL;
 }
 
-bool session_identify(struct exchange *x, struct visitor_refusal *ret_refusal)
+bool session_identify(struct exchange *x, struct login_refusal *ret_refusal)
 {
     struct session s;
 
     if (!session_find(x, &s, ret_refusal))
         return false;
-    const char *why = s.kind == VISITOR_TOKEN ? identify_token(x, &s) : identify_account(x, &s);
+    const char *why = s.kind == WEB_USER_TOKEN ? identify_token(x, &s) : identify_account(x, &s);
     if (why == NULL) {
-        x->session = (struct http_session){s.is_shared ? roaming_holds : holds_here, s.id};
+        x->session = (struct http_session){s.is_shared ? roaming_is_valid : is_valid_here, s.id};
         return true;
     }
     session_close(x);
-    log_info("login", "session ended: %s from %s: %s", x->visitor.name, x->peer, why);
+    log_info("login", "session ended: %s from %s: %s", x->user.name, x->peer, why);
     return false;
 }
 
@@ -200,22 +199,22 @@ bool session_identify(struct exchange *x, struct visitor_refusal *ret_refusal)
  * type their password into the wrong field. */
 static void refuse_password(struct exchange *x, const char *account, const char *why)
 {
-    x->visitor.name = account[0] != '\0' ? arena_printf(x->arena, "%s", account) : "somebody";
-    visitor_refuse(&x->visitor, 401, ERROR_LOGON_FAILURE,
-                   "the name or the password is wrong, or the account may not log in");
+    x->user.name = account[0] != '\0' ? arena_printf(x->arena, "%s", account) : "somebody";
+    web_user_refuse(&x->user, 401, ERROR_LOGON_FAILURE,
+                    "the name or the password is wrong, or the account may not log in");
     login_note_failure(x, why);
 }
 
 static void login_by_password(struct exchange *x, const struct value *body)
 {
     struct web_login *l = x->web->login;
-    struct visitor *v = visitor_begin(x, VISITOR_PASSWORD);
+    struct web_user *v = web_user_init(x, WEB_USER_PASSWORD);
     unsigned wait_s = throttle_take(l->passwords, x->peer, clock_boot_ms());
     const char *name, *password, *why;
     struct helper_answer answer;
 
     if (wait_s != 0) {
-        visitor_throttle(x, wait_s);
+        web_user_throttle(x, wait_s);
     } else if (!value_get_str(body, "name", ACCOUNT_NAME_BYTES_MAX, &name) ||
                !name_is_valid(name) ||
                !value_get_str(body, "password", PASSWORD_BYTES_MAX, &password)) {
@@ -224,32 +223,32 @@ static void login_by_password(struct exchange *x, const struct value *body)
     } else if ((why = helper_ask(l->helper, name, password, x->peer, x->arena, &answer)) != NULL) {
         /* The try counts if PAM has seen it: a guess that makes PAM slow must not be free. */
         if (why == HELPER_BUSY)
-            throttle_return(l->passwords, x->peer);
-        visitor_refuse(v, 503, ERROR_NOT_READY,
-                       arena_printf(x->arena, "the password cannot be checked: %s", why));
+            throttle_refund(l->passwords, x->peer);
+        web_user_refuse(v, 503, ERROR_NOT_READY,
+                        arena_printf(x->arena, "the password cannot be checked: %s", why));
     } else if (answer.refusal[0] != '\0') {
         refuse_password(x, answer.account.name, answer.refusal);
         return;
     } else {
-        become_account(x, &answer.account);
-        visitor_check(x, true);
+        set_user_from_account(x, &answer.account);
+        web_user_authorize(x, true);
     }
     if (v->role != ROLE_NONE)
-        throttle_return(l->passwords, x->peer);
+        throttle_refund(l->passwords, x->peer);
     else
         login_note_failure(x, v->refusal.why);
 }
 
-static void answer_visitor(struct exchange *x)
+static void answer_with_user(struct exchange *x)
 {
     struct bytes body = BYTES_INIT;
     struct json_sink j;
 
     json_sink_init(&j, &body);
     sink_map(&j.sink, 4);
-    sink_kv_str(&j.sink, "name", x->visitor.name);
-    sink_kv_str(&j.sink, "role", role_name(x->visitor.role));
-    sink_kv_str(&j.sink, "kind", visitor_kind_name(x->visitor.kind));
+    sink_kv_str(&j.sink, "name", x->user.name);
+    sink_kv_str(&j.sink, "role", role_name(x->user.role));
+    sink_kv_str(&j.sink, "kind", web_user_kind_name(x->user.kind));
     sink_kv_str(&j.sink, "node", x->web->config->node);
     bytes_append(&body, "\n", 1);
     http_answer_bytes(x, 200, "application/json", &body);
@@ -266,14 +265,14 @@ static bool cookie_make(struct exchange *x, struct bearer *ret, struct key_id *r
 static void session_begin(struct exchange *x)
 {
     struct web_login *l = x->web->login;
-    const struct visitor *v = &x->visitor;
+    const struct web_user *v = &x->user;
     struct session s = {.kind = v->kind, .token = v->key, .begun_ms = clock_boot_ms()};
     struct bearer cookie;
 
     if (!cookie_make(x, &cookie, &s.id))
         return;
     session_close(x);
-    if (v->kind == VISITOR_PASSWORD)
+    if (v->kind == WEB_USER_PASSWORD)
         s.account = *v->account;
     s.checked_ms = s.begun_ms;
     if (roaming_begin(x, &s)) {
@@ -288,8 +287,8 @@ static void session_begin(struct exchange *x)
     }
     l->counts[LOGIN_ACCEPTED]++;
     log_info("login", "logged in: %s from %s by %s: role %s", v->name, x->peer,
-             visitor_kind_name(v->kind), role_name(v->role));
-    answer_visitor(x);
+             web_user_kind_name(v->kind), role_name(v->role));
+    answer_with_user(x);
 }
 
 static void log_in(struct exchange *x)
@@ -316,7 +315,7 @@ static void log_out(struct exchange *x)
     enum roaming_closed closed = session_close(x);
 
     if (x->session.holds != NULL)
-        log_info("login", "logged out: %s from %s", x->visitor.name, x->peer);
+        log_info("login", "logged out: %s from %s", x->user.name, x->peer);
     delete_shared_cookie(x);
     delete_node_cookies(x);
     if (closed == ROAMING_CLOSED)
@@ -340,6 +339,6 @@ void login_handle_session(struct exchange *x)
         http_problem(x, 405, ERROR_NOT_SUPPORTED,
                      "the session endpoint accepts only GET, POST and DELETE");
     } else if (login_require(x, ROLE_READ)) {
-        answer_visitor(x);
+        answer_with_user(x);
     }
 }

@@ -27,11 +27,11 @@ struct session_notes {
 static bool note_parse(char *line, struct session_note *ret)
 {
     const char *id = strsep(&line, " "), *rest = line;
-    uint64_t standing;
+    uint64_t state;
 
-    if (rest == NULL || !scan_u64(&rest, &standing) || standing > SESSION_CLOSED)
+    if (rest == NULL || !scan_u64(&rest, &state) || state > SESSION_CLOSED)
         return false;
-    ret->standing = (enum session_standing)standing;
+    ret->state = (enum session_state)state;
     return key_id_parse(id, &ret->id) && scan_text(&rest, " ") && scan_u64(&rest, &ret->stamp) &&
            scan_text(&rest, " ") && scan_u64(&rest, &ret->expires_ms);
 }
@@ -59,7 +59,7 @@ void session_notes_free(struct session_notes *n)
     free(n);
 }
 
-static void store(const struct session_notes *n)
+static void save_notes(const struct session_notes *n)
 {
     const struct file_options options = {
         .suffix = ".new", .flags = O_NOFOLLOW, .durability = FILE_SYNC_DIRECTORY};
@@ -67,13 +67,13 @@ static void store(const struct session_notes *n)
 
     for (const struct session_note *e = n->all; e < n->all + n->count; e++)
         bytes_printf(&text, "%s %u %" PRIu64 " %" PRIu64 "\n", key_id_text(&e->id).text,
-                     (unsigned)e->standing, e->stamp, e->expires_ms);
+                     (unsigned)e->state, e->stamp, e->expires_ms);
     if (!file_replace(n->path, text.data, text.len, options))
         log_warn("login", "cannot write %s: %m", n->path);
     bytes_release(&text);
 }
 
-static struct session_note *find(struct session_notes *n, const struct key_id *id)
+static struct session_note *note_find(struct session_notes *n, const struct key_id *id)
 {
     for (struct session_note *e = n->all; e < n->all + n->count; e++)
         if (key_id_equal(&e->id, id))
@@ -81,7 +81,7 @@ static struct session_note *find(struct session_notes *n, const struct key_id *i
     return NULL;
 }
 
-static struct session_note *new_place(struct session_notes *n)
+static struct session_note *note_allocate(struct session_notes *n)
 {
     uint64_t now_ms = clock_wall_ms();
     unsigned kept = 0;
@@ -96,7 +96,7 @@ static struct session_note *new_place(struct session_notes *n)
 struct session_note session_notes_get(struct session_notes *n, const struct key_id *id)
 {
     pthread_mutex_lock(&n->lock);
-    const struct session_note *e = find(n, id);
+    const struct session_note *e = note_find(n, id);
     struct session_note note = e != NULL ? *e : (struct session_note){.id = *id};
     pthread_mutex_unlock(&n->lock);
     return note;
@@ -105,10 +105,10 @@ struct session_note session_notes_get(struct session_notes *n, const struct key_
 void session_notes_put(struct session_notes *n, struct session_note note)
 {
     pthread_mutex_lock(&n->lock);
-    struct session_note *e = find(n, &note.id);
-    if (e == NULL || (note.standing == SESSION_CLOSED && e->standing != SESSION_CLOSED)) {
-        *(e != NULL ? e : new_place(n)) = note;
-        store(n);
+    struct session_note *e = note_find(n, &note.id);
+    if (e == NULL || (note.state == SESSION_CLOSED && e->state != SESSION_CLOSED)) {
+        *(e != NULL ? e : note_allocate(n)) = note;
+        save_notes(n);
     }
     pthread_mutex_unlock(&n->lock);
 }

@@ -6,7 +6,7 @@
 #include "base/key_id.h"
 
 /* The numbers are in the file. */
-enum session_standing {
+enum session_state {
     SESSION_UNSEEN,
     SESSION_ACCEPTED, /* This machine had the account, with `stamp`, when it first saw the session.
                        */
@@ -16,7 +16,7 @@ enum session_standing {
 
 struct session_note {
     struct key_id id;
-    enum session_standing standing;
+    enum session_state state;
     uint64_t stamp; /* As in struct account. It differs between machines. */
     uint64_t expires_ms;
 };

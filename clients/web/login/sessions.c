@@ -30,7 +30,7 @@ void sessions_free(struct sessions *s)
 }
 
 /* Returns s->count if there is no such session. */
-static unsigned place_of(const struct sessions *s, const struct key_id *id)
+static unsigned session_index(const struct sessions *s, const struct key_id *id)
 {
     unsigned at = 0;
 
@@ -46,7 +46,7 @@ static void remove_at(struct sessions *s, unsigned at)
         s->all[at] = s->all[at + 1];
 }
 
-static bool is_same_visitor(const struct session *a, const struct session *b)
+static bool is_same_user(const struct session *a, const struct session *b)
 {
     return a->kind == b->kind && a->account.uid == b->account.uid &&
            key_id_equal(&a->token, &b->token);
@@ -58,11 +58,11 @@ void sessions_add(struct sessions *s, const struct session *session)
 
     pthread_mutex_lock(&s->lock);
     for (unsigned at = s->count; at-- > 0;)
-        if (is_same_visitor(s->all[at], session)) {
+        if (is_same_user(s->all[at], session)) {
             own++;
             oldest = at;
         }
-    if (own == SESSIONS_PER_VISITOR_MAX)
+    if (own == SESSIONS_PER_USER_MAX)
         remove_at(s, oldest);
     else if (s->count == SESSIONS_MAX)
         remove_at(s, 0);
@@ -75,7 +75,7 @@ bool sessions_get(struct sessions *s, const struct key_id *id, uint64_t now_ms, 
     pthread_mutex_lock(&s->lock);
     while (s->count > 0 && s->all[0]->begun_ms + SESSION_S * UINT64_C(1000) <= now_ms)
         remove_at(s, 0);
-    unsigned at = place_of(s, id);
+    unsigned at = session_index(s, id);
     bool found = at < s->count;
     if (found)
         *ret = *s->all[at];
@@ -86,7 +86,7 @@ bool sessions_get(struct sessions *s, const struct key_id *id, uint64_t now_ms, 
 void sessions_update(struct sessions *s, const struct session *session)
 {
     pthread_mutex_lock(&s->lock);
-    unsigned at = place_of(s, &session->id);
+    unsigned at = session_index(s, &session->id);
     if (at < s->count)
         *s->all[at] = *session;
     pthread_mutex_unlock(&s->lock);
@@ -105,7 +105,7 @@ unsigned sessions_ids(struct sessions *s, struct key_id ret[SESSIONS_MAX])
 void sessions_remove(struct sessions *s, const struct key_id *id)
 {
     pthread_mutex_lock(&s->lock);
-    unsigned at = place_of(s, id);
+    unsigned at = session_index(s, id);
     if (at < s->count)
         remove_at(s, at);
     pthread_mutex_unlock(&s->lock);

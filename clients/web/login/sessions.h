@@ -8,14 +8,14 @@
 enum {
     SESSION_S = 12 * 3600,
     /* Beyond either limit a new session drops the oldest one: of its web user, or of all. */
-    SESSIONS_PER_VISITOR_MAX = 32,
+    SESSIONS_PER_USER_MAX = 32,
     SESSIONS_MAX = 1024,
 };
 
 struct session {
     struct key_id id; /* The digest of the cookie. */
     uint64_t begun_ms;
-    enum visitor_kind kind; /* VISITOR_PASSWORD or VISITOR_TOKEN. */
+    enum web_user_kind kind; /* WEB_USER_PASSWORD or WEB_USER_TOKEN. */
     struct key_id token;
     struct account account;
     uint64_t checked_ms; /* When the helper was last asked about `account`; 0: never. */

@@ -18,8 +18,8 @@ enum {
     REMOVALS_MAX = 512, /* For each login; a write has at most 1024 steps. */
 };
 
-static uint32_t call(struct link *link, const char *method, const struct value *params,
-                     struct arena *a, const struct value **ret)
+static uint32_t call_daemon(struct link *link, const char *method, const struct value *params,
+                            struct arena *a, const struct value **ret)
 {
     const char *message;
 
@@ -32,7 +32,7 @@ struct shared_replica shared_replica(struct link *link)
     const struct value *cluster;
     struct arena a = {0};
 
-    if (call(link, "cluster.get", STALE_READ, &a, &cluster) == 0) {
+    if (call_daemon(link, "cluster.get", STALE_READ, &a, &cluster) == 0) {
         replica.index = value_number(cluster, "index");
         replica.can_share = value_number(cluster, "level") >= SHARED_LEVEL &&
                             value_is_true(value_get(cluster, "copy"), "quorum");
@@ -42,8 +42,8 @@ struct shared_replica shared_replica(struct link *link)
 }
 
 /* A user with full access can write anything into the registry. */
-static struct shared_session decode(const struct key_id *id, const struct value *stored,
-                                    struct arena *a)
+static struct shared_session session_decode(const struct key_id *id, const struct value *stored,
+                                            struct arena *a)
 {
     struct shared_session s = {.id = *id, .account = "", .peer = ""};
     const struct value *v;
@@ -59,7 +59,7 @@ static struct shared_session decode(const struct key_id *id, const struct value 
     return s;
 }
 
-static struct bytes encode(const struct shared_session *session)
+static struct bytes session_encode(const struct shared_session *session)
 {
     struct message m;
     struct sink *s = message_begin_map(&m);
@@ -73,7 +73,7 @@ static struct bytes encode(const struct shared_session *session)
 }
 
 /* Get a step of registry.write; or with a NULL `verb`, one of registry.read. */
-static struct value step_of(struct arena *a, const char *verb, const struct key_id *id)
+static struct value registry_step(struct arena *a, const char *verb, const struct key_id *id)
 {
     struct value step = tree_map_of(a, "key", tree_text(KEY));
 
@@ -89,16 +89,17 @@ uint32_t shared_get(struct link *link, const struct key_id *id, bool fresh, stru
     struct value reads = TREE_ARRAY;
     const struct value *answer;
 
-    tree_append(a, &reads, step_of(a, NULL, id));
-    uint32_t code = call(link, "registry.read",
-                         TREE_OF(TREE_PAIR("reads", reads), TREE_PAIR("stale", tree_bool(!fresh)),
-                                 TREE_PAIR("timeout_ms", tree_uint(READ_MS))),
-                         a, &answer);
+    tree_append(a, &reads, registry_step(a, NULL, id));
+    uint32_t code =
+        call_daemon(link, "registry.read",
+                    TREE_OF(TREE_PAIR("reads", reads), TREE_PAIR("stale", tree_bool(!fresh)),
+                            TREE_PAIR("timeout_ms", tree_uint(READ_MS))),
+                    a, &answer);
     if (code != 0)
         return code;
     if (answer->type != VALUE_ARRAY || answer->len != 1)
         return ERROR_INVALID_DATA;
-    *ret = decode(id, &answer->items[0], a);
+    *ret = session_decode(id, &answer->items[0], a);
     return clock_wall_ms() < ret->expires_ms ? 0 : ERROR_NOT_FOUND;
 }
 
@@ -112,7 +113,7 @@ static int newest_first(const void *first, const void *second)
 unsigned shared_list(struct link *link, struct arena *a, struct shared_session **ret)
 {
     const struct value *key;
-    uint32_t code = call(
+    uint32_t code = call_daemon(
         link, "registry.get",
         TREE_OF(TREE_PAIR("key", tree_text(KEY)), TREE_PAIR("stale", tree_bool(true))), a, &key);
     struct value values = code == 0 ? tree_array_at(key, "values") : TREE_ARRAY;
@@ -122,7 +123,7 @@ unsigned shared_list(struct link *link, struct arena *a, struct shared_session *
     *ret = arena_alloc(a, (values.len + 1) * sizeof **ret);
     for (uint32_t i = 0; i < values.len; i++)
         if (key_id_parse(value_text(&values.items[i], "name"), &id))
-            (*ret)[count++] = decode(&id, &values.items[i], a);
+            (*ret)[count++] = session_decode(&id, &values.items[i], a);
     qsort(*ret, count, sizeof **ret, newest_first);
     return count;
 }
@@ -132,25 +133,26 @@ static bool write_steps(struct link *link, struct value steps, struct arena *a)
     const struct value *answer;
 
     return shared_replica(link).can_share &&
-           call(link, "registry.write",
-                TREE_OF(TREE_PAIR("steps", steps), TREE_PAIR("timeout_ms", tree_uint(WRITE_MS))), a,
-                &answer) == 0;
+           call_daemon(
+               link, "registry.write",
+               TREE_OF(TREE_PAIR("steps", steps), TREE_PAIR("timeout_ms", tree_uint(WRITE_MS))), a,
+               &answer) == 0;
 }
 
 bool shared_add(struct link *link, const struct shared_session *s)
 {
     struct arena a = {0};
-    struct bytes data = encode(s);
-    struct value steps = TREE_ARRAY, set = step_of(&a, "set", &s->id);
+    struct bytes data = session_encode(s);
+    struct value steps = TREE_ARRAY, set = registry_step(&a, "set", &s->id);
     struct shared_session *all;
     unsigned count = shared_list(link, &a, &all), own = 1, kept = 1;
 
     for (unsigned i = 0; i < count && steps.len < REMOVALS_MAX; i++) {
         bool is_own = all[i].uid == s->uid && key_id_equal(&all[i].token, &s->token);
 
-        if (all[i].expires_ms <= clock_wall_ms() || (is_own && ++own > SESSIONS_PER_VISITOR_MAX) ||
+        if (all[i].expires_ms <= clock_wall_ms() || (is_own && ++own > SESSIONS_PER_USER_MAX) ||
             ++kept > SESSIONS_MAX)
-            tree_append(&a, &steps, step_of(&a, "delete", &all[i].id));
+            tree_append(&a, &steps, registry_step(&a, "delete", &all[i].id));
     }
     tree_put(&a, &set, "type", tree_uint(REG_BINARY_TYPE));
     tree_put(&a, &set, "data", (struct value){VALUE_BIN, (uint32_t)data.len, .bin = data.data});
@@ -166,7 +168,7 @@ bool shared_remove(struct link *link, const struct key_id *id)
     struct value steps = TREE_ARRAY;
     struct arena a = {0};
 
-    tree_append(&a, &steps, step_of(&a, "delete", id));
+    tree_append(&a, &steps, registry_step(&a, "delete", id));
     bool stored = write_steps(link, steps, &a);
     arena_release(&a);
     return stored;

@@ -45,7 +45,7 @@ static struct in6_addr network_of(const char *peer)
     return network;
 }
 
-static struct tries *find(struct throttle *t, const struct in6_addr *network)
+static struct tries *tries_find(struct throttle *t, const struct in6_addr *network)
 {
     for (unsigned i = 0; i < t->count; i++)
         if (memcmp(&t->all[i].network, network, sizeof *network) == 0)
@@ -53,7 +53,7 @@ static struct tries *find(struct throttle *t, const struct in6_addr *network)
     return NULL;
 }
 
-static struct tries *insert(struct throttle *t, const struct in6_addr *network, uint64_t now_ms)
+static struct tries *tries_add(struct throttle *t, const struct in6_addr *network, uint64_t now_ms)
 {
     struct tries *place = t->all;
 
@@ -72,9 +72,9 @@ unsigned throttle_take(struct throttle *t, const char *peer, uint64_t now_ms)
     unsigned wait_s = 0;
 
     pthread_mutex_lock(&t->lock);
-    struct tries *tries = find(t, &network);
+    struct tries *tries = tries_find(t, &network);
     if (tries == NULL)
-        tries = insert(t, &network, now_ms);
+        tries = tries_add(t, &network, now_ms);
     if (tries->until_ms <= now_ms || tries->count == 0)
         *tries = (struct tries){network, now_ms + THROTTLE_MS, 0};
     if (tries->count < THROTTLE_TRIES)
@@ -85,12 +85,12 @@ unsigned throttle_take(struct throttle *t, const char *peer, uint64_t now_ms)
     return wait_s;
 }
 
-void throttle_return(struct throttle *t, const char *peer)
+void throttle_refund(struct throttle *t, const char *peer)
 {
     struct in6_addr network = network_of(peer);
 
     pthread_mutex_lock(&t->lock);
-    struct tries *tries = find(t, &network);
+    struct tries *tries = tries_find(t, &network);
     if (tries != NULL && tries->count > 0)
         tries->count--;
     pthread_mutex_unlock(&t->lock);

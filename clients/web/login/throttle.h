@@ -21,6 +21,6 @@ void throttle_free(struct throttle *t);
 unsigned throttle_take(struct throttle *t, const char *peer, uint64_t now_ms);
 /* Take back the count of a try that has not failed. Earlier failures stay: otherwise the owner of
  * one account could guess at the others without limit. */
-void throttle_return(struct throttle *t, const char *peer);
+void throttle_refund(struct throttle *t, const char *peer);
 
 #endif

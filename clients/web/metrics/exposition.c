@@ -12,26 +12,26 @@ static const double MILLION = 1e6;
 /* Digits enough for every count, and few enough to show 0.1 as that. */
 #define NUMBER "%.15g"
 
-static void put(struct bytes *out, const char *text)
+static void put_text(struct bytes *out, const char *text)
 {
     bytes_append(out, text, strlen(text));
 }
 
 static void put_label(struct bytes *out, bool first, const char *name, const char *value)
 {
-    put(out, first ? "{" : ",");
-    put(out, name);
-    put(out, "=\"");
+    put_text(out, first ? "{" : ",");
+    put_text(out, name);
+    put_text(out, "=\"");
     for (;;) {
         size_t plain = strcspn(value, "\\\"\n");
 
         bytes_append(out, value, plain);
         if (value[plain] == '\0')
             break;
-        put(out, value[plain] == '\n' ? "\\n" : value[plain] == '"' ? "\\\"" : "\\\\");
+        put_text(out, value[plain] == '\n' ? "\\n" : value[plain] == '"' ? "\\\"" : "\\\\");
         value += plain + 1;
     }
-    put(out, "\"");
+    put_text(out, "\"");
 }
 
 /* `le` is the bound of a histogram's bucket, or NULL. */
@@ -41,8 +41,8 @@ static void put_sample(struct exposition *e, enum metric m, const char *suffix,
     struct bytes *out = &e->samples[m];
     size_t at = 0;
 
-    put(out, families[m].name);
-    put(out, suffix);
+    put_text(out, families[m].name);
+    put_text(out, suffix);
     for (; labels != NULL && labels[at] != NULL; at += 2)
         put_label(out, at == 0, labels[at], labels[at + 1]);
     if (le != NULL)

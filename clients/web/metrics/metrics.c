@@ -9,7 +9,7 @@
 #include "clients/web/metrics/samples.h"
 
 /* Prometheus gives up after ten seconds unless configured otherwise. */
-enum { PATIENCE_MS = 3000, RECHECK_MS = 1000 };
+enum { SCRAPE_MS = 3000, RECHECK_MS = 1000 };
 
 struct scrape {
     struct exchange *x;
@@ -49,7 +49,7 @@ static uint32_t add_page(struct scrape *s, uint64_t *after)
 
 /* Add all that the daemon says, or nothing: with a part of the groups, the others would seem to
  * have been deleted. */
-static uint32_t add_daemon(struct scrape *s)
+static uint32_t add_daemon_samples(struct scrape *s)
 {
     uint64_t after = 0;
     uint32_t code;
@@ -82,21 +82,21 @@ static bool means_no_daemon(uint32_t code)
            code == ERROR_NOT_READY;
 }
 
-static void add_web(struct exposition *e, const struct web *web)
+static void add_web_samples(struct exposition *e, const struct web *web)
 {
     exposition_add(e, METRIC_WEB_INFO, LABELS("node", web->config->node), 1);
     for (enum login_result i = 0; i < LOGIN_RESULT_COUNT; i++)
         exposition_add(e, METRIC_LOGINS, LABELS("result", login_result_name(i)),
                        (double)login_count(web->login, i));
     exposition_add(e, METRIC_ALERT_RUNS, LABELS("result", "delivered"),
-                   (double)alerts_runs(web->alerts, true));
+                   (double)alerts_run_count(web->alerts, true));
     exposition_add(e, METRIC_ALERT_RUNS, LABELS("result", "failed"),
-                   (double)alerts_runs(web->alerts, false));
+                   (double)alerts_run_count(web->alerts, false));
 }
 
 void metrics_handle(struct exchange *x)
 {
-    struct scrape s = {.x = x, .end_ms = clock_boot_ms() + PATIENCE_MS};
+    struct scrape s = {.x = x, .end_ms = clock_boot_ms() + SCRAPE_MS};
     struct bytes text = BYTES_INIT;
 
     if (!(x->web->config->metrics_open || login_require(x, ROLE_READ)) || !http_require_get(x))
@@ -104,7 +104,7 @@ void metrics_handle(struct exchange *x)
     uint32_t code = link_open(x->web->link, NULL, x->arena, &s.client, &s.message);
     if (code == 0) {
         do
-            code = add_daemon(&s);
+            code = add_daemon_samples(&s);
         while (code == ERROR_RETRY);
         client_close(s.client);
     }
@@ -119,7 +119,7 @@ void metrics_handle(struct exchange *x)
     exposition_add(&s.exposition, METRIC_DAEMON_UP, NULL, code == 0);
     if (code != 0)
         exposition_add(&s.exposition, METRIC_QUORUM, NULL, 0);
-    add_web(&s.exposition, x->web);
+    add_web_samples(&s.exposition, x->web);
     samples_of_process(&s.exposition);
     exposition_finish(&s.exposition, &text);
     http_answer_bytes(x, 200, EXPOSITION_TYPE, &text);

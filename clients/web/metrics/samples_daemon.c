@@ -59,7 +59,7 @@ static void add_nested_counts(struct exposition *e, enum metric m, const char *o
 
 /* ---------------------------------------------------------------- this node */
 
-static void add_names(struct exposition *e, const struct value *answer)
+static void add_info_samples(struct exposition *e, const struct value *answer)
 {
     char level[24], epoch[24];
 
@@ -84,9 +84,9 @@ static void add_raft(struct exposition *e, const struct value *raft)
     exposition_add_histogram(e, METRIC_FSYNC, NULL, value_get(raft, "write_time"));
 }
 
-static void add_own(struct exposition *e, const struct value *answer)
+static void add_local_samples(struct exposition *e, const struct value *answer)
 {
-    add_names(e, answer);
+    add_info_samples(e, answer);
     add_field(e, METRIC_QUORUM, NULL, answer, "quorum", 1);
     add_nested_counts(e, METRIC_ATTENTION, "kind", "severity", value_get(answer, "attention"));
     add_field(e, METRIC_LEASE, NULL, answer, "lease_ms", MS_A_SECOND);
@@ -127,7 +127,7 @@ static void add_nodes(struct exposition *e, const struct value *answer)
 
 static void add_interfaces(struct exposition *e, const struct value *answer)
 {
-    VALUE_EACH(one, value_get(answer, "interfaces"))
+    VALUE_EACH (one, value_get(answer, "interfaces"))
         add_field(e, METRIC_INTERFACE_STATE,
                   LABELS("adapter", value_text(one, "adapter"), "network",
                          value_text(one, "network"), "node", value_text(one, "node")),
@@ -139,7 +139,7 @@ static void add_resources(struct exposition *e, const struct value *answer)
     const struct value *restarts = value_get(answer, "restarts");
 
     add_counts(e, METRIC_RESTARTS, NULL, NULL, "resource", restarts);
-    VALUE_EACH(r, value_get(answer, "resources")) {
+    VALUE_EACH (r, value_get(answer, "resources")) {
         const char *name = value_text(r, "name");
 
         add_field(e, METRIC_RESOURCE_STATE,
@@ -155,7 +155,7 @@ static void add_resources(struct exposition *e, const struct value *answer)
 static void add_list(struct exposition *e, enum metric m, const struct value *list,
                      const char *first, const char *second)
 {
-    VALUE_EACH(one, list)
+    VALUE_EACH (one, list)
         add_field(e, m,
                   LABELS(first, value_text(one, first), second,
                          second != NULL ? value_text(one, second) : NULL),
@@ -166,7 +166,7 @@ void samples_of_node(struct exposition *e, const struct value *answer)
 {
     const struct value_pair *p;
 
-    add_own(e, answer);
+    add_local_samples(e, answer);
     if (!value_is_true(answer, "current"))
         return;
     add_field(e, METRIC_READ_ONLY, NULL, answer, "read_only", 1);
@@ -192,13 +192,13 @@ void samples_of_node(struct exposition *e, const struct value *answer)
 
 void samples_of_groups(struct exposition *e, const struct value *answer)
 {
-    VALUE_EACH(g, value_get(answer, "groups")) {
+    VALUE_EACH (g, value_get(answer, "groups")) {
         const char *name = value_text(g, "name");
 
         add_field(e, METRIC_AS_WANTED, LABELS("group", name), g, "as_wanted", 1);
         add_field(e, METRIC_GROUP_STATE, LABELS("group", name), g, "state_code", 1);
-        exposition_add(e, METRIC_GROUP_OWNER,
-                       LABELS("group", name, "node", value_text(g, "owner")), 1);
+        exposition_add(e, METRIC_GROUP_OWNER, LABELS("group", name, "node", value_text(g, "owner")),
+                       1);
         add_field(e, METRIC_FAILOVERS, LABELS("group", name), g, "failovers", 1);
         add_counts(e, METRIC_MOVES, "group", name, "cause", value_get(g, "moves"));
     }

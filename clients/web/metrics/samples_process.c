@@ -18,7 +18,7 @@ static double boot_time(void)
     return file_find_line("/proc/stat", "btime ", line, sizeof line) ? strtod(line, NULL) : 0;
 }
 
-static void add_files(struct exposition *e)
+static void add_descriptor_samples(struct exposition *e)
 {
     DIR *dir = opendir("/proc/self/fd");
     struct rlimit limit;
@@ -40,7 +40,7 @@ void samples_of_process(struct exposition *e)
     double boot = boot_time();
 
     exposition_add(e, METRIC_CPU, NULL, (double)clock_cpu_ms() / 1000);
-    add_files(e);
+    add_descriptor_samples(e);
     if (!process_stat_file("/proc/self/stat", &stat))
         return;
     exposition_add(e, METRIC_VIRTUAL, NULL, (double)stat.virtual_bytes);

@@ -20,7 +20,7 @@ static bool scan_id(const char *name, const char *prefix, uint64_t *ret)
     return scan_text(&name, prefix) && scan_u64(&name, ret) && name[0] == '\0';
 }
 
-static const char *account_of(struct arena *a, const char *name)
+static const char *account_name_of(struct arena *a, const char *name)
 {
     char buffer[LOOKUP_BYTES];
     struct passwd user, *has_user = NULL;
@@ -36,12 +36,12 @@ static const char *account_of(struct arena *a, const char *name)
     return has_group != NULL ? arena_printf(a, "%s", group.gr_name) : NULL;
 }
 
-static bool applies_to(const struct value *entry, const struct visitor *v)
+static bool entry_applies_to(const struct value *entry, const struct web_user *v)
 {
     const char *name = value_text(entry, "name");
     uint64_t id;
 
-    if (v->kind != VISITOR_PASSWORD)
+    if (v->kind != WEB_USER_PASSWORD)
         return value_is_str(value_get(entry, "key"), key_id_text(&v->key).text) ||
                (v->subject != NULL && scan_text(&name, "subject:") && name_equal(name, v->subject));
     for (unsigned i = 0; i < v->account->gid_count && scan_id(name, "gid:", &id); i++)
@@ -52,21 +52,22 @@ static bool applies_to(const struct value *entry, const struct visitor *v)
 
 void rest_read_access(struct rest *r)
 {
-    const struct visitor *v = &r->x->visitor;
-    const struct value *list = rest_report_index(r) ? rest_call(r, "access.list", NULL) : NULL;
-    enum role own = v->kind == VISITOR_ANONYMOUS ? v->role : ROLE_NONE;
+    const struct web_user *v = &r->x->user;
+    const struct value *list = rest_add_index_header(r) ? rest_call(r, "access.list", NULL) : NULL;
+    enum role own = v->kind == WEB_USER_ANONYMOUS ? v->role : ROLE_NONE;
 
     if (list == NULL)
         return;
     struct value entries = TREE_ARRAY;
-    VALUE_EACH(entry, value_get(list, "entries")) {
-        const char *account = account_of(r->arena, value_text(entry, "name"));
-        const struct value *more = TREE_OF(TREE_PAIR("account", tree_text(account)),
-                                           TREE_PAIR("yours", tree_bool(applies_to(entry, v))));
+    VALUE_EACH (entry, value_get(list, "entries")) {
+        const char *account = account_name_of(r->arena, value_text(entry, "name"));
+        const struct value *more =
+            TREE_OF(TREE_PAIR("account", tree_text(account)),
+                    TREE_PAIR("yours", tree_bool(entry_applies_to(entry, v))));
 
         tree_append(r->arena, &entries, *tree_merge(r->arena, entry, more));
     }
-    if (v->kind == VISITOR_PASSWORD)
+    if (v->kind == WEB_USER_PASSWORD)
         own = (enum role)v->account->role;
     http_answer_json(r->x, 200,
                      tree_merge(r->arena, list,
@@ -75,7 +76,7 @@ void rest_read_access(struct rest *r)
 }
 
 /* Get the entry for this machine's account or group `name`; NULL if there is none. */
-static const char *entry_of(struct arena *a, bool is_user, const char *name)
+static const char *entry_for_account(struct arena *a, bool is_user, const char *name)
 {
     char buffer[LOOKUP_BYTES];
     struct passwd user, *has_user = NULL;
@@ -97,8 +98,8 @@ void rest_change_access(struct rest *r)
 
     /* A reader's dry run must not reveal which accounts the machine has. */
     if ((is_user || scan_text(&name, "gid:")) && name[strspn(name, "0123456789")] != '\0' &&
-        r->x->visitor.role == ROLE_FULL) {
-        const char *entry = entry_of(r->arena, is_user, name);
+        r->x->user.role == ROLE_FULL) {
+        const char *entry = entry_for_account(r->arena, is_user, name);
 
         if (entry == NULL) {
             http_problem(

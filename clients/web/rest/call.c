@@ -10,11 +10,11 @@ enum {
     SLOW_CALL_MS = 35000, /* The daemon gives a call up after 30 s. */
     BUSY_PAUSE_MS = 50,
     BUSY_TRIES = 100,
-    TURNS_MS = 60000, /* How long a plan waits for the operations that its next steps need. */
+    APPLY_WAIT_MS = 60000, /* How long a plan waits for the operations that its next steps need. */
 };
 
 /* Reads that only access the state are answered or refused within LINK_READ_MS. */
-static unsigned patience_ms(const struct method *m)
+static unsigned call_timeout_ms(const struct method *m)
 {
     static const char *const slow[] = {"whatif.run",       "history.get",  "fence.test",
                                        "fence.describe",   "type.get",     "resource.logs",
@@ -27,7 +27,8 @@ static unsigned patience_ms(const struct method *m)
 }
 
 /* Return whether `message` only names an object, as the state machine's refusals often do. */
-static bool is_a_name(const char *message, const struct reason *reason, const struct value *params)
+static bool is_only_a_name(const char *message, const struct reason *reason,
+                           const struct value *params)
 {
     for (uint32_t i = 0; params != NULL && i < params->len; i++)
         if (value_is_str(&params->pairs[i].value, message))
@@ -36,8 +37,8 @@ static bool is_a_name(const char *message, const struct reason *reason, const st
 }
 
 /* Get the `detail` of a problem from the daemon's message, which may be NULL. */
-static const char *detail_of(const struct rest *r, uint32_t code, const char *message,
-                             const struct value *params)
+static const char *problem_detail(const struct rest *r, uint32_t code, const char *message,
+                                  const struct value *params)
 {
     const struct reason reason = client_reason(r->client, code);
     const char *meaning = error_text(code);
@@ -47,9 +48,9 @@ static const char *detail_of(const struct rest *r, uint32_t code, const char *me
     if (message == NULL || message[0] == '\0' ||
         (error_is_transient(code) && message_without_meaning(code, message) != message))
         return meaning;
-    if (code == ERROR_HOST_NODE_NOT_RESOURCE_OWNER && is_a_name(message, &reason, params))
+    if (code == ERROR_HOST_NODE_NOT_RESOURCE_OWNER && is_only_a_name(message, &reason, params))
         return arena_printf(a, "%s is not a possible owner", message);
-    if (is_a_name(message, &reason, params))
+    if (is_only_a_name(message, &reason, params))
         return arena_printf(a, "%s: %s", meaning, message);
     /* The node's own advice is for users of the command. */
     if (reason_is(&reason, "log-stalled"))
@@ -70,21 +71,22 @@ static void note_failed_change(struct rest *r, uint32_t code)
         r->message = arena_printf(r->arena, "%s; the change may have been made", r->message);
 }
 
-uint32_t rest_try(struct rest *r, const char *method, const struct value *params, struct arena *a,
-                  const struct value **ret)
+uint32_t rest_try_call(struct rest *r, const char *method, const struct value *params,
+                       struct arena *a, const struct value **ret)
 {
     const struct method *m = method_find(method, false);
     struct bytes encoded = BYTES_INIT;
     struct call_params more = {0};
     const char *message = "";
     /* An export keeps thousands of small answers. An apply is never interrupted for memory. */
-    uint32_t code = r->has_ordered ? 0 : memory_slot_claim_memory(r->arena->bytes, &r->message);
+    uint32_t code =
+        r->has_sent_change ? 0 : memory_slot_claim_decoded(r->arena->bytes, &r->message);
 
     if (code != 0)
         return code;
-    r->has_ordered |= m->does == CHANGES;
+    r->has_sent_change |= m->does == CHANGES;
     if (r->client == NULL)
-        code = link_open(r->x->web->link, &r->x->visitor, a, &r->client, &message);
+        code = link_open(r->x->web->link, &r->x->user, a, &r->client, &message);
     if (m->does == READS && value_is_true(&r->options, "stale") &&
         value_get(params, "stale") == NULL)
         sink_bool(params_add(&more, "stale"), true);
@@ -92,14 +94,14 @@ uint32_t rest_try(struct rest *r, const char *method, const struct value *params
     params_release(&more);
     /* A node allows few dry runs at once. A call refused as too busy had no effect. */
     for (unsigned tries = 1; r->client != NULL; tries++) {
-        code = client_call(r->client, method, &encoded, patience_ms(m), a, ret, &message);
+        code = client_call(r->client, method, &encoded, call_timeout_ms(m), a, ret, &message);
         if (code != RPC_S_SERVER_TOO_BUSY || tries == BUSY_TRIES)
             break;
         sleep_ms(BUSY_PAUSE_MS);
     }
     bytes_release(&encoded);
     if (code != 0)
-        r->message = detail_of(r, code, message, params);
+        r->message = problem_detail(r, code, message, params);
     if (m->does == CHANGES && r->client != NULL)
         note_failed_change(r, code);
     return code;
@@ -125,7 +127,7 @@ static unsigned status_of(const struct rest *r, uint32_t code)
     }
 }
 
-void rest_refusal(struct rest *r, uint32_t code)
+void rest_answer_refusal(struct rest *r, uint32_t code)
 {
     const struct reason reason = client_reason(r->client, code);
 
@@ -135,31 +137,31 @@ void rest_refusal(struct rest *r, uint32_t code)
 const struct value *rest_call(struct rest *r, const char *method, const struct value *params)
 {
     const struct value *answer;
-    uint32_t code = rest_try(r, method, params, r->arena, &answer);
+    uint32_t code = rest_try_call(r, method, params, r->arena, &answer);
 
     if (code == 0)
         return answer;
-    rest_refusal(r, code);
+    rest_answer_refusal(r, code);
     return NULL;
 }
 
-bool rest_claim(struct rest *r, size_t bytes)
+bool rest_claim_memory(struct rest *r, size_t bytes)
 {
-    uint32_t code = memory_slot_claim_memory(bytes, &r->message);
+    uint32_t code = memory_slot_claim_decoded(bytes, &r->message);
 
     if (code != 0)
-        rest_refusal(r, code);
+        rest_answer_refusal(r, code);
     return code == 0;
 }
 
-struct value rest_named(struct arena *a, const char *name)
+struct value rest_name_params(struct arena *a, const char *name)
 {
     return tree_map_of(a, "name", tree_text(name));
 }
 
 /* ------------------------------------------------------- clients/definition/remote.h */
 
-static void refuse_blamed(struct rest *r, uint32_t code, const struct blame *b, const char *cause)
+static void refuse_at_key(struct rest *r, uint32_t code, const struct blame *b, const char *cause)
 {
     const struct reason reason = client_reason(r->client, code);
     struct arena *a = r->arena;
@@ -184,16 +186,17 @@ static void remote_refuse(struct remote *remote, const char *about, uint32_t cod
     if (remote->outcome != NULL) /* The code is a resource's, and says nothing about the request. */
         http_problem(r->x, 409, code, "%s", r->message);
     else
-        refuse_blamed(r, code, &remote->blame, cause);
+        refuse_at_key(r, code, &remote->blame, cause);
 }
 
 static bool remote_call(struct remote *remote, struct remote_call *call, struct arena *a,
                         const struct value **ret)
 {
     struct rest *r = remote->data;
-    uint32_t code = rest_try(r, call->method, &call->params, call->changing ? r->arena : a, ret);
+    uint32_t code =
+        rest_try_call(r, call->method, &call->params, call->changing ? r->arena : a, ret);
 
-    if (code == 0 && call->changing && rest_goes_on(*ret))
+    if (code == 0 && call->changing && reply_has_begun_operation(*ret))
         r->begun = *ret;
     if (code != 0 && call->tolerates != NULL && call->tolerates(code))
         call->refused = code;
@@ -208,6 +211,6 @@ struct remote rest_remote(struct rest *r)
                            .refuse = remote_refuse,
                            .data = r,
                            .arena = r->arena,
-                           .deadline_ms = clock_boot_ms() + TURNS_MS,
+                           .deadline_ms = clock_boot_ms() + APPLY_WAIT_MS,
                            .stale = value_is_true(&r->options, "stale")};
 }

@@ -12,12 +12,12 @@
 
 /* The daemon does not report whether an accepted call has changed anything. So the object is read
  * before and after, and these of its fields are compared. */
-static const struct witness {
+static const struct comparison {
     const char *calls; /* How their names begin. The first row that fits counts. */
     const char *read;  /* NULL: nothing can be compared, and each accepted call is a change. */
     bool named;
     const char *fields[12];
-} witnesses[] = {
+} comparisons[] = {
     {"cluster.", "cluster.get", false, {"name", "level", "properties", "cluster_maintenance"}},
     {"attribute.", "attribute.list", true, {"attributes"}},
     {"node.", "node.get", true, {"name", "paused", "status_code", "disk", "properties"}},
@@ -40,7 +40,7 @@ static const struct witness {
 };
 
 /* Write `v` as text, without the fields that change on their own. */
-static void write_steady(const struct value *v, struct bytes *out)
+static void write_stable_fields(const struct value *v, struct bytes *out)
 {
     if (v == NULL || (v->type != VALUE_ARRAY && v->type != VALUE_MAP)) {
         json_write(out, v);
@@ -50,21 +50,21 @@ static void write_steady(const struct value *v, struct bytes *out)
     bytes_printf(out, "%" PRIu32 ":", v->len);
     for (uint32_t i = 0; i < v->len; i++) {
         if (v->type == VALUE_ARRAY) {
-            write_steady(&v->items[i], out);
+            write_stable_fields(&v->items[i], out);
         } else if (!value_is_str(&v->pairs[i].key, "changed_index") &&
                    !value_is_str(&v->pairs[i].key, "disk_guard") &&
                    !value_is_str(&v->pairs[i].key, "last_seen")) {
-            write_steady(&v->pairs[i].key, out);
-            write_steady(&v->pairs[i].value, out);
+            write_stable_fields(&v->pairs[i].key, out);
+            write_stable_fields(&v->pairs[i].value, out);
         }
     }
 }
 
 /* Get what the call may change, as a string. Returns NULL if that cannot be read, with the code. */
-static const char *testimony(struct rest *r, uint32_t *ret_code)
+static const char *snapshot_object(struct rest *r, uint32_t *ret_code)
 {
-    const struct witness *w = witnesses;
-    struct value named = rest_named(r->arena, value_text(&r->params, "name"));
+    const struct comparison *w = comparisons;
+    struct value named = rest_name_params(r->arena, value_text(&r->params, "name"));
     struct bytes text = BYTES_INIT;
     const struct value *object;
 
@@ -73,11 +73,11 @@ static const char *testimony(struct rest *r, uint32_t *ret_code)
     *ret_code = 0;
     if (w->read == NULL)
         return NULL;
-    *ret_code = rest_try(r, w->read, w->named ? &named : NULL, r->arena, &object);
+    *ret_code = rest_try_call(r, w->read, w->named ? &named : NULL, r->arena, &object);
     if (*ret_code != 0)
         return NULL;
     for (const char *const *field = w->fields; *field != NULL; field++)
-        write_steady(value_get(object, *field), &text);
+        write_stable_fields(value_get(object, *field), &text);
     const char *copy = arena_strndup(r->arena, (const char *)text.data, text.len);
     bytes_release(&text);
     return copy;
@@ -106,7 +106,7 @@ static bool may_set_secret(struct rest *r, const struct value *v, const char *af
 static bool has_changed(struct rest *r, const char *before)
 {
     uint32_t code;
-    const char *after = before != NULL ? testimony(r, &code) : NULL;
+    const char *after = before != NULL ? snapshot_object(r, &code) : NULL;
 
     return after == NULL || strcmp(before, after) != 0 ||
            may_set_secret(r, value_get(&r->params, "properties"), after);
@@ -114,14 +114,15 @@ static bool has_changed(struct rest *r, const char *before)
 
 /* -------------------------------------------------------------------- the call */
 
-static void rehearse(struct rest *r)
+static void answer_dry_run(struct rest *r)
 {
     struct value step = r->params, steps = TREE_ARRAY, params = TREE_MAP;
 
     tree_put(r->arena, &step, "method", tree_text(r->method->name));
     tree_append(r->arena, &steps, step);
     tree_put(r->arena, &params, "steps", steps);
-    const struct value *answer = rest_report_index(r) ? rest_call(r, "whatif.run", &params) : NULL;
+    const struct value *answer =
+        rest_add_index_header(r) ? rest_call(r, "whatif.run", &params) : NULL;
     if (answer != NULL)
         http_answer_json(r->x, 200, answer);
 }
@@ -136,14 +137,14 @@ uint64_t rest_idempotent_client(struct rest *r, const char *action)
 
     if (key == NULL || key[0] == '\0')
         return 0;
-    bytes_printf(&identity, "%s\n%s\n%s\n", r->x->visitor.name, key, action);
+    bytes_printf(&identity, "%s\n%s\n%s\n", r->x->user.name, key, action);
     json_write(&identity, &r->params);
     (void)gnutls_hash_fast(GNUTLS_DIG_SHA256, identity.data, identity.len, digest);
     bytes_release(&identity);
     return big_endian(digest, sizeof(uint64_t)) | 1; /* 0 stands for no client. */
 }
 
-bool rest_goes_on(const struct value *reply)
+bool reply_has_begun_operation(const struct value *reply)
 {
     uint64_t code = value_number(reply, "code");
 
@@ -177,7 +178,7 @@ static void answer_change(struct rest *r, const struct value *reply, bool change
         tree_put(r->arena, &body, reply->pairs[i].key.str, reply->pairs[i].value);
     http_add_header(r->x, "Holdfast-Index",
                     arena_printf(r->arena, "%" PRIu64, value_number(reply, "index")));
-    if (rest_goes_on(reply))
+    if (reply_has_begun_operation(reply))
         rest_answer_begun(r, reply, &body);
     else if ((r->endpoint->traits & ENDPOINT_CREATES) != 0)
         answer_created(r, &body);
@@ -194,7 +195,7 @@ void rest_change(struct rest *r)
     if (r->expect != 0)
         tree_put(r->arena, &r->params, "expect", tree_uint(r->expect));
     if (value_is_true(&r->options, "dry_run")) {
-        rehearse(r);
+        answer_dry_run(r);
         return;
     }
     uint64_t client = rest_idempotent_client(r, r->method->name);
@@ -202,12 +203,12 @@ void rest_change(struct rest *r)
         tree_put(r->arena, &r->params, "client", tree_uint(client));
         tree_put(r->arena, &r->params, "seq", tree_number(1));
     }
-    const char *before = testimony(r, &code);
+    const char *before = snapshot_object(r, &code);
     if (error_is_transient(code)) {
-        rest_refusal(r, code);
+        rest_answer_refusal(r, code);
         return;
     }
     const struct value *reply = rest_call(r, r->method->name, &r->params);
     if (reply != NULL)
-        answer_change(r, reply, rest_goes_on(reply) || has_changed(r, before));
+        answer_change(r, reply, reply_has_begun_operation(reply) || has_changed(r, before));
 }

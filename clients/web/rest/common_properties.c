@@ -5,11 +5,11 @@
 #include "clients/definition/property.h"
 #include "clients/web/rest/request.h"
 
-static struct value described(struct arena *a, const struct property_info *info)
+static struct value describe_property(struct arena *a, const struct property_info *info)
 {
     static const char *const kinds[] = {
         [SETTING_SZ] = "SZ", [SETTING_DWORD] = "DWORD", [SETTING_MULTI_SZ] = "MULTI_SZ"};
-    struct value map = rest_named(a, info->name), words = TREE_MAP;
+    struct value map = rest_name_params(a, info->name), words = TREE_MAP;
     bool is_number = info->kind == SETTING_DWORD;
 
     for (const struct measure_word *w = info->measure.words; w != NULL && w->word != NULL; w++)
@@ -35,8 +35,8 @@ static void answer_properties(struct rest *r, const char *noun)
 
     for (unsigned i = 0; property_at(noun, NULL, i, &info); i++)
         if (strcmp(info.name, "DefaultOwner") != 0) /* The cluster itself changes it. */
-            tree_append(r->arena, &list, described(r->arena, &info));
-    if (rest_report_index(r))
+            tree_append(r->arena, &list, describe_property(r->arena, &info));
+    if (rest_add_index_header(r))
         http_answer_json(r->x, 200, &list);
 }
 

@@ -26,11 +26,11 @@ void rest_read_definition(struct rest *r)
         (void)REST_REFUSE(r, "`node` excludes `group`");
         return;
     }
-    if (!rest_report_index(r) ||
+    if (!rest_add_index_header(r) ||
         !(of_node ? remote_export_node(&remote, value_text(&r->options, "node"), &tree, &index)
                   : remote_export(&remote, &group, count, &tree, &index)))
         return;
-    rest_report_tag(r, index);
+    rest_add_etag(r, index);
     http_add_header(r->x, "Vary", "Accept");
     if (accept == NULL || strcasestr(accept, REST_TOML) == NULL) {
         http_answer_json(r->x, 200, &tree);
@@ -42,19 +42,19 @@ void rest_read_definition(struct rest *r)
 
 /* Return whether `v` has only what TOML can say. The planner would truncate a name at a NUL, and so
  * mean another object. */
-static bool is_plain(const struct value *v)
+static bool fits_toml(const struct value *v)
 {
     switch (v->type) {
     case VALUE_STR:
         return strlen(v->str) == v->len;
     case VALUE_ARRAY:
         for (uint32_t i = 0; i < v->len; i++)
-            if (!is_plain(&v->items[i]))
+            if (!fits_toml(&v->items[i]))
                 return false;
         return true;
     case VALUE_MAP:
         for (uint32_t i = 0; i < v->len; i++)
-            if (!is_plain(&v->pairs[i].key) || !is_plain(&v->pairs[i].value))
+            if (!fits_toml(&v->pairs[i].key) || !fits_toml(&v->pairs[i].value))
                 return false;
         return true;
     default:
@@ -78,17 +78,17 @@ static size_t count_objects(const struct value *map)
 
 bool rest_claim_plan(struct rest *r, const struct value *tree)
 {
-    return rest_claim(r, count_objects(tree) * BYTES_PER_OBJECT);
+    return rest_claim_memory(r, count_objects(tree) * BYTES_PER_OBJECT);
 }
 
 /* Each table and each value of TOML follows one of these characters. */
 static bool read_toml(struct rest *r, struct remote *remote, struct planned *ret)
 {
-    size_t signs = 0;
+    size_t separators = 0;
 
     for (const char *at = r->x->body; (at = strpbrk(at, "[=.,")) != NULL; at++)
-        signs++;
-    return rest_claim(r, signs * BYTES_PER_TOML_VALUE) &&
+        separators++;
+    return rest_claim_memory(r, separators * BYTES_PER_TOML_VALUE) &&
            planned_read(remote, ret, r->x->body, r->x->body_len);
 }
 
@@ -96,7 +96,7 @@ static bool plan_body(struct rest *r, struct remote *remote, struct planned *ret
 {
     *ret = (struct planned){.path = "the body", .approved_index = r->expect, .toml.root = *r->body};
     ret->risk_running_twice = value_is_true(&r->options, "risk_running_twice");
-    if (!is_plain(r->body))
+    if (!fits_toml(r->body))
         return REST_REFUSE(r, "a definition may contain no null, and no NUL in a string");
     return (!rest_body_is_toml(r) || read_toml(r, remote, ret)) &&
            rest_claim_plan(r, &ret->toml.root) &&
@@ -107,7 +107,7 @@ void rest_answer_planned(struct rest *r, const struct planned *p, bool applied, 
 {
     struct value document = planned_document(r->arena, p, applied);
 
-    if (!rest_report_index(r))
+    if (!rest_add_index_header(r))
         return;
     tree_put(r->arena, &document, "changed", tree_bool(p->plan.step_count > 0));
     tree_put(r->arena, &document, "operations", planned_operations(r->arena, p));
@@ -117,7 +117,7 @@ void rest_answer_planned(struct rest *r, const struct planned *p, bool applied, 
         http_answer_json(r->x, status, &document);
 }
 
-void rest_make_definition(struct rest *r)
+void rest_plan_or_apply(struct rest *r)
 {
     bool applies = r->method->does == CHANGES && !value_is_true(&r->options, "dry_run");
     struct remote remote = rest_remote(r);

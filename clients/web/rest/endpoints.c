@@ -73,9 +73,9 @@ static const struct endpoint endpoints[] = {
         .options = {{"group", PARAM_TEXT, OPTIONAL}, {"node", PARAM_TEXT, OPTIONAL}},
         .traits = ENDPOINT_TAGGED | ENDPOINT_TOML),
     ASK("/definition/plan", "planDefinition", "whatif.run", "Preview applying a definition", "Made",
-        .serve = rest_make_definition, .body = "Definition", PLAN_OPTIONS, .traits = ENDPOINT_TOML),
+        .serve = rest_plan_or_apply, .body = "Definition", PLAN_OPTIONS, .traits = ENDPOINT_TOML),
     ROW("PUT", "/definition", "applyDefinition", "cluster.set", "Apply a definition",
-        .answer = "Made", .serve = rest_make_definition, .body = "Definition", PLAN_OPTIONS,
+        .answer = "Made", .serve = rest_plan_or_apply, .body = "Definition", PLAN_OPTIONS,
         .traits = ENDPOINT_OPERATES | ENDPOINT_TAGGED | ENDPOINT_TOML),
 
     GET("/nodes", "listNodes", "node.list", "All nodes", "[Node]"),

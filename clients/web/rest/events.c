@@ -25,7 +25,7 @@ struct follower {
     bool knows_last;
     bool has_missed; /* Events were missed, and the web user has not been notified yet. */
     bool has_begun;
-    uint64_t heard_ms;
+    uint64_t received_ms;
 };
 
 static void write_event(struct follower *f, const struct value *event, struct bytes *out)
@@ -42,7 +42,7 @@ static void write_event(struct follower *f, const struct value *event, struct by
 }
 
 /* An id without data is no event, but a client that connects again sends it back. */
-static void write_beginning(const struct follower *f, struct bytes *out)
+static void write_stream_start(const struct follower *f, struct bytes *out)
 {
     if (f->has_missed)
         bytes_printf(out, "event: missed\ndata: {}\n\n");
@@ -53,12 +53,12 @@ static void write_beginning(const struct follower *f, struct bytes *out)
 }
 
 /* An isolated node just sends no events, so detect it by a read, which it refuses. */
-static bool has_majority(struct follower *f, struct arena *a)
+static bool has_quorum(struct follower *f, struct arena *a)
 {
     const struct value *answer;
     const char *message;
 
-    f->heard_ms = clock_boot_ms();
+    f->received_ms = clock_boot_ms();
     return client_call(f->client, "cluster.get", NULL, LINK_READ_MS, a, &answer, &message) == 0;
 }
 
@@ -69,7 +69,7 @@ static bool follower_next(void *state, struct bytes *out)
     uint32_t code = 0;
 
     if (!f->has_begun)
-        write_beginning(f, out);
+        write_stream_start(f, out);
     f->has_begun = true;
     while (code == 0 && out->len < BATCH_BYTES) {
         const struct value *event;
@@ -80,10 +80,10 @@ static bool follower_next(void *state, struct bytes *out)
             write_event(f, event, out);
     }
     if (out->len > 0)
-        f->heard_ms = clock_boot_ms();
+        f->received_ms = clock_boot_ms();
     bool goes_on = (code == 0 || code == ERROR_TIMEOUT) &&
                    changes_wait(f->changes, 0, &(struct change){0}) &&
-                   (clock_boot_ms() - f->heard_ms < SILENCE_MS || has_majority(f, &a));
+                   (clock_boot_ms() - f->received_ms < SILENCE_MS || has_quorum(f, &a));
     arena_release(&a);
     return goes_on;
 }
@@ -98,7 +98,7 @@ static void follower_release(void *state)
 
 /* Read Last-Event-ID, and put where to begin into `params` and `f`. Numbers of another epoch, which
  * comes with a recovery, mean nothing in this one. */
-static bool choose_beginning(struct rest *r, struct follower *f, struct value *params)
+static bool choose_first_event(struct rest *r, struct follower *f, struct value *params)
 {
     const char *id = http_header(r->x, "Last-Event-ID");
     const struct value *cluster;
@@ -120,14 +120,14 @@ static bool choose_beginning(struct rest *r, struct follower *f, struct value *p
     return true;
 }
 
-static void follow(struct rest *r)
+static void stream_events(struct rest *r)
 {
-    struct follower f = {.changes = r->x->web->changes, .heard_ms = clock_boot_ms()};
+    struct follower f = {.changes = r->x->web->changes, .received_ms = clock_boot_ms()};
     struct value params = TREE_MAP;
     const struct value *newest;
 
     tree_put(r->arena, &params, "candidates", tree_find(&r->params, "candidates"));
-    if (!rest_report_index(r) || !choose_beginning(r, &f, &params) ||
+    if (!rest_add_index_header(r) || !choose_first_event(r, &f, &params) ||
         (newest = rest_call(r, "events.follow", &params)) == NULL)
         return;
     f.epoch = value_number(newest, "epoch");
@@ -146,7 +146,7 @@ void rest_events(struct rest *r)
     const char *accept = http_header(r->x, "Accept");
 
     if (accept != NULL && strstr(accept, "text/event-stream") != NULL)
-        follow(r);
+        stream_events(r);
     else
         rest_read(r);
 }

@@ -26,7 +26,7 @@ static struct value parameter(struct arena *a, const char *name, const char *in,
     return p;
 }
 
-static struct value described_text(struct arena *a, const char *description)
+static struct value string_schema(struct arena *a, const char *description)
 {
     struct value schema = schema_of_type(a, "text");
 
@@ -36,10 +36,10 @@ static struct value described_text(struct arena *a, const char *description)
 
 static void add_header(struct arena *a, struct value *list, const char *name, const char *text)
 {
-    tree_append(a, list, parameter(a, name, "header", false, described_text(a, text)));
+    tree_append(a, list, parameter(a, name, "header", false, string_schema(a, text)));
 }
 
-static struct value parameters(struct arena *a, const struct endpoint *e)
+static struct value endpoint_parameters(struct arena *a, const struct endpoint *e)
 {
     const struct method *m = endpoint_method(e);
     const struct param *const options[] = {e->options, endpoint_common_options(e)};
@@ -122,20 +122,20 @@ static struct value response(struct arena *a, const char *description, struct va
 
     if (header != NULL)
         tree_put(a, &r, "headers",
-                 tree_map_of(a, header, tree_map_of(a, "schema", described_text(a, header_text))));
+                 tree_map_of(a, header, tree_map_of(a, "schema", string_schema(a, header_text))));
     if (contents.type != VALUE_NIL)
         tree_put(a, &r, "content", contents);
     return r;
 }
 
-static struct value json_of(struct arena *a, const char *type)
+static struct value json_content(struct arena *a, const char *type)
 {
     return content(a, "application/json", schema_of_type(a, type));
 }
 
 static struct value response_of_read(struct arena *a, const struct endpoint *e)
 {
-    struct value contents = json_of(a, e->answer);
+    struct value contents = json_content(a, e->answer);
 
     if (e->body == NULL)
         add_toml(a, e, &contents);
@@ -151,9 +151,10 @@ static struct value response_of_change(struct arena *a, const struct endpoint *e
     struct value either = TREE_ARRAY;
 
     if (e->body != NULL)
-        return response(a, "Done, or the plan of a dry run.", json_of(a, e->answer), NULL, NULL);
+        return response(a, "Done, or the plan of a dry run.", json_content(a, e->answer), NULL,
+                        NULL);
     if ((e->traits & ENDPOINT_CREATES) != 0 || strcmp(e->verb, "DELETE") == 0)
-        return response(a, "The result of a dry run.", json_of(a, "Rehearsal"), NULL, NULL);
+        return response(a, "The result of a dry run.", json_content(a, "Rehearsal"), NULL, NULL);
     tree_append(a, &either, schema_of_type(a, e->answer));
     tree_append(a, &either, schema_of_type(a, "Rehearsal"));
     return response(a, "Done, or the result of a dry run.",
@@ -166,7 +167,7 @@ static void add_problem(struct arena *a, struct value *responses)
              tree_map_of(a, "$ref", tree_text("#/components/responses/Problem")));
 }
 
-static struct value responses(struct arena *a, const struct endpoint *e)
+static struct value endpoint_responses(struct arena *a, const struct endpoint *e)
 {
     bool reads = endpoint_method(e)->does == READS || endpoint_acts_on_disk(e);
     struct value all =
@@ -174,11 +175,11 @@ static struct value responses(struct arena *a, const struct endpoint *e)
 
     if ((e->traits & ENDPOINT_CREATES) != 0)
         tree_put(a, &all, "201",
-                 response(a, "Created.", json_of(a, e->answer), e->body == NULL ? "Location" : NULL,
-                          "The path of the new object."));
+                 response(a, "Created.", json_content(a, e->answer),
+                          e->body == NULL ? "Location" : NULL, "The path of the new object."));
     if ((e->traits & ENDPOINT_OPERATES) != 0)
         tree_put(a, &all, "202",
-                 response(a, "Accepted and in progress.", json_of(a, e->answer), "Location",
+                 response(a, "Accepted and in progress.", json_content(a, e->answer), "Location",
                           "The path of the operation."));
     if (strcmp(e->verb, "DELETE") == 0)
         tree_put(a, &all, "204", response(a, "Deleted.", TREE_NIL, NULL, NULL));
@@ -188,7 +189,7 @@ static struct value responses(struct arena *a, const struct endpoint *e)
 
 /* --------------------------------------------------------------- the document */
 
-static struct value operation(struct arena *a, const struct endpoint *e)
+static struct value endpoint_operation(struct arena *a, const struct endpoint *e)
 {
     struct value op = TREE_MAP, tags = TREE_ARRAY, body = request_body(a, e);
 
@@ -200,10 +201,10 @@ static struct value operation(struct arena *a, const struct endpoint *e)
     tree_put(a, &op, "tags", tags);
     put_text(a, &op, "x-holdfast-call", e->call);
     put_text(a, &op, "x-holdfast-role", role_name(endpoint_role(e)));
-    tree_put(a, &op, "parameters", parameters(a, e));
+    tree_put(a, &op, "parameters", endpoint_parameters(a, e));
     if (body.type != VALUE_NIL)
         tree_put(a, &op, "requestBody", body);
-    tree_put(a, &op, "responses", responses(a, e));
+    tree_put(a, &op, "responses", endpoint_responses(a, e));
     return op;
 }
 
@@ -231,7 +232,7 @@ static struct value own_operation(struct arena *a, const struct own_request *r)
     if (r->role == ROLE_NONE)
         tree_put(a, &op, "security", TREE_ARRAY);
     if (r->body != NULL) {
-        struct value body = tree_map_of(a, "content", json_of(a, r->body));
+        struct value body = tree_map_of(a, "content", json_content(a, r->body));
 
         tree_put(a, &body, "required", tree_bool(true));
         tree_put(a, &op, "requestBody", body);
@@ -286,7 +287,7 @@ static struct value own_paths(struct arena *a)
     return all;
 }
 
-static struct value paths(struct arena *a)
+static struct value make_paths(struct arena *a)
 {
     struct value all = own_paths(a);
     const struct endpoint *first, *e;
@@ -302,7 +303,7 @@ static struct value paths(struct arena *a)
             char *verb = arena_printf(a, "%s", e->verb);
             for (char *at = verb; *at != '\0'; at++)
                 *at = (char)ascii_lower(*at);
-            tree_put(a, &item, verb, operation(a, e));
+            tree_put(a, &item, verb, endpoint_operation(a, e));
         }
         tree_put(a, &all, first->path, item);
     }
@@ -321,7 +322,7 @@ static struct value security_schemes(struct arena *a)
     return all;
 }
 
-static struct value components(struct arena *a)
+static struct value make_components(struct arena *a)
 {
     struct value all = TREE_MAP, named = TREE_MAP;
     struct value problem = content(a, "application/problem+json", schema_of_type(a, "Problem"));
@@ -335,7 +336,7 @@ static struct value components(struct arena *a)
     return all;
 }
 
-static struct value document(struct arena *a, const char *server)
+static struct value make_document(struct arena *a, const char *server)
 {
     struct value doc = TREE_MAP, info = TREE_MAP, servers = TREE_ARRAY, security = TREE_ARRAY;
     struct value schemes = security_schemes(a), unrouted = TREE_MAP;
@@ -356,8 +357,8 @@ static struct value document(struct arena *a, const char *server)
     tree_put(a, &doc, "info", info);
     tree_put(a, &doc, "servers", servers);
     tree_put(a, &doc, "security", security);
-    tree_put(a, &doc, "paths", paths(a));
-    tree_put(a, &doc, "components", components(a));
+    tree_put(a, &doc, "paths", make_paths(a));
+    tree_put(a, &doc, "components", make_components(a));
     tree_put(a, &doc, "x-holdfast-calls-without-path", unrouted);
     return doc;
 }
@@ -366,6 +367,6 @@ void rest_handle_openapi(struct exchange *x)
 {
     if (!http_require_get(x))
         return;
-    struct value doc = document(x->arena, http_link(x, REST_PREFIX));
+    struct value doc = make_document(x->arena, http_link(x, REST_PREFIX));
     http_answer_json(x, 200, &doc);
 }

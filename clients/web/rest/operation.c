@@ -16,8 +16,8 @@ enum {
     WAIT_MS_MAX = 60000,
     PAUSE_MS = 20,
     /* An outcome may be decided without an event, so a waiter asks at least this often. */
-    LOOK_MS = 1000,
-    WATCHED_LOOK_MS = 100,
+    POLL_MS = 1000,
+    WATCHED_POLL_MS = 100,
     EVENTS_KEPT_MAX = 10000,
 };
 
@@ -30,7 +30,7 @@ struct drain {
 };
 
 /* Get how `event`, a later one of the node, ends a drain; NULL if it does not. */
-static const char *outcome_by(const struct value *event)
+static const char *drain_outcome_of_event(const struct value *event)
 {
     const char *cause = value_text(event, "cause");
 
@@ -49,14 +49,14 @@ static uint32_t drain_from_events(struct rest *r, struct arena *a, struct drain 
     const struct value *events;
 
     tree_put(a, &params, "limit", tree_number(EVENTS_KEPT_MAX));
-    uint32_t code = rest_try(r, "events.list", &params, a, &events);
+    uint32_t code = rest_try_call(r, "events.list", &params, a, &events);
     for (uint32_t i = 0; code == 0 && d->outcome == NULL && i < events->len; i++) {
         const struct value *e = &events->items[i];
 
         if (!value_is_str(value_get(e, "object"), "node"))
             continue;
         if (d->node != NULL && value_is_str(value_get(e, "name"), d->node)) {
-            d->outcome = outcome_by(e);
+            d->outcome = drain_outcome_of_event(e);
             d->ended_ms = value_number(e, "stamp_ms");
         } else if (value_number(e, "index") == d->id &&
                    value_is_str(value_get(e, "command"), "node-pause") &&
@@ -73,15 +73,15 @@ static uint32_t drain_from_events(struct rest *r, struct arena *a, struct drain 
 static uint32_t drain_from_nodes(struct rest *r, struct arena *a, struct drain *d)
 {
     const struct value *nodes, *why;
-    uint32_t code = rest_try(r, "node.list", NULL, a, &nodes);
+    uint32_t code = rest_try_call(r, "node.list", NULL, a, &nodes);
 
     for (uint32_t i = 0; code == 0 && d->node == NULL && i < nodes->len; i++) {
-        struct value params = rest_named(a, value_text(&nodes->items[i], "name"));
+        struct value params = rest_name_params(a, value_text(&nodes->items[i], "name"));
 
         if (value_number(&nodes->items[i], "drain_code") == 0)
             continue;
         tree_put(a, &params, "kind", tree_text("node"));
-        code = rest_try(r, "why.get", &params, a, &why);
+        code = rest_try_call(r, "why.get", &params, a, &why);
         if (code != 0 || value_number(value_get(why, "asked"), "index") != d->id)
             continue;
         const char *drain = value_text(value_get(why, "node"), "drain");
@@ -98,7 +98,7 @@ static uint32_t drain_from_nodes(struct rest *r, struct arena *a, struct drain *
 static uint32_t drain_await_arrivals(struct rest *r, struct arena *a, struct drain *d)
 {
     const struct value *operations;
-    uint32_t code = rest_try(r, "operation.list", NULL, a, &operations);
+    uint32_t code = rest_try_call(r, "operation.list", NULL, a, &operations);
 
     for (uint32_t i = 0; code == 0 && i < operations->len; i++) {
         const struct value *op = &operations->items[i];
@@ -156,7 +156,7 @@ static uint32_t operation_read(struct rest *r, struct arena *a, struct value *re
 {
     struct drain d = {.id = value_number(&r->params, "id")};
     const struct value *op = NULL;
-    uint32_t found = rest_try(r, "operation.get", &r->params, a, &op);
+    uint32_t found = rest_try_call(r, "operation.get", &r->params, a, &op);
     uint32_t code = found == ERROR_NOT_FOUND ? 0 : found;
 
     if (found == 0 && outcome_is_of_drain(op)) {
@@ -214,7 +214,7 @@ void rest_operation(struct rest *r)
     struct change seen = {0};
     int64_t wait_ms;
 
-    if (!read_wait(r, &wait_ms) || !rest_report_index(r))
+    if (!read_wait(r, &wait_ms) || !rest_add_index_header(r))
         return;
     uint64_t until_ms = clock_boot_ms() + (uint64_t)wait_ms;
     tree_put(r->arena, &r->params, "ended", tree_bool(true));
@@ -223,10 +223,10 @@ void rest_operation(struct rest *r)
         struct arena a = {0}; /* A wait may see hundreds of answers. */
         struct value op = TREE_NIL;
         uint32_t code = operation_read(r, &a, &op);
-        unsigned ms = value_is_true(&op, "watched") ? WATCHED_LOOK_MS : LOOK_MS;
+        unsigned ms = value_is_true(&op, "watched") ? WATCHED_POLL_MS : POLL_MS;
 
         if (code != 0)
-            rest_refusal(r, code);
+            rest_answer_refusal(r, code);
         else if (value_is_true(&op, "ended") || clock_boot_ms() >= until_ms)
             http_answer_json(r->x, 200, &op);
         arena_release(&a);

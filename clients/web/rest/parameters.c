@@ -5,7 +5,7 @@
 #include "clients/web/rest/flags.h"
 #include "clients/web/rest/request.h"
 
-static const struct param *param_in(const struct param *list, const char *name)
+static const struct param *param_find(const struct param *list, const char *name)
 {
     for (; list->type != PARAM_END; list++)
         if (strcmp(list->name, name) == 0)
@@ -13,7 +13,7 @@ static const struct param *param_in(const struct param *list, const char *name)
     return NULL;
 }
 
-static bool is_at(const struct rest *r, const struct param *p, enum param_place place)
+static bool param_is_at(const struct rest *r, const struct param *p, enum param_place place)
 {
     return p != NULL && endpoint_place(r->endpoint, p) == place;
 }
@@ -26,7 +26,7 @@ static bool refuse_unknown(struct rest *r, const char *name, enum param_place pl
 
     for (unsigned i = 0; i < (place == PLACE_QUERY ? 3 : 1); i++)
         for (const struct param *p = lists[i]; p->type != PARAM_END; p++)
-            if (i > 0 || is_at(r, p, place))
+            if (i > 0 || param_is_at(r, p, place))
                 taken = arena_printf(r->arena, "%s %s", taken, p->name);
     for (const struct named_flag *f = NULL; place == PLACE_BODY && (f = flag_next(e->call, f));)
         taken = arena_printf(r->arena, "%s %s", taken, f->name);
@@ -68,7 +68,8 @@ static bool read_path(struct rest *r, const struct value *in_path)
         if (given->value.type == VALUE_NIL)
             return REST_REFUSE(
                 r, "the path has an invalid escape; a %% within a name is written %%25");
-        if (!put_text(r, &r->params, param_in(r->method->params, given->key.str), given->value.str))
+        if (!put_text(r, &r->params, param_find(r->method->params, given->key.str),
+                      given->value.str))
             return false;
     }
     return true;
@@ -78,12 +79,12 @@ static bool read_query(struct rest *r)
 {
     for (unsigned i = 0; i < r->x->query_count; i++) {
         const struct http_pair *given = &r->x->query[i];
-        const struct param *option = param_in(r->endpoint->options, given->name);
-        const struct param *p = param_in(r->method->params, given->name);
+        const struct param *option = param_find(r->endpoint->options, given->name);
+        const struct param *p = param_find(r->method->params, given->name);
 
         if (option == NULL)
-            option = param_in(endpoint_common_options(r->endpoint), given->name);
-        if (option == NULL && !is_at(r, p, PLACE_QUERY))
+            option = param_find(endpoint_common_options(r->endpoint), given->name);
+        if (option == NULL && !param_is_at(r, p, PLACE_QUERY))
             return refuse_unknown(r, given->name, PLACE_QUERY);
         if (!put_text(r, option != NULL ? &r->options : &r->params, option != NULL ? option : p,
                       given->value))
@@ -94,7 +95,7 @@ static bool read_query(struct rest *r)
 
 /* Replace `v`, the null of a PATCH for `p`, by the default (RFC 7396). Where there is no default,
  * plain JSON may have null for a field that is left out, as generated clients send it. */
-static bool take_null(struct rest *r, const struct param *p, struct value *v)
+static bool resolve_patch_null(struct rest *r, const struct param *p, struct value *v)
 {
     if (p->type == PARAM_TEXTS)
         *v = TREE_ARRAY;
@@ -115,13 +116,13 @@ static bool read_body(struct rest *r)
         return REST_REFUSE(r, "the body must be a JSON object");
     for (uint32_t i = 0; r->endpoint->body == NULL && i < r->body->len; i++) {
         const struct value_pair *given = &r->body->pairs[i];
-        const struct param *p = param_in(r->method->params, given->key.str);
+        const struct param *p = param_find(r->method->params, given->key.str);
         struct value v = given->value;
 
-        if (!is_at(r, p, PLACE_BODY) && flag_find(r->method->name, given->key.str) == NULL)
+        if (!param_is_at(r, p, PLACE_BODY) && flag_find(r->method->name, given->key.str) == NULL)
             return refuse_unknown(r, given->key.str, PLACE_BODY);
         if (v.type == VALUE_NIL && p != NULL && endpoint_is_patch(r->endpoint) &&
-            !take_null(r, p, &v))
+            !resolve_patch_null(r, p, &v))
             return false;
         if (!put_once(r, &r->params, given->key.str, v))
             return false;
@@ -130,7 +131,7 @@ static bool read_body(struct rest *r)
 }
 
 /* Read one ETag. A shell easily drops its quotation marks, so they may be missing. */
-static bool read_tag(struct rest *r, const char *text)
+static bool read_etag(struct rest *r, const char *text)
 {
     bool quoted = scan_text(&text, "\"");
 
@@ -152,7 +153,7 @@ static bool read_conditions(struct rest *r)
     r->must_be_new = none_match != NULL;
     if (match != NULL && !endpoint_takes_if_match(e))
         return REST_REFUSE(r, "%s %s takes no If-Match", e->verb, e->path);
-    if (match != NULL && strcmp(match, "*") != 0 && !read_tag(r, match))
+    if (match != NULL && strcmp(match, "*") != 0 && !read_etag(r, match))
         return REST_REFUSE(r, "If-Match must be * or one ETag, such as \"17\"");
     if (none_match != NULL &&
         (strcmp(none_match, "*") != 0 || e->body == NULL || (e->traits & ENDPOINT_CREATES) == 0))

@@ -12,21 +12,21 @@
 
 /* Get the type of the resource that `params` create or name. Returns NULL if it cannot be had: the
  * call itself is then refused, or gets the properties as they are. */
-static const struct type *type_of(struct rest *r, const struct value *params)
+static const struct type *resource_type_of(struct rest *r, const struct value *params)
 {
-    struct value named = rest_named(r->arena, value_text(params, "name"));
+    struct value named = rest_name_params(r->arena, value_text(params, "name"));
     const char *name = value_text(params, "type");
     const struct value *answer;
 
     if (name[0] == '\0') {
-        if (rest_try(r, "resource.get", &named, r->arena, &answer) != 0)
+        if (rest_try_call(r, "resource.get", &named, r->arena, &answer) != 0)
             return NULL;
         name = value_text(answer, "type");
     }
     if (!type_is_member(name))
         return type_find(name);
-    named = rest_named(r->arena, name);
-    return rest_try(r, "type.get", &named, r->arena, &answer) == 0
+    named = rest_name_params(r->arena, name);
+    return rest_try_call(r, "type.get", &named, r->arena, &answer) == 0
                ? type_of_answer(r->arena, answer)
                : NULL;
 }
@@ -50,7 +50,7 @@ static bool asks_for_default(const struct property_info *info, const struct valu
     return info->preset_text[0] == '\0' && (v->type == VALUE_NIL || value_is_str(v, "default"));
 }
 
-static bool take_number(struct rest *r, const struct property_info *info, struct value *v)
+static bool decode_number(struct rest *r, const struct property_info *info, struct value *v)
 {
     int64_t number;
 
@@ -71,8 +71,8 @@ static bool take_number(struct rest *r, const struct property_info *info, struct
 
 /* Refuse `name`, which is no property, if one is spelled nearly so. The daemon refuses the others,
  * or takes them: a fence device has any parameter, and an agent may have got new ones. */
-static bool check_unknown(struct rest *r, const char *noun, const struct type *type,
-                          const char *name)
+static bool check_misspelling(struct rest *r, const char *noun, const struct type *type,
+                              const char *name)
 {
     struct nearest n = {.word = name};
     struct property_info info;
@@ -100,17 +100,17 @@ bool rest_decode_properties(struct rest *r, const struct method *m, const struct
         bool is_known = property_find(noun, NULL, p.key.str, &info);
 
         if (!is_known && may_have_type) {
-            type = type_of(r, params);
+            type = resource_type_of(r, params);
             may_have_type = false;
         }
         is_known = is_known || (type != NULL && property_find(noun, type, p.key.str, &info));
-        if (!is_known && !check_unknown(r, noun, type, p.key.str))
+        if (!is_known && !check_misspelling(r, noun, type, p.key.str))
             return false;
         if (!is_known && p.value.type == VALUE_NIL)
             p.value = tree_text("");
         else if (is_known && asks_for_default(&info, &p.value))
             p.value = default_of(&info);
-        else if (is_known && info.kind == SETTING_DWORD && !take_number(r, &info, &p.value))
+        else if (is_known && info.kind == SETTING_DWORD && !decode_number(r, &info, &p.value))
             return false;
         tree_put(r->arena, &decoded, p.key.str, p.value);
     }

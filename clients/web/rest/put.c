@@ -22,10 +22,10 @@ static bool target_read(struct rest *r, const char *noun, uint32_t absent, struc
         return false;
     }
     uint32_t code =
-        rest_try(r, arena_printf(r->arena, "%s.get", noun), &r->params, r->arena, &t.have);
+        rest_try_call(r, arena_printf(r->arena, "%s.get", noun), &r->params, r->arena, &t.have);
     uint64_t changed_index = code == 0 ? value_number(t.have, "changed_index") : 0;
     if (code != 0 && code != absent)
-        rest_refusal(r, code);
+        rest_answer_refusal(r, code);
     else if (code == 0 && r->must_be_new)
         http_problem(r->x, 412, ERROR_OBJECT_ALREADY_EXISTS, "%s %s exists", noun, t.name);
     else if (code != 0 && r->must_exist)
@@ -55,9 +55,9 @@ static bool plan_group(struct remote *remote, const char *group, struct value ta
 
 /* Let the cluster check If-Match, by a call that sets nothing but counts as a change. Of two
  * editors who have read the same, only one gets past it. */
-static bool claim(struct rest *r, struct planned *p, const struct target *t)
+static bool enforce_if_match(struct rest *r, struct planned *p, const struct target *t)
 {
-    struct value params = rest_named(r->arena, t->name);
+    struct value params = rest_name_params(r->arena, t->name);
 
     tree_put(r->arena, &params, "expect", tree_uint(r->expect));
     const struct value *reply = rest_call(r, arena_printf(r->arena, "%s.set", t->noun), &params);
@@ -69,11 +69,11 @@ static bool claim(struct rest *r, struct planned *p, const struct target *t)
 }
 
 /* Refuse a plan that would undo a start or stop that has come after the ETag in If-Match. */
-static bool check_wanted(struct rest *r, const struct plan *plan, const struct target *t)
+static bool check_desired_index(struct rest *r, const struct plan *plan, const struct target *t)
 {
     unsigned i = 0;
 
-    while (i < plan->step_count && !step_is_about_state(&plan->steps[i]))
+    while (i < plan->step_count && !step_sets_desired_state(&plan->steps[i]))
         i++;
     if (r->expect == 0 || i == plan->step_count)
         return true;
@@ -86,7 +86,7 @@ static bool check_wanted(struct rest *r, const struct plan *plan, const struct t
     return r->x->status == 0;
 }
 
-static bool creates(const struct plan *plan, const struct target *t)
+static bool plan_creates_target(const struct plan *plan, const struct target *t)
 {
     for (unsigned i = 0; i < plan->difference_count; i++)
         if (strcmp(plan->differences[i].noun, t->noun) == 0)
@@ -94,19 +94,21 @@ static bool creates(const struct plan *plan, const struct target *t)
     return false;
 }
 
-static void apply(struct rest *r, struct remote *remote, struct planned *p, const struct target *t)
+static void apply_plan(struct rest *r, struct remote *remote, struct planned *p,
+                       const struct target *t)
 {
     bool applies = !value_is_true(&r->options, "dry_run"), changes = p->plan.step_count > 0;
 
-    if (r->must_be_new && !creates(&p->plan, t)) {
+    if (r->must_be_new && !plan_creates_target(&p->plan, t)) {
         http_problem(r->x, 412, ERROR_OBJECT_ALREADY_EXISTS, "%s %s exists", t->noun, t->name);
         return;
     }
-    if (!check_wanted(r, &p->plan, t))
+    if (!check_desired_index(r, &p->plan, t))
         return;
-    if (applies && changes && ((r->expect != 0 && !claim(r, p, t)) || !planned_apply(remote, p)))
+    if (applies && changes &&
+        ((r->expect != 0 && !enforce_if_match(r, p, t)) || !planned_apply(remote, p)))
         return;
-    rest_answer_planned(r, p, applies, applies && creates(&p->plan, t) ? 201 : 200);
+    rest_answer_planned(r, p, applies, applies && plan_creates_target(&p->plan, t) ? 201 : 200);
 }
 
 void rest_put_group(struct rest *r)
@@ -124,12 +126,12 @@ void rest_put_group(struct rest *r)
     if (target_read(r, "group", ERROR_GROUP_NOT_FOUND, &t) &&
         settings_of_group(r, t.name, t.have, &table) &&
         plan_group(&remote, t.name, table, deletes, &p))
-        apply(r, &remote, &p, &t);
+        apply_plan(r, &remote, &p, &t);
 }
 
 /* ------------------------------------------------------------------- resources */
 
-static struct value without(struct arena *a, const struct value *map, const char *key)
+static struct value map_without(struct arena *a, const struct value *map, const char *key)
 {
     struct value rest = TREE_MAP;
 
@@ -141,8 +143,8 @@ static struct value without(struct arena *a, const struct value *map, const char
 
 /* Get the table of `group` as it is, but without desired states, and with `table` for the resource
  * `name`. The planner must know the other resources, since dependencies name them. */
-static bool group_around(struct remote *remote, const char *group, const char *name,
-                         struct value table, struct value *ret)
+static bool group_table_with(struct remote *remote, const char *group, const char *name,
+                             struct value table, struct value *ret)
 {
     struct arena *a = remote->arena;
     struct value tree, tables = TREE_MAP;
@@ -151,19 +153,20 @@ static bool group_around(struct remote *remote, const char *group, const char *n
         return false;
     struct value present = tree_find(value_get(&tree, "group"), group);
     struct value others = tree_find(&present, "resource");
-    others = without(a, &others, name);
+    others = map_without(a, &others, name);
     for (uint32_t i = 0; i < others.len; i++)
-        tree_put(a, &tables, others.pairs[i].key.str, without(a, &others.pairs[i].value, "state"));
+        tree_put(a, &tables, others.pairs[i].key.str,
+                 map_without(a, &others.pairs[i].value, "state"));
     tree_put(a, &tables, name, table);
-    present = without(a, &present, "state");
-    *ret = without(a, &present, "resource");
+    present = map_without(a, &present, "state");
+    *ret = map_without(a, &present, "resource");
     tree_put(a, ret, "resource", tables);
     return true;
 }
 
 /* Drop the steps about other objects: they would undo what somebody has changed since the
  * export. */
-static void keep_only(struct plan *plan, const struct target *t)
+static void restrict_plan_to_target(struct plan *plan, const struct target *t)
 {
     unsigned steps = 0, differences = 0, goals = 0;
 
@@ -196,13 +199,13 @@ void rest_put_resource(struct rest *r)
         (void)REST_REFUSE(r, "a new resource needs `group`");
         return;
     }
-    struct value named = rest_named(r->arena, name);
+    struct value named = rest_name_params(r->arena, name);
     const struct value *group = rest_call(r, "group.get", &named);
     name = value_text(group, "name");
     if (group == NULL || !settings_of_resource(r, t.name, group, t.have, &table) ||
-        !group_around(&remote, name, t.name, table, &around) ||
+        !group_table_with(&remote, name, t.name, table, &around) ||
         !plan_group(&remote, name, around, false, &p))
         return;
-    keep_only(&p.plan, &t);
-    apply(r, &remote, &p, &t);
+    restrict_plan_to_target(&p.plan, &t);
+    apply_plan(r, &remote, &p, &t);
 }

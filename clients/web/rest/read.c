@@ -10,7 +10,7 @@
 
 enum { PAGE_ITEMS = 1000 };
 
-bool rest_report_index(struct rest *r)
+bool rest_add_index_header(struct rest *r)
 {
     const struct value *cluster = rest_call(r, "cluster.get", STALE_READ);
 
@@ -23,39 +23,39 @@ bool rest_report_index(struct rest *r)
     return true;
 }
 
-void rest_report_tag(struct rest *r, uint64_t index)
+void rest_add_etag(struct rest *r, uint64_t index)
 {
     if (index != 0)
         http_add_header(r->x, "ETag", arena_printf(r->arena, "\"%" PRIu64 "\"", index));
 }
 
 /* A start or stop changes `persistent`, which a PUT would set back, and not `changed_index`. */
-void rest_report_tag_of(struct rest *r, const struct value *object)
+void rest_add_etag_of(struct rest *r, const struct value *object)
 {
     uint64_t changed = value_number(object, "changed_index");
     uint64_t wanted = value_number(object, "wanted_index");
 
     if (wanted <= changed)
-        rest_report_tag(r, changed);
+        rest_add_etag(r, changed);
     else
         http_add_header(r->x, "ETag",
                         arena_printf(r->arena, "\"%" PRIu64 "-%" PRIu64 "\"", changed, wanted));
 }
 
-static void answer_with(struct rest *r, const char *method)
+static void answer_with_call(struct rest *r, const char *method)
 {
-    const struct value *answer = rest_report_index(r) ? rest_call(r, method, &r->params) : NULL;
+    const struct value *answer = rest_add_index_header(r) ? rest_call(r, method, &r->params) : NULL;
 
     if (answer == NULL)
         return;
     if ((r->endpoint->traits & ENDPOINT_TAGGED) != 0)
-        rest_report_tag_of(r, answer);
+        rest_add_etag_of(r, answer);
     http_answer_json(r->x, 200, answer);
 }
 
 void rest_read(struct rest *r)
 {
-    answer_with(r, r->method->name);
+    answer_with_call(r, r->method->name);
 }
 
 /* A whole list may have more bytes than this process may use, so there is always a limit. */
@@ -77,7 +77,7 @@ static bool read_iso_time(struct arena *a, const char *at, uint64_t *ret_ms)
 }
 
 /* Add the option `at` to the parameters as `time_ms`. A time ago counts on the cluster's clock. */
-static bool take_moment(struct rest *r, const char *at)
+static bool read_at_option(struct rest *r, const char *at)
 {
     const char *end = at;
     uint64_t time_ms = 0;
@@ -104,8 +104,8 @@ static bool take_moment(struct rest *r, const char *at)
 
 void rest_read_history(struct rest *r)
 {
-    if (!param_is_given(&r->options, "at") || take_moment(r, value_text(&r->options, "at")))
-        answer_with(r, "history.get");
+    if (!param_is_given(&r->options, "at") || read_at_option(r, value_text(&r->options, "at")))
+        answer_with_call(r, "history.get");
 }
 
 void rest_read_overview(struct rest *r)

@@ -22,7 +22,7 @@ struct rest {
     bool must_be_new;         /* If-None-Match: * */
     struct client *client;    /* To the daemon; NULL until the first call. */
     const char *message;      /* Of the last refusal. */
-    bool has_ordered;         /* A changing call was sent. */
+    bool has_sent_change;     /* A changing call was sent. */
     bool is_uncertain;        /* A change has failed, but may have been applied. */
     /* Kept by rest_remote(): */
     const struct value *begun; /* The last answer that began an operation; NULL: none did. */
@@ -51,16 +51,16 @@ bool rest_decode_properties(struct rest *r, const struct method *m, const struct
 
 /* Call the daemon for the web user; the answer is in `a`. `params` is a map, or NULL. A read gets
  * the request's `stale`. Returns 0, or a code with its text in `r->message`; answers nothing. */
-uint32_t rest_try(struct rest *r, const char *method, const struct value *params, struct arena *a,
-                  const struct value **ret);
-/* Call as rest_try() does, and answer a refusal. */
+uint32_t rest_try_call(struct rest *r, const char *method, const struct value *params,
+                       struct arena *a, const struct value **ret);
+/* Call as rest_try_call() does, and answer a refusal. */
 const struct value *rest_call(struct rest *r, const char *method, const struct value *params);
-/* Answer with the problem for `code`, which rest_try() has returned. */
-void rest_refusal(struct rest *r, uint32_t code);
+/* Answer with the problem for `code`, which rest_try_call() has returned. */
+void rest_answer_refusal(struct rest *r, uint32_t code);
 /* Get the parameters {name}. */
-struct value rest_named(struct arena *a, const char *name);
+struct value rest_name_params(struct arena *a, const char *name);
 /* Claim `bytes` of memory (clients/web/http/memory_limit.h), and answer a refusal. */
-bool rest_claim(struct rest *r, size_t bytes);
+bool rest_claim_memory(struct rest *r, size_t bytes);
 /* Claim the memory for the plan of the definition `tree`. (definition.c) */
 bool rest_claim_plan(struct rest *r, const struct value *tree);
 /* Get the callbacks for clients/definition/remote.h. Its failures answer the request. */
@@ -81,16 +81,16 @@ bool settings_of_resource(struct rest *r, const char *name, const struct value *
 
 /* Add Holdfast-Index, and Holdfast-Stale if the node has no quorum. Call this before the read: its
  * answer is then at least as new as the index. (read.c) */
-bool rest_report_index(struct rest *r);
+bool rest_add_index_header(struct rest *r);
 /* Add `index` as the ETag, unless it is 0. (read.c) */
-void rest_report_tag(struct rest *r, uint64_t index);
+void rest_add_etag(struct rest *r, uint64_t index);
 /* Add the ETag of `object`, an answer of the daemon. (read.c) */
-void rest_report_tag_of(struct rest *r, const struct value *object);
+void rest_add_etag_of(struct rest *r, const struct value *object);
 /* Get the `client` under which the cluster applies the changes of `action` only once, from the
  * request's Idempotency-Key; 0 without one. (change.c) */
 uint64_t rest_idempotent_client(struct rest *r, const char *action);
 /* Return whether `reply`, the answer to a change, has begun an operation. (change.c) */
-bool rest_goes_on(const struct value *reply);
+bool reply_has_begun_operation(const struct value *reply);
 /* Answer with 202, `body`, and the place of the operation that `reply` has begun. (change.c) */
 void rest_answer_begun(struct rest *r, const struct value *reply, const struct value *body);
 /* Answer with the plan `p`: with 202 if a step has begun an operation. (definition.c) */
@@ -111,7 +111,7 @@ void rest_read_settings(struct rest *r);
 void rest_read_group_properties(struct rest *r);
 void rest_read_node_properties(struct rest *r);
 void rest_read_definition(struct rest *r);
-void rest_make_definition(struct rest *r);
+void rest_plan_or_apply(struct rest *r);
 void rest_stop_cluster(struct rest *r);
 void rest_release_cluster(struct rest *r);
 void rest_adopt_cluster(struct rest *r);

@@ -8,18 +8,19 @@
 
 /* Get the name that `len` bytes of a path stand for. Clients resolve the segments "." and ".."
  * themselves, so those names are written with a semicolon after them. */
-static const char *name_in(struct arena *a, const char *segment, size_t len)
+static const char *decode_segment(struct arena *a, const char *segment, size_t len)
 {
     size_t dots = strspn(segment, ".");
-    bool is_marked = (dots == 1 || dots == 2) && len == dots + 1 && segment[dots] == ';';
+    bool is_escaped = (dots == 1 || dots == 2) && len == dots + 1 && segment[dots] == ';';
 
-    return http_decode(a, segment, is_marked ? dots : len);
+    return http_decode(a, segment, is_escaped ? dots : len);
 }
 
 /* Return whether `path` fits `pattern`, and put its parameters into the map `in_path`; nil stands
  * for one that cannot be decoded. The path is split before it is decoded: names may hold a slash.
  */
-static bool path_fits(struct arena *a, const char *pattern, const char *path, struct value *in_path)
+static bool path_matches(struct arena *a, const char *pattern, const char *path,
+                         struct value *in_path)
 {
     *in_path = TREE_MAP;
     while (*pattern == '/' && *path == '/') {
@@ -27,7 +28,7 @@ static bool path_fits(struct arena *a, const char *pattern, const char *path, st
 
         if (pattern[0] == '{' && given > 0)
             tree_put(a, in_path, arena_strndup(a, pattern + 1, wanted - 2),
-                     tree_text(name_in(a, path, given)));
+                     tree_text(decode_segment(a, path, given)));
         else if (wanted != given || strncmp(pattern, path, given) != 0)
             return false;
         pattern += wanted;
@@ -43,7 +44,7 @@ static const struct endpoint *endpoint_of(struct exchange *x, struct value *ret_
     const struct endpoint *e;
 
     for (size_t i = 0; (e = endpoint_at(i)) != NULL; i++) {
-        if (!path_fits(x->arena, e->path, path, ret_in_path))
+        if (!path_matches(x->arena, e->path, path, ret_in_path))
             continue;
         if (strcmp(e->verb, x->method) == 0)
             return e;

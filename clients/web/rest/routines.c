@@ -36,7 +36,7 @@ static const struct value *on_call(struct routine *routine, struct call *call, s
     call_release(call);
     uint32_t code = msgpack_read(encoded.data, encoded.len, a, &params);
     if (code == 0)
-        code = rest_try(run->rest, call->method, params, a, &answer);
+        code = rest_try_call(run->rest, call->method, params, a, &answer);
     bytes_release(&encoded);
     call->outcome = (struct call_outcome){.code = code,
                                           .from_node = code != RPC_S_SERVER_UNAVAILABLE &&
@@ -52,7 +52,7 @@ static bool on_read(struct routine *routine, struct call *call, const struct val
 
     *ret = on_call(routine, call, routine->arena);
     if (*ret == NULL && (call->tolerates == NULL || !call->tolerates(call->outcome.code)))
-        rest_refusal(run->rest, call->outcome.code);
+        rest_answer_refusal(run->rest, call->outcome.code);
     return *ret != NULL;
 }
 
@@ -118,7 +118,7 @@ static bool run_init(struct run *run, struct rest *r, const char *const options[
            REST_REFUSE(r, "`wait_for_locks` excludes `ignore_locked`");
 }
 
-static void answer(struct routine *routine, struct routine_result result)
+static void answer_routine(struct routine *routine, struct routine_result result)
 {
     const struct setback *s = routine->halt.reason != NULL ? &routine->halt : &result.failure;
     const struct run *run = routine->data;
@@ -141,7 +141,7 @@ static void answer(struct routine *routine, struct routine_result result)
                       TREE_OF(TREE_PAIR("result", *document)));
 }
 
-static struct routine_result planned(struct arena *a)
+static struct routine_result dry_run_result(struct arena *a)
 {
     return (struct routine_result){.document = tree_map_of(a, "outcome", tree_text("planned")),
                                    .success = "nothing was changed",
@@ -180,7 +180,7 @@ void rest_stop_cluster(struct rest *r)
         return;
     cluster_stop_announce(&s);
     run.has_begun = true;
-    answer(&s.routine, run.is_dry ? planned(r->arena) : cluster_stop_run(&s));
+    answer_routine(&s.routine, run.is_dry ? dry_run_result(r->arena) : cluster_stop_run(&s));
 }
 
 void rest_start_cluster(struct rest *r)
@@ -200,11 +200,11 @@ void rest_start_cluster(struct rest *r)
         return;
     }
     run.has_begun = true;
-    answer(&s.routine, run.is_dry ? planned(r->arena) : cluster_start_run(&s));
+    answer_routine(&s.routine, run.is_dry ? dry_run_result(r->arena) : cluster_start_run(&s));
 }
 
-static void hand_over(struct rest *r, bool (*plan)(struct hand_over *),
-                      struct routine_result (*carry_out)(struct hand_over *))
+static void run_hand_over(struct rest *r, bool (*plan)(struct hand_over *),
+                          struct routine_result (*carry_out)(struct hand_over *))
 {
     struct hand_over h = {0};
     struct run run;
@@ -215,17 +215,17 @@ static void hand_over(struct rest *r, bool (*plan)(struct hand_over *),
     if (!plan(&h))
         return;
     run.has_begun = true;
-    answer(&h.schedule.routine, run.is_dry ? planned(r->arena) : carry_out(&h));
+    answer_routine(&h.schedule.routine, run.is_dry ? dry_run_result(r->arena) : carry_out(&h));
 }
 
 void rest_release_cluster(struct rest *r)
 {
-    hand_over(r, cluster_release_plan, cluster_release_run);
+    run_hand_over(r, cluster_release_plan, cluster_release_run);
 }
 
 void rest_adopt_cluster(struct rest *r)
 {
-    hand_over(r, cluster_adopt_plan, cluster_adopt_run);
+    run_hand_over(r, cluster_adopt_plan, cluster_adopt_run);
 }
 
 void rest_restart_group(struct rest *r)
@@ -243,5 +243,5 @@ void rest_restart_group(struct rest *r)
     /* A stop or start can be repeated without harm, but a restart cannot. */
     run.client = rest_idempotent_client(r, r->endpoint->id);
     run.has_begun = true;
-    answer(&s.routine, run.is_dry ? planned(r->arena) : group_restart_run(&s));
+    answer_routine(&s.routine, run.is_dry ? dry_run_result(r->arena) : group_restart_run(&s));
 }

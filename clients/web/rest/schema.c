@@ -4,7 +4,7 @@
 
 #include "clients/common/tree.h"
 
-static struct value words_of(struct arena *a, const char *text, const char *separator)
+static struct value split_words(struct arena *a, const char *text, const char *separator)
 {
     struct value words = TREE_ARRAY;
     char *rest = arena_printf(a, "%s", text);
@@ -14,10 +14,11 @@ static struct value words_of(struct arena *a, const char *text, const char *sepa
     return words;
 }
 
-static struct value typed(struct arena *a, const char *type, bool nullable)
+static struct value schema_new(struct arena *a, const char *type, bool nullable)
 {
-    return tree_map_of(
-        a, "type", nullable ? words_of(a, arena_printf(a, "%s null", type), " ") : tree_text(type));
+    return tree_map_of(a, "type",
+                       nullable ? split_words(a, arena_printf(a, "%s null", type), " ")
+                                : tree_text(type));
 }
 
 static const struct schema *schema_find(const char *name)
@@ -30,7 +31,7 @@ static const struct schema *schema_find(const char *name)
     return s;
 }
 
-static struct value reference(struct arena *a, const char *name, bool nullable)
+static struct value reference_schema(struct arena *a, const char *name, bool nullable)
 {
     struct value schema = TREE_MAP, either = TREE_ARRAY;
 
@@ -39,23 +40,23 @@ static struct value reference(struct arena *a, const char *name, bool nullable)
     if (!nullable)
         return schema;
     tree_append(a, &either, schema);
-    tree_append(a, &either, typed(a, "null", false));
+    tree_append(a, &either, schema_new(a, "null", false));
     return tree_map_of(a, "anyOf", either);
 }
 
-static struct value container(struct arena *a, const char *type, bool nullable)
+static struct value container_schema(struct arena *a, const char *type, bool nullable)
 {
     bool is_list = type[0] == '[';
-    struct value schema = typed(a, is_list ? "array" : "object", nullable);
+    struct value schema = schema_new(a, is_list ? "array" : "object", nullable);
 
     tree_put(a, &schema, is_list ? "items" : "additionalProperties",
              schema_of_type(a, arena_strndup(a, type + 1, strlen(type) - 2)));
     return schema;
 }
 
-static struct value choice(struct arena *a, const char *type, bool nullable)
+static struct value enum_schema(struct arena *a, const char *type, bool nullable)
 {
-    struct value schema = typed(a, "string", nullable), words = words_of(a, type, "|");
+    struct value schema = schema_new(a, "string", nullable), words = split_words(a, type, "|");
 
     if (nullable)
         tree_append(a, &words, TREE_NIL);
@@ -79,13 +80,13 @@ struct value schema_of_type(struct arena *a, const char *type)
     if (strcmp(type, "any") == 0)
         return TREE_MAP;
     if (type[0] == '[' || type[0] == '{')
-        return container(a, type, nullable);
+        return container_schema(a, type, nullable);
     if (strchr(type, '|') != NULL)
-        return choice(a, type, nullable);
+        return enum_schema(a, type, nullable);
     for (size_t i = 0; i < sizeof plain / sizeof plain[0]; i++) {
         if (strcmp(type, plain[i].name) != 0)
             continue;
-        struct value schema = typed(a, plain[i].type, nullable);
+        struct value schema = schema_new(a, plain[i].type, nullable);
         if (plain[i].key != NULL)
             tree_put(a, &schema, plain[i].key, tree_text(plain[i].value));
         /* Without this, generators of clients take an object for one that has no fields. */
@@ -93,12 +94,13 @@ struct value schema_of_type(struct arena *a, const char *type)
             tree_put(a, &schema, "additionalProperties", tree_bool(true));
         return schema;
     }
-    return reference(a, type, nullable);
+    return reference_schema(a, type, nullable);
 }
 
 struct value schema_of_object(struct arena *a, const struct schema *s)
 {
-    struct value schema = typed(a, "object", false), properties = TREE_MAP, required = TREE_ARRAY;
+    struct value schema = schema_new(a, "object", false), properties = TREE_MAP,
+                 required = TREE_ARRAY;
 
     for (const struct schema_field *f = s->fields; f->name != NULL; f++) {
         struct value property = schema_of_type(a, f->type);

@@ -12,7 +12,7 @@ static const char *const resource_fields[] = {"name",     "group",      "type", 
                                               "possible", "expression", "properties", NULL};
 
 /* An answer to GET has `id`, and may be sent back with all that cannot be set. */
-static bool is_answer(const struct value *body)
+static bool is_get_response(const struct value *body)
 {
     return value_get(body, "id") != NULL;
 }
@@ -25,7 +25,7 @@ static bool check_fields(struct rest *r, const struct value *body, const char *c
         return REST_REFUSE(r, "each of `resources` must be an object");
     for (const char *const *f = fields; *f != NULL; f++)
         all = arena_printf(r->arena, "%s %s", all, *f);
-    for (uint32_t i = 0; !is_answer(body) && i < body->len; i++) {
+    for (uint32_t i = 0; !is_get_response(body) && i < body->len; i++) {
         const char *const *f = fields;
 
         while (*f != NULL && !value_is_str(&body->pairs[i].key, *f))
@@ -71,8 +71,8 @@ static bool copy_properties(struct rest *r, const struct value *body, enum entry
                                "%.80s must be a string, or a number without a point or an exponent",
                                p->key.str);
         /* The cluster itself changes DefaultOwner. */
-        if (p->value.type != VALUE_NIL &&
-            !(kind == ENTRY_GROUP && is_answer(body) && name_equal(p->key.str, "DefaultOwner")))
+        if (p->value.type != VALUE_NIL && !(kind == ENTRY_GROUP && is_get_response(body) &&
+                                            name_equal(p->key.str, "DefaultOwner")))
             tree_put(r->arena, table, p->key.str, p->value);
     }
     return true;
@@ -100,7 +100,7 @@ static bool copy_state(struct rest *r, const struct value *body, const char *inh
  * back must start nothing, not even a resource that should be online and has never been started. */
 static bool keeps_state(const struct value *body, const struct value *have)
 {
-    return is_answer(body) && have != NULL &&
+    return is_get_response(body) && have != NULL &&
            name_equal(value_text(body, "persistent"), value_text(have, "persistent"));
 }
 
@@ -165,7 +165,7 @@ bool settings_of_group(struct rest *r, const char *name, const struct value *hav
     copy_field(r, body, "preferred", ret, "preferred");
     /* Dependencies have their own endpoints, and stay as they are. */
     entry_put_links(r->arena, &(struct entry){.links = links_of_answer(r->arena, have)}, ret);
-    VALUE_EACH(item, &resources) {
+    VALUE_EACH (item, &resources) {
         const char *resource = value_text(item, "name");
         struct value table;
 
@@ -219,7 +219,7 @@ void rest_read_settings(struct rest *r)
 {
     struct remote remote = rest_remote(r);
     const struct value *object =
-        rest_report_index(r) ? rest_call(r, r->method->name, &r->params) : NULL;
+        rest_add_index_header(r) ? rest_call(r, r->method->name, &r->params) : NULL;
     bool is_group = strcmp(r->method->name, "group.get") == 0;
     const char *group = value_text(object, is_group ? "name" : "group");
     struct value tree, settings, list = TREE_ARRAY;
@@ -229,12 +229,12 @@ void rest_read_settings(struct rest *r)
     struct value table = tree_find(value_get(&tree, "group"), group);
     if (is_group) {
         settings = without_defaults(r->arena, object, group_fields, &table);
-        VALUE_EACH(resource, value_get(object, "resources"))
+        VALUE_EACH (resource, value_get(object, "resources"))
             tree_append(r->arena, &list, resource_settings(r->arena, resource, &table));
         tree_put(r->arena, &settings, "resources", list);
     } else {
         settings = resource_settings(r->arena, object, &table);
     }
-    rest_report_tag_of(r, object);
+    rest_add_etag_of(r, object);
     http_answer_json(r->x, 200, &settings);
 }

@@ -85,7 +85,7 @@ Test(sessions, a_visitor_crowds_out_only_its_own_sessions_until_the_table_is_ful
     unsigned number = 0;
 
     add(s, number++, 7);
-    while (number <= SESSIONS_PER_VISITOR_MAX + 1)
+    while (number <= SESSIONS_PER_USER_MAX + 1)
         add(s, number++, 8);
     cr_assert(has(s, 0, 0) && !has(s, 1, 0) && has(s, 2, 0));
     for (; number <= SESSIONS_MAX; number++)
