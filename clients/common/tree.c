@@ -120,14 +120,6 @@ const struct value *tree_find_named(const struct value *list, const char *name)
     return NULL;
 }
 
-const char *tree_text_at(const struct value *map, const char *key)
-{
-    const char *text = "";
-
-    value_get_str(map, key, SIZE_MAX, &text);
-    return text;
-}
-
 struct value tree_array_at(const struct value *map, const char *key)
 {
     const struct value *array = value_get_array(map, key);

@@ -46,8 +46,6 @@ struct value tree_find(const struct value *map, const char *name);
 struct value tree_find_sorted(const struct value *map, const char *name);
 /* Find the item of `list` whose `name` is `name`, without regard to case; NULL if there is none. */
 const struct value *tree_find_named(const struct value *list, const char *name);
-/* Get the text under `key`; "" if there is none. */
-const char *tree_text_at(const struct value *map, const char *key);
 /* Get the array under `key`; an empty one if there is none. */
 struct value tree_array_at(const struct value *map, const char *key);
 /* Compare nils, numbers, texts, and arrays of these. */

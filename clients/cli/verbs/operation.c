@@ -92,7 +92,7 @@ static int read_operation(struct cli *cli, const struct value **ret)
 /* Return whether `event` is about a member, and `other` about its set, which speaks for it. */
 static bool is_of_its_set(const struct value *event, const struct value *other)
 {
-    const char *member = tree_text_at(event, "name"), *set = tree_text_at(other, "name");
+    const char *member = value_text(event, "name"), *set = value_text(other, "name");
 
     return strncmp(member, set, strlen(set)) == 0 && member[strlen(set)] == '@';
 }
@@ -187,7 +187,7 @@ static int tell_outcome(struct cli *cli, const struct value *outcome, const stru
         fprintf(cli->io->out, "%s has finished. %s\n", about_of(cli),
                 text_field(a, outcome, "message"));
     } else {
-        const char *owner = tree_text_at(outcome, "owner"); /* A set has none. */
+        const char *owner = value_text(outcome, "owner"); /* A set has none. */
 
         fprintf(cli->io->out, "%s has finished: group %s: %s%s%s. %s\n", about_of(cli),
                 text_field(a, outcome, "group"), text_field(a, outcome, "state"),

@@ -257,7 +257,7 @@ static const char *list_failures(struct arena *a, const struct value *object, ui
 static const char *hidden_culprit(const struct wait *w, const struct value *object,
                                   const struct value *stayed)
 {
-    const char *culprit = w->stage == STAGE_DECIDED ? tree_text_at(w->outcome, "resource") : "";
+    const char *culprit = w->stage == STAGE_DECIDED ? value_text(w->outcome, "resource") : "";
     bool is_hidden = value_get(object, "runs_on") != NULL ||
                      (stayed == NULL && value_is_str(value_get(w->outcome, "fault"), "stayed"));
 
