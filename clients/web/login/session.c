@@ -7,9 +7,9 @@
 #include "base/clock.h"
 #include "base/digest.h"
 #include "base/error.h"
-#include "base/format/json.h"
 #include "base/log/log.h"
 #include "base/text.h"
+#include "clients/common/tree.h"
 #include "clients/web/core/config.h"
 #include "clients/web/login/helper.h"
 #include "clients/web/login/private.h"
@@ -241,17 +241,11 @@ static void login_by_password(struct exchange *x, const struct value *body)
 
 static void answer_with_user(struct exchange *x)
 {
-    struct bytes body = BYTES_INIT;
-    struct json_sink j;
-
-    json_sink_init(&j, &body);
-    sink_map(&j.sink, 4);
-    sink_kv_str(&j.sink, "name", x->user.name);
-    sink_kv_str(&j.sink, "role", role_name(x->user.role));
-    sink_kv_str(&j.sink, "kind", web_user_kind_name(x->user.kind));
-    sink_kv_str(&j.sink, "node", x->web->config->node);
-    bytes_append(&body, "\n", 1);
-    http_answer_bytes(x, 200, "application/json", &body);
+    http_answer_json(x, 200,
+                     TREE_OF(TREE_PAIR("name", tree_text(x->user.name)),
+                             TREE_PAIR("role", tree_text(role_name(x->user.role))),
+                             TREE_PAIR("kind", tree_text(web_user_kind_name(x->user.kind))),
+                             TREE_PAIR("node", tree_text(x->web->config->node))));
 }
 
 static bool cookie_make(struct exchange *x, struct bearer *ret, struct key_id *ret_id)

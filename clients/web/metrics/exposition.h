@@ -26,4 +26,13 @@ void exposition_add_histogram(struct exposition *e, enum metric m, const char *c
 void exposition_finish(struct exposition *e, struct bytes *out);
 void exposition_release(struct exposition *e); /* `e` is empty and usable again. */
 
+/* The sources of samples, in samples_daemon.c and samples_process.c. */
+
+/* Add what the first answer to node.metrics says, but for its groups. */
+void samples_of_node(struct exposition *e, const struct value *answer);
+/* Add the groups of any answer to node.metrics. */
+void samples_of_groups(struct exposition *e, const struct value *answer);
+/* Add the metrics of this process. Those that /proc does not report are left out. */
+void samples_of_process(struct exposition *e);
+
 #endif

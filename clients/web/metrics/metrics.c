@@ -6,7 +6,7 @@
 #include "clients/web/core/config.h"
 #include "clients/web/daemon/daemon_client.h"
 #include "clients/web/login/login.h"
-#include "clients/web/metrics/samples.h"
+#include "clients/web/metrics/exposition.h"
 
 /* Prometheus gives up after ten seconds unless configured otherwise. */
 enum { SCRAPE_MS = 3000, RECHECK_MS = 1000 };

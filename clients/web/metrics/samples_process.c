@@ -7,7 +7,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/os/process.h"
-#include "clients/web/metrics/samples.h"
+#include "clients/web/metrics/exposition.h"
 
 /* Get when the machine was booted, in seconds since 1970; 0: not known. The kernel's own figure is
  * the same in each scrape, unlike a difference of two clocks. */
