@@ -54,7 +54,7 @@ bool step_await(struct remote *r, const struct planned *p, unsigned i, struct st
 bool earlier_stops_check(struct remote *r, const struct planned *p);
 void step_failure_report(struct remote *r, const struct step_failure *f);
 
-/* Simulate the steps in a dry run, and fill in their effects. (rehearsal.c) */
+/* Simulate the steps in a dry run, and fill in their effects. (dry_run.c) */
 bool planned_dry_run(struct remote *r, struct planned *p, const struct cluster_answers *answers);
 
 /* Add the starts and stops in `answer` of whatif.run. (transitions.c) */

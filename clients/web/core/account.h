@@ -7,7 +7,7 @@
 
 #include <stddef.h>
 
-#include "clients/web/core/visitor.h"
+#include "clients/web/core/web_user.h"
 
 enum {
     ACCOUNT_NAME_BYTES_MAX = 64,

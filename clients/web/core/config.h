@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 #include "base/log/log.h"
-#include "clients/web/core/visitor.h"
+#include "clients/web/core/web_user.h"
 #include "net/address.h"
 
 enum { WEB_PORT = 7443 };

@@ -4,7 +4,7 @@
 #define HOLDFAST_CLIENTS_WEB_DAEMON_DAEMON_CLIENT_H
 
 #include "clients/common/request.h"
-#include "clients/web/core/visitor.h"
+#include "clients/web/core/web_user.h"
 
 struct link;
 

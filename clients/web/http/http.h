@@ -15,8 +15,8 @@
 #include "base/bytes.h"
 #include "base/format/reason.h"
 #include "base/value.h"
-#include "clients/web/core/visitor.h"
 #include "clients/web/core/web.h"
+#include "clients/web/core/web_user.h"
 
 #define HTTP_MSGPACK "application/msgpack"
 

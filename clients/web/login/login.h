@@ -6,7 +6,7 @@
 #ifndef HOLDFAST_CLIENTS_WEB_LOGIN_LOGIN_H
 #define HOLDFAST_CLIENTS_WEB_LOGIN_LOGIN_H
 
-#include "clients/web/core/visitor.h"
+#include "clients/web/core/web_user.h"
 
 struct exchange;
 struct web;

@@ -1,4 +1,4 @@
-#include "clients/web/core/visitor.h"
+#include "clients/web/core/web_user.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* The web user behind a request, and that user's role. clients/web/login/login.h finds that out. */
-#ifndef HOLDFAST_CLIENTS_WEB_CORE_VISITOR_H
-#define HOLDFAST_CLIENTS_WEB_CORE_VISITOR_H
+#ifndef HOLDFAST_CLIENTS_WEB_CORE_WEB_USER_H
+#define HOLDFAST_CLIENTS_WEB_CORE_WEB_USER_H
 
 #include <stdbool.h>
 #include <stdint.h>
