@@ -248,7 +248,7 @@ static bool merge_pair(struct import *im, struct link *l, bool may_harm)
     return true;
 }
 
-bool group_has_promotion(const struct new_group *g)
+bool imported_group_has_promotion(const struct new_group *g)
 {
     EACH(service, s, g->services)
         if (s->copy != NULL)
@@ -265,7 +265,7 @@ static void pass_preferences_to_providers(struct import *im)
         before[g_at] = *g;
     EACH(new_group, g, im->groups) {
         struct list providers = provider_closure(im, ONE(g), true);
-        bool has_promotion = group_has_promotion(g);
+        bool has_promotion = imported_group_has_promotion(g);
 
         EACH(new_group, p, providers) {
             p->moves_promotion |= has_promotion;
@@ -282,7 +282,7 @@ static bool set_covers_group(struct import *im, struct new_group *set, struct ne
     struct list needed = provider_closure(im, ONE(set), true);
 
     EACH(new_group, p, needed)
-        if (group_has_promotion(p) || cannot_share_node(p, g) ||
+        if (imported_group_has_promotion(p) || cannot_share_node(p, g) ||
             (p->copies != ON_ALL_NODES && p->copies < __builtin_popcountll(p->allowed)))
             return false;
     return own.allowed == both.allowed && own.conditions == both.conditions;

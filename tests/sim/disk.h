@@ -15,7 +15,7 @@
 #include "node/membership/generation_file.h"
 #include "tests/sim/sim.h"
 
-/* mark_store.c. */
+/* generation_store.c. */
 struct kept_marks {
     struct generation_record records[NODE_IDS_MAX]; /* By id. */
     bool copied;
