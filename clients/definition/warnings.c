@@ -159,7 +159,7 @@ bool warn_of_missing_agents(struct remote *r, struct planned *p)
             tree_put(r->arena, &call.params, "stale", tree_bool(true));
         if (agents == NULL && !r->call(r, &call, r->arena, &agents))
             return false;
-        if (agents->len > 0 && !value_has_str(agents, agent.str))
+        if (agents->len > 0 && tree_find_named(agents, agent.str) == NULL)
             add_warning(r->arena, p, planned_object(r->arena, s->noun, s->name),
                         arena_printf(r->arena,
                                      "this node has no fence agent \"%s\": apply is refused unless "
