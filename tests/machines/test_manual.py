@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 
 import pytest
 from machines import NETWORK, Machine, at_once, site, wait_for, why_not
-from nodes import are_up, ask, commands, daemon_of, install, invite, owner_of
+from nodes import are_up, ask, daemon_of, install, invite, owner_of
 from paths import TOP
 
 pytestmark = pytest.mark.skipif(why_not() != "", reason=why_not())
@@ -153,11 +153,15 @@ def fail_over(machines: list[Machine], leave: Callable[[Machine], object]) -> Ma
 @pytest.mark.safety
 def test_a_database_keeps_its_rows(machines: list[Machine]) -> None:
     n1 = machines[0]
-    places = {"each": machines, "any": [n1]}
-    for where, command in commands("docs/how-to/shared-disks.md", "## On a file server", "## "):
-        if command == "apt install postgresql":
-            continue  # The machines reach no mirror. They have the server of the machine below.
-        at_once(places[where], lambda machine, line=command: machine.run("sh", "-c", line))
+    at_once(machines, lambda machine: machine.run("sh", "-c", "systemctl disable --now postgresql"))
+    n1.run("sh", "-ec", "install -d -o postgres -m 700 /shared/db; runuser -u postgres -- "
+           "/usr/lib/postgresql/15/bin/initdb --auth=peer /shared/db")
+    # What the page says under "On a file server".
+    group = re.sub(r".*(db/data --type|--on data).*\n", "",
+                   example("how-to/shared-disks.md", "group create db"))
+    n1.run("sh", "-ec", group.replace("/srv/db/data", "/shared/db")
+           .replace("TerminateBudget=0", "TerminateBudget=5s"))
+    n1.run("sh", "-ec", "holdfast group online db --wait; holdfast group move db --wait")
     assert owner(machines, "db") != n1  # It has been moved.
 
     query(owner(machines, "db"), "CREATE TABLE t (n serial)")

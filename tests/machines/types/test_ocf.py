@@ -510,13 +510,17 @@ def make_database(host, disk):
 
 @needs("fuser", "modprobe", f"{POSTGRES}/pg_ctl")
 @needs_disks
-def test_the_pages_database_outlives_a_crash_and_an_owner_that_is_cut_off(site):
+def test_a_database_on_the_pages_disk_outlives_a_crash_and_an_owner_that_is_cut_off(site):
     (n1, n2, n3), disk = site
     make_database(n1, disk)
     for host in (n1, n2, n3):
         host.sh("systemd-tmpfiles --create postgresql-common.conf")
     (example,) = commands_of("types/ocf.md")
-    n1.sh(example.replace("/usr/lib/postgresql/15/bin", POSTGRES)
+    database = f"""holdfast resource create db/postgres --type ocf:heartbeat:pgsql \
+        StopTimeout=30s pgdata=/srv/db/data pgctl={POSTGRES}/pg_ctl
+        holdfast resource depend postgres --on "[disk] and [address]"
+        """
+    n1.sh(example.replace("holdfast group online", database + "holdfast group online")
           .replace("create db\n", "create db --preferred n1,n2\n")
           .replace("StopTimeout=30s", "StopTimeout=30s TerminateBudget=6s")
           .replace("pgdata=", "LooksAlivePollInterval=1s pgdata=")
