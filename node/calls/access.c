@@ -45,10 +45,8 @@ uint32_t build_access_grant(struct building *b)
 
     if (param_is_given(b->params, "access") && !value_get_str(b->params, "access", 8, &access))
         access = "";
-    if (strcmp(access, "read") != 0 && strcmp(access, "full") != 0) {
-        snprintf(b->fault, sizeof b->fault, "`access` must be read or full");
-        return ERROR_INVALID_PARAMETER;
-    }
+    if (strcmp(access, "read") != 0 && strcmp(access, "full") != 0)
+        return build_refuse_parameter(b, "`access` must be read or full");
     b->cmd.access.change = strcmp(access, "full") == 0 ? ACCESS_GRANT_FULL : ACCESS_GRANT_READ;
     return build_named(b);
 }
@@ -79,14 +77,10 @@ uint32_t build_token_create(struct building *b)
     if (code != 0)
         return code;
     if (param_is_given(b->params, "access") &&
-        (!api_access_parse(value_get(b->params, "access"), &role) || role == ACCESS_NONE)) {
-        snprintf(b->fault, sizeof b->fault, "`access` must be read, operate or full");
-        return ERROR_INVALID_PARAMETER;
-    }
-    if (!key_id_parse(value_text(b->params, "digest"), &b->cmd.access.digest)) {
-        snprintf(b->fault, sizeof b->fault, "`digest` must be sha256: and 64 hexadecimal digits");
-        return ERROR_INVALID_PARAMETER;
-    }
+        (!api_access_parse(value_get(b->params, "access"), &role) || role == ACCESS_NONE))
+        return build_refuse_parameter(b, "`access` must be read, operate or full");
+    if (!key_id_parse(value_text(b->params, "digest"), &b->cmd.access.digest))
+        return build_refuse_parameter(b, "`digest` must be sha256: and 64 hexadecimal digits");
     b->cmd.name = arena_printf(&b->arena, "token:%s", b->cmd.name);
     b->cmd.access.change = ACCESS_CREATE_TOKEN;
     b->cmd.access.role = role;

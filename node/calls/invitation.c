@@ -23,8 +23,7 @@ static uint32_t parse_bytes_param(struct building *b, const char *key, uint8_t *
         memcpy(ret, given, size);
         return 0;
     }
-    snprintf(b->fault, sizeof b->fault, "`%s` must have %zu bytes", key, size);
-    return ERROR_INVALID_PARAMETER;
+    return build_refuse_parameter(b, "`%s` must have %zu bytes", key, size);
 }
 
 static uint32_t parse_invitation_id(struct building *b)
@@ -32,13 +31,9 @@ static uint32_t parse_invitation_id(struct building *b)
     const char *text = "";
 
     value_get_str(b->params, "id", ID_DIGITS, &text);
-    if (strspn(text, DIGITS) != ID_DIGITS) {
-        snprintf(
-            b->fault, sizeof b->fault,
-            "the id of an invitation must have %d digits: `holdfast access list --invitations`",
+    if (strspn(text, DIGITS) != ID_DIGITS)
+        return build_refuse_parameter(b, "the id of an invitation must have %d digits: `holdfast access list --invitations`",
             ID_DIGITS);
-        return ERROR_INVALID_PARAMETER;
-    }
     for (unsigned i = 0; i < ID_DIGITS; i++)
         b->cmd.invite.id.bytes[i / 2] |=
             (uint8_t)((strchr(DIGITS, text[i]) - DIGITS) << (i % 2 == 0 ? 4 : 0));

@@ -37,18 +37,13 @@ uint32_t build_secure(struct building *b)
 {
     const struct node *vacant = find_voter_being_replaced(b->api);
 
-    if (value_is_true(b->params, "check")) {
-        snprintf(b->fault, sizeof b->fault, "`check` cannot be combined with `off`");
-        return ERROR_INVALID_PARAMETER;
-    }
+    if (value_is_true(b->params, "check"))
+        return build_refuse_parameter(b, "`check` cannot be combined with `off`");
     b->cmd.secure.on = !value_is_true(b->params, "off");
-    if (b->cmd.secure.on && vacant != NULL) {
-        snprintf(b->fault, sizeof b->fault,
-                 "%.60s is being replaced, and the others may still need its vote: try again when "
+    if (b->cmd.secure.on && vacant != NULL)
+        return build_refuse(b, ERROR_INVALID_STATE, "%.60s is being replaced, and the others may still need its vote: try again when "
                  "it has left",
                  vacant->name);
-        return ERROR_INVALID_STATE;
-    }
     return 0;
 }
 

@@ -37,8 +37,7 @@ static uint32_t take_flags(struct building *b, uint32_t *ret)
 {
     if (!param_is_given(b->params, "flags") || value_get_u32(b->params, "flags", ret))
         return 0;
-    snprintf(b->fault, sizeof b->fault, "flags must be a 32-bit number");
-    return ERROR_INVALID_PARAMETER;
+    return build_refuse_parameter(b, "flags must be a 32-bit number");
 }
 
 /* Take the flags of an operation, and its instructions for the resources. */
@@ -48,17 +47,12 @@ static uint32_t take_how(struct building *b)
 
     if (!param_is_given(b->params, "instructions"))
         return take_flags(b, &b->cmd.operate.flags);
-    if (list->len > INSTRUCTIONS_BYTES_MAX) {
-        snprintf(b->fault, sizeof b->fault, "instructions must be at most %d bytes",
+    if (list->len > INSTRUCTIONS_BYTES_MAX)
+        return build_refuse_parameter(b, "instructions must be at most %d bytes",
                  INSTRUCTIONS_BYTES_MAX);
-        return ERROR_INVALID_PARAMETER;
-    }
     uint32_t code = proplist_check(list->bin, list->len, PROPLIST_UTF16);
-    if (code != 0) {
-        snprintf(b->fault, sizeof b->fault,
-                 "the instructions are not a property list (names with values)");
-        return code;
-    }
+    if (code != 0)
+        return build_refuse(b, code, "the instructions are not a property list (names with values)");
     b->cmd.operate.instructions =
         (struct instructions){.data = list->len > 0 ? list->bin : NULL, .len = list->len};
     return take_flags(b, &b->cmd.operate.flags);
@@ -131,10 +125,8 @@ static uint32_t take_property(struct building *b, const struct value_pair *pair,
     uint32_t code = 0;
 
     if (pair->key.type != VALUE_STR || strlen(pair->key.str) != pair->key.len ||
-        !name_is_valid(pair->key.str)) {
-        snprintf(b->fault, sizeof b->fault, "a property has no valid name");
-        return ERROR_INVALID_PARAMETER;
-    }
+        !name_is_valid(pair->key.str))
+        return build_refuse_parameter(b, "a property has no valid name");
     p->name = arena_strndup(&b->arena, pair->key.str, pair->key.len);
     if (may_be_number(b, p->name))
         v = &whole;
@@ -161,11 +153,9 @@ static uint32_t take_property(struct building *b, const struct value_pair *pair,
     } else {
         code = ERROR_INVALID_PARAMETER;
     }
-    if (code == 0 && p->text_len > PROPERTY_BYTES_MAX) {
-        snprintf(b->fault, sizeof b->fault, "property %.100s has %zu bytes, but the limit is %d",
+    if (code == 0 && p->text_len > PROPERTY_BYTES_MAX)
+        return build_refuse_parameter(b, "property %.100s has %zu bytes, but the limit is %d",
                  p->name, p->text_len, PROPERTY_BYTES_MAX);
-        return ERROR_INVALID_PARAMETER;
-    }
     if (code != 0)
         snprintf(b->fault, sizeof b->fault,
                  "property %.100s must be a string, a 32-bit integer or a list of strings",
@@ -181,10 +171,8 @@ static uint32_t take_properties(struct building *b, enum object_kind object)
     b->object = object;
     if (map == NULL)
         return 0;
-    if (map->len > PROPERTIES_PER_RESOURCE_MAX) {
-        snprintf(b->fault, sizeof b->fault, "more than %d properties", PROPERTIES_PER_RESOURCE_MAX);
-        return ERROR_INVALID_PARAMETER;
-    }
+    if (map->len > PROPERTIES_PER_RESOURCE_MAX)
+        return build_refuse_parameter(b, "more than %d properties", PROPERTIES_PER_RESOURCE_MAX);
     struct property *list = arena_alloc(&b->arena, (map->len + 1) * sizeof *list);
     for (uint32_t i = 0; i < map->len; i++) {
         uint32_t code = take_property(b, &map->pairs[i], &list[i]);
@@ -193,13 +181,10 @@ static uint32_t take_properties(struct building *b, enum object_kind object)
         bytes += list[i].text_len;
     }
     /* Leave space in the frame: the call is forwarded to the leader in a larger message. */
-    if (bytes > CALL_TEXT_BYTES_MAX) {
-        snprintf(b->fault, sizeof b->fault,
-                 "the properties have %zu bytes, and one call takes at most %d: set them in "
+    if (bytes > CALL_TEXT_BYTES_MAX)
+        return build_refuse_parameter(b, "the properties have %zu bytes, and one call takes at most %d: set them in "
                  "several calls",
                  bytes, CALL_TEXT_BYTES_MAX);
-        return ERROR_INVALID_PARAMETER;
-    }
     b->cmd.settings.properties = (struct property_list){list, map->len};
     return 0;
 }
@@ -223,10 +208,8 @@ static uint32_t take_nodes(struct building *b, const char *key)
         return 0;
     const char **names = arena_alloc(&b->arena, (array->len + 1) * sizeof *names);
     for (uint32_t i = 0; i < array->len; i++) {
-        if (!name_is_valid(array->items[i].str) || i >= NODES_MAX) {
-            snprintf(b->fault, sizeof b->fault, "%s owners must be a list of node names", key);
-            return ERROR_INVALID_PARAMETER;
-        }
+        if (!name_is_valid(array->items[i].str) || i >= NODES_MAX)
+            return build_refuse_parameter(b, "%s owners must be a list of node names", key);
         names[i] = array->items[i].str;
     }
     b->cmd.settings.owners = (struct name_list){names, array->len};
@@ -327,20 +310,16 @@ uint32_t build_group_depend(struct building *b)
         if (strcmp(name, group_dependency_kind_name(k)) == 0)
             return build_depend(b);
     }
-    snprintf(b->fault, sizeof b->fault, "kind must be any-node, same-node or start-only");
-    return ERROR_INVALID_PARAMETER;
+    return build_refuse_parameter(b, "kind must be any-node, same-node or start-only");
 }
 
 uint32_t build_dependencies(struct building *b)
 {
     if (param_is_given(b->params, "expression") &&
         !value_get_str(b->params, "expression", EXPRESSION_BYTES_MAX,
-                       &b->cmd.dependencies.expression)) {
-        snprintf(b->fault, sizeof b->fault,
-                 "a dependency expression must be a string of at most %d bytes",
+                       &b->cmd.dependencies.expression))
+        return build_refuse_parameter(b, "a dependency expression must be a string of at most %d bytes",
                  EXPRESSION_BYTES_MAX);
-        return ERROR_INVALID_PARAMETER;
-    }
     return build_named(b);
 }
 
@@ -383,18 +362,14 @@ uint32_t build_management(struct building *b)
                                         [MANAGEMENT_RELEASED] = "released",
                                         [MANAGEMENT_ADOPTING] = "adopting"};
 
-    if (cluster_level(replica_cluster(b->api->config.replica)) < MANAGEMENT_LEVEL) {
-        snprintf(b->fault, sizeof b->fault,
-                 "this needs functional level 5: run `holdfast cluster update-level`");
-        return ERROR_CLUSTER_INCOMPATIBLE_VERSIONS;
-    }
+    if (cluster_level(replica_cluster(b->api->config.replica)) < MANAGEMENT_LEVEL)
+        return build_refuse(b, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS, "this needs functional level 5: run `holdfast cluster update-level`");
     for (uint32_t i = 0; i < MANAGEMENT_COUNT; i++)
         if (value_is_str(value_get(b->params, "mode"), modes[i]))
             b->cmd.maintenance.on = MAINTENANCE_FOR_MANAGEMENT + i;
     if (b->cmd.maintenance.on != 0)
         return 0;
-    snprintf(b->fault, sizeof b->fault, "`mode` must be managed, released or adopting");
-    return ERROR_INVALID_PARAMETER;
+    return build_refuse_parameter(b, "`mode` must be managed, released or adopting");
 }
 
 uint32_t build_pause(struct building *b)
@@ -457,8 +432,7 @@ uint32_t build_level(struct building *b)
     if (!param_is_given(b->params, "level") ||
         (value_get_u32(b->params, "level", &b->cmd.cluster.level) && b->cmd.cluster.level > 0))
         return 0;
-    snprintf(b->fault, sizeof b->fault, "`level` must be a functional level, 1 or more");
-    return ERROR_INVALID_PARAMETER;
+    return build_refuse_parameter(b, "`level` must be a functional level, 1 or more");
 }
 
 uint32_t build_node_set(struct building *b)
@@ -490,11 +464,8 @@ uint32_t build_fence_level(struct building *b)
     const struct value *array = list_in(b, "devices");
 
     if (array == NULL || array->len > FENCE_ITEMS_MAX ||
-        !value_get_u32(b->params, "level", &b->cmd.fence_level.level)) {
-        snprintf(b->fault, sizeof b->fault,
-                 "`level` must be a number, and `devices` up to %d names", FENCE_ITEMS_MAX);
-        return ERROR_INVALID_PARAMETER;
-    }
+        !value_get_u32(b->params, "level", &b->cmd.fence_level.level))
+        return build_refuse_parameter(b, "`level` must be a number, and `devices` up to %d names", FENCE_ITEMS_MAX);
     const char **names = arena_alloc(&b->arena, (array->len + 1) * sizeof *names);
     for (uint32_t i = 0; i < array->len; i++)
         names[i] = array->items[i].str;
@@ -565,10 +536,8 @@ uint32_t build_command(struct building *b, const struct method *m, build_fn *bui
     b->cmd.kind = m->command;
     value_get_bool(b->params, "risk_running_twice", &b->cmd.risk_running_twice);
     if (param_is_given(b->params, "expect") &&
-        (!value_get_uint(b->params, "expect", &b->cmd.expect) || b->cmd.expect == 0)) {
-        snprintf(b->fault, sizeof b->fault, "`expect` must be a changed_index, 1 or more");
-        return ERROR_INVALID_PARAMETER;
-    }
+        (!value_get_uint(b->params, "expect", &b->cmd.expect) || b->cmd.expect == 0))
+        return build_refuse_parameter(b, "`expect` must be a changed_index, 1 or more");
     uint32_t code = build(b);
     if (code == 0)
         warn_of_cluster_stop(b);

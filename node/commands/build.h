@@ -28,6 +28,10 @@ struct building {
 /* Fill b->cmd, whose kind is set. Returns 0, or a code with the reason in b->fault. */
 typedef uint32_t build_fn(struct building *b);
 
+/* Write why the call is refused into b->fault, and evaluate to `code`. */
+#define build_refuse(b, code, ...) (snprintf((b)->fault, sizeof((b)->fault), __VA_ARGS__), code)
+#define build_refuse_parameter(b, ...) build_refuse(b, ERROR_INVALID_PARAMETER, __VA_ARGS__)
+
 /* Fill b->cmd for the call `m`, whose row names `build`. Returns like `build`. */
 uint32_t build_command(struct building *b, const struct method *m, build_fn *build);
 

@@ -7,12 +7,6 @@
 #include "node/replica/replica.h"
 #include "node/server/server.h"
 
-static uint32_t refuse_parameter(struct building *b, const char *text)
-{
-    snprintf(b->fault, sizeof b->fault, "%s", text);
-    return ERROR_INVALID_PARAMETER;
-}
-
 static uint32_t parse_writer(struct building *b, const struct cluster *c)
 {
     const char *name = NULL;
@@ -21,10 +15,10 @@ static uint32_t parse_writer(struct building *b, const struct cluster *c)
         return 0;
     if (!value_get_str(b->params, "writer", NAME_BYTES_MAX, &name) ||
         !value_get_uint(b->params, "incarnation", &b->cmd.attribute.incarnation))
-        return refuse_parameter(b, "give both `writer` and `incarnation`, or neither");
+        return build_refuse_parameter(b, "give both `writer` and `incarnation`, or neither");
     const struct node *writer = cluster_node_by_name(c, name);
     if (writer == NULL)
-        return refuse_parameter(b, "`writer` must be the name of a node");
+        return build_refuse_parameter(b, "`writer` must be the name of a node");
     b->cmd.attribute.writer = writer->id;
     return 0;
 }
@@ -55,13 +49,13 @@ uint32_t build_attribute(struct building *b)
     value_get_str(b->params, "value", ATTRIBUTE_VALUE_BYTES_MAX, &b->cmd.attribute.value);
     if (param_is_given(b->params, "if_value") &&
         !value_get_str(b->params, "if_value", ATTRIBUTE_VALUE_BYTES_MAX, condition))
-        return refuse_parameter(b, "`if_value` is not a possible value of an attribute");
+        return build_refuse_parameter(b, "`if_value` is not a possible value of an attribute");
     if (b->cmd.attribute.if_value != NULL && cluster_level(c) < CONDITIONAL_SET_LEVEL)
-        return refuse_parameter(
+        return build_refuse_parameter(
             b, "`if_value` needs functional level 5: run `holdfast cluster update-level`");
     if (param_is_given(b->params, "lifetime") && !value_is_str(lifetime, "forever")) {
         if (!value_is_str(lifetime, "reboot"))
-            return refuse_parameter(b, "`lifetime` must be `forever` or `reboot`");
+            return build_refuse_parameter(b, "`lifetime` must be `forever` or `reboot`");
         b->cmd.attribute.lifetime = ATTRIBUTE_REBOOT;
     }
     warn_if_overridden(b, c);

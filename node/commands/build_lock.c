@@ -8,18 +8,12 @@
 #include "node/server/server.h"
 #include "node/views/locks.h"
 
-static uint32_t refuse_parameter(struct building *b, const char *why)
-{
-    snprintf(b->fault, sizeof b->fault, "%s", why);
-    return ERROR_INVALID_PARAMETER;
-}
-
 uint32_t build_unlock(struct building *b)
 {
     /* In the command, 0 would mean all locks. A view shows it as the id of a driver's lock. */
     if (param_is_given(b->params, "lock") &&
         (!value_get_uint(b->params, "lock", &b->cmd.lock.id) || b->cmd.lock.id == 0))
-        return refuse_parameter(
+        return build_refuse_parameter(
             b, "`lock` must be the id of an operator's or a service's lock, 1 or more; "
                "only a driver can release its own lock");
     return build_named(b);
@@ -74,9 +68,7 @@ uint32_t build_check_drain_locks(struct building *b)
         warn_of_ignored_locks(b);
         return 0;
     }
-    snprintf(b->fault, sizeof b->fault,
-             "a drain that waits for locks needs functional level %d: run `holdfast cluster "
+    return build_refuse(b, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS, "a drain that waits for locks needs functional level %d: run `holdfast cluster "
              "update-level`, or drain with --remain --retry",
              LOCKS_LEVEL);
-    return ERROR_CLUSTER_INCOMPATIBLE_VERSIONS;
 }

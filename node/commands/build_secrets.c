@@ -49,11 +49,9 @@ static bool is_mask(const struct property *p)
 
 static uint32_t refuse_mask(struct building *b, const char *name, size_t len)
 {
-    snprintf(b->fault, sizeof b->fault,
-             "%.*s is given as " SECRET_MASK
+    return build_refuse_parameter(b, "%.*s is given as " SECRET_MASK
              ", which keeps the current secret, but none is set: give the actual value",
              (int)(len < SECRET_NAME_BYTES_MAX ? len : SECRET_NAME_BYTES_MAX), name);
-    return ERROR_INVALID_PARAMETER;
 }
 
 /* ----------------------------------------------------------------- resources */
@@ -105,9 +103,8 @@ static uint32_t replace_masks_in_list(struct building *b, struct property *p,
     bytes_release(&text);
     if (code != 0 || p->text_len <= PROPERTY_BYTES_MAX)
         return code;
-    snprintf(b->fault, sizeof b->fault, "property %.100s would have more than %d bytes", p->name,
+    return build_refuse_parameter(b, "property %.100s would have more than %d bytes", p->name,
              PROPERTY_BYTES_MAX);
-    return ERROR_INVALID_PARAMETER;
 }
 
 /* Warn of the items of `present` that the list `p` drops: nobody can read their values back. */

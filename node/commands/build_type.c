@@ -72,11 +72,9 @@ static uint32_t require_level(struct building *b, const char *what, uint32_t lev
 {
     if (cluster_level(state_of(b)) >= level)
         return 0;
-    snprintf(b->fault, sizeof b->fault,
-             "%.100s needs functional level %u: `holdfast cluster update-level` once all nodes are "
+    return build_refuse(b, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS, "%.100s needs functional level %u: `holdfast cluster update-level` once all nodes are "
              "upgraded",
              what, (unsigned)level);
-    return ERROR_CLUSTER_INCOMPATIBLE_VERSIONS;
 }
 
 /* An empty value needs no level: the state does not keep it. */
@@ -173,16 +171,12 @@ static uint32_t expand_shorthand(struct building *b, const struct type *type, co
     if (value == NULL || name_equal(name, type->name) || name_equal(name, type->alias))
         return 0;
     given = build_given_property(b, type->shorthand_property);
-    if (value[0] == '\0') {
-        snprintf(b->fault, sizeof b->fault, "the value of %s must follow \"%s\"",
+    if (value[0] == '\0')
+        return build_refuse_parameter(b, "the value of %s must follow \"%s\"",
                  type->shorthand_property, type->shorthand);
-        return ERROR_INVALID_PARAMETER;
-    }
-    if (given != NULL && (given->type != PROPERTY_SZ || strcmp(given->text, value) != 0)) {
-        snprintf(b->fault, sizeof b->fault, "type %.100s sets %s already: give only one of them",
+    if (given != NULL && (given->type != PROPERTY_SZ || strcmp(given->text, value) != 0))
+        return build_refuse_parameter(b, "type %.100s sets %s already: give only one of them",
                  name, type->shorthand_property);
-        return ERROR_INVALID_PARAMETER;
-    }
     if (given == NULL)
         build_add_property(
             b, &(struct property){.name = arena_printf(&b->arena, "%s", type->shorthand_property),
@@ -234,9 +228,8 @@ static uint32_t complete_command(struct building *b, const struct type *former,
         build_warn(b, warning);
     if (b->cmd.settings.properties.count <= PROPERTIES_PER_RESOURCE_MAX)
         return 0;
-    snprintf(b->fault, sizeof b->fault, "more than %d properties with those that the type adds",
+    return build_refuse_parameter(b, "more than %d properties with those that the type adds",
              PROPERTIES_PER_RESOURCE_MAX);
-    return ERROR_INVALID_PARAMETER;
 }
 
 uint32_t build_by_new_type(struct building *b, const char *name)
@@ -244,10 +237,8 @@ uint32_t build_by_new_type(struct building *b, const char *name)
     const struct type *type = type_find(name);
     uint32_t code;
 
-    if (type == NULL) {
-        snprintf(b->fault, sizeof b->fault, FORMAT_UNKNOWN_TYPE, name);
-        return ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND;
-    }
+    if (type == NULL)
+        return build_refuse(b, ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND, FORMAT_UNKNOWN_TYPE, name);
     code = require_level(b, arena_printf(&b->arena, "type %s", type->name), type->level);
     if (code == 0)
         code = set_canonical_type_name(b, type, name);
@@ -294,8 +285,7 @@ static uint32_t require_unchanged_resource(struct building *b, const struct reso
     }
     if (r != NULL)
         return 0;
-    snprintf(b->fault, sizeof b->fault, "%.200s", b->cmd.name);
-    return ERROR_RESOURCE_NOT_FOUND;
+    return build_refuse(b, ERROR_RESOURCE_NOT_FOUND, "%.200s", b->cmd.name);
 }
 
 /* However old this replica is, the type is right, since it never changes. */
