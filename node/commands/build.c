@@ -86,35 +86,19 @@ struct value build_float_to_integer(struct value v)
     return (struct value){.type = v.real < 0 ? VALUE_INT : VALUE_UINT, .integer = (int64_t)v.real};
 }
 
-/* A text must not take a float: version 1.0 is not version 1. The type of a resource checks that
- * for its private properties. */
-static bool may_be_number(const struct building *b, const char *name)
-{
-    const struct common_property *p =
-        b->object != 0 ? common_property_by_name(b->object, name) : NULL;
-
-    return p != NULL ? p->type == PROPERTY_DWORD : b->object == OBJECT_RESOURCE;
-}
-
-/* Return whether the number `v` goes into the command as a text. Property `name` may be a text:
+/* Return whether the number `v` goes into the command as a text. The property `p` may be a text:
  * many programs send the rack "12" as a number. Or `v` is negative, and the property is unsigned: a
  * DWORD would lose the sign, and -5 ms would pass as 49 days. */
-static bool is_sent_as_text(const struct building *b, const char *name, const struct value *v)
+static bool is_sent_as_text(const struct common_property *p, const struct value *v)
 {
-    const struct common_property *p =
-        b->object != 0 ? common_property_by_name(b->object, name) : NULL;
-
     if (v->type == VALUE_INT)
         return p == NULL || !p->is_signed;
     return v->type == VALUE_UINT && p != NULL && p->type == PROPERTY_SZ;
 }
 
-static bool is_minus_one_with_meaning(const struct building *b, const char *name,
-                                      const struct value *v)
+static bool is_minus_one_with_meaning(const struct building *b, const struct common_property *p,
+ const char *name, const struct value *v)
 {
-    const struct common_property *p =
-        b->object != 0 ? common_property_by_name(b->object, name) : NULL;
-
     return p != NULL && ((v->type == VALUE_INT && v->integer == -1) || value_is_str(v, "-1")) &&
            measure_takes_minus_one(&common_meaning(b->object, name)->measure, p->max);
 }
@@ -128,12 +112,16 @@ static uint32_t take_property(struct building *b, const struct value_pair *pair,
         !name_is_valid(pair->key.str))
         return build_refuse_parameter(b, "a property has no valid name");
     p->name = arena_strndup(&b->arena, pair->key.str, pair->key.len);
-    if (may_be_number(b, p->name))
+    const struct common_property *common =
+        b->object != 0 ? common_property_by_name(b->object, p->name) : NULL;
+    /* A text must not take a float: version 1.0 is not version 1. The type of a resource checks
+     * that for its private properties. */
+    if (common != NULL ? common->type == PROPERTY_DWORD : b->object == OBJECT_RESOURCE)
         v = &whole;
-    if (is_minus_one_with_meaning(b, p->name, v)) {
+    if (is_minus_one_with_meaning(b, common, p->name, v)) {
         p->type = PROPERTY_DWORD;
         p->dword = UINT32_MAX;
-    } else if (is_sent_as_text(b, p->name, v)) {
+    } else if (is_sent_as_text(common, v)) {
         p->type = PROPERTY_SZ;
         p->text = v->type == VALUE_UINT ? arena_printf(&b->arena, "%" PRIu64, v->uint)
                                         : arena_printf(&b->arena, "%" PRId64, v->integer);
@@ -343,10 +331,7 @@ uint32_t build_rename(struct building *b)
 
 uint32_t build_maintenance(struct building *b)
 {
-    bool on = false;
-
-    value_get_bool(b->params, "on", &on);
-    b->cmd.maintenance.on = on;
+    b->cmd.maintenance.on = value_is_true(b->params, "on");
     return build_named(b);
 }
 
