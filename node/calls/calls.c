@@ -7,6 +7,26 @@
 #include "node/server/server.h"
 #include "node/validate/validate.h"
 
+#define CALL(name, right, does, handlers, ...) {handlers},
+#define SERVE(handler) .serve = serve_##handler,
+#define HEAR(handler) .serve = hear_##handler,
+#define BUILD(kind, builder) .build = build_##builder,
+#define ANSWER(writer) .answer = answer_##writer,
+#define DESCRIBES_CALLER
+static const struct call_handlers table[] = {
+#include "api/calls.def"
+};
+
+const struct call_handlers *handlers_of(const struct method *m)
+{
+    return &table[method_index(m)];
+}
+
+static void calls_serve(const struct request *r)
+{
+    handlers_of(r->method)->serve(r);
+}
+
 static void calls_open(struct api *a)
 {
     lists_open(a);
@@ -31,4 +51,4 @@ static void calls_release(struct api *a)
 }
 
 const struct api_calls node_calls = {
-    .serve = handlers_serve, .open = calls_open, .close = calls_close, .release = calls_release};
+    .serve = calls_serve, .open = calls_open, .close = calls_close, .release = calls_release};

@@ -20,8 +20,6 @@ struct call_handlers { /* NULL where the row names none. */
 };
 
 const struct call_handlers *handlers_of(const struct method *m);
-/* Pass a request to the handler of its call: for api_config.serve. */
-serve_fn handlers_serve;
 
 #define CALL(name, right, does, handlers, ...) handlers
 #define SERVE(handler) serve_fn serve_##handler;

@@ -353,6 +353,16 @@ bool driver_ignores_locks(const struct driver *d)
     return d->ignores_locks || driver_must_stop(d);
 }
 
+/* The monitor sends nothing else during a call. The message stays in the socket until the call is
+ * over. */
+bool driver_stop_is_withdrawn(void)
+{
+    struct driver_call message = {0};
+
+    return recv(GUARDIAN_DRIVER_LINK, &message, sizeof message, MSG_DONTWAIT | MSG_PEEK) > 0 &&
+           message.verb == DRIVER_WITHDRAW;
+}
+
 uint32_t driver_time_left_ms(const struct driver *d)
 {
     uint64_t end_ms = holds_lease_expiry_ms(d->holds),

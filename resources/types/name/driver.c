@@ -6,19 +6,22 @@
  * may arrive late. But that node sends none without its lease, since nsupdate dies with the driver,
  * and the owner verifies the records, often at first and then in each RefreshInterval. A stop
  * leaves the records: clients would cache their absence for much longer than their TTL. */
+#include <arpa/inet.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "base/array.h"
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
 #include "net/address.h"
+#include "resources/driver/daemon_call.h"
+#include "resources/driver/driver.h"
 #include "resources/types/name/nsupdate.h"
-#include "resources/types/name/providers.h"
 
 enum { DNS_PORT = 53, POLL_MS = 1000, FIRST_PAUSE_MS = 1000, RETRY_MS_MAX = 10000 };
-enum { LOSSES_TO_WARN = 3 };
+enum { LOSSES_TO_WARN = 3, ANSWER_MS = 1000 };
 enum { TOPIC_UNREGISTERED };
 
 /* A process is the driver of one resource, so these are the state of the process. */
@@ -91,6 +94,75 @@ static void set_desired_addresses(struct driver *d, const char **addresses)
     is_registered = false;
     server = losses = 0;
     due_ms = pause_ms = 0;
+}
+
+struct providers {
+    unsigned count;      /* Of the direct providers that are addresses, in any state. */
+    const char **online; /* The Online addresses, without prefix length; NULL after the last. */
+};
+
+static const struct {
+    const char *type, *property;
+} address_types[] = {
+    {"IP Address", "Address"},
+    {"ocf:heartbeat:IPaddr2", "ip"},
+    {"ocf:heartbeat:IPaddr", "ip"},
+    {"ocf:heartbeat:IPv6addr", "ipv6addr"},
+};
+
+static const struct value *resource_get(const char *name, struct arena *a)
+{
+    return daemon_read("resource.get", "name", name, ANSWER_MS, a);
+}
+
+static bool field_is(const struct value *resource, const char *field, const char *text)
+{
+    return strcmp(value_text(resource, field), text) == 0;
+}
+
+/* Get the address that the resource runs with, which a changed property does not affect yet. */
+static const char *active_address(const struct value *resource, const char *property,
+                                  struct arena *a)
+{
+    const char *text = "";
+    struct in6_addr bytes;
+
+    if (!value_get_str(value_get(resource, "pending_properties"), property, SIZE_MAX, &text))
+        value_get_str(value_get(resource, "properties"), property, SIZE_MAX, &text);
+    text = arena_strndup(a, text, strcspn(text, "/"));
+    return inet_pton(strchr(text, ':') != NULL ? AF_INET6 : AF_INET, text, &bytes) == 1 ? text
+                                                                                        : NULL;
+}
+
+/* Ask the daemon of this node for the addresses that the name depends on. Returns false if it does
+ * not answer, or if its replica does not show the name as running on this node. The result lives as
+ * long as the call. */
+static bool providers_read(struct driver *d, struct providers *ret)
+{
+    const struct value *self = resource_get(d->resource, &d->call);
+    const struct value *names = value_get_array(self, "providers");
+    unsigned online = 0;
+
+    if (names == NULL || !field_is(self, "owner", d->node) ||
+        !(field_is(self, "state", "Online") || field_is(self, "state", "OnlinePending")))
+        return false;
+    *ret = (struct providers){.online = arena_alloc(&d->call, (names->len + 1) * sizeof(char *))};
+    VALUE_EACH (name, names) {
+        const struct value *provider = resource_get(name->str, &d->call);
+
+        if (provider == NULL)
+            return false;
+        for (size_t k = 0; k < COUNT(address_types); k++) {
+            if (!field_is(provider, "type", address_types[k].type))
+                continue;
+            const char *address = active_address(provider, address_types[k].property, &d->call);
+
+            ret->count++;
+            if (address != NULL && field_is(provider, "state", "Online"))
+                ret->online[online++] = address;
+        }
+    }
+    return true;
 }
 
 static void sync_with_providers(struct driver *d)

@@ -24,8 +24,8 @@
 #include "resources/types/ocf/actions.h"
 #include "resources/types/ocf/cluster_view.h"
 #include "resources/types/ocf/commands.h"
-#include "resources/types/ocf/controls.h"
 #include "resources/types/ocf/drbd/drbd.h"
+#include "resources/types/ocf/given.h"
 #include "resources/types/ocf/last_resort.h"
 #include "resources/types/ocf/pgsqlms.h"
 #include "resources/types/ocf/roles.h"
@@ -523,7 +523,7 @@ static enum driver_outcome ocf_find(struct driver *d)
 static enum driver_outcome check_properties(struct driver *d)
 {
     const struct metadata *m = &resource.metadata;
-    const char *fault = controls_fault(d);
+    const char *fault = type_values_fault(d->type, d->properties, &d->call);
     char text[256];
     /* Another node may have another version of the agent, with more parameters. */
     uint32_t code = type_check_properties(&resource.type, d->properties, text, sizeof text);
@@ -816,13 +816,16 @@ static enum driver_outcome ocf_probe(struct driver *d, enum presence *ret)
 
 static int ocf_control(struct driver *d, uint32_t function, uint32_t time_ms)
 {
-    const char *action = controls_action(d, function);
-
     _Static_assert((int)OCF_ERR_UNIMPLEMENTED == (int)CONTROL_STATUS_UNKNOWN, "passed on as it is");
-    if (action == NULL)
-        return CONTROL_STATUS_UNKNOWN;
-    return load_agent(d, false) == DRIVER_DONE ? action_exec(&resource, action, time_ms)
-                                               : OCF_ERR_INSTALLED;
+    for (const char **item = driver_strings(d, "ControlActions"); *item != NULL; item++) {
+        uint32_t found;
+        const char *action = given_control_action(*item, &found);
+
+        if (action != NULL && found == function)
+            return load_agent(d, false) == DRIVER_DONE ? action_exec(&resource, action, time_ms)
+                                                       : OCF_ERR_INSTALLED;
+    }
+    return CONTROL_STATUS_UNKNOWN;
 }
 
 int main(int argc, char **argv)
