@@ -19,17 +19,8 @@
  * tests that count them. */
 enum { CHECKPOINT_MS = 100 };
 
-enum dummy_state {
-    DUMMY_IDLE,
-    DUMMY_COMING_ONLINE,
-    DUMMY_ONLINE,
-    DUMMY_GOING_OFFLINE,
-    DUMMY_TERMINATING,
-};
-
 struct handler {
     const struct handler_context *context;
-    enum dummy_state state;
     struct arena arena;
     uv_timer_t step;     /* Finishes the pending state, or makes the resource fail later. */
     uv_timer_t progress; /* Sends checkpoints. */
@@ -72,11 +63,10 @@ static void on_progress(uv_timer_t *timer)
 }
 
 /* Begin a pending state that finishes after `delay_ms`, or never if it `hangs`. */
-static void begin(struct handler *h, enum dummy_state state, uint32_t delay_ms, bool hangs,
+static void begin(struct handler *h, uint32_t delay_ms, bool hangs,
                   uv_timer_cb end)
 {
     stop_timers(h);
-    h->state = state;
     if (hangs)
         return;
     uv_update_time(h->context->loop);
@@ -111,12 +101,11 @@ static void on_end_after(uv_timer_t *timer)
     status(timer->data, HANDLER_ENDED, 0, "simulated exit (EndAfter)");
 }
 
-/* Enter DUMMY_ONLINE, and plan the failure or the end that comes first. */
+/* For a resource that is online: plan the failure or the end that comes first. */
 static void run(struct handler *h)
 {
     uint32_t fail_after = number(h, "FailAfter"), end_after = number(h, "EndAfter");
 
-    h->state = DUMMY_ONLINE;
     if (end_after != 0 && (fail_after == 0 || end_after < fail_after))
         uv_timer_start(&h->step, on_end_after, end_after, 0);
     else if (fail_after != 0)
@@ -191,7 +180,7 @@ static void dummy_online(struct handler *h, const uint8_t *instructions, size_t 
 {
     (void)instructions;
     (void)len;
-    begin(h, DUMMY_COMING_ONLINE, number(h, "OnlineDelay"), number(h, "HangOnline") != 0,
+    begin(h, number(h, "OnlineDelay"), number(h, "HangOnline") != 0,
           on_online);
 }
 
@@ -275,10 +264,10 @@ static void dummy_offline(struct handler *h, const uint8_t *instructions, size_t
         record(h);
     if (rc != 0 && rc != ERROR_FILE_NOT_FOUND) {
         h->offline_code = ERROR_INVALID_DATA;
-        begin(h, DUMMY_GOING_OFFLINE, 0, false, on_offline);
+        begin(h, 0, false, on_offline);
         return;
     }
-    begin(h, DUMMY_GOING_OFFLINE, number(h, "OfflineDelay"), number(h, "HangOffline") != 0,
+    begin(h, number(h, "OfflineDelay"), number(h, "HangOffline") != 0,
           on_offline);
 }
 
@@ -290,7 +279,6 @@ static void on_terminated(uv_timer_t *timer)
 static void dummy_terminate(struct handler *h)
 {
     stop_timers(h);
-    h->state = DUMMY_TERMINATING;
     uv_timer_start(&h->step, on_terminated, number(h, "TerminateDelay"), 0);
 }
 
