@@ -1,4 +1,5 @@
 /* Runs a thorough standby check for each resource that this node may own, online or not. */
+#include "base/format/scan.h"
 #include "base/format/shell_quote.h"
 #include "groupmgr/alternatives.h"
 #include "groupmgr/sets.h"
@@ -35,49 +36,41 @@ struct resources_check {
 
 /* -------------------------------------------------------------------- results */
 
-static bool skip_prefix(const char **text, const char *prefix)
-{
-    if (strncmp(*text, prefix, strlen(prefix)) != 0)
-        return false;
-    *text += strlen(prefix);
-    return true;
-}
-
 static void add_start_finding(struct inspection *in, const struct resource *r, const char *lack)
 {
     struct validation_finding f = {"cannot-start", SEVERITY_WARNING, in->node,
                                    "resource",     r->name,          .fix = NULL};
     const char *verb = "could not start";
 
-    if (skip_prefix(&lack, STANDBY_UNCHECKED)) {
+    if (scan_text(&lack, STANDBY_UNCHECKED)) {
         f = finding_not_checked(in->node, "resource", r->name);
         verb = "did not finish checking";
-    } else if (skip_prefix(&lack, STANDBY_UNSURE)) {
+    } else if (scan_text(&lack, STANDBY_UNSURE)) {
         f.reason = "inconclusive";
         f.severity = SEVERITY_NOTICE;
         f.fix = "Fix that, unless a dependency of the resource provides it. Only a start on that "
                 "node can show this.";
         verb = "may be unable to start";
-    } else if (skip_prefix(&lack, STANDBY_SKIPPED)) {
+    } else if (scan_text(&lack, STANDBY_SKIPPED)) {
         f.reason = "inconclusive";
         f.severity = SEVERITY_NOTICE;
         f.fix = "To test the resource, start it on that node.";
         verb = "skipped a check of";
-    } else if (skip_prefix(&lack, STANDBY_UNWATCHED)) {
+    } else if (scan_text(&lack, STANDBY_UNWATCHED)) {
         f.reason = "check-cannot-run";
         f.fix =
             arena_printf(in->a, "Install the program on %s, or correct CheckCommand.", in->node);
         verb = "could not run the CheckCommand of";
-    } else if (skip_prefix(&lack, STANDBY_RISK)) {
+    } else if (scan_text(&lack, STANDBY_RISK)) {
         f.reason = "risky-setup";
         f.fix = "Do that before the next failover.";
         verb = "found a risk for";
-    } else if (skip_prefix(&lack, STANDBY_CAVEAT)) {
+    } else if (scan_text(&lack, STANDBY_CAVEAT)) {
         f.reason = "risky-setup";
         f.severity = SEVERITY_NOTICE;
         f.fix = "Do that if it applies to the resource.";
         verb = "found a possible risk for";
-    } else if (skip_prefix(&lack, STANDBY_PULLS)) {
+    } else if (scan_text(&lack, STANDBY_PULLS)) {
         f.reason = "image-missing";
         f.fix = arena_printf(in->a, "Pull or load the image on %s.", in->node);
         verb = "would need the registry to start";

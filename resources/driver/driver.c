@@ -13,6 +13,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/file.h"
 #include "base/memory.h"
 #include "net/msgpack.h"
 #include "resources/driver/private.h"
@@ -389,6 +390,18 @@ bool driver_budget_ends_before(const struct driver *d, uint64_t at_ms)
 }
 
 /* -------------------------------------------------------------------- orders */
+
+bool process_file_has(pid_t pid, const char *name, const char *text)
+{
+    struct bytes all = BYTES_INIT;
+    char path[64];
+
+    snprintf(path, sizeof path, "/proc/%d/%s", (int)pid, name);
+    file_load(path, 0, SIZE_MAX, &all);
+    bool has = all.len > 0 && memmem(all.data, all.len, text, strlen(text)) != NULL;
+    bytes_release(&all);
+    return has;
+}
 
 const char *driver_text(struct driver *d, const char *name)
 {

@@ -256,6 +256,9 @@ bool driver_is_overdue(const struct driver *d);
 /* Return whether the lease has expired, and the budget is over before `at_ms` (clock_boot_ms()). */
 bool driver_budget_ends_before(const struct driver *d, uint64_t at_ms);
 
+/* Return whether the file /proc/PID/`name` contains `text`. */
+bool process_file_has(pid_t pid, const char *name, const char *text);
+
 /* Read a property that the resource came online with; see type_get_text(). The text lives as long
  * as the call. */
 const char *driver_text(struct driver *d, const char *name);

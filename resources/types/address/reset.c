@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -26,30 +26,16 @@ struct search {
     bool is_sending;    /* A connection that the service has closed has data for a living client. */
 };
 
-/* Returns 0 if no daemon runs. */
-static pid_t daemon_pid(void)
-{
-    const char *path = getenv(DAEMON_SOCKET_VARIABLE);
-    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    struct sockaddr_un address = {.sun_family = AF_UNIX};
-    struct ucred daemon = {0};
-
-    if (fd < 0)
-        return 0;
-    snprintf(address.sun_path, sizeof address.sun_path, "%s", path != NULL ? path : "");
-    if (connect(fd, (const struct sockaddr *)&address, sizeof address) == 0)
-        getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &daemon, &(socklen_t){sizeof daemon});
-    close(fd);
-    return daemon.pid;
-}
-
 /* Spare holdfastd's sockets: the client that requested this stop may use the address. */
 static void list_daemon_sockets(struct bytes *inodes)
 {
+    const char *api = getenv(DAEMON_SOCKET_VARIABLE);
+    struct ucred daemon = {0}; /* The PID stays 0 if no daemon runs. */
     char path[32];
     struct stat file;
 
-    snprintf(path, sizeof path, "/proc/%d/fd", daemon_pid());
+    socket_listener(api != NULL ? api : "", &daemon);
+    snprintf(path, sizeof path, "/proc/%d/fd", daemon.pid);
     DIR *dir = opendir(path);
     if (dir == NULL)
         return;

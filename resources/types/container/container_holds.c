@@ -181,23 +181,6 @@ enum driver_outcome container_hold_before_start(struct driver *d, const json_t *
 
 /* ----------------------------------------------------------- after the start */
 
-static bool proc_file_has(pid_t pid, const char *name, const char *text)
-{
-    char path[64], *line = NULL;
-    bool found = false;
-    size_t size = 0;
-    FILE *f;
-
-    snprintf(path, sizeof path, "/proc/%d/%s", (int)pid, name);
-    f = fopen(path, "re");
-    while (f != NULL && !found && getline(&line, &size, f) > 0)
-        found = strstr(line, text) != NULL;
-    if (f != NULL)
-        fclose(f);
-    free(line);
-    return found;
-}
-
 enum driver_outcome container_hold_pid(struct driver *d, const json_t *container, bool *ret_gone)
 {
     const char *id = json_text(json_object_get(container, "Id"));
@@ -209,7 +192,7 @@ enum driver_outcome container_hold_pid(struct driver *d, const json_t *container
     if (*ret_gone)
         return DRIVER_DONE;
     /* The PID may belong to another process by now, or to another PID namespace. */
-    if (!proc_file_has(pid, "cgroup", id) && !proc_file_has(pid, "mountinfo", id)) {
+    if (!process_file_has(pid, "cgroup", id) && !process_file_has(pid, "mountinfo", id)) {
         *ret_gone = true;
         return DRIVER_DONE;
     }

@@ -1,13 +1,12 @@
 #include "resources/types/container/engine.h"
 
 #include <curl/curl.h>
-#include <errno.h>
 #include <sys/socket.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "resources/driver/daemon_call.h"
 
 enum { ANSWER_BYTES_MAX = 16 << 20, PREFIX_BYTES = 24 };
 
@@ -166,31 +165,11 @@ enum driver_outcome engine_fail(const struct engine_answer *a, const char *what)
                        "cannot %s: %s", what, a->text);
 }
 
-/* Get the credentials of the process that listens at `path`. Returns 0 or an errno. */
-static int get_listener_credentials(const char *path, struct ucred *ret)
-{
-    struct sockaddr_un address = {.sun_family = AF_UNIX};
-    socklen_t len = sizeof *ret;
-    int fd, error = 0;
-
-    if (strlen(path) >= sizeof address.sun_path)
-        return ENAMETOOLONG;
-    memcpy(address.sun_path, path, strlen(path));
-    fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (fd < 0)
-        return errno;
-    if (connect(fd, (const struct sockaddr *)&address, sizeof address) != 0 ||
-        getsockopt(fd, SOL_SOCKET, SO_PEERCRED, ret, &len) != 0)
-        error = errno;
-    close(fd);
-    return error;
-}
-
 enum driver_outcome engine_check(struct driver *d)
 {
     const char *path = driver_text(d, "Socket");
     struct ucred engine = {0};
-    int error = get_listener_credentials(path, &engine);
+    int error = socket_listener(path, &engine);
 
     if (error != 0)
         return driver_set_answer(

@@ -15,7 +15,6 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/file.h"
 #include "base/os/tree.h"
 #include "resources/driver/secrets.h"
 #include "resources/driver/standby_question.h"
@@ -405,16 +404,6 @@ static enum driver_outcome demote_if_not_granted(struct action_result found)
         return DRIVER_DONE;
     driver_log("the service is promoted, but its promotion is not on this node: demoting it");
     return copy_act(&resource, COPY_DEMOTE);
-}
-
-static bool process_file_has(pid_t pid, const char *file, const char *text)
-{
-    struct bytes all = BYTES_INIT;
-
-    file_load(arena_printf(&resource.d->call, "/proc/%d/%s", (int)pid, file), 0, SIZE_MAX, &all);
-    bool has = all.len > 0 && memmem(all.data, all.len, text, strlen(text)) != NULL;
-    bytes_release(&all);
-    return has;
 }
 
 /* The guardian is the parent of the driver, and of each daemon that the agent has started. Its
