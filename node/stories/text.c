@@ -2,6 +2,9 @@
 #include "node/stories/text.h"
 
 #include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
 
 #include "base/error.h"
 #include "base/format/duration.h"
@@ -9,9 +12,17 @@
 
 /* ------------------------------------------------------------------ parts */
 
-void story_text_add(struct story_text *t, struct arena *a, const char *sentence)
+void story_text_add(struct story_text *t, struct arena *a, const char *format, ...)
 {
+    va_list arguments;
+    char *sentence;
+
+    va_start(arguments, format);
+    if (vasprintf(&sentence, format, arguments) < 0)
+        abort();
+    va_end(arguments);
     t->text = arena_printf(a, "%s%s%s.", t->text, t->text[0] != '\0' ? " " : "", sentence);
+    free(sentence);
 }
 
 void story_text_add_author(struct story_text *t, const struct story *s, struct arena *a)
@@ -21,9 +32,9 @@ void story_text_add_author(struct story_text *t, const struct story *s, struct a
         name != NULL && s->by->kind == AUTHOR_GUEST ? strstr(name, AUTHOR_INVITED_BY) : NULL;
 
     if (inviter != NULL && scan_text(&inviter, AUTHOR_INVITED_BY))
-        story_text_add(t, a, arena_printf(a, "Invited by %.*s", (int)strlen(inviter) - 1, inviter));
+        story_text_add(t, a, "Invited by %.*s", (int)strlen(inviter) - 1, inviter);
     else if (name != NULL)
-        story_text_add(t, a, arena_printf(a, "Asked for by %s", name));
+        story_text_add(t, a, "Asked for by %s", name);
 }
 
 const char *story_text_names(const struct story_names *names, struct arena *a)
@@ -69,20 +80,18 @@ static void add_recovery_sentence(struct story_text *t, const struct effect *eff
     struct phrase phrase;
 
     if (effect->verdict == CAUSE_RESTART)
-        story_text_add(t, a,
-                       arena_printf(a, "It was %srestarted %s",
+        story_text_add(t, a, "It was %srestarted %s",
                                     effect_is_not_back(effect) ? "to be " : "",
                                     effect->from == effect->to && effect->hops == NULL ? "in place"
-                                                                                       : "there"));
+                                                                                       : "there");
     else if (effect->verdict == CAUSE_ELECTION)
         story_text_add(t, a, "The agent elected another copy, so its group went there");
     else if (effect->verdict == CAUSE_FAILOVER)
         story_text_add(t, a, "No restarts were left, so its group was failed over");
     else if (effect->verdict != CAUSE_NONE && effect->verdict != CAUSE_RETURNED &&
              effect->verdict != CAUSE_WAS_STOPPING)
-        story_text_add(t, a,
-                       arena_printf(a, "Then it stayed failed, because %s",
-                                    cause_text(effect->verdict, effect->to, &phrase)));
+        story_text_add(t, a, "Then it stayed failed, because %s",
+                                    cause_text(effect->verdict, effect->to, &phrase));
 }
 
 static struct story_text describe_failure(const struct story *s, struct arena *a)
@@ -92,25 +101,20 @@ static struct story_text describe_failure(const struct story *s, struct arena *a
 
     if (s->effect_count > 1) {
         t.title = arena_printf(a, "Resources of %s failed", story_subject(s, a));
-        story_text_add(&t, a,
-                       arena_printf(a, "The last was %s on %s", s->last_failure.resource,
-                                    last_failure_text(s, a)));
+        story_text_add(&t, a, "The last was %s on %s", s->last_failure.resource,
+                                    last_failure_text(s, a));
         return t;
     }
     t.title = arena_printf(a, "%s of %s failed", s->name, first->name);
     if (strcmp(s->name, first->name) == 0)
         t.title = arena_printf(a, "%s failed", s->name);
     if (first->failures == 1) {
-        story_text_add(&t, a, arena_printf(a, "On %s", last_failure_text(s, a)));
+        story_text_add(&t, a, "On %s", last_failure_text(s, a));
     } else {
-        story_text_add(
-            &t, a,
-            arena_printf(
-                a, "%s failed %s in %s", first->name, times_text(first->failures, a),
-                text_duration(a, s->position_ms > s->stamp_ms ? s->position_ms - s->stamp_ms : 0)));
-        story_text_add(&t, a,
-                       arena_printf(a, "The last failure was of %s on %s", s->last_failure.resource,
-                                    last_failure_text(s, a)));
+        story_text_add(&t, a, "%s failed %s in %s", first->name, times_text(first->failures, a),
+                text_duration(a, s->position_ms > s->stamp_ms ? s->position_ms - s->stamp_ms : 0));
+        story_text_add(&t, a, "The last failure was of %s on %s", s->last_failure.resource,
+                                    last_failure_text(s, a));
     }
     add_recovery_sentence(&t, first, a);
     return t;
@@ -125,7 +129,7 @@ static struct story_text describe_suspension(const struct story *s, struct arena
 
     story_text_add(&t, a, "A lease expired, but was renewed before another node took over");
     if (details != NULL)
-        story_text_add(&t, a, arena_printf(a, "%s was %s", s->name, details));
+        story_text_add(&t, a, "%s was %s", s->name, details);
     return t;
 }
 
@@ -142,22 +146,14 @@ static struct story_text describe_lease_expiry(const struct story *s, struct are
                        "This node saw no gap between lease renewals: a daemon or monitor may have "
                        "stalled; see the affected node's log");
     else if (2 * silence->stall_ms > silence->ms)
-        story_text_add(
-            &t, a,
-            arena_printf(a,
-                         "The cluster committed nothing for %s: it had no quorum, or its "
+        story_text_add(&t, a, "The cluster committed nothing for %s: it had no quorum, or its "
                          "machines or disks stalled",
-                         text_duration(a, silence->stall_ms)));
+                         text_duration(a, silence->stall_ms));
     else
-        story_text_add(
-            &t, a,
-            arena_printf(a, "The cluster kept working, but got no lease renewal from %s for %s",
-                         nodes, text_duration(a, silence->ms)));
-    story_text_add(
-        &t, a,
-        arena_printf(a,
-                     "No node was declared down, so %s %s stopped for a restart on the same node",
-                     story_subject(s, a), s->effect_count == 1 ? "was" : "were"));
+        story_text_add(&t, a, "The cluster kept working, but got no lease renewal from %s for %s",
+                         nodes, text_duration(a, silence->ms));
+    story_text_add(&t, a, "No node was declared down, so %s %s stopped for a restart on the same node",
+                     story_subject(s, a), s->effect_count == 1 ? "was" : "were");
     return t;
 }
 
@@ -225,17 +221,14 @@ static struct story_text describe_operation(const struct story *s, struct arena 
     else if (s->kind == STORY_GIVE_WAY)
         story_text_add(&t, a, "The group has GivesWay, and shared its node with one of its class");
     else if (s->kind == STORY_AUTO_START || s->kind == STORY_DEPENDENCY)
-        story_text_add(&t, a,
-                       arena_printf(a, "The reason: %s", cause_text(s->cause, NULL, &phrase)));
+        story_text_add(&t, a, "The reason: %s", cause_text(s->cause, NULL, &phrase));
     else
         story_text_add_author(&t, s, a);
     if (s->effect_count == 1 && first->failure != NULL) {
-        story_text_add(&t, a,
-                       arena_printf(a, "Resource %s failed on %s", s->last_failure.resource,
-                                    last_failure_text(s, a)));
+        story_text_add(&t, a, "Resource %s failed on %s", s->last_failure.resource,
+                                    last_failure_text(s, a));
         if (first->failures > 1)
-            story_text_add(&t, a,
-                           arena_printf(a, "That was the last of %u failures", first->failures));
+            story_text_add(&t, a, "That was the last of %u failures", first->failures);
         add_recovery_sentence(&t, first, a);
     }
     return t;

@@ -35,7 +35,8 @@ bool effect_missed_its_goal(const struct effect *effect);
 /* Return whether the group's downtime has ended with less running than before. */
 bool effect_is_not_back(const struct effect *effect);
 /* Append a sentence to the text. */
-void story_text_add(struct story_text *t, struct arena *a, const char *sentence);
+void story_text_add(struct story_text *t, struct arena *a, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
 void story_text_add_author(struct story_text *t, const struct story *s, struct arena *a);
 /* Get "a, b and c", or "a, b, c and others". */
 const char *story_text_names(const struct story_names *names, struct arena *a);

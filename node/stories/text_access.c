@@ -75,11 +75,11 @@ struct story_text story_text_of_access(const struct story *s, struct arena *a)
                            s->count == 1 ? first.title : title_of_several_changes(s, a), ""};
 
     if (s->count == 1 && first.detail != NULL)
-        story_text_add(&t, a, first.detail);
+        story_text_add(&t, a, "%s", first.detail);
     for (unsigned i = 0; s->count > 1 && i < s->count && i < STORY_NAMES_MAX; i++)
-        story_text_add(&t, a, describe_change(&s->events[i]->event, a).title);
+        story_text_add(&t, a, "%s", describe_change(&s->events[i]->event, a).title);
     if (s->count > STORY_NAMES_MAX)
-        story_text_add(&t, a, arena_printf(a, "And %" PRIu64 " more", s->count - STORY_NAMES_MAX));
+        story_text_add(&t, a, "And %" PRIu64 " more", s->count - STORY_NAMES_MAX);
     story_text_add_author(&t, s, a);
     return t;
 }

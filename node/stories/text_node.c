@@ -69,18 +69,15 @@ static struct story_text describe_departure(const struct story *s, struct arena 
             &t, a, "The node returned before it was declared down, but its services had stopped");
     if (s->silence.ms != 0 && s->cause != CAUSE_NODE_STOPPED &&
         (s->cause == CAUSE_NODE_LEASE_EXPIRED || s->by == NULL))
-        story_text_add(
-            &t, a, arena_printf(a, "It was unreachable for %s", text_duration(a, s->silence.ms)));
+        story_text_add(&t, a, "It was unreachable for %s", text_duration(a, s->silence.ms));
     if (fencing_text(s) != NULL)
-        story_text_add(&t, a, fencing_text(s));
+        story_text_add(&t, a, "%s", fencing_text(s));
     if (s->drain == CAUSE_DRAIN_FAILED)
-        story_text_add(
-            &t, a, arena_printf(a, "%s could not move away first", undrained_groups_text(s, a)));
+        story_text_add(&t, a, "%s could not move away first", undrained_groups_text(s, a));
     if (s->lapse != CAUSE_NONE)
-        story_text_add(&t, a,
-                       arena_printf(a, "The node reported that %s, for %s",
+        story_text_add(&t, a, "The node reported that %s, for %s",
                                     cause_text(s->lapse, s->name, &phrase),
-                                    text_duration(a, s->lapse_ms)));
+                                    text_duration(a, s->lapse_ms));
     return t;
 }
 
@@ -92,8 +89,7 @@ static struct story_text describe_arrival(const struct story *s, struct arena *a
                            ""};
 
     if (s->absence_ms != 0)
-        story_text_add(&t, a,
-                       arena_printf(a, "It was away for %s", text_duration(a, s->absence_ms)));
+        story_text_add(&t, a, "It was away for %s", text_duration(a, s->absence_ms));
     return t;
 }
 
@@ -127,7 +123,7 @@ static void add_nodes_sentence(struct story_text *t, const struct story_names *n
                                const char *did, struct arena *a)
 {
     if (nodes->count > 0)
-        story_text_add(t, a, arena_printf(a, "%s %s", story_text_names(nodes, a), did));
+        story_text_add(t, a, "%s %s", story_text_names(nodes, a), did);
 }
 
 static bool has_stopped_any_group(const struct story *s)
@@ -150,12 +146,11 @@ static struct story_text describe_outage(const struct story *s, struct arena *a)
     t.title = o->is_total ? arena_printf(a, "The whole cluster was down for %s", length)
                           : arena_printf(a, "No quorum for %s%s", length,
                                          has_stopped_any_group(s) ? ": all services stopped" : "");
-    story_text_add(&t, a,
-                   arena_printf(a, "From %s to %s UTC the cluster could commit nothing%s",
+    story_text_add(&t, a, "From %s to %s UTC the cluster could commit nothing%s",
                                 utc_time(o->from_ms, with_day, a), utc_time(o->to_ms, with_day, a),
                                 o->is_total ? ""
                                             : ": too few nodes ran or reached each other, or they "
-                                              "stalled"));
+                                              "stalled");
     if (o->is_vague)
         story_text_add(&t, a, "The outage may have begun later: an idle cluster records no time");
     add_nodes_sentence(&t, &o->returned, "came back", a);
@@ -186,14 +181,13 @@ static struct story_text describe_clock_jump(const struct story *s, struct arena
         const char *said =
             arena_printf(a, "%s %s", story_text_names(parts[i].nodes, a), parts[i].did);
         if (has_title)
-            story_text_add(&t, a, said);
+            story_text_add(&t, a, "%s", said);
         else
             t = (struct story_text){parts[i].kind, parts[i].sign, said, ""};
         has_title = true;
     }
-    story_text_add(&t, a,
-                   arena_printf(a, "Just before, the cluster's clock had jumped ahead by %s",
-                                text_duration(a, o->jump_ms)));
+    story_text_add(&t, a, "Just before, the cluster's clock had jumped ahead by %s",
+                                text_duration(a, o->jump_ms));
     return t;
 }
 
@@ -211,7 +205,7 @@ struct story_text story_text_of_node(const struct story *s, struct arena *a)
     case STORY_PAUSE:
         t = describe_pause(s, a);
         if (s->drain == CAUSE_DRAIN_FAILED)
-            story_text_add(&t, a, arena_printf(a, "%s stayed there", undrained_groups_text(s, a)));
+            story_text_add(&t, a, "%s stayed there", undrained_groups_text(s, a));
         break;
     case STORY_RESUME:
         t = node_story_title(s, "node-resumed", SIGN_OK, "was resumed", a);

@@ -121,13 +121,11 @@ struct story_text story_text_of_settings(const struct story *s, struct arena *a)
     else
         t.title = created > 0 ? creations : deletions;
     if (created > 1)
-        story_text_add(&t, a,
-                       arena_printf(a, "New: %s", story_text_names(&edits->created_names, a)));
+        story_text_add(&t, a, "New: %s", story_text_names(&edits->created_names, a));
     if (deleted > (created == 0))
-        story_text_add(&t, a,
-                       arena_printf(a, "Deleted: %s", story_text_names(&edits->deleted_names, a)));
+        story_text_add(&t, a, "Deleted: %s", story_text_names(&edits->deleted_names, a));
     if (edits->changes.count > 0)
-        story_text_add(&t, a, changes_text(&edits->changes, a));
+        story_text_add(&t, a, "%s", changes_text(&edits->changes, a));
     story_text_add_author(&t, s, a);
     return t;
 }
