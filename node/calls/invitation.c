@@ -32,7 +32,8 @@ static uint32_t parse_invitation_id(struct building *b)
 
     value_get_str(b->params, "id", ID_DIGITS, &text);
     if (strspn(text, DIGITS) != ID_DIGITS)
-        return build_refuse_parameter(b, "the id of an invitation must have %d digits: `holdfast access list --invitations`",
+        return build_refuse_parameter(
+            b, "the id of an invitation must have %d digits: `holdfast access list --invitations`",
             ID_DIGITS);
     for (unsigned i = 0; i < ID_DIGITS; i++)
         b->cmd.invite.id.bytes[i / 2] |=

@@ -41,9 +41,11 @@ uint32_t build_secure(struct building *b)
         return build_refuse_parameter(b, "`check` cannot be combined with `off`");
     b->cmd.secure.on = !value_is_true(b->params, "off");
     if (b->cmd.secure.on && vacant != NULL)
-        return build_refuse(b, ERROR_INVALID_STATE, "%.60s is being replaced, and the others may still need its vote: try again when "
-                 "it has left",
-                 vacant->name);
+        return build_refuse(
+            b, ERROR_INVALID_STATE,
+            "%.60s is being replaced, and the others may still need its vote: try again when "
+            "it has left",
+            vacant->name);
     return 0;
 }
 

@@ -49,10 +49,11 @@ static uint32_t take_how(struct building *b)
         return take_flags(b, &b->cmd.operate.flags);
     if (list->len > INSTRUCTIONS_BYTES_MAX)
         return build_refuse_parameter(b, "instructions must be at most %d bytes",
-                 INSTRUCTIONS_BYTES_MAX);
+                                      INSTRUCTIONS_BYTES_MAX);
     uint32_t code = proplist_check(list->bin, list->len, PROPLIST_UTF16);
     if (code != 0)
-        return build_refuse(b, code, "the instructions are not a property list (names with values)");
+        return build_refuse(b, code,
+                            "the instructions are not a property list (names with values)");
     b->cmd.operate.instructions =
         (struct instructions){.data = list->len > 0 ? list->bin : NULL, .len = list->len};
     return take_flags(b, &b->cmd.operate.flags);
@@ -97,7 +98,7 @@ static bool is_sent_as_text(const struct common_property *p, const struct value 
 }
 
 static bool is_minus_one_with_meaning(const struct building *b, const struct common_property *p,
- const char *name, const struct value *v)
+                                      const char *name, const struct value *v)
 {
     return p != NULL && ((v->type == VALUE_INT && v->integer == -1) || value_is_str(v, "-1")) &&
            measure_takes_minus_one(&common_meaning(b->object, name)->measure, p->max);
@@ -143,7 +144,7 @@ static uint32_t take_property(struct building *b, const struct value_pair *pair,
     }
     if (code == 0 && p->text_len > PROPERTY_BYTES_MAX)
         return build_refuse_parameter(b, "property %.100s has %zu bytes, but the limit is %d",
-                 p->name, p->text_len, PROPERTY_BYTES_MAX);
+                                      p->name, p->text_len, PROPERTY_BYTES_MAX);
     if (code != 0)
         snprintf(b->fault, sizeof b->fault,
                  "property %.100s must be a string, a 32-bit integer or a list of strings",
@@ -170,9 +171,11 @@ static uint32_t take_properties(struct building *b, enum object_kind object)
     }
     /* Leave space in the frame: the call is forwarded to the leader in a larger message. */
     if (bytes > CALL_TEXT_BYTES_MAX)
-        return build_refuse_parameter(b, "the properties have %zu bytes, and one call takes at most %d: set them in "
-                 "several calls",
-                 bytes, CALL_TEXT_BYTES_MAX);
+        return build_refuse_parameter(
+            b,
+            "the properties have %zu bytes, and one call takes at most %d: set them in "
+            "several calls",
+            bytes, CALL_TEXT_BYTES_MAX);
     b->cmd.settings.properties = (struct property_list){list, map->len};
     return 0;
 }
@@ -306,8 +309,9 @@ uint32_t build_dependencies(struct building *b)
     if (param_is_given(b->params, "expression") &&
         !value_get_str(b->params, "expression", EXPRESSION_BYTES_MAX,
                        &b->cmd.dependencies.expression))
-        return build_refuse_parameter(b, "a dependency expression must be a string of at most %d bytes",
-                 EXPRESSION_BYTES_MAX);
+        return build_refuse_parameter(
+            b, "a dependency expression must be a string of at most %d bytes",
+            EXPRESSION_BYTES_MAX);
     return build_named(b);
 }
 
@@ -348,7 +352,8 @@ uint32_t build_management(struct building *b)
                                         [MANAGEMENT_ADOPTING] = "adopting"};
 
     if (cluster_level(replica_cluster(b->api->config.replica)) < MANAGEMENT_LEVEL)
-        return build_refuse(b, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS, "this needs functional level 5: run `holdfast cluster update-level`");
+        return build_refuse(b, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS,
+                            "this needs functional level 5: run `holdfast cluster update-level`");
     for (uint32_t i = 0; i < MANAGEMENT_COUNT; i++)
         if (value_is_str(value_get(b->params, "mode"), modes[i]))
             b->cmd.maintenance.on = MAINTENANCE_FOR_MANAGEMENT + i;
@@ -450,7 +455,8 @@ uint32_t build_fence_level(struct building *b)
 
     if (array == NULL || array->len > FENCE_ITEMS_MAX ||
         !value_get_u32(b->params, "level", &b->cmd.fence_level.level))
-        return build_refuse_parameter(b, "`level` must be a number, and `devices` up to %d names", FENCE_ITEMS_MAX);
+        return build_refuse_parameter(b, "`level` must be a number, and `devices` up to %d names",
+                                      FENCE_ITEMS_MAX);
     const char **names = arena_alloc(&b->arena, (array->len + 1) * sizeof *names);
     for (uint32_t i = 0; i < array->len; i++)
         names[i] = array->items[i].str;

@@ -25,11 +25,14 @@ static uint32_t check_address_in_network(struct building *b, const struct networ
                                          const struct ip_address *a)
 {
     if (!ip_contains(&n->subnet, a))
-        return build_refuse(b, ERROR_CLUSTER_NETWORK_NOT_FOUND_FOR_IP, "%s is not in the network %.200s (%s): correct Address or Network",
-                 ip_format(a).text, n->name, ip_format_subnet(&n->subnet).text);
+        return build_refuse(b, ERROR_CLUSTER_NETWORK_NOT_FOUND_FOR_IP,
+                            "%s is not in the network %.200s (%s): correct Address or Network",
+                            ip_format(a).text, n->name, ip_format_subnet(&n->subnet).text);
     if (n->role == NETWORK_ROLE_ALL)
         return 0;
-    return build_refuse(b, ERROR_CLUSTER_INVALID_NETWORK, "the Role of the network %.200s allows no floating IPs: `holdfast network set` changes it",
+    return build_refuse(
+        b, ERROR_CLUSTER_INVALID_NETWORK,
+        "the Role of the network %.200s allows no floating IPs: `holdfast network set` changes it",
         n->name);
 }
 
@@ -47,7 +50,8 @@ uint32_t build_check_address(struct building *b, const struct resource *r)
     const char *name = property_after_change(b, r, "Network");
     const struct network *n = cluster_network_by_name(c, name);
     if (n == NULL && sets_network && name[0] != '\0')
-        return build_refuse(b, ERROR_CLUSTER_NETWORK_NOT_FOUND, "%.200s: `holdfast network list` has the names", name);
+        return build_refuse(b, ERROR_CLUSTER_NETWORK_NOT_FOUND,
+                            "%.200s: `holdfast network list` has the names", name);
     /* The driver says what is wrong with it. */
     if (!ip_parse(property_after_change(b, r, "Address"), &a))
         return 0;

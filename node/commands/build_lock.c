@@ -68,7 +68,9 @@ uint32_t build_check_drain_locks(struct building *b)
         warn_of_ignored_locks(b);
         return 0;
     }
-    return build_refuse(b, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS, "a drain that waits for locks needs functional level %d: run `holdfast cluster "
-             "update-level`, or drain with --remain --retry",
-             LOCKS_LEVEL);
+    return build_refuse(
+        b, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS,
+        "a drain that waits for locks needs functional level %d: run `holdfast cluster "
+        "update-level`, or drain with --remain --retry",
+        LOCKS_LEVEL);
 }

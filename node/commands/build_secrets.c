@@ -49,9 +49,11 @@ static bool is_mask(const struct property *p)
 
 static uint32_t refuse_mask(struct building *b, const char *name, size_t len)
 {
-    return build_refuse_parameter(b, "%.*s is given as " SECRET_MASK
-             ", which keeps the current secret, but none is set: give the actual value",
-             (int)(len < SECRET_NAME_BYTES_MAX ? len : SECRET_NAME_BYTES_MAX), name);
+    return build_refuse_parameter(
+        b,
+        "%.*s is given as " SECRET_MASK
+        ", which keeps the current secret, but none is set: give the actual value",
+        (int)(len < SECRET_NAME_BYTES_MAX ? len : SECRET_NAME_BYTES_MAX), name);
 }
 
 /* ----------------------------------------------------------------- resources */
@@ -104,7 +106,7 @@ static uint32_t replace_masks_in_list(struct building *b, struct property *p,
     if (code != 0 || p->text_len <= PROPERTY_BYTES_MAX)
         return code;
     return build_refuse_parameter(b, "property %.100s would have more than %d bytes", p->name,
-             PROPERTY_BYTES_MAX);
+                                  PROPERTY_BYTES_MAX);
 }
 
 /* Warn of the items of `present` that the list `p` drops: nobody can read their values back. */

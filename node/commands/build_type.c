@@ -72,9 +72,11 @@ static uint32_t require_level(struct building *b, const char *what, uint32_t lev
 {
     if (cluster_level(state_of(b)) >= level)
         return 0;
-    return build_refuse(b, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS, "%.100s needs functional level %u: `holdfast cluster update-level` once all nodes are "
-             "upgraded",
-             what, (unsigned)level);
+    return build_refuse(
+        b, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS,
+        "%.100s needs functional level %u: `holdfast cluster update-level` once all nodes are "
+        "upgraded",
+        what, (unsigned)level);
 }
 
 /* An empty value needs no level: the state does not keep it. */
@@ -173,10 +175,10 @@ static uint32_t expand_shorthand(struct building *b, const struct type *type, co
     given = build_given_property(b, type->shorthand_property);
     if (value[0] == '\0')
         return build_refuse_parameter(b, "the value of %s must follow \"%s\"",
-                 type->shorthand_property, type->shorthand);
+                                      type->shorthand_property, type->shorthand);
     if (given != NULL && (given->type != PROPERTY_SZ || strcmp(given->text, value) != 0))
-        return build_refuse_parameter(b, "type %.100s sets %s already: give only one of them",
-                 name, type->shorthand_property);
+        return build_refuse_parameter(b, "type %.100s sets %s already: give only one of them", name,
+                                      type->shorthand_property);
     if (given == NULL)
         build_add_property(
             b, &(struct property){.name = arena_printf(&b->arena, "%s", type->shorthand_property),
@@ -229,7 +231,7 @@ static uint32_t complete_command(struct building *b, const struct type *former,
     if (b->cmd.settings.properties.count <= PROPERTIES_PER_RESOURCE_MAX)
         return 0;
     return build_refuse_parameter(b, "more than %d properties with those that the type adds",
-             PROPERTIES_PER_RESOURCE_MAX);
+                                  PROPERTIES_PER_RESOURCE_MAX);
 }
 
 uint32_t build_by_new_type(struct building *b, const char *name)

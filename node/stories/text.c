@@ -80,10 +80,8 @@ static void add_recovery_sentence(struct story_text *t, const struct effect *eff
     struct phrase phrase;
 
     if (effect->verdict == CAUSE_RESTART)
-        story_text_add(t, a, "It was %srestarted %s",
-                                    effect_is_not_back(effect) ? "to be " : "",
-                                    effect->from == effect->to && effect->hops == NULL ? "in place"
-                                                                                       : "there");
+        story_text_add(t, a, "It was %srestarted %s", effect_is_not_back(effect) ? "to be " : "",
+                       effect->from == effect->to && effect->hops == NULL ? "in place" : "there");
     else if (effect->verdict == CAUSE_ELECTION)
         story_text_add(t, a, "The agent elected another copy, so its group went there");
     else if (effect->verdict == CAUSE_FAILOVER)
@@ -91,7 +89,7 @@ static void add_recovery_sentence(struct story_text *t, const struct effect *eff
     else if (effect->verdict != CAUSE_NONE && effect->verdict != CAUSE_RETURNED &&
              effect->verdict != CAUSE_WAS_STOPPING)
         story_text_add(t, a, "Then it stayed failed, because %s",
-                                    cause_text(effect->verdict, effect->to, &phrase));
+                       cause_text(effect->verdict, effect->to, &phrase));
 }
 
 static struct story_text describe_failure(const struct story *s, struct arena *a)
@@ -102,7 +100,7 @@ static struct story_text describe_failure(const struct story *s, struct arena *a
     if (s->effect_count > 1) {
         t.title = arena_printf(a, "Resources of %s failed", story_subject(s, a));
         story_text_add(&t, a, "The last was %s on %s", s->last_failure.resource,
-                                    last_failure_text(s, a));
+                       last_failure_text(s, a));
         return t;
     }
     t.title = arena_printf(a, "%s of %s failed", s->name, first->name);
@@ -111,10 +109,11 @@ static struct story_text describe_failure(const struct story *s, struct arena *a
     if (first->failures == 1) {
         story_text_add(&t, a, "On %s", last_failure_text(s, a));
     } else {
-        story_text_add(&t, a, "%s failed %s in %s", first->name, times_text(first->failures, a),
-                text_duration(a, s->position_ms > s->stamp_ms ? s->position_ms - s->stamp_ms : 0));
+        story_text_add(
+            &t, a, "%s failed %s in %s", first->name, times_text(first->failures, a),
+            text_duration(a, s->position_ms > s->stamp_ms ? s->position_ms - s->stamp_ms : 0));
         story_text_add(&t, a, "The last failure was of %s on %s", s->last_failure.resource,
-                                    last_failure_text(s, a));
+                       last_failure_text(s, a));
     }
     add_recovery_sentence(&t, first, a);
     return t;
@@ -146,14 +145,16 @@ static struct story_text describe_lease_expiry(const struct story *s, struct are
                        "This node saw no gap between lease renewals: a daemon or monitor may have "
                        "stalled; see the affected node's log");
     else if (2 * silence->stall_ms > silence->ms)
-        story_text_add(&t, a, "The cluster committed nothing for %s: it had no quorum, or its "
-                         "machines or disks stalled",
-                         text_duration(a, silence->stall_ms));
+        story_text_add(&t, a,
+                       "The cluster committed nothing for %s: it had no quorum, or its "
+                       "machines or disks stalled",
+                       text_duration(a, silence->stall_ms));
     else
         story_text_add(&t, a, "The cluster kept working, but got no lease renewal from %s for %s",
-                         nodes, text_duration(a, silence->ms));
-    story_text_add(&t, a, "No node was declared down, so %s %s stopped for a restart on the same node",
-                     story_subject(s, a), s->effect_count == 1 ? "was" : "were");
+                       nodes, text_duration(a, silence->ms));
+    story_text_add(&t, a,
+                   "No node was declared down, so %s %s stopped for a restart on the same node",
+                   story_subject(s, a), s->effect_count == 1 ? "was" : "were");
     return t;
 }
 
@@ -226,7 +227,7 @@ static struct story_text describe_operation(const struct story *s, struct arena 
         story_text_add_author(&t, s, a);
     if (s->effect_count == 1 && first->failure != NULL) {
         story_text_add(&t, a, "Resource %s failed on %s", s->last_failure.resource,
-                                    last_failure_text(s, a));
+                       last_failure_text(s, a));
         if (first->failures > 1)
             story_text_add(&t, a, "That was the last of %u failures", first->failures);
         add_recovery_sentence(&t, first, a);

@@ -76,8 +76,7 @@ static struct story_text describe_departure(const struct story *s, struct arena 
         story_text_add(&t, a, "%s could not move away first", undrained_groups_text(s, a));
     if (s->lapse != CAUSE_NONE)
         story_text_add(&t, a, "The node reported that %s, for %s",
-                                    cause_text(s->lapse, s->name, &phrase),
-                                    text_duration(a, s->lapse_ms));
+                       cause_text(s->lapse, s->name, &phrase), text_duration(a, s->lapse_ms));
     return t;
 }
 
@@ -147,10 +146,10 @@ static struct story_text describe_outage(const struct story *s, struct arena *a)
                           : arena_printf(a, "No quorum for %s%s", length,
                                          has_stopped_any_group(s) ? ": all services stopped" : "");
     story_text_add(&t, a, "From %s to %s UTC the cluster could commit nothing%s",
-                                utc_time(o->from_ms, with_day, a), utc_time(o->to_ms, with_day, a),
-                                o->is_total ? ""
-                                            : ": too few nodes ran or reached each other, or they "
-                                              "stalled");
+                   utc_time(o->from_ms, with_day, a), utc_time(o->to_ms, with_day, a),
+                   o->is_total ? ""
+                               : ": too few nodes ran or reached each other, or they "
+                                 "stalled");
     if (o->is_vague)
         story_text_add(&t, a, "The outage may have begun later: an idle cluster records no time");
     add_nodes_sentence(&t, &o->returned, "came back", a);
@@ -187,7 +186,7 @@ static struct story_text describe_clock_jump(const struct story *s, struct arena
         has_title = true;
     }
     story_text_add(&t, a, "Just before, the cluster's clock had jumped ahead by %s",
-                                text_duration(a, o->jump_ms));
+                   text_duration(a, o->jump_ms));
     return t;
 }
 

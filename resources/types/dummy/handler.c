@@ -63,8 +63,7 @@ static void on_progress(uv_timer_t *timer)
 }
 
 /* Begin a pending state that finishes after `delay_ms`, or never if it `hangs`. */
-static void begin(struct handler *h, uint32_t delay_ms, bool hangs,
-                  uv_timer_cb end)
+static void begin(struct handler *h, uint32_t delay_ms, bool hangs, uv_timer_cb end)
 {
     stop_timers(h);
     if (hangs)
@@ -180,8 +179,7 @@ static void dummy_online(struct handler *h, const uint8_t *instructions, size_t 
 {
     (void)instructions;
     (void)len;
-    begin(h, number(h, "OnlineDelay"), number(h, "HangOnline") != 0,
-          on_online);
+    begin(h, number(h, "OnlineDelay"), number(h, "HangOnline") != 0, on_online);
 }
 
 /* ------------------------------------------------------------------ offline */
@@ -267,8 +265,7 @@ static void dummy_offline(struct handler *h, const uint8_t *instructions, size_t
         begin(h, 0, false, on_offline);
         return;
     }
-    begin(h, number(h, "OfflineDelay"), number(h, "HangOffline") != 0,
-          on_offline);
+    begin(h, number(h, "OfflineDelay"), number(h, "HangOffline") != 0, on_offline);
 }
 
 static void on_terminated(uv_timer_t *timer)
