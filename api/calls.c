@@ -29,10 +29,11 @@
 #define CLAIM BYTES("invitation"), BYTES("secret"), BOOL("authority")
 #define GUEST CLAIM, BYTES("proof")
 
-#define SERVE(handler) .is_served = true,
+#define SERVE_BY(function) .is_served = true,
 #define HEAR(handler) .is_served = true,
 #define BUILD(kind, builder) .is_command = true, .command = COMMAND_##kind,
 #define ANSWER(writer)
+#define VIEW(name)
 #define DESCRIBES_CALLER .describes_caller = true,
 /* A row with too many parameters overwrites their terminator, which does not compile. */
 #define CALL(name, right, does, handlers, ...) \

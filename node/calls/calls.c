@@ -8,10 +8,11 @@
 #include "node/validate/validate.h"
 
 #define CALL(name, right, does, handlers, ...) {handlers},
-#define SERVE(handler) .serve = serve_##handler,
+#define SERVE_BY(function) .serve = (function),
 #define HEAR(handler) .serve = hear_##handler,
 #define BUILD(kind, builder) .build = build_##builder,
 #define ANSWER(writer) .answer = answer_##writer,
+#define VIEW(name) .view = view_##name,
 #define DESCRIBES_CALLER
 static const struct call_handlers table[] = {
 #include "api/calls.def"

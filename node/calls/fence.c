@@ -15,7 +15,6 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "node/calls/handlers.h"
-#include "node/disks/disks.h"
 #include "node/fencing/agents.h"
 #include "node/fencing/fence.h"
 #include "node/peers/inquiry.h"
@@ -265,21 +264,4 @@ void serve_agent_check(const struct request *r)
                            r->rpc);
     else
         rpc_reply_error(r->rpc, ERROR_INVALID_PARAMETER, "the parameter `agent` is too long");
-}
-
-/* ---------------------------------------------------------------- disk fencing */
-
-void serve_disk_test(const struct request *r)
-{
-    disk_test_serve(r);
-}
-
-void serve_disk_release(const struct request *r)
-{
-    disk_release_serve(r);
-}
-
-void serve_disk_step(const struct request *r)
-{
-    disk_step_serve(r);
 }

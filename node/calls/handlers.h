@@ -12,20 +12,23 @@ struct view;
 typedef void serve_fn(const struct request *r);
 /* Write the answer of a call that reads the state, or return why there is none. */
 typedef uint32_t query_fn(const struct query *q, const struct view *v, struct sink *s);
+typedef void view_fn(const struct view *v, struct sink *s);
 
 struct call_handlers { /* NULL where the row names none. */
     serve_fn *serve;
     build_fn *build;  /* For serve_change() and whatif.run. */
     query_fn *answer; /* For serve_query() and serve_query_here(). */
+    view_fn *view;    /* In place of `answer`. */
 };
 
 const struct call_handlers *handlers_of(const struct method *m);
 
 #define CALL(name, right, does, handlers, ...) handlers
-#define SERVE(handler) serve_fn serve_##handler;
+#define SERVE_BY(function) serve_fn function;
 #define HEAR(handler) serve_fn hear_##handler;
 #define BUILD(kind, builder)
 #define ANSWER(writer) query_fn answer_##writer;
+#define VIEW(name) view_fn view_##name;
 #define DESCRIBES_CALLER
 #include "api/calls.def"
 

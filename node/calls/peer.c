@@ -25,7 +25,6 @@
 #include "node/replica/replica.h"
 #include "node/resets/resets.h"
 #include "node/server/server.h"
-#include "node/validate/validate.h"
 
 enum { TEXT_BYTES_MAX = 300, REFUSAL_LOGGED_EVERY_MS = 60000 };
 
@@ -428,16 +427,6 @@ void hear_exposed(const struct request *r)
 void hear_majority_ends(const struct request *r)
 {
     r->api->config.majority_ends(r->caller->node_id, r->api->config.data);
-}
-
-void serve_own_validate(const struct request *r)
-{
-    validate_node(r);
-}
-
-void serve_fence_turn(const struct request *r)
-{
-    validate_fence_turn(r);
 }
 
 void serve_clock(const struct request *r)

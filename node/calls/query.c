@@ -21,7 +21,6 @@
 #include "node/server/limits.h"
 #include "node/server/permissions.h"
 #include "node/server/server.h"
-#include "node/validate/validate.h"
 #include "node/views/attributes.h"
 #include "node/views/quorum.h"
 
@@ -46,20 +45,6 @@ struct query {
     uint32_t read_code; /* How its barrier has finished. */
 };
 
-uint32_t answer_status(const struct query *q, const struct view *v, struct sink *s)
-{
-    (void)q;
-    view_status(v, s);
-    return 0;
-}
-
-uint32_t answer_attention(const struct query *q, const struct view *v, struct sink *s)
-{
-    (void)q;
-    view_attention(v, s);
-    return 0;
-}
-
 uint32_t answer_overview(const struct query *q, const struct view *v, struct sink *s)
 {
     view_overview(v, clock_wall_ms(), q->known, s);
@@ -81,13 +66,6 @@ uint32_t answer_time(const struct query *q, const struct view *v, struct sink *s
         sink_kv_uint(s, "for_ms", CALL_MS_MAX);
     }
     sink_end(s);
-    return 0;
-}
-
-uint32_t answer_nodes(const struct query *q, const struct view *v, struct sink *s)
-{
-    (void)q;
-    view_nodes(v, s);
     return 0;
 }
 
@@ -181,20 +159,6 @@ uint32_t answer_story(const struct query *q, const struct view *v, struct sink *
     return view_story(v, quorum_is_present(v), q->id, s) ? 0 : ERROR_NOT_FOUND;
 }
 
-uint32_t answer_settings(const struct query *q, const struct view *v, struct sink *s)
-{
-    (void)q;
-    view_settings(v, s);
-    return 0;
-}
-
-uint32_t answer_operations(const struct query *q, const struct view *v, struct sink *s)
-{
-    (void)q;
-    view_operations(v, s);
-    return 0;
-}
-
 uint32_t answer_operation(const struct query *q, const struct view *v, struct sink *s)
 {
     const struct outcome *outcome = q->ended ? cluster_outcome(v->cluster, q->id) : NULL;
@@ -219,13 +183,6 @@ uint32_t answer_agents(const struct query *q, const struct view *v, struct sink 
     (void)q;
     (void)v;
     fence_agents_list(s);
-    return 0;
-}
-
-uint32_t answer_fences(const struct query *q, const struct view *v, struct sink *s)
-{
-    (void)q;
-    view_fencing(v, s);
     return 0;
 }
 
@@ -254,13 +211,6 @@ uint32_t answer_why(const struct query *q, const struct view *v, struct sink *s)
         return asks_for(q, "group")  ? ERROR_GROUP_NOT_FOUND
                : asks_for(q, "node") ? ERROR_CLUSTER_NODE_NOT_FOUND
                                      : ERROR_RESOURCE_NOT_FOUND;
-    return 0;
-}
-
-uint32_t answer_types(const struct query *q, const struct view *v, struct sink *s)
-{
-    (void)q;
-    view_types(v, s);
     return 0;
 }
 
@@ -314,6 +264,7 @@ static void query_finish(uint32_t code, void *data)
 {
     struct query *q = data;
     query_fn *answer = handlers_of(q->method)->answer;
+    view_fn *view = handlers_of(q->method)->view;
     struct view v = api_view(q->api, replica_cluster(q->api->config.replica));
     struct bytes result = BYTES_INIT;
     struct msgpack_sink m;
@@ -321,7 +272,7 @@ static void query_finish(uint32_t code, void *data)
 
     loop_latency_note(q->api->config.gap, q->method->name);
     code = api_read_failure(q->api, code, message, sizeof message);
-    if (code == 0 && answer == NULL) { /* list.h answers. */
+    if (code == 0 && answer == NULL && view == NULL) { /* list.h answers. */
         code = query_list(q, v.cluster);
         if (code == 0) {
             free(q);
@@ -334,7 +285,9 @@ static void query_finish(uint32_t code, void *data)
         return;
     }
     msgpack_sink_init(&m, &result);
-    if (code == 0)
+    if (code == 0 && view != NULL)
+        view(&v, &m.sink);
+    else if (code == 0)
         code = answer(q, &v, &m.sink);
     if (is_not_read_yet(q->api, code)) {
         code = ERROR_CLUSTER_NODE_NOT_READY;
@@ -418,7 +371,7 @@ static bool needs_pulses(const struct query *q)
 {
     query_fn *answer = handlers_of(q->method)->answer;
 
-    return answer == answer_nodes || answer == answer_node || answer == answer_why ||
+    return handlers_of(q->method)->view == view_nodes || answer == answer_node || answer == answer_why ||
            answer == answer_invitations;
 }
 
@@ -487,9 +440,4 @@ void serve_groups(const struct request *r)
 void serve_resources(const struct request *r)
 {
     serve_list(r, true);
-}
-
-void serve_validate(const struct request *r)
-{
-    validate_cluster(r);
 }

@@ -207,8 +207,3 @@ void serve_predict_guard(const struct request *r)
 
     disk_predict(&h->request, on_predicted, h);
 }
-
-void serve_peer_predict_guard(const struct request *r)
-{
-    disk_prediction_serve(r);
-}

@@ -45,10 +45,11 @@ bool change_succeeds(uint32_t code);
 
 /* Declare the builders that the rows name. */
 #define CALL(name, right, does, handlers, ...) handlers
-#define SERVE(handler)
+#define SERVE_BY(function)
 #define HEAR(handler)
 #define BUILD(kind, builder) build_fn build_##builder;
 #define ANSWER(writer)
+#define VIEW(name)
 #define DESCRIBES_CALLER
 #include "api/calls.def"
 

@@ -9,11 +9,6 @@
 
 enum { PEER_TIMEOUT_MS = 5000 };
 
-void serve_own_report(const struct request *r)
-{
-    report_job_serve(r);
-}
-
 static void on_peer_answer(uint32_t code, const char *message, const struct value *result,
                            void *data)
 {

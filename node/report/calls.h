@@ -6,6 +6,5 @@
 #include "node/server/request.h"
 
 void serve_report(const struct request *r);
-void serve_own_report(const struct request *r);
 
 #endif
