@@ -72,10 +72,8 @@ uint32_t build_access_remove(struct building *b)
 uint32_t build_token_create(struct building *b)
 {
     enum access role = ACCESS_READ;
-    uint32_t code = build_named(b);
 
-    if (code != 0)
-        return code;
+    build_named(b);
     if (param_is_given(b->params, "access") &&
         (!api_access_parse(value_get(b->params, "access"), &role) || role == ACCESS_NONE))
         return build_refuse_parameter(b, "`access` must be read, operate or full");

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <utlist.h>
 
 #include "api/calls.h"
 #include "base/error.h"
@@ -28,7 +29,7 @@ struct listing {
 };
 
 struct lists {
-    struct listing *first, *last; /* A queue; the first one is being made. */
+    struct listing *first; /* A queue; the first one is being made. */
     uv_timer_t timer;             /* Writes the next batch of `first`. */
 };
 
@@ -238,8 +239,6 @@ static void lists_on_timer(uv_timer_t *timer)
         ends = false;
     if (ends)
         lists->first = next;
-    if (lists->first == NULL)
-        lists->last = NULL;
     if (lists->first != NULL)
         uv_timer_start(timer, lists_on_timer, BATCH_PAUSE_MS, 0);
 }
@@ -257,11 +256,7 @@ void list_answer(struct api *a, struct rpc_request *r, const struct list_options
         listing_reply(l, whole);
         return;
     }
-    if (a->lists->last != NULL)
-        a->lists->last->next = l;
-    else
-        a->lists->first = l;
-    a->lists->last = l;
+    LL_APPEND(a->lists->first, l);
     if (a->lists->first == l)
         uv_timer_start(&a->lists->timer, lists_on_timer, BATCH_PAUSE_MS, 0);
 }
@@ -283,7 +278,6 @@ void lists_close(struct api *a)
         a->lists->first = l->next;
         listing_refuse(l, ERROR_CLUSTER_NODE_SHUTTING_DOWN, NULL);
     }
-    a->lists->last = NULL;
     uv_close((uv_handle_t *)&a->lists->timer, NULL);
 }
 
