@@ -21,6 +21,7 @@
 #include "resources/driver/secrets.h"
 #include "resources/driver/standby_question.h"
 #include "resources/guardian/guardian.h"
+#include "resources/holds/mount_table.h"
 #include "resources/os/machine_kind.h"
 #include "resources/schema/disk_order.h"
 
@@ -192,6 +193,18 @@ void driver_report_suspendable(enum suspend_rating rating, const char *why)
     static struct driver_message last; /* Drivers repeat the report with each check. */
 
     send_if_changed(&last, DRIVER_SUSPENDABLE, rating, why);
+}
+
+struct suspendability shared_storage_rate(pid_t pid, struct arena *a)
+{
+    const char *point = mount_table_shared_storage(pid, a);
+
+    if (point == NULL)
+        return (struct suspendability){SUSPEND_BY_DEFAULT, NULL};
+    return (struct suspendability){
+        SUSPEND_ON_REQUEST,
+        arena_printf(a, "it may have locks and unwritten data on the shared file system %s",
+                     point)};
 }
 
 void driver_log(const char *format, ...)

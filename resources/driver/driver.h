@@ -193,6 +193,8 @@ const char *driver_hold_watchdog(struct driver *d);
  * is SUSPEND_NEVER, so report before online() returns. The report outlasts the driver, and may be
  * replaced at any time. `why` is a clause such as "its disk has no reservation", or NULL. */
 void driver_report_suspendable(enum suspend_rating rating, const char *why);
+/* Rate the suspension of a service by the file systems that its process can write to. */
+struct suspendability shared_storage_rate(pid_t pid, struct arena *a);
 /* Write a line, with the time, to the resource's log. */
 void driver_log(const char *format, ...) __attribute__((format(printf, 1, 2)));
 

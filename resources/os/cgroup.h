@@ -37,6 +37,11 @@ static inline enum freeze_result freeze_worse(enum freeze_result a, enum freeze_
 /* Freeze the cgroup and all below it, without waiting. No signal thaws it, and SIGKILL still works.
  * For a missing cgroup, this and cgroup_thaw() succeed. */
 enum freeze_result cgroup_freeze(const char *path);
+/* Return whether each thread in the cgroup and below it is frozen, or is a kernel thread. False if
+ * that cannot be read. Call it only after the freeze was requested. Older kernels put threads of
+ * their own into the cgroup of a KVM guest. The freezer counts them but never freezes them, so
+ * cgroup.events stays at "frozen 0". */
+bool cgroup_threads_are_frozen(const char *path);
 bool cgroup_thaw(const char *path);
 /* systemd thaws a service's cgroup before it stops or reloads the unit, but writes to no cgroup
  * below it. So the seal moves the frozen processes into a child that is frozen itself: they cannot

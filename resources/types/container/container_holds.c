@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "resources/driver/shared_storage.h"
 #include "resources/holds/process.h"
 #include "resources/os/cgroup.h"
 #include "resources/types/container/engine.h"

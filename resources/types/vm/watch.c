@@ -1,16 +1,19 @@
 #include "resources/types/vm/watch.h"
 
 #include <libvirt/libvirt-qemu.h>
+#include <poll.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
+#include <time.h>
 
 #include "base/clock.h"
 #include "resources/driver/driver.h"
 #include "resources/driver/qemu.h"
 #include "resources/driver/threads.h"
 #include "resources/types/vm/connection.h"
-#include "resources/types/vm/guest_clock.h"
+#include "resources/types/vm/definition.h"
 
 enum { POLL_MS = 5000, POLL_SOON_MS = 500, PING_S = 5, STOP_EVENT_WAIT_MS = 3000 };
 enum { AGENT_COMMAND_TIMEOUT = 112 }; /* An error code that the headers of libvirt 9 lack. */
@@ -141,6 +144,75 @@ static enum pause_state pause_state_of(int state, int reason)
     if (state == VIR_DOMAIN_PAUSED)
         return PAUSE_BY_LIBVIRT;
     return state == VIR_DOMAIN_PMSUSPENDED ? PAUSE_ASLEEP : PAUSE_NONE;
+}
+
+/* A lag below LAG_S is left to the guest's time service, which corrects it without a jump. */
+enum { LAG_S = 2, CLOCK_ATTEMPTS = 20, CLOCK_AGAIN_MS = 3000 };
+
+static atomic_uint clock_requests; /* The thread runs while this is not 0. */
+
+/* Return whether the definition gives the guest another time than the node's. */
+static bool has_own_time(virDomainPtr domain)
+{
+    struct arena a = {0};
+    const struct xml *clock = xml_find(definition_read_live(domain, &a), "clock");
+    bool has = xml_is(clock, "offset", "absolute") ||
+               (xml_is(clock, "offset", "variable") && !xml_is(clock, "adjustment", "0"));
+
+    arena_release(&a);
+    return has;
+}
+
+/* Set the guest's clock if it is behind. Returns false if that should be retried. */
+static bool try_to_set_clock(virDomainPtr domain)
+{
+    time_t asked = time(NULL);
+    unsigned nanoseconds;
+    struct timespec now;
+    long long seconds;
+
+    if (virDomainGetTime(domain, &seconds, &nanoseconds, 0) == 0 && seconds > asked - LAG_S)
+        return true;
+    clock_gettime(CLOCK_REALTIME, &now);
+    if (virDomainSetTime(domain, now.tv_sec, (unsigned)now.tv_nsec, 0) == 0)
+        driver_log("set the guest's clock, which had stood still while the guest was not running");
+    else if (virGetLastErrorCode() == VIR_ERR_ARGUMENT_UNSUPPORTED)
+        driver_log("the guest's clock has stood still, and there is no guest agent to set it");
+    else
+        return false;
+    return true;
+}
+
+static void set_clock_with_retries(virDomainPtr domain)
+{
+    if (has_own_time(domain))
+        return;
+    for (unsigned i = 0; i < CLOCK_ATTEMPTS; i++, poll(NULL, 0, CLOCK_AGAIN_MS))
+        if (try_to_set_clock(domain))
+            return;
+    driver_log("cannot set the guest's clock: %s", virGetLastErrorMessage());
+}
+
+static void *clock_thread(void *domain)
+{
+    unsigned served;
+
+    do {
+        served = atomic_load(&clock_requests);
+        set_clock_with_retries(domain);
+    } while (atomic_fetch_sub(&clock_requests, served) != served);
+    virDomainFree(domain);
+    return NULL;
+}
+
+/* Have the guest agent set the clock of the running guest, if it is behind: the clock stands still
+ * while the guest is saved, paused or asleep. Returns at once, and logs the result. */
+static void guest_clock_correct(virDomainPtr domain)
+{
+    if (atomic_fetch_add(&clock_requests, 1) != 0)
+        return;
+    virDomainRef(domain);
+    thread_start(clock_thread, domain);
 }
 
 static void update_pause_state(virDomainPtr domain)

@@ -1,6 +1,4 @@
 /* A directory stands for a guest's cgroup, since no test may move a kernel thread. */
-#include "resources/os/cgroup_threads.h"
-
 #include <criterion/criterion.h>
 #include <poll.h>
 #include <stdio.h>
