@@ -30,7 +30,7 @@ struct listing {
 
 struct lists {
     struct listing *first; /* A queue; the first one is being made. */
-    uv_timer_t timer;             /* Writes the next batch of `first`. */
+    uv_timer_t timer;      /* Writes the next batch of `first`. */
 };
 
 /* ------------------------------------------------------------------ parameters */

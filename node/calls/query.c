@@ -371,8 +371,8 @@ static bool needs_pulses(const struct query *q)
 {
     query_fn *answer = handlers_of(q->method)->answer;
 
-    return handlers_of(q->method)->view == view_nodes || answer == answer_node || answer == answer_why ||
-           answer == answer_invitations;
+    return handlers_of(q->method)->view == view_nodes || answer == answer_node ||
+           answer == answer_why || answer == answer_invitations;
 }
 
 /* Answer as soon as this copy has caught up with the cluster's present state. If `stale` is set,

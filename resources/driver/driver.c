@@ -195,6 +195,18 @@ void driver_report_suspendable(enum suspend_rating rating, const char *why)
     send_if_changed(&last, DRIVER_SUSPENDABLE, rating, why);
 }
 
+bool process_file_has(pid_t pid, const char *name, const char *text)
+{
+    struct bytes all = BYTES_INIT;
+    char path[64];
+
+    snprintf(path, sizeof path, "/proc/%d/%s", (int)pid, name);
+    file_load(path, 0, SIZE_MAX, &all);
+    bool has = all.len > 0 && memmem(all.data, all.len, text, strlen(text)) != NULL;
+    bytes_release(&all);
+    return has;
+}
+
 struct suspendability shared_storage_rate(pid_t pid, struct arena *a)
 {
     const char *point = mount_table_shared_storage(pid, a);
@@ -403,18 +415,6 @@ bool driver_budget_ends_before(const struct driver *d, uint64_t at_ms)
 }
 
 /* -------------------------------------------------------------------- orders */
-
-bool process_file_has(pid_t pid, const char *name, const char *text)
-{
-    struct bytes all = BYTES_INIT;
-    char path[64];
-
-    snprintf(path, sizeof path, "/proc/%d/%s", (int)pid, name);
-    file_load(path, 0, SIZE_MAX, &all);
-    bool has = all.len > 0 && memmem(all.data, all.len, text, strlen(text)) != NULL;
-    bytes_release(&all);
-    return has;
-}
 
 const char *driver_text(struct driver *d, const char *name)
 {

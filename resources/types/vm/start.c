@@ -173,8 +173,6 @@ static enum driver_outcome save_migrated_guest(struct guest *copy, const char *s
         copy->uri, error);
 }
 
-/* A complete `saving` file beside a `moved` one is the guest's last state, whichever driver has
- * asked for it: the copy has not run since the migration. */
 /* Bring the guest back from a live migration that has not finished on this node: the move was
  * cancelled or undone, or the group was sent elsewhere. The paused copy on the migration's target
  * has the guest's memory. That node's libvirtd saves it to StatePath, so the copy never executes,
@@ -182,7 +180,10 @@ static enum driver_outcome save_migrated_guest(struct guest *copy, const char *s
  *
  * Turns the `moved` file of `r`, if it has no `saved` one, into a `saved` file. If the copy is gone
  * or its node does not answer, sets the `loss` of `r` instead. Fails if the copy is there and
- * cannot be saved: the group may still come online on its node. */
+ * cannot be saved: the group may still come online on its node.
+ *
+ * A complete `saving` file beside a `moved` one is the guest's last state, whichever driver has
+ * asked for it: the copy has not run since the migration. */
 static enum driver_outcome fetch_migrated_guest(struct resumption *r)
 {
     const struct state *s = r->source;
