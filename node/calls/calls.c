@@ -23,6 +23,19 @@ const struct call_handlers *handlers_of(const struct method *m)
     return &table[method_index(m)];
 }
 
+void reply_forwarded(uint32_t code, const char *message, const struct value *result,
+                           void *data)
+{
+    struct message answer;
+
+    if (code != 0) {
+        rpc_reply_error(data, code, message);
+        return;
+    }
+    sink_value(message_begin(&answer), result);
+    message_reply(data, &answer);
+}
+
 static void calls_serve(const struct request *r)
 {
     handlers_of(r->method)->serve(r);

@@ -258,18 +258,11 @@ void serve_own_watchdog_test(const struct request *r)
 static void on_target_answer(uint32_t code, const char *message, const struct value *result,
                              void *data)
 {
-    struct message answer;
-
     if (code == ERROR_INVALID_FUNCTION) { /* COMPAT(level 2) */
         code = ERROR_NOT_SUPPORTED;
         message = "the node's Holdfast version is too old for this: upgrade it";
     }
-    if (code != 0) {
-        rpc_reply_error(data, code, message);
-        return;
-    }
-    sink_value(message_begin(&answer), result);
-    message_reply(data, &answer);
+    reply_forwarded(code, message, result, data);
 }
 
 static void forward_to_target(const struct api *a, struct rpc_request *r, const struct node *n,

@@ -22,6 +22,8 @@ struct call_handlers { /* NULL where the row names none. */
 };
 
 const struct call_handlers *handlers_of(const struct method *m);
+/* Answer the rpc_request `data` with what another node has answered. */
+void reply_forwarded(uint32_t code, const char *message, const struct value *result, void *data);
 
 #define CALL(name, right, does, handlers, ...) handlers
 #define SERVE_BY(function) serve_fn function;

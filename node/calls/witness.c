@@ -21,19 +21,6 @@ void serve_own_witness_step(const struct request *r)
     witness_host_step(r->api->config.witness_host, r->rpc, r->params);
 }
 
-static void on_peer_answer(uint32_t code, const char *message, const struct value *result,
-                           void *data)
-{
-    struct message answer;
-
-    if (code != 0) {
-        rpc_reply_error(data, code, message);
-        return;
-    }
-    sink_value(message_begin(&answer), result);
-    message_reply(data, &answer);
-}
-
 static void forward_witness_step(const struct request *r, const struct node *n)
 {
     enum { ANSWER_MS = 5000 };
@@ -46,7 +33,7 @@ static void forward_witness_step(const struct request *r, const struct node *n)
         return;
     }
     sink_value(message_begin(&params), r->params);
-    message_call(conn, "peer.witness", &params, WITNESS_STEP_MS + ANSWER_MS, on_peer_answer,
+    message_call(conn, "peer.witness", &params, WITNESS_STEP_MS + ANSWER_MS, reply_forwarded,
                  r->rpc);
 }
 

@@ -1,7 +1,8 @@
-#include "node/report/calls.h"
-
+/* node.report and peer.report: a client may ask any node for any node's part of a bug report.
+ * Neither call reads through the Raft log, so both work without a quorum. Loop thread. */
 #include "base/array.h"
 #include "base/error.h"
+#include "node/calls/handlers.h"
 #include "node/config/config.h"
 #include "node/peers/peers.h"
 #include "node/report/job.h"
@@ -12,17 +13,11 @@ enum { PEER_TIMEOUT_MS = 5000 };
 static void on_peer_answer(uint32_t code, const char *message, const struct value *result,
                            void *data)
 {
-    struct message answer;
-
-    if (code == ERROR_TIMEOUT || code == ERROR_CONNECTION_ABORTED || code == ERROR_NOT_READY) {
-        /* The client would take these codes to be about the node that it has called. */
+    /* The client would take these codes to be about the node that it has called. */
+    if (code == ERROR_TIMEOUT || code == ERROR_CONNECTION_ABORTED || code == ERROR_NOT_READY)
         rpc_reply_error(data, ERROR_HOST_NODE_NOT_AVAILABLE, "the node does not answer");
-    } else if (code != 0) {
-        rpc_reply_error(data, code, message);
-    } else {
-        sink_value(message_begin(&answer), result);
-        message_reply(data, &answer);
-    }
+    else
+        reply_forwarded(code, message, result, data);
 }
 
 /* Returns 0 if neither the replica nor, before that is read, the file has the node. */
