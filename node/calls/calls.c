@@ -23,8 +23,7 @@ const struct call_handlers *handlers_of(const struct method *m)
     return &table[method_index(m)];
 }
 
-void reply_forwarded(uint32_t code, const char *message, const struct value *result,
-                           void *data)
+void reply_forwarded(uint32_t code, const char *message, const struct value *result, void *data)
 {
     struct message answer;
 

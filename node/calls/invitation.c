@@ -26,7 +26,7 @@ static uint32_t parse_bytes_param(struct building *b, const char *key, uint8_t *
     return build_refuse_parameter(b, "`%s` must have %zu bytes", key, size);
 }
 
-static uint32_t parse_invitation_id(struct building *b)
+uint32_t build_invitation_id(struct building *b)
 {
     const char *text = "";
 
@@ -41,15 +41,10 @@ static uint32_t parse_invitation_id(struct building *b)
     return 0;
 }
 
-uint32_t build_invitation_revoke(struct building *b)
-{
-    return parse_invitation_id(b);
-}
-
 uint32_t build_invitation_create(struct building *b)
 {
     struct invitation_secrets *secrets = &b->cmd.invite.secrets;
-    uint32_t code = parse_invitation_id(b);
+    uint32_t code = build_invitation_id(b);
 
     if (code == 0)
         code = parse_bytes_param(b, "guest_digest", secrets->guest_digest,

@@ -128,13 +128,6 @@ static void warn_of_removed_secrets(struct building *b, const struct property *p
         build_warn(b, arena_printf(&b->arena, "removed from %s: %s", present->name, names));
 }
 
-static uint32_t resolve_secret_list(struct building *b, struct property *p,
-                                    const struct resource *r)
-{
-    warn_of_removed_secrets(b, p, property_of(r, p->name));
-    return replace_masks_in_list(b, p, property_of(r, p->name));
-}
-
 uint32_t build_resource_secrets(struct building *b, const struct type *t, const struct resource *r)
 {
     struct property_list *list = &b->cmd.settings.properties;
@@ -157,10 +150,12 @@ uint32_t build_resource_secrets(struct building *b, const struct type *t, const 
                                        "%s is no secret parameter, so the agent gets the text "
                                        "\"file:...\" instead of the file's content",
                                        p->name));
-        if (secret && is_mask(p))
+        if (secret && is_mask(p)) {
             code = refuse_mask(b, p->name, strlen(p->name));
-        else if (secret && known != NULL && known->assignments)
-            code = resolve_secret_list(b, p, r);
+        } else if (secret && known != NULL && known->assignments) {
+            warn_of_removed_secrets(b, p, property_of(r, p->name));
+            code = replace_masks_in_list(b, p, property_of(r, p->name));
+        }
         items[kept++] = *p;
     }
     list->count = kept;

@@ -48,22 +48,26 @@ bool log_belongs_to(const char *path, uint64_t id)
     return owner == id || owner == 0 || id == 0;
 }
 
+static void unlink_and_free(char *path)
+{
+    unlink(path);
+    free(path);
+}
+
+static void remove_contents(const char *path)
+{
+    unlink_and_free(xasprintf("%s" LOG_ROTATED, path));
+    unlink(path);
+    unlink_and_free(log_sidecar_path(path, LOG_FINGERPRINTS));
+    unlink_and_free(log_sidecar_path(path, LOG_CUT));
+}
+
 void log_assign_owner(const char *path, uint64_t id)
 {
     char *link = log_sidecar_path(path, ".id"), text[24];
 
-    if (!log_belongs_to(path, id)) {
-        char *rotated = xasprintf("%s" LOG_ROTATED, path);
-        char *fingerprints = log_sidecar_path(path, LOG_FINGERPRINTS),
-             *cut = log_sidecar_path(path, LOG_CUT);
-        unlink(rotated);
-        unlink(path);
-        unlink(fingerprints);
-        unlink(cut);
-        free(cut);
-        free(fingerprints);
-        free(rotated);
-    }
+    if (!log_belongs_to(path, id))
+        remove_contents(path);
     snprintf(text, sizeof text, "%" PRIu64, id);
     while (id != 0 && symlink(text, link) != 0 && errno == EEXIST && log_owner(path) != id &&
            unlink(link) == 0)
@@ -75,15 +79,7 @@ void log_assign_owner(const char *path, uint64_t id)
  * search for old logs finds the remaining files (node/executor/service_logs.c). */
 void log_remove(const char *path)
 {
-    char *paths[] = {xasprintf("%s" LOG_ROTATED, path),
-                     xstrdup(path),
-                     log_sidecar_path(path, LOG_FINGERPRINTS),
-                     log_sidecar_path(path, LOG_CUT),
-                     log_sidecar_path(path, ".id"),
-                     log_sidecar_path(path, "")};
-
-    for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
-        unlink(paths[i]);
-        free(paths[i]);
-    }
+    remove_contents(path);
+    unlink_and_free(log_sidecar_path(path, ".id"));
+    unlink_and_free(log_sidecar_path(path, ""));
 }
