@@ -76,7 +76,7 @@ Test(api_build, every_new_call_becomes_its_command)
     };
 
     for (size_t i = 0; i < sizeof calls / sizeof calls[0]; i++) {
-        struct building b = {.params = calls[i].params, .rehearses = true};
+        struct building b = {.params = calls[i].params, .is_dry_run = true};
         bool has_target = value_get(b.params, "target") != NULL ||
                           value_get(b.params, "group") != NULL ||
                           value_get(b.params, "node") != NULL;
