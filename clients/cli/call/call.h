@@ -139,7 +139,8 @@ int params_node_evict(struct cli *cli, struct call *call);
 int params_group_online(struct cli *cli, struct call *call);
 int params_group_offline(struct cli *cli, struct call *call);
 int params_group_move(struct cli *cli, struct call *call, const char *to);
-int params_group_set(struct cli *cli, struct call *call); /* Also for group.create. */
+int params_group_set(struct cli *cli, struct call *call);    /* Also for group.create. */
+int params_group_change(struct cli *cli, struct call *call); /* Refuses to set nothing. */
 int params_resource_online(struct cli *cli, struct call *call);
 int params_resource_offline(struct cli *cli, struct call *call);
 int params_attribute_set(struct cli *cli, struct call *call);
@@ -167,10 +168,6 @@ struct change {
     const char *source; /* The node that a move without a target must leave, or NULL. */
 };
 
-/* A `find_done` for going offline: the group or resource is not "already offline" while its lost
- * node may still run it. */
-const char *change_find_offline(struct cli *cli, const struct change *change, uint64_t index);
-
 /* If a call failed with ERROR_INVALID_STATE (5023) because an operation of the group is under way,
  * report that. Also tell how to wait for the operation or cancel it. cli_change() uses this for
  * calls that have no other `explain`. */
@@ -180,10 +177,6 @@ bool explain_busy(struct cli *cli, uint32_t code);
  * the result of adding the parameters: if it is not CLI_DONE, return it and make no call. Releases
  * `call`. Returns an enum cli_exit. */
 int cli_change(struct cli *cli, struct call *call, int status, const struct change *change);
-
-/* Make the call `method` with the operand and the PROP=VALUE words of the command line, and report
- * its result. `kind` and `name` are as in struct change. */
-int cli_set_properties(struct cli *cli, const char *method, const char *kind, const char *name);
 
 /* Read the output of `resource`: the last `lines` lines or, if `after` is an earlier answer, what
  * is new since then. `node` is the node to read from; NULL: where the resource runs or ran last.

@@ -3,6 +3,7 @@
 #ifndef HOLDFAST_CLIENTS_CLI_OUTPUT_OUTPUT_H
 #define HOLDFAST_CLIENTS_CLI_OUTPUT_OUTPUT_H
 
+#include "base/array.h"
 #include "base/format/duration.h"
 #include "base/format/json.h"
 #include "base/format/sanitize.h"

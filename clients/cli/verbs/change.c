@@ -7,7 +7,6 @@
 #include "base/error.h"
 #include "base/format/shell_quote.h"
 #include "clients/cli/call/call.h"
-#include "clients/cli/output/copies.h"
 #include "clients/cli/output/disk_guard.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/wait/wait.h"
@@ -49,7 +48,9 @@ static int say(struct cli *cli, const struct change *change, const struct value 
     return CLI_DONE;
 }
 
-const char *change_find_offline(struct cli *cli, const struct change *change, uint64_t index)
+/* A `find_done` for going offline: the group or resource is not "already offline" while its lost
+ * node may still run it. */
+static const char *change_find_offline(struct cli *cli, const struct change *change, uint64_t index)
 {
     struct arena *a = &cli->arena;
     const struct value *object =
@@ -161,4 +162,86 @@ int run_plain_change(struct cli *cli)
         change.done = arena_printf(&cli->arena, "is %s now", cli->rest[0]);
     }
     return cli_change(cli, &call, CLI_DONE, &change);
+}
+
+static int params_name(struct cli *cli, struct call *call)
+{
+    call_str(call, "name", cli->operand);
+    return CLI_DONE;
+}
+
+static int params_properties(struct cli *cli, struct call *call)
+{
+    if (cli->rest_count == 0)
+        return cli_usage(cli, "nothing to set: give PROP=VALUE");
+    call_str(call, "name", cli->operand);
+    return cli_add_properties(cli, call);
+}
+
+int params_group_change(struct cli *cli, struct call *call)
+{
+    if (cli->rest_count == 0 && !cli_has(cli, OPTION_PREFERRED))
+        return cli_usage(cli, "nothing to set: give PROP=VALUE or --preferred");
+    return params_group_set(cli, call);
+}
+
+/* The commands that are one call with fixed texts. */
+static const struct listed_change {
+    const char *method;
+    int (*params)(struct cli *cli, struct call *call); /* May be NULL. */
+    struct change change; /* `kind` is the noun and `name` the operand, unless they are given. */
+} listed_changes[] = {
+    {"cluster.set", params_properties, {"the", "cluster", "being changed", .done = "changed"}},
+    {"node.set", params_properties, {.doing = "being changed", .done = "changed"}},
+    {"node.resume", params_node_resume, {.doing = "resumed; groups come back", .done = "resumed"}},
+    {"node.evict", params_node_evict, {.doing = "being evicted", .done = "evicted"}},
+    {"network.set", params_properties, {.doing = "being changed", .done = "changed"}},
+    {"group.set", params_group_change, {.doing = "being changed", .done = "changed"}},
+    {"group.offline",
+     params_group_offline,
+     {.doing = "going offline",
+      .done = "already offline",
+      .find_done = change_find_offline,
+      .want = "Offline"}},
+    {"group.cancel",
+     params_name,
+     {.doing = "its operation is being cancelled", .done = "its operation is cancelled"}},
+    {"resource.delete", NULL, {.doing = "being deleted", .done = "deleted"}},
+    {"resource.fail", NULL, {.doing = "being failed", .done = "failed as asked"}},
+    {"resource.online",
+     params_resource_online,
+     {.doing = "going online", .done = "already online", .want = "Online"}},
+    {"resource.offline",
+     params_resource_offline,
+     {.doing = "going offline",
+      .done = "already offline",
+      .find_done = change_find_offline,
+      .want = "Offline"}},
+    {"fence.delete", params_name, {.kind = "fence device", .doing = "deleted", .done = "deleted"}},
+    {"fence.confirm",
+     params_name,
+     {.kind = "node",
+      .doing = "treated as powered off from now on",
+      .done = "treated as powered off from now on"}},
+};
+
+int run_listed_change(struct cli *cli)
+{
+    const char *method = arena_printf(&cli->arena, "%s.%s", cli->command->noun, cli->command->verb);
+    const struct listed_change *listed = listed_changes;
+
+    for (; strcmp(listed->method, method) != 0; listed++)
+        assert(listed + 1 < listed_changes + COUNT(listed_changes));
+    struct call call = {.method = method, .changing = true};
+    struct change change = listed->change;
+    int status = listed->params != NULL ? listed->params(cli, &call) : CLI_DONE;
+
+    change.kind = change.kind != NULL ? change.kind : cli->command->noun;
+    change.name = change.name != NULL ? change.name : cli->operand;
+    /* The check of GROUP/NAME asks the cluster, so a wrong command line is refused before it. */
+    if (status == CLI_DONE && cli->command->operand == WORD_RESOURCE) {
+        status = cli_check_resource(cli, cli->operand, &change.name);
+        call_str(&call, "name", change.name);
+    }
+    return cli_change(cli, &call, status, &change);
 }

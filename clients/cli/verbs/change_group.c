@@ -62,21 +62,6 @@ int run_group_delete(struct cli *cli)
     return status;
 }
 
-int run_group_set(struct cli *cli)
-{
-    struct call call;
-    int status;
-
-    if (cli->rest_count == 0 && !cli_has(cli, OPTION_PREFERRED))
-        return cli_usage(cli, "nothing to set: give PROP=VALUE or --preferred");
-    call_init(&call, "group.set", true);
-    status = params_group_set(cli, &call);
-    return cli_change(
-        cli, &call, status,
-        &(struct change){
-            .kind = "group", .name = cli->operand, .doing = "being changed", .done = "changed"});
-}
-
 /* Explain that no other node can take the group yet, because its owner is down and may still run
  * it. */
 static bool explain_held(struct cli *cli, uint32_t code)
@@ -125,22 +110,6 @@ int run_group_online(struct cli *cli)
                                        .done = "already online",
                                        .want = "Online",
                                        .owner = cli->options[OPTION_NODE]});
-}
-
-int run_group_offline(struct cli *cli)
-{
-    struct call call;
-    int status;
-
-    call_init(&call, "group.offline", true);
-    status = params_group_offline(cli, &call);
-    return cli_change(cli, &call, status,
-                      &(struct change){.kind = "group",
-                                       .name = cli->operand,
-                                       .doing = "going offline",
-                                       .done = "already offline",
-                                       .find_done = change_find_offline,
-                                       .want = "Offline"});
 }
 
 /* Read the owner before a move without a target, to see later whether the group has moved. */
@@ -229,17 +198,4 @@ int run_group_move(struct cli *cli)
     if (status == CLI_DONE && to == NULL && cli_has(cli, OPTION_WAIT))
         status = read_owner(cli, &change.source);
     return cli_change(cli, &call, status, &change);
-}
-
-int run_group_cancel(struct cli *cli)
-{
-    struct call call;
-
-    call_init(&call, "group.cancel", true);
-    call_str(&call, "name", cli->operand);
-    return cli_change(cli, &call, CLI_DONE,
-                      &(struct change){.kind = "group",
-                                       .name = cli->operand,
-                                       .doing = "its operation is being cancelled",
-                                       .done = "its operation is cancelled"});
 }

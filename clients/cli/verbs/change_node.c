@@ -3,7 +3,6 @@
 
 #include "base/error.h"
 #include "base/format/shell_quote.h"
-#include "base/text.h"
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 #include "groupmgr/objects.h"
@@ -32,53 +31,6 @@ int run_node_pause(struct cli *cli)
     call_init(&call, "node.pause", true);
     status = params_node_pause(cli, &call);
     return cli_change(cli, &call, status, &change);
-}
-
-int run_node_resume(struct cli *cli)
-{
-    struct call call;
-    int status;
-
-    call_init(&call, "node.resume", true);
-    status = params_node_resume(cli, &call);
-    return cli_change(cli, &call, status,
-                      &(struct change){.kind = "node",
-                                       .name = cli->operand,
-                                       .doing = "resumed; groups come back",
-                                       .done = "resumed"});
-}
-
-int run_node_evict(struct cli *cli)
-{
-    struct call call;
-    int status;
-
-    call_init(&call, "node.evict", true);
-    status = params_node_evict(cli, &call);
-    return cli_change(
-        cli, &call, status,
-        &(struct change){
-            .kind = "node", .name = cli->operand, .doing = "being evicted", .done = "evicted"});
-}
-
-int cli_set_properties(struct cli *cli, const char *method, const char *kind, const char *name)
-{
-    struct call call;
-    int status;
-
-    if (cli->rest_count == 0)
-        return cli_usage(cli, "nothing to set: give PROP=VALUE");
-    call_init(&call, method, true);
-    call_str(&call, "name", cli->operand);
-    status = cli_add_properties(cli, &call);
-    return cli_change(
-        cli, &call, status,
-        &(struct change){.kind = kind, .name = name, .doing = "being changed", .done = "changed"});
-}
-
-int run_node_set(struct cli *cli)
-{
-    return cli_set_properties(cli, "node.set", "node", cli->operand);
 }
 
 /* Name the level, and the nodes that keep the cluster below what another node knows. */
@@ -168,9 +120,4 @@ int run_cluster_update_level(struct cli *cli)
               "wait, run `holdfast resource set NAME RetryPeriodOnFailure=1h`\n",
               cli->io->out);
     return status;
-}
-
-int run_cluster_set(struct cli *cli)
-{
-    return cli_set_properties(cli, "cluster.set", "the", "cluster");
 }

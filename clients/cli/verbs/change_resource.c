@@ -87,37 +87,6 @@ int run_resource_set(struct cli *cli)
     return tell_unknown_user(cli, status);
 }
 
-int run_resource_delete(struct cli *cli)
-{
-    struct call call;
-
-    call_init(&call, "resource.delete", true);
-    return finish_checked(cli, &call, CLI_DONE,
-                          &(struct change){.doing = "being deleted", .done = "deleted"});
-}
-
-int run_resource_online(struct cli *cli)
-{
-    struct call call;
-
-    call_init(&call, "resource.online", true);
-    return finish_checked(
-        cli, &call, params_resource_online(cli, &call),
-        &(struct change){.doing = "going online", .done = "already online", .want = "Online"});
-}
-
-int run_resource_offline(struct cli *cli)
-{
-    struct call call;
-
-    call_init(&call, "resource.offline", true);
-    return finish_checked(cli, &call, params_resource_offline(cli, &call),
-                          &(struct change){.doing = "going offline",
-                                           .done = "already offline",
-                                           .find_done = change_find_offline,
-                                           .want = "Offline"});
-}
-
 int run_resource_rename(struct cli *cli)
 {
     struct call call;
@@ -128,15 +97,6 @@ int run_resource_rename(struct cli *cli)
         cli, &call, CLI_DONE,
         &(struct change){.doing = "being renamed",
                          .done = arena_printf(&cli->arena, "is %s now", cli->rest[0])});
-}
-
-int run_resource_fail(struct cli *cli)
-{
-    struct call call;
-
-    call_init(&call, "resource.fail", true);
-    return finish_checked(cli, &call, CLI_DONE,
-                          &(struct change){.doing = "being failed", .done = "failed as asked"});
 }
 
 /* Get the next resource that --on names, starting at *at. The text of --on is `web`, `group/web`,

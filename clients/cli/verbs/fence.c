@@ -5,20 +5,9 @@
 
 #include "base/format/shell_quote.h"
 #include "clients/cli/call/call.h"
-#include "clients/cli/call/properties.h"
 #include "clients/cli/output/output.h"
 
 /* ----------------------------------------------------------------- changes */
-
-static int change_named(struct cli *cli, const char *method, const char *kind, const char *done)
-{
-    struct change change = {.kind = kind, .name = cli->operand, .doing = done, .done = done};
-    struct call call;
-
-    call_init(&call, method, true);
-    call_str(&call, "name", cli->operand);
-    return cli_change(cli, &call, CLI_DONE, &change);
-}
 
 /* Convert a time to digits if the parameter is one of the cluster's own. Parameters of the agent
  * stay as typed. Returns NULL, after reporting why, if the text is not a valid time. */
@@ -113,16 +102,6 @@ int run_fence_create(struct cli *cli)
         tell_of_pacemaker_parameter(cli);
     }
     return status;
-}
-
-int run_fence_delete(struct cli *cli)
-{
-    return change_named(cli, "fence.delete", "fence device", "deleted");
-}
-
-int run_fence_confirm(struct cli *cli)
-{
-    return change_named(cli, "fence.confirm", "node", "treated as powered off from now on");
 }
 
 /* NODE N [DEVICE[:OUTLET],...] */

@@ -151,8 +151,3 @@ int run_network_remove(struct cli *cli)
 {
     return change_cluster_networks(cli, false, "removed from ClusterNetworks");
 }
-
-int run_network_set(struct cli *cli)
-{
-    return cli_set_properties(cli, "network.set", "network", cli->operand);
-}

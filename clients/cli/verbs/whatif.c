@@ -1,4 +1,5 @@
 /* `what-if`: rehearses calls on a copy of the state. */
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -236,19 +237,6 @@ static int rehearse(struct cli *cli, struct steps *steps, int status)
 
 /* ----------------------------------------------------------------- the questions */
 
-static int rehearse_one(struct cli *cli, const char *method,
-                        int (*params)(struct cli *cli, struct call *call))
-{
-    struct steps steps = {0};
-    struct call call;
-    int status;
-
-    call_init(&call, method, false);
-    status = params(cli, &call);
-    steps_add(&steps, &call);
-    return rehearse(cli, &steps, status);
-}
-
 int run_whatif_node_down(struct cli *cli)
 {
     struct steps steps = {0};
@@ -262,31 +250,6 @@ int run_whatif_node_down(struct cli *cli)
     return rehearse(cli, &steps, CLI_DONE);
 }
 
-int run_whatif_pause(struct cli *cli)
-{
-    return rehearse_one(cli, "node.pause", params_node_pause);
-}
-
-int run_whatif_resume(struct cli *cli)
-{
-    return rehearse_one(cli, "node.resume", params_node_resume);
-}
-
-int run_whatif_evict(struct cli *cli)
-{
-    return rehearse_one(cli, "node.evict", params_node_evict);
-}
-
-int run_whatif_online(struct cli *cli)
-{
-    return rehearse_one(cli, "group.online", params_group_online);
-}
-
-int run_whatif_offline(struct cli *cli)
-{
-    return rehearse_one(cli, "group.offline", params_group_offline);
-}
-
 static int params_move(struct cli *cli, struct call *call)
 {
     const char *to = cli->options[OPTION_TO];
@@ -295,11 +258,6 @@ static int params_move(struct cli *cli, struct call *call)
         return cli_usage(cli, "unexpected argument `%s`: the target is already given by --to %s",
                          cli->rest[0], to);
     return params_group_move(cli, call, to == NULL && cli->rest_count > 0 ? cli->rest[0] : to);
-}
-
-int run_whatif_move(struct cli *cli)
-{
-    return rehearse_one(cli, "group.move", params_move);
 }
 
 static int params_resource(struct cli *cli, struct call *call)
@@ -312,11 +270,6 @@ static int params_resource(struct cli *cli, struct call *call)
     return status;
 }
 
-int run_whatif_fail(struct cli *cli)
-{
-    return rehearse_one(cli, "resource.fail", params_resource);
-}
-
 static int params_restart(struct cli *cli, struct call *call)
 {
     int status = params_resource(cli, call);
@@ -324,19 +277,33 @@ static int params_restart(struct cli *cli, struct call *call)
     return status == CLI_DONE ? cli_add_instructions(cli, call, 0) : status;
 }
 
-int run_whatif_restart(struct cli *cli)
-{
-    return rehearse_one(cli, "resource.restart", params_restart);
-}
+/* The call that each verb of `what-if` simulates. */
+static const struct simulated_call {
+    const char *verb, *method;
+    int (*params)(struct cli *cli, struct call *call);
+} simulated_calls[] = {
+    {"pause", "node.pause", params_node_pause},
+    {"resume", "node.resume", params_node_resume},
+    {"evict", "node.evict", params_node_evict},
+    {"online", "group.online", params_group_online},
+    {"offline", "group.offline", params_group_offline},
+    {"move", "group.move", params_move},
+    {"set", "group.set", params_group_change},
+    {"fail", "resource.fail", params_resource},
+    {"restart", "resource.restart", params_restart},
+    {"attribute", "attribute.set", params_attribute_set},
+};
 
-int run_whatif_attribute(struct cli *cli)
+int run_whatif_change(struct cli *cli)
 {
-    return rehearse_one(cli, "attribute.set", params_attribute_set);
-}
+    const struct simulated_call *simulated = simulated_calls;
+    struct steps steps = {0};
 
-int run_whatif_set(struct cli *cli)
-{
-    if (cli->rest_count == 0 && !cli_has(cli, OPTION_PREFERRED))
-        return cli_usage(cli, "nothing to set: give PROP=VALUE or --preferred");
-    return rehearse_one(cli, "group.set", params_group_set);
+    for (; strcmp(simulated->verb, cli->command->verb) != 0; simulated++)
+        assert(simulated + 1 < simulated_calls + COUNT(simulated_calls));
+    struct call call = {.method = simulated->method};
+    int status = simulated->params(cli, &call);
+
+    steps_add(&steps, &call);
+    return rehearse(cli, &steps, status);
 }

@@ -43,8 +43,8 @@ static const char *const node_states[] = {"Up", "Down", "Paused", NULL};
 
 const char *const *wait_states(const struct cli *cli)
 {
-    return cli->command->run == run_wait_group      ? group_states
-           : cli->command->run == run_wait_resource ? resource_states
+    return cli->command->operand == WORD_GROUP      ? group_states
+           : cli->command->operand == WORD_RESOURCE ? resource_states
                                                     : node_states;
 }
 
@@ -345,8 +345,9 @@ static int wait_for_goal(struct cli *cli, struct goal *g)
     }
 }
 
-static int wait_for_object(struct cli *cli, const char *kind)
+int run_wait_object(struct cli *cli)
 {
+    const char *kind = cli->command->verb;
     struct arena *a = &cli->arena;
     struct goal g = {.method = arena_printf(a, "%s.get", kind),
                      .about = arena_printf(a, "%s %s", kind, cli->operand),
@@ -357,21 +358,6 @@ static int wait_for_object(struct cli *cli, const char *kind)
     if (strcmp(kind, "resource") == 0 && strchr(cli->operand, '/') != NULL)
         g.words = cli->operand;
     return status != CLI_DONE ? status : wait_for_goal(cli, &g);
-}
-
-int run_wait_group(struct cli *cli)
-{
-    return wait_for_object(cli, "group");
-}
-
-int run_wait_resource(struct cli *cli)
-{
-    return wait_for_object(cli, "resource");
-}
-
-int run_wait_node(struct cli *cli)
-{
-    return wait_for_object(cli, "node");
 }
 
 int run_wait_nodes(struct cli *cli)
