@@ -19,27 +19,19 @@ bool member_needs_no_row(const struct value *group)
 
 void show_members(const struct cli *cli, struct arena *a, const struct value *set)
 {
-    static const struct column columns[] = {{.title = "COPY"},
-                                            {.title = "STATE"},
-                                            {.title = "SINCE"},
-                                            {.title = "BECAUSE", .optional = true}};
+    static const struct column columns[] = {
+        {.title = "COPY", .field = "name"},
+        {.title = "STATE", .is_state = true},
+        {.title = "SINCE", .text = text_since},
+        {.title = "BECAUSE", .optional = true, .field = "reason"},
+    };
     const struct value *members = value_get_array(set, "members");
-    struct table t;
 
     if (members == NULL || members->len == 0) {
         fputs("  no copies: no node is a possible owner of all resources\n", cli->io->out);
         return;
     }
-    table_init(&t, a, columns, 4);
-    t.outdated = cli->outdated;
-    t.indent = "  ";
-    VALUE_EACH (member, members) {
-        table_add(&t, text_field(a, member, "name"));
-        table_add_state(&t, member, "state");
-        table_add(&t, text_since(a, member));
-        table_add(&t, text_field(a, member, "reason"));
-    }
-    table_print(&t, cli);
+    show_table(cli, a, "  ", columns, COUNT(columns), members);
 }
 
 void show_roles(const struct cli *cli, struct arena *a, const struct value *all, uint32_t count)

@@ -73,6 +73,13 @@ struct column {
     bool right;        /* Aligned right, for numbers. */
     bool optional;     /* Left out if it is empty in all rows. */
     unsigned most;     /* Greatest width: a longer text moves the rest of its row. 0: no limit. */
+
+    /* What table_add_row() shows of an object. One of the first four is set. */
+    bool is_state; /* Its `state`, as by table_add_state(). */
+    bool is_age;   /* Its text_age(). */
+    const char *(*text)(struct arena *a, const struct value *object);
+    const char *field;
+    const char *within; /* `field` is in the map under this key; NULL: in the object itself. */
 };
 
 struct cell {
@@ -96,7 +103,12 @@ void table_init(struct table *t, struct arena *a, const struct column *columns, 
 void table_add(struct table *t, const char *text);
 void table_add_styled(struct table *t, const char *text, enum style style);
 void table_add_state(struct table *t, const struct value *v, const char *key);
+/* Complete the current row, or add a whole one, with what the columns show of `object`. */
+void table_add_row(struct table *t, const struct cli *cli, const struct value *object);
 void table_print(const struct table *t, const struct cli *cli);
+/* Print a table with a row for each item of `objects`. */
+void show_table(const struct cli *cli, struct arena *a, const char *indent,
+                const struct column *columns, unsigned count, const struct value *objects);
 
 /* A table of names and values without titles. */
 void pairs_init(struct table *t, struct arena *a);

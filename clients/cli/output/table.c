@@ -32,6 +32,23 @@ void table_add_state(struct table *t, const struct value *v, const char *key)
     table_add_styled(t, state, style_of_state(state));
 }
 
+void table_add_row(struct table *t, const struct cli *cli, const struct value *object)
+{
+    for (unsigned i = t->cell_count % t->column_count; i < t->column_count; i++) {
+        const struct column *c = &t->columns[i];
+        const struct value *map = c->within != NULL ? value_get_map(object, c->within) : object;
+
+        if (c->is_state)
+            table_add_state(t, object, "state");
+        else if (c->is_age)
+            table_add(t, text_age(cli, t->arena, object));
+        else if (c->text != NULL)
+            table_add(t, c->text(t->arena, object));
+        else
+            table_add(t, text_field(t->arena, map, c->field));
+    }
+}
+
 /* Find the width of each column; 0: the column is left out. */
 static void table_measure(const struct table *t, unsigned widths[])
 {
@@ -90,6 +107,19 @@ void table_print(const struct table *t, const struct cli *cli)
     }
     for (unsigned i = 0; i < t->cell_count; i += t->column_count)
         table_print_row(t, cli, widths, &t->cells[i]);
+}
+
+void show_table(const struct cli *cli, struct arena *a, const char *indent,
+                const struct column *columns, unsigned count, const struct value *objects)
+{
+    struct table t;
+
+    table_init(&t, a, columns, count);
+    t.indent = indent;
+    t.outdated = cli->outdated;
+    VALUE_EACH (object, objects)
+        table_add_row(&t, cli, object);
+    table_print(&t, cli);
 }
 
 void pairs_init(struct table *t, struct arena *a)

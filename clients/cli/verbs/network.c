@@ -9,10 +9,11 @@ static const char *text_cidr(struct arena *a, const struct value *v)
     return arena_printf(a, "%s/%s", text_field(a, v, "address"), text_field(a, v, "prefix_length"));
 }
 
-static const char *text_role(const struct value *network)
+static const char *text_role(struct arena *a, const struct value *network)
 {
     uint64_t role = value_number(network, "role");
 
+    (void)a;
     return role == 0 ? "none" : role == 1 ? "cluster" : "all";
 }
 
@@ -30,22 +31,16 @@ static const char *text_interfaces(struct arena *a, const struct value *network)
 
 static void print_networks(struct cli *cli, const struct value *list)
 {
-    static const struct column columns[] = {{.title = "NETWORK"}, {.title = "STATE"},
-                                            {.title = "SUBNET"},  {.title = "INTERFACES"},
-                                            {.title = "ROLE"},    {.title = "CARRIES CLUSTER"}};
-    struct arena *a = &cli->arena;
-    struct table t;
+    static const struct column columns[] = {
+        {.title = "NETWORK", .field = "name"},
+        {.title = "STATE", .is_state = true},
+        {.title = "SUBNET", .text = text_cidr},
+        {.title = "INTERFACES", .text = text_interfaces},
+        {.title = "ROLE", .text = text_role},
+        {.title = "CARRIES CLUSTER", .field = "carries_cluster"},
+    };
 
-    table_init(&t, a, columns, sizeof columns / sizeof columns[0]);
-    VALUE_EACH (n, list) {
-        table_add(&t, text_field(a, n, "name"));
-        table_add_state(&t, n, "state");
-        table_add(&t, text_cidr(a, n));
-        table_add(&t, text_interfaces(a, n));
-        table_add(&t, text_role(n));
-        table_add(&t, text_field(a, n, "carries_cluster"));
-    }
-    table_print(&t, cli);
+    show_table(cli, &cli->arena, "", columns, COUNT(columns), list);
 }
 
 int run_network_list(struct cli *cli)
@@ -55,24 +50,19 @@ int run_network_list(struct cli *cli)
 
 void show_interface_table(const struct cli *cli, struct arena *a, const struct value *interfaces)
 {
-    static const struct column columns[] = {{.title = "INTERFACE"}, {.title = "STATE"},
-                                            {.title = "ADDRESS"},   {.title = "NETWORK"},
-                                            {.title = "HARDWARE"},  {.title = "CARRIES CLUSTER"}};
-    struct table t;
+    static const struct column columns[] = {
+        {.title = "INTERFACE", .field = "name"},
+        {.title = "STATE", .is_state = true},
+        {.title = "ADDRESS", .text = text_cidr},
+        {.title = "NETWORK", .field = "network"},
+        {.title = "HARDWARE", .field = "hardware_address"},
+        {.title = "CARRIES CLUSTER", .field = "carries_cluster"},
+    };
 
     if (interfaces == NULL || interfaces->len == 0)
         return;
-    table_init(&t, a, columns, sizeof columns / sizeof columns[0]);
-    VALUE_EACH (one, interfaces) {
-        table_add(&t, text_field(a, one, "name"));
-        table_add_state(&t, one, "state");
-        table_add(&t, text_cidr(a, one));
-        table_add(&t, text_field(a, one, "network"));
-        table_add(&t, text_field(a, one, "hardware_address"));
-        table_add(&t, text_field(a, one, "carries_cluster"));
-    }
     fputc('\n', cli->io->out);
-    table_print(&t, cli);
+    show_table(cli, a, "", columns, COUNT(columns), interfaces);
 }
 
 static void print_network(struct cli *cli, const struct value *n)
@@ -86,7 +76,7 @@ static void print_network(struct cli *cli, const struct value *n)
     pairs_init(&t, a);
     pairs_add(&t, "id", text_field(a, n, "id"));
     pairs_add(&t, "subnet", text_cidr(a, n));
-    pairs_add(&t, "role", text_role(n));
+    pairs_add(&t, "role", text_role(a, n));
     pairs_add_known(&t, "description", text_field(a, value_get(n, "properties"), "Description"));
     table_print(&t, cli);
     show_interface_table(cli, a, value_get_array(n, "interfaces"));

@@ -27,20 +27,19 @@ static bool tell_drains(struct cli *cli)
 int run_operation_list(struct cli *cli)
 {
     static const struct column columns[] = {
-        {.title = "ID", .right = true},
-        {.title = "GROUP"},
-        {.title = "KIND"},
-        {.title = "RESOURCE", .optional = true},
-        {.title = "FROM"},
-        {.title = "TO", .optional = true},
-        {.title = "SINCE"},
-        {.title = "BY", .optional = true},
-        {.title = "WHY"},
-        {.title = "WAITS", .optional = true},
+        {.title = "ID", .right = true, .field = "id"},
+        {.title = "GROUP", .field = "group"},
+        {.title = "KIND", .field = "kind"},
+        {.title = "RESOURCE", .optional = true, .field = "resource"},
+        {.title = "FROM", .field = "source"},
+        {.title = "TO", .optional = true, .field = "target"},
+        {.title = "SINCE", .text = text_since},
+        {.title = "BY", .optional = true, .field = "name", .within = "by"},
+        {.title = "WHY", .field = "cause_text"},
+        {.title = "WAITS", .optional = true, .field = "wait_text"},
     };
     struct arena *a = &cli->arena;
     const struct value *list;
-    struct table t;
     int status = cli_read(cli, "operation.list", NULL, NULL, &list);
 
     if (status != CLI_DONE)
@@ -52,21 +51,7 @@ int run_operation_list(struct cli *cli)
             fputs("no operations in progress\n", cli->io->out);
         return CLI_DONE;
     }
-    table_init(&t, a, columns, 10);
-    for (uint32_t i = 0; i < list->len; i++) {
-        const struct value *op = &list->items[i];
-        table_add(&t, text_field(a, op, "id"));
-        table_add(&t, text_field(a, op, "group"));
-        table_add(&t, text_field(a, op, "kind"));
-        table_add(&t, text_field(a, op, "resource"));
-        table_add(&t, text_field(a, op, "source"));
-        table_add(&t, text_field(a, op, "target"));
-        table_add(&t, text_since(a, op));
-        table_add(&t, text_field(a, value_get_map(op, "by"), "name"));
-        table_add(&t, text_field(a, op, "cause_text"));
-        table_add(&t, text_field(a, op, "wait_text"));
-    }
-    table_print(&t, cli);
+    show_table(cli, &cli->arena, "", columns, COUNT(columns), list);
     tell_drains(cli);
     return CLI_DONE;
 }

@@ -1,19 +1,17 @@
 #include <string.h>
 
-#include "base/clock.h"
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/copies.h"
-#include "clients/cli/output/locks.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/verbs/warnings.h"
 
 /* ----------------------------------------------------------------- tables */
 
-/* Get a number, or the length of a list. */
-static const char *text_count(struct arena *a, const struct value *v, const char *key)
+/* Get the field `groups`, which is a number or a list, as a number. */
+static const char *text_groups(struct arena *a, const struct value *node)
 {
-    const struct value *list = value_get_array(v, key);
-    return list == NULL ? text_field(a, v, key) : arena_printf(a, "%u", list->len);
+    const struct value *list = value_get_array(node, "groups");
+    return list == NULL ? text_field(a, node, "groups") : arena_printf(a, "%u", list->len);
 }
 
 /* "voter, leader" */
@@ -35,41 +33,28 @@ static const char *node_role(struct arena *a, const struct value *node)
 void show_node_table(const struct cli *cli, struct arena *a, const struct value *nodes)
 {
     static const struct column columns[] = {
-        {.title = "NODE"},
-        {.title = "STATE"},
-        {.title = "ROLE"},
-        {.title = "ADDRESS"},
-        {.title = "VERSION", .optional = true},
-        {.title = "GROUPS", .right = true},
-        {.title = "SINCE"},
+        {.title = "NODE", .field = "name"},
+        {.title = "STATE", .is_state = true},
+        {.title = "ROLE", .text = node_role},
+        {.title = "ADDRESS", .field = "address"},
+        {.title = "VERSION", .optional = true, .field = "version"},
+        {.title = "GROUPS", .right = true, .text = text_groups},
+        {.title = "SINCE", .is_age = true},
     };
-    struct table t;
 
-    table_init(&t, a, columns, 7);
-    t.outdated = cli->outdated;
-    for (uint32_t i = 0; nodes != NULL && i < nodes->len; i++) {
-        const struct value *node = &nodes->items[i];
-        table_add(&t, text_field(a, node, "name"));
-        table_add_state(&t, node, "state");
-        table_add(&t, node_role(a, node));
-        table_add(&t, text_field(a, node, "address"));
-        table_add(&t, text_field(a, node, "version"));
-        table_add(&t, text_count(a, node, "groups"));
-        table_add(&t, text_age(cli, a, node));
-    }
-    table_print(&t, cli);
+    show_table(cli, a, "", columns, COUNT(columns), nodes);
 }
 
 void show_group_table(const struct cli *cli, struct arena *a, const struct value *groups)
 {
     static const struct column columns[] = {
-        {.title = "GROUP"},
-        {.title = "STATE"},
-        {.title = "OWNER"},
-        {.title = "PERSISTENT"},
-        {.title = "OPERATION", .optional = true},
-        {.title = "SINCE"},
-        {.title = "LOCK", .optional = true},
+        {.title = "GROUP", .field = "name"},
+        {.title = "STATE", .is_state = true},
+        {.title = "OWNER", .text = text_owner},
+        {.title = "PERSISTENT", .text = text_persistent},
+        {.title = "OPERATION", .optional = true, .field = "kind", .within = "operation"},
+        {.title = "SINCE", .is_age = true},
+        {.title = "LOCK", .optional = true, .text = text_locked},
     };
     struct table t;
 
@@ -79,18 +64,9 @@ void show_group_table(const struct cli *cli, struct arena *a, const struct value
     }
     table_init(&t, a, columns, 7);
     t.outdated = cli->outdated;
-    for (uint32_t i = 0; i < groups->len; i++) {
-        const struct value *group = &groups->items[i];
-        if (member_needs_no_row(group))
-            continue;
-        table_add(&t, text_field(a, group, "name"));
-        table_add_state(&t, group, "state");
-        table_add(&t, text_owner(a, group));
-        table_add(&t, text_persistent(a, group));
-        table_add(&t, text_field(a, value_get_map(group, "operation"), "kind"));
-        table_add(&t, text_age(cli, a, group));
-        table_add(&t, text_locked(a, group));
-    }
+    VALUE_EACH (group, groups)
+        if (!member_needs_no_row(group))
+            table_add_row(&t, cli, group);
     table_print(&t, cli);
 }
 

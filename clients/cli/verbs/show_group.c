@@ -4,7 +4,6 @@
 #include "base/text.h"
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/copies.h"
-#include "clients/cli/output/locks.h"
 #include "clients/cli/output/output.h"
 
 int run_group_list(struct cli *cli)
@@ -122,13 +121,13 @@ static void show_resources(const struct cli *cli, struct arena *a, const struct 
 {
     static const struct column columns[] = {
         {.title = "RESOURCE"},
-        {.title = "STATE"},
-        {.title = "OWNER"},
-        {.title = "SINCE"},
-        {.title = "TYPE"},
-        {.title = "PID", .right = true, .optional = true},
-        {.title = "NEEDS", .optional = true},
-        {.title = "NOTE", .optional = true},
+        {.title = "STATE", .is_state = true},
+        {.title = "OWNER", .text = text_owner},
+        {.title = "SINCE", .text = text_since},
+        {.title = "TYPE", .field = "type"},
+        {.title = "PID", .right = true, .optional = true, .text = text_pid},
+        {.title = "NEEDS", .optional = true, .text = text_needs},
+        {.title = "NOTE", .optional = true, .text = text_note},
     };
     const struct placed *list;
     struct table t;
@@ -146,13 +145,7 @@ static void show_resources(const struct cli *cli, struct arena *a, const struct 
         unsigned depth = list[i].depth;
         table_add(&t, arena_printf(a, "%*s%s", depth < 10 ? 2 * (int)depth : 20, "",
                                    text_field(a, r, "name")));
-        table_add_state(&t, r, "state");
-        table_add(&t, text_owner(a, r));
-        table_add(&t, text_since(a, r));
-        table_add(&t, text_field(a, r, "type"));
-        table_add(&t, text_pid(a, r));
-        table_add(&t, text_needs(a, r));
-        table_add(&t, text_note(a, r));
+        table_add_row(&t, cli, r);
     }
     table_print(&t, cli);
 }

@@ -24,37 +24,22 @@ static int read_list(struct cli *cli, const struct value **ret)
 void show_resource_table(const struct cli *cli, struct arena *a, const struct value *resources)
 {
     static const struct column columns[] = {
-        {.title = "RESOURCE"},
-        {.title = "GROUP"},
-        {.title = "STATE"},
-        {.title = "OWNER"},
-        {.title = "TYPE"},
-        {.title = "NEEDS", .optional = true},
-        {.title = "SINCE"},
-        {.title = "LOCK", .optional = true},
-        {.title = "NOTE", .optional = true},
+        {.title = "RESOURCE", .field = "name"},
+        {.title = "GROUP", .field = "group"},
+        {.title = "STATE", .is_state = true},
+        {.title = "OWNER", .text = text_owner},
+        {.title = "TYPE", .field = "type"},
+        {.title = "NEEDS", .optional = true, .text = text_needs},
+        {.title = "SINCE", .is_age = true},
+        {.title = "LOCK", .optional = true, .text = text_locked},
+        {.title = "NOTE", .optional = true, .text = text_notice},
     };
-    struct table t;
 
     if (resources == NULL || resources->len == 0) {
         fputs("no resources yet\n", cli->io->out);
         return;
     }
-    table_init(&t, a, columns, sizeof columns / sizeof columns[0]);
-    t.outdated = cli->outdated;
-    for (uint32_t i = 0; i < resources->len; i++) {
-        const struct value *r = &resources->items[i];
-        table_add(&t, text_field(a, r, "name"));
-        table_add(&t, text_field(a, r, "group"));
-        table_add_state(&t, r, "state");
-        table_add(&t, text_owner(a, r));
-        table_add(&t, text_field(a, r, "type"));
-        table_add(&t, text_needs(a, r));
-        table_add(&t, text_age(cli, a, r));
-        table_add(&t, text_locked(a, r));
-        table_add(&t, text_notice(a, r));
-    }
-    table_print(&t, cli);
+    show_table(cli, a, "", columns, COUNT(columns), resources);
 }
 
 int run_resource_list(struct cli *cli)

@@ -186,24 +186,19 @@ static void print_node_status(const struct why_run *s, const struct value *node)
 static void print_node_groups(const struct why_run *s)
 {
     static const struct column columns[] = {
-        {.title = "GROUP"}, {.title = "STATE"}, {.title = "ON"}, {.title = "CAME THERE"}};
+        {.title = "GROUP", .field = "name"},
+        {.title = "STATE", .is_state = true},
+        {.title = "ON", .field = "owner"},
+        {.title = "CAME THERE", .field = "cause_text", .within = "placed"},
+    };
     const struct value *groups = value_get_array(s->answer, "groups");
-    struct table t;
 
     if (groups == NULL || groups->len == 0) {
         fputs("\nThe node owns no groups.\n", s->out);
         return;
     }
     fputs("\nGroups that the node owns, or that were drained from it:\n", s->out);
-    table_init(&t, s->a, columns, 4);
-    t.indent = "  ";
-    VALUE_EACH (g, groups) {
-        table_add(&t, text_field(s->a, g, "name"));
-        table_add_state(&t, g, "state");
-        table_add(&t, text_field(s->a, g, "owner"));
-        table_add(&t, text_field(s->a, value_get_map(g, "placed"), "cause_text"));
-    }
-    table_print(&t, s->cli);
+    show_table(s->cli, s->a, "  ", columns, COUNT(columns), groups);
 }
 
 static bool drain_has_failed(const struct why_run *s, const struct value *node)
