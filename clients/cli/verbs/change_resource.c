@@ -237,11 +237,7 @@ int run_resource_move(struct cli *cli)
 
 static void warn_of_manual_roles(struct cli *cli)
 {
-    struct call call;
-
-    call_init(&call, "resource.get", false);
-    call_str(&call, "name", cli->operand);
-    if (value_get(cli_call_quietly(cli, &call), "role_text") != NULL)
+    if (value_get(cli_read_quietly(cli, "resource.get", cli->operand), "role_text") != NULL)
         fputs(
             "! Switch primaries only with `holdfast group move`. A copy that you promote by hand\n"
             "  is demoted again, and may lose its writes.\n",

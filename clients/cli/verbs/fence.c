@@ -188,15 +188,10 @@ static void show_fenced(struct cli *cli, const struct value *node)
             levels[0] != '\0' ? "fence levels: " : "no fence devices", levels);
 }
 
-int run_fence_list(struct cli *cli)
+static void print_fencing(struct cli *cli, const struct value *all)
 {
-    const struct value *all, *rows;
-    int status = cli_read(cli, "fence.list", NULL, "fence devices", &all);
+    const struct value *rows;
 
-    if (status != CLI_DONE)
-        return status;
-    if (cli_has(cli, OPTION_JSON))
-        return json_print_value(cli, all);
     rows = value_get_array(all, "devices");
     for (uint32_t i = 0; rows != NULL && i < rows->len; i++)
         fprintf(cli->io->out, "device %s: %s\n", text_field(&cli->arena, &rows->items[i], "name"),
@@ -204,7 +199,11 @@ int run_fence_list(struct cli *cli)
     rows = value_get_array(all, "nodes");
     for (uint32_t i = 0; rows != NULL && i < rows->len; i++)
         show_fenced(cli, &rows->items[i]);
-    return CLI_DONE;
+}
+
+int run_fence_list(struct cli *cli)
+{
+    return cli_show(cli, &(struct call){.method = "fence.list"}, "fence devices", print_fencing);
 }
 
 static bool has_answered(const struct value *row)

@@ -24,7 +24,7 @@ static bool tell_drains(struct cli *cli)
     return any;
 }
 
-int run_operation_list(struct cli *cli)
+static void print_operations(struct cli *cli, const struct value *list)
 {
     static const struct column columns[] = {
         {.title = "ID", .right = true, .field = "id"},
@@ -38,22 +38,19 @@ int run_operation_list(struct cli *cli)
         {.title = "WHY", .field = "cause_text"},
         {.title = "WAITS", .optional = true, .field = "wait_text"},
     };
-    struct arena *a = &cli->arena;
-    const struct value *list;
-    int status = cli_read(cli, "operation.list", NULL, NULL, &list);
 
-    if (status != CLI_DONE)
-        return status;
-    if (cli_has(cli, OPTION_JSON))
-        return json_print_value(cli, list);
     if (list->type != VALUE_ARRAY || list->len == 0) {
         if (!tell_drains(cli))
             fputs("no operations in progress\n", cli->io->out);
-        return CLI_DONE;
+        return;
     }
     show_table(cli, &cli->arena, "", columns, COUNT(columns), list);
     tell_drains(cli);
-    return CLI_DONE;
+}
+
+int run_operation_list(struct cli *cli)
+{
+    return cli_show(cli, &(struct call){.method = "operation.list"}, NULL, print_operations);
 }
 
 static const char *about_of(struct cli *cli)

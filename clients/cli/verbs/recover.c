@@ -164,17 +164,9 @@ static int recover(struct cli *cli, const struct value *survey, const char *name
 
 static bool has_begun(struct cli *cli, uint64_t epoch)
 {
-    const struct value *status;
-    struct call call;
-    int exit;
+    const struct value *status = cli_read_stale_quietly(cli, "cluster.status", NULL);
 
-    call_init(&call, "cluster.status", false);
-    call_true(&call, "stale");
-    cli->quiet = true;
-    exit = cli_call(cli, &call, NULL, &cli->arena, &status);
-    cli->quiet = false;
-    return exit == CLI_DONE && value_number(status, "epoch") >= epoch &&
-           value_is_true(status, "quorum");
+    return value_number(status, "epoch") >= epoch && value_is_true(status, "quorum");
 }
 
 /* Wait until the node has restarted, waited out a lease, and leads. */

@@ -167,26 +167,23 @@ int run_cluster_status(struct cli *cli)
         status_print_json(cli, status, &warnings);
     else
         status_print(cli, status, &warnings);
-    warnings_release(&warnings);
     return CLI_DONE;
 }
 
-int run_cluster_digest(struct cli *cli)
+static void print_digest(struct cli *cli, const struct value *digest)
 {
     static const char *const keys[] = {"node", "position", "index", "digest", "bytes", "objects"};
     struct arena *a = &cli->arena;
-    const struct value *digest;
     struct table t;
-    int exit = cli_read(cli, "cluster.digest", NULL, NULL, &digest);
 
-    if (exit != CLI_DONE)
-        return exit;
-    if (cli_has(cli, OPTION_JSON))
-        return json_print_value(cli, digest);
     pairs_init(&t, a);
     t.indent = "";
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
         pairs_add(&t, keys[i], text_field(a, digest, keys[i]));
     table_print(&t, cli);
-    return CLI_DONE;
+}
+
+int run_cluster_digest(struct cli *cli)
+{
+    return cli_show(cli, &(struct call){.method = "cluster.digest"}, NULL, print_digest);
 }

@@ -206,14 +206,12 @@ int run_group_show(struct cli *cli)
         pairs_add(&t, "copies", text_copies(a, group));
     else if (value_get_map(group, "why") != NULL)
         pairs_add(&t, "cause", text_field(a, value_get_map(group, "why"), "cause_text"));
-    if (strcmp(text_field(a, group, "status"), "-") != 0)
-        pairs_add(&t, "status", text_field(a, group, "status"));
+    pairs_add_known(&t, "status", text_field(a, group, "status"));
     if (value_get(group, "unsuspendable") != NULL)
         pairs_add(&t, "lease loss", text_lease_loss(a, group));
     if (text_failovers(a, group) != NULL)
         pairs_add(&t, "used up", text_failovers(a, group));
-    if (strcmp(text_field(a, group, "description"), "-") != 0)
-        pairs_add(&t, "description", text_field(a, group, "description"));
+    pairs_add_known(&t, "description", text_field(a, group, "description"));
     table_print(&t, cli);
     fputc('\n', cli->io->out);
     show_resources(cli, a, value_get_array(group, "resources"));

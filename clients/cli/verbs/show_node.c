@@ -5,18 +5,15 @@
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 
+static void print_nodes(struct cli *cli, const struct value *nodes)
+{
+    cli_check_staleness(cli);
+    show_node_table(cli, &cli->arena, nodes);
+}
+
 int run_node_list(struct cli *cli)
 {
-    const struct value *nodes;
-    int status = cli_read(cli, "node.list", NULL, NULL, &nodes);
-
-    if (status != CLI_DONE)
-        return status;
-    if (cli_has(cli, OPTION_JSON))
-        return json_print_value(cli, nodes);
-    cli_check_staleness(cli);
-    show_node_table(cli, &cli->arena, nodes->type == VALUE_ARRAY ? nodes : NULL);
-    return CLI_DONE;
+    return cli_show(cli, &(struct call){.method = "node.list"}, NULL, print_nodes);
 }
 
 /* Add the settings and states of a node that are shown only if they are set. */
@@ -26,16 +23,13 @@ static void add_policy(struct table *t, struct arena *a, const struct value *nod
     const char *cause = text_field(a, value_get_map(node, "why"), "cause_text");
     uint64_t until_ms = 0;
 
-    if (strcmp(cause, "-") != 0)
-        pairs_add(t, "cause", cause);
+    pairs_add_known(t, "cause", cause);
     if (value_get(node, "drain") != NULL &&
         !value_is_str(value_get(node, "drain"), "not-initiated"))
         pairs_add(t, "drain", text_field(a, node, "drain"));
-    if (text_is_known(text_field(a, node, "drain_lock")))
-        pairs_add(t, "held up", text_field(a, node, "drain_lock"));
+    pairs_add_known(t, "held up", text_field(a, node, "drain_lock"));
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
-        if (strcmp(text_field(a, node, keys[i]), "-") != 0)
-            pairs_add(t, keys[i], text_field(a, node, keys[i]));
+        pairs_add_known(t, keys[i], text_field(a, node, keys[i]));
     if (value_get_uint(node, "quarantined_until_ms", &until_ms) && until_ms != 0)
         pairs_add(t, "quarantine", text_in(a, clock_wall_ms(), until_ms));
 }
@@ -159,8 +153,7 @@ int run_node_show(struct cli *cli)
             text_for(a, node));
     pairs_add(&t, "id", text_field(a, node, "id"));
     pairs_add(&t, "address", text_field(a, node, "address"));
-    if (strcmp(text_field(a, node, "client_address"), "-") != 0)
-        pairs_add(&t, "for clients", text_field(a, node, "client_address"));
+    pairs_add_known(&t, "for clients", text_field(a, node, "client_address"));
     pairs_add(&t, "role", text_field(a, node, "role"));
     if (value_get_bool(node, "witness", &witness) && witness)
         pairs_add(&t, "witness", "true");
@@ -169,8 +162,7 @@ int run_node_show(struct cli *cli)
     pairs_add(&t, "groups", text_groups(a, node));
     if (value_get(node, "lease_ms") != NULL && value_get(node, "lease_ms")->type == VALUE_UINT)
         pairs_add(&t, "lease", text_lease(a, node));
-    if (strcmp(text_field(a, node, "version"), "-") != 0)
-        pairs_add(&t, "version", text_field(a, node, "version"));
+    pairs_add_known(&t, "version", text_field(a, node, "version"));
     add_keys(&t, node);
     if (value_get_bool(node, "old_monitor", &old_monitor) && old_monitor)
         pairs_add(
@@ -187,8 +179,7 @@ int run_node_show(struct cli *cli)
     add_types(&t, a, node);
     add_gaps(&t, a, node);
     add_policy(&t, a, node);
-    if (text_is_known(text_field(a, node, "trouble")))
-        pairs_add(&t, "trouble", text_field(a, node, "trouble"));
+    pairs_add_known(&t, "trouble", text_field(a, node, "trouble"));
     table_print(&t, cli);
     show_interface_table(cli, a, value_get_array(node, "interfaces"));
     return CLI_DONE;

@@ -109,14 +109,10 @@ int run_resource_show(struct cli *cli)
     pairs_add(&t, "needs", text_needs(a, r));
     if (value_get_array(r, "possible") != NULL)
         pairs_add(&t, "possible owners", text_field(a, r, "possible"));
-    if (text_is_known(text_field(a, r, "unused")))
-        pairs_add(&t, "alternative", text_field(a, r, "unused"));
-    if (strcmp(text_field(a, r, "refused"), "-") != 0)
-        pairs_add(&t, "cannot run on", text_field(a, r, "refused"));
-    if (text_is_known(text_field(a, r, "type_missing_on")))
-        pairs_add(&t, "type missing on", text_field(a, r, "type_missing_on"));
-    if (text_is_known(text_field(a, r, "role_text")))
-        pairs_add(&t, "role", text_field(a, r, "role_text"));
+    pairs_add_known(&t, "alternative", text_field(a, r, "unused"));
+    pairs_add_known(&t, "cannot run on", text_field(a, r, "refused"));
+    pairs_add_known(&t, "type missing on", text_field(a, r, "type_missing_on"));
+    pairs_add_known(&t, "role", text_field(a, r, "role_text"));
     pairs_add(&t, "cause", text_field(a, r, "cause"));
     if (text_failure(a, r)[0] != '\0')
         pairs_add(&t, "last result", text_failure(a, r));
@@ -137,8 +133,7 @@ int run_resource_show(struct cli *cli)
     add_locks(&t, r);
     if (strcmp(text_field(a, r, "maintenance"), "yes") == 0)
         pairs_add(&t, "maintenance", "yes");
-    if (strcmp(text_pid(a, r), "-") != 0)
-        pairs_add(&t, "pid", text_pid(a, r));
+    pairs_add_known(&t, "pid", text_pid(a, r));
     table_print(&t, cli);
     show_roles(cli, a, r, 1);
     disk_guards_print(a, r, "\ndisk guard\n", cli->io->out);

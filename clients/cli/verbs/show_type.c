@@ -66,7 +66,7 @@ static void list_members(struct cli *cli, const struct value *types)
     }
 }
 
-int run_type_list(struct cli *cli)
+static void print_types(struct cli *cli, const struct value *types)
 {
     static const struct column columns[] = {{.title = "TYPE"},
                                             {.title = "ALIAS", .optional = true},
@@ -74,14 +74,8 @@ int run_type_list(struct cli *cli)
                                             {.title = "DESCRIPTION"}};
     static const struct value none = {.type = VALUE_ARRAY};
     struct arena *a = &cli->arena;
-    const struct value *types;
     struct table t;
-    int status = cli_read(cli, "type.list", NULL, NULL, &types);
 
-    if (status != CLI_DONE)
-        return status;
-    if (cli_has(cli, OPTION_JSON))
-        return json_print_value(cli, types);
     if (types->type != VALUE_ARRAY)
         types = &none;
     table_init(&t, a, columns, 4);
@@ -97,7 +91,11 @@ int run_type_list(struct cli *cli)
     }
     table_print(&t, cli);
     list_members(cli, types);
-    return CLI_DONE;
+}
+
+int run_type_list(struct cli *cli)
+{
+    return cli_show(cli, &(struct call){.method = "type.list"}, NULL, print_types);
 }
 
 /* ------------------------------------------------------------------ type show */
@@ -196,10 +194,8 @@ static void show_facts(const struct cli *cli, struct arena *a, const struct type
         pairs_add(
             &t, "shorthand",
             arena_printf(a, "--type %sVALUE sets %s", type->shorthand, type->shorthand_property));
-    if (text_is_known(text_field(a, answer, "nodes")))
-        pairs_add(&t, "on nodes", text_field(a, answer, "nodes"));
-    if (text_is_known(text_field(a, answer, "missing_on")))
-        pairs_add(&t, "missing on", text_field(a, answer, "missing_on"));
+    pairs_add_known(&t, "on nodes", text_field(a, answer, "nodes"));
+    pairs_add_known(&t, "missing on", text_field(a, answer, "missing_on"));
     pairs_add(&t, "instruction", text_instruction(a, type));
     pairs_add(&t, "looks alive",
               arena_printf(a, "every %s, unless LooksAlivePollInterval is set",

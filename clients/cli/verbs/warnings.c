@@ -1,17 +1,11 @@
 #include "clients/cli/verbs/warnings.h"
 
-#include <stdlib.h>
-
 #include "base/error.h"
-#include "base/memory.h"
 #include "clients/cli/call/call.h"
 
 void warnings_add(struct warnings *w, struct warning one)
 {
-    if (w->count == w->size) {
-        w->size = 2 * w->size + 16;
-        w->items = xrealloc(w->items, w->size * sizeof *w->items);
-    }
+    w->items = tree_grow(w->arena, w->items, w->count, sizeof one);
     w->items[w->count++] = one;
 }
 
@@ -38,7 +32,7 @@ void warnings_read(struct warnings *w, struct cli *cli, const struct value *stat
         value_get_array(cli_read_stale_quietly(cli, "cluster.attention", NULL), "items");
     bool lacks_call = cli->refused == ERROR_INVALID_FUNCTION; /* COMPAT(level 2) */
 
-    *w = (struct warnings){0};
+    *w = (struct warnings){.arena = &cli->arena};
     if (items != NULL) {
         VALUE_EACH (item, items)
             add_attention_item(w, cli, status, item);
@@ -52,11 +46,6 @@ void warnings_read(struct warnings *w, struct cli *cli, const struct value *stat
                 .text =
                     "the node did not send its list of problems, so some warnings may be missing",
                 .remedy = "repeat the command"});
-}
-
-void warnings_release(struct warnings *w)
-{
-    free(w->items);
 }
 
 void warnings_print(const struct warnings *w, const struct cli *cli, struct arena *a)

@@ -12,13 +12,13 @@ struct warning {
     const char *reaction; /* What Holdfast does about the problem; may be NULL. */
 };
 struct warnings {
-    struct warning *items; /* Owned; the texts are in the arena of the run. */
-    unsigned count, size;
+    struct arena *arena; /* That of the run: it has the items and their texts. */
+    struct warning *items;
+    unsigned count;
 };
 
 /* Ask the node what needs attention. `status` is its answer to cluster.status. */
 void warnings_read(struct warnings *w, struct cli *cli, const struct value *status);
-void warnings_release(struct warnings *w);
 void warnings_print(const struct warnings *w, const struct cli *cli, struct arena *a);
 struct value warnings_json(const struct warnings *w, struct arena *a);
 

@@ -188,11 +188,29 @@ static void show_end(const struct cli *cli, struct arena *a, const struct value 
                 text_duration(a, next_ms));
 }
 
+static void show_answer(struct cli *cli, const struct value *answer)
+{
+    const struct value *changes = value_get_array(answer, "changes");
+    struct arena *a = &cli->arena;
+
+    show_replies(cli, a, value_get_array(answer, "replies"));
+    if (tell_standstill(cli, answer))
+        return;
+    tell_when(cli);
+    if (changes == NULL || changes->len == 0)
+        fputs("nothing would change\n", cli->io->out);
+    show_changes(cli, a, changes);
+    show_outcome(cli, a, answer);
+    predicted_fencing_print(a, answer, cli->io->out);
+    disk_guards_print(a, answer, "\ndisk guards\n", cli->io->out);
+    tell_maintenance(cli, a, answer);
+    tell_renewals(cli, changes);
+    show_end(cli, a, answer);
+}
+
 static int rehearse(struct cli *cli, struct steps *steps, int status)
 {
     const char *horizon = cli->options[OPTION_HORIZON];
-    const struct value *answer, *changes;
-    struct arena *a = &cli->arena;
     struct call call;
 
     call_init(&call, "whatif.run", false);
@@ -207,32 +225,11 @@ static int rehearse(struct cli *cli, struct steps *steps, int status)
             status = cli_usage(
                 cli, "--horizon %s: not a time up to 366d, such as 600 (seconds) or 2h", horizon);
     }
-    if (cli_has(cli, OPTION_STALE))
-        call_true(&call, "stale");
     if (status != CLI_DONE) {
         call_release(&call);
         return status;
     }
-    status = cli_call(cli, &call, arena_printf(a, "what-if %s", cli->operand), a, &answer);
-    if (status != CLI_DONE)
-        return status;
-    if (cli_has(cli, OPTION_JSON))
-        return json_print_value(cli, answer);
-    changes = value_get_array(answer, "changes");
-    show_replies(cli, a, value_get_array(answer, "replies"));
-    if (tell_standstill(cli, answer))
-        return CLI_DONE;
-    tell_when(cli);
-    if (changes == NULL || changes->len == 0)
-        fputs("nothing would change\n", cli->io->out);
-    show_changes(cli, a, changes);
-    show_outcome(cli, a, answer);
-    predicted_fencing_print(a, answer, cli->io->out);
-    disk_guards_print(a, answer, "\ndisk guards\n", cli->io->out);
-    tell_maintenance(cli, a, answer);
-    tell_renewals(cli, changes);
-    show_end(cli, a, answer);
-    return CLI_DONE;
+    return cli_show(cli, &call, arena_printf(&cli->arena, "what-if %s", cli->operand), show_answer);
 }
 
 /* ----------------------------------------------------------------- the questions */
