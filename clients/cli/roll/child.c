@@ -1,14 +1,24 @@
-/* Runs the operator's command. It shares the terminal, so that ssh and sudo can ask questions. */
+/* Runs the operator's command. It shares the terminal, so that ssh and sudo can ask questions.
+ *
+ * A shell that is terminated leaves its children running. One of them could reboot its node after
+ * the roll has moved on, and so take a second node down. So the command's parent is a subreaper,
+ * which adopts such processes, and terminates them when the roll stops or is killed. It leaves
+ * alone what a finished command has left behind, such as ssh's ControlMaster. A process group would
+ * not do: the command must stay in the terminal's foreground. */
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/format/shell_quote.h"
+#include "base/os/tree.h"
 #include "clients/cli/roll/private.h"
-#include "clients/cli/roll/subreaper.h"
 
-enum { STOP_MS = 2 * SUBREAPER_STOP_MS, STOP_POLL_MS = 20 };
+enum { SUBREAPER_STOP_MS = 6000 }; /* After SIGTERM, the subreaper exits within about this time. */
+enum { GRACE_MS = 5000, STOP_MS = 2 * SUBREAPER_STOP_MS, STOP_POLL_MS = 20 };
+enum { STATUS_NOT_RUN = 127, STATUS_SIGNALLED = 128 };
 
 static bool program_exists(struct arena *a, const char *name)
 {
@@ -90,6 +100,84 @@ char **roll_command_for(struct roll *r, const struct value *node)
         words[i] = replace_placeholder(a, replace_placeholder(a, r->cli->rest[i], "{node}", name),
                                        "{address}", host);
     return words;
+}
+
+/* Convert a status of waitpid() to an exit status, as a shell does. */
+static int shell_exit_status(int status)
+{
+    return WIFEXITED(status) ? WEXITSTATUS(status) : STATUS_SIGNALLED + WTERMSIG(status);
+}
+
+/* Reap the children that have exited, and return whether any is left. */
+static bool reap_children(pid_t command, int *ret_status)
+{
+    int status;
+    pid_t pid;
+
+    while ((pid = waitpid(-1, &status, WNOHANG)) > 0)
+        if (pid == command)
+            *ret_status = shell_exit_status(status);
+    return pid == 0;
+}
+
+static void terminate_descendants(void)
+{
+    uint64_t begun_ms = clock_boot_ms();
+    struct tree tree = {0};
+    int unused;
+
+    tree_collect(&tree, getpid(), NULL, 0);
+    for (size_t i = 0; i < tree.count; i++)
+        if (tree.processes[i].below)
+            kill(tree.processes[i].pid, SIGTERM);
+    while (reap_children(0, &unused) && clock_boot_ms() - begun_ms < SUBREAPER_STOP_MS) {
+        if (clock_boot_ms() - begun_ms >= GRACE_MS)
+            tree_kill(&tree, getpid(), NULL, 0);
+        sleep_ms(STOP_POLL_MS);
+    }
+    tree_release(&tree);
+}
+
+static void die_with_parent(pid_t parent)
+{
+    if (prctl(PR_SET_PDEATHSIG, SIGTERM) != 0 || getppid() != parent)
+        _exit(STATUS_NOT_RUN);
+}
+
+/* Run `program` in a new child of this process, which `parent` has just forked. Exits with the
+ * program's status. `signals` are blocked; they and SIGTERM stop the program. */
+static _Noreturn void subreaper_run(pid_t parent, const sigset_t *signals, const char *program,
+                             char *const words[])
+{
+    sigset_t awaited = *signals;
+    pid_t subreaper = getpid();
+    int status = -1;
+
+    sigaddset(&awaited, SIGTERM);
+    sigaddset(&awaited, SIGCHLD);
+    sigprocmask(SIG_BLOCK, &awaited, NULL);
+    die_with_parent(parent);
+    prctl(PR_SET_CHILD_SUBREAPER, 1);
+    pid_t command = fork();
+    if (command == 0) {
+        die_with_parent(subreaper);
+        sigprocmask(SIG_UNBLOCK, &awaited, NULL);
+        execvp(program, words);
+    }
+    if (command <= 0) {
+        perror(program);
+        _exit(STATUS_NOT_RUN);
+    }
+    while (status < 0) {
+        int caught = sigwaitinfo(&awaited, NULL);
+
+        if (caught > 0 && caught != SIGCHLD) {
+            terminate_descendants();
+            _exit(STATUS_SIGNALLED + caught);
+        }
+        reap_children(command, &status);
+    }
+    _exit(status);
 }
 
 bool roll_child_start(struct roll *r, const struct value *node)

@@ -1,5 +1,6 @@
 #include "clients/web/http/server.h"
 
+#include <errno.h>
 #include <gnutls/gnutls.h>
 #include <netdb.h>
 #include <netinet/tcp.h>
@@ -12,7 +13,6 @@
 #include "clients/web/http/memory_limit.h"
 #include "clients/web/http/origin_check.h"
 #include "clients/web/http/private.h"
-#include "clients/web/http/tls_input_limit.h"
 
 /* Finite-field groups are left out: any client could choose one that costs 100 ms a handshake. */
 #define PRIORITIES                                                                         \
@@ -24,6 +24,7 @@ enum {
     BODY_BYTES_MAX = 1 << 20,
     LOGIN_BODY_BYTES_MAX = 16 << 10, /* Enough to log in. */
     CONNECTION_BYTES = 32 << 10,     /* Holds the headers of a request, and buffers. */
+    TLS_INPUT_BYTES_MAX = 64 << 10,  /* A handshake, the headers of a request, and one record. */
     STACK_BYTES = 512 << 10,
     STALLED_S = 60, /* Closes a stream whose caller reads nothing. */
 };
@@ -45,6 +46,24 @@ struct http_server {
 };
 
 /* -------------------------------------------------------------- connections */
+
+/* What the connection's thread has read since the headers of a request, or a piece of its body. */
+static _Thread_local size_t tls_input_bytes;
+
+/* Limit the bytes that a client may send over TLS before they form a request. GnuTLS gathers a
+ * message of the handshake, of up to 16 MiB, before it checks its length. TLS 1.3 has such messages
+ * after the handshake, too. */
+static ssize_t recv_limited(gnutls_transport_ptr_t transport, void *buffer, size_t size)
+{
+    if (tls_input_bytes > TLS_INPUT_BYTES_MAX) {
+        errno = ENOBUFS;
+        return -1;
+    }
+    ssize_t len = recv((int)(intptr_t)transport, buffer, size, 0);
+    if (len > 0)
+        tls_input_bytes += (size_t)len;
+    return len;
+}
 
 static const union MHD_ConnectionInfo *connection_info(struct MHD_Connection *c,
                                                        enum MHD_ConnectionInfoType type)
@@ -73,7 +92,7 @@ static void on_connection(void *user, struct MHD_Connection *c, void **context,
         return;
     gnutls_session_t session = connection_info(c, MHD_CONNECTION_INFO_GNUTLS_SESSION)->tls_session;
     certificate_present(s->certificate, session);
-    tls_input_limit_install(session);
+    gnutls_transport_set_pull_function(session, recv_limited);
     if (s->web->config->client_certificates)
         gnutls_certificate_server_set_request(session, GNUTLS_CERT_REQUEST);
 }
@@ -257,7 +276,7 @@ static enum MHD_Result on_request(void *user, struct MHD_Connection *c, const ch
     struct request *r = *context;
 
     (void)version;
-    tls_input_limit_reset();
+    tls_input_bytes = 0;
     if (r == NULL) {
         *context = r = request_new(http_daemon, c, path, method);
         on_headers(r, &http_daemon->server->router, http_daemon->kind);
