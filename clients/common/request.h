@@ -4,6 +4,8 @@
 #ifndef HOLDFAST_CLIENTS_COMMON_REQUEST_H
 #define HOLDFAST_CLIENTS_COMMON_REQUEST_H
 
+#include <time.h>
+
 #include "clients/common/tree.h"
 #include "net/client/exactly_once.h"
 #include "net/msgpack.h"
@@ -51,5 +53,16 @@ const char *request_take_page(struct arena *a, struct value *list, const struct 
 
 /* Pause between two attempts or polls. A signal does not shorten the pause. */
 void sleep_ms(uint64_t ms);
+
+/* Get the time of CLOCK_MONOTONIC that is `ms` from now, for the waits of pthreads. */
+static inline struct timespec deadline_in(uint32_t ms)
+{
+    struct timespec now;
+
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    uint64_t ns = (uint64_t)now.tv_nsec + (uint64_t)ms * 1000000;
+    return (struct timespec){.tv_sec = now.tv_sec + (time_t)(ns / 1000000000),
+                             .tv_nsec = (long)(ns % 1000000000)};
+}
 
 #endif

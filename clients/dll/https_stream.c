@@ -6,8 +6,8 @@
 
 #include "base/clock.h"
 #include "base/memory.h"
-#include "clients/clusapi/notify/deadline.h"
 #include "clients/clusapi/windows/handle.h"
+#include "clients/common/request.h"
 #include "clients/dll/post.h"
 #include "net/client/login.h"
 #include "net/client/stream.h"

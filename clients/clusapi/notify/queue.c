@@ -4,7 +4,6 @@
 #include <utlist.h>
 
 #include "base/memory.h"
-#include "clients/clusapi/notify/deadline.h"
 #include "clients/clusapi/notify/filter.h"
 #include "clients/clusapi/registry_store.h"
 

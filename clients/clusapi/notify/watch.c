@@ -3,7 +3,6 @@
 #include <pthread.h>
 #include <signal.h>
 
-#include "clients/clusapi/notify/deadline.h"
 #include "clients/clusapi/notify/emitter.h"
 #include "clients/clusapi/notify/stream.h"
 #include "clients/clusapi/session.h"

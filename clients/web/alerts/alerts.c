@@ -19,7 +19,6 @@
 #include "clients/web/alerts/sent.h"
 #include "clients/web/alerts/sent_local.h"
 #include "clients/web/core/config.h"
-#include "clients/web/core/deadline.h"
 #include "clients/web/core/file.h"
 #include "clients/web/daemon/change_feed.h"
 

@@ -9,7 +9,6 @@
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "clients/common/request.h"
-#include "clients/web/core/deadline.h"
 
 enum {
     /* No event reports a loss of quorum or a hanging daemon, so the follower polls. */

@@ -15,7 +15,7 @@
 #include "base/memory.h"
 #include "base/os/process.h"
 #include "base/value.h"
-#include "clients/web/core/deadline.h"
+#include "clients/common/request.h"
 
 /* A session's check waits this long for a free helper. A login does not wait: it would hold a
  * handler. */
