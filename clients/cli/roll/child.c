@@ -147,7 +147,7 @@ static void die_with_parent(pid_t parent)
 /* Run `program` in a new child of this process, which `parent` has just forked. Exits with the
  * program's status. `signals` are blocked; they and SIGTERM stop the program. */
 static _Noreturn void subreaper_run(pid_t parent, const sigset_t *signals, const char *program,
-                             char *const words[])
+                                    char *const words[])
 {
     sigset_t awaited = *signals;
     pid_t subreaper = getpid();

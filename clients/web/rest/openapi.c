@@ -51,7 +51,8 @@ static const struct meaning {
 };
 
 /* Get the schema of `p`, a parameter or option of `e`. */
-static struct value schema_of_param(struct arena *a, const struct endpoint *e, const struct param *p)
+static struct value schema_of_param(struct arena *a, const struct endpoint *e,
+                                    const struct param *p)
 {
     static const char *const types[] = {
         [PARAM_BOOL] = "bool",  [PARAM_INTEGER] = "int", [PARAM_TEXT] = "text",
