@@ -309,7 +309,7 @@ const struct command commands[] = {
     {"group", "show", "show a group and its resources, in start order", WORD_GROUP, REST_NONE,
      OPTIONS(OPTION_STALE), NULL, NULL, run_group_show},
     {"group", "create", "create an empty group", WORD_NEW_GROUP, REST_SETTINGS,
-     OPTIONS(OPTION_PREFERRED, OPTION_COPIES), NULL, setting_notes, run_group_create},
+     OPTIONS(OPTION_PREFERRED, OPTION_COPIES), NULL, setting_notes, run_listed_change},
     {"group", "delete", "remove a group", WORD_GROUP, REST_NONE,
      OPTIONS(OPTION_RISK_TWICE, OPTION_WITH_RESOURCES, OPTION_YES), NULL, NULL, run_group_delete},
     {"group", "online", "start a group's resources", WORD_GROUP, REST_NONE,

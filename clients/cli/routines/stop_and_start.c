@@ -168,7 +168,7 @@ int run_any_restart(struct cli *cli)
     struct routine r;
 
     if (!cli_has(cli, OPTION_ROLLING))
-        return run_resource_restart(cli);
+        return run_listed_change(cli);
     if (cli->set_count > 0 || cli_has(cli, OPTION_RISK_TWICE))
         return cli_usage(cli, "--rolling cannot be used with --set or --risk-running-twice");
     int status = cli_read_resource(cli, cli->operand, &resource);

@@ -185,6 +185,26 @@ int params_group_change(struct cli *cli, struct call *call)
     return params_group_set(cli, call);
 }
 
+/* --copies N is short for Copies=N. */
+static int params_group_create(struct cli *cli, struct call *call)
+{
+    if (cli_has(cli, OPTION_COPIES)) {
+        const char **rest = arena_alloc(&cli->arena, (cli->rest_count + 1) * sizeof *rest);
+
+        for (unsigned i = 0; i < cli->rest_count; i++)
+            rest[i] = cli->rest[i];
+        rest[cli->rest_count++] =
+            arena_printf(&cli->arena, "Copies=%s", cli->options[OPTION_COPIES]);
+        cli->rest = rest;
+    }
+    return params_group_set(cli, call);
+}
+
+static int params_instructions(struct cli *cli, struct call *call)
+{
+    return cli_add_instructions(cli, call, 0);
+}
+
 /* The commands that are one call with fixed texts. */
 static const struct listed_change {
     const char *method;
@@ -196,6 +216,7 @@ static const struct listed_change {
     {"node.resume", params_node_resume, {.doing = "resumed; groups come back", .done = "resumed"}},
     {"node.evict", params_node_evict, {.doing = "being evicted", .done = "evicted"}},
     {"network.set", params_properties, {.doing = "being changed", .done = "changed"}},
+    {"group.create", params_group_create, {.doing = "being created", .done = "created"}},
     {"group.set", params_group_change, {.doing = "being changed", .done = "changed"}},
     {"group.offline",
      params_group_offline,
@@ -217,6 +238,9 @@ static const struct listed_change {
       .done = "already offline",
       .find_done = change_find_offline,
       .want = "Offline"}},
+    {"resource.restart",
+     params_instructions,
+     {.doing = "restarting", .done = "restarted", .want = "Online"}},
     {"fence.delete", params_name, {.kind = "fence device", .doing = "deleted", .done = "deleted"}},
     {"fence.confirm",
      params_name,

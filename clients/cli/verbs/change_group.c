@@ -7,32 +7,6 @@
 #include "clients/cli/call/move_blockers.h"
 #include "clients/cli/output/output.h"
 
-/* --copies N is short for Copies=N. */
-static void copies_as_setting(struct cli *cli)
-{
-    const char **rest = arena_alloc(&cli->arena, (cli->rest_count + 1) * sizeof *rest);
-
-    for (unsigned i = 0; i < cli->rest_count; i++)
-        rest[i] = cli->rest[i];
-    rest[cli->rest_count++] = arena_printf(&cli->arena, "Copies=%s", cli->options[OPTION_COPIES]);
-    cli->rest = rest;
-}
-
-int run_group_create(struct cli *cli)
-{
-    struct call call;
-    int status;
-
-    if (cli_has(cli, OPTION_COPIES))
-        copies_as_setting(cli);
-    call_init(&call, "group.create", true);
-    status = params_group_set(cli, &call);
-    return cli_change(
-        cli, &call, status,
-        &(struct change){
-            .kind = "group", .name = cli->operand, .doing = "being created", .done = "created"});
-}
-
 static bool is_not_empty(uint32_t code)
 {
     return code == ERROR_DIR_NOT_EMPTY;

@@ -188,16 +188,6 @@ int run_resource_undepend(struct cli *cli)
     return change_dependency(cli, "resource.undepend", "no longer needs");
 }
 
-int run_resource_restart(struct cli *cli)
-{
-    struct call call;
-
-    call_init(&call, "resource.restart", true);
-    return finish_checked(
-        cli, &call, cli_add_instructions(cli, &call, 0),
-        &(struct change){.doing = "restarting", .done = "restarted", .want = "Online"});
-}
-
 /* Explain that --to names a node: only groups move between nodes. */
 static bool explain_node_as_group(struct cli *cli, uint32_t code)
 {
