@@ -178,6 +178,9 @@ bool explain_busy(struct cli *cli, uint32_t code);
  * `call`. Returns an enum cli_exit. */
 int cli_change(struct cli *cli, struct call *call, int status, const struct change *change);
 
+/* Invite the node `name`. The token is in the arena. Returns as cli_call(). */
+int cli_invite_node(struct cli *cli, const char *name, const char **ret_token);
+
 /* Read the output of `resource`: the last `lines` lines or, if `after` is an earlier answer, what
  * is new since then. `node` is the node to read from; NULL: where the resource runs or ran last.
  * *ret has node, text and next. */

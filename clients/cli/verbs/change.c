@@ -211,7 +211,9 @@ static const struct listed_change {
     int (*params)(struct cli *cli, struct call *call); /* May be NULL. */
     struct change change; /* `kind` is the noun and `name` the operand, unless they are given. */
 } listed_changes[] = {
-    {"cluster.set", params_properties, {"the", "cluster", "being changed", .done = "changed"}},
+    {"cluster.set",
+     params_properties,
+     {.kind = "the", .name = "cluster", .doing = "being changed", .done = "changed"}},
     {"node.set", params_properties, {.doing = "being changed", .done = "changed"}},
     {"node.resume", params_node_resume, {.doing = "resumed; groups come back", .done = "resumed"}},
     {"node.evict", params_node_evict, {.doing = "being evicted", .done = "evicted"}},

@@ -7,7 +7,6 @@
 #include "base/text.h"
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
-#include "clients/cli/verbs/invite.h"
 #include "groupmgr/access.h"
 #include "net/auth/join_token.h"
 #include "net/auth/proof.h"

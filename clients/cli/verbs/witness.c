@@ -12,7 +12,6 @@
 #include "base/format/scan.h"
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
-#include "clients/cli/verbs/invite.h"
 #include "clients/common/tree.h"
 
 #define ABOUT "witness"
