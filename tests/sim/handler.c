@@ -10,6 +10,8 @@
 #include "base/error.h"
 #include "base/os/vm_pause.h"
 #include "groupmgr/groupmgr.h"
+#include "groupmgr/management.h"
+#include "node/daemon.h"
 #include "resources/guardian/guardian.h"
 #include "resources/monitor/life.h"
 #include "tests/sim/oracle.h"
@@ -743,11 +745,21 @@ static void on_mount(uv_timer_t *t)
     }
 }
 
+static void check_is_managed(void)
+{
+    const struct machine *m = sim.current->machine;
+
+    if (m->daemon != NULL && m->daemon->started &&
+        cluster_is_released(replica_cluster(m->daemon->daemon->replica)))
+        fail("a resource starts on %s although the services are released", m->name);
+}
+
 static void handler_online(struct handler *h, const uint8_t *instructions, size_t len)
 {
     (void)instructions;
     (void)len;
     check_begins_once(h);
+    check_is_managed();
     truth_begin(h);
     if (strcmp(h->context->type_name, DISK_TYPE) == 0 && sim.profile.level >= DISK_FENCING_LEVEL) {
         uv_timer_start(&h->step, on_mount, 1, 20);

@@ -266,17 +266,6 @@ static void judge_maintenance(const struct cluster *c, const struct command *cmd
         fail("[%" PRIu64 "] %s fails over in maintenance", e->index, e->name);
 }
 
-static void judge_released(const struct cluster *c, const struct command *cmd,
-                           const struct event *e)
-{
-    if (!cluster_is_released(c) || cmd->kind == COMMAND_CLUSTER_MAINTENANCE)
-        return;
-    if (e->object == OBJECT_RESOURCE && e->to == RESOURCE_ONLINE_PENDING && e->from != e->to)
-        fail("[%" PRIu64 "] %s starts although the services are released", e->index, e->name);
-    if (e->cause == CAUSE_FENCING_BEGUN && cmd->kind == COMMAND_NODE_DOWN)
-        fail("[%" PRIu64 "] %s is fenced although the services are released", e->index, e->name);
-}
-
 static void judge_resource(const struct cluster *c, const struct event *e)
 {
     const struct resource *r = cluster_resource(c, e->id);
@@ -427,7 +416,10 @@ static void judge(const struct cluster *c, const struct command *cmd, const stru
             forget_told(e->id);
         if (e->object == OBJECT_GROUP && e->code == ERROR_CANCELLED)
             note_undone_set(cluster_group(c, e->id));
-        judge_released(c, cmd, e);
+        if (e->cause == CAUSE_FENCING_BEGUN && cmd->kind == COMMAND_NODE_DOWN &&
+            cluster_is_released(c))
+            fail("[%" PRIu64 "] %s is fenced although the services are released", e->index,
+                 e->name);
         if (e->object == OBJECT_RESOURCE) {
             judge_resource(c, e);
             judge_maintenance(c, cmd, e);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "groupmgr/attributes.h"
+#include "groupmgr/management.h"
 #include "groupmgr/promotion.h"
 #include "groupmgr/sets.h"
 #include "node/daemon.h"
@@ -236,6 +237,9 @@ static bool may_take_over(const struct resource *p)
                          p->group->persistent_online || p->persistent == 1);
 }
 
+/* A release leaves the primary promoted. The checks at the end of the maintenance find it. */
+static bool follows_release;
+
 static void judge_copy(const struct cluster *c, const struct resource *copy, bool due)
 {
     const struct resource *p = copy_promotion(copy);
@@ -244,6 +248,8 @@ static void judge_copy(const struct cluster *c, const struct resource *copy, boo
         (resource_waits_for_step(p) || (!due && has_just_been_released(c, p))) &&
         !has_score(c, copy))
         fail("[%" PRIu64 "] %s is to be promoted without a score", cluster_index(c), copy->name);
+    if (follows_release)
+        return;
     if (copy->state == RESOURCE_ONLINE && truth_is_promoted(copy->id) && !runs(p) &&
         !copy_is_promoted(copy))
         fail("[%" PRIu64 "] %s is promoted, and the cluster does not know", cluster_index(c),
@@ -256,6 +262,8 @@ static void judge_copy(const struct cluster *c, const struct resource *copy, boo
 
 void oracle_judge_promotions(const struct cluster *c, bool due)
 {
+    follows_release = cluster_management(c) != MANAGEMENT_MANAGED ||
+                      (follows_release && cluster_in_maintenance(c));
     oracle_count_copies();
     for (const struct database *d = databases; d < databases + DATABASES; d++) {
         const struct resource *original = cluster_resource_by_name(c, d->name);
