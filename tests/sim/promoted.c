@@ -195,10 +195,14 @@ void agent_score(const char *original, uint32_t machine, int score)
 
 /* ------------------------------------------------------------------ oracle */
 
+/* A release leaves the primaries promoted, and this operator adopts without looking for them. Only
+ * the checks at the end of the maintenance find them. */
+static bool follows_release;
+
 void oracle_count_copies(void)
 {
     for (const struct database *d = databases; d < databases + DATABASES; d++) {
-        if (truth_count_copies(d->name, true) > d->primaries)
+        if (!follows_release && truth_count_copies(d->name, true) > d->primaries)
             fail("%u copies of %s are promoted", truth_count_copies(d->name, true), d->name);
         if (truth_count_copies(d->name, false) > d->copies)
             fail("%u copies of %s run", truth_count_copies(d->name, false), d->name);
@@ -236,9 +240,6 @@ static bool may_take_over(const struct resource *p)
     return p != NULL && (resource_visible_state(p) == RESOURCE_ONLINE_PENDING ||
                          p->group->persistent_online || p->persistent == 1);
 }
-
-/* A release leaves the primary promoted. The checks at the end of the maintenance find it. */
-static bool follows_release;
 
 static void judge_copy(const struct cluster *c, const struct resource *copy, bool due)
 {
