@@ -477,6 +477,26 @@ static void compare_copies(void)
     }
 }
 
+/* A primary that a release has left behind keeps the maintenance from ending. */
+static void stop_released_primaries(void)
+{
+    char call[STEP_BYTES];
+    const struct cluster *c = leader() != NULL ? copy_of(leader()) : NULL;
+    bool has_asked = false;
+
+    for (const struct group *g = NULL; c != NULL && (g = cluster_next_group(c, g)) != NULL;) {
+        for (unsigned i = 0; i < g->resource_count; i++) {
+            if (!truth_is_promoted(g->resources[i]->id) || copy_is_promoted(g->resources[i]))
+                continue;
+            snprintf(call, sizeof call, "resource-offline name=%s flags=1", g->resources[i]->name);
+            client_ask(1, call);
+            has_asked = true;
+        }
+    }
+    if (has_asked)
+        rest("after stopping the released primaries");
+}
+
 /* A delayed call may turn it on again, so this follows the first rest. */
 static void end_maintenance(void)
 {
@@ -487,6 +507,7 @@ static void end_maintenance(void)
         rest("in the adoption");
         client_ask(1, "cluster-maintenance flags=2");
     }
+    stop_released_primaries();
     client_ask(1, "cluster-maintenance flags=0");
     rest("after the maintenance");
     if (sim.failed || leader() == NULL || !cluster_in_maintenance(copy_of(leader())))
