@@ -19,8 +19,12 @@ from storage_lab import API_PORT, PATIENCE_S, Lab, Node, storage_lab, timing
 
 FLOATING = address(CLIENTS, 80)
 
+# The packages of NFS are only unpacked, so their users and configuration files are missing.
 # systemd gets only the units of NFS. The agent lists all units, which is slow in an emulation.
 SYSTEMD = """
+grep -q ^_rpc: etc/passwd || echo _rpc:x:64001:65534::/run/rpcbind:/bin/false >>etc/passwd
+cp usr/share/nfs-common/conffiles/*.conf etc
+cp usr/share/nfs-kernel-server/conffiles/etc.exports etc/exports
 cd usr/lib/systemd
 mkdir /changes/system /changes/system-generators
 cp -P system/*nfs* system/rpc* system/n[es]*.target /own/opt/shell.service /changes/system
