@@ -71,6 +71,17 @@ static bool waits_for_its_turn(const struct cluster *c, const struct group *g)
     return moves >= cluster_settings(c)->parallel_moves;
 }
 
+/* A shutdown that begins no drain leaves the operator's drain as it is. If that one skips locked
+ * groups, `g` stops with its node, and the shutdown does not wait for it. */
+static bool is_skipped_by_request(const struct cluster *c, const struct group *g)
+{
+    uint32_t flags = cluster_node(c, g->owner)->drain_flags;
+
+    return (cluster_in_maintenance(c) || cluster_settings(c)->drain_on_shutdown != 1) &&
+           (flags & NODE_PAUSE_REMAIN_ON_PAUSED_NODE_ON_MOVE_ERROR) != 0 &&
+           (flags & NODE_PAUSE_WAIT_FOR_LOCKS) == 0;
+}
+
 void oracle_compare_without_locks(const struct cluster *c, const struct cluster *copy)
 {
     for (const struct group *g = NULL; (g = cluster_next_group(copy, g)) != NULL;) {
@@ -78,7 +89,8 @@ void oracle_compare_without_locks(const struct cluster *c, const struct cluster 
 
         if (is_forced(&g->operation) && g->operation.id == cluster_index(c) && real != NULL &&
             !operation_runs(&real->operation) && group_stop_locked_by(real) != NULL &&
-            !(g->operation.cause == CAUSE_NODE_LEAVING && waits_for_its_turn(c, real)))
+            !(g->operation.cause == CAUSE_NODE_LEAVING &&
+              (waits_for_its_turn(c, real) || is_skipped_by_request(c, real))))
             fail("[%" PRIu64 "] the lock of %s holds up the %s of %s (%s)", cluster_index(c),
                  group_stop_locked_by(real)->name, operation_kind_name(g->operation.kind), g->name,
                  cause_name(g->operation.cause));
