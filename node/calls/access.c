@@ -37,8 +37,6 @@ bool api_access_parse(const struct value *name, enum access *ret)
     return false;
 }
 
-/* --------------------------------------------------------------------- changes */
-
 uint32_t build_access_grant(struct building *b)
 {
     const char *access = "read";
@@ -85,15 +83,13 @@ uint32_t build_token_create(struct building *b)
     return 0;
 }
 
-/* ------------------------------------------------------- whom this node has seen */
-
-/* The latest sighting of each entry, by the entry's index in the list. */
+/* The most recent caller that matches each access list entry, indexed like the list. */
 struct latest_sightings {
     const struct access_entry *first;
     const struct sighting *sighting, *of[ACCESS_ENTRIES_MAX];
 };
 
-static void update_latest_sighting(const struct access_entry *e, void *data)
+static void update_entry_last_seen(const struct access_entry *e, void *data)
 {
     struct latest_sightings *l = data;
     const struct sighting **place = &l->of[e - l->first];
@@ -110,7 +106,7 @@ static void write_recent_callers(const struct api *a, struct sink *s)
 
     for (unsigned i = 0; i < a->seen.count; i++) {
         l.sighting = a->seen.all[i];
-        cluster_for_each_author_entry(c, &l.sighting->who, update_latest_sighting, &l);
+        cluster_for_each_author_entry(c, &l.sighting->who, update_entry_last_seen, &l);
     }
     sink_array_begin(s);
     for (const struct access_entry *e = l.first; e != NULL; e = cluster_next_access_entry(c, e)) {
@@ -133,8 +129,6 @@ void serve_recent_callers(const struct request *r)
     write_recent_callers(r->api, message_begin(&result));
     message_reply(r->rpc, &result);
 }
-
-/* ----------------------------------------------------------------- access.list */
 
 struct last_seen {
     const char *node, *address; /* `node` NULL: never. */

@@ -33,7 +33,7 @@
 #include "node/server/server.h"
 #include "node/views/attributes.h"
 
-static bool is_unclean(const struct view *v, const struct node *n)
+static bool node_is_unclean(const struct view *v, const struct node *n)
 {
     if (n->state != NODE_DOWN)
         return false;
@@ -54,7 +54,7 @@ static void write_nodes(const struct view *v, bool with_resources, struct sink *
         sink_kv_str(s, "name", n->name);
         sink_kv_bool(s, "up", n->state == NODE_UP || n->state == NODE_PAUSED);
         sink_kv_bool(s, "paused", n->paused);
-        sink_kv_bool(s, "unclean", with_resources && is_unclean(v, n));
+        sink_kv_bool(s, "unclean", with_resources && node_is_unclean(v, n));
     }
     sink_end(s);
 }
@@ -85,7 +85,7 @@ static void write_resources(const struct cluster *c, struct sink *s)
     sink_end(s);
 }
 
-static void write_requirements(const struct cluster *c, struct sink *s)
+static void write_attribute_requirements(const struct cluster *c, struct sink *s)
 {
     sink_kv_array_begin(s, "requirements");
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;) {
@@ -113,13 +113,11 @@ static void write_cluster(const struct view *v, bool with_resources, struct sink
     if (!with_resources)
         return;
     write_resources(v->cluster, s);
-    write_requirements(v->cluster, s);
+    write_attribute_requirements(v->cluster, s);
 }
 
-/* ------------------------------------------------------------------ one set */
-
-static bool attribute_belongs_to(const struct cluster *c, uint32_t node, const struct attribute *a,
-                                 const char *name)
+static bool attribute_belongs_to_resource(const struct cluster *c, uint32_t node,
+                                          const struct attribute *a, const char *name)
 {
     size_t len = strlen(a->name), name_len = strlen(name);
 
@@ -134,13 +132,13 @@ static void write_attributes(const struct cluster *c, uint32_t node, const char 
 
     sink_kv_map_begin(s, "attributes");
     for (unsigned i = 0; (a = cluster_attribute_at(c, node, i)) != NULL; i++)
-        if (attribute_belongs_to(c, node, a, name))
+        if (attribute_belongs_to_resource(c, node, a, name))
             sink_kv_str(s, a->name, a->value);
     sink_end(s);
 }
 
-/* Get the addresses at which other nodes reach `n`, with commas between them. */
-static const char *hosts_of(const struct cluster *c, const struct node *n, struct arena *a)
+static const char *format_node_addresses(const struct cluster *c, const struct node *n,
+                                         struct arena *a)
 {
     struct address address;
     bool has_host = address_parse(n->address, 1, &address) == 0 && !address.is_unix;
@@ -155,15 +153,15 @@ static const char *hosts_of(const struct cluster *c, const struct node *n, struc
     return hosts;
 }
 
-static void write_copy(const struct cluster *c, const struct resource *copy, struct arena *a,
-                       struct sink *s)
+static void write_resource_copy(const struct cluster *c, const struct resource *copy,
+                                struct arena *a, struct sink *s)
 {
     const struct node *n = cluster_node(c, copy->group->owner);
     const struct resource *p = copy_promotion(copy);
 
     sink_map(s, 6);
     sink_kv_str(s, "node", n->name);
-    sink_kv_str(s, "hosts", hosts_of(c, n, a));
+    sink_kv_str(s, "hosts", format_node_addresses(c, n, a));
     sink_kv_bool(s, "wanted", copy->group->persistent_online && copy->group->spare == CAUSE_NONE);
     sink_kv_bool(s, "runs",
                  copy->state == RESOURCE_ONLINE || copy->state == RESOURCE_OFFLINE_PENDING);
@@ -172,7 +170,8 @@ static void write_copy(const struct cluster *c, const struct resource *copy, str
     write_attributes(c, n->id, copy->original->name, s);
 }
 
-static void write_set(const struct cluster *c, const struct resource *original, struct sink *s)
+static void write_resource_and_its_copies(const struct cluster *c, const struct resource *original,
+                                          struct sink *s)
 {
     const struct group *set = original->group;
     struct arena a = {0};
@@ -183,11 +182,9 @@ static void write_set(const struct cluster *c, const struct resource *original, 
     write_attributes(c, 0, original->name, s);
     sink_kv_array(s, "copies", set->member_count);
     for (unsigned i = 0; i < set->member_count; i++)
-        write_copy(c, resource_copy_in(original, set->members[i]), &a, s);
+        write_resource_copy(c, resource_copy_in(original, set->members[i]), &a, s);
     arena_release(&a);
 }
-
-/* ----------------------------------------------------------------- the call */
 
 static void reply_view(const struct request *r, const struct view *v)
 {
@@ -206,7 +203,7 @@ static void reply_view(const struct request *r, const struct view *v)
     sink_kv_uint(s, "index", cluster_index(v->cluster));
     sink_kv_uint(s, "incarnation", executor_incarnation(v->executor));
     if (copy != NULL)
-        write_set(v->cluster, copy->original, s);
+        write_resource_and_its_copies(v->cluster, copy->original, s);
     else
         write_cluster(v, with_resources, s);
     message_reply(r->rpc, &result);
@@ -215,7 +212,7 @@ static void reply_view(const struct request *r, const struct view *v)
 void serve_agent_view(const struct request *r)
 {
     const struct view v = api_view(r->api, replica_cluster(r->api->config.replica));
-    /* The replica of a restarted daemon may be older than the order that the agent carries out. */
+    /* After a daemon restart, the replica may be older than the action that the agent runs. */
     bool has_caught_up = relay_has_caught_up(r->api->config.relay);
 
     if (has_caught_up && cluster_level(v.cluster) < ATTRIBUTES_LEVEL)

@@ -79,7 +79,7 @@ static void submitted_free(struct submitted *p)
     free(p);
 }
 
-bool change_succeeds(uint32_t code)
+bool reply_code_means_accepted(uint32_t code)
 {
     return code == 0 || code == ERROR_IO_PENDING || code == ERROR_CLUSTER_GROUP_QUEUED ||
            code == ERROR_RESOURCE_PROPERTIES_STORED;
@@ -237,7 +237,7 @@ static void change_answer(uint32_t code, const struct reply *reply, void *data)
         keep_reply(p, reply);
         relay_glance(p->api->config.relay, LOCK_GLANCE_MS, on_lock_learned, p);
         return;
-    } else if (!change_succeeds(reply->code)) {
+    } else if (!reply_code_means_accepted(reply->code)) {
         answer_refusal(p, reply);
     } else if (p->disk != NULL || p->release != NULL) {
         answer_after_disk(p, reply);

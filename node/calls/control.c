@@ -27,18 +27,19 @@
 #include "resources/link/monitor_protocol.h"
 
 enum {
-    /* Clients give up on a node after 5 s. Every call is answered within CALL_MS. */
+    /* Deadline for answering resource.control, since clients give up on a node after 5 s. */
     CALL_MS = 4000,
     READ_MS = 2000,
     HANDLER_MS = 3000,
-    REPLY_MARGIN_MS = 2 * MONITOR_CONTROL_GRACE_MS, /* For the handler's answer to arrive here. */
-    CALLS_MAX = 64, /* Of resource.control, under way on this node. */
-    /* Lease renewals share the connection to the owner, and would wait behind the data. */
+    REPLY_MARGIN_MS = 2 * MONITOR_CONTROL_GRACE_MS, /* Time for the answer to reach this node. */
+    CALLS_MAX = 64, /* Limit of concurrent resource.control calls on this node. */
+    /* Limit of unsent bytes to the resource's owner: lease renewals would queue behind them. */
     BACKLOG_BYTES_MAX = 512 * 1024,
 };
 
 /* Parse the parameters `code` and `data`. Returns 0, or a code with *ret_why. */
-static uint32_t read_control(const struct value *params, struct control *ret, const char **ret_why)
+static uint32_t parse_control_params(const struct value *params, struct control *ret,
+                                     const char **ret_why)
 {
     *ret = (struct control){0};
     value_get_bin(params, "data", &ret->input, &ret->len);
@@ -57,7 +58,8 @@ static uint32_t read_control(const struct value *params, struct control *ret, co
     return 0;
 }
 
-static struct control_caller caller_of(const struct value *params, control_done done, void *data)
+static struct control_caller make_control_caller(const struct value *params, control_done done,
+                                                 void *data)
 {
     return (struct control_caller){value_number(params, "client"), value_number(params, "seq"),
                                    done, data};
@@ -65,14 +67,14 @@ static struct control_caller caller_of(const struct value *params, control_done 
 
 /* ---------------------------------------------------------------- on the owner */
 
-static void run_control_here(const struct request *r, uint64_t id, uint64_t limit_ms,
-                             control_done done, void *data)
+static void run_control_locally(const struct request *r, uint64_t id, uint64_t limit_ms,
+                                control_done done, void *data)
 {
-    const struct control_caller caller = caller_of(r->params, done, data);
+    const struct control_caller caller = make_control_caller(r->params, done, data);
     struct control_answer refusal = {.refused = true};
     struct control control;
 
-    refusal.code = read_control(r->params, &control, &refusal.text);
+    refusal.code = parse_control_params(r->params, &control, &refusal.text);
     if (refusal.code != 0) {
         done(&refusal, data);
         return;
@@ -92,8 +94,8 @@ static void answer_peer(const struct control_answer *answer, void *data)
 
 void serve_peer_control(const struct request *r)
 {
-    run_control_here(r, value_number(r->params, "id"), value_number(r->params, "limit_ms"),
-                     answer_peer, r->rpc);
+    run_control_locally(r, value_number(r->params, "id"), value_number(r->params, "limit_ms"),
+                        answer_peer, r->rpc);
 }
 
 /* ------------------------------------------------- on the node that is asked */
@@ -130,7 +132,7 @@ static void fail_call(struct call *c, uint32_t code, const char *text)
     answer_client(&(struct control_answer){.code = code, .text = text}, c);
 }
 
-static void fail_for_owner(struct call *c, uint32_t code, const char *what)
+static void fail_call_with_owner_error(struct call *c, uint32_t code, const char *what)
 {
     fail_call(c, code,
               arena_printf(&c->held->arena, "the resource's owner, %s, %s", c->node, what));
@@ -142,15 +144,16 @@ static void on_owner_answer(uint32_t code, const char *message, const struct val
     struct control_answer answer;
 
     if (code == ERROR_INVALID_FUNCTION) /* COMPAT(level 2) */
-        fail_for_owner(data, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS,
-                       "runs an older Holdfast that does not support control codes");
+        fail_call_with_owner_error(data, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS,
+                                   "runs an older Holdfast that does not support control codes");
     else if (code == ERROR_TIMEOUT)
-        fail_for_owner(data, ERROR_RESOURCE_CALL_TIMED_OUT,
-                       "does not answer: the control may have run");
+        fail_call_with_owner_error(data, ERROR_RESOURCE_CALL_TIMED_OUT,
+                                   "does not answer: the control may have run");
     else if (code != 0)
         fail_call(data, code, message);
     else if (control_answer_read(result, &answer) != 0)
-        fail_for_owner(data, ERROR_INVALID_DATA, "has sent an answer that cannot be read");
+        fail_call_with_owner_error(data, ERROR_INVALID_DATA,
+                                   "has sent an answer that cannot be read");
     else
         answer_client(&answer, data);
 }
@@ -163,12 +166,13 @@ static void forward_to_owner(struct call *c, const struct node *owner, uint64_t 
     struct message params;
 
     if (conn == NULL) {
-        fail_for_owner(c, ERROR_CLUSTER_NODE_NOT_READY, "is not connected at the moment");
+        fail_call_with_owner_error(c, ERROR_CLUSTER_NODE_NOT_READY,
+                                   "is not connected at the moment");
         return;
     }
     if (rpc_conn_waiting(conn) > BACKLOG_BYTES_MAX) {
-        fail_for_owner(c, RPC_S_SERVER_TOO_BUSY,
-                       "has not yet read earlier requests from this node");
+        fail_call_with_owner_error(c, RPC_S_SERVER_TOO_BUSY,
+                                   "has not yet read earlier requests from this node");
         return;
     }
     struct sink *s = message_begin_map(&params);
@@ -206,14 +210,14 @@ static void route_to_owner(struct call *c)
     }
     snprintf(c->node, sizeof c->node, "%s", owner->name);
     if (owner->state == NODE_DOWN)
-        fail_for_owner(c, ERROR_HOST_NODE_NOT_AVAILABLE, "is down");
+        fail_call_with_owner_error(c, ERROR_HOST_NODE_NOT_AVAILABLE, "is down");
     else if (owner->id == r->api->config.self)
-        run_control_here(r, resource->id, limit_ms, answer_client, c);
+        run_control_locally(r, resource->id, limit_ms, answer_client, c);
     else
         forward_to_owner(c, owner, resource->id, limit_ms);
 }
 
-static void on_caught_up(uint32_t code, void *data)
+static void route_after_read_barrier(uint32_t code, void *data)
 {
     struct call *c = data;
     const struct api *a = c->held->request.api;
@@ -233,7 +237,7 @@ void serve_resource_control(const struct request *r)
     struct control_caller caller;
     struct control control;
     const char *why;
-    uint32_t code = read_control(r->params, &control, &why);
+    uint32_t code = parse_control_params(r->params, &control, &why);
     struct call *c;
 
     if (code == 0 && a->controls >= CALLS_MAX) {
@@ -247,10 +251,10 @@ void serve_resource_control(const struct request *r)
     a->controls++;
     c = xcalloc(1, sizeof *c);
     *c = (struct call){.held = deferred_new(r), .began_ms = clock_boot_ms()};
-    read_control(c->held->request.params, &c->control, &why);
+    parse_control_params(c->held->request.params, &c->control, &why);
     snprintf(c->node, sizeof c->node, "%s", a->config.file->node);
-    /* If the call is a retry, this node may have run the original before the group moved away. */
-    caller = caller_of(r->params, answer_client, c);
+    /* A retried call may have first run on this node, before the group moved away. */
+    caller = make_control_caller(r->params, answer_client, c);
     if (!executor_repeat_control(a->config.executor, &caller))
-        relay_read(a->config.relay, READ_MS, on_caught_up, c);
+        relay_read(a->config.relay, READ_MS, route_after_read_barrier, c);
 }

@@ -28,7 +28,7 @@ enum { STATE_BYTES_MAX = 1 << 30 };
 struct digest_query {
     uv_work_t work;
     struct api *api;
-    struct deferred *calls; /* All are answered with this digest. */
+    struct deferred *calls; /* The API calls that are answered with this digest. */
     struct fork_snapshot *forked;
     char node[NAME_BYTES_MAX + 1]; /* "": this node has no name yet. */
     uint64_t position, index, digest, objects;
@@ -46,7 +46,7 @@ static void write_digest(struct bytes *out, void *data)
     bytes_append(out, &digest, sizeof digest);
 }
 
-static void digest_wait(uv_work_t *work)
+static void wait_for_digest_process(uv_work_t *work)
 {
     struct digest_query *q = work->data;
     const uint8_t *written;
@@ -58,8 +58,8 @@ static void digest_wait(uv_work_t *work)
     fork_snapshot_free(q->forked);
 }
 
-static void digest_prepare(uv_work_t *work);
-static void digest_fork(uv_work_t *work, int status);
+static void allocate_digest_buffer(uv_work_t *work);
+static void fork_digest_process(uv_work_t *work, int status);
 
 static void digest_start_next(struct api *a)
 {
@@ -67,11 +67,12 @@ static void digest_start_next(struct api *a)
 
     a->digest_next = NULL;
     a->digesting = q != NULL;
-    if (q != NULL && uv_queue_work(a->config.loop, &q->work, digest_prepare, digest_fork) != 0)
+    if (q != NULL &&
+        uv_queue_work(a->config.loop, &q->work, allocate_digest_buffer, fork_digest_process) != 0)
         abort(); /* uv_queue_work() fails only without a function to call. */
 }
 
-static void digest_finish(struct digest_query *q)
+static void free_digest_and_start_next(struct digest_query *q)
 {
     struct api *a = q->api;
 
@@ -83,14 +84,14 @@ static void digest_finish(struct digest_query *q)
     digest_start_next(a);
 }
 
-static void digest_refuse(struct digest_query *q, uint32_t code, const char *why)
+static void refuse_digest_calls(struct digest_query *q, uint32_t code, const char *why)
 {
     for (const struct deferred *h = q->calls; h != NULL; h = h->next)
         rpc_reply_error(h->request.rpc, code, why);
-    digest_finish(q);
+    free_digest_and_start_next(q);
 }
 
-static void digest_reply(struct digest_query *q)
+static void reply_with_digest(struct digest_query *q)
 {
     struct message result;
     char digest[17], bytes[17];
@@ -107,7 +108,7 @@ static void digest_reply(struct digest_query *q)
     for (const struct deferred *h = q->calls; h != NULL; h = h->next)
         rpc_reply(h->request.rpc, message_bytes(&result));
     message_release(&result);
-    digest_finish(q);
+    free_digest_and_start_next(q);
 }
 
 static void on_digest_done(uv_work_t *work, int status)
@@ -115,10 +116,10 @@ static void on_digest_done(uv_work_t *work, int status)
     struct digest_query *q = work->data;
 
     if (status != 0 || !q->complete)
-        digest_refuse(q, ERROR_NOT_ENOUGH_MEMORY,
-                      "the child process reading the cluster state exited early");
+        refuse_digest_calls(q, ERROR_NOT_ENOUGH_MEMORY,
+                            "the child process reading the cluster state exited early");
     else
-        digest_reply(q);
+        reply_with_digest(q);
 }
 
 /* Digest the state in this process, since there is no memory to fork another process. */
@@ -130,11 +131,11 @@ static void digest_without_fork(struct digest_query *q, struct replica *replica)
     memcpy(&q->bytes, out.data, sizeof q->bytes);
     bytes_release(&out);
     fork_snapshot_free(q->forked);
-    digest_reply(q);
+    reply_with_digest(q);
 }
 
-/* Refuse the callers that may not get a digest of the current state. A reader knows everything in
- * it but the secrets, and could guess those offline. */
+/* Refuse the callers that may not get a digest of the cluster state. A read-only user knows all of
+ * the state but the secrets, and could use the digest to guess the secrets offline. */
 static void refuse_unauthorized_callers(struct digest_query *q, const struct cluster *c)
 {
     bool has_secrets = secrets_are_in(c);
@@ -157,14 +158,14 @@ static void refuse_unauthorized_callers(struct digest_query *q, const struct clu
     }
 }
 
-static void digest_prepare(uv_work_t *work)
+static void allocate_digest_buffer(uv_work_t *work)
 {
     struct digest_query *q = work->data;
 
     q->forked = fork_snapshot_prepare(STATE_BYTES_MAX);
 }
 
-static void digest_fork(uv_work_t *work, int status)
+static void fork_digest_process(uv_work_t *work, int status)
 {
     struct digest_query *q = work->data;
     const struct api *a = q->api;
@@ -173,13 +174,13 @@ static void digest_fork(uv_work_t *work, int status)
 
     if (status != 0 || a->closing) {
         fork_snapshot_free(q->forked);
-        digest_refuse(q, ERROR_NOT_READY, "this node is stopping");
+        refuse_digest_calls(q, ERROR_NOT_READY, "this node is stopping");
         return;
     }
     refuse_unauthorized_callers(q, c);
     if (q->calls == NULL) {
         fork_snapshot_free(q->forked);
-        digest_finish(q);
+        free_digest_and_start_next(q);
         return;
     }
     struct view v = api_view(a, c);
@@ -192,7 +193,7 @@ static void digest_fork(uv_work_t *work, int status)
     q->objects = cluster_objects_digest(c);
     if (!fork_snapshot_begin(q->forked, write_digest, replica))
         digest_without_fork(q, replica);
-    else if (uv_queue_work(a->config.loop, work, digest_wait, on_digest_done) != 0)
+    else if (uv_queue_work(a->config.loop, work, wait_for_digest_process, on_digest_done) != 0)
         abort(); /* uv_queue_work() fails only without a function to call. */
 }
 

@@ -19,7 +19,7 @@ enum { READ_MS = 4000 };
 
 _Static_assert(sizeof(struct invitation_id) == PROOF_ID_BYTES, "an invitation has a proof's id");
 
-static const struct cluster *cluster_of(const struct enrollee *g)
+static const struct cluster *get_cluster_state(const struct enrollee *g)
 {
     return replica_cluster(g->api->config.replica);
 }
@@ -99,7 +99,7 @@ const struct invitation *enroll_invitation(const struct enrollee *g)
     struct invitation_id id;
 
     memcpy(id.bytes, g->claim.id, sizeof id.bytes);
-    return g->claim.kind == PROOF_TOKEN ? cluster_invitation(cluster_of(g), &id) : NULL;
+    return g->claim.kind == PROOF_TOKEN ? cluster_invitation(get_cluster_state(g), &id) : NULL;
 }
 
 struct author enroll_author(const struct enrollee *g)
@@ -120,8 +120,7 @@ static const char UNKNOWN[] =
 static const char WRONG_PROOF[] =
     "the proof of the token or secret is wrong, or is for another connection";
 
-/* Get why this node does not share the secret or the CA that the enrollee names, or NULL. */
-static const char *credential_mismatch(struct enrollee *g)
+static const char *explain_credential_mismatch(struct enrollee *g)
 {
     const struct credential *own = g->api->config.credential;
     const char *node = g->api->config.file->node;
@@ -146,29 +145,28 @@ static const char *credential_mismatch(struct enrollee *g)
     return NULL;
 }
 
-static bool has_listed_key(const struct enrollee *g)
+static bool client_key_is_in_access_list(const struct enrollee *g)
 {
     const struct author who = {.kind = AUTHOR_KEY, .key = g->tls.key};
 
-    return cluster_access_if_secured(cluster_of(g), &who) != ACCESS_NONE;
+    return cluster_access_if_secured(get_cluster_state(g), &who) != ACCESS_NONE;
 }
 
-/* Get why the invitation is used up or expired for this enrollee, or NULL. */
-static const char *used_or_expired_reason(struct enrollee *g, const struct invitation *i)
+static const char *explain_unusable_invitation(struct enrollee *g, const struct invitation *i)
 {
-    const struct node *n = cluster_node_by_name(cluster_of(g), i->name);
+    const struct node *n = cluster_node_by_name(get_cluster_state(g), i->name);
     const char *noun = i->role == INVITE_NODE ? "node" : "user";
     bool is_used = !key_id_is_none(&i->used_by);
-    /* `node join` may be repeated on the machine that has joined. It proposes nothing, and shows a
-     * key of its own. An enrollee that was removed since gets no command into the log. */
+    /* `node join` may be repeated on a machine that has joined; it then proposes no command, and
+     * presents another key. A client that was removed since gets no command into the Raft log. */
     bool is_repeated =
         g->cmd.kind != 0
-            ? key_id_equal(&i->used_by, &g->tls.key) && has_listed_key(g)
+            ? key_id_equal(&i->used_by, &g->tls.key) && client_key_is_in_access_list(g)
             : n != NULL && g->disk != NULL && g->disk[0] != '\0' && strcmp(n->disk, g->disk) == 0;
 
     if (is_used ? is_repeated : relay_now_ms(g->api->config.relay) <= i->until_ms)
         return NULL;
-    if (is_used) /* A new token for the same name would replace the first enrollee. */
+    if (is_used) /* A new token for the same name would replace the token's first user. */
         return arena_printf(&g->arena,
                             "the invitation of %s was used already. Another machine needs a name "
                             "of its own: `holdfast %s invite NAME`",
@@ -179,7 +177,7 @@ static const char *used_or_expired_reason(struct enrollee *g, const struct invit
         shell_operand_with(i->name, i->role == INVITE_ADMINISTRATOR ? "--full" : NULL, NULL).text);
 }
 
-static const char *token_refusal_reason(struct enrollee *g)
+static const char *explain_token_refusal(struct enrollee *g)
 {
     const struct invitation *i = enroll_invitation(g);
     struct arena *a = &g->arena;
@@ -201,11 +199,10 @@ static const char *token_refusal_reason(struct enrollee *g)
             g->name);
     if (g->name == NULL)
         g->name = arena_printf(a, "%s", i->name);
-    return used_or_expired_reason(g, i);
+    return explain_unusable_invitation(g, i);
 }
 
-/* Get why the cluster secret or the CA does not admit this node, or NULL. */
-static const char *join_refusal_reason(struct enrollee *g)
+static const char *explain_join_refusal(struct enrollee *g)
 {
     const char *name = g->name != NULL ? g->name : "NAME";
     bool by_secret = g->claim.kind == PROOF_SECRET;
@@ -213,7 +210,7 @@ static const char *join_refusal_reason(struct enrollee *g)
     /* A CA signs certificates of users and evicted nodes, too, so JoinSecret does not apply to it.
      * The keyring of an initial member is secured before the state is. */
     if (keyring_is_secured(g->api->config.keyring) &&
-        (!by_secret || cluster_settings(cluster_of(g))->join_secret != JOIN_SECRET_ALWAYS))
+        (!by_secret || cluster_settings(get_cluster_state(g))->join_secret != JOIN_SECRET_ALWAYS))
         return arena_printf(&g->arena,
                             "%s admits only initial members. Run `holdfast node invite %s` on a "
                             "member, and give its token to `holdfast node join`%s",
@@ -232,7 +229,7 @@ static const char *join_refusal_reason(struct enrollee *g)
 bool enroll_check_credential(struct enrollee *g)
 {
     bool is_founder = g->claim.kind == PROOF_SECRET || g->claim.kind == PROOF_AUTHORITY;
-    const char *fault = is_founder ? credential_mismatch(g) : NO_CLAIM;
+    const char *fault = is_founder ? explain_credential_mismatch(g) : NO_CLAIM;
 
     if (fault == NULL && g->claim.kind == PROOF_SECRET &&
         !proof_verify_client(g->api->config.credential->keys.guest_digest, &g->tls, g->claim.proof,
@@ -243,34 +240,33 @@ bool enroll_check_credential(struct enrollee *g)
     return fault == NULL;
 }
 
-/* Refuse the enrollee if the state could not be read, or does not admit it. Returns true then. */
-static bool refuse_by_state(struct enrollee *g, uint32_t code)
+static bool refuse_unless_admitted(struct enrollee *g, uint32_t code)
 {
     const char *fault = NULL;
 
     if (code == 0)
-        fault = g->claim.kind == PROOF_TOKEN ? token_refusal_reason(g) : join_refusal_reason(g);
+        fault = g->claim.kind == PROOF_TOKEN ? explain_token_refusal(g) : explain_join_refusal(g);
     if (code == 0 && fault == NULL)
         return false;
     enroll_refuse(g, code != 0 ? code : ERROR_ACCESS_DENIED, fault);
     return true;
 }
 
-static void on_admit_barrier(uint32_t code, void *data)
+static void admit_after_read_barrier(uint32_t code, void *data)
 {
     struct enrollee *g = data;
 
-    if (!refuse_by_state(g, code))
+    if (!refuse_unless_admitted(g, code))
         g->then(g);
 }
 
-/* A read barrier costs a Raft log entry, so only an enrollee with a valid claim gets one. */
-static void on_admit_precheck(uint32_t code, void *data)
+/* A read barrier costs a Raft log entry, so only a client with valid credentials gets one. */
+static void precheck_admission(uint32_t code, void *data)
 {
     struct enrollee *g = data;
 
-    if (!refuse_by_state(g, code))
-        relay_read(g->api->config.relay, READ_MS, on_admit_barrier, g);
+    if (!refuse_unless_admitted(g, code))
+        relay_read(g->api->config.relay, READ_MS, admit_after_read_barrier, g);
 }
 
 void enroll_admit(struct enrollee *g, enum invitation_role role, void (*then)(struct enrollee *g))
@@ -280,12 +276,13 @@ void enroll_admit(struct enrollee *g, enum invitation_role role, void (*then)(st
     if (g->claim.kind != PROOF_TOKEN && role != INVITE_NODE)
         enroll_refuse(g, ERROR_ACCESS_DENIED, NO_CLAIM);
     else if (g->claim.kind == PROOF_TOKEN || enroll_check_credential(g))
-        relay_glance(g->api->config.relay, READ_MS, on_admit_precheck, g);
+        relay_glance(g->api->config.relay, READ_MS, precheck_admission, g);
 }
 
 /* --------------------------------------------------------------- identity.prove */
 
-static void reply_member_proof(struct enrollee *g, const uint8_t member_key[PROOF_KEY_BYTES])
+static void reply_with_membership_proof(struct enrollee *g,
+                                        const uint8_t member_key[PROOF_KEY_BYTES])
 {
     uint8_t proof[PROOF_MEMBER_BYTES];
     struct message result;
@@ -298,13 +295,13 @@ static void reply_member_proof(struct enrollee *g, const uint8_t member_key[PROO
                   "this node has authenticated itself to a client that wants to join or log in");
 }
 
-static void on_caught_up_for_proof(uint32_t code, void *data)
+static void prove_membership_for_invitation(uint32_t code, void *data)
 {
     struct enrollee *g = data;
     const struct invitation *i = code == 0 ? enroll_invitation(g) : NULL;
 
     if (i != NULL)
-        reply_member_proof(g, i->secrets.member_key);
+        reply_with_membership_proof(g, i->secrets.member_key);
     else if (code == 0)
         enroll_refuse(g, ERROR_ACCESS_DENIED, UNKNOWN);
     else
@@ -319,12 +316,12 @@ void serve_identity_prove(const struct request *r)
         return;
     if (g->claim.kind == PROOF_TOKEN) {
         /* The invitation may be newer than this replica. */
-        relay_glance(r->api->config.relay, READ_MS, on_caught_up_for_proof, g);
+        relay_glance(r->api->config.relay, READ_MS, prove_membership_for_invitation, g);
         return;
     }
-    const char *fault = g->claim.kind != PROOF_NONE ? credential_mismatch(g) : NO_CLAIM;
+    const char *fault = g->claim.kind != PROOF_NONE ? explain_credential_mismatch(g) : NO_CLAIM;
     if (fault != NULL)
         enroll_refuse(g, ERROR_ACCESS_DENIED, fault);
     else
-        reply_member_proof(g, r->api->config.credential->keys.member_key);
+        reply_with_membership_proof(g, r->api->config.credential->keys.member_key);
 }

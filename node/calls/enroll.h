@@ -17,34 +17,33 @@ struct enrollee {
     struct api *api;
     struct rpc_request *rpc;
     const char *method;
-    struct arena arena; /* Holds all texts, also those of `cmd`. */
+    struct arena arena; /* Memory for all strings, also those of `cmd`. */
     const char *address;
-    struct tls_peer tls;       /* Zeroed for a plain connection. */
-    struct proof_claim claim;  /* PROOF_NONE: a node that joins an open cluster. */
-    const char *name;          /* The name that the enrollee wants, or that it was invited under. */
-    const char *disk;          /* The data directory of a node; NULL: not reported. */
-    const char *unfit;         /* The joining node's complaint about its [tls]; NULL: none. */
+    struct tls_peer tls;      /* The client's TLS identity; zeroed without TLS. */
+    struct proof_claim claim; /* PROOF_NONE: a node that joins an unsecured cluster. */
+    const char *name;  /* The node or user name that the client asks for, or was invited under. */
+    const char *disk;  /* Id of a joining node's data directory; NULL: not reported. */
+    const char *unfit; /* The joining node's error about its [tls] section; NULL: none. */
     struct command cmd;        /* The command to propose; kind 0: none. */
-    enum invitation_role role; /* These two are the arguments of enroll_admit(). */
+    enum invitation_role role; /* `role` and `then` are the arguments of enroll_admit(). */
     void (*then)(struct enrollee *g);
 };
 
-/* Begin to serve `r`. Returns NULL after a refusal: the claim is malformed, or is not on TLS. */
+/* Begin an enrollment. Returns NULL after refusing malformed credentials, or those without TLS. */
 struct enrollee *enroll_new(const struct request *r);
 /* Check the proof of the cluster secret, or the CA's signature. Returns false after a
  * refusal. */
 bool enroll_check_credential(struct enrollee *g);
-/* Refuse the client, or call `then`: the client has proved a claim that is valid in an up-to-date
- * replica. `role` is what the invitation must be for: INVITE_NODE, or INVITE_READER for any
+/* Check the client's credentials against an up-to-date replica; call `then` if they are valid, or
+ * else refuse. `role` is what the invitation must be for: INVITE_NODE, or INVITE_READER for any
  * user. */
 void enroll_admit(struct enrollee *g, enum invitation_role role, void (*then)(struct enrollee *g));
-/* Get the invitation that the enrollee names; NULL: there is none. */
 const struct invitation *enroll_invitation(const struct enrollee *g);
-/* Get the author of the enrollee's commands. It borrows from `g`. */
+/* Get the identity to record in the enrolling client's commands. It borrows from `g`. */
 struct author enroll_author(const struct enrollee *g);
 
-/* Answer, and free `g`. `message` NULL: the text of the code. `result` is released, and
- * may be NULL. `outcome` is for the audit log. */
+/* Answer the enrolling client, and free `g`. A NULL `message` sends the error code's text. `result`
+ * is released, and may be NULL. `outcome` is for the audit log. */
 void enroll_refuse(struct enrollee *g, uint32_t code, const char *message);
 void enroll_answer(struct enrollee *g, struct message *result, const char *outcome);
 

@@ -1,5 +1,4 @@
-/* The enrollment calls after a member has authenticated itself (enroll.h), except peer.join
- * (join.c). */
+/* Serves the enrollment calls (enroll.h) that follow identity.prove; peer.join is in join.c. */
 #include "base/error.h"
 #include "consensus/storage/bootstrap_id.h"
 #include "node/calls/enroll.h"
@@ -51,8 +50,6 @@ void serve_bootstrap_key(const struct request *r)
                                    replica_label(a->config.replica, id).text));
 }
 
-/* ------------------------------------------------------------------ peer.preview */
-
 static void reply_join_preview(struct enrollee *g)
 {
     struct view v = api_view(g->api, replica_cluster(g->api->config.replica));
@@ -70,7 +67,7 @@ static void reply_join_preview(struct enrollee *g)
     enroll_answer(g, &result, arena_printf(&g->arena, "prepares to join as node %s", g->name));
 }
 
-/* peer.preview: `holdfast node join` asks what it must check and write before the daemon joins. */
+/* peer.preview: `holdfast node join` fetches the cluster's settings and nodes before joining. */
 void serve_join_preview(const struct request *r)
 {
     struct enrollee *g = enroll_new(r);
@@ -78,8 +75,6 @@ void serve_join_preview(const struct request *r)
     if (g != NULL)
         enroll_admit(g, INVITE_NODE, reply_join_preview);
 }
-
-/* -------------------------------------------------------------------- user.join */
 
 /* Answer once this replica has the user, since it authorizes the client's next call. */
 static void on_user_replicated(uint32_t code, void *data)
@@ -116,7 +111,7 @@ static void propose_user_join(struct enrollee *g)
     relay_change(g->api->config.relay, &g->cmd, ENROLL_CHANGE_MS, on_user_joined, g);
 }
 
-/* user.join: the key of this connection becomes the user that the invitation names. */
+/* user.join: register this connection's TLS key for the user that the invitation names. */
 void serve_user_join(const struct request *r)
 {
     struct enrollee *g = enroll_new(r);

@@ -21,16 +21,16 @@
 #include "node/server/server.h"
 
 enum {
-    EVENTS_WAITING_MAX = 16 << 20, /* Bytes of events that a follower may leave unread. */
-    /* All followers together get at most this many bytes of registry changes in each period.
-     * Copying a large write for hundreds of them would block the loop for as long as a lease
-     * lasts. */
+    EVENTS_WAITING_MAX = 16 << 20, /* Bytes of events that a subscriber may leave unread. */
+    /* All subscribers together get at most this many bytes of registry changes in each period.
+     * Copying a large write for hundreds of clients would block the loop until the lease
+     * expires. */
     CHANGES_BYTES_MAX = 16 << 20,
     CHANGES_PERIOD_MS = 100,
 };
 
-/* Send `e`, unless `c` has had it. `params` holds its encoding with or without candidates, as `c`
- * wants it, or is empty. */
+/* Send the event `e` to the client `c`, unless it was sent before. `params` caches the encoded
+ * event, with or without placement candidates as `c` wants; it is filled if empty. */
 static void send_event(struct connection *c, const struct event *e, uint64_t number,
                        struct bytes *params)
 {
@@ -47,8 +47,8 @@ static void send_event(struct connection *c, const struct event *e, uint64_t num
     rpc_notify(c->rpc, "event", params);
 }
 
-/* Send the retained events that `c` has not had, if their index is above `since`; but only the
- * newest, if they are many. */
+/* Send the client `c` the retained events that it has not had and whose index is above `since`; at
+ * most the newest EVENTS_AT_ONCE_MAX. */
 static void send_retained_events(struct connection *c, uint64_t since)
 {
     const struct view v = api_view(c->api, replica_cluster(c->api->config.replica));
@@ -66,7 +66,7 @@ static void send_retained_events(struct connection *c, uint64_t since)
     bytes_release(&params);
 }
 
-/* Send the events that `since` or `after` asks for at once, all later ones when they happen. */
+/* Send the past events that `since` or `after` selects now, and later events as they happen. */
 void serve_events_follow(const struct request *r)
 {
     struct connection *c = connection_of(r);
@@ -101,7 +101,7 @@ void serve_events_follow(const struct request *r)
 /* Disconnect a client that leaves too many events unread, and return true. Disconnecting limits the
  * memory that a slow client takes. The client can connect again, and ask with `since` for what it
  * has missed. */
-static bool disconnect_if_behind(struct connection *c)
+static bool disconnect_if_client_lags(struct connection *c)
 {
     size_t waiting = rpc_conn_waiting(c->rpc);
 
@@ -115,8 +115,7 @@ static bool disconnect_if_behind(struct connection *c)
     return true;
 }
 
-/* Return whether `len` more bytes of changes may be sent now, and count them if so. */
-static bool try_spend_change_budget(struct api *a, size_t len)
+static bool try_take_registry_byte_quota(struct api *a, size_t len)
 {
     uint64_t now_ms = uv_now(a->config.loop);
 
@@ -141,7 +140,6 @@ encode_changes_once(uint64_t number, const struct registry_steps *changes, struc
     return params;
 }
 
-/* Send `changes` and the registry's current change number to the clients that follow it. */
 static void send_registry_changes(struct api *a, const struct registry_steps *changes)
 {
     uint64_t number = cluster_registry_number(replica_cluster(a->config.replica));
@@ -149,10 +147,10 @@ static void send_registry_changes(struct api *a, const struct registry_steps *ch
 
     for (struct connection *c = a->followers, *next; c != NULL; c = next) {
         next = c->next_follower;
-        if (!c->with_registry || c->last_change == number || disconnect_if_behind(c))
+        if (!c->with_registry || c->last_change == number || disconnect_if_client_lags(c))
             continue;
         const struct bytes *params = encode_changes_once(number, changes, &whole);
-        if (!try_spend_change_budget(a, params->len))
+        if (!try_take_registry_byte_quota(a, params->len))
             params = encode_changes_once(number, &(struct registry_steps){0}, &missed);
         c->last_change = number;
         rpc_notify(c->rpc, "registry", params);
@@ -167,7 +165,7 @@ static void send_event_to_followers(struct api *a, const struct event *e, uint64
 
     for (struct connection *c = a->followers, *next; c != NULL; c = next) {
         next = c->next_follower;
-        if (!disconnect_if_behind(c))
+        if (!disconnect_if_client_lags(c))
             send_event(c, e, number, &params[c->with_candidates]);
     }
     bytes_release(&params[0]);
@@ -184,7 +182,7 @@ void api_on_command(struct api *a, const struct command *cmd, const struct reply
 
     if (a->closing || a->consensus == NULL)
         return;
-    /* Before the events: a caller does not get those of its own removal. */
+    /* Disconnect revoked callers first, so that they do not get the events of their removal. */
     dismiss_revoked_callers(a);
     if (a->follower_count == 0)
         return;
@@ -194,7 +192,7 @@ void api_on_command(struct api *a, const struct command *cmd, const struct reply
         send_registry_changes(a, &changes);
 }
 
-/* A snapshot has replaced the state. Send the events that the followers have missed with it. */
+/* A Raft snapshot has replaced the state. Send subscribers the events that it has skipped. */
 void api_on_restored(struct api *a)
 {
     const struct cluster *cluster = replica_cluster(a->config.replica);

@@ -28,12 +28,12 @@ enum { PEER_MS = 16000, DIAL_MS = 2000, POLL_MS = 20, NAMES_BYTES = 200 };
 
 struct agent_search {
     struct api *api;
-    struct deferred *call; /* The call, which is served after the search. */
+    struct deferred *call; /* The API call that waits for this search. */
     char *agent;
     bool force;
     struct inquiry inquiry;
-    bool found;              /* A node can use the agent. */
-    char unfit[300];         /* Why a node that has the agent cannot use it; "": there is none. */
+    bool found;      /* At least one node can use the fence agent. */
+    char unfit[300]; /* Why a node cannot use its installed fence agent; "": no such node. */
     char names[NAMES_BYTES]; /* Nodes that do not have the agent. */
 };
 
@@ -44,9 +44,9 @@ static bool is_valid_agent_name(const char *agent)
            (agent[0] == '/' || strchr(agent, '/') == NULL);
 }
 
-/* Get the property `agent`. Returns NULL if it is missing or cannot name a program: the rules of
- * the replicated state decide about such a call. */
-static const char *agent_of(const struct value *params)
+/* Get the fence device's property `agent`. Returns NULL if it is missing or cannot name a program;
+ * the state machine then validates the call. */
+static const char *get_fence_agent_param(const struct value *params)
 {
     const struct value *map = value_get_map(params, "properties");
     const char *agent = NULL;
@@ -91,7 +91,7 @@ static void add_node_without_agent(struct agent_search *s, uint32_t id)
         snprintf(s->names + len, sizeof s->names - len, "%s%s", len > 0 ? ", " : "", n->name);
 }
 
-/* Record node `id`'s result for the agent: see fence_agents_check(). */
+/* Record whether node `id` can use the fence agent; `code` is from fence_agents_check(). */
 static void record_agent_result(struct agent_search *s, uint32_t id, uint32_t code, const char *why)
 {
     s->found |= code == 0;
@@ -126,7 +126,7 @@ static void on_peer_answer(const struct inquiry_answer *answer, void *data)
 }
 
 /* Ask all other nodes that are connected. Returns whether to wait for another connection. */
-static bool ask_other_nodes(void *data)
+static bool ask_other_nodes_for_agent(void *data)
 {
     struct agent_search *s = data;
     const struct cluster *c = replica_cluster(s->api->config.replica);
@@ -144,10 +144,10 @@ static bool ask_other_nodes(void *data)
     return dialling;
 }
 
-static void on_checked_here(uint32_t code, const char *why, void *data)
+static void on_local_agent_check_done(uint32_t code, const char *why, void *data)
 {
     static const struct inquiry_plan plan = {.poll_ms = POLL_MS,
-                                             .poll = ask_other_nodes,
+                                             .poll = ask_other_nodes_for_agent,
                                              .answered = on_peer_answer,
                                              .done = accept_or_refuse_change};
     struct agent_search *s = data;
@@ -167,7 +167,7 @@ static void on_checked_here(uint32_t code, const char *why, void *data)
 
 void serve_fence_create(const struct request *r)
 {
-    const char *agent = agent_of(r->params);
+    const char *agent = get_fence_agent_param(r->params);
     struct agent_search *s;
 
     if (agent == NULL) {
@@ -179,7 +179,8 @@ void serve_fence_create(const struct request *r)
     s->call = deferred_new(r);
     s->agent = xstrdup(agent);
     s->force = value_is_true(r->params, "force");
-    fence_agents_check(fence_agents_of(s->api->config.fence), s->agent, on_checked_here, s);
+    fence_agents_check(fence_agents_of(s->api->config.fence), s->agent, on_local_agent_check_done,
+                       s);
 }
 
 static void on_agent_metadata(uint32_t code, const char *text, void *data)
@@ -217,7 +218,7 @@ struct device_test {
     char node[NAME_BYTES_MAX + 1];
 };
 
-/* Test the devices even if the read has failed: the devices matter most when there is no quorum. */
+/* Test the fence devices even if the read barrier has failed: they matter most without quorum. */
 static void test_devices(uint32_t code, void *data)
 {
     struct device_test *t = data;
@@ -247,7 +248,7 @@ void serve_fence_test(const struct request *r)
 
 /* ------------------------------------------------------- asked by another node */
 
-static void on_checked_for_peer(uint32_t code, const char *why, void *data)
+static void reply_agent_check_to_peer(uint32_t code, const char *why, void *data)
 {
     if (code == 0)
         rpc_reply(data, NULL);
@@ -260,7 +261,7 @@ void serve_agent_check(const struct request *r)
     const char *agent;
 
     if (value_get_str(r->params, "agent", FENCE_VALUE_BYTES_MAX, &agent))
-        fence_agents_check(fence_agents_of(r->api->config.fence), agent, on_checked_for_peer,
+        fence_agents_check(fence_agents_of(r->api->config.fence), agent, reply_agent_check_to_peer,
                            r->rpc);
     else
         rpc_reply_error(r->rpc, ERROR_INVALID_PARAMETER, "the parameter `agent` is too long");

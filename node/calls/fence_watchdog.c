@@ -46,7 +46,7 @@ enum {
 
 /* --------------------------------------------------------------- of this node */
 
-/* A test that was asked for, and has neither been refused nor begun. */
+/* A requested watchdog test that has neither been refused nor begun. */
 struct watchdog_test {
     struct api *api;
     struct rpc_request *request;
@@ -54,7 +54,7 @@ struct watchdog_test {
     unsigned surviving_voters; /* Voters that said that they are not about to be reset. */
 };
 
-static bool is_about_to_reset(const struct api *a)
+static bool node_is_about_to_reset(const struct api *a)
 {
     return a->resets_until_ms > clock_boot_ms();
 }
@@ -67,7 +67,7 @@ static void reply_reset_status(const struct api *a, struct rpc_request *r)
     boot_id(boot);
     struct sink *s = message_begin_map(&result);
     sink_kv_str(s, "boot", boot);
-    sink_kv_bool(s, "resets", is_about_to_reset(a));
+    sink_kv_bool(s, "resets", node_is_about_to_reset(a));
     message_reply(r, &result);
 }
 
@@ -84,7 +84,6 @@ static void reply_test_started(struct rpc_request *r, const struct monitor_trial
     message_reply(r, &result);
 }
 
-/* Refuse the test, and free `asked`. */
 static void refuse_test(struct watchdog_test *test, uint32_t code, const char *message)
 {
     test->api->resets_until_ms = 0;
@@ -121,7 +120,7 @@ static const char *find_running_resource(const struct api *a)
     return NULL;
 }
 
-static void start_if_quorum_survives(void *data)
+static void start_test_if_quorum_survives(void *data)
 {
     struct watchdog_test *test = data;
     const struct api *a = test->api;
@@ -153,14 +152,14 @@ static void on_voter_status(const struct inquiry_answer *answer, void *data)
 }
 
 /* Ask all voters that are connected. Returns whether to wait for another connection. */
-static bool ask_voters(void *data)
+static bool ask_voters_for_reset_status(void *data)
 {
     struct watchdog_test *test = data;
     const struct api *a = test->api;
     struct consensus_server server;
     bool missing = false;
 
-    assert(a->resets_until_ms == UINT64_MAX); /* The note is made before any voter is asked. */
+    assert(a->resets_until_ms == UINT64_MAX); /* Set before any voter is asked. */
     for (unsigned i = 0; consensus_server_at(a->consensus, i, &server); i++)
         if (server.role == CONSENSUS_VOTER && server.id != a->config.self)
             missing |=
@@ -171,9 +170,9 @@ static bool ask_voters(void *data)
 static void start_test(struct api *a, struct rpc_request *r, bool force)
 {
     static const struct inquiry_plan plan = {.poll_ms = POLL_MS,
-                                             .poll = ask_voters,
+                                             .poll = ask_voters_for_reset_status,
                                              .answered = on_voter_status,
-                                             .done = start_if_quorum_survives};
+                                             .done = start_test_if_quorum_survives};
     const char *running = force ? NULL : find_running_resource(a);
     char text[NAME_BYTES_MAX + 100];
     struct watchdog_test *test;
@@ -184,7 +183,7 @@ static void start_test(struct api *a, struct rpc_request *r, bool force)
         rpc_reply_error(r, ERROR_RESOURCE_ONLINE, text);
         return;
     }
-    if (is_about_to_reset(a)) {
+    if (node_is_about_to_reset(a)) {
         rpc_reply_error(r, ERROR_INVALID_STATE, "the node is already about to be reset");
         return;
     }
@@ -197,7 +196,7 @@ static void start_test(struct api *a, struct rpc_request *r, bool force)
     test = xcalloc(1, sizeof *test);
     test->api = a;
     test->request = r;
-    a->resets_until_ms = UINT64_MAX; /* The note stays until the test is refused or has begun. */
+    a->resets_until_ms = UINT64_MAX; /* Holds until the test is refused or has begun. */
     if (force || consensus_role(a->consensus) != CONSENSUS_VOTER)
         executor_try_watchdog(a->config.executor, on_test_started, test);
     else
@@ -212,14 +211,14 @@ struct verdict {
     int error;
 };
 
-static void write_verdict(uv_work_t *work) /* In a thread of the pool. */
+static void write_test_result_file(uv_work_t *work) /* In a thread of the pool. */
 {
     struct verdict *v = work->data;
 
     v->error = watchdog_record_test("", v->api->config.file->data_dir, v->passed) ? 0 : errno;
 }
 
-static void on_verdict_written(uv_work_t *work, int status)
+static void on_test_result_written(uv_work_t *work, int status)
 {
     struct verdict *v = work->data;
 
@@ -232,12 +231,13 @@ static void on_verdict_written(uv_work_t *work, int status)
     free(v);
 }
 
-static void record_verdict(const struct request *r)
+static void record_watchdog_test_result(const struct request *r)
 {
     struct verdict *v = xmalloc(sizeof *v);
 
     *v = (struct verdict){{.data = v}, r->api, r->rpc, value_is_true(r->params, "passed"), 0};
-    if (uv_queue_work(r->api->config.loop, &v->work, write_verdict, on_verdict_written) != 0)
+    if (uv_queue_work(r->api->config.loop, &v->work, write_test_result_file,
+                      on_test_result_written) != 0)
         abort(); /* uv_queue_work() fails only without a function to call. */
 }
 
@@ -248,7 +248,7 @@ void serve_own_watchdog_test(const struct request *r)
     if (value_is_true(r->params, "begin"))
         start_test(r->api, r->rpc, value_is_true(r->params, "force"));
     else if (value_get_bool(r->params, "passed", &passed))
-        record_verdict(r);
+        record_watchdog_test_result(r);
     else
         reply_reset_status(r->api, r->rpc);
 }
@@ -279,7 +279,7 @@ static void forward_to_target(const struct api *a, struct rpc_request *r, const 
         return;
     }
     struct sink *s = message_begin_map(&test);
-    if (has_verdict) /* COMPAT(level 4): a former release refuses this. */
+    if (has_verdict) /* COMPAT(level 4): an older release refuses the key `passed`. */
         sink_kv_bool(s, "passed", passed);
     sink_kv_bool(s, "begin", begin);
     sink_kv_bool(s, "force", value_is_true(params, "force"));

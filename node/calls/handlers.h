@@ -10,11 +10,11 @@ struct view;
 
 /* Answer the request exactly once, now or later. A notification gets no answer. */
 typedef void serve_fn(const struct request *r);
-/* Write the answer of a call that reads the state, or return why there is none. */
+/* Write the answer to a read-only API call, or return an error code. */
 typedef uint32_t query_fn(const struct query *q, const struct view *v, struct sink *s);
 typedef void view_fn(const struct view *v, struct sink *s);
 
-struct call_handlers { /* NULL where the row names none. */
+struct call_handlers { /* A handler that api/calls.def does not name is NULL. */
     serve_fn *serve;
     build_fn *build;  /* For serve_change() and whatif.run. */
     query_fn *answer; /* For serve_query() and serve_query_here(). */

@@ -1,5 +1,5 @@
-/* identity.get: which cluster this is, and who the caller is to it. A client calls this first, to
- * learn whether the node that has answered belongs to the cluster of its login. */
+/* identity.get: reports the cluster's name, and the caller's name and access level. A client calls
+ * this first, to learn whether the answering node belongs to the cluster of its login. */
 #include "base/error.h"
 #include "node/calls/handlers.h"
 #include "node/config/config.h"
@@ -23,8 +23,8 @@ static void write_node(const struct cluster *c, const struct node *n, struct sin
     sink_end(s);
 }
 
-/* Write an initial member that has a key and has never been up. A login needs that key: no other
- * key has endorsed it. */
+/* Write an initial cluster member that has a key and has never been up. A client's login must store
+ * that key, since no other key has signed it. */
 static void write_absent_initial_member(const struct node_keys *keys, struct sink *s)
 {
     sink_map(s, 5);

@@ -14,7 +14,6 @@
 #include "node/server/limits.h"
 #include "node/server/server.h"
 
-/* Copy the parameter `key` into `a`; NULL if it is missing, or longer than `max`. */
 static const char *copy_text_param(const struct value *params, const char *key, size_t max,
                                    struct arena *a)
 {
@@ -59,7 +58,7 @@ static const char *parse_key(const struct value *params, struct arena *a, struct
     return who->subject == NULL ? "`subject` must have at most 1024 bytes" : NULL;
 }
 
-/* Parse the web user into `who`, with its strings in `a`. Returns NULL, or what is wrong. */
+/* Parse the web user into `who`, allocating in the arena `a`. Returns NULL, or an error message. */
 static const char *parse_web_user(const struct value *params, struct arena *a, struct author *who)
 {
     for (enum author_kind kind = AUTHOR_ACCOUNT; kind < AUTHOR_KIND_END; kind++)

@@ -23,19 +23,19 @@ enum { LIST_BYTES_MAX = 60 << 20, BATCH_PAUSE_MS = 1 };
 struct listing {
     struct list_options wish;
     struct rpc_request *request;
-    struct bytes items; /* Encoded one after the other. */
+    struct bytes items; /* The list's objects so far, encoded in sequence. */
     uint32_t count;
     struct listing *next;
 };
 
 struct lists {
-    struct listing *first; /* A queue; the first one is being made. */
+    struct listing *first; /* Queue of list requests; the first is being built. */
     uv_timer_t timer;      /* Writes the next batch of `first`. */
 };
 
 /* ------------------------------------------------------------------ parameters */
 
-static bool cursor_read(struct list_options *w, const char *text)
+static bool parse_page_cursor(struct list_options *w, const char *text)
 {
     return scan_u64(&text, &w->group) && scan_text(&text, ".") && scan_u64(&text, &w->resource) &&
            *text == '\0';
@@ -64,7 +64,7 @@ const char *list_options_parse(struct list_options *w, const struct value *param
     if (param_is_given(params, "after")) {
         if (w->limit == 0)
             return "`after` requires `limit`";
-        if (!value_get_str(params, "after", 64, &text) || !cursor_read(w, text))
+        if (!value_get_str(params, "after", 64, &text) || !parse_page_cursor(w, text))
             return "`after` must be the `next` value of the previous page";
     }
     return NULL;
@@ -95,7 +95,7 @@ static const struct group *next_group_to_list(struct list_options *w, const stru
     return g;
 }
 
-static bool matches_prefix(const struct list_options *w, const char *name)
+static bool name_matches_list_prefix(const struct list_options *w, const char *name)
 {
     size_t len = strlen(w->prefix);
 
@@ -127,7 +127,7 @@ static unsigned first_resource_after(const struct group *g, uint64_t resource)
     return from;
 }
 
-/* Write one group, or as many of its resources as there is space for. Check one resource at least,
+/* Write one group, or as many of its resources as fit into the batch. Visit at least one resource,
  * so that every batch advances the cursor. Returns true if the group is complete. */
 static bool write_group(struct listing *l, const struct view *v, const struct group *g,
                         unsigned *visited, size_t before)
@@ -139,7 +139,7 @@ static bool write_group(struct listing *l, const struct view *v, const struct gr
     msgpack_sink_init(&m, &l->items);
     ++*visited;
     if (!w->resources) {
-        if (matches_prefix(w, g->name)) {
+        if (name_matches_list_prefix(w, g->name)) {
             view_group_brief(v, g, w->detail, &m.sink);
             l->count++;
         }
@@ -151,7 +151,7 @@ static bool write_group(struct listing *l, const struct view *v, const struct gr
             return false;
         ++*visited;
         w->resource = r->id;
-        if (!matches_prefix(w, r->name))
+        if (!name_matches_list_prefix(w, r->name))
             continue;
         view_resource_brief(v, r, w->detail, &m.sink);
         l->count++;
@@ -159,7 +159,6 @@ static bool write_group(struct listing *l, const struct view *v, const struct gr
     return true;
 }
 
-/* Write the next batch of the list. Returns true if the list is complete. */
 static bool write_batch(struct listing *l, const struct view *v)
 {
     size_t before = l->items.len;
@@ -217,7 +216,7 @@ static void listing_reply(struct listing *l, bool whole)
     listing_free(l);
 }
 
-static void lists_on_timer(uv_timer_t *timer)
+static void on_list_batch_timer(uv_timer_t *timer)
 {
     struct api *a = timer->data;
     struct lists *lists = a->lists;
@@ -240,7 +239,7 @@ static void lists_on_timer(uv_timer_t *timer)
     if (ends)
         lists->first = next;
     if (lists->first != NULL)
-        uv_timer_start(timer, lists_on_timer, BATCH_PAUSE_MS, 0);
+        uv_timer_start(timer, on_list_batch_timer, BATCH_PAUSE_MS, 0);
 }
 
 void list_answer(struct api *a, struct rpc_request *r, const struct list_options *w)
@@ -258,7 +257,7 @@ void list_answer(struct api *a, struct rpc_request *r, const struct list_options
     }
     LL_APPEND(a->lists->first, l);
     if (a->lists->first == l)
-        uv_timer_start(&a->lists->timer, lists_on_timer, BATCH_PAUSE_MS, 0);
+        uv_timer_start(&a->lists->timer, on_list_batch_timer, BATCH_PAUSE_MS, 0);
 }
 
 /* -------------------------------------------------------------------- lifecycle */

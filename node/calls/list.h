@@ -19,26 +19,25 @@ enum { PAGE_OBJECTS_MAX = 1000, BATCH_OBJECTS = 4000, BATCH_BYTES = 512 << 10 };
 
 /* The options that a client has given for a list. */
 struct list_options {
-    const struct method *method;     /* Its permission is checked again before each batch. */
+    const struct method *method;     /* The API call; authorized again before each batch. */
     bool resources;                  /* List resources; false: groups. */
-    bool sets;                       /* Include group sets, or their originals. */
-    uint64_t only;                   /* List only the resources of this group; 0: of all. */
+    bool sets;                       /* Also list group sets, or their resource definitions. */
+    uint64_t only;                   /* List only the resources of this group; 0: of all groups. */
     enum view_detail detail;         /* The level of detail for each object. */
-    char prefix[NAME_BYTES_MAX + 1]; /* List only names that begin with it; case does not matter. */
+    char prefix[NAME_BYTES_MAX + 1]; /* List only names with this prefix, ignoring case. */
     unsigned limit;                  /* Objects in a page; 0: the whole list. */
-    uint64_t group;                  /* Cursor: go on after this group, */
-    uint64_t resource;               /* or, if not 0, in this group after this resource. */
+    uint64_t group;                  /* Cursor: continue after the group with this id. */
+    uint64_t resource; /* Cursor: if not 0, continue in `group` after this resource. */
 };
 
-/* Read the parameters `detail`, `prefix`, `limit` and `after`. Returns NULL, or what is wrong with
- * them. */
+/* Parse the list parameters `detail`, `prefix`, `limit` and `after`. Returns NULL, or an error. */
 const char *list_options_parse(struct list_options *w, const struct value *params);
 /* Answer the request, now or later. */
 void list_answer(struct api *a, struct rpc_request *r, const struct list_options *w);
 
 void lists_open(struct api *a);
-/* Refuse all lists that are not complete. */
+/* Fail all list requests that are still being answered. */
 void lists_close(struct api *a);
-void lists_free(struct api *a); /* Call it once the loop has run. */
+void lists_free(struct api *a); /* Call it after the event loop has exited. */
 
 #endif

@@ -21,12 +21,10 @@
 #include "node/views/quorum.h"
 #include "node/views/view_role.h"
 
-/* With more resources than this, their states are left out: each would be a series on each node. */
+/* With more resources than this, the metrics omit their states: too many time series. */
 enum { RESOURCES_SHOWN_MAX = 1000 };
 
-/* ---------------------------------------------------------------- this node */
-
-static void write_raft(struct consensus *c, struct sink *s)
+static void write_raft_metrics(struct consensus *c, struct sink *s)
 {
     struct consensus_end end;
     uint64_t free_bytes = consensus_free_bytes(c);
@@ -47,17 +45,15 @@ static void write_raft(struct consensus *c, struct sink *s)
     histogram_write(consensus_write_times(c), s);
 }
 
-/* Return whether items of `kind` come from what this node observes itself, and not from its
- * replica. */
-static bool is_observed_locally(enum attention_kind kind)
+static bool warning_is_observed_locally(enum attention_kind kind)
 {
     return kind == ATTENTION_NO_QUORUM || kind == ATTENTION_REFUSED_BY ||
            kind == ATTENTION_NODE_AIO;
 }
 
-/* Write the number of items for each kind, also where it is 0. Ignore a replica that is not
- * `current`: a node that is cut off would keep alerting about a problem that was fixed long ago. */
-static void write_attention(const struct view *v, bool current, struct sink *s)
+/* Write the number of health warnings of each kind, zeros included. Ignore a replica that is not
+ * `current`: a node that is cut off would keep alerting about a problem fixed long ago. */
+static void write_health_warning_counts(const struct view *v, bool current, struct sink *s)
 {
     unsigned counts[ATTENTION_KIND_COUNT][SEVERITY_NOTICE + 1] = {{0}};
     struct arena arena = {0};
@@ -67,7 +63,7 @@ static void write_attention(const struct view *v, bool current, struct sink *s)
     view_attention_facts(v, clock_wall_ms(), &arena, &facts);
     attention_find(&facts, &found);
     for (unsigned i = 0; i < found.count; i++)
-        if (current || is_observed_locally(found.items[i].kind))
+        if (current || warning_is_observed_locally(found.items[i].kind))
             counts[found.items[i].kind][found.items[i].severity]++;
     attention_release(&found);
     arena_release(&arena);
@@ -83,7 +79,7 @@ static void write_attention(const struct view *v, bool current, struct sink *s)
     }
 }
 
-static void write_datagrams(const struct peers *peers, struct sink *s)
+static void write_datagram_counts(const struct peers *peers, struct sink *s)
 {
     struct datagram_counts counts = datagrams_counts(peers_datagrams(peers));
 
@@ -107,13 +103,11 @@ static void write_node_metrics(const struct api *a, const struct view *v, bool c
     sink_kv_str(s, "node", v->config->node);
     sink_kv_uint(s, "epoch", a->config.epoch);
     sink_kv_uint(s, "lease_ms", lease_ms != 0 ? lease_ms : a->config.lease_ms);
-    write_raft(v->consensus, s);
-    write_datagrams(a->config.peers, s);
-    write_attention(v, current, s);
+    write_raft_metrics(v->consensus, s);
+    write_datagram_counts(a->config.peers, s);
+    write_health_warning_counts(v, current, s);
     metrics_write_node(a->config.metrics, s);
 }
-
-/* ---------------------------------------------------------------- the state */
 
 static void write_nodes(const struct view *v, struct sink *s)
 {
@@ -123,7 +117,7 @@ static void write_nodes(const struct view *v, struct sink *s)
     sink_end(s);
     sink_kv_map_begin(s, "maintenance");
     for (const struct node *n = NULL; (n = cluster_next_node(v->cluster, n)) != NULL;)
-        sink_kv_uint(s, n->name, badge_is_off_for_maintenance(n));
+        sink_kv_uint(s, n->name, node_is_off_for_maintenance(n));
     sink_end(s);
 }
 
@@ -198,16 +192,17 @@ static void write_cluster_metrics(const struct api *a, const struct view *v, str
 
 /* Return whether `g` is in its desired state, or is getting there in time. A group that runs while
  * its move is queued is no reason for an alert. */
-static bool is_in_desired_state(const struct view *v, const struct group *g)
+static bool group_is_in_desired_state(const struct view *v, const struct group *g)
 {
     struct arena arena = {0};
     enum sign sign = badge_of_group(v, g, true, &arena).sign;
 
     arena_release(&arena);
-    if (crash_loop_is_outage(g, clock_wall_ms()) || group_waiting_primary(v->cluster, g) != NULL)
+    if (crash_loop_is_outage(g, clock_wall_ms()) ||
+        find_primary_with_waiting_commits(v->cluster, g) != NULL)
         return false;
     if (sign == SIGN_BUSY)
-        return !badge_is_pending_too_long(g, clock_wall_ms());
+        return !group_is_pending_over_limit(g, clock_wall_ms());
     return sign_is_as_desired(sign) || g->state == GROUP_ONLINE;
 }
 
@@ -217,7 +212,7 @@ static void write_group(const struct api *a, const struct view *v, const struct 
     sink_map_begin(s);
     sink_kv_str(s, "name", g->name);
     sink_kv_uint(s, "state_code", g->state);
-    sink_kv_bool(s, "as_wanted", is_in_desired_state(v, g));
+    sink_kv_bool(s, "as_wanted", group_is_in_desired_state(v, g));
     sink_kv_str(s, "owner", view_node_name(v, g->owner));
     metrics_write_group(a->config.metrics, g->id, s);
     sink_end(s);
@@ -247,7 +242,7 @@ void serve_metrics(const struct request *r)
     const struct view v = api_view(a, replica_cluster(a->config.replica));
     uint64_t after = value_number(r->params, "after");
     bool quorum = quorum_is_present(&v), first = after == 0;
-    /* A daemon that still reads its log would report old state as current. */
+    /* A daemon that still replays its Raft log would report old state as current. */
     bool current = quorum && replica_is_live(v.replica);
     struct message result;
 

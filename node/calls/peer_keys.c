@@ -1,4 +1,4 @@
-/* The keys of the nodes that call this one: node/identity/keyring.h. */
+/* Checks and exchanges the TLS keys of peer nodes: see node/identity/keyring.h. */
 #include "base/error.h"
 #include "consensus/consensus.h"
 #include "node/calls/handlers.h"
@@ -7,7 +7,7 @@
 #include "node/server/server.h"
 #include "node/server/tcp_listeners.h"
 
-/* peer.keys: a node that does not know this node's key asks for its chain of endorsements. */
+/* peer.keys: send the signature chain of this node's key to a peer that does not know the key. */
 void serve_key_claim(const struct request *r)
 {
     struct message result;

@@ -24,7 +24,7 @@ enum { READ_BYTES_MAX = 4 << 20 }; /* Limits the data that one registry.read ret
 
 /* ------------------------------------------------------------------ steps */
 
-static bool has_only_keys(const struct value *map, const char *const *keys)
+static bool map_has_only_keys(const struct value *map, const char *const *keys)
 {
     for (uint32_t i = 0; i < map->len; i++) {
         const char *const *key = keys;
@@ -37,7 +37,6 @@ static bool has_only_keys(const struct value *map, const char *const *keys)
     return true;
 }
 
-/* Read `key` and `value` of a step or a read. Returns what is wrong, or NULL. */
 static const char *parse_key_and_value(const struct value *item, struct registry_step *ret)
 {
     if (!value_get_str(item, "key", SIZE_MAX, &ret->key))
@@ -47,11 +46,11 @@ static const char *parse_key_and_value(const struct value *item, struct registry
     return NULL;
 }
 
-static const char *parse_step(const struct value *item, struct registry_step *ret)
+static const char *parse_registry_operation(const struct value *item, struct registry_step *ret)
 {
     static const char *const keys[] = {"do", "key", "value", "type", "data", NULL};
 
-    if (item->type != VALUE_MAP || !has_only_keys(item, keys))
+    if (item->type != VALUE_MAP || !map_has_only_keys(item, keys))
         return "a step must be a map of `do`, `key`, `value`, `type` and `data`";
     for (unsigned verb = REGISTRY_CREATE_KEY; verb < REGISTRY_VERB_END; verb++)
         if (value_is_str(value_get(item, "do"), registry_verb_name((enum registry_verb)verb)))
@@ -66,9 +65,9 @@ static const char *parse_step(const struct value *item, struct registry_step *re
     return parse_key_and_value(item, ret);
 }
 
-/* Return whether `step` would take the disk from a witness that is a member. The nodes would stop
- * that witness, even if quorum depends on it. */
-static bool changes_witness_setting(const struct cluster *c, const struct registry_step *step)
+/* Return whether the registry write `step` would change the setting of an active disk witness. The
+ * nodes would stop that witness, even if quorum depends on it. */
+static bool write_changes_witness_setting(const struct cluster *c, const struct registry_step *step)
 {
     if (disk_witness_of(c) == NULL)
         return false;
@@ -79,7 +78,7 @@ static bool changes_witness_setting(const struct cluster *c, const struct regist
     return is_own_key && (step->verb == REGISTRY_SET || step->verb == REGISTRY_DELETE);
 }
 
-/* Check the form of the steps. The state machine checks names and sizes. */
+/* Check only the syntax of the registry operations. The state machine checks names and sizes. */
 uint32_t build_registry_write(struct building *b)
 {
     const struct value *list = value_get(b->params, "steps");
@@ -89,12 +88,12 @@ uint32_t build_registry_write(struct building *b)
                           "one registry call must have at most %d steps", REGISTRY_STEPS_MAX);
     struct registry_step *steps = arena_alloc(&b->arena, (list->len + 1) * sizeof *steps);
     for (uint32_t i = 0; i < list->len; i++) {
-        const char *fault = parse_step(&list->items[i], &steps[i]);
+        const char *fault = parse_registry_operation(&list->items[i], &steps[i]);
 
         if (fault != NULL)
             return fault_with(b->fault, ERROR_INVALID_PARAMETER, FORMAT_STEP_REFUSED "%s", i,
                               fault);
-        if (changes_witness_setting(replica_cluster(b->api->config.replica), &steps[i]))
+        if (write_changes_witness_setting(replica_cluster(b->api->config.replica), &steps[i]))
             return fault_with(b->fault, ERROR_INVALID_STATE,
                               FORMAT_STEP_REFUSED "the disk witness needs the key " WITNESS_KEY
                                                   ": change it with `holdfast cluster witness`",
@@ -130,7 +129,7 @@ void view_registry_changes(uint64_t number, const struct registry_steps *changes
 
 /* ---------------------------------------------------------------- answers */
 
-static void view_key(const struct registry_key *key, bool with_data, struct sink *s)
+static void write_registry_key(const struct registry_key *key, bool with_data, struct sink *s)
 {
     char *path = registry_key_path(key);
 
@@ -159,8 +158,8 @@ static void view_key(const struct registry_key *key, bool with_data, struct sink
     }
 }
 
-static uint32_t answer_get(const struct cluster *c, const struct value *params, struct sink *s,
-                           char *fault)
+static uint32_t write_registry_get_result(const struct cluster *c, const struct value *params,
+                                          struct sink *s, char *fault)
 {
     const char *path = value_get(params, "key")->str;
     const struct registry_key *key = cluster_registry_key(c, path);
@@ -171,12 +170,12 @@ static uint32_t answer_get(const struct cluster *c, const struct value *params, 
     if (key == NULL)
         return fault_with(fault, ERROR_FILE_NOT_FOUND, "the registry has no such key");
     value_get_bool(params, "data", &with_data);
-    view_key(key, with_data, s);
+    write_registry_key(key, with_data, s);
     return 0;
 }
 
-static uint32_t answer_read(const struct cluster *c, const struct value *params, struct sink *s,
-                            char *fault)
+static uint32_t write_registry_read_result(const struct cluster *c, const struct value *params,
+                                           struct sink *s, char *fault)
 {
     static const char *const keys[] = {"key", "value", NULL};
     const struct value *list = value_get(params, "reads");
@@ -190,7 +189,7 @@ static uint32_t answer_read(const struct cluster *c, const struct value *params,
         const struct value *item = &list->items[i];
         struct registry_step read = {.value = ""};
 
-        if (item->type != VALUE_MAP || !has_only_keys(item, keys) ||
+        if (item->type != VALUE_MAP || !map_has_only_keys(item, keys) ||
             parse_key_and_value(item, &read) != NULL)
             return fault_with(fault, ERROR_INVALID_PARAMETER,
                               FORMAT_STEP_REFUSED
@@ -219,9 +218,9 @@ static uint32_t answer_read(const struct cluster *c, const struct value *params,
 typedef uint32_t answer_fn(const struct cluster *c, const struct value *params, struct sink *s,
                            char *fault);
 
-/* A read that waits for its barrier. Its parameters do not fit into a struct query. */
+/* A registry read that waits for a Raft read barrier. Its parameters do not fit a struct query. */
 struct pending_read {
-    struct deferred *held; /* Owns the arena of this struct. */
+    struct deferred *held; /* The API call; its arena holds this struct. */
     answer_fn *answer;
     uint32_t code; /* Result of the barrier. */
 };
@@ -260,7 +259,7 @@ static void resume_read(void *data)
     deferred_free(reading->held);
 }
 
-static void on_caught_up(uint32_t code, void *data)
+static void on_read_barrier_passed(uint32_t code, void *data)
 {
     struct pending_read *reading = data;
 
@@ -278,15 +277,16 @@ static void serve_after_barrier(const struct request *r, answer_fn *answer)
     struct pending_read *reading = arena_alloc(&held->arena, sizeof *reading);
 
     *reading = (struct pending_read){.held = held, .answer = answer};
-    relay_read_quietly(r->api->config.relay, api_timeout(r->params), on_caught_up, reading);
+    relay_read_quietly(r->api->config.relay, api_timeout(r->params), on_read_barrier_passed,
+                       reading);
 }
 
 void serve_registry_get(const struct request *r)
 {
-    serve_after_barrier(r, answer_get);
+    serve_after_barrier(r, write_registry_get_result);
 }
 
 void serve_registry_read(const struct request *r)
 {
-    serve_after_barrier(r, answer_read);
+    serve_after_barrier(r, write_registry_read_result);
 }

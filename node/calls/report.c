@@ -13,14 +13,14 @@ enum { PEER_TIMEOUT_MS = 5000 };
 static void on_peer_answer(uint32_t code, const char *message, const struct value *result,
                            void *data)
 {
-    /* The client would take these codes to be about the node that it has called. */
+    /* The client would blame these errors on this node, and not on the remote one. */
     if (code == ERROR_TIMEOUT || code == ERROR_CONNECTION_ABORTED || code == ERROR_NOT_READY)
         rpc_reply_error(data, ERROR_HOST_NODE_NOT_AVAILABLE, "the node does not answer");
     else
         reply_forwarded(code, message, result, data);
 }
 
-/* Returns 0 if neither the replica nor, before that is read, the file has the node. */
+/* Look a node up in the replica or, before any is loaded, in the configuration file; 0: unknown. */
 static uint32_t node_id_by_name(const struct api *a, const char *name)
 {
     const struct node *n = cluster_node_by_name(replica_cluster(a->config.replica), name);
@@ -41,7 +41,7 @@ static void forward_report_call(const struct request *r, struct rpc_conn *conn)
     struct message params;
     struct sink *s = message_begin_map(&params);
 
-    /* COMPAT(level 4): such a node refuses the last two keys, even if they are nil. */
+    /* COMPAT(level 4): an older node refuses `with_arguments` and `with_output`, even if nil. */
     for (size_t i = 0; i < COUNT(keys); i++) {
         const struct value *v = value_get(r->params, keys[i]);
 

@@ -68,8 +68,8 @@ static struct log_query parse_log_query(const struct value *params)
 
 /* --------------------------------------------------------------- kept indexes */
 
-/* The cached indexes of a log that was read recently, so that following it costs only what is new.
- * A reading takes them out of the list while its thread works, so no two threads share them. */
+/* The cached indexes of a recently read service log, so that following it reads only new lines. A
+ * reader takes its entry out of the list while its thread works, so no two threads share one. */
 struct kept_indexes {
     char service[NAME_BYTES_MAX + 1];
     struct log_index index, rotated_index;
@@ -120,7 +120,7 @@ void logs_free(struct api *a)
 /* --------------------------------------------------------------- of this node */
 
 struct reading {
-    uv_work_t work; /* Must be first: its pointer is cast to the reading. */
+    uv_work_t work; /* Must be the first member: its address is cast to this struct. */
     struct api *api;
     struct rpc_request *request;
     char *logs_dir;
@@ -128,8 +128,8 @@ struct reading {
     const char *node; /* Borrowed from the configuration, which outlives the loop. */
     struct log_query query;
     struct remote_failure failure;
-    const char *dir;    /* The data directory; borrowed, as `node` is. */
-    struct secrets set; /* The resource's secrets as they are set: files have not been read. */
+    const char *dir;    /* The data directory; borrowed from the configuration. */
+    struct secrets set; /* The resource's secrets as configured: "file:" values are not read yet. */
     struct bytes text;
     uint64_t next;
     uint32_t code;
@@ -144,7 +144,7 @@ static bool collect_secret(const struct secret_place *place, void *data)
     return true;
 }
 
-static void reading_free(struct reading *r)
+static void log_reader_free(struct reading *r)
 {
     cache_indexes(r->api, &r->source);
     secrets_release(&r->set);
@@ -187,7 +187,7 @@ static void on_log_read(uv_work_t *work, int status)
         write_remote_failure(&r->failure, s);
         message_reply(r->request, &result);
     }
-    reading_free(r);
+    log_reader_free(r);
 }
 
 static void read_local_log(struct api *a, struct rpc_request *request, const struct log_query *w,
@@ -226,7 +226,6 @@ struct forwarded_query {
     struct remote_failure failure;
 };
 
-/* Write the other node's answer, with what this node knows of failures elsewhere. */
 static void write_peer_answer(const struct forwarded_query *forwarded, const struct value *result,
                               struct sink *s)
 {
@@ -290,7 +289,7 @@ static void forward_query(const struct api *a, struct rpc_request *request, cons
 
 /* Get the node where the resource runs. If the resource is Offline, search the events for the node
  * where it ran last. */
-static const struct node *last_host_of(struct cluster *c, const struct resource *r)
+static const struct node *find_last_host_of_resource(struct cluster *c, const struct resource *r)
 {
     const struct node *n = NULL;
 
@@ -303,8 +302,7 @@ static const struct node *last_host_of(struct cluster *c, const struct resource 
     return n != NULL ? n : cluster_node(c, r->group->owner);
 }
 
-/* Find the last failure of the resource in the events of the last day; NULL: there is none. */
-static const struct event *last_failure(struct cluster *c, const struct resource *r)
+static const struct event *find_last_resource_failure(struct cluster *c, const struct resource *r)
 {
     const uint64_t day_ms = UINT64_C(24) * 3600 * 1000;
 
@@ -320,12 +318,12 @@ static const struct event *last_failure(struct cluster *c, const struct resource
     return NULL;
 }
 
-/* Return whether the resource's last failure was on a node other than `shown`. If so, the output of
- * that failure is in the log of that other node. The log of an evicted node cannot be read. */
+/* Find the resource's last failure if it was on a node other than `shown`: the output of that
+ * failure is in the other node's log. The log of an evicted node cannot be read. */
 static struct remote_failure find_remote_failure(struct cluster *c, const struct resource *r,
                                                  const struct node *shown)
 {
-    const struct event *e = last_failure(c, r);
+    const struct event *e = find_last_resource_failure(c, r);
     const struct node *n = e != NULL ? cluster_node(c, e->node) : NULL;
     struct remote_failure found = {.node = ""};
 
@@ -338,7 +336,7 @@ static struct remote_failure find_remote_failure(struct cluster *c, const struct
 
 /* Answer on a node that was started without a quorum. Its replica does not have the
  * resource yet, but the node can find its own logs by the resource's name. */
-static void serve_without_state(const struct request *request, const struct log_query *w)
+static void serve_logs_without_replica(const struct request *request, const struct log_query *w)
 {
     struct api *a = request->api;
     const char *node = a->config.file->node;
@@ -351,9 +349,9 @@ static void serve_without_state(const struct request *request, const struct log_
                         "without quorum this node shows only its own logs: ask the other node");
 }
 
-/* Get the copy whose log is shown for `original`; NULL: the node that was named has none. */
-static const struct resource *copy_to_show(const struct cluster *c, const struct resource *original,
-                                           const struct value *params)
+static const struct resource *choose_resource_copy_to_show(const struct cluster *c,
+                                                           const struct resource *original,
+                                                           const struct value *params)
 {
     const struct group *set = original->group;
     const struct resource *most_urgent = view_most_urgent_copy(original);
@@ -384,20 +382,20 @@ void serve_resource_logs(const struct request *request)
     const char *name = "";
 
     if (r == NULL && !consensus_has_applied(a->consensus)) {
-        serve_without_state(request, &w);
+        serve_logs_without_replica(request, &w);
         return;
     }
     if (r == NULL) {
         rpc_reply_error(request->rpc, ERROR_RESOURCE_NOT_FOUND, w.name);
         return;
     }
-    if (group_is_set(r->group) && (r = copy_to_show(c, r, params)) == NULL) {
+    if (group_is_set(r->group) && (r = choose_resource_copy_to_show(c, r, params)) == NULL) {
         rpc_reply_error(request->rpc, ERROR_RESOURCE_NOT_FOUND, "that node has no copy of it");
         return;
     }
-    snprintf(w.name, sizeof w.name, "%s", r->name); /* The caller's case may differ. */
+    snprintf(w.name, sizeof w.name, "%s", r->name); /* The caller's letter case may differ. */
     n = value_get_str(params, "node", NAME_BYTES_MAX, &name) ? cluster_node_by_name(c, name)
-                                                             : last_host_of(c, r);
+                                                             : find_last_host_of_resource(c, r);
     if (n == NULL) {
         rpc_reply_error(request->rpc, ERROR_CLUSTER_NODE_NOT_FOUND, name);
         return;

@@ -10,7 +10,8 @@
 #include "node/relay/relay.h"
 #include "node/server/server.h"
 
-static const struct type_found *copy_type_found(const struct type_found *found, struct arena *a)
+static const struct type_found *copy_type_search_result(const struct type_found *found,
+                                                        struct arena *a)
 {
     struct type_found *copy = arena_alloc(a, sizeof *copy);
     size_t len = found->description.len;
@@ -28,18 +29,18 @@ struct retry *retry_new(const struct request *r, const struct type_found *found)
     struct retry *t = xcalloc(1, sizeof *t);
 
     t->call = deferred_new(r);
-    t->found = found != NULL ? copy_type_found(found, &t->call->arena) : NULL;
+    t->found = found != NULL ? copy_type_search_result(found, &t->call->arena) : NULL;
     t->deadline_ms = clock_boot_ms() + api_timeout(r->params);
     return t;
 }
 
 uint64_t retry_client_id(const struct retry *t, uint64_t client)
 {
-    /* Keep far from the caller's id: some programs number their clients. Never change the
+    /* Spread the ids, since some programs number their clients in sequence. Never change the
      * factor. */
     uint64_t id = client + t->refusals * UINT64_C(0x9e3779b97f4a7c15);
 
-    if (client == 0) /* This node lends each try an id. */
+    if (client == 0) /* The caller has no client id, so this node assigns one to each try. */
         return 0;
     return id != 0 ? id : client + 1;
 }
@@ -57,7 +58,7 @@ static void retry_destroy(struct retry *t)
     free(t);
 }
 
-static void on_caught_up(uint32_t code, void *data)
+static void retry_after_read_barrier(uint32_t code, void *data)
 {
     struct retry *t = data;
     const struct request *r = &t->call->request;
@@ -84,7 +85,7 @@ static void start_next_retry(struct api *a)
             rpc_reply_error(t->call->request.rpc, ERROR_TIMEOUT,
                             "timed out because other calls kept changing the resource: try again");
         } else {
-            relay_read(a->config.relay, retry_left_ms(t), on_caught_up, t);
+            relay_read(a->config.relay, retry_left_ms(t), retry_after_read_barrier, t);
             return;
         }
         LL_DELETE(a->retries, t);
@@ -112,7 +113,7 @@ void retry_free(struct retry *t)
     if (t == NULL)
         return;
     struct api *a = t->call->request.api;
-    bool was_first = a->retries == t; /* Other calls in the list are not answered. */
+    bool was_first = a->retries == t; /* A queued call is answered only when it is first. */
 
     if (was_first)
         LL_DELETE(a->retries, t);

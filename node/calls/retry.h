@@ -21,19 +21,19 @@
 
 struct retry {
     struct deferred *call;
-    const struct type_found *found; /* In the arena of `call`; NULL: there was no search. */
+    const struct type_found *found; /* Result of the resource type search, or NULL; in `call`. */
     unsigned refusals;              /* Number of tries that were refused. */
     uint64_t deadline_ms;           /* By clock_boot_ms(). */
-    struct retry *next;             /* In api->retries, from the first refusal on. */
+    struct retry *next;             /* Link in api->retries, once a try has been refused. */
 };
 
-/* Keep a copy of the call. `found` may be NULL. */
+/* Copy the API call `r`, so that it can be retried. `found` may be NULL. */
 struct retry *retry_new(const struct request *r, const struct type_found *found);
-/* Note that a try was refused. Takes `t`: the call is answered, or given to change_attempt(). */
+/* Queue the call for a retry after a conflict. Takes `t`, to fail it or for change_attempt(). */
 void retry_after_refusal(struct retry *t);
 /* Free `t`, whose call has been answered, and start the next retry. NULL is fine. */
 void retry_free(struct retry *t);
-/* Get the client id of the present try, for a call that came with `client`. */
+/* Get the session's client id for the current retry of a call that came with the id `client`. */
 uint64_t retry_client_id(const struct retry *t, uint64_t client);
 unsigned retry_left_ms(const struct retry *t);
 

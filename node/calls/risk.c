@@ -18,17 +18,17 @@
 #include "node/server/state_copy.h"
 
 enum {
-    PAUSE_FACTOR = 9, /* The pause, in multiples of the CPU time of the round before it. */
+    PAUSE_FACTOR = 9, /* The pause between computations, as a multiple of their CPU time. */
     PAUSE_MS_MIN = 100,
-    WORTH_WAITING_MS = 1000, /* A caller waits for a round that is expected to finish so soon, */
-    WAIT_MS_MAX = 3000,      /* and for no longer than this. */
+    WORTH_WAITING_MS = 1000, /* A caller waits only for forecasts expected within this time. */
+    WAIT_MS_MAX = 3000,      /* Longest time that a caller waits for forecasts. */
 };
 
 struct waiter {
     struct risk *risk;
     struct rpc_request *rpc;
     const struct method *method;
-    uint64_t index; /* Forecasts of this state, or of a later one, are current for the caller. */
+    uint64_t index; /* The caller needs forecasts of the state at this log index, or later. */
     uint64_t until_ms;
     struct waiter *prev, *next;
 };
@@ -36,8 +36,8 @@ struct waiter {
 struct round {
     uv_work_t work;
     struct risk *risk;
-    bool taken;      /* The state has been copied, */
-    uint64_t digest; /* and had this state_fingerprint(). */
+    bool taken;      /* The cluster state has been copied. */
+    uint64_t digest; /* Fingerprint of the copied cluster state. */
     struct forecasts made;
     /* Only the worker thread uses the fields below, `made.of` and `made.arena` while it works. */
     struct state_copy state;
@@ -52,20 +52,20 @@ struct round {
 struct risk {
     struct api *api;
     struct forecasts last;
-    uint64_t digest;  /* state_fingerprint() of the state of `last`. */
-    uint64_t cost_ms; /* CPU time of the last round. */
+    uint64_t digest;  /* Fingerprint of the cluster state that `last` was computed from. */
+    uint64_t cost_ms; /* CPU time of the last computation of forecasts. */
     uint64_t pause_until_ms;
-    struct round *round; /* NULL: none is under way. */
+    struct round *round; /* The running computation of forecasts, or NULL. */
     bool needs_round;    /* A caller needs forecasts of a newer state. */
     struct waiter *waiters; /* The oldest first. */
     uv_timer_t timer;
 };
 
-static void risk_advance(struct risk *r);
+static void answer_calls_and_schedule_forecasts(struct risk *r);
 
-/* Get a number that changes with every input of a forecast, and not with renewals of leases.
- * 0: so much has just changed that computing it would block the loop. */
-static uint64_t state_fingerprint(const struct api *a, struct cluster *c)
+/* Hash all inputs of the failover forecasts; lease renewals do not change the hash. Returns 0 if so
+ * much has just changed that hashing would block the event loop. */
+static uint64_t hash_forecast_inputs(const struct api *a, struct cluster *c)
 {
     return cluster_digest_is_near(c)
                ? cluster_objects_digest(c) + standby_lacks(a->config.standby)->digest
@@ -74,7 +74,7 @@ static uint64_t state_fingerprint(const struct api *a, struct cluster *c)
 
 /* ---------------------------------------------------------------- callers */
 
-static void waiter_answer(struct waiter *w, bool current)
+static void answer_waiting_call(struct waiter *w, bool current)
 {
     struct api *a = w->risk->api;
     struct view v = api_view(a, replica_cluster(a->config.replica));
@@ -87,25 +87,24 @@ static void waiter_answer(struct waiter *w, bool current)
     free(w);
 }
 
-static void waiter_refuse(struct waiter *w, uint32_t code, const char *why)
+static void refuse_waiting_call(struct waiter *w, uint32_t code, const char *why)
 {
     rpc_reply_error(w->rpc, code, why[0] != '\0' ? why : NULL);
     free(w);
 }
 
-static void waiters_refuse(struct risk *r, uint32_t code, const char *why)
+static void refuse_all_waiting_calls(struct risk *r, uint32_t code, const char *why)
 {
     struct waiter *w = r->waiters;
 
     r->waiters = NULL;
     for (struct waiter *next; w != NULL; w = next) {
         next = w->next;
-        waiter_refuse(w, code, why);
+        refuse_waiting_call(w, code, why);
     }
 }
 
-/* Answer the callers for which the forecasts are new enough, or whose timeout has expired. */
-static void waiters_answer(struct risk *r)
+static void answer_due_waiting_calls(struct risk *r)
 {
     uint64_t now_ms = uv_now(r->api->config.loop);
     struct waiter *w = r->waiters;
@@ -114,7 +113,7 @@ static void waiters_answer(struct risk *r)
     for (struct waiter *next; w != NULL; w = next) {
         next = w->next;
         if (w->index <= r->last.index || w->until_ms <= now_ms)
-            waiter_answer(w, w->index <= r->last.index);
+            answer_waiting_call(w, w->index <= r->last.index);
         else
             DL_APPEND(r->waiters, w);
     }
@@ -130,12 +129,12 @@ static uint64_t thread_time_ms(void)
     return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
 }
 
-static void round_prepare(uv_work_t *work)
+static void allocate_state_copy(uv_work_t *work)
 {
     state_copy_prepare(&((struct round *)work->data)->state);
 }
 
-static void round_list_nodes(struct round *round, const struct cluster *c)
+static void list_nodes_to_forecast(struct round *round, const struct cluster *c)
 {
     struct forecasts *f = &round->made;
 
@@ -149,8 +148,8 @@ static void round_list_nodes(struct round *round, const struct cluster *c)
     }
 }
 
-/* Make the next forecast. Each needs a copy of its own, since a dry run cannot be undone. */
-static void round_forecast_next(uv_work_t *work)
+/* Forecast the next node's failure. A simulation is irreversible, so each gets a state copy. */
+static void forecast_next_node_failure(uv_work_t *work)
 {
     struct round *round = work->data;
     uint64_t began_ms = thread_time_ms();
@@ -160,7 +159,7 @@ static void round_forecast_next(uv_work_t *work)
         round->tree = state_copy_decode(&round->state, &round->tree_arena);
     round->failed = round->tree == NULL || cluster_read(round->tree, &copy) != 0;
     if (!round->failed && round->made.of == NULL)
-        round_list_nodes(round, copy);
+        list_nodes_to_forecast(round, copy);
     if (!round->failed && round->needed != 0) {
         struct forecast *f = &round->made.of[__builtin_ctzll(round->needed)];
 
@@ -171,7 +170,7 @@ static void round_forecast_next(uv_work_t *work)
     round->spent_ms += thread_time_ms() - began_ms;
 }
 
-static void round_release_state(uv_work_t *work)
+static void release_forecast_inputs(uv_work_t *work)
 {
     struct round *round = work->data;
 
@@ -182,13 +181,13 @@ static void round_release_state(uv_work_t *work)
 
 /* ------------------------------------------------------------ on the loop */
 
-static void round_queue(struct round *round, uv_work_cb run, uv_after_work_cb done)
+static void queue_forecast_work(struct round *round, uv_work_cb run, uv_after_work_cb done)
 {
     if (uv_queue_work(round->risk->api->config.loop, &round->work, run, done) != 0)
-        abort(); /* Fails only if it is given no function. */
+        abort(); /* uv_queue_work() fails only without a function to call. */
 }
 
-static void on_round_finished(uv_work_t *work, int status)
+static void on_all_forecasts_finished(uv_work_t *work, int status)
 {
     struct round *round = work->data;
     struct risk *r = round->risk;
@@ -199,8 +198,8 @@ static void on_round_finished(uv_work_t *work, int status)
     r->pause_until_ms = uv_now(r->api->config.loop) + PAUSE_MS_MIN + PAUSE_FACTOR * r->cost_ms;
     if (round->failed || r->api->closing) {
         arena_release(&round->made.arena);
-        waiters_refuse(r, ERROR_NOT_ENOUGH_MEMORY,
-                       "the child process reading the cluster state exited early");
+        refuse_all_waiting_calls(r, ERROR_NOT_ENOUGH_MEMORY,
+                                 "the child process reading the cluster state exited early");
     } else {
         log_debug("api", "failover forecasts for %u nodes took %llu ms of CPU time",
                   round->made.count, (unsigned long long)r->cost_ms);
@@ -209,7 +208,7 @@ static void on_round_finished(uv_work_t *work, int status)
         r->digest = round->digest;
     }
     free(round);
-    risk_advance(r);
+    answer_calls_and_schedule_forecasts(r);
 }
 
 static void on_forecast_made(uv_work_t *work, int status)
@@ -218,12 +217,12 @@ static void on_forecast_made(uv_work_t *work, int status)
 
     (void)status;
     if (round->needed == 0 || round->failed || round->risk->api->closing)
-        round_queue(round, round_release_state, on_round_finished);
+        queue_forecast_work(round, release_forecast_inputs, on_all_forecasts_finished);
     else
-        round_queue(round, round_forecast_next, on_forecast_made);
+        queue_forecast_work(round, forecast_next_node_failure, on_forecast_made);
 }
 
-static void round_copy_state(uv_work_t *work, int status)
+static void copy_state_and_start_forecasts(uv_work_t *work, int status)
 {
     struct round *round = work->data;
     struct api *a = round->risk->api;
@@ -231,37 +230,36 @@ static void round_copy_state(uv_work_t *work, int status)
 
     (void)status;
     if (a->closing) {
-        round_queue(round, round_release_state, on_round_finished);
+        queue_forecast_work(round, release_forecast_inputs, on_all_forecasts_finished);
         return;
     }
     loop_latency_note(a->config.gap, "forking for failover forecasts");
     round->risk->needs_round = false;
     round->taken = true;
-    round->digest = state_fingerprint(a, c);
+    round->digest = hash_forecast_inputs(a, c);
     lacks_add_all(&round->lacks, standby_lacks(a->config.standby));
     round->made.index = cluster_index(c);
     round->made.stamp_ms = cluster_now_ms(c);
     state_copy_take(&round->state, a->config.replica);
-    round_queue(round, round_forecast_next, on_forecast_made);
+    queue_forecast_work(round, forecast_next_node_failure, on_forecast_made);
 }
 
 static void on_timer(uv_timer_t *timer)
 {
-    risk_advance(timer->data);
+    answer_calls_and_schedule_forecasts(timer->data);
 }
 
-/* Answer callers, start a round if one is due, and set the timer. */
-static void risk_advance(struct risk *r)
+static void answer_calls_and_schedule_forecasts(struct risk *r)
 {
     uint64_t now_ms = uv_now(r->api->config.loop), next_ms = UINT64_MAX;
 
     if (r->api->closing)
         return;
-    waiters_answer(r);
+    answer_due_waiting_calls(r);
     if (r->needs_round && r->round == NULL && now_ms >= r->pause_until_ms) {
         r->round = xcalloc(1, sizeof *r->round);
         *r->round = (struct round){.work = {.data = r->round}, .risk = r};
-        round_queue(r->round, round_prepare, round_copy_state);
+        queue_forecast_work(r->round, allocate_state_copy, copy_state_and_start_forecasts);
     }
     if (r->needs_round && r->round == NULL)
         next_ms = r->pause_until_ms;
@@ -271,7 +269,6 @@ static void risk_advance(struct risk *r)
         uv_timer_start(&r->timer, on_timer, next_ms - now_ms, 0);
 }
 
-/* Let `w` wait for forecasts of the state `c`, if they are expected soon. */
 static void wait_for_forecasts(struct waiter *w, const struct cluster *c, uint64_t digest)
 {
     struct risk *r = w->risk;
@@ -288,14 +285,13 @@ static void wait_for_forecasts(struct waiter *w, const struct cluster *c, uint64
     }
     w->until_ms = now_ms + WAIT_MS_MAX;
     if (pause_ms + r->cost_ms > WORTH_WAITING_MS)
-        waiter_answer(w, false);
+        answer_waiting_call(w, false);
     else
         DL_APPEND(r->waiters, w);
-    risk_advance(r);
+    answer_calls_and_schedule_forecasts(r);
 }
 
-/* Serve a call, now that this node's replica is new enough. */
-static void on_caught_up(uint32_t code, void *data)
+static void on_read_barrier_passed(uint32_t code, void *data)
 {
     struct waiter *w = data;
     struct api *a = w->risk->api;
@@ -304,12 +300,12 @@ static void on_caught_up(uint32_t code, void *data)
 
     code = api_read_failure(a, a->closing ? ERROR_OPERATION_ABORTED : code, fault, sizeof fault);
     if (code != 0) {
-        waiter_refuse(w, code, fault);
+        refuse_waiting_call(w, code, fault);
         return;
     }
-    uint64_t digest = state_fingerprint(a, c);
+    uint64_t digest = hash_forecast_inputs(a, c);
     if (consensus_leader(a->consensus) == 0 || (digest != 0 && digest == w->risk->digest))
-        waiter_answer(w, true);
+        answer_waiting_call(w, true);
     else
         wait_for_forecasts(w, c, digest);
 }
@@ -320,9 +316,9 @@ void serve_risk(const struct request *r)
 
     *w = (struct waiter){.risk = r->api->risk, .rpc = r->rpc, .method = r->method};
     if (value_is_true(r->params, "stale"))
-        on_caught_up(0, w);
+        on_read_barrier_passed(0, w);
     else
-        relay_read_quietly(r->api->config.relay, api_timeout(r->params), on_caught_up, w);
+        relay_read_quietly(r->api->config.relay, api_timeout(r->params), on_read_barrier_passed, w);
 }
 
 struct risk *risk_open(struct api *a)
@@ -337,7 +333,7 @@ struct risk *risk_open(struct api *a)
 
 void risk_close(struct risk *r)
 {
-    waiters_refuse(r, ERROR_NOT_READY, "this node is stopping");
+    refuse_all_waiting_calls(r, ERROR_NOT_READY, "this node is stopping");
     uv_close((uv_handle_t *)&r->timer, NULL);
 }
 

@@ -13,7 +13,7 @@ struct api;
 struct risk;
 
 struct risk *risk_open(struct api *a);
-/* Refuse the callers that wait, and abort the current round. */
+/* Refuse the waiting cluster.risk calls, and abort the running forecast computation. */
 void risk_close(struct risk *r);
 /* Free `r`, after the loop has exited. */
 void risk_free(struct risk *r);

@@ -49,16 +49,15 @@ uint32_t build_secure(struct building *b)
     return 0;
 }
 
-/* ---------------------------------------------------------- this node's callers */
-
-static bool would_be_refused(const struct cluster *c, const struct sighting *seen, uint64_t now_ms)
+static bool caller_would_lose_access(const struct cluster *c, const struct sighting *seen,
+                                     uint64_t now_ms)
 {
     return now_ms - seen->last_ms < DAY_MS &&
            cluster_access_if_secured(c, &seen->who) == ACCESS_NONE;
 }
 
-/* An open cluster refuses no certificate. So its nodes may have different CAs, or only some have
- * one; secured, they would lose their leases, and perhaps the quorum needed to turn security off
+/* An unsecured cluster refuses no certificate, so its nodes may have different CAs, or none. Once
+ * secured, such nodes would lose their leases, and perhaps the quorum needed to turn security off
  * again. */
 static void write_certificate_conflict(const struct api *a, const struct cluster *c, struct sink *s)
 {
@@ -89,7 +88,7 @@ static void write_unlisted_callers(const struct api *a, struct sink *s)
     for (unsigned i = 0; i < a->seen.count; i++) {
         const struct sighting *seen = a->seen.all[i];
 
-        if (!would_be_refused(c, seen, now_ms))
+        if (!caller_would_lose_access(c, seen, now_ms))
             continue;
         sink_map_begin(s);
         sink_kv_str(s, "name", author_name(c, &seen->who).text);
@@ -113,8 +112,6 @@ void serve_unlisted_callers(const struct request *r)
     message_reply(r->rpc, &result);
 }
 
-/* ------------------------------------------------------------------- the check */
-
 static void write_caller(const struct value *caller, const char *node, struct sink *s)
 {
     static const char *const keys[] = {"name", "kind", "address", "uid", "calls", "ago_ms"};
@@ -133,7 +130,7 @@ static void write_caller(const struct value *caller, const char *node, struct si
     sink_end(s);
 }
 
-static const struct value *callers_in(const struct ask_all_answer *answer)
+static const struct value *get_callers_from_answer(const struct ask_all_answer *answer)
 {
     static const struct value none = {.type = VALUE_ARRAY};
     const struct value *list =
@@ -147,19 +144,19 @@ static void write_callers(const struct ask_all_answer *answers, unsigned count, 
     uint32_t total = 0, left;
 
     for (unsigned i = 0; i < count; i++)
-        total += callers_in(&answers[i])->len;
+        total += get_callers_from_answer(&answers[i])->len;
     left = total < CALLERS_MAX ? total : CALLERS_MAX;
     sink_kv_uint(s, "more", total - left);
     sink_kv_array(s, "callers", left);
     for (unsigned i = 0; i < count; i++) {
-        const struct value *list = callers_in(&answers[i]);
+        const struct value *list = get_callers_from_answer(&answers[i]);
 
         for (uint32_t k = 0; k < list->len && left > 0; k++, left--)
             write_caller(&list->items[k], answers[i].node, s);
     }
 }
 
-static bool lacks_key(const struct cluster *c, const struct node *n)
+static bool node_lacks_tls_key(const struct cluster *c, const struct node *n)
 {
     return cluster_node_keys(c, n->id) == NULL && !cluster_is_vacant(c, n->id);
 }
@@ -176,8 +173,9 @@ static void write_absent_initial_members(const struct api *a, const struct clust
     sink_end(s);
 }
 
-static void write_secure_check(const struct api *a, const struct ask_all_answer *answers,
-                               unsigned count, struct sink *s)
+static void write_security_precheck_result(const struct api *a,
+                                           const struct ask_all_answer *answers, unsigned count,
+                                           struct sink *s)
 {
     const struct cluster *c = replica_cluster(a->config.replica);
     uint64_t watched_ms = DAY_MS, ms;
@@ -195,7 +193,7 @@ static void write_secure_check(const struct api *a, const struct ask_all_answer 
     write_callers(answers, count, s);
     sink_kv_array_begin(s, "without_key");
     for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)
-        if (lacks_key(c, n))
+        if (node_lacks_tls_key(c, n))
             sink_str(s, n->name);
     sink_end(s);
     write_absent_initial_members(a, c, s);
@@ -207,7 +205,7 @@ static void write_secure_check(const struct api *a, const struct ask_all_answer 
 void serve_secure(const struct request *r)
 {
     static const struct ask_all_plan plan = {"peer.unlisted", write_unlisted_callers,
-                                             write_secure_check};
+                                             write_security_precheck_result};
 
     if (value_is_true(r->params, "check") && !value_is_true(r->params, "off"))
         ask_all_nodes(r, &plan);

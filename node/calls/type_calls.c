@@ -20,17 +20,17 @@
 
 enum { CATCH_UP_MS = 2000 };
 
-static const char *required_text(const struct request *r, const char *key)
+static const char *get_required_string_param(const struct request *r, const char *key)
 {
     return value_get(r->params, key)->str; /* api/calls.def requires the parameter. */
 }
 
-static const struct cluster *state_of(const struct request *r)
+static const struct cluster *get_cluster_state(const struct request *r)
 {
     return replica_cluster(r->api->config.replica);
 }
 
-/* The search gets half of the call's timeout, which leaves time for the change. */
+/* The search for type metadata gets half of the call's timeout, leaving time for the change. */
 static unsigned search_timeout_ms(const struct request *r)
 {
     return api_timeout(r->params) / 2;
@@ -47,12 +47,12 @@ static void reply_type(const struct request *r, const struct type *t)
     message_reply(r->rpc, &result);
 }
 
-static void reply_no_type(const struct request *r)
+static void reply_type_not_found(const struct request *r)
 {
     char text[NAME_BYTES_MAX + 100];
 
     snprintf(text, sizeof text, "%s: %s", error_text(ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND),
-             required_text(r, "name"));
+             get_required_string_param(r, "name"));
     rpc_reply_error(r->rpc, ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND, text);
 }
 
@@ -65,7 +65,7 @@ static void on_type_found_for_get(const struct type_found *found, void *data)
     if (t != NULL)
         reply_type(&h->request, t);
     else if (found->name == NULL)
-        reply_no_type(&h->request);
+        reply_type_not_found(&h->request);
     else
         rpc_reply_error(
             h->request.rpc, ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED,
@@ -73,17 +73,18 @@ static void on_type_found_for_get(const struct type_found *found, void *data)
     deferred_free(h);
 }
 
-/* With `stale`, run no driver: a member that is not in use is then shown as its family. */
+/* With `stale`, run no agent: for an agent that no resource uses, show only its class. */
 void serve_type_get(const struct request *r)
 {
-    const char *name = required_text(r, "name"), *spelling = type_spelling(state_of(r), name);
+    const char *name = get_required_string_param(r, "name"),
+               *spelling = type_spelling(get_cluster_state(r), name);
     const struct type *t = type_find(name);
     struct arena a = {0};
     const struct type *kept =
-        spelling != NULL ? family_member_from_state(state_of(r), spelling, &a) : NULL;
+        spelling != NULL ? family_member_from_state(get_cluster_state(r), spelling, &a) : NULL;
 
     if (t == NULL)
-        reply_no_type(r);
+        reply_type_not_found(r);
     else if (kept != NULL)
         reply_type(r, kept);
     else if (!type_is_member(name) || value_is_true(r->params, "stale"))
@@ -99,7 +100,7 @@ void serve_type_get(const struct request *r)
 
 /* ------------------------------------------------ resource.create, resource.set */
 
-/* A caller that gives `expect` wants a conflict to be reported, not retried. */
+/* A caller that gives `expect` wants a conflicting change to be reported, not retried. */
 static void submit_change(const struct request *r, const struct type_found *found)
 {
     bool retries =
@@ -119,20 +120,21 @@ static void on_type_found_for_change(const struct type_found *found, void *data)
     deferred_free(h);
 }
 
-/* Fetch the description each time: the agent may have been upgraded since the last resource. */
+/* Fetch the agent's metadata each time: the agent may have been upgraded since its last use. */
 void serve_resource_create(const struct request *r)
 {
-    if (type_is_member(required_text(r, "type")) && cluster_level(state_of(r)) >= TYPES_LEVEL)
-        type_search(r->api, required_text(r, "type"), search_timeout_ms(r),
+    if (type_is_member(get_required_string_param(r, "type")) &&
+        cluster_level(get_cluster_state(r)) >= TYPES_LEVEL)
+        type_search(r->api, get_required_string_param(r, "type"), search_timeout_ms(r),
                     on_type_found_for_change, deferred_new(r));
     else
         serve_change(r);
 }
 
-/* Return whether the stored description of `type` knows all properties that the call sets. */
-static bool description_covers_properties(struct deferred *h, const char *type)
+static bool type_metadata_lists_given_properties(struct deferred *h, const char *type)
 {
-    const struct type *t = family_member_from_state(state_of(&h->request), type, &h->arena);
+    const struct type *t =
+        family_member_from_state(get_cluster_state(&h->request), type, &h->arena);
     const struct value *map = value_get_map(h->request.params, "properties");
 
     for (uint32_t i = 0; map != NULL && i < map->len; i++) {
@@ -148,42 +150,44 @@ static bool description_covers_properties(struct deferred *h, const char *type)
 /* Continue even if this replica could not catch up, as long as the command can be made conditional
  * on the resource being unchanged. But fail if a masked value is given: a stale replica may lack
  * the secret behind it. */
-static void on_caught_up(uint32_t code, void *data)
+static void set_resource_after_read_barrier(uint32_t code, void *data)
 {
     struct deferred *h = data;
     const struct request *r = &h->request;
-    const struct resource *of = cluster_resource_by_name(state_of(r), required_text(r, "name"));
-    bool can_expect =
-        cluster_level(state_of(r)) >= CHANGED_LEVEL && !param_is_given(r->params, "expect");
+    const struct resource *of =
+        cluster_resource_by_name(get_cluster_state(r), get_required_string_param(r, "name"));
+    bool can_expect = cluster_level(get_cluster_state(r)) >= CHANGED_LEVEL &&
+                      !param_is_given(r->params, "expect");
 
     if (code != 0 && (!can_expect || params_have_secret_mask(r->params))) {
         rpc_reply_error(r->rpc, code, NULL);
         deferred_free(h);
     } else if (code == 0 && !r->api->closing && of != NULL && type_is_member(of->type) &&
-               !description_covers_properties(h, of->type)) {
+               !type_metadata_lists_given_properties(h, of->type)) {
         type_search(r->api, of->type, search_timeout_ms(r), on_type_found_for_change, h);
     } else {
         on_type_found_for_change(NULL, h);
     }
 }
 
-/* A command that depends on the present settings is built from a replica that has the changes which
- * were made through other nodes. */
+/* If the command depends on the resource's current settings, first bring the replica up to date:
+ * the settings may have been changed through another node. */
 void serve_resource_set(const struct request *r)
 {
-    const struct resource *of = cluster_resource_by_name(state_of(r), required_text(r, "name"));
+    const struct resource *of =
+        cluster_resource_by_name(get_cluster_state(r), get_required_string_param(r, "name"));
 
-    if (build_reads_resource(r->params, of))
+    if (change_depends_on_stored_settings(r->params, of))
         relay_read(r->api->config.relay,
                    search_timeout_ms(r) < CATCH_UP_MS ? search_timeout_ms(r) : CATCH_UP_MS,
-                   on_caught_up, deferred_new(r));
+                   set_resource_after_read_barrier, deferred_new(r));
     else
         submit_change(r, NULL);
 }
 
 /* -------------------------------------------------------- resource.predict_guard */
 
-static void on_predicted(uint32_t code, const struct bytes *view, void *data)
+static void on_disk_protection_predicted(uint32_t code, const struct bytes *view, void *data)
 {
     struct deferred *h = data;
     struct message result;
@@ -205,5 +209,5 @@ void serve_predict_guard(const struct request *r)
 {
     struct deferred *h = deferred_new(r);
 
-    disk_predict(&h->request, on_predicted, h);
+    disk_predict(&h->request, on_disk_protection_predicted, h);
 }

@@ -59,7 +59,7 @@ static void record_scan_result(struct searched_node *n, const char *spelling)
     inquiry_poll_soon(&s->inquiry);
 }
 
-static void record_description(struct searched_node *n, struct blob description, const char *why)
+static void record_type_metadata(struct searched_node *n, struct blob description, const char *why)
 {
     struct search *s = n->search;
     const struct node *node = cluster_node(replica_cluster(s->api->config.replica), n->id);
@@ -80,7 +80,7 @@ static const char *installed_type_name(const struct api *a, const char *name)
     return type_spelling_in(installed_types(type_report_installed(a->config.catalog)), name);
 }
 
-static void on_own_scan(void *data)
+static void on_local_type_scan_done(void *data)
 {
     struct searched_node *n = data;
 
@@ -88,12 +88,12 @@ static void on_own_scan(void *data)
     inquiry_drop(&n->search->inquiry);
 }
 
-static void on_own_description(const struct bytes *output, const char *why, void *data)
+static void on_local_type_metadata(const struct bytes *output, const char *why, void *data)
 {
     struct searched_node *n = data;
 
-    record_description(n, why == NULL ? (struct blob){output->data, output->len} : (struct blob){0},
-                       why);
+    record_type_metadata(
+        n, why == NULL ? (struct blob){output->data, output->len} : (struct blob){0}, why);
     inquiry_drop(&n->search->inquiry);
 }
 
@@ -110,14 +110,14 @@ static void on_peer_answer(const struct inquiry_answer *answer, void *data)
     if (n->state == SCANNING)
         record_scan_result(n, spelling);
     else if (answer->code == 0)
-        record_description(n, description, NULL);
+        record_type_metadata(n, description, NULL);
     else
-        record_description(n, description,
-                           message != NULL && message[0] != '\0' ? message
-                                                                 : error_text(answer->code));
+        record_type_metadata(n, description,
+                             message != NULL && message[0] != '\0' ? message
+                                                                   : error_text(answer->code));
 }
 
-static bool ask_peer(struct search *s, uint32_t id, bool describe)
+static bool send_type_request_to_peer(struct search *s, uint32_t id, bool describe)
 {
     struct message params;
     struct sink *out = message_begin_map(&params);
@@ -130,26 +130,27 @@ static bool ask_peer(struct search *s, uint32_t id, bool describe)
     return is_sent;
 }
 
-/* Ask a node to scan, or to describe. Returns false if there is no connection to it yet. */
-static bool ask_node(struct searched_node *n, bool describe)
+/* Ask a node to scan for resource types, or for a type's metadata. False: not connected yet. */
+static bool ask_node_about_type(struct searched_node *n, bool describe)
 {
     struct search *s = n->search;
     const struct api_config *config = &s->api->config;
 
-    if (n->id != config->self && !ask_peer(s, n->id, describe))
+    if (n->id != config->self && !send_type_request_to_peer(s, n->id, describe))
         return false;
     n->state = describe ? DESCRIBING : SCANNING;
     if (n->id != config->self)
         return true;
     inquiry_hold(&s->inquiry);
     if (describe)
-        installed_describe(type_report_installed(config->catalog), s->name, on_own_description, n);
+        installed_describe(type_report_installed(config->catalog), s->name, on_local_type_metadata,
+                           n);
     else
-        type_report_refresh(config->catalog, on_own_scan, n);
+        type_report_refresh(config->catalog, on_local_type_scan_done, n);
     return true;
 }
 
-/* Send the questions that are due. Returns whether there is anything left to wait for. */
+/* Send the type search's next requests to the nodes. Returns whether to keep waiting. */
 static bool advance_search(void *data)
 {
     struct search *s = data;
@@ -159,7 +160,7 @@ static bool advance_search(void *data)
     if (s->description.len > 0 || elapsed_ms >= s->limit_ms)
         return false;
     for (struct searched_node *n = s->nodes; n < s->nodes + s->node_count; n++) {
-        if (n->state == TO_SCAN && !ask_node(n, false) && elapsed_ms >= DIAL_MS)
+        if (n->state == TO_SCAN && !ask_node_about_type(n, false) && elapsed_ms >= DIAL_MS)
             n->state = EXCLUDED;
         waits |= n->state == TO_SCAN || n->state == DESCRIBING ||
                  (n->state == SCANNING && elapsed_ms < SCAN_MS);
@@ -169,7 +170,7 @@ static bool advance_search(void *data)
     for (struct searched_node *n = s->nodes; n < s->nodes + s->node_count; n++) {
         if (n->state != HAS_TYPE || s->tries == DESCRIBE_TRIES)
             continue;
-        if (ask_node(n, true)) {
+        if (ask_node_about_type(n, true)) {
             s->tries++;
             return true;
         }
@@ -191,8 +192,8 @@ static void report_result(void *data)
             s->data);
 }
 
-/* List the nodes to ask: those that have the type or, if no running one is known to, all. */
-static void choose_nodes(struct search *s, const struct cluster *c)
+/* Choose the nodes to ask: those that have the resource type or, if none is up, all nodes. */
+static void choose_nodes_to_search(struct search *s, const struct cluster *c)
 {
     uint32_t self = s->api->config.self;
     bool any = installed_type_name(s->api, s->name) != NULL && s->is_known;
@@ -228,7 +229,7 @@ void type_search(struct api *a, const char *name, unsigned limit_ms, type_search
     s->limit_ms = limit_ms;
     s->done = done;
     s->data = data;
-    choose_nodes(s, c);
+    choose_nodes_to_search(s, c);
     inquiry_start(&s->inquiry, &plan, a->config.peers, s);
 }
 
@@ -250,7 +251,7 @@ static void reply_scan_result(void *data)
     free(q);
 }
 
-static void reply_description(const struct bytes *output, const char *why, void *data)
+static void reply_with_type_metadata(const struct bytes *output, const char *why, void *data)
 {
     struct message result;
 
@@ -269,7 +270,7 @@ void serve_peer_type(const struct request *r)
     struct question *q;
 
     if (value_is_true(r->params, "describe")) {
-        installed_describe(type_report_installed(catalog), name, reply_description, r->rpc);
+        installed_describe(type_report_installed(catalog), name, reply_with_type_metadata, r->rpc);
         return;
     }
     q = xcalloc(1, sizeof *q);

@@ -1,6 +1,6 @@
-/* Finds a member of a family of types, such as an OCF agent, and gets its description from a node
- * that has it. If the state knows no running node with the type, all nodes look for it first: it
- * may have been installed a moment ago. Loop thread. */
+/* Finds a resource agent, such as an OCF agent, and gets its metadata from a node that has it. If
+ * the cluster state knows no running node with the agent, all nodes look for it first: it may have
+ * been installed a moment ago. Loop thread. */
 #ifndef HOLDFAST_NODE_CALLS_TYPE_SEARCH_H
 #define HOLDFAST_NODE_CALLS_TYPE_SEARCH_H
 
@@ -8,8 +8,8 @@
 
 struct api;
 
-/* Limits concurrent searches for readers. A search's questions can outlive a call with a short
- * timeout, so the limits for calls do not bound them. They share a connection with lease
+/* Limits concurrent type searches for type.get and dry runs. A search's peer calls can outlive the
+ * API call, so the API limits do not bound them; and they share a connection with lease
  * renewals. */
 enum { TYPE_SEARCHES_MAX = 128 };
 

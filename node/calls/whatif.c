@@ -136,7 +136,7 @@ static uint32_t build_step(struct whatif *w, const struct value *step, char **re
 {
     struct building b = {.api = w->api,
                          .params = step,
-                         .found = step_types_found(&w->types, step),
+                         .found = get_type_metadata_for_step(&w->types, step),
                          .is_dry_run = true};
     const struct method *m = step_method(step, b.fault);
     uint32_t code = m == NULL ? ERROR_INVALID_PARAMETER : method_check(m, step, "method", b.fault);
@@ -278,7 +278,7 @@ static void on_barrier(uint32_t code, void *data)
 
     w->read_code = code;
     if (code == 0)
-        step_types_search(&w->types);
+        fetch_type_metadata_for_dry_run(&w->types);
     else
         whatif_read(w);
 }

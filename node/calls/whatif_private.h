@@ -13,7 +13,7 @@
 #include "node/server/state_copy.h"
 #include "node/views/views.h"
 
-/* A step, as the loop has built it. */
+/* One step of a dry run, converted to a command on the event loop. */
 struct built {
     struct bytes command; /* Encoded; nil for a wait. */
     char *warning;        /* Owned; NULL: none. */
@@ -31,36 +31,36 @@ struct whatif {
     struct rpc_request *request;
     uint64_t horizon_ms;
     struct deferred *held;
-    const struct value *steps; /* The calls, as they came. Borrows from `held`. */
+    const struct value *steps; /* The API calls to simulate. Borrows from `held`. */
     struct step_types types;
     struct built *built; /* One for each step. */
     uint32_t built_count;
     struct state_copy state;
     struct bytes commands; /* The calls as commands: an encoded array, with nil for a wait. */
-    uint64_t down;         /* Nodes taken down by the steps: bits in the order of
-                            * cluster_next_node(). */
+    /* Bit mask of the failed nodes, in the order of cluster_next_node(). */
+    uint64_t down;
     bool quorum;           /* A majority of the voters would be left. */
-    bool witness_moves;    /* Quorum first needs another node to take the witness disk. */
+    bool witness_moves;    /* Quorum would hold only after another node takes the witness disk. */
     bool outdated;         /* This node reaches no majority now. */
-    struct lacks lacks;    /* What the nodes lack to start resources; only if `down` has a node. */
+    struct lacks lacks; /* Missing prerequisites of resources on each node; only if `down` != 0. */
     struct bytes changes, answer;
     uint32_t change_count, dropped;
     uint32_t read_code; /* Result of the read barrier. */
-    uint32_t code;      /* Reason for giving no answer; 0: none. */
+    uint32_t code;      /* Error code that is sent instead of an answer; 0: none. */
     char fault[READ_FAILURE_BYTES];
-    /* Used only in the other thread. */
+    /* The members below are used only in the worker thread. */
     struct view view;
-    struct bytes disk_guards; /* Encoded, of the disks on the nodes that the steps take down. */
+    struct bytes disk_guards; /* Encoded protection status of the disks on the failed nodes. */
     uint32_t disk_guard_count;
     struct group_traces traces;
-    struct recorded_lock *locks; /* The locked resources before the steps. */
+    struct recorded_lock *locks; /* The resources that were locked before the dry run. */
     const struct command *first_command;
     struct prediction prediction;
     struct msgpack_sink to;
 };
 
-/* Simulate the commands of `work->data`, a struct whatif, on its state. Sets its `answer`, or its
- * `code`. */
+/* Simulate the commands of `work->data`, a struct whatif, on its copy of the cluster state. Sets
+ * the struct's `answer`, or its error `code`. */
 void whatif_simulate(uv_work_t *work);
 
 #endif

@@ -16,14 +16,14 @@
 #include "node/views/move_blockers.h"
 
 enum {
-    CHANGES_MAX = 4000, /* Changes in an answer of at most 4 MiB; more are only counted. */
+    CHANGES_MAX = 4000, /* Simulated events in an answer of at most 4 MiB; the rest are counted. */
     CHANGES_BYTES_MAX = 2 << 20,
     DISK_GUARDS_MAX = 100,
 };
 
 /* ------------------------------------------------------------- the simulation */
 
-static void on_change(const struct event *e, uint64_t after_ms, void *data)
+static void on_simulated_event(const struct event *e, uint64_t after_ms, void *data)
 {
     struct whatif *w = data;
 
@@ -39,7 +39,7 @@ static void on_change(const struct event *e, uint64_t after_ms, void *data)
     view_whatif_event(&w->view, e, after_ms, &w->to.sink);
 }
 
-static void on_baseline_change(const struct event *e, uint64_t after_ms, void *data)
+static void on_baseline_event(const struct event *e, uint64_t after_ms, void *data)
 {
     struct whatif *w = data;
 
@@ -47,16 +47,16 @@ static void on_baseline_change(const struct event *e, uint64_t after_ms, void *d
     group_traces_add_event(&w->traces, w->view.cluster, e);
 }
 
-static uint32_t check_like_real_call(struct cluster *c, const struct command *cmd,
-                                     struct reply *ret)
+static uint32_t validate_simulated_command(struct cluster *c, const struct command *cmd,
+                                           struct reply *ret)
 {
     uint32_t code = startable_check(c, cmd, ret);
 
     return code != 0 ? code : cluster_early_check(c, cmd, ret);
 }
 
-/* Record which groups of `n` wait for fencing. Once the fence devices have answered, none does. */
-static void record_fencing_needs(struct whatif *w, const struct node *n)
+/* Record which groups of node `n` need fencing, before the simulated fencing clears that need. */
+static void record_groups_needing_fencing(struct whatif *w, const struct node *n)
 {
     const struct cluster *c = w->view.cluster;
     bool is_required = n->fencing_required != 0 || cluster_settings(c)->fencing_required != 0;
@@ -69,21 +69,22 @@ static void record_fencing_needs(struct whatif *w, const struct node *n)
     }
 }
 
-/* Add the warnings that the real call would give after the earlier steps. */
-static void on_applied(const struct command *cmd, const struct reply *reply, void *data)
+/* After a simulated command, add the warnings that the real API call would give. */
+static void on_simulated_command_applied(const struct command *cmd, const struct reply *reply,
+                                         void *data)
 {
     struct whatif *w = data;
     char **warning = &w->built[cmd - w->first_command].warning;
     struct building b = {.warning = *warning};
     const char *settings_warning = NULL;
-    bool succeeds = change_succeeds(reply->code);
+    bool succeeds = reply_code_means_accepted(reply->code);
 
     if (succeeds && cmd->kind == COMMAND_NODE_DOWN)
-        record_fencing_needs(w, cluster_node(w->view.cluster, cmd->node_down.node));
+        record_groups_needing_fencing(w, cluster_node(w->view.cluster, cmd->node_down.node));
     if (succeeds && (cmd->kind == COMMAND_RESOURCE_CREATE || cmd->kind == COMMAND_RESOURCE_SET))
-        settings_warning = settings_warning_of_settings(w->view.cluster, cmd, &b.arena);
+        settings_warning = get_warning_for_resource_settings(w->view.cluster, cmd, &b.arena);
     if (succeeds && cmd->kind == COMMAND_RESOURCE_RESTART && cmd->name != NULL)
-        settings_warning = settings_warning_of_restart(w->view.cluster, cmd->name, &b.arena);
+        settings_warning = get_warning_for_resource_restart(w->view.cluster, cmd->name, &b.arena);
     if (settings_warning != NULL)
         build_warn(&b, settings_warning);
     char *whole = succeeds && b.warning != NULL ? xstrdup(b.warning) : NULL;
@@ -94,7 +95,7 @@ static void on_applied(const struct command *cmd, const struct reply *reply, voi
 
 /* ------------------------------------------------------------------ the answer */
 
-/* Record the locks before the steps: they may have expired when the replies are written. */
+/* Record the resource locks before the dry run: they may have expired by its end. */
 static void record_locks(struct whatif *w, struct arena *a)
 {
     struct recorded_lock **end = &w->locks;
@@ -113,8 +114,8 @@ static void record_locks(struct whatif *w, struct arena *a)
     }
 }
 
-static const char *lock_explanation(const struct whatif *w, const struct reply *reply,
-                                    struct arena *a)
+static const char *explain_lock_refusal(const struct whatif *w, const struct reply *reply,
+                                        struct arena *a)
 {
     if (reply->code != ERROR_CLUSTER_RESOURCE_LOCKED_STATUS)
         return NULL;
@@ -134,7 +135,7 @@ static void write_replies(const struct whatif *w, const struct reply *replies, u
     for (unsigned i = 0; i < count; i++) {
         const struct reason reason = reason_of_error(replies[i].code, replies[i].detail);
         const char *blockers = move_blocker_for_refusal(c, &replies[i], &a);
-        const char *explanation = lock_explanation(w, &replies[i], &a);
+        const char *explanation = explain_lock_refusal(w, &replies[i], &a);
 
         sink_map_begin(s);
         if (explanation != NULL)
@@ -151,10 +152,10 @@ static void write_replies(const struct whatif *w, const struct reply *replies, u
     arena_release(&a);
 }
 
-/* Get why a drain has left `g` on its node; NULL: it has not. A lock that kept the group there may
- * have expired later in the dry run. */
-static const char *why_drain_left_group(const struct whatif *w, const struct group *g,
-                                        struct arena *a)
+/* Explain why a drain has left the group `g` on its node; NULL: the group was not left. A lock that
+ * kept the group there may have expired later in the dry run. */
+static const char *explain_why_drain_left_group(const struct whatif *w, const struct group *g,
+                                                struct arena *a)
 {
     const struct cluster *c = w->view.cluster;
     const char *blocker = move_blocker_after_drain(c, g, a);
@@ -170,7 +171,7 @@ static const char *why_drain_left_group(const struct whatif *w, const struct gro
     return blocker;
 }
 
-/* `b` NULL: a step has created the group. */
+/* `b` is the group before the dry run; NULL: the dry run has created the group. */
 static void write_group(const struct whatif *w, const struct group *g, const struct group_trace *b,
                         struct sink *s)
 {
@@ -194,14 +195,14 @@ static void write_group(const struct whatif *w, const struct group *g, const str
     sink_kv_str(s, "persistent", g->persistent_online ? "Online" : "Offline");
     sink_kv_str(s, "cause", w->quorum ? cause_name(g->why.cause) : "no-quorum");
     sink_kv_str(s, "wait", w->quorum && g->operation.queued ? cause_name(g->operation.wait) : NULL);
-    sink_kv_str(s, "stays", w->quorum ? why_drain_left_group(w, g, &a) : NULL);
+    sink_kv_str(s, "stays", w->quorum ? explain_why_drain_left_group(w, g, &a) : NULL);
     sink_kv_bool(s, "anyway", w->quorum && b != NULL && b->changes == b->changes_alone);
     sink_kv_bool(s, "spare", g->spare != CAUSE_NONE);
     sink_kv_bool(s, "ends_maintenance", b != NULL && b->ends_maintenance);
     arena_release(&a);
 }
 
-/* Without a majority, all groups stop that run or would have been started. */
+/* Without quorum, every group that runs or would have been started is stopped. */
 static bool group_is_affected(const struct whatif *w, const struct group *g)
 {
     const struct group_trace *b = group_traces_find(&w->traces, g->id);
@@ -219,8 +220,7 @@ static void write_groups(const struct whatif *w, struct sink *s)
     sink_end(s);
 }
 
-/* Record the guards of the disks that run on `n`, before a step takes it down. */
-static void record_disk_guards_on(struct whatif *w, const struct node *n)
+static void record_disk_protection_on_node(struct whatif *w, const struct node *n)
 {
     const struct cluster *c = w->view.cluster;
     struct msgpack_sink m;
@@ -231,7 +231,7 @@ static void record_disk_guards_on(struct whatif *w, const struct node *n)
             const struct resource *r = g->resources[i];
 
             if (r->state == RESOURCE_OFFLINE || w->disk_guard_count == DISK_GUARDS_MAX ||
-                !disk_verdict_applies(r))
+                !resource_needs_disk_protection(r))
                 continue;
             view_disk_guard(c, NULL, r, n, &m.sink);
             w->disk_guard_count++;
@@ -239,16 +239,16 @@ static void record_disk_guards_on(struct whatif *w, const struct node *n)
     }
 }
 
-static void record_disk_guards(struct whatif *w)
+static void record_disk_protection_of_failed_nodes(struct whatif *w)
 {
     unsigned position = 0;
 
     for (const struct node *n = NULL; (n = cluster_next_node(w->view.cluster, n)) != NULL;)
         if (w->quorum && (w->down >> position++ & 1) != 0)
-            record_disk_guards_on(w, n);
+            record_disk_protection_on_node(w, n);
 }
 
-static void write_fencing(const struct whatif *w, struct sink *s)
+static void write_predicted_fencing(const struct whatif *w, struct sink *s)
 {
     const struct prediction *p = &w->prediction;
     struct arena a = {0};
@@ -268,7 +268,6 @@ static void write_fencing(const struct whatif *w, struct sink *s)
     arena_release(&a);
 }
 
-/* Write the pair `key`, with an array of the `count` encoded values in `items`. */
 static void write_encoded_array(struct msgpack_sink *m, const char *key, const struct bytes *items,
                                 uint32_t count)
 {
@@ -307,7 +306,7 @@ static void write_answer(struct whatif *w, const struct rehearsal_result *result
     sink_kv_bool(&m.sink, "outdated", w->outdated);
     write_replies(w, replies, count, &m.sink);
     write_groups(w, &m.sink);
-    write_fencing(w, &m.sink);
+    write_predicted_fencing(w, &m.sink);
     write_encoded_array(&m, "disk_guards", &w->disk_guards, w->disk_guard_count);
     sink_kv_uint(&m.sink, "dropped", w->dropped);
     write_encoded_array(&m, "changes", &w->changes, w->change_count);
@@ -328,7 +327,7 @@ static bool step_is_wait(const struct script *s, unsigned i)
     return s->list->items[i].type == VALUE_NIL;
 }
 
-static uint32_t script_read(const struct whatif *w, struct arena *a, struct script *s)
+static uint32_t decode_dry_run_steps(const struct whatif *w, struct arena *a, struct script *s)
 {
     uint32_t code = msgpack_read(w->commands.data, w->commands.len, a, &s->list);
 
@@ -341,8 +340,8 @@ static uint32_t script_read(const struct whatif *w, struct arena *a, struct scri
     return code;
 }
 
-static struct prediction prediction_of(const struct whatif *w, const struct cluster *copy,
-                                       struct rehearsal how)
+static struct prediction make_dry_run_prediction(const struct whatif *w, const struct cluster *copy,
+                                                 struct rehearsal how)
 {
     how.commands_max = REHEARSAL_COMMANDS_MAX;
     return (struct prediction){.how = how,
@@ -353,16 +352,17 @@ static struct prediction prediction_of(const struct whatif *w, const struct clus
 
 /* At each wait step, all pending starts and stops complete. Time passes only after the last
  * step. */
-static struct rehearsal_result script_simulate(struct whatif *w, struct cluster *copy,
-                                               const struct script *s)
+static struct rehearsal_result simulate_dry_run_steps(struct whatif *w, struct cluster *copy,
+                                                      const struct script *s)
 {
     struct prediction *p = &w->prediction;
     unsigned first = 0;
 
-    *p = prediction_of(
-        w, copy,
-        (struct rehearsal){
-            .changed = on_change, .check = check_like_real_call, .applied = on_applied, .data = w});
+    *p = make_dry_run_prediction(w, copy,
+                                 (struct rehearsal){.changed = on_simulated_event,
+                                                    .check = validate_simulated_command,
+                                                    .applied = on_simulated_command_applied,
+                                                    .data = w});
     w->first_command = s->commands;
     for (unsigned i = 0; i < s->list->len; i++) {
         if (!step_is_wait(s, i))
@@ -375,7 +375,7 @@ static struct rehearsal_result script_simulate(struct whatif *w, struct cluster 
                                s->replies + first);
 }
 
-static bool changes_without_steps(const struct cluster *c, uint64_t horizon_ms)
+static bool cluster_may_change_by_itself(const struct cluster *c, uint64_t horizon_ms)
 {
     const struct group *g = NULL;
 
@@ -385,12 +385,12 @@ static bool changes_without_steps(const struct cluster *c, uint64_t horizon_ms)
     return cluster_next_deadline(c) <= cluster_now_ms(c) + horizon_ms;
 }
 
-/* Find what happens to the groups without any step: a restart that is due, for example. */
+/* Simulate the cluster without the caller's steps, to learn what happens anyway: a due restart. */
 static void simulate_baseline(struct whatif *w, struct cluster *copy)
 {
-    struct prediction p = prediction_of(
+    struct prediction p = make_dry_run_prediction(
         w, copy,
-        (struct rehearsal){.horizon_ms = w->horizon_ms, .changed = on_baseline_change, .data = w});
+        (struct rehearsal){.horizon_ms = w->horizon_ms, .changed = on_baseline_event, .data = w});
 
     w->view.cluster = copy;
     prediction_simulate(&p, copy, NULL, 0, NULL);
@@ -402,8 +402,7 @@ static void simulate_baseline(struct whatif *w, struct cluster *copy)
     }
 }
 
-/* Get a copy of the state to run the steps on, and start the group traces. */
-static struct cluster *read_state(struct whatif *w)
+static struct cluster *load_state_for_dry_run(struct whatif *w)
 {
     struct arena a = {0};
     struct cluster *copy = NULL;
@@ -413,7 +412,7 @@ static struct cluster *read_state(struct whatif *w)
         copy = NULL;
     else
         group_traces_init(&w->traces, copy);
-    if (copy != NULL && changes_without_steps(copy, w->horizon_ms)) {
+    if (copy != NULL && cluster_may_change_by_itself(copy, w->horizon_ms)) {
         simulate_baseline(w, copy);
         cluster_free(copy);
         if (cluster_read(v, &copy) != 0)
@@ -429,18 +428,18 @@ void whatif_simulate(uv_work_t *work)
     struct whatif *w = work->data;
     struct arena a = {0};
     struct script script;
-    struct cluster *copy = read_state(w);
+    struct cluster *copy = load_state_for_dry_run(w);
 
-    if (copy == NULL || script_read(w, &a, &script) != 0) {
+    if (copy == NULL || decode_dry_run_steps(w, &a, &script) != 0) {
         w->code = ERROR_INVALID_DATA;
     } else {
         uint64_t index = cluster_index(copy), began_ms = cluster_now_ms(copy);
 
         w->view.cluster = copy;
-        record_disk_guards(w);
+        record_disk_protection_of_failed_nodes(w);
         record_locks(w, &a);
         msgpack_sink_init(&w->to, &w->changes);
-        struct rehearsal_result result = script_simulate(w, copy, &script);
+        struct rehearsal_result result = simulate_dry_run_steps(w, copy, &script);
         write_answer(w, &result, script.replies, script.list->len, index, began_ms);
     }
     arena_release(&a);

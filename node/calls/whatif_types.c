@@ -7,8 +7,7 @@
 #include "node/server/server.h"
 #include "resources/schema/types.h"
 
-/* Get the member of a family that `step` creates; NULL if it does something else. */
-static const char *created_member_type(const struct value *step)
+static const char *get_agent_type_created_by_step(const struct value *step)
 {
     const char *type;
 
@@ -18,9 +17,10 @@ static const char *created_member_type(const struct value *step)
                : NULL;
 }
 
-const struct type_found *step_types_found(const struct step_types *t, const struct value *step)
+const struct type_found *get_type_metadata_for_step(const struct step_types *t,
+                                                    const struct value *step)
 {
-    const char *type = created_member_type(step);
+    const char *type = get_agent_type_created_by_step(step);
 
     for (unsigned i = 0; type != NULL && i < t->count; i++)
         if (strcmp(t->of[i].asked, type) == 0)
@@ -39,30 +39,30 @@ static void on_type_found(const struct type_found *found, void *data)
     kept->description = (struct blob){description, found->description.len};
     kept->name = found->name != NULL ? arena_printf(&t->arena, "%s", found->name) : NULL;
     kept->why = arena_printf(&t->arena, "%s", found->why);
-    step_types_search(t);
+    fetch_type_metadata_for_dry_run(t);
 }
 
-/* Get the first member that has no description yet; NULL: there is none. */
-static const char *next_undescribed_type(const struct step_types *t, const struct cluster *c)
+static const char *find_next_type_without_metadata(const struct step_types *t,
+                                                   const struct cluster *c)
 {
     for (uint32_t i = 0; i < t->steps->len; i++) {
-        const char *type = created_member_type(&t->steps->items[i]);
+        const char *type = get_agent_type_created_by_step(&t->steps->items[i]);
         size_t len;
 
-        if (type != NULL && step_types_found(t, &t->steps->items[i]) == NULL &&
+        if (type != NULL && get_type_metadata_for_step(t, &t->steps->items[i]) == NULL &&
             cluster_type_description(c, type, &len) == NULL)
             return type;
     }
     return NULL;
 }
 
-void step_types_search(struct step_types *t)
+void fetch_type_metadata_for_dry_run(struct step_types *t)
 {
     const struct cluster *c = replica_cluster(t->api->config.replica);
     uint64_t now_ms = clock_boot_ms();
     bool may_search = t->count < STEP_TYPES_MAX && now_ms < t->until_ms && !t->api->closing &&
                       cluster_level(c) >= TYPES_LEVEL && t->api->type_searches < TYPE_SEARCHES_MAX;
-    const char *type = may_search ? next_undescribed_type(t, c) : NULL;
+    const char *type = may_search ? find_next_type_without_metadata(t, c) : NULL;
 
     if (type == NULL) {
         t->done(t->data);

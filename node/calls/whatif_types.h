@@ -1,19 +1,19 @@
-/* Fetches the metadata of the types, such as OCF agents, that the steps of a dry run create and
- * that the state does not describe yet. resource.create does the same for itself. Loop thread. A
- * zeroed struct has none. */
+/* Fetches the metadata of the resource types, such as OCF agents, that a dry run uses for new
+ * resources and that the cluster state lacks, as resource.create does. Loop thread. A zeroed struct
+ * is empty. */
 #ifndef HOLDFAST_NODE_CALLS_WHATIF_TYPES_H
 #define HOLDFAST_NODE_CALLS_WHATIF_TYPES_H
 
 #include "base/value.h"
 #include "node/calls/type_search.h"
 
-enum { STEP_TYPES_MAX = 32 }; /* Further members are simulated as their family. */
+enum { STEP_TYPES_MAX = 32 }; /* Further agents are simulated without metadata. */
 
 struct step_types {
-    /* The caller sets these. `steps` is an array as it came, and is borrowed. */
+    /* The caller sets the next five members. `steps` is the dry run's array of calls, borrowed. */
     struct api *api;
     const struct value *steps;
-    uint64_t until_ms; /* By clock_boot_ms(): no search lasts longer. */
+    uint64_t until_ms; /* Deadline of all searches, by clock_boot_ms(). */
     void (*done)(void *data);
     void *data;
 
@@ -25,9 +25,10 @@ struct step_types {
     struct arena arena; /* The caller releases it. */
 };
 
-/* Search, and call `done` exactly once; at once if there is nothing to search. */
-void step_types_search(struct step_types *t);
-/* Get what was found for `step`; NULL: nothing was searched. */
-const struct type_found *step_types_found(const struct step_types *t, const struct value *step);
+/* Fetch the missing type metadata, and call `done` exactly once; at once if none is missing. */
+void fetch_type_metadata_for_dry_run(struct step_types *t);
+/* Get the type metadata that was fetched for the dry run's `step`; NULL: none was requested. */
+const struct type_found *get_type_metadata_for_step(const struct step_types *t,
+                                                    const struct value *step);
 
 #endif

@@ -231,7 +231,7 @@ uint32_t build_resource_delete(struct building *b)
         return 0;
     const struct resource *r =
         cluster_resource_by_name(replica_cluster(b->api->config.replica), b->cmd.name);
-    const char *misgiving = r != NULL ? settings_warning_of_deletion(r, &b->arena) : NULL;
+    const char *misgiving = r != NULL ? get_warning_for_resource_deletion(r, &b->arena) : NULL;
     if (misgiving != NULL)
         build_warn(b, misgiving);
     return 0;
@@ -268,7 +268,7 @@ uint32_t build_resource_create(struct building *b)
         return code;
     build_named(b);
     b->cmd.settings.group = name_in(b, "group");
-    return build_by_new_type(b, name_in(b, "type"));
+    return complete_new_resource_by_type(b, name_in(b, "type"));
 }
 
 uint32_t build_resource_set(struct building *b)
@@ -281,7 +281,7 @@ uint32_t build_resource_set(struct building *b)
     if (code != 0)
         return code;
     build_named(b);
-    return build_by_existing_type(b);
+    return complete_resource_change_by_type(b);
 }
 
 uint32_t build_depend(struct building *b)
@@ -445,7 +445,7 @@ uint32_t build_fence_create(struct building *b)
     uint32_t code = take_properties(b, 0);
 
     build_named(b);
-    return code != 0 ? code : build_device_secrets(b);
+    return code != 0 ? code : restore_masked_device_secrets(b);
 }
 
 /* Take the devices of a fence level, "DEVICE[:OUTLET]" each. */
@@ -497,7 +497,7 @@ static void warn_of_unused(struct building *b)
 static void warn_of_restart(struct building *b)
 {
     const struct cluster *c = replica_cluster(b->api->config.replica);
-    const char *warning = settings_warning_of_restart(c, b->cmd.name, &b->arena);
+    const char *warning = get_warning_for_resource_restart(c, b->cmd.name, &b->arena);
 
     if (warning != NULL)
         build_warn(b, warning);

@@ -21,29 +21,28 @@ struct building {
     struct arena arena;         /* The caller releases it. */
     struct command cmd;
     enum object_kind object; /* Kind of object whose common properties the call sets; 0: none. */
-    char fault[PARAMS_FAULT_BYTES]; /* Why the call is refused; "": the text of the code. */
+    char fault[PARAMS_FAULT_BYTES]; /* Error message; "": use the error code's text. */
     const char *warning;            /* Sent to the caller if the call succeeds; NULL: nothing. */
 };
 
-/* Fill b->cmd, whose kind is set. Returns 0, or a code with the reason in b->fault. */
+/* Fill b->cmd, whose kind is set. Returns 0, or an error code with a message in b->fault. */
 typedef uint32_t build_fn(struct building *b);
 
 /* Write why the call is refused into b->fault, and evaluate to `code`. */
 #define build_refuse(b, code, ...) (snprintf((b)->fault, sizeof((b)->fault), __VA_ARGS__), code)
 #define build_refuse_parameter(b, ...) build_refuse(b, ERROR_INVALID_PARAMETER, __VA_ARGS__)
 
-/* Fill b->cmd for the call `m`, whose row names `build`. Returns like `build`. */
+/* Fill b->cmd for the API method `m`, using its builder `build`. Returns the builder's result. */
 uint32_t build_command(struct building *b, const struct method *m, build_fn *build);
 
-/* Get a float such as 3000.0 as an integer, and any other value as it is. */
+/* Convert a whole float such as 3000.0 to an integer; return any other value unchanged. */
 struct value build_float_to_integer(struct value v);
 
-/* Add a sentence to b->warning. */
 void build_warn(struct building *b, const char *text);
 /* change.c: return whether a command that is answered with `code` has been accepted. */
-bool change_succeeds(uint32_t code);
+bool reply_code_means_accepted(uint32_t code);
 
-/* Declare the builders that the rows name. */
+/* Declare the command builders that api/calls.def names. */
 #define CALL(name, right, does, handlers, ...) handlers
 #define SERVE_BY(function)
 #define HEAR(handler)
@@ -53,20 +52,19 @@ bool change_succeeds(uint32_t code);
 #define DESCRIBES_CALLER
 #include "api/calls.def"
 
-/* build_type.c: check and complete the properties in b->cmd by the resource's type. The first is
- * for a new resource of type `name`, the second for a resource that exists. */
-uint32_t build_by_new_type(struct building *b, const char *name);
-uint32_t build_by_existing_type(struct building *b);
+/* build_type.c: check and complete the properties in b->cmd by the resource's type: for a new
+ * resource of type `name`, or for an existing resource. */
+uint32_t complete_new_resource_by_type(struct building *b, const char *name);
+uint32_t complete_resource_change_by_type(struct building *b);
 /* Return whether the command of a resource.set with `params` depends on the present settings of
  * `r`. `r` is NULL if this replica lacks the resource. */
-bool build_reads_resource(const struct value *params, const struct resource *r);
-/* Get the property `name` of b->cmd; NULL if the command does not set it. */
-const struct property *build_given_property(const struct building *b, const char *name);
+bool change_depends_on_stored_settings(const struct value *params, const struct resource *r);
+const struct property *find_property_in_command(const struct building *b, const char *name);
 /* Add a property to b->cmd. The command borrows from `p`. */
 void build_add_property(struct building *b, const struct property *p);
 
-/* build_budget.c: add the TerminateBudget that follows from the properties in b->cmd, if any. For
- * a new resource, `r` is NULL. `former` is the type as it was described before this command. */
+/* build_budget.c: add to b->cmd the TerminateBudget that follows from its properties, if any. For a
+ * new resource, `r` is NULL. `former` is the resource type's metadata before this command. */
 void build_budget(struct building *b, const struct type *former, const struct type *type,
                   const struct resource *r);
 
@@ -74,23 +72,23 @@ void build_budget(struct building *b, const struct type *former, const struct ty
  * new resource, `r` is NULL. */
 uint32_t build_check_address(struct building *b, const struct resource *r);
 
-/* build_instructions.c: refuse instructions in b->cmd that a resource cannot read, and warn of
- * those that no resource takes. */
+/* build_instructions.c: refuse the stop instructions in b->cmd that a resource cannot parse, and
+ * warn of those that no resource accepts. */
 uint32_t build_check_instructions(struct building *b);
 
-/* build_lock.c: check that the drain in b->cmd can wait for locks, or warn of those it ignores. */
+/* build_lock.c: check that the drain in b->cmd can wait for resource locks, or warn of them. */
 uint32_t build_check_drain_locks(struct building *b);
 
 /* ---------------------------------------------------------------- build_secrets.c */
 
-/* Return whether a property in the parameters of a call may be a mask. */
+/* Return whether a property value in a call's parameters may be SECRET_MASK, a hidden secret. */
 bool params_have_secret_mask(const struct value *params);
-/* Let each masked value in b->cmd keep the secret that `r` has, and refuse it if there is none.
- * `r` is NULL for a new resource. */
-uint32_t build_resource_secrets(struct building *b, const struct type *t, const struct resource *r);
-/* Like build_resource_secrets(), for the fence device that b->cmd names. */
-uint32_t build_device_secrets(struct building *b);
-/* Warn of the secrets that are stored on the node that b->cmd evicts. */
+/* Where b->cmd sets a property to SECRET_MASK, keep the secret that the resource `r` has; refuse
+ * the command if there is none. `r` is NULL for a new resource. */
+uint32_t restore_masked_resource_secrets(struct building *b, const struct type *t,
+                                         const struct resource *r);
+/* Like restore_masked_resource_secrets(), for the fence device that b->cmd names. */
+uint32_t restore_masked_device_secrets(struct building *b);
 void build_warn_of_secrets(struct building *b);
 
 #endif

@@ -10,11 +10,10 @@
 #include "node/replica/replica.h"
 #include "node/server/server.h"
 
-/* Get the text that property `name` has once the command is applied. */
-static const char *property_after_change(const struct building *b, const struct resource *r,
-                                         const char *name)
+static const char *get_property_after_change(const struct building *b, const struct resource *r,
+                                             const char *name)
 {
-    const struct property *p = build_given_property(b, name);
+    const struct property *p = find_property_in_command(b, name);
 
     if (p != NULL)
         return p->type == PROPERTY_SZ ? p->text : "";
@@ -39,27 +38,27 @@ static uint32_t check_address_in_network(struct building *b, const struct networ
 uint32_t build_check_address(struct building *b, const struct resource *r)
 {
     const struct cluster *c = replica_cluster(b->api->config.replica);
-    bool sets_network = build_given_property(b, "Network") != NULL;
+    bool sets_network = find_property_in_command(b, "Network") != NULL;
     struct ip_address a;
 
     if (strcmp(r != NULL ? r->type : b->cmd.settings.type, ADDRESS_TYPE) != 0 ||
         cluster_network_count(c) == 0 ||
-        (!sets_network && build_given_property(b, "Address") == NULL &&
-         build_given_property(b, "Interface") == NULL))
+        (!sets_network && find_property_in_command(b, "Address") == NULL &&
+         find_property_in_command(b, "Interface") == NULL))
         return 0;
-    const char *name = property_after_change(b, r, "Network");
+    const char *name = get_property_after_change(b, r, "Network");
     const struct network *n = cluster_network_by_name(c, name);
     if (n == NULL && sets_network && name[0] != '\0')
         return build_refuse(b, ERROR_CLUSTER_NETWORK_NOT_FOUND,
                             "%.200s: `holdfast network list` has the names", name);
-    /* The driver says what is wrong with it. */
-    if (!ip_parse(property_after_change(b, r, "Address"), &a))
+    /* The resource driver reports an invalid Address. */
+    if (!ip_parse(get_property_after_change(b, r, "Address"), &a))
         return 0;
     if (n == NULL)
         n = cluster_network_of(c, &a);
     if (n != NULL)
         return check_address_in_network(b, n, &a);
-    if (property_after_change(b, r, "Interface")[0] == '\0')
+    if (get_property_after_change(b, r, "Interface")[0] == '\0')
         build_warn(b, arena_printf(&b->arena,
                                    "%s is in no network of the cluster (`holdfast network list`): "
                                    "it comes online only with Interface and a prefix length",

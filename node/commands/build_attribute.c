@@ -7,7 +7,7 @@
 #include "node/replica/replica.h"
 #include "node/server/server.h"
 
-static uint32_t parse_writer(struct building *b, const struct cluster *c)
+static uint32_t parse_attribute_writer_node(struct building *b, const struct cluster *c)
 {
     const char *name = NULL;
 
@@ -23,7 +23,7 @@ static uint32_t parse_writer(struct building *b, const struct cluster *c)
     return 0;
 }
 
-static void warn_if_overridden(struct building *b, const struct cluster *c)
+static void warn_if_attribute_overridden(struct building *b, const struct cluster *c)
 {
     const struct command *cmd = &b->cmd;
 
@@ -45,7 +45,7 @@ uint32_t build_attribute(struct building *b)
 
     build_named(b);
     value_get_str(b->params, "node", NAME_BYTES_MAX, &b->cmd.attribute.node);
-    /* The state machine refuses a value that is left out here. */
+    /* A missing or overlong `value` stays NULL here; the state machine refuses that. */
     value_get_str(b->params, "value", ATTRIBUTE_VALUE_BYTES_MAX, &b->cmd.attribute.value);
     if (param_is_given(b->params, "if_value") &&
         !value_get_str(b->params, "if_value", ATTRIBUTE_VALUE_BYTES_MAX, condition))
@@ -58,6 +58,6 @@ uint32_t build_attribute(struct building *b)
             return build_refuse_parameter(b, "`lifetime` must be `forever` or `reboot`");
         b->cmd.attribute.lifetime = ATTRIBUTE_REBOOT;
     }
-    warn_if_overridden(b, c);
-    return parse_writer(b, c);
+    warn_if_attribute_overridden(b, c);
+    return parse_attribute_writer_node(b, c);
 }

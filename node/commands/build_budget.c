@@ -18,37 +18,39 @@
 #include "node/server/server.h"
 #include "resources/schema/types.h"
 
-/* The creator of a resource is warned of a default budget that is at least this long. */
+/* resource.create warns if the default TerminateBudget is at least this long. */
 enum { LONG_BUDGET_MS = 10000 };
 
 static const struct measure in_ms = {.unit = UNIT_MS};
 
-static const struct common_property *budget_property(void)
+static const struct common_property *get_terminate_budget_property(void)
 {
     return common_property_by_name(OBJECT_RESOURCE, "TerminateBudget");
 }
 
-static uint32_t clamp_budget(uint32_t ms)
+static uint32_t clamp_terminate_budget(uint32_t ms)
 {
-    return ms < budget_property()->max ? ms : budget_property()->max;
+    return ms < get_terminate_budget_property()->max ? ms : get_terminate_budget_property()->max;
 }
 
-static void add_budget(struct building *b, uint32_t ms)
+static void add_terminate_budget(struct building *b, uint32_t ms)
 {
     build_add_property(
-        b, &(struct property){.name = arena_printf(&b->arena, "%s", budget_property()->name),
-                              .type = PROPERTY_DWORD,
-                              .dword = clamp_budget(ms)});
+        b, &(struct property){
+               .name = arena_printf(&b->arena, "%s", get_terminate_budget_property()->name),
+               .type = PROPERTY_DWORD,
+               .dword = clamp_terminate_budget(ms)});
 }
 
-static bool has_stop_command(struct building *b, const struct type *type, const struct value *map)
+static bool resource_has_stop_command(struct building *b, const struct type *type,
+                                      const struct value *map)
 {
     return type_find_property(type, "StopCommand") != NULL &&
            type_get_text(type, map, "StopCommand", &b->arena)[0] != '\0';
 }
 
-static void warn_of_short_budget(struct building *b, const struct type *type, uint32_t stop_time_ms,
-                                 uint32_t budget_ms)
+static void warn_of_short_terminate_budget(struct building *b, const struct type *type,
+                                           uint32_t stop_time_ms, uint32_t budget_ms)
 {
     struct arena *a = &b->arena;
 
@@ -60,7 +62,7 @@ static void warn_of_short_budget(struct building *b, const struct type *type, ui
         type_is_member(type->name)
             ? "the resource may still run on that node when its group starts elsewhere"
             : "the resource may be killed before its stop has finished",
-        stop_time_ms > budget_property()->max
+        stop_time_ms > get_terminate_budget_property()->max
             ? "TerminateBudget cannot be set that high, so give the nodes a fence device"
             : arena_printf(a,
                            "`holdfast resource set %s TerminateBudget=%" PRIu32
@@ -69,8 +71,8 @@ static void warn_of_short_budget(struct building *b, const struct type *type, ui
     build_warn(b, text);
 }
 
-/* Get the stop time of a resource of `type` that sets nothing but its StopTimeout. */
-static uint32_t stop_time_with_timeout(struct arena *a, const struct type *type, uint32_t stop_ms)
+static uint32_t compute_stop_time_for_timeout(struct arena *a, const struct type *type,
+                                              uint32_t stop_ms)
 {
     struct property p = {
         .name = arena_printf(a, "StopTimeout"), .type = PROPERTY_DWORD, .dword = stop_ms};
@@ -79,12 +81,14 @@ static uint32_t stop_time_with_timeout(struct arena *a, const struct type *type,
     return type_ending_ms(type, &map);
 }
 
-static void warn_of_long_budget(struct building *b, const struct type *type, uint32_t budget_ms)
+static void warn_of_long_terminate_budget(struct building *b, const struct type *type,
+                                          uint32_t budget_ms)
 {
     struct arena *a = &b->arena;
     const char *shorter = "see the manual page of the resource type";
 
-    if (stop_time_with_timeout(a, type, 1) < stop_time_with_timeout(a, type, budget_ms))
+    if (compute_stop_time_for_timeout(a, type, 1) <
+        compute_stop_time_for_timeout(a, type, budget_ms))
         shorter = arena_printf(a, "run `holdfast resource set %s StopTimeout=TIME`",
                                shell_operand(b->cmd.name).text);
     build_warn(b, arena_printf(a,
@@ -117,33 +121,34 @@ void build_budget(struct building *b, const struct type *former, const struct ty
     uint32_t before_ms = r != NULL ? type_ending_ms(former, &before) : 0;
     uint32_t after_ms = type_ending_ms(type, &after);
     uint32_t budget_ms = r != NULL ? r->terminate_budget_ms : 0;
-    const struct property *given = build_given_property(b, budget_property()->name);
+    const struct property *given =
+        find_property_in_command(b, get_terminate_budget_property()->name);
 
     if (cluster_level(replica_cluster(b->api->config.replica)) <
-        property_level(OBJECT_RESOURCE, budget_property()->name))
+        property_level(OBJECT_RESOURCE, get_terminate_budget_property()->name))
         return;
     if (r == NULL)
         warn_if_fencing_needed(b, type);
     if (given != NULL && given->type == PROPERTY_SZ && name_equal(given->text, "default")) {
-        if (after_ms == 0 && has_stop_command(b, type, &after))
+        if (after_ms == 0 && resource_has_stop_command(b, type, &after))
             after_ms = type_get_dword(type, &after, "StopTimeout");
         *(struct property *)given = (struct property){
-            .name = given->name, .type = PROPERTY_DWORD, .dword = clamp_budget(after_ms)};
+            .name = given->name, .type = PROPERTY_DWORD, .dword = clamp_terminate_budget(after_ms)};
     }
     if (given != NULL) {
         if (given->type == PROPERTY_DWORD && given->dword < after_ms)
-            warn_of_short_budget(b, type, after_ms, given->dword);
+            warn_of_short_terminate_budget(b, type, after_ms, given->dword);
         return;
     }
-    if (after_ms != before_ms && budget_ms == clamp_budget(before_ms)) {
-        add_budget(b, after_ms);
-        budget_ms = clamp_budget(after_ms);
-    } else if (budget_ms == 0 && has_stop_command(b, type, &after) &&
-               !has_stop_command(b, type, &before)) {
-        add_budget(b, type_get_dword(type, &after, "StopTimeout"));
+    if (after_ms != before_ms && budget_ms == clamp_terminate_budget(before_ms)) {
+        add_terminate_budget(b, after_ms);
+        budget_ms = clamp_terminate_budget(after_ms);
+    } else if (budget_ms == 0 && resource_has_stop_command(b, type, &after) &&
+               !resource_has_stop_command(b, type, &before)) {
+        add_terminate_budget(b, type_get_dword(type, &after, "StopTimeout"));
     }
     if (after_ms > before_ms && after_ms > budget_ms)
-        warn_of_short_budget(b, type, after_ms, budget_ms);
+        warn_of_short_terminate_budget(b, type, after_ms, budget_ms);
     if (r == NULL && budget_ms >= LONG_BUDGET_MS)
-        warn_of_long_budget(b, type, budget_ms);
+        warn_of_long_terminate_budget(b, type, budget_ms);
 }

@@ -1,6 +1,6 @@
-/* Checks the instructions of a call that stops resources, by their types. The state machine cannot
- * do this, since it does not know the types. So the check may miss a resource that is being created
- * at this moment. */
+/* Checks the stop instructions of a call that stops resources, by resource type. The state machine
+ * cannot do this, since it does not know the types. So the check may miss a resource that is being
+ * created at this moment. */
 #include <stdlib.h>
 
 #include "base/log/log.h"
@@ -12,17 +12,17 @@
 #include "node/server/server.h"
 #include "resources/schema/types.h"
 
-enum { SHOWN_MAX = 3 }; /* Instructions that one warning names. */
+enum { SHOWN_MAX = 3 }; /* Ignored stop instructions that one warning lists. */
 
-/* The groups that get a call's instructions. */
+/* The groups whose resources receive a call's stop instructions. */
 struct affected_groups {
     const struct group *named;
     const struct group **dependents; /* Owned. */
     unsigned dependent_count;
 };
 
-/* Get the group whose resources `cmd` takes offline, or NULL. */
-static const struct group *group_to_stop(const struct cluster *c, const struct command *cmd)
+static const struct group *find_group_stopped_by_command(const struct cluster *c,
+                                                         const struct command *cmd)
 {
     const struct resource *r;
 
@@ -39,25 +39,24 @@ static const struct group *group_to_stop(const struct cluster *c, const struct c
     }
 }
 
-/* Get the type whose instruction `r` takes. The stop of some promotions shuts their copy down. */
-static const struct type *instructed_type(const struct resource *r)
+/* Get the type whose stop instruction `r` accepts. A demotion may shut down the whole instance. */
+static const struct type *get_type_for_stop_instruction(const struct resource *r)
 {
     const struct resource *original = promotion_original(r);
 
     return type_find(resource_fences_old_primary(original) ? original->type : r->type);
 }
 
-static bool has_type(const struct group *g, const struct type *t)
+static bool group_has_resource_of_type(const struct group *g, const struct type *t)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
-        if (instructed_type(g->resources[i]) == t)
+        if (get_type_for_stop_instruction(g->resources[i]) == t)
             return true;
     return false;
 }
 
-/* Get why no affected resource accepts the instruction `name`; NULL if one does. */
-static const char *why_instruction_is_ignored(const struct affected_groups *affected,
-                                              const char *name, struct arena *a)
+static const char *explain_ignored_stop_instruction(const struct affected_groups *affected,
+                                                    const char *name, struct arena *a)
 {
     const struct type *named = type_find(name);
 
@@ -67,16 +66,17 @@ static const char *why_instruction_is_ignored(const struct affected_groups *affe
         return "that type takes no instructions";
     if (!name_equal(name, named->name) && !name_equal(name, named->alias))
         return arena_printf(a, "instructions for that type are called \"%s\"", named->name);
-    bool is_there = has_type(affected->named, named);
+    bool is_there = group_has_resource_of_type(affected->named, named);
     for (unsigned i = 0; i < affected->dependent_count; i++)
-        is_there |= has_type(affected->dependents[i], named);
+        is_there |= group_has_resource_of_type(affected->dependents[i], named);
     if (!is_there)
         return arena_printf(a, "%s has no resource of that type", affected->named->name);
     return type_takes_instruction(named) ? NULL : "that type takes no instructions";
 }
 
-/* Only warn: as on Windows, resources skip the instructions that are not meant for them. */
-static void warn_of_ignored_instructions(struct building *b, const struct affected_groups *affected)
+/* Only warn: as on Windows, a resource skips the stop instructions that are meant for others. */
+static void warn_of_ignored_stop_instructions(struct building *b,
+                                              const struct affected_groups *affected)
 {
     const struct instructions *list = &b->cmd.operate.instructions;
     struct proplist_property one;
@@ -93,7 +93,7 @@ static void warn_of_ignored_instructions(struct building *b, const struct affect
         if (!name_is_valid(name))
             name = "?";
         why = forced ? "a forced offline terminates the resource"
-                     : why_instruction_is_ignored(affected, name, &b->arena);
+                     : explain_ignored_stop_instruction(affected, name, &b->arena);
         if (why != NULL && count++ < SHOWN_MAX)
             build_warn(b,
                        arena_printf(&b->arena, "the instruction \"%s\" is ignored: %s", name, why));
@@ -104,14 +104,14 @@ static void warn_of_ignored_instructions(struct building *b, const struct affect
         log_warn("api", "group %s: %s", affected->named->name, b->warning);
 }
 
-/* Stopping a resource with an instruction that it cannot read would make it fail. */
-static uint32_t check_instructions_for_group(struct building *b, const struct group *g)
+/* A resource would fail to stop if it could not parse its stop instruction, so check first. */
+static uint32_t check_group_stop_instructions(struct building *b, const struct group *g)
 {
     const struct instructions *list = &b->cmd.operate.instructions;
     uint32_t code = 0;
 
     for (unsigned i = 0; i < g->resource_count && code == 0; i++) {
-        const struct type *t = instructed_type(g->resources[i]);
+        const struct type *t = get_type_for_stop_instruction(g->resources[i]);
         if (t != NULL)
             code = type_check_instructions(t, list->data, list->len, b->fault, sizeof b->fault);
     }
@@ -121,17 +121,17 @@ static uint32_t check_instructions_for_group(struct building *b, const struct gr
 uint32_t build_check_instructions(struct building *b)
 {
     const struct cluster *c = replica_cluster(b->api->config.replica);
-    struct affected_groups affected = {.named = group_to_stop(c, &b->cmd)};
+    struct affected_groups affected = {.named = find_group_stopped_by_command(c, &b->cmd)};
 
     if (affected.named == NULL || b->cmd.operate.instructions.data == NULL)
         return 0;
     if (cluster_level(c) >= PROVED_STOPS_LEVEL)
         affected.dependents = groups_stopped_with(affected.named, &affected.dependent_count);
-    uint32_t code = check_instructions_for_group(b, affected.named);
+    uint32_t code = check_group_stop_instructions(b, affected.named);
     for (unsigned i = 0; i < affected.dependent_count && code == 0; i++)
-        code = check_instructions_for_group(b, affected.dependents[i]);
+        code = check_group_stop_instructions(b, affected.dependents[i]);
     if (code == 0)
-        warn_of_ignored_instructions(b, &affected);
+        warn_of_ignored_stop_instructions(b, &affected);
     free((void *)affected.dependents);
     return code;
 }

@@ -10,7 +10,7 @@
 
 uint32_t build_unlock(struct building *b)
 {
-    /* In the command, 0 would mean all locks. A view shows it as the id of a driver's lock. */
+    /* Refuse the lock id 0, which is shown for a driver's lock but would release all locks. */
     if (param_is_given(b->params, "lock") &&
         (!value_get_uint(b->params, "lock", &b->cmd.lock.id) || b->cmd.lock.id == 0))
         return build_refuse_parameter(
@@ -23,7 +23,7 @@ uint32_t build_lock(struct building *b)
 {
     uint32_t code = build_unlock(b);
 
-    /* The state machine refuses what is missing or too large, and names the limit. */
+    /* The state machine refuses a missing or oversized `for_ms` or `reason`, naming the limit. */
     value_get_u32(b->params, "for_ms", &b->cmd.lock.for_ms);
     value_get_str(b->params, "reason", LOCK_REASON_BYTES_MAX, &b->cmd.lock.reason);
     return code;
@@ -49,7 +49,7 @@ static void warn_of_ignored_locks(struct building *b)
             continue;
         const char *text = count <= NAMED_MAX ? resource_lock_text(r, &b->arena) : "";
 
-        if (strstr(locks, text) == NULL) /* A dependent's lock is also found by its provider. */
+        if (strstr(locks, text) == NULL) /* Dependent groups may yield the same lock. */
             locks = arena_printf(&b->arena, "%s%s; ", locks, count++ < NAMED_MAX ? text : "...");
     }
     if (count > 0)

@@ -1,5 +1,5 @@
-/* Restores the secrets that a call writes back as masks, and warns of secrets at an eviction: see
- * secrets.h. */
+/* Restores the secrets that an API call sends back as SECRET_MASK, and warns of the secrets on an
+ * evicted node: see secrets.h. */
 #include <stdio.h>
 
 #include "base/bytes.h"
@@ -14,12 +14,12 @@
 
 enum { LISTED_BYTES_MAX = 16 << 10 };
 
-static const struct cluster *state_of(const struct building *b)
+static const struct cluster *get_cluster_state(const struct building *b)
 {
     return replica_cluster(b->api->config.replica);
 }
 
-static bool ends_in_mask(const struct value *v)
+static bool value_ends_in_secret_mask(const struct value *v)
 {
     const size_t len = strlen(SECRET_MASK);
 
@@ -34,20 +34,20 @@ bool params_have_secret_mask(const struct value *params)
         const struct value *v = &map->pairs[i].value;
 
         for (uint32_t k = 0; v->type == VALUE_ARRAY && k < v->len; k++)
-            if (ends_in_mask(&v->items[k]))
+            if (value_ends_in_secret_mask(&v->items[k]))
                 return true;
-        if (ends_in_mask(v))
+        if (value_ends_in_secret_mask(v))
             return true;
     }
     return false;
 }
 
-static bool is_mask(const struct property *p)
+static bool property_is_secret_mask(const struct property *p)
 {
     return p->type == PROPERTY_SZ && strcmp(p->text, SECRET_MASK) == 0;
 }
 
-static uint32_t refuse_mask(struct building *b, const char *name, size_t len)
+static uint32_t refuse_mask_without_secret(struct building *b, const char *name, size_t len)
 {
     return build_refuse_parameter(
         b,
@@ -56,9 +56,7 @@ static uint32_t refuse_mask(struct building *b, const char *name, size_t len)
         (int)(len < SECRET_NAME_BYTES_MAX ? len : SECRET_NAME_BYTES_MAX), name);
 }
 
-/* ----------------------------------------------------------------- resources */
-
-static const struct property *property_of(const struct resource *r, const char *name)
+static const struct property *find_stored_property(const struct resource *r, const char *name)
 {
     for (unsigned i = 0; r != NULL && i < r->property_count; i++)
         if (name_equal(r->properties[i].name, name))
@@ -66,8 +64,8 @@ static const struct property *property_of(const struct resource *r, const char *
     return NULL;
 }
 
-/* Get the value of the item of `p` that begins with the `len` bytes "NAME="; NULL: it has none. */
-static const char *item_value(const struct property *p, const char *name, size_t len)
+/* Get VALUE from the item NAME=VALUE of the list `p`; `len` includes the "=". NULL: no item. */
+static const char *find_list_item_value(const struct property *p, const char *name, size_t len)
 {
     for (size_t at = 0; p != NULL && at < p->text_len; at += strlen(p->text + at) + 1)
         if (strncmp(p->text + at, name, len) == 0)
@@ -75,7 +73,7 @@ static const char *item_value(const struct property *p, const char *name, size_t
     return NULL;
 }
 
-/* Put the values of `present` in the place of masks in the list `p`, which has been checked. */
+/* Replace each SECRET_MASK in the validated list `p` with the stored secret from `present`. */
 static uint32_t replace_masks_in_list(struct building *b, struct property *p,
                                       const struct property *present)
 {
@@ -88,12 +86,12 @@ static uint32_t replace_masks_in_list(struct building *b, struct property *p,
         const char *value = item + len;
 
         if (strcmp(value, SECRET_MASK) == 0)
-            value = item_value(present, item, len);
+            value = find_list_item_value(present, item, len);
         if (value == NULL) {
-            code = refuse_mask(b, item, len - 1);
+            code = refuse_mask_without_secret(b, item, len - 1);
             break;
         }
-        if (b->is_dry_run) /* A reader must not measure a secret against the limit of a value. */
+        if (b->is_dry_run) /* The size limit must not reveal a secret's length to a reader. */
             value = item + len;
         bytes_append(&text, item, len);
         bytes_append(&text, value, strlen(value) + 1);
@@ -109,7 +107,7 @@ static uint32_t replace_masks_in_list(struct building *b, struct property *p,
                                   PROPERTY_BYTES_MAX);
 }
 
-/* Warn of the items of `present` that the list `p` drops: nobody can read their values back. */
+/* Warn of the stored secrets in `present` that the new list `p` drops: they cannot be read back. */
 static void warn_of_removed_secrets(struct building *b, const struct property *p,
                                     const struct property *present)
 {
@@ -120,7 +118,7 @@ static void warn_of_removed_secrets(struct building *b, const struct property *p
         const char *item = present->text + at;
         size_t len = strcspn(item, "=");
 
-        if (item[len] == '=' && item_value(p, item, len + 1) == NULL)
+        if (item[len] == '=' && find_list_item_value(p, item, len + 1) == NULL)
             names = arena_printf(&b->arena, "%s%s%.*s", names != NULL ? names : "",
                                  names != NULL ? ", " : "", (int)len, item);
     }
@@ -128,7 +126,8 @@ static void warn_of_removed_secrets(struct building *b, const struct property *p
         build_warn(b, arena_printf(&b->arena, "removed from %s: %s", present->name, names));
 }
 
-uint32_t build_resource_secrets(struct building *b, const struct type *t, const struct resource *r)
+uint32_t restore_masked_resource_secrets(struct building *b, const struct type *t,
+                                         const struct resource *r)
 {
     struct property_list *list = &b->cmd.settings.properties;
     struct property *items = (struct property *)list->items;
@@ -139,10 +138,10 @@ uint32_t build_resource_secrets(struct building *b, const struct type *t, const 
         struct property *p = &items[i];
         const struct type_property *known = type_find_property(t, p->name);
         bool secret = property_is_secret(t, p->name);
-        /* Each parameter of a member was masked while the member had no description. */
+        /* All parameters of an agent were shown masked while the agent's metadata was unknown. */
         bool may_be_masked = secret || (type_is_member(t->name) && !property_is_common(p->name));
 
-        if (may_be_masked && is_mask(p) && property_of(r, p->name) != NULL)
+        if (may_be_masked && property_is_secret_mask(p) && find_stored_property(r, p->name) != NULL)
             continue;
         if (!secret && may_be_masked && p->type == PROPERTY_SZ && p->text_len > 0 &&
             secret_path(p->text) != NULL)
@@ -150,19 +149,17 @@ uint32_t build_resource_secrets(struct building *b, const struct type *t, const 
                                        "%s is no secret parameter, so the agent gets the text "
                                        "\"file:...\" instead of the file's content",
                                        p->name));
-        if (secret && is_mask(p)) {
-            code = refuse_mask(b, p->name, strlen(p->name));
+        if (secret && property_is_secret_mask(p)) {
+            code = refuse_mask_without_secret(b, p->name, strlen(p->name));
         } else if (secret && known != NULL && known->assignments) {
-            warn_of_removed_secrets(b, p, property_of(r, p->name));
-            code = replace_masks_in_list(b, p, property_of(r, p->name));
+            warn_of_removed_secrets(b, p, find_stored_property(r, p->name));
+            code = replace_masks_in_list(b, p, find_stored_property(r, p->name));
         }
         items[kept++] = *p;
     }
     list->count = kept;
     return code;
 }
-
-/* ------------------------------------------------------------- fence devices */
 
 static bool device_has_parameter(const struct fence_device *d, const char *name)
 {
@@ -172,31 +169,29 @@ static bool device_has_parameter(const struct fence_device *d, const char *name)
     return false;
 }
 
-uint32_t build_device_secrets(struct building *b)
+uint32_t restore_masked_device_secrets(struct building *b)
 {
-    const struct fence_device *d = cluster_fence_device(state_of(b), b->cmd.name);
+    const struct fence_device *d = cluster_fence_device(get_cluster_state(b), b->cmd.name);
     struct property_list *list = &b->cmd.settings.properties;
     struct property *items = (struct property *)list->items;
     unsigned kept = 0;
 
     for (unsigned i = 0; i < list->count; i++) {
-        if (!is_mask(&items[i]) || !fence_value_is_secret(items[i].name))
+        if (!property_is_secret_mask(&items[i]) || !fence_value_is_secret(items[i].name))
             items[kept++] = items[i];
         else if (!device_has_parameter(d, items[i].name))
-            return refuse_mask(b, items[i].name, strlen(items[i].name));
+            return refuse_mask_without_secret(b, items[i].name, strlen(items[i].name));
     }
     list->count = kept;
     return 0;
 }
-
-/* ------------------------------------------------------------------ eviction */
 
 struct listing {
     struct bytes text;
     unsigned more;
 };
 
-static bool list_secret(const struct secret_place *place, void *data)
+static bool append_secret_name(const struct secret_place *place, void *data)
 {
     struct listing *l = data;
     const char *path = secret_path(place->value);
@@ -220,7 +215,7 @@ void build_warn_of_secrets(struct building *b)
 {
     struct listing l = {.text = BYTES_INIT};
 
-    secrets_visit(state_of(b), list_secret, &l);
+    secrets_visit(get_cluster_state(b), append_secret_name, &l);
     if (l.more > 0)
         bytes_printf(&l.text, ", and %u more that `holdfast resource list --json` shows as masked",
                      l.more);

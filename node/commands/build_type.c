@@ -14,7 +14,7 @@
 #include "node/types/type_names.h"
 #include "resources/schema/types.h"
 
-const struct property *build_given_property(const struct building *b, const char *name)
+const struct property *find_property_in_command(const struct building *b, const char *name)
 {
     return settings_property(&b->cmd, name);
 }
@@ -30,7 +30,7 @@ void build_add_property(struct building *b, const struct property *p)
     b->cmd.settings.properties = (struct property_list){list, count + 1};
 }
 
-static const struct cluster *state_of(const struct building *b)
+static const struct cluster *get_cluster_state(const struct building *b)
 {
     return replica_cluster(b->api->config.replica);
 }
@@ -57,8 +57,8 @@ static uint32_t normalize_property_name(struct building *b, const struct type *t
     return 0;
 }
 
-/* Return whether `p` only removes a property of `r`, which a former description may have had. */
-static bool is_removal(const struct property *p, const struct resource *r)
+/* Return whether `p` only removes a property of `r`, which newer type metadata may lack. */
+static bool setting_removes_property(const struct property *p, const struct resource *r)
 {
     for (unsigned i = 0; r != NULL && i < r->property_count; i++)
         if (name_equal(r->properties[i].name, p->name))
@@ -66,11 +66,11 @@ static bool is_removal(const struct property *p, const struct resource *r)
     return false;
 }
 
-/* Refuse `what`, a type or a property, unless all nodes know it. The level never goes down, so an
- * old replica errs on the safe side. */
-static uint32_t require_level(struct building *b, const char *what, uint32_t level)
+/* Refuse `what`, a type or a property, unless the cluster has the functional level `level`. The
+ * level never goes down, so a stale replica errs on the safe side. */
+static uint32_t require_functional_level(struct building *b, const char *what, uint32_t level)
 {
-    if (cluster_level(state_of(b)) >= level)
+    if (cluster_level(get_cluster_state(b)) >= level)
         return 0;
     return build_refuse(
         b, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS,
@@ -79,24 +79,25 @@ static uint32_t require_level(struct building *b, const char *what, uint32_t lev
         what, (unsigned)level);
 }
 
-/* An empty value needs no level: the state does not keep it. */
-static uint32_t check_level(struct building *b, const struct type *type, const struct property *p)
+/* Clearing a property needs no functional level: the cluster state does not store empty values. */
+static uint32_t check_property_functional_level(struct building *b, const struct type *type,
+                                                const struct property *p)
 {
     const struct type_property *known = type_find_property(type, p->name);
 
     if (known == NULL || (p->type != PROPERTY_DWORD && p->text_len == 0))
         return 0;
-    return require_level(b, known->name, known->level);
+    return require_functional_level(b, known->name, known->level);
 }
 
 /* A list of one item may be stored as a text, and is shown as a list. A caller that writes that
  * list back changes nothing, so the resource must not need a restart for it. */
-static void keep_stored_form(struct building *b, const struct type *type,
-                             const struct property *stored)
+static void keep_one_item_list_as_string(struct building *b, const struct type *type,
+                                         const struct property *stored)
 {
-    struct property *p = (struct property *)build_given_property(b, stored->name);
+    struct property *p = (struct property *)find_property_in_command(b, stored->name);
 
-    /* A reader may do a dry run, and must not learn whether a guess of a secret is right. */
+    /* A read-only user may do a dry run, and must not learn whether a guessed secret is right. */
     if (p == NULL || (b->is_dry_run && property_is_secret(type, p->name)))
         return;
     if (p->type == PROPERTY_MULTI_SZ && stored->type == PROPERTY_SZ &&
@@ -106,7 +107,7 @@ static void keep_stored_form(struct building *b, const struct type *type,
     }
 }
 
-/* Check private properties by the type's table; groupmgr checks the common ones. */
+/* Check a resource's type-specific properties; groupmgr checks the common properties. */
 static uint32_t check_private_properties(struct building *b, const struct type *type,
                                          const struct resource *r)
 {
@@ -122,33 +123,34 @@ static uint32_t check_private_properties(struct building *b, const struct type *
             given = build_float_to_integer(given);
         if (type_is_member(type->name))
             code = normalize_property_name(b, type, p);
-        if (code == 0 && !property_is_common(p->name) && !is_removal(p, r))
+        if (code == 0 && !property_is_common(p->name) && !setting_removes_property(p, r))
             code = type_check_property(type, p->name, &given, b->fault, sizeof b->fault);
         if (code == 0)
-            code = check_level(b, type, p);
+            code = check_property_functional_level(b, type, p);
     }
     if (code == 0)
-        code = build_resource_secrets(b, type, r);
+        code = restore_masked_resource_secrets(b, type, r);
     for (unsigned i = 0; code == 0 && r != NULL && i < r->property_count; i++)
-        keep_stored_form(b, type, &r->properties[i]);
+        keep_one_item_list_as_string(b, type, &r->properties[i]);
     return code;
 }
 
-/* Get the type `name` as the state describes it. A member without a description is its family. */
-static const struct type *stored_type(struct building *b, const char *name)
+/* Get the type `name` with its stored metadata; for an agent without any, the agent's class. */
+static const struct type *get_type_with_stored_metadata(struct building *b, const char *name)
 {
-    const struct type *kept = family_member_from_state(state_of(b), name, &b->arena);
+    const struct type *kept = family_member_from_state(get_cluster_state(b), name, &b->arena);
 
     return kept != NULL ? kept : type_find(name);
 }
 
-/* Get the newest description of type `name`, and store it in the state if it has changed. */
-static const struct type *newest_type(struct building *b, const char *name, const struct type *kept)
+/* Get the type `name` with its newest metadata, which the command stores if it has changed. */
+static const struct type *adopt_newest_type_metadata(struct building *b, const char *name,
+                                                     const struct type *kept)
 {
     const struct type *found =
         b->found != NULL ? member_read(name, b->found->description, &b->arena) : NULL;
     size_t len;
-    const uint8_t *data = cluster_type_description(state_of(b), name, &len);
+    const uint8_t *data = cluster_type_description(get_cluster_state(b), name, &len);
 
     if (found == NULL && b->found != NULL && kept->family != NULL)
         build_warn(b,
@@ -164,15 +166,14 @@ static const struct type *newest_type(struct building *b, const char *name, cons
     return found;
 }
 
-/* Set the property that a shorthand such as "systemd:nginx" stands for. */
-static uint32_t expand_shorthand(struct building *b, const struct type *type, const char *name)
+static uint32_t expand_type_shorthand(struct building *b, const struct type *type, const char *name)
 {
     const char *value = type_name_after(type->shorthand, name);
     const struct property *given;
 
     if (value == NULL || name_equal(name, type->name) || name_equal(name, type->alias))
         return 0;
-    given = build_given_property(b, type->shorthand_property);
+    given = find_property_in_command(b, type->shorthand_property);
     if (value[0] == '\0')
         return build_refuse_parameter(b, "the value of %s must follow \"%s\"",
                                       type->shorthand_property, type->shorthand);
@@ -188,14 +189,15 @@ static uint32_t expand_shorthand(struct building *b, const struct type *type, co
     return 0;
 }
 
-/* Put the type's canonical name into the command. A member of a family keeps its own. */
+/* Put the resource type's canonical name into the command. An agent keeps its full name. */
 static uint32_t set_canonical_type_name(struct building *b, const struct type *type,
                                         const char *name)
 {
     if (type->family == NULL)
         b->cmd.settings.type = type->name;
     else if (type_is_member(name))
-        b->cmd.settings.type = b->found != NULL ? b->found->name : type_spelling(state_of(b), name);
+        b->cmd.settings.type =
+            b->found != NULL ? b->found->name : type_spelling(get_cluster_state(b), name);
     else
         b->cmd.settings.type = NULL;
     if (b->cmd.settings.type != NULL)
@@ -209,23 +211,24 @@ static uint32_t set_canonical_type_name(struct building *b, const struct type *t
     return ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND;
 }
 
-/* Run the last checks, and add the TerminateBudget. That may exceed the limit of properties. */
-static uint32_t complete_command(struct building *b, const struct type *former,
-                                 const struct type *type, const struct resource *r)
+/* Run a resource command's last checks, and add TerminateBudget, which may exceed a limit. */
+static uint32_t complete_resource_command(struct building *b, const struct type *former,
+                                          const struct type *type, const struct resource *r)
 {
     const struct property *unit =
-        type == type_find("systemd") ? build_given_property(b, "ServiceName") : NULL;
+        type == type_find("systemd") ? find_property_in_command(b, "ServiceName") : NULL;
     uint32_t code = build_check_address(b, r);
 
     if (code == 0 && unit != NULL && unit->type == PROPERTY_SZ && unit->text_len > 0 &&
         unit_is_timer(unit->text))
-        code = require_level(b, "a timer", TIMER_UNIT_LEVEL);
+        code = require_functional_level(b, "a timer", TIMER_UNIT_LEVEL);
     if (code != 0)
         return code;
     build_budget(b, former, type, r);
-    /* A dry run adds this warning later, from a state that has the earlier steps. */
+    /* A dry run adds the settings warning later, once its earlier steps have been simulated. */
     const char *warning =
-        b->is_dry_run ? NULL : settings_warning_of_settings(state_of(b), &b->cmd, &b->arena);
+        b->is_dry_run ? NULL
+                      : get_warning_for_resource_settings(get_cluster_state(b), &b->cmd, &b->arena);
     if (warning != NULL)
         build_warn(b, warning);
     if (b->cmd.settings.properties.count <= PROPERTIES_PER_RESOURCE_MAX)
@@ -234,26 +237,27 @@ static uint32_t complete_command(struct building *b, const struct type *former,
                                   PROPERTIES_PER_RESOURCE_MAX);
 }
 
-uint32_t build_by_new_type(struct building *b, const char *name)
+uint32_t complete_new_resource_by_type(struct building *b, const char *name)
 {
     const struct type *type = type_find(name);
     uint32_t code;
 
     if (type == NULL)
         return build_refuse(b, ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND, FORMAT_UNKNOWN_TYPE, name);
-    code = require_level(b, arena_printf(&b->arena, "type %s", type->name), type->level);
+    code = require_functional_level(b, arena_printf(&b->arena, "type %s", type->name), type->level);
     if (code == 0)
         code = set_canonical_type_name(b, type, name);
     if (code != 0)
         return code;
-    type = newest_type(b, b->cmd.settings.type, stored_type(b, b->cmd.settings.type));
+    type = adopt_newest_type_metadata(b, b->cmd.settings.type,
+                                      get_type_with_stored_metadata(b, b->cmd.settings.type));
     code = check_private_properties(b, type, NULL);
     if (code == 0)
-        code = expand_shorthand(b, type, name);
-    return code != 0 ? code : complete_command(b, type, type, NULL);
+        code = expand_type_shorthand(b, type, name);
+    return code != 0 ? code : complete_resource_command(b, type, type, NULL);
 }
 
-bool build_reads_resource(const struct value *params, const struct resource *r)
+bool change_depends_on_stored_settings(const struct value *params, const struct resource *r)
 {
     const struct value *map = value_get_map(params, "properties");
     const struct type *t = r != NULL ? type_find(r->type) : NULL;
@@ -262,10 +266,10 @@ bool build_reads_resource(const struct value *params, const struct resource *r)
         const char *name = map->pairs[i].key.type == VALUE_STR ? map->pairs[i].key.str : "";
         const struct type_property *known = t != NULL ? type_find_property(t, name) : NULL;
 
-        /* Only the resource's state shows whether it may lose the property: startable.h. */
+        /* Whether a required property may be cleared depends on resource state: startable.h. */
         if (known != NULL && known->required && map->pairs[i].value.len == 0)
             return true;
-        /* With these, a budget follows from other properties: build_budget.c. */
+        /* These properties make TerminateBudget depend on the stored ones: build_budget.c. */
         if (name_equal(name, "StopCommand") ||
             (name_equal(name, "TerminateBudget") && map->pairs[i].value.type == VALUE_STR) ||
             (!property_is_common(name) && (t == NULL || t->driver != NULL)))
@@ -279,9 +283,11 @@ bool build_reads_resource(const struct value *params, const struct resource *r)
  * must not find one either. */
 static uint32_t require_unchanged_resource(struct building *b, const struct resource *r)
 {
-    if (b->is_dry_run ? !params_have_secret_mask(b->params) : !build_reads_resource(b->params, r))
+    if (b->is_dry_run ? !params_have_secret_mask(b->params)
+                      : !change_depends_on_stored_settings(b->params, r))
         return 0;
-    if (!b->is_dry_run && b->cmd.expect == 0 && cluster_level(state_of(b)) >= CHANGED_LEVEL) {
+    if (!b->is_dry_run && b->cmd.expect == 0 &&
+        cluster_level(get_cluster_state(b)) >= CHANGED_LEVEL) {
         b->cmd.expect = r != NULL ? r->changed_index : UINT64_MAX;
         return 0;
     }
@@ -290,18 +296,18 @@ static uint32_t require_unchanged_resource(struct building *b, const struct reso
     return build_refuse(b, ERROR_RESOURCE_NOT_FOUND, "%.200s", b->cmd.name);
 }
 
-/* However old this replica is, the type is right, since it never changes. */
-uint32_t build_by_existing_type(struct building *b)
+/* A stale replica is good enough to look up a resource's type, which never changes. */
+uint32_t complete_resource_change_by_type(struct building *b)
 {
-    const struct resource *r = cluster_resource_by_name(state_of(b), b->cmd.name);
-    const struct type *former = r != NULL ? stored_type(b, r->type) : NULL, *type;
+    const struct resource *r = cluster_resource_by_name(get_cluster_state(b), b->cmd.name);
+    const struct type *former = r != NULL ? get_type_with_stored_metadata(b, r->type) : NULL, *type;
     uint32_t code = require_unchanged_resource(b, r);
 
     if (code != 0)
         return code;
     if (former == NULL)
         return 0;
-    type = newest_type(b, r->type, former);
+    type = adopt_newest_type_metadata(b, r->type, former);
     code = check_private_properties(b, type, r);
-    return code != 0 ? code : complete_command(b, former, type, r);
+    return code != 0 ? code : complete_resource_command(b, former, type, r);
 }

@@ -53,7 +53,7 @@ void disk_job_fail(struct disk_job *j, uint32_t code, const char *format, ...)
     j->error = text[0] != '\0' ? text_clean(j->arena, text, strlen(text)) : error_text(code);
 }
 
-/* A step gets half of the call's timeout, which leaves time to report which node hangs. */
+/* A disk operation gets half of the call's timeout, leaving time to report which node hangs. */
 static unsigned step_timeout_ms(const struct disk_job *j)
 {
     unsigned ms = api_timeout(j->call->request.params) / 2 + 1;
@@ -63,8 +63,8 @@ static unsigned step_timeout_ms(const struct disk_job *j)
 
 /* ------------------------------------------------------------------ beginning */
 
-static void add_disk_user(struct disk_job *j, const struct resource *r,
-                          const struct disk_user *former, unsigned former_count)
+static void add_disk_resource(struct disk_job *j, const struct resource *r,
+                              const struct disk_user *former, unsigned former_count)
 {
     const char *device =
         r->disk.reserved != NULL ? r->disk.reserved : resource_private_text(r, "Device");
@@ -78,7 +78,7 @@ static void add_disk_user(struct disk_job *j, const struct resource *r,
             *u = former[i];
 }
 
-static void list_disk_users(struct disk_job *j, const struct cluster *c)
+static void list_disk_resources(struct disk_job *j, const struct cluster *c)
 {
     const struct disk_user *former = j->users;
     unsigned former_count = j->user_count;
@@ -91,10 +91,10 @@ static void list_disk_users(struct disk_job *j, const struct cluster *c)
     j->named = NULL;
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
         for (unsigned i = 0; g->disk_tag != 0 && i < g->resource_count; i++)
-            add_disk_user(j, g->resources[i], former, former_count);
+            add_disk_resource(j, g->resources[i], former, former_count);
 }
 
-static void on_caught_up(uint32_t code, void *data)
+static void on_read_barrier_passed(uint32_t code, void *data)
 {
     static const struct command lock = {.kind = COMMAND_DISK_LOCK};
     struct disk_job *j = data;
@@ -113,7 +113,7 @@ static void on_caught_up(uint32_t code, void *data)
         disk_job_finish(j);
         return;
     }
-    list_disk_users(j, disk_job_cluster(j));
+    list_disk_resources(j, disk_job_cluster(j));
     j->next(j);
 }
 
@@ -121,12 +121,13 @@ void disk_job_catch_up(struct disk_job *j, disk_job_fn *next)
 {
     j->next = next;
     if (j->call->request.api->closing)
-        on_caught_up(ERROR_CLUSTER_NODE_SHUTTING_DOWN, j);
+        on_read_barrier_passed(ERROR_CLUSTER_NODE_SHUTTING_DOWN, j);
     else
-        relay_read(j->call->request.api->config.relay, step_timeout_ms(j), on_caught_up, j);
+        relay_read(j->call->request.api->config.relay, step_timeout_ms(j), on_read_barrier_passed,
+                   j);
 }
 
-void disk_job_add_site(struct disk_job *j, const struct node *n)
+void disk_job_add_node(struct disk_job *j, const struct node *n)
 {
     j->sites[j->site_count++] =
         (struct disk_site){.node = n->id, .name = arena_printf(j->arena, "%s", n->name)};
@@ -162,9 +163,9 @@ void disk_job_require_idle(struct disk_job *j, struct disk_user *u)
         disk_job_fail(j, ERROR_BUSY, "%s", why.detail);
 }
 
-static void process_next_lock(struct disk_job *j);
+static void lock_or_unlock_next_resource(struct disk_job *j);
 
-static void on_locked(uint32_t code, const struct reply *reply, void *data)
+static void on_disk_lock_reply(uint32_t code, const struct reply *reply, void *data)
 {
     struct disk_job *j = data;
     struct disk_user *u = &j->users[j->cursor];
@@ -174,15 +175,15 @@ static void on_locked(uint32_t code, const struct reply *reply, void *data)
         u->lock = index_in_epoch(reply->index, cluster_epoch(disk_job_cluster(j)));
     else
         disk_job_fail(j, code != 0 ? code : ERROR_BUSY, "%s", reply != NULL ? reply->detail : "");
-    j->cursor += is_done || u->flags == 0; /* If a result is refused, still release the lock. */
+    j->cursor += is_done || u->flags == 0; /* If the flags are refused, still unlock. */
     u->flags = 0;
     if (is_done || j->is_finishing)
-        process_next_lock(j);
+        lock_or_unlock_next_resource(j);
     else
         disk_job_finish(j);
 }
 
-static bool send_lock(struct disk_job *j, const struct disk_user *u)
+static bool propose_disk_lock_command(struct disk_job *j, const struct disk_user *u)
 {
     const struct request *call = &j->call->request;
     const struct resource *r = cluster_resource(disk_job_cluster(j), u->id);
@@ -195,20 +196,20 @@ static bool send_lock(struct disk_job *j, const struct disk_user *u)
         .disk_lock = {u->flags | (j->is_finishing ? DISK_LOCK_END : 0U), u->lock}};
 
     if (r != NULL && !call->api->closing &&
-        relay_change(call->api->config.relay, &cmd, step_timeout_ms(j), on_locked, j))
+        relay_change(call->api->config.relay, &cmd, step_timeout_ms(j), on_disk_lock_reply, j))
         return true;
     disk_job_fail(j, ERROR_OPERATION_ABORTED, "%s. Try again",
                   r == NULL ? "a resource on the disk was deleted" : "the called node is stopping");
     return false;
 }
 
-static void process_next_lock(struct disk_job *j)
+static void lock_or_unlock_next_resource(struct disk_job *j)
 {
     while (!j->keeps_locks && j->cursor < j->user_count) {
         const struct disk_user *u = &j->users[j->cursor];
         bool is_due = j->is_finishing ? u->lock != 0 : u->needs_lock;
 
-        if (is_due && send_lock(j, u))
+        if (is_due && propose_disk_lock_command(j, u))
             return;
         j->cursor = is_due && !j->is_finishing ? 0 : j->cursor + 1;
         j->is_finishing |= is_due;
@@ -230,14 +231,14 @@ void disk_job_lock(struct disk_job *j, disk_job_fn *next)
 {
     j->next = next;
     j->cursor = 0;
-    process_next_lock(j);
+    lock_or_unlock_next_resource(j);
 }
 
 void disk_job_finish(struct disk_job *j)
 {
     j->is_finishing = true;
     j->cursor = 0;
-    process_next_lock(j);
+    lock_or_unlock_next_resource(j);
 }
 
 /* ---------------------------------------------------------------------- steps */
@@ -247,7 +248,7 @@ static bool step_is_inspection(const struct disk_job *j)
     return j->action == DISK_STEP_INSPECT || j->action == DISK_STEP_INSPECT_FOR_TAKE;
 }
 
-static void record_inspection(struct disk_job *j)
+static void record_disk_inspection(struct disk_job *j)
 {
     const struct value *places = value_get_array(j->answer, "places");
 
@@ -266,7 +267,7 @@ static void on_step_done(const struct bytes *answer, void *data)
     j->result = (enum disk_step_result)value_number(j->answer, "result");
     if (j->result != DISK_STEP_UNANSWERED) {
         if (step_is_inspection(j))
-            record_inspection(j);
+            record_disk_inspection(j);
         j->next(j);
         return;
     }

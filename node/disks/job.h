@@ -18,13 +18,13 @@
 
 typedef void disk_job_fn(struct disk_job *j);
 
-struct disk_user { /* A resource that has a disk, which may be the job's. */
+struct disk_user { /* A disk resource, possibly on the disk that the job works on. */
     uint64_t id;
     const char *device;
     enum disk_place place;
     bool needs_lock;
-    uint32_t flags; /* For its next DISK_LOCK. */
-    uint64_t lock;  /* 0: not locked. */
+    uint32_t flags; /* Flags for the resource's next DISK_LOCK command. */
+    uint64_t lock;  /* Id of the disk lock; 0: not locked. */
 };
 
 struct disk_job {
@@ -36,7 +36,7 @@ struct disk_job {
 
     const char *device;
     uint16_t tag;
-    struct disk_user *users, *named; /* `named` is the caller's resource, or NULL. */
+    struct disk_user *users, *named; /* `named` is the resource that the call names, or NULL. */
     unsigned user_count, cursor;
     uint64_t client, seq;
     bool is_finishing, keeps_locks;
@@ -44,13 +44,13 @@ struct disk_job {
     struct disk_site {
         uint32_t node;
         const char *name;
-        const struct value *found; /* The answer to its inspection. */
-    } sites[NODES_MAX], *site;     /* `site` ran the last step. */
+        const struct value *found; /* The node's result of inspecting the disk. */
+    } sites[NODES_MAX], *site;     /* `site` is the node that ran the last step. */
     unsigned site_count;
     enum disk_step_action action;
     enum disk_step_result result;
     const struct value *answer;
-    uint64_t holder, key; /* For the next step. */
+    uint64_t holder, key; /* Reservation keys for the next disk operation. */
 
     struct {
         unsigned turn, former;
@@ -60,32 +60,31 @@ struct disk_job {
     struct {
         disk_deletion_done done;
         void *data;
-        bool has_disk_below; /* The reservation is to stay anyway. */
+        bool has_disk_below; /* The resource depends on a disk that stays reserved. */
     } deletion;
 };
 
 struct disk_job *disk_job_new(const struct request *r, disk_job_fn *report);
 const struct cluster *disk_job_cluster(const struct disk_job *j);
-/* Bring the replica up to date, and list the disk resources. Only before the first lock. */
+/* Bring the replica up to date, and list the disk resources. Call it only before locking any. */
 void disk_job_catch_up(struct disk_job *j, disk_job_fn *next);
-void disk_job_add_site(struct disk_job *j, const struct node *n);
-/* Make `r` the job's resource, or fail the job. */
+void disk_job_add_node(struct disk_job *j, const struct node *n);
+/* Make the job work on the disk of the resource `r`; fail the job if `r` reserves no disk. */
 void disk_job_set_resource(struct disk_job *j, const struct resource *r);
-/* Schedule `u` to be locked. Fail the job if its resource may be using the disk. */
+/* Schedule the resource `u` to be locked. Fail the job if that resource may be using the disk. */
 void disk_job_require_idle(struct disk_job *j, struct disk_user *u);
-/* Take or renew the locks. */
+/* Take or renew the locks that keep resources from starting on the disk. */
 void disk_job_lock(struct disk_job *j, disk_job_fn *next);
-/* Run a step. `next` is also called if the node reports a failure. */
+/* Run a disk operation on the node `site`. `next` is also called if the node reports a failure. */
 void disk_job_step(struct disk_job *j, struct disk_site *site, enum disk_step_action action,
                    disk_job_fn *next);
-/* Fail the job unless the last step has succeeded and has found the disk unused. */
+/* Fail the job unless the last disk operation has succeeded and has found the disk unused. */
 void disk_job_check_step(struct disk_job *j);
-/* Record that the job has failed. The first failure counts. */
+/* Record an error of the disk job. Only the first error is kept. */
 void disk_job_fail(struct disk_job *j, uint32_t code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 /* Release the locks, answer the caller, and free the job. */
 void disk_job_finish(struct disk_job *j);
-/* Answer the call with the failure, or else with what `write_result` writes. */
 void disk_job_reply(struct disk_job *j, void (*write_result)(struct disk_job *j, struct sink *s));
 
 #endif

@@ -14,21 +14,21 @@
 #include "node/views/disk_verdict.h"
 #include "resources/disk/reservation.h"
 
-static const struct value *keys_of(const struct disk_job *j)
+static const struct value *get_reservation_keys(const struct disk_job *j)
 {
     return value_get(j->sites[0].found, "keys");
 }
 
 static bool disk_has_key_with_tag(const struct disk_job *j, uint16_t tag)
 {
-    VALUE_EACH (key, keys_of(j))
+    VALUE_EACH (key, get_reservation_keys(j))
         if (disk_key_tag(key->uint) == tag)
             return true;
     return false;
 }
 
-/* Return whether one of the disk's keys may be that of `r`, whatever its Device is called. */
-static bool may_have_key(const struct disk_job *j, const struct resource *r)
+/* Return whether a reservation key on the disk may belong to `r`, whatever its Device says. */
+static bool resource_may_own_disk_key(const struct disk_job *j, const struct resource *r)
 {
     bool may_be_taking = resource_uses_disk(r) && r->disk.guard == DISK_GUARD_UNKNOWN &&
                          r->disk.fencing != DISK_FENCING_NONE;
@@ -37,10 +37,11 @@ static bool may_have_key(const struct disk_job *j, const struct resource *r)
            disk_has_key_with_tag(j, r->disk.tag);
 }
 
-/* The disks of a group share a key. Only the owner knows which of them a running resource has. */
-static void check_disk_user(struct disk_job *j, struct disk_user *u, const struct resource *r)
+/* A group's disks share a reservation key. Only the owner node knows which disk a resource uses. */
+static void check_resource_allows_release(struct disk_job *j, struct disk_user *u,
+                                          const struct resource *r)
 {
-    if (u->place != DISK_PLACE_HERE && !may_have_key(j, r))
+    if (u->place != DISK_PLACE_HERE && !resource_may_own_disk_key(j, r))
         return;
     if (u->place != DISK_PLACE_ELSEWHERE || r->disk.lost_count > 0 || !resource_uses_disk(r))
         disk_job_require_idle(j, u);
@@ -51,7 +52,7 @@ static void check_disk_user(struct disk_job *j, struct disk_user *u, const struc
                       r->name, cluster_node_name(disk_job_cluster(j), r->group->owner));
 }
 
-static bool is_own_tag(const struct disk_job *j, uint16_t tag)
+static bool key_tag_is_from_this_cluster(const struct disk_job *j, uint16_t tag)
 {
     const struct cluster *c = disk_job_cluster(j);
     bool is_own = tag == j->tag;
@@ -65,7 +66,7 @@ static bool is_own_tag(const struct disk_job *j, uint16_t tag)
     return is_own && tag != 0;
 }
 
-static void check_keys(struct disk_job *j)
+static void refuse_foreign_or_witness_keys(struct disk_job *j)
 {
     struct witness_setting witness;
 
@@ -75,10 +76,11 @@ static void check_keys(struct disk_job *j)
                       "%s is this cluster's witness disk. Run `holdfast cluster witness --remove` "
                       "first",
                       j->device);
-    VALUE_EACH (item, keys_of(j)) {
+    VALUE_EACH (item, get_reservation_keys(j)) {
         uint64_t key = item->uint;
 
-        if (!is_own_tag(j, disk_key_tag(key)) && !value_is_true(j->call->request.params, "force"))
+        if (!key_tag_is_from_this_cluster(j, disk_key_tag(key)) &&
+            !value_is_true(j->call->request.params, "force"))
             disk_job_fail(j, ERROR_BUSY,
                           "%s has the key 0x%016" PRIx64 " of %s. If no machine uses the disk any "
                           "more, release it with --node %s --force",
@@ -90,12 +92,12 @@ static void check_keys(struct disk_job *j)
     }
 }
 
-static void record_release(struct disk_job *j)
+static void record_disk_release(struct disk_job *j)
 {
     for (struct disk_user *u = j->users; j->code == 0 && u < j->users + j->user_count; u++) {
         const struct resource *r = cluster_resource(disk_job_cluster(j), u->id);
 
-        /* A logical volume may be inactive. */
+        /* A resource's disk may be unknown because its logical volume is inactive. */
         if (u->place == DISK_PLACE_HERE ||
             (u->place == DISK_PLACE_UNKNOWN && r != NULL && resource_depends_on_disk(r)))
             u->flags = DISK_LOCK_RELEASED;
@@ -103,19 +105,19 @@ static void record_release(struct disk_job *j)
     disk_job_finish(j);
 }
 
-static void on_released(struct disk_job *j)
+static void on_disk_released(struct disk_job *j)
 {
     disk_job_check_step(j);
-    record_release(j);
+    record_disk_release(j);
 }
 
-/* This also runs for a disk without keys: a resource may have run since the inspection. */
+/* Release even a disk that showed no keys: a resource may have run since the inspection. */
 static void run_release_step(struct disk_job *j)
 {
-    disk_job_step(j, j->sites, DISK_STEP_RELEASE, on_released);
+    disk_job_step(j, j->sites, DISK_STEP_RELEASE, on_disk_released);
 }
 
-static void check_users_and_lock(struct disk_job *j)
+static void check_and_lock_disk_resources(struct disk_job *j)
 {
     bool takes_reservations = j->result != DISK_STEP_UNSUPPORTED, is_relied_on = false;
 
@@ -124,35 +126,35 @@ static void check_users_and_lock(struct disk_job *j)
 
         if (r == NULL)
             continue;
-        check_disk_user(j, u, r);
+        check_resource_allows_release(j, u, r);
         is_relied_on |= u->place == DISK_PLACE_HERE && r->disk.reserved != NULL;
     }
-    if (is_relied_on && j->deletion.done != NULL) { /* The disk's last resource releases it. */
+    if (is_relied_on && j->deletion.done != NULL) { /* Another resource still needs the disk. */
         j->code = 0;
         disk_job_finish(j);
         return;
     }
-    check_keys(j);
-    /* A resource whose new storage takes no reservations must be able to get another guard. */
+    refuse_foreign_or_witness_keys(j);
+    /* A resource on new storage without reservations must be able to change its disk protection. */
     if (takes_reservations || !is_relied_on)
         disk_job_check_step(j);
     j->holder = value_number(j->answer, "holder");
     if (j->code != 0)
         disk_job_finish(j);
     else
-        disk_job_lock(j, takes_reservations ? run_release_step : record_release);
+        disk_job_lock(j, takes_reservations ? run_release_step : record_disk_release);
 }
 
-static void on_inspected(struct disk_job *j)
+static void on_disk_inspected(struct disk_job *j)
 {
     /* Another node may have reserved the disk, over a path that takes reservations. */
     if (j->result == DISK_STEP_UNSUPPORTED && j->site_count > 1) {
         j->sites[0] = j->sites[--j->site_count];
-        disk_job_step(j, j->sites, DISK_STEP_INSPECT, on_inspected);
+        disk_job_step(j, j->sites, DISK_STEP_INSPECT, on_disk_inspected);
         return;
     }
-    /* A resource may have been created and started before the keys were read. */
-    disk_job_catch_up(j, check_users_and_lock);
+    /* Reread the cluster state: a resource may have started before the disk's keys were read. */
+    disk_job_catch_up(j, check_and_lock_disk_resources);
 }
 
 static void run_inspect_step(struct disk_job *j)
@@ -160,19 +162,19 @@ static void run_inspect_step(struct disk_job *j)
     if (j->site_count == 0)
         disk_job_fail(j, ERROR_HOST_NODE_NOT_AVAILABLE, "no possible owner is up. Start one");
     if (j->code == 0)
-        disk_job_step(j, j->sites, DISK_STEP_INSPECT, on_inspected);
+        disk_job_step(j, j->sites, DISK_STEP_INSPECT, on_disk_inspected);
     else
         disk_job_finish(j);
 }
 
-static void choose_owners(struct disk_job *j, const struct resource *r)
+static void add_live_possible_owners(struct disk_job *j, const struct resource *r)
 {
     struct disk_hosts hosts;
 
     disk_find_possible_owners(disk_job_cluster(j), NULL, r->group, &hosts);
     for (unsigned i = 0; i < hosts.count; i++)
         if (hosts.nodes[i]->state != NODE_DOWN)
-            disk_job_add_site(j, hosts.nodes[i]);
+            disk_job_add_node(j, hosts.nodes[i]);
 }
 
 /* --------------------------------------------------------------- disk.release */
@@ -185,7 +187,7 @@ static void write_result(struct disk_job *j, struct sink *s)
     sink_kv_str(s, "wwid", value_text(j->site->found, "id"));
     sink_kv_bool(s, "supported", j->result != DISK_STEP_UNSUPPORTED);
     sink_kv_array_begin(s, "keys");
-    VALUE_EACH (key, keys_of(j))
+    VALUE_EACH (key, get_reservation_keys(j))
         sink_str(s, arena_printf(j->arena, "0x%016" PRIx64, key->uint));
     sink_end(s);
 }
@@ -216,13 +218,13 @@ static void start_release(struct disk_job *j)
         disk_job_fail(j, ERROR_RESOURCE_NOT_FOUND, "%s", name);
 
     if (r != NULL && node[0] == '\0')
-        choose_owners(j, r);
+        add_live_possible_owners(j, r);
     else if (n == NULL)
         disk_job_fail(j, ERROR_CLUSTER_NODE_NOT_FOUND, "%s", node);
     else if (n->state == NODE_DOWN)
         disk_job_fail(j, ERROR_HOST_NODE_NOT_AVAILABLE, "%s is down. Name another node", n->name);
     else
-        disk_job_add_site(j, n);
+        disk_job_add_node(j, n);
     run_inspect_step(j);
 }
 
@@ -233,7 +235,7 @@ void disk_release_serve(const struct request *r)
 
 /* ------------------------------------------------------------ resource.delete */
 
-static void report_deletion(struct disk_job *j)
+static void report_release_after_deletion(struct disk_job *j)
 {
     const char *warning = NULL;
 
@@ -253,12 +255,12 @@ struct disk_job *disk_deletion_new(const struct request *r, const struct command
 
     if (deleted == NULL || deleted->disk.reserved == NULL)
         return NULL;
-    struct disk_job *j = disk_job_new(r, report_deletion);
+    struct disk_job *j = disk_job_new(r, report_release_after_deletion);
     j->device = arena_printf(j->arena, "%s", deleted->disk.reserved);
     j->tag = resource_disk_tag(deleted);
     j->deletion.has_disk_below = resource_depends_on_disk(deleted);
-    choose_owners(j, deleted);
-    /* Otherwise the deletion itself proves that no lost node has the disk. */
+    add_live_possible_owners(j, deleted);
+    /* An unforced deletion itself proves that no lost node uses the disk. */
     if (cmd->risk_running_twice)
         disk_job_fail(j, ERROR_BUSY,
                       "a lost node may still use it, so that a resource could run twice and "

@@ -15,7 +15,7 @@
 
 enum { POLL_MS = 10 };
 
-/* `done` does not wait for the process, since a process that waits for a disk may never exit. */
+/* A running disk operation. `done` does not wait for its process, which may hang on the disk. */
 struct step {
     struct api *api;
     uint32_t node;
@@ -54,7 +54,7 @@ static void fail_step(struct step *s, const char *why)
     finish_local_step(s);
 }
 
-static void on_printed(bool is_error, const char *text, size_t len, void *data)
+static void on_driver_output(bool is_error, const char *text, size_t len, void *data)
 {
     struct step *s = data;
 
@@ -62,7 +62,7 @@ static void on_printed(bool is_error, const char *text, size_t len, void *data)
         bytes_append(&s->answer, text, len);
 }
 
-static void on_exited(int end, void *data)
+static void on_driver_exited(int end, void *data)
 {
     struct step *s = data;
 
@@ -83,7 +83,7 @@ static bool lock_is_still_held(const struct step *s, struct arena *a)
     return lock == 0 || (r != NULL && r->disk.lock == lock && resource_disk_is_locked(r));
 }
 
-static void on_caught_up(uint32_t code, void *data)
+static void start_driver_after_read_barrier(uint32_t code, void *data)
 {
     struct step *s = data;
     struct arena a = {0};
@@ -98,8 +98,8 @@ static void on_caught_up(uint32_t code, void *data)
             .args = (char *[]){arena_printf(&a, "%s", driver), (char[]){"step"}, NULL},
             .input = &s->order,
             .timeout_ms = s->limit_ms,
-            .printed = on_printed,
-            .done = on_exited,
+            .printed = on_driver_output,
+            .done = on_driver_exited,
             .data = s};
 
         subprocess_start(s->api->config.loop, &plan, &s->process);
@@ -107,7 +107,7 @@ static void on_caught_up(uint32_t code, void *data)
     arena_release(&a);
 }
 
-static void on_answer(const struct inquiry_answer *answer, void *data)
+static void on_remote_step_answer(const struct inquiry_answer *answer, void *data)
 {
     struct step *s = data;
     struct msgpack_sink m;
@@ -118,8 +118,8 @@ static void on_answer(const struct inquiry_answer *answer, void *data)
     s->is_over = true;
 }
 
-/* Send the order once its node is connected. Returns whether to wait for the answer. */
-static bool poll_step(void *data)
+/* Send the disk operation to its node once that is connected. Returns whether to keep waiting. */
+static bool send_or_start_disk_step(void *data)
 {
     struct step *s = data;
 
@@ -130,12 +130,12 @@ static bool poll_step(void *data)
     } else if (!s->has_begun_here) {
         s->has_begun_here = true;
         inquiry_hold(&s->inquiry);
-        relay_read(s->api->config.relay, s->limit_ms, on_caught_up, s);
+        relay_read(s->api->config.relay, s->limit_ms, start_driver_after_read_barrier, s);
     }
     return true;
 }
 
-static void report_answer(void *data)
+static void deliver_disk_step_result(void *data)
 {
     struct step *s = data;
 
@@ -151,9 +151,9 @@ void disk_step_run(struct api *api, uint32_t node, const struct bytes *order, un
                    disk_step_done done, void *data)
 {
     static const struct inquiry_plan plan = {.poll_ms = POLL_MS,
-                                             .poll = poll_step,
-                                             .answered = on_answer,
-                                             .done = report_answer,
+                                             .poll = send_or_start_disk_step,
+                                             .answered = on_remote_step_answer,
+                                             .done = deliver_disk_step_result,
                                              .release = step_free};
     struct step *s = xmalloc(sizeof *s);
 

@@ -1,9 +1,10 @@
-/* disk.test. The possible owners take the disk in turn, and the first one again at the end. Each
- * must see its predecessor's key and be able to write, and the former owners must then be refused.
- * Trying all pairs finds any two nodes that share an initiator.
+/* disk.test: tests SCSI reservations. The possible owners take the disk one after the other, and
+ * the first owner again at the end. Each must see its predecessor's key and be able to write, and
+ * the former owners must then be refused. Trying all pairs finds any two nodes that share an
+ * initiator.
  *
- * A turn's key is the token of a lock, and the state says "reserved" before the first turn. So the
- * next start can take the disk wherever the test stops. A disk that was free is released again. */
+ * Each key is the token of a disk lock, and the cluster state says "reserved" before the first
+ * takeover. So the resource can start wherever the test stops. A free disk is released again. */
 #include <inttypes.h>
 
 #include "base/error.h"
@@ -31,10 +32,8 @@ static void reply_to_caller(struct disk_job *j)
     disk_job_reply(j, write_result);
 }
 
-/* ----------------------------------------------------------------- concluding */
-
-/* A test that was interrupted keeps the previous verdict. */
-static void store_verdict(struct disk_job *j)
+/* An interrupted disk test keeps the result of the previous test. */
+static void store_disk_test_result(struct disk_job *j)
 {
     if (j->code == 0)
         j->named->flags |= DISK_LOCK_PASSED;
@@ -43,17 +42,17 @@ static void store_verdict(struct disk_job *j)
     disk_job_finish(j);
 }
 
-static void on_released(struct disk_job *j)
+static void on_test_disk_released(struct disk_job *j)
 {
     disk_job_check_step(j);
     if (j->result == DISK_STEP_DONE)
         j->named->flags |= DISK_LOCK_RELEASED;
-    store_verdict(j);
+    store_disk_test_result(j);
 }
 
 static void run_release_step(struct disk_job *j)
 {
-    disk_job_step(j, j->test.owner, DISK_STEP_RELEASE, on_released);
+    disk_job_step(j, j->test.owner, DISK_STEP_RELEASE, on_test_disk_released);
 }
 
 static void finish_test(struct disk_job *j)
@@ -66,16 +65,14 @@ static void finish_test(struct disk_job *j)
     if (j->test.was_free)
         disk_job_lock(j, run_release_step);
     else
-        store_verdict(j);
+        store_disk_test_result(j);
 }
-
-/* ---------------------------------------------------------------------- turns */
 
 static void advance_test(struct disk_job *j);
 
-static void on_taken(struct disk_job *j)
+static void on_reservation_taken(struct disk_job *j)
 {
-    /* A step can fail after it has taken the disk. */
+    /* A disk operation can fail after it has taken the reservation. */
     if (value_number(j->answer, "holder") == j->key) {
         j->holder = j->key;
         j->test.owner = j->site;
@@ -86,10 +83,10 @@ static void on_taken(struct disk_job *j)
     advance_test(j);
 }
 
-static void run_take_step(struct disk_job *j)
+static void take_reservation_on_next_node(struct disk_job *j)
 {
     j->key = disk_key(j->tag, j->named->lock);
-    disk_job_step(j, &j->sites[j->test.turn % j->site_count], DISK_STEP_TAKE, on_taken);
+    disk_job_step(j, &j->sites[j->test.turn % j->site_count], DISK_STEP_TAKE, on_reservation_taken);
 }
 
 static void check_former_owner_locked_out(struct disk_job *j)
@@ -103,14 +100,12 @@ static void advance_test(struct disk_job *j)
     if (j->code == 0 && j->test.former < j->test.turn)
         disk_job_lock(j, check_former_owner_locked_out);
     else if (j->code == 0 && j->test.turn++ < j->site_count)
-        disk_job_lock(j, run_take_step);
+        disk_job_lock(j, take_reservation_on_next_node);
     else
         finish_test(j);
 }
 
-/* ------------------------------------------------------------------ preparing */
-
-static void check_inspection(struct disk_job *j)
+static void check_inspected_disk(struct disk_job *j)
 {
     const char *first = value_text(j->sites[0].found, "id"), *id = value_text(j->answer, "id");
 
@@ -135,15 +130,15 @@ static void check_inspection(struct disk_job *j)
 
 static void inspect_on_next_node(struct disk_job *j);
 
-static void on_inspected(struct disk_job *j)
+static void on_test_disk_inspected(struct disk_job *j)
 {
     const struct resource *r = cluster_resource(disk_job_cluster(j), j->named->id);
 
-    check_inspection(j);
+    check_inspected_disk(j);
     if (r == NULL || strcmp(resource_private_text(r, "Device"), j->device) != 0)
         disk_job_fail(j, ERROR_BUSY, "the resource was changed meanwhile. Try again");
     if (r == NULL || j->code != 0) {
-        store_verdict(j);
+        store_disk_test_result(j);
     } else if (j->site + 1 < j->sites + j->site_count) {
         disk_job_lock(j, inspect_on_next_node);
     } else {
@@ -151,14 +146,14 @@ static void on_inspected(struct disk_job *j)
         j->test.was_free = j->holder == 0 && r->disk.reserved == NULL;
         j->test.owner = j->sites;
         j->named->flags = DISK_LOCK_RESERVED;
-        disk_job_lock(j, run_take_step);
+        disk_job_lock(j, take_reservation_on_next_node);
     }
 }
 
 static void inspect_on_next_node(struct disk_job *j)
 {
     disk_job_step(j, j->site != NULL ? j->site + 1 : j->sites, DISK_STEP_INSPECT_FOR_TAKE,
-                  on_inspected);
+                  on_test_disk_inspected);
 }
 
 static void choose_test_nodes(struct disk_job *j, const struct resource *r)
@@ -169,7 +164,7 @@ static void choose_test_nodes(struct disk_job *j, const struct resource *r)
     for (unsigned i = 0; i < hosts.count; i++) {
         if (!resource_possible_on(r, hosts.nodes[i]->id))
             continue;
-        disk_job_add_site(j, hosts.nodes[i]);
+        disk_job_add_node(j, hosts.nodes[i]);
         if (hosts.nodes[i]->state == NODE_DOWN)
             disk_job_fail(j, ERROR_HOST_NODE_NOT_AVAILABLE,
                           "%s is down, and the test needs every possible owner. Start that node",

@@ -9,8 +9,6 @@
 #include "base/memory.h"
 #include "node/explain/attention_private.h"
 
-/* ------------------------------------------------------------------ kinds */
-
 #define KIND(kind, name, severity, object) \
     [ATTENTION_##kind] = {name, SEVERITY_##severity, OBJECT_##object}
 
@@ -102,8 +100,6 @@ const char *severity_name(enum severity s)
     return names[s];
 }
 
-/* ------------------------------------------------------------------ items */
-
 struct attention_item *attention_add(const struct finder *f, enum attention_kind kind,
                                      const char *subject)
 {
@@ -121,8 +117,8 @@ struct attention_item *attention_add(const struct finder *f, enum attention_kind
     return &list->items[list->count++];
 }
 
-struct attention_item *attention_add_for(const struct finder *f, enum attention_kind kind,
-                                         uint64_t id, const char *name)
+struct attention_item *attention_add_for_object(const struct finder *f, enum attention_kind kind,
+                                                uint64_t id, const char *name)
 {
     struct attention_item *item = attention_add(f, kind, arena_printf(f->a, "%" PRIu64, id));
 
@@ -137,7 +133,7 @@ void attention_names_add(struct attention_names *names, const char *name)
     names->count++;
 }
 
-const char *attention_names_text(const struct finder *f, const struct attention_names *names)
+const char *attention_format_names(const struct finder *f, const struct attention_names *names)
 {
     const char *text = "";
 
@@ -148,23 +144,21 @@ const char *attention_names_text(const struct finder *f, const struct attention_
     return text;
 }
 
-const char *attention_time_since(const struct finder *f, uint64_t since_ms)
+const char *attention_format_time_since(const struct finder *f, uint64_t since_ms)
 {
     uint64_t now_ms = f->facts->now_ms;
 
     return text_duration(f->a, now_ms > since_ms ? now_ms - since_ms : 0);
 }
 
-const char *attention_time_until(const struct finder *f, uint64_t until_ms)
+const char *attention_format_time_until(const struct finder *f, uint64_t until_ms)
 {
     uint64_t now_ms = f->facts->now_ms;
 
     return text_duration(f->a, until_ms > now_ms ? until_ms - now_ms : 0);
 }
 
-/* --------------------------------------------------------------- the list */
-
-static int compare_items(const void *first, const void *second)
+static int compare_health_warnings(const void *first, const void *second)
 {
     const struct attention_item *a = first, *b = second;
 
@@ -177,8 +171,7 @@ static int compare_items(const void *first, const void *second)
     return strcmp(a->key, b->key);
 }
 
-/* Return whether the advice for `kind` can be followed without a quorum. */
-static bool advice_holds_without_quorum(enum attention_kind kind)
+static bool advice_applies_without_quorum(enum attention_kind kind)
 {
     return kind == ATTENTION_NO_QUORUM || kind == ATTENTION_REFUSED_BY ||
            kind == ATTENTION_NODE_DOWN || kind == ATTENTION_NODE_OFF ||
@@ -198,18 +191,18 @@ void attention_find(const struct attention_facts *facts, struct attention *ret)
     attention_check_groups(&f);
     attention_check_disks(&f);
     attention_check_standbys(&f);
-    /* Without a quorum the other items stay, or an alert would take them for fixed. But the
-     * cluster does nothing about them. */
+    /* Without quorum, keep the other warnings, or alerting would report them as fixed. But drop
+     * what the cluster would do about them. */
     for (unsigned i = 0; !facts->quorum && i < ret->count; i++) {
         if (ret->items[i].kind != ATTENTION_NO_QUORUM)
             ret->items[i].does = NULL;
-        if (!advice_holds_without_quorum(ret->items[i].kind))
+        if (!advice_applies_without_quorum(ret->items[i].kind))
             ret->items[i].advice = NULL;
     }
     for (unsigned i = 0; i < ret->count; i++)
-        attention_complete(&f, &ret->items[i]);
+        attention_complete_item(&f, &ret->items[i]);
     if (ret->count > 1)
-        qsort(ret->items, ret->count, sizeof *ret->items, compare_items);
+        qsort(ret->items, ret->count, sizeof *ret->items, compare_health_warnings);
 }
 
 void attention_release(struct attention *a)

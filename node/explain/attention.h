@@ -1,6 +1,6 @@
-/* The only place that decides what needs attention in the cluster, for the command, consoles and
- * alerts. docs/reference/attention.md lists the kinds of item. attention_facts.c gathers the facts,
- * and writes the answer to cluster.attention.
+/* The only place that finds the cluster's health warnings ("attention items"), for the command
+ * line, consoles and alerts. docs/reference/attention.md lists their kinds. attention_facts.c
+ * gathers the inputs, and writes the answer to cluster.attention.
  *
  * Pure: no I/O and no clock. The list's length does not grow with the number of groups. */
 #ifndef HOLDFAST_NODE_EXPLAIN_ATTENTION_H
@@ -14,7 +14,7 @@
 enum severity { SEVERITY_CRITICAL, SEVERITY_WARNING, SEVERITY_NOTICE };
 const char *severity_name(enum severity s); /* "critical" */
 
-/* Items of equal severity are listed in this order: causes before their effects. */
+/* Health warnings of equal severity are listed in this order: causes before their effects. */
 enum attention_kind {
     ATTENTION_NO_QUORUM,
     ATTENTION_READ_ONLY,
@@ -96,18 +96,18 @@ const struct attention_kind_info *attention_kind_info(enum attention_kind kind);
 
 /* ------------------------------------------------------------------ facts */
 
-/* The answering node's facts about a member besides the state. A text is NULL if there is no such
- * fact. */
+/* What this node knows about a cluster member outside the replicated state. A text is NULL if it
+ * does not apply. */
 struct member_facts {
     uint32_t id;
     const char *name;
     bool votes;
     bool udp_blocked;              /* datagrams_are_blocked(). */
     bool deviant;                  /* The node's replica differed. */
-    const char *refuses;           /* Why it refuses the answering node. */
-    const char *refused;           /* Why a start on its data directory was refused. */
-    const char *trouble, *exposed; /* The node's own: self_report.h. */
-    const char *misses;            /* The first node that is up and that it cannot reach. */
+    const char *refuses;           /* Why the member refuses this node. */
+    const char *refused; /* Why the member's daemon was refused with its data directory. */
+    const char *trouble, *exposed; /* Problems that the member self-reports: self_report.h. */
+    const char *misses;            /* The first node that is up and that the member cannot reach. */
     const char *aio;               /* aio_limit_warning(). */
     uint64_t certificate_until_ms; /* 0: none, or not known. */
     const char *version;           /* peers_version(). */
@@ -115,18 +115,18 @@ struct member_facts {
     uint64_t clock_apart_ms;
 };
 
-/* The inputs of the attention list. Pointers are borrowed. */
+/* The inputs from which health warnings are computed. Pointers are borrowed. */
 struct attention_facts {
     struct cluster *cluster; /* Only read. */
     uint64_t now_ms;         /* Wall-clock time. */
     bool quorum;
-    bool stalled;      /* The reason for no quorum is quorum_is_stalled(). */
-    uint64_t as_of_ms; /* When the last entry came; 0: none since this node was started. */
+    bool stalled;      /* Quorum is missing because the Raft log is stalled. */
+    uint64_t as_of_ms; /* Arrival time of the last log entry; 0: none since the daemon started. */
     bool has_data;     /* This node's log is not empty. */
     unsigned suspended; /* Resources that are suspended on this node. */
     const char *read_only, *copies_differ, *open_at; /* As in cluster.status. */
-    /* The nodes of the state, and the members that it does not know: they have never been up, or
-     * this node has not read its data yet. */
+    /* The nodes in the cluster state, and the Raft members that the state lacks: they have never
+     * been up, or this node has not loaded its data yet. */
     const struct member_facts *members;
     unsigned member_count;
     const struct lacks *lacks, *predictions; /* The results of the standby checks; NULL: none. */
@@ -136,8 +136,8 @@ struct attention_facts {
 /* ------------------------------------------------------------------ items */
 
 enum {
-    ATTENTION_NAMES_MAX = 5, /* Objects that an item names. */
-    /* Groups that get an item of their own, of each kind that has such items. */
+    ATTENTION_NAMES_MAX = 5, /* Most objects that one health warning names. */
+    /* Most groups that get a separate warning of one kind; the rest share one. */
     ATTENTION_OWN_MAX = 10,
 };
 
@@ -151,7 +151,7 @@ struct attention_action {
     const char *label; /* "Start it again" */
     const char *method;
     const char *name;   /* The parameter `name`. */
-    const char *option; /* One more parameter, which has `option_value`; NULL: none. */
+    const char *option; /* Name of a boolean parameter, set to `option_value`; NULL: none. */
     bool option_value;
     uint32_t flags;   /* The parameter `flags`; 0: none. */
     bool destructive; /* The call cannot be undone. */
@@ -159,24 +159,24 @@ struct attention_action {
 
 struct attention_item {
     enum attention_kind kind;
-    const char *key; /* Equal on all nodes, and for as long as the item lasts. */
+    const char *key; /* Identifies the warning: stable, and equal on all nodes. */
     enum severity severity;
     struct attention_names names;
     uint64_t since_ms; /* 0: not known. */
-    uint64_t until_ms; /* When the item, or a certificate, expires; 0: no such time. */
+    uint64_t until_ms; /* When the warning, or its certificate, expires; 0: never. */
     const char *title; /* "web has failed" */
     const char *text;
-    const char *detail;   /* A sentence to stand below the title, in the place of `text`. */
-    const char *does;     /* Holdfast's own response; NULL: nothing. */
+    const char *detail;   /* A sentence to show below the title, instead of `text`. */
+    const char *does;     /* What Holdfast does about the problem; NULL: nothing. */
     const char *advice;   /* Advice to the operator; NULL: `text` has it, or nothing is needed. */
     const char *resource; /* The resource whose log shows the cause; NULL: none, or several. */
-    struct attention_action actions[ATTENTION_NAMES_MAX]; /* The first one is the main one. */
+    struct attention_action actions[ATTENTION_NAMES_MAX]; /* The main fix comes first. */
     unsigned action_count;
 };
 
-/* Texts are in `arena`, or borrowed from the facts and the state. */
+/* A list of health warnings. Texts are in `arena`, or borrowed from the inputs. */
 struct attention {
-    struct attention_item *items; /* Owned. The worst come first. */
+    struct attention_item *items; /* Owned array, most severe first. */
     unsigned count, size;
     struct arena arena;
 };

@@ -1,4 +1,4 @@
-/* Attention items for the cluster as a whole: its quorum, its votes, its settings. */
+/* Health warnings for the cluster as a whole: quorum, voters and settings. */
 #include "base/format/scan.h"
 #include "base/format/shell_quote.h"
 #include "groupmgr/management.h"
@@ -7,7 +7,7 @@
 #include "node/membership/disk_witness.h"
 #include "node/views/modes.h"
 
-static bool any_member_refuses(const struct attention_facts *facts)
+static bool any_member_refuses_this_node(const struct attention_facts *facts)
 {
     for (unsigned i = 0; i < facts->member_count; i++)
         if (facts->members[i].refuses != NULL)
@@ -47,9 +47,9 @@ static void report_no_quorum(const struct finder *f)
     if (facts->suspended > 0)
         item->text = arena_printf(f->a, "%s; %u resource%s suspended on this node", item->text,
                                   facts->suspended, facts->suspended == 1 ? " is" : "s are");
-    /* A member that refuses this node runs and is reached: its item has the remedy. The advice to
-     * give up data comes last, since the others may be about to start. */
-    if (!any_member_refuses(facts))
+    /* Give no advice if a member refuses this node: that member's warning has the remedy. The
+     * advice to give up data comes last, since the other nodes may be about to start. */
+    if (!any_member_refuses_this_node(facts))
         item->advice =
             "start holdfastd on the other nodes; if it is running, check the network; if all "
             "addresses have changed, list the new ones as `peers` in every node's file "
@@ -59,7 +59,7 @@ static void report_no_quorum(const struct finder *f)
 
 struct votes {
     unsigned nodes;  /* In the state. */
-    unsigned voters; /* Also those that the state does not know. */
+    unsigned voters; /* All voters, even those missing from the cluster state. */
     unsigned up;
     struct attention_names known; /* The voters in the state. */
     uint64_t lost_ms;             /* When the last voter went down. */
@@ -93,8 +93,7 @@ bool attention_has_spare_voter(const struct finder *f)
     return v.up > v.voters / 2 + 1;
 }
 
-/* Report if the loss of one more voter would stop the cluster. */
-static void check_spare_voters(const struct finder *f)
+static void warn_if_no_spare_voter(const struct finder *f)
 {
     const struct votes v = count_votes(f->facts);
     const char *const *names = v.known.first;
@@ -129,7 +128,7 @@ static void check_spare_voters(const struct finder *f)
 }
 
 /* A disk witness that is a member, but down, is reported like any other node. */
-static void check_witness(const struct finder *f)
+static void warn_of_unused_witness_disk(const struct finder *f)
 {
     bool is_member = disk_witness_of(f->facts->cluster) != NULL;
     struct witness_setting setting;
@@ -145,7 +144,7 @@ static void check_witness(const struct finder *f)
                                "cluster witness --remove`";
 }
 
-/* Report if an upgrade lacks only its last step, the new functional level. */
+/* Warn if all nodes are upgraded, but the cluster's functional level has not been raised. */
 static void check_functional_level(const struct finder *f)
 {
     uint32_t level = cluster_level(f->facts->cluster);
@@ -158,8 +157,8 @@ static void check_functional_level(const struct finder *f)
     item->advice = "once you no longer need to downgrade, run `holdfast cluster update-level`";
 }
 
-static void explain_manual_primary(const struct finder *f, const struct resource *copy,
-                                   struct attention_item *item)
+static void explain_manually_promoted_instance(const struct finder *f, const struct resource *copy,
+                                               struct attention_item *item)
 {
     const struct resource *here = copy_promotion(copy);
     const struct group *g = (here != NULL ? here : resource_promotion(copy))->group;
@@ -188,22 +187,22 @@ static void check_maintenance(const struct finder *f)
     item->since_ms = m->since_ms;
     item->text = arena_printf(
         f->a, "the cluster was put into maintenance %s ago by %s: nothing is restarted or moved%s",
-        attention_time_since(f, m->since_ms), m->by != NULL ? m->by->name : "a client",
+        attention_format_time_since(f, m->since_ms), m->by != NULL ? m->by->name : "a client",
         cluster_next_fence_device(f->facts->cluster, NULL) != NULL
             ? ", but a lost node is still fenced"
             : "");
-    item->text = arena_printf(f->a, "%s%s", item->text, attention_maintenance_notices(f));
+    item->text = arena_printf(f->a, "%s%s", item->text, format_maintenance_notices(f));
     const struct resource *primary = cluster_manual_primary(f->facts->cluster);
     if (m->on && primary != NULL)
-        explain_manual_primary(f, primary, item);
+        explain_manually_promoted_instance(f, primary, item);
     else if (m->on)
         item->advice = "when the work is done, `holdfast cluster maintenance off --wait`";
     else
         item->does = arena_printf(f->a, "checks all resources, and ends the maintenance within %s",
-                                  attention_time_until(f, m->probes_until_ms));
+                                  attention_format_time_until(f, m->probes_until_ms));
 }
 
-static void check_modes(const struct finder *f)
+static void report_cluster_wide_modes(const struct finder *f)
 {
     static const enum attention_kind kinds[] = {
         [MODE_CLUSTER_STOPPED] = ATTENTION_CLUSTER_STOPPED,
@@ -212,7 +211,7 @@ static void check_modes(const struct finder *f)
         [MODE_CLUSTER_RELEASED] = ATTENTION_CLUSTER_RELEASED,
         [MODE_ADOPTION_UNFINISHED] = ATTENTION_ADOPTION_UNFINISHED};
     struct mode modes[MODES_MAX];
-    /* Without a quorum no roll can report, so its silence proves nothing. */
+    /* Without quorum a rolling restart cannot report progress, so its silence proves nothing. */
     uint64_t now_ms = f->facts->quorum ? f->facts->now_ms : f->facts->as_of_ms;
     unsigned count = modes_find(f->facts->cluster, now_ms, f->a, modes);
 
@@ -226,7 +225,7 @@ static void check_modes(const struct finder *f)
     }
 }
 
-static void check_authentication(const struct finder *f)
+static void warn_if_cluster_is_unsecured(const struct finder *f)
 {
     if (f->facts->open_at == NULL)
         return;
@@ -237,8 +236,8 @@ static void check_authentication(const struct finder *f)
     item->advice = "`holdfast cluster secure --check`";
 }
 
-/* holdfast-web keeps a value below this key for each alert that no program has delivered, with the
- * name of the node that tried last: clients/web/alerts/sent.h. */
+/* holdfast-web keeps a registry value for each alert that no program has delivered, with the name
+ * of the node that tried last: clients/web/alerts/sent.h. */
 static void check_failed_alerts(const struct finder *f)
 {
     const struct cluster *c = f->facts->cluster;
@@ -270,12 +269,12 @@ static void report_web_certificate(const struct finder *f, const struct node *n,
     item->title = arena_printf(f->a, "The console of %s needs a new certificate", n->name);
     item->text = arena_printf(f->a, "the certificate of holdfast-web on %s %s%s", n->name,
                               until_ms > now_ms ? "expires in " : "has expired",
-                              until_ms > now_ms ? attention_time_until(f, until_ms) : "");
+                              until_ms > now_ms ? attention_format_time_until(f, until_ms) : "");
     item->advice = "renew the files of [web] certificate, if that is set; then run "
                    "`systemctl reload holdfast-web` on that node";
 }
 
-/* holdfast-web notes a certificate that expires soon: clients/web/alerts/expiry.h. */
+/* holdfast-web stores its certificate's expiry in the registry: clients/web/alerts/expiry.h. */
 static void check_web_certificates(const struct finder *f)
 {
     const struct cluster *c = f->facts->cluster;
@@ -299,7 +298,7 @@ void attention_check_cluster(const struct finder *f)
     const struct attention_facts *facts = f->facts;
 
     if (facts->quorum)
-        check_spare_voters(f);
+        warn_if_no_spare_voter(f);
     else if (facts->stalled)
         report_stalled_log(f);
     else
@@ -309,11 +308,11 @@ void attention_check_cluster(const struct finder *f)
             arena_printf(f->a, "nothing can be changed: %s", facts->read_only);
     if (facts->copies_differ != NULL)
         attention_add(f, ATTENTION_COPIES_DIFFER, NULL)->text = facts->copies_differ;
-    check_witness(f);
+    warn_of_unused_witness_disk(f);
     check_failed_alerts(f);
     check_web_certificates(f);
     check_maintenance(f);
-    check_modes(f);
-    check_authentication(f);
+    report_cluster_wide_modes(f);
+    warn_if_cluster_is_unsecured(f);
     check_functional_level(f);
 }

@@ -1,10 +1,10 @@
-/* Shared storage that two nodes could write to at once, or whose group would not fail over without
- * a person. node/views/disk_verdict.h decides that, and provides the remedies. */
+/* Health warnings for shared storage that two nodes could write to at once, or whose group would
+ * not fail over without an operator. node/views/disk_verdict.h decides, and has remedies. */
 #include "node/explain/attention_private.h"
 #include "node/types/disk_settings.h"
 #include "node/views/disk_verdict.h"
 
-/* Each problem has one attention item, which names all its resources and explains the first. */
+/* Each disk problem gets one warning, which names all affected resources and explains the first. */
 enum problem {
     NO_GUARD,
     PAUSED_WATCHDOG,
@@ -21,13 +21,13 @@ struct affected {
     const struct resource *last;
 };
 
-static enum problem classify_verdict(const struct disk_verdict *d)
+static enum problem classify_disk_protection_problem(const struct disk_verdict *d)
 {
     if (d->differs_from != NULL)
         return DIFFERS;
     if (d->loss == LOSS_UNGUARDED)
         return d->guard == DISK_GUARD_WATCHDOG ? PAUSED_WATCHDOG : NO_GUARD;
-    /* The items no-fence-device and group-unfenced report the other waits. */
+    /* The warnings no-fence-device and group-unfenced cover the other waits for fencing. */
     if (d->loss == LOSS_WAITS && d->guard == DISK_GUARD_WAIT && !d->required &&
         d->node->state != NODE_DOWN && d->resource->group->fencing_resource == 0)
         return WAITS;
@@ -36,7 +36,7 @@ static enum problem classify_verdict(const struct disk_verdict *d)
     return d->guard == DISK_GUARD_WATCHDOG ? UNTESTED_WATCHDOG : UNTESTED;
 }
 
-static void affected_add(struct affected *all, const struct disk_verdict *d)
+static void add_affected_disk_resource(struct affected *all, const struct disk_verdict *d)
 {
     if (all->last == NULL)
         all->first = *d;
@@ -54,24 +54,25 @@ static void check_group_disks(const struct finder *f, const struct group *g,
     bool has_hosts = false;
 
     for (unsigned i = 0; i < g->resource_count; i++) {
-        if (!disk_verdict_applies(g->resources[i]))
+        if (!resource_needs_disk_protection(g->resources[i]))
             continue;
         if (!has_hosts)
             disk_find_possible_owners(f->facts->cluster, f->facts->predictions, g, &hosts);
         has_hosts = true;
         for (unsigned k = 0; k < hosts.count; k++) {
-            const struct disk_verdict d = disk_verdict_on(&hosts, g->resources[i], k);
+            const struct disk_verdict d =
+                assess_disk_protection_on_node(&hosts, g->resources[i], k);
 
-            if (classify_verdict(&d) != PROBLEM_COUNT)
-                affected_add(&problems[classify_verdict(&d)], &d);
+            if (classify_disk_protection_problem(&d) != PROBLEM_COUNT)
+                add_affected_disk_resource(&problems[classify_disk_protection_problem(&d)], &d);
         }
     }
 }
 
-static const char *problem_text(const struct finder *f, enum problem problem,
-                                const struct affected *all, const struct disk_texts *w)
+static const char *describe_disk_problem(const struct finder *f, enum problem problem,
+                                         const struct affected *all, const struct disk_texts *w)
 {
-    const char *names = attention_names_text(f, &all->resources);
+    const char *names = attention_format_names(f, &all->resources);
     const char *s = plural_s(all->resources.count);
 
     if (problem == NO_GUARD)
@@ -87,7 +88,7 @@ static const char *problem_text(const struct finder *f, enum problem problem,
         return arena_printf(f->a,
                             "the watchdog that guards resource%s %s has not been tested on %s, and "
                             "some watchdogs never reset their machine",
-                            s, names, attention_names_text(f, &all->nodes));
+                            s, names, attention_format_names(f, &all->nodes));
     if (problem == UNTESTED)
         return arena_printf(f->a,
                             "the reservation of resource%s %s has not been tested, and does not "
@@ -99,7 +100,8 @@ static const char *problem_text(const struct finder *f, enum problem problem,
         w->reason != NULL ? arena_printf(f->a, " (%s)", w->reason) : "", w->consequence);
 }
 
-static void report_problem(const struct finder *f, enum problem problem, const struct affected *all)
+static void report_disk_problem(const struct finder *f, enum problem problem,
+                                const struct affected *all)
 {
     static const enum attention_kind kinds[] = {[NO_GUARD] = ATTENTION_DISK_UNGUARDED,
                                                 [PAUSED_WATCHDOG] = ATTENTION_DISK_UNGUARDED,
@@ -107,18 +109,19 @@ static void report_problem(const struct finder *f, enum problem problem, const s
                                                 [UNTESTED] = ATTENTION_DISK_UNTESTED,
                                                 [UNTESTED_WATCHDOG] = ATTENTION_DISK_UNTESTED,
                                                 [DIFFERS] = ATTENTION_DISK_DIFFERS};
-    const char *nodes = attention_names_text(f, &all->nodes);
+    const char *nodes = attention_format_names(f, &all->nodes);
 
     if (all->nodes.count > 1)
         nodes = arena_printf(f->a, "its owner (any of %s)", nodes);
     else if (all->first.predicted)
         nodes = arena_printf(f->a, "%s takes it over and", nodes);
-    const struct disk_texts w = disk_verdict_texts(f->facts->cluster, &all->first, nodes, f->a);
+    const struct disk_texts w =
+        describe_disk_protection(f->facts->cluster, &all->first, nodes, f->a);
     bool is_of_watchdog = problem == PAUSED_WATCHDOG || problem == UNTESTED_WATCHDOG;
     struct attention_item *item =
         attention_add(f, kinds[problem], is_of_watchdog ? "watchdog" : NULL);
     item->names = all->resources;
-    item->text = problem_text(f, problem, all, &w);
+    item->text = describe_disk_problem(f, problem, all, &w);
     item->advice = w.remedy;
 }
 
@@ -130,5 +133,5 @@ void attention_check_disks(const struct finder *f)
         check_group_disks(f, g, problems);
     for (enum problem problem = 0; problem < PROBLEM_COUNT; problem++)
         if (problems[problem].last != NULL)
-            report_problem(f, problem, &problems[problem]);
+            report_disk_problem(f, problem, &problems[problem]);
 }

@@ -1,5 +1,5 @@
-/* The answer to cluster.attention: gathers this node's facts, and writes the items that
- * attention_find() derives from them. */
+/* The answer to cluster.attention: gathers what this node knows, and writes the health warnings
+ * that attention_find() derives from it. */
 #include "base/clock.h"
 #include "consensus/consensus.h"
 #include "node/executor/executor.h"
@@ -15,9 +15,8 @@
 #include "node/views/parts.h"
 #include "node/views/quorum.h"
 
-/* ------------------------------------------------------------------ facts */
-
-static struct member_facts facts_of_member(const struct view *v, uint32_t id, struct arena *a)
+static struct member_facts gather_facts_about_node(const struct view *v, uint32_t id,
+                                                   struct arena *a)
 {
     const struct node *n = cluster_node(v->cluster, id);
     enum consensus_role role;
@@ -48,7 +47,7 @@ static struct member_facts facts_of_member(const struct view *v, uint32_t id, st
     return m;
 }
 
-/* Add the nodes of the state, then the other servers of raft. A node that joins is neither yet. */
+/* List the nodes in the cluster state, then the other Raft servers. A joining node is neither. */
 static void gather_members(const struct view *v, struct attention_facts *facts, struct arena *a)
 {
     struct consensus_server server;
@@ -59,17 +58,17 @@ static void gather_members(const struct view *v, struct attention_facts *facts, 
         servers++;
     struct member_facts *members = arena_alloc(a, (NODES_MAX + servers + 1) * sizeof *members);
     while ((n = cluster_next_node(v->cluster, n)) != NULL)
-        members[count++] = facts_of_member(v, n->id, a);
+        members[count++] = gather_facts_about_node(v, n->id, a);
     for (unsigned i = 0; consensus_server_at(v->consensus, i, &server); i++)
         if (server.id != v->self && cluster_node(v->cluster, server.id) == NULL)
-            members[count++] = facts_of_member(v, server.id, a);
+            members[count++] = gather_facts_about_node(v, server.id, a);
     if (cluster_node(v->cluster, v->self) == NULL)
-        members[count++] = facts_of_member(v, v->self, a);
+        members[count++] = gather_facts_about_node(v, v->self, a);
     facts->members = members;
     facts->member_count = count;
 }
 
-/* For a past time only the state is known: not the voters, nor the nodes' own reports. */
+/* For a past time only the cluster state is known: not the voters, nor what nodes self-report. */
 static struct attention_facts gather_past_facts(const struct view *v, uint64_t now_ms,
                                                 struct arena *a)
 {
@@ -98,8 +97,8 @@ static struct attention_facts gather_current_facts(const struct view *v, uint64_
         .now_ms = now_ms,
         .quorum = quorum_is_present(v),
         .stalled = quorum_is_stalled(v),
-        .as_of_ms = view_copy_as_of_ms(v),
-        .has_data = view_copy_has_data(v),
+        .as_of_ms = get_replica_as_of_time(v),
+        .has_data = replica_log_has_data(v),
         .suspended = v->executor != NULL ? executor_suspended(v->executor) : 0,
         .read_only =
             space_is_lacking(v->cluster, v->consensus, no_space, TEXT_BYTES) ? no_space : NULL,
@@ -120,9 +119,7 @@ void view_attention_facts(const struct view *v, uint64_t now_ms, struct arena *a
         v->consensus != NULL ? gather_current_facts(v, now_ms, a) : gather_past_facts(v, now_ms, a);
 }
 
-/* ----------------------------------------------------------------- answer */
-
-static void view_action(const struct attention_action *action, struct sink *s)
+static void write_suggested_action(const struct attention_action *action, struct sink *s)
 {
     sink_map(s, 4);
     sink_kv_str(s, "label", action->label);
@@ -162,7 +159,7 @@ void view_attention_item(const struct attention_item *item, struct sink *s)
     sink_kv_str(s, "resource", item->resource);
     sink_kv_array(s, "actions", item->action_count);
     for (unsigned i = 0; i < item->action_count; i++)
-        view_action(&item->actions[i], s);
+        write_suggested_action(&item->actions[i], s);
 }
 
 void view_attention(const struct view *v, struct sink *s)

@@ -1,4 +1,4 @@
-/* The attention rules for groups whose resources fail. */
+/* Health warnings for groups whose resources fail. */
 #include "base/error.h"
 #include "base/format/duration.h"
 #include "base/format/shell_quote.h"
@@ -7,9 +7,9 @@
 #include "node/views/badge.h"
 #include "node/views/parts.h"
 
-/* Get "job failed on n2: exited with status 1 (error 5038)". `text` may be NULL. */
-static const char *failure_text(const struct finder *f, const struct resource *r, uint32_t node,
-                                uint32_t code, const char *text)
+/* Format a failure: "job failed on n2: exited with status 1 (error 5038)". `text` may be NULL. */
+static const char *format_resource_failure(const struct finder *f, const struct resource *r,
+                                           uint32_t node, uint32_t code, const char *text)
 {
     const char *name = cluster_node_name(f->facts->cluster, node);
 
@@ -18,35 +18,34 @@ static const char *failure_text(const struct finder *f, const struct resource *r
                         text != NULL && text[0] != '\0' ? text : error_text(code), code);
 }
 
-static bool is_failed(const struct finder *f, struct finding *found)
+static bool group_is_failed(const struct finder *f, struct finding *found)
 {
     const struct group *g = found->group;
     const struct resource *r = g->state == GROUP_FAILED ? view_failed_resource(g) : NULL;
 
-    if (r == NULL || badge_maintenance_is_overdue(g, f->facts->now_ms))
+    if (r == NULL || group_is_down_in_maintenance_too_long(g, f->facts->now_ms))
         return false;
     found->cause = r->maintenance ? CAUSE_FAILED : r->verdict.cause;
-    if (badge_is_down_in_maintenance(g))
+    if (group_is_down_in_maintenance(g))
         found->cause = CAUSE_IN_MAINTENANCE;
     found->since_ms = g->since_ms;
     return true;
 }
 
-/* Get what is planned for the Failed group `g`; NULL: nothing. */
-static const char *planned_recovery_text(const struct finder *f, const struct group *g)
+static const char *describe_planned_restart(const struct finder *f, const struct group *g)
 {
     const struct resource *r = view_failed_resource(g);
     uint64_t at_ms = r->restart_at_ms != 0 ? r->restart_at_ms : r->retry_at_ms;
 
     if (at_ms == 0 || g->spare != CAUSE_NONE || cluster_in_maintenance(f->facts->cluster))
         return NULL;
-    return arena_printf(
-        f->a, "starts resource %s again in %s, on %s", r->name, attention_time_until(f, at_ms),
-        resource_possible_on(r, g->owner) ? cluster_node_name(f->facts->cluster, g->owner)
-                                          : "another node");
+    return arena_printf(f->a, "starts resource %s again in %s, on %s", r->name,
+                        attention_format_time_until(f, at_ms),
+                        resource_possible_on(r, g->owner)
+                            ? cluster_node_name(f->facts->cluster, g->owner)
+                            : "another node");
 }
 
-/* Describe how the first Failed resource of `g` has failed, and what was decided about that. */
 static const char *describe_group_failure(const struct finder *f, const struct group *g)
 {
     const struct resource *r = view_failed_resource(g);
@@ -54,30 +53,30 @@ static const char *describe_group_failure(const struct finder *f, const struct g
     struct phrase phrase;
 
     return arena_printf(f->a, "%s; %s",
-                        failure_text(f, r, g->owner, r->status_code, r->status_text),
+                        format_resource_failure(f, r, g->owner, r->status_code, r->status_text),
                         cause_text(r->verdict.cause, owner, &phrase));
 }
 
-static void describe_failed(const struct finder *f, const struct fold *fold,
-                            struct attention_item *item)
+static void describe_failed_groups(const struct finder *f, const struct fold *fold,
+                                   struct attention_item *item)
 {
     const struct group *g = fold->oldest.group;
-    const char *time = attention_time_since(f, item->since_ms);
+    const char *time = attention_format_time_since(f, item->since_ms);
 
-    item->text =
-        fold_has_one_group(fold)
-            ? arena_printf(f->a, "group %s has been Failed for %s%s", g->name, time,
-                           group_should_run(g) ? " and should be Online" : "")
-            : arena_printf(f->a, "%s have been Failed for up to %s", fold_subject(f, fold), time);
-    item->detail = fold_prefix_names(f, fold, describe_group_failure(f, g));
-    item->does = planned_recovery_text(f, g);
-    item->resource = fold_has_one_group(fold) ? view_failed_resource(g)->name : NULL;
-    if (badge_is_down_in_maintenance(g)) {
+    item->text = warning_covers_one_group(fold)
+                     ? arena_printf(f->a, "group %s has been Failed for %s%s", g->name, time,
+                                    group_should_run(g) ? " and should be Online" : "")
+                     : arena_printf(f->a, "%s have been Failed for up to %s",
+                                    format_warning_subject(f, fold), time);
+    item->detail = prefix_text_with_group_names(f, fold, describe_group_failure(f, g));
+    item->does = describe_planned_restart(f, g);
+    item->resource = warning_covers_one_group(fold) ? view_failed_resource(g)->name : NULL;
+    if (group_is_down_in_maintenance(g)) {
         item->severity = SEVERITY_NOTICE;
-        item->text =
-            arena_printf(f->a, "%s: Failed in maintenance, for %s", fold_subject(f, fold), time);
+        item->text = arena_printf(f->a, "%s: Failed in maintenance, for %s",
+                                  format_warning_subject(f, fold), time);
         item->title =
-            fold_has_one_group(fold)
+            warning_covers_one_group(fold)
                 ? arena_printf(f->a, "%s is down in maintenance", g->name)
                 : arena_printf(f->a, "%u groups are down in maintenance", fold->names.count);
         item->does = arena_printf(
@@ -85,18 +84,18 @@ static void describe_failed(const struct finder *f, const struct fold *fold,
             "recovers the group when the maintenance ends, and warns once it has been down for %s",
             text_duration(f->a, BADGE_OVERDUE_MS));
     }
-    item->advice = fold_why_command(f, fold);
+    item->advice = format_why_command_advice(f, fold);
 }
 
-const struct group_rule attention_failed_rule = {ATTENTION_GROUP_FAILED, BY_CAUSE, true, is_failed,
-                                                 describe_failed};
+const struct group_rule attention_failed_rule = {ATTENTION_GROUP_FAILED, BY_CAUSE, true,
+                                                 group_is_failed, describe_failed_groups};
 
-/* An overdue maintenance is a separate kind of item, since an alert is sent only for a new key. */
-static bool is_maintenance_overdue(const struct finder *f, struct finding *found)
+/* Overdue maintenance is a separate kind of warning, since only a new warning triggers an alert. */
+static bool group_maintenance_is_overdue(const struct finder *f, struct finding *found)
 {
     found->cause = CAUSE_IN_MAINTENANCE;
     found->since_ms = found->group->since_ms;
-    return badge_maintenance_is_overdue(found->group, f->facts->now_ms);
+    return group_is_down_in_maintenance_too_long(found->group, f->facts->now_ms);
 }
 
 static void describe_overdue_maintenance(const struct finder *f, const struct fold *fold,
@@ -104,11 +103,12 @@ static void describe_overdue_maintenance(const struct finder *f, const struct fo
 {
     const struct group *g = fold->oldest.group;
     const struct resource *r = view_failed_resource(g);
-    const char *time = attention_time_since(f, item->since_ms);
+    const char *time = attention_format_time_since(f, item->since_ms);
 
     item->text = arena_printf(f->a, "%s %s been down in maintenance for %s%s",
-                              fold_subject(f, fold), fold_has_one_group(fold) ? "has" : "have",
-                              fold_has_one_group(fold) ? "" : "up to ", time);
+                              format_warning_subject(f, fold),
+                              warning_covers_one_group(fold) ? "has" : "have",
+                              warning_covers_one_group(fold) ? "" : "up to ", time);
     item->does = "starts nothing before the maintenance ends";
     item->advice = arena_printf(f->a,
                                 "if the work is done, `holdfast resource maintenance %s off`; "
@@ -116,15 +116,15 @@ static void describe_overdue_maintenance(const struct finder *f, const struct fo
                                 shell_operand(r->name).text, shell_operand(g->name).text);
     if (r->with_cluster)
         item->advice = "if the work is done, `holdfast cluster maintenance off --wait`";
-    item->resource = fold_has_one_group(fold) ? r->name : NULL;
+    item->resource = warning_covers_one_group(fold) ? r->name : NULL;
 }
 
 const struct group_rule attention_overdue_rule = {ATTENTION_MAINTENANCE_OVERDUE, BY_CAUSE, true,
-                                                  is_maintenance_overdue,
+                                                  group_maintenance_is_overdue,
                                                   describe_overdue_maintenance};
 
-/* Return whether `g` is Failed, and nothing starts it before `until_ms`. */
-static bool stays_failed_until(const struct finder *f, const struct group *g, uint64_t until_ms)
+static bool group_stays_failed_until(const struct finder *f, const struct group *g,
+                                     uint64_t until_ms)
 {
     const struct resource *r = view_failed_resource(g);
 
@@ -132,35 +132,35 @@ static bool stays_failed_until(const struct finder *f, const struct group *g, ui
            !view_group_recovers(&(struct view){.cluster = f->facts->cluster}, g);
 }
 
-/* Get member `i` of a set, or as the only one the plain group itself; NULL: there are no more. */
-static const struct group *member_or_self_at(const struct group *g, unsigned i)
+/* Get member `i` of a group set; a plain group is its own only member. NULL: there are no more. */
+static const struct group *get_set_member_or_group(const struct group *g, unsigned i)
 {
     if (group_is_set(g))
         return i < g->member_count ? g->members[i] : NULL;
     return i == 0 ? g : NULL;
 }
 
-/* Get the longest failure streak of `g` or its members: a set that keeps failing gets one item. */
-static bool find_longest_streak(const struct finder *f, const struct group *g,
-                                struct crash_loop *ret)
+/* Get the longest crash loop of `g` or its members: a failing group set gets a single warning. */
+static bool find_longest_crash_loop(const struct finder *f, const struct group *g,
+                                    struct crash_loop *ret)
 {
     const struct group *one;
     struct crash_loop s;
 
     *ret = (struct crash_loop){0};
-    for (unsigned i = 0; (one = member_or_self_at(g, i)) != NULL; i++)
+    for (unsigned i = 0; (one = get_set_member_or_group(g, i)) != NULL; i++)
         if (crash_loop_of_group(&f->streaks, one, f->facts->now_ms, &s) && s.count > ret->count &&
-            !stays_failed_until(f, one, s.last_ms + CRASH_LOOP_QUIET_MS))
+            !group_stays_failed_until(f, one, s.last_ms + CRASH_LOOP_QUIET_MS))
             *ret = s;
     return ret->count > 0;
 }
 
-/* The attention item lasts through each failure and restart, or no alert would ever be due. */
-static bool keeps_failing(const struct finder *f, struct finding *found)
+/* The crash loop warning stays through each failure and restart, or no alert would ever be due. */
+static bool group_keeps_failing(const struct finder *f, struct finding *found)
 {
     struct crash_loop streak;
 
-    if (found->group->set != NULL || !find_longest_streak(f, found->group, &streak))
+    if (found->group->set != NULL || !find_longest_crash_loop(f, found->group, &streak))
         return false;
     found->cause = CAUSE_FAILED;
     found->since_ms = streak.first_ms;
@@ -168,67 +168,70 @@ static bool keeps_failing(const struct finder *f, struct finding *found)
     return true;
 }
 
-static void describe_failing(const struct finder *f, const struct fold *fold,
-                             struct attention_item *item)
+static void describe_crash_loop(const struct finder *f, const struct fold *fold,
+                                struct attention_item *item)
 {
     const struct group *one;
     struct crash_loop s;
 
-    for (unsigned i = 0; (one = member_or_self_at(fold->oldest.group, i)) != NULL; i++)
+    for (unsigned i = 0; (one = get_set_member_or_group(fold->oldest.group, i)) != NULL; i++)
         if (crash_loop_is_outage(one, f->facts->now_ms))
             item->severity = SEVERITY_CRITICAL;
-    find_longest_streak(f, fold->oldest.group, &s);
+    find_longest_crash_loop(f, fold->oldest.group, &s);
     const struct resource *r = cluster_resource(f->facts->cluster, s.resource);
-    const char *how = s.last != NULL ? failure_text(f, r, s.last->node, s.last->code, s.last->text)
-                                     : arena_printf(f->a, "%s failed", r->name);
+    const char *how = s.last != NULL
+                          ? format_resource_failure(f, r, s.last->node, s.last->code, s.last->text)
+                          : arena_printf(f->a, "%s failed", r->name);
     const char *failures = arena_printf(f->a, "%u failures within %s; the last one %s ago: %s",
                                         s.count, text_duration(f->a, s.last_ms - s.first_ms),
-                                        attention_time_since(f, s.last_ms), how);
+                                        attention_format_time_since(f, s.last_ms), how);
 
-    item->detail = fold_prefix_names(f, fold, failures);
-    item->text = fold_has_one_group(fold)
-                     ? arena_printf(f->a, "%s keeps failing: %s", fold_subject(f, fold), failures)
-                     : arena_printf(f->a, "%s keep failing", fold_subject(f, fold));
+    item->detail = prefix_text_with_group_names(f, fold, failures);
+    item->text =
+        warning_covers_one_group(fold)
+            ? arena_printf(f->a, "%s keeps failing: %s", format_warning_subject(f, fold), failures)
+            : arena_printf(f->a, "%s keep failing", format_warning_subject(f, fold));
     item->does = arena_printf(f->a,
                               "restarts and retries the resource, and clears this item after %s "
                               "without a failure",
                               text_duration(f->a, CRASH_LOOP_QUIET_MS));
     item->advice =
         arena_printf(f->a, "read `holdfast resource logs %s`", shell_operand(r->name).text);
-    item->resource = fold_has_one_group(fold) ? r->name : NULL;
+    item->resource = warning_covers_one_group(fold) ? r->name : NULL;
 }
 
 const struct group_rule attention_failing_rule = {ATTENTION_GROUP_FAILING, BY_CAUSE, true,
-                                                  keeps_failing, describe_failing};
+                                                  group_keeps_failing, describe_crash_loop};
 
-static bool has_no_failover_left(const struct finder *f, struct finding *found)
+static bool group_has_no_failover_left(const struct finder *f, struct finding *found)
 {
     found->since_ms = found->group->failovers_since_ms;
     return group_failovers_used_up(f->facts->cluster, found->group, &found->until_ms);
 }
 
-static void describe_no_failover(const struct finder *f, const struct fold *fold,
-                                 struct attention_item *item)
+static void describe_exhausted_failovers(const struct finder *f, const struct fold *fold,
+                                         struct attention_item *item)
 {
     const struct group *g = fold->oldest.group;
 
-    if (fold_has_one_group(fold))
+    if (warning_covers_one_group(fold))
         item->text = arena_printf(f->a,
                                   "group %s has had %u failover%s within %s, as many as "
                                   "FailoverThreshold allows: if it fails again within %s and "
                                   "restarts do not help, it stays on its node",
                                   g->name, g->failovers, plural_s(g->failovers),
-                                  attention_time_since(f, item->since_ms),
-                                  attention_time_until(f, item->until_ms));
+                                  attention_format_time_since(f, item->since_ms),
+                                  attention_format_time_until(f, item->until_ms));
     else
         item->text = arena_printf(f->a,
                                   "%s have had as many failovers as FailoverThreshold allows: if "
                                   "one fails again and restarts do not help, it stays on its node",
-                                  fold_subject(f, fold));
+                                  format_warning_subject(f, fold));
     item->advice = arena_printf(
         f->a, "%s; once the cause is fixed, `holdfast group online %s` resets the failover count",
-        fold_why_command(f, fold), shell_operand(fold->names.first[0]).text);
+        format_why_command_advice(f, fold), shell_operand(fold->names.first[0]).text);
 }
 
 const struct group_rule attention_no_failover_rule = {ATTENTION_FAILOVERS_USED_UP, BY_OWNER, true,
-                                                      has_no_failover_left, describe_no_failover};
+                                                      group_has_no_failover_left,
+                                                      describe_exhausted_failovers};

@@ -1,9 +1,9 @@
-/* Keeps the attention list short. Groups with the same cause are folded into one item, and no text
- * is made for a group that gets none.
+/* Keeps the list of health warnings short. Groups with the same cause are merged ("folded") into
+ * one warning, and no text is made for a group that gets none.
  *
- * Failures of two groups are usually two problems, however alike. For such kinds the oldest few
- * groups get an item each, and only the rest is folded. A newer group never displaces an older one,
- * so a group's item does not clear because others fail. */
+ * Failures of two groups are usually two problems, however alike. For such kinds the first few
+ * groups get a warning each, and only the rest is merged. A newer problem never displaces an older
+ * one, so a group's warning does not clear because other groups fail. */
 #include <stdlib.h>
 
 #include "base/format/shell_quote.h"
@@ -23,34 +23,32 @@ static const struct group_rule *const rules[] = {
 };
 enum { RULE_COUNT = sizeof rules / sizeof rules[0] };
 
-/* ------------------------------------------------------------------ texts */
-
-bool fold_has_one_group(const struct fold *fold)
+bool warning_covers_one_group(const struct fold *fold)
 {
     return fold->names.count == 1;
 }
 
-const char *fold_subject(const struct finder *f, const struct fold *fold)
+const char *format_warning_subject(const struct finder *f, const struct fold *fold)
 {
     return arena_printf(f->a, "group%s %s", plural_s(fold->names.count),
-                        attention_names_text(f, &fold->names));
+                        attention_format_names(f, &fold->names));
 }
 
-const char *fold_why_command(const struct finder *f, const struct fold *fold)
+const char *format_why_command_advice(const struct finder *f, const struct fold *fold)
 {
     return arena_printf(f->a, "`holdfast why %s`", shell_operand(fold->names.first[0]).text);
 }
 
-const char *fold_prefix_names(const struct finder *f, const struct fold *fold, const char *text)
+const char *prefix_text_with_group_names(const struct finder *f, const struct fold *fold,
+                                         const char *text)
 {
-    return fold_has_one_group(fold) ? text
-                                    : arena_printf(f->a, "%s. The first: %s",
-                                                   attention_names_text(f, &fold->names), text);
+    return warning_covers_one_group(fold)
+               ? text
+               : arena_printf(f->a, "%s. The first: %s", attention_format_names(f, &fold->names),
+                              text);
 }
 
-/* ---------------------------------------------------------------- folding */
-
-/* All that one rule has found. */
+/* The groups for which one warning rule has found a problem. */
 struct findings {
     struct finding own[ATTENTION_OWN_MAX]; /* The oldest first. */
     unsigned own_count;
@@ -58,21 +56,21 @@ struct findings {
     unsigned fold_count;
 };
 
-static bool is_older(const struct finding *a, const struct finding *b)
+static bool problem_began_earlier(const struct finding *a, const struct finding *b)
 {
     return a->since_ms != b->since_ms ? a->since_ms < b->since_ms : a->group->id < b->group->id;
 }
 
-static void fold_add(struct fold *fold, const struct finding *found)
+static void add_group_to_merged_warning(struct fold *fold, const struct finding *found)
 {
-    if (fold->names.count == 0 || is_older(found, &fold->oldest))
+    if (fold->names.count == 0 || problem_began_earlier(found, &fold->oldest))
         fold->oldest = *found;
     if (found->until_ms > fold->until_ms)
         fold->until_ms = found->until_ms;
     attention_names_add(&fold->names, found->group->name);
 }
 
-static void fold_by_cause(struct findings *t, const struct finding *found)
+static void merge_problem_by_cause(struct findings *t, const struct finding *found)
 {
     unsigned i = 0;
 
@@ -82,14 +80,14 @@ static void fold_by_cause(struct findings *t, const struct finding *found)
         t->folds = xrealloc(t->folds, ++t->fold_count * sizeof *t->folds);
         t->folds[i] = (struct fold){0};
     }
-    fold_add(&t->folds[i], found);
+    add_group_to_merged_warning(&t->folds[i], found);
 }
 
-/* Put `found` among the oldest. If there is no space, the newest is folded. */
-static void keep_if_among_oldest(struct findings *t, struct finding found)
+/* Give `found` a separate warning if it is among the oldest problems; merge the one left over. */
+static void keep_separate_if_among_oldest(struct findings *t, struct finding found)
 {
     for (unsigned i = 0; i < t->own_count; i++) {
-        if (is_older(&found, &t->own[i])) {
+        if (problem_began_earlier(&found, &t->own[i])) {
             struct finding newer = t->own[i];
 
             t->own[i] = found;
@@ -99,11 +97,11 @@ static void keep_if_among_oldest(struct findings *t, struct finding found)
     if (t->own_count < ATTENTION_OWN_MAX)
         t->own[t->own_count++] = found;
     else
-        fold_by_cause(t, &found);
+        merge_problem_by_cause(t, &found);
 }
 
-static void fill_item(const struct finder *f, const struct group_rule *rule,
-                      const struct fold *fold, struct attention_item *item)
+static void fill_group_warning(const struct finder *f, const struct group_rule *rule,
+                               const struct fold *fold, struct attention_item *item)
 {
     item->names = fold->names;
     item->since_ms = fold->oldest.since_ms;
@@ -111,33 +109,33 @@ static void fill_item(const struct finder *f, const struct group_rule *rule,
     rule->describe(f, fold, item);
 }
 
-static void report_findings(const struct finder *f, const struct group_rule *rule,
-                            const struct findings *t)
+static void add_warnings_for_rule(const struct finder *f, const struct group_rule *rule,
+                                  const struct findings *t)
 {
     for (unsigned i = 0; i < t->own_count; i++) {
         const struct group *g = t->own[i].group;
         struct fold alone = {0};
 
-        fold_add(&alone, &t->own[i]);
-        fill_item(f, rule, &alone, attention_add_for(f, rule->kind, g->id, g->name));
+        add_group_to_merged_warning(&alone, &t->own[i]);
+        fill_group_warning(f, rule, &alone,
+                           attention_add_for_object(f, rule->kind, g->id, g->name));
     }
     for (unsigned i = 0; i < t->fold_count; i++) {
         uint32_t cause = t->folds[i].oldest.cause;
         const char *subject = rule->folds == BY_OWNER ? arena_printf(f->a, "node-%u", cause)
                                                       : cause_name((enum cause)cause);
 
-        fill_item(f, rule, &t->folds[i], attention_add(f, rule->kind, subject));
+        fill_group_warning(f, rule, &t->folds[i], attention_add(f, rule->kind, subject));
     }
 }
 
 /* The resources that are in maintenance. */
 struct maintained {
     struct attention_names names;
-    uint64_t since_ms; /* The earliest beginning; 0: one of them is not known. */
+    uint64_t since_ms; /* Earliest start of a maintenance; 0: some start is unknown. */
 };
 
-/* Get when the maintenance of `r` began; 0: that event is not kept any more. */
-static uint64_t maintenance_since_ms(const struct cluster *c, const struct resource *r)
+static uint64_t find_maintenance_start_time(const struct cluster *c, const struct resource *r)
 {
     for (unsigned i = cluster_event_count(c); i-- > 0;) {
         const struct event *e = cluster_event(c, i);
@@ -148,19 +146,19 @@ static uint64_t maintenance_since_ms(const struct cluster *c, const struct resou
     return 0;
 }
 
-static void add_maintained_resource(struct maintained *t, const struct cluster *c,
-                                    const struct resource *r)
+static void add_resource_in_maintenance(struct maintained *t, const struct cluster *c,
+                                        const struct resource *r)
 {
     bool is_first = t->names.count == 0;
-    uint64_t since_ms = is_first || t->since_ms != 0 ? maintenance_since_ms(c, r) : 0;
+    uint64_t since_ms = is_first || t->since_ms != 0 ? find_maintenance_start_time(c, r) : 0;
 
     if (is_first || since_ms < t->since_ms)
         t->since_ms = since_ms;
     attention_names_add(&t->names, r->name);
 }
 
-/* A resource that breaks in maintenance stays Online, so only its notice shows the failure. */
-const char *attention_maintenance_notices(const struct finder *f)
+/* A resource that breaks in maintenance stays Online: only its status notice shows that. */
+const char *format_maintenance_notices(const struct finder *f)
 {
     enum { QUOTED_MAX = 3 };
     const char *text = "";
@@ -182,32 +180,32 @@ const char *attention_maintenance_notices(const struct finder *f)
 static void report_maintenance(const struct finder *f, const struct maintained *maintained)
 {
     const struct attention_names *names = &maintained->names;
-    const char *notices = attention_maintenance_notices(f);
+    const char *notices = format_maintenance_notices(f);
     struct attention_item *item = attention_add(f, ATTENTION_MAINTENANCE, NULL);
 
     item->names = *names;
     item->since_ms = maintained->since_ms;
     item->text = arena_printf(f->a, "in maintenance, failures are not acted upon: %s%s",
-                              attention_names_text(f, names), notices);
+                              attention_format_names(f, names), notices);
     item->detail = arena_printf(f->a, "Failures of %s are not acted upon%s",
-                                attention_names_text(f, names), notices);
+                                attention_format_names(f, names), notices);
     item->advice = arena_printf(f->a, "`holdfast resource maintenance %s off`",
                                 names->count == 1 ? shell_operand(names->first[0]).text : "NAME");
 }
 
-static void apply_rule_to_sets(const struct finder *f, const struct group_rule *rule,
-                               struct findings *tally)
+static void apply_warning_rule_to_group_sets(const struct finder *f, const struct group_rule *rule,
+                                             struct findings *tally)
 {
     for (const struct group *g = NULL; (g = cluster_next_set(f->facts->cluster, g)) != NULL;) {
         struct finding found = {.group = g};
 
         if (rule->applies(f, &found))
-            keep_if_among_oldest(tally, found);
+            keep_separate_if_among_oldest(tally, found);
     }
 }
 
-static void apply_rules_to_group(const struct finder *f, const struct group *g,
-                                 struct findings *tallies)
+static void apply_warning_rules_to_group(const struct finder *f, const struct group *g,
+                                         struct findings *tallies)
 {
     for (unsigned i = 0; i < RULE_COUNT; i++) {
         const struct group_rule *rule = rules[i];
@@ -216,18 +214,18 @@ static void apply_rules_to_group(const struct finder *f, const struct group *g,
         if (!rule->applies(f, &found))
             continue;
         if (rule->own_items)
-            keep_if_among_oldest(&tallies[i], found);
+            keep_separate_if_among_oldest(&tallies[i], found);
         else
-            fold_by_cause(&tallies[i], &found);
+            merge_problem_by_cause(&tallies[i], &found);
     }
 }
 
-static void attention_check_sets(const struct finder *f, const struct group_rule *rule)
+static void report_group_set_warnings(const struct finder *f, const struct group_rule *rule)
 {
     struct findings tally = {0};
 
-    apply_rule_to_sets(f, rule, &tally);
-    report_findings(f, rule, &tally);
+    apply_warning_rule_to_group_sets(f, rule, &tally);
+    add_warnings_for_rule(f, rule, &tally);
     free(tally.folds);
 }
 
@@ -238,19 +236,19 @@ void attention_check_groups(const struct finder *f)
     const struct group *g = NULL;
 
     while ((g = cluster_next_group(f->facts->cluster, g)) != NULL) {
-        apply_rules_to_group(f, g, tallies);
+        apply_warning_rules_to_group(f, g, tallies);
         for (unsigned i = 0; i < g->resource_count; i++)
             if (g->resources[i]->maintenance && !g->resources[i]->with_cluster)
-                add_maintained_resource(&in_maintenance, f->facts->cluster, g->resources[i]);
+                add_resource_in_maintenance(&in_maintenance, f->facts->cluster, g->resources[i]);
     }
     for (unsigned i = 0; i < RULE_COUNT; i++) {
         if (rules[i] == &attention_failing_rule)
-            apply_rule_to_sets(f, rules[i], &tallies[i]);
-        report_findings(f, rules[i], &tallies[i]);
+            apply_warning_rule_to_group_sets(f, rules[i], &tallies[i]);
+        add_warnings_for_rule(f, rules[i], &tallies[i]);
         free(tallies[i].folds);
     }
-    attention_check_sets(f, &attention_copies_rule);
-    attention_check_sets(f, &attention_unwanted_rule);
+    report_group_set_warnings(f, &attention_copies_rule);
+    report_group_set_warnings(f, &attention_unwanted_rule);
     if (in_maintenance.names.count > 0)
         report_maintenance(f, &in_maintenance);
 }

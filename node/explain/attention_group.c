@@ -1,4 +1,4 @@
-/* The attention rules for groups that wait, or do not run as desired, but have not failed. */
+/* Health warnings for groups that wait, or do not run as desired, but have not failed. */
 #include "base/format/shell_quote.h"
 #include "groupmgr/attributes.h"
 #include "groupmgr/promotion.h"
@@ -9,17 +9,17 @@
 #include "node/views/group_dependencies.h"
 #include "node/views/parts.h"
 
-static const char *owner_name(const struct finder *f, const struct fold *fold)
+static const char *get_owner_node_name(const struct finder *f, const struct fold *fold)
 {
     return cluster_node_name(f->facts->cluster, fold->oldest.group->owner);
 }
 
-static bool may_still_run(const struct finder *f, const struct group *g)
+static bool group_may_still_run_on_lost_owner(const struct finder *f, const struct group *g)
 {
     return view_group_may_still_run(&(struct view){.cluster = f->facts->cluster}, g);
 }
 
-static bool has_blocked_stop(const struct finder *f, struct finding *found)
+static bool group_has_blocked_stop(const struct finder *f, struct finding *found)
 {
     const struct resource *r = view_obstructed_resource(found->group);
 
@@ -34,24 +34,24 @@ static void describe_blocked_stop(const struct finder *f, const struct fold *fol
                                   struct attention_item *item)
 {
     const struct resource *r = view_obstructed_resource(fold->oldest.group);
-    const char *owner = owner_name(f, fold);
+    const char *owner = get_owner_node_name(f, fold);
 
-    item->text = fold_has_one_group(fold)
+    item->text = warning_covers_one_group(fold)
                      ? arena_printf(f->a, "resource %s of group %s is being stopped on %s, and %s",
                                     r->name, r->group->name, owner, r->obstacle)
                      : arena_printf(f->a, "resources of %s are stuck stopping on %s",
-                                    fold_subject(f, fold), owner);
+                                    format_warning_subject(f, fold), owner);
     item->advice = arena_printf(f->a,
                                 "read `holdfast resource logs %s` and fix the cause on %s, which "
                                 "keeps trying; if nothing helps, reboot %s",
                                 shell_operand(r->name).text, owner, owner);
-    item->resource = fold_has_one_group(fold) ? r->name : NULL;
+    item->resource = warning_covers_one_group(fold) ? r->name : NULL;
 }
 
 const struct group_rule attention_obstacle_rule = {ATTENTION_GROUP_OBSTACLE, BY_OWNER, true,
-                                                   has_blocked_stop, describe_blocked_stop};
+                                                   group_has_blocked_stop, describe_blocked_stop};
 
-static bool awaits_terminate_budget(const struct finder *f, struct finding *found)
+static bool group_waits_out_terminate_budget(const struct finder *f, struct finding *found)
 {
     const struct group *g = found->group;
 
@@ -61,48 +61,50 @@ static bool awaits_terminate_budget(const struct finder *f, struct finding *foun
     return g->ending_ms != 0 && g->fencing_resource == 0;
 }
 
-static void describe_budget_wait(const struct finder *f, const struct fold *fold,
-                                 struct attention_item *item)
+static void describe_terminate_budget_wait(const struct finder *f, const struct fold *fold,
+                                           struct attention_item *item)
 {
-    item->text = arena_printf(
-        f->a,
-        "%s may still run on %s, which is down, and %s nowhere else before "
-        "%s TerminateBudget is over, in %s",
-        fold_subject(f, fold), owner_name(f, fold), fold_has_one_group(fold) ? "starts" : "start",
-        fold_has_one_group(fold) ? "its" : "their", attention_time_until(f, item->until_ms));
+    item->text = arena_printf(f->a,
+                              "%s may still run on %s, which is down, and %s nowhere else before "
+                              "%s TerminateBudget is over, in %s",
+                              format_warning_subject(f, fold), get_owner_node_name(f, fold),
+                              warning_covers_one_group(fold) ? "starts" : "start",
+                              warning_covers_one_group(fold) ? "its" : "their",
+                              attention_format_time_until(f, item->until_ms));
     item->does = "continues the failover after that wait";
-    item->advice = fold_why_command(f, fold);
+    item->advice = format_why_command_advice(f, fold);
 }
 
 const struct group_rule attention_ending_rule = {ATTENTION_GROUP_ENDING, BY_OWNER, false,
-                                                 awaits_terminate_budget, describe_budget_wait};
+                                                 group_waits_out_terminate_budget,
+                                                 describe_terminate_budget_wait};
 
-static bool is_unfenced(const struct finder *f, struct finding *found)
+static bool group_owner_is_not_fenced(const struct finder *f, struct finding *found)
 {
     const struct group *g = found->group;
 
-    if ((g->ending_ms != 0 && g->fencing_resource == 0) || !may_still_run(f, g))
+    if ((g->ending_ms != 0 && g->fencing_resource == 0) || !group_may_still_run_on_lost_owner(f, g))
         return false;
     found->since_ms = cluster_node(f->facts->cluster, g->owner)->since_ms;
     return true;
 }
 
-static void describe_unfenced(const struct finder *f, const struct fold *fold,
-                              struct attention_item *item)
+static void describe_wait_for_owner_fencing(const struct finder *f, const struct fold *fold,
+                                            struct attention_item *item)
 {
     const struct node *owner = cluster_node(f->facts->cluster, fold->oldest.group->owner);
 
     item->text = arena_printf(f->a,
                               "%s may still run on %s, which is down, and %s nowhere else before "
                               "that node is known to be off",
-                              fold_subject(f, fold), owner_name(f, fold),
-                              fold_has_one_group(fold) ? "starts" : "start");
+                              format_warning_subject(f, fold), get_owner_node_name(f, fold),
+                              warning_covers_one_group(fold) ? "starts" : "start");
     if (owner->fencing.state == FENCING_UNDER_WAY)
         item->does = arena_printf(f->a, "fences node %s", owner->name);
-    const char *cause = disk_wait_cause(f->facts->cluster, fold->oldest.group, f->a);
+    const char *cause = explain_disk_fencing_wait(f->facts->cluster, fold->oldest.group, f->a);
     if (cause != NULL)
         item->text = arena_printf(f->a, "%s, because %s", item->text, cause);
-    item->advice = fold_why_command(f, fold);
+    item->advice = format_why_command_advice(f, fold);
     if (cause != NULL && item->does == NULL)
         item->advice = arena_printf(f->a,
                                     "start %s again, or make sure that it is powered off and run "
@@ -111,20 +113,21 @@ static void describe_unfenced(const struct finder *f, const struct fold *fold,
 }
 
 const struct group_rule attention_unfenced_rule = {ATTENTION_GROUP_UNFENCED, BY_OWNER, false,
-                                                   is_unfenced, describe_unfenced};
+                                                   group_owner_is_not_fenced,
+                                                   describe_wait_for_owner_fencing};
 
-static bool is_offline_but_should_run(const struct finder *f, struct finding *found)
+static bool group_is_offline_but_should_run(const struct finder *f, struct finding *found)
 {
     const struct group *g = found->group;
 
     found->cause = g->why.cause;
     found->since_ms = g->since_ms;
     return g->state == GROUP_OFFLINE && group_should_run(g) && !member_waits_as_standby(g) &&
-           !may_still_run(f, g) && !badge_is_stopped_with_cluster(f->facts->cluster, g);
+           !group_may_still_run_on_lost_owner(f, g) &&
+           !group_was_stopped_with_cluster(f->facts->cluster, g);
 }
 
-/* Get a node that was passed over for `g` because it is paused, and still is; NULL: none. */
-static const struct node *paused_candidate(const struct finder *f, const struct group *g)
+static const struct node *find_paused_candidate_node(const struct finder *f, const struct group *g)
 {
     for (unsigned i = 0; i < g->nowhere.candidate_count; i++) {
         const struct node *n = cluster_node(f->facts->cluster, g->nowhere.candidates[i].node);
@@ -136,8 +139,8 @@ static const struct node *paused_candidate(const struct finder *f, const struct 
     return NULL;
 }
 
-/* If `g` waits for its last primary, advise how to force a promotion. Setting a copy's present
- * score again, with the same lifetime, leaves nothing that could outlast the agent's next score. */
+/* If the group waits for its last primary, advise how to force a promotion: set an instance's
+ * current score again, with the same lifetime, so that the agent's next score replaces it. */
 static void describe_awaited_primary(const struct finder *f, const struct fold *fold,
                                      struct attention_item *item)
 {
@@ -152,7 +155,7 @@ static void describe_awaited_primary(const struct finder *f, const struct fold *
 
     if (!promotion_score(last->original, node, &score) || score < 0)
         score = 1;
-    item->detail = fold_prefix_names(
+    item->detail = prefix_text_with_group_names(
         f, fold,
         arena_printf(f->a, "%s waits for its last primary, %s: the other copies may lack writes",
                      fold->oldest.group->name, last->name));
@@ -168,55 +171,55 @@ static void describe_awaited_primary(const struct finder *f, const struct fold *
             .text);
 }
 
-static void describe_offline(const struct finder *f, const struct fold *fold,
-                             struct attention_item *item)
+static void describe_offline_groups(const struct finder *f, const struct fold *fold,
+                                    struct attention_item *item)
 {
     const struct view v = {.cluster = f->facts->cluster};
     const struct group *g = fold->oldest.group;
     const struct why *why = g->nowhere.why.index != 0 ? &g->nowhere.why : &g->why;
     struct phrase phrase;
 
-    item->detail = fold_prefix_names(
+    item->detail = prefix_text_with_group_names(
         f, fold,
-        arena_printf(f->a, "%s is Offline on %s: %s", g->name, owner_name(f, fold),
+        arena_printf(f->a, "%s is Offline on %s: %s", g->name, get_owner_node_name(f, fold),
                      g->operation.wait == CAUSE_WAITS_FOR_PROVIDER ||
                              g->operation.wait == CAUSE_WAITS_FOR_SCORE
                          ? view_wait_text(g, &g->operation, &phrase)
                          : view_group_cause(&v, g, why, "Offline", &phrase)));
-    item->text = arena_printf(f->a, "%s %s %s and should be Online", fold_subject(f, fold),
-                              fold_has_one_group(fold) ? "has been Offline for"
-                                                       : "have been Offline for up to",
-                              attention_time_since(f, item->since_ms));
+    item->text = arena_printf(
+        f->a, "%s %s %s and should be Online", format_warning_subject(f, fold),
+        warning_covers_one_group(fold) ? "has been Offline for" : "have been Offline for up to",
+        attention_format_time_since(f, item->since_ms));
     if (view_group_recovers(&v, g))
         item->does = arena_printf(f->a, "starts group %s when its wait is over", g->name);
-    item->advice = fold_why_command(f, fold);
+    item->advice = format_why_command_advice(f, fold);
 
     const char *unmet = group_unmet_requirement(g, cluster_node(v.cluster, g->owner));
     if (unmet != NULL && g->operation.wait == CAUSE_WAITS_FOR_NODE) {
-        item->detail = fold_prefix_names(
+        item->detail = prefix_text_with_group_names(
             f, fold,
             arena_printf(f->a, "%s requires %s, which %s does not meet%s", g->name, unmet,
-                         owner_name(f, fold),
+                         get_owner_node_name(f, fold),
                          g->set == NULL ? ", and no other node can take it" : ""));
         item->advice = arena_printf(f->a, "check `holdfast node attributes`; %s", item->advice);
     }
 
     describe_awaited_primary(f, fold, item);
 
-    const struct node *paused = paused_candidate(f, g);
+    const struct node *paused = find_paused_candidate_node(f, g);
     if (paused != NULL)
         item->advice = arena_printf(f->a, "%s is paused, so `holdfast node resume %s` may help; %s",
                                     paused->name, shell_operand(paused->name).text, item->advice);
 }
 
 const struct group_rule attention_offline_rule = {ATTENTION_GROUP_OFFLINE, BY_CAUSE, false,
-                                                  is_offline_but_should_run, describe_offline};
+                                                  group_is_offline_but_should_run,
+                                                  describe_offline_groups};
 
-static bool is_partly_online(const struct finder *f, struct finding *found)
+static bool group_is_partly_online(const struct finder *f, struct finding *found)
 {
     const struct group *g = found->group;
-    const struct resource *r =
-        g->state == GROUP_PARTIAL_ONLINE ? badge_unhealthy_resource(g) : NULL;
+    const struct resource *r = g->state == GROUP_PARTIAL_ONLINE ? find_unhealthy_resource(g) : NULL;
 
     (void)f;
     if (r == NULL)
@@ -226,8 +229,7 @@ static bool is_partly_online(const struct finder *f, struct finding *found)
     return true;
 }
 
-/* Describe why `r`, of a group that is partly online, is not as desired. */
-static const char *not_running_text(const struct finder *f, const struct resource *r)
+static const char *explain_unhealthy_resource(const struct finder *f, const struct resource *r)
 {
     const struct said said = {.object = OBJECT_RESOURCE,
                               .state = resource_state_name(r->state),
@@ -251,27 +253,27 @@ static const char *not_running_text(const struct finder *f, const struct resourc
 static void describe_partly_online(const struct finder *f, const struct fold *fold,
                                    struct attention_item *item)
 {
-    const struct resource *r = badge_unhealthy_resource(fold->oldest.group);
-    const char *problem = not_running_text(f, r);
+    const struct resource *r = find_unhealthy_resource(fold->oldest.group);
+    const char *problem = explain_unhealthy_resource(f, r);
 
-    item->detail = fold_prefix_names(f, fold, problem);
-    item->text = fold_has_one_group(fold)
-                     ? arena_printf(f->a, "resource %s", problem)
-                     : arena_printf(f->a, "%s are only partly online", fold_subject(f, fold));
+    item->detail = prefix_text_with_group_names(f, fold, problem);
+    item->text = warning_covers_one_group(fold) ? arena_printf(f->a, "resource %s", problem)
+                                                : arena_printf(f->a, "%s are only partly online",
+                                                               format_warning_subject(f, fold));
     item->advice = r->state != RESOURCE_OFFLINE
-                       ? fold_why_command(f, fold)
+                       ? format_why_command_advice(f, fold)
                        : arena_printf(f->a,
                                       "`holdfast resource online %s`; if it should not run, "
                                       "`holdfast resource offline %s`",
                                       shell_operand(r->name).text, shell_operand(r->name).text);
 }
 
-const struct group_rule attention_incomplete_rule = {ATTENTION_GROUP_INCOMPLETE, BY_CAUSE, true,
-                                                     is_partly_online, describe_partly_online};
+const struct group_rule attention_incomplete_rule = {
+    ATTENTION_GROUP_INCOMPLETE, BY_CAUSE, true, group_is_partly_online, describe_partly_online};
 
-static bool has_lost_state(const struct finder *f, struct finding *found)
+static bool group_has_lost_saved_state(const struct finder *f, struct finding *found)
 {
-    const struct resource *r = badge_resource_with_lost_state(found->group);
+    const struct resource *r = find_resource_with_lost_state(found->group);
 
     (void)f;
     if (r == NULL)
@@ -283,27 +285,27 @@ static bool has_lost_state(const struct finder *f, struct finding *found)
 static void describe_lost_state(const struct finder *f, const struct fold *fold,
                                 struct attention_item *item)
 {
-    const struct resource *r = badge_resource_with_lost_state(fold->oldest.group);
+    const struct resource *r = find_resource_with_lost_state(fold->oldest.group);
     const char *loss = arena_printf(f->a, "%s of %s was not resumed on %s: %s", r->name,
-                                    r->group->name, owner_name(f, fold),
+                                    r->group->name, get_owner_node_name(f, fold),
                                     r->status_text != NULL ? r->status_text : "its state is lost");
 
-    item->detail = fold_prefix_names(f, fold, loss);
-    item->text = fold_has_one_group(fold)
+    item->detail = prefix_text_with_group_names(f, fold, loss);
+    item->text = warning_covers_one_group(fold)
                      ? arena_printf(f->a, "resource %s", loss)
                      : arena_printf(f->a, "%s started without resuming their saved state",
-                                    fold_subject(f, fold));
+                                    format_warning_subject(f, fold));
     item->advice = arena_printf(f->a,
                                 "check the resource's data as after a power failure, then "
                                 "acknowledge the loss with `holdfast resource online %s`",
                                 shell_operand(r->name).text);
-    item->resource = fold_has_one_group(fold) ? r->name : NULL;
+    item->resource = warning_covers_one_group(fold) ? r->name : NULL;
 }
 
-const struct group_rule attention_state_lost_rule = {ATTENTION_STATE_LOST, BY_OWNER, true,
-                                                     has_lost_state, describe_lost_state};
+const struct group_rule attention_state_lost_rule = {
+    ATTENTION_STATE_LOST, BY_OWNER, true, group_has_lost_saved_state, describe_lost_state};
 
-static bool is_queued(const struct finder *f, struct finding *found)
+static bool group_has_queued_operation(const struct finder *f, struct finding *found)
 {
     const struct operation *op = &found->group->operation;
 
@@ -313,18 +315,19 @@ static bool is_queued(const struct finder *f, struct finding *found)
     return !member_waits_as_standby(found->group) && op->queued;
 }
 
-static void describe_queued(const struct finder *f, const struct fold *fold,
-                            struct attention_item *item)
+static void describe_queued_operation(const struct finder *f, const struct fold *fold,
+                                      struct attention_item *item)
 {
     struct phrase phrase;
 
-    item->text = arena_printf(f->a, "%s: %s operation is queued: %s", fold_subject(f, fold),
-                              fold_has_one_group(fold) ? "its" : "each one's",
-                              view_wait_text(fold_has_one_group(fold) ? fold->oldest.group : NULL,
-                                             &fold->oldest.group->operation, &phrase));
+    item->text =
+        arena_printf(f->a, "%s: %s operation is queued: %s", format_warning_subject(f, fold),
+                     warning_covers_one_group(fold) ? "its" : "each one's",
+                     view_wait_text(warning_covers_one_group(fold) ? fold->oldest.group : NULL,
+                                    &fold->oldest.group->operation, &phrase));
     item->does = "begins the queued operation as soon as it can";
-    item->advice = fold_why_command(f, fold);
+    item->advice = format_why_command_advice(f, fold);
 }
 
-const struct group_rule attention_queued_rule = {ATTENTION_GROUP_QUEUED, BY_CAUSE, false, is_queued,
-                                                 describe_queued};
+const struct group_rule attention_queued_rule = {
+    ATTENTION_GROUP_QUEUED, BY_CAUSE, false, group_has_queued_operation, describe_queued_operation};

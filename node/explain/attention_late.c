@@ -1,18 +1,18 @@
-/* The attention rules for a group that has been Pending for long. PendingTimeout may be an hour,
- * for a database's recovery; operators must learn much sooner that a service is down. */
+/* Health warnings for a group that has been Pending for long. PendingTimeout may be an hour, for a
+ * database's recovery; operators must learn much sooner that a service is down. */
 #include "base/format/shell_quote.h"
 #include "node/explain/attention_private.h"
 #include "node/views/badge.h"
 #include "node/views/group_dependencies.h"
 
-static bool is_pending_too_long(const struct finder *f, struct finding *found)
+static bool group_is_pending_too_long(const struct finder *f, struct finding *found)
 {
     found->since_ms = found->group->since_ms;
-    return badge_is_pending_too_long(found->group, f->facts->now_ms);
+    return group_is_pending_over_limit(found->group, f->facts->now_ms);
 }
 
-/* Return whether `g` has been Pending since `at_ms`, but for the moments between failed tries. */
-static bool is_pending_since(const struct group *g, uint64_t at_ms)
+/* Return whether the group has been Pending since `at_ms`, ignoring gaps between failed starts. */
+static bool group_has_been_pending_since(const struct group *g, uint64_t at_ms)
 {
     for (unsigned i = 0; i < g->resource_count; i++) {
         const struct resource *r = g->resources[i];
@@ -23,9 +23,9 @@ static bool is_pending_since(const struct group *g, uint64_t at_ms)
     return g->since_ms <= at_ms;
 }
 
-/* A slow start is a separate kind of item, since an alert is sent only for a new key. A group that
- * moves with instructions is exempt: it may keep serving, as in a live migration. */
-static bool is_slow_to_start(const struct finder *f, struct finding *found)
+/* A slow start is a separate kind of warning, since only a new warning triggers an alert. A group
+ * that moves with stop instructions is exempt: it may keep serving, as in a live migration. */
+static bool group_is_slow_to_start(const struct finder *f, struct finding *found)
 {
     enum { SLOW_MS = 10 * 1000 };
     const struct group *g = found->group;
@@ -33,14 +33,13 @@ static bool is_slow_to_start(const struct finder *f, struct finding *found)
     uint64_t now_ms = f->facts->now_ms;
 
     found->since_ms = g->since_ms;
-    return badge_is_just_pending(g) && !badge_is_pending_too_long(g, now_ms) &&
-           badge_sign_when_late(g) == SIGN_CRITICAL &&
+    return group_is_pending_without_blocker(g) && !group_is_pending_over_limit(g, now_ms) &&
+           get_overdue_group_severity(g) == SIGN_CRITICAL &&
            (op->instructions_len == 0 || op->kind != OPERATION_MOVE || op->target == g->owner) &&
-           now_ms >= SLOW_MS && is_pending_since(g, now_ms - SLOW_MS);
+           now_ms >= SLOW_MS && group_has_been_pending_since(g, now_ms - SLOW_MS);
 }
 
-/* Get the resource of `g` that has been starting or stopping for longest; NULL: none is. */
-static const struct resource *slowest_resource(const struct group *g)
+static const struct resource *find_longest_pending_resource(const struct group *g)
 {
     const struct resource *slowest = NULL;
 
@@ -54,19 +53,19 @@ static const struct resource *slowest_resource(const struct group *g)
     return slowest;
 }
 
-static void describe_long_pending(const struct finder *f, const struct fold *fold,
-                                  struct attention_item *item)
+static void describe_long_pending_groups(const struct finder *f, const struct fold *fold,
+                                         struct attention_item *item)
 {
     const struct group *g = fold->oldest.group;
-    const struct resource *r = slowest_resource(g);
-    const char *time = attention_time_since(f, item->since_ms);
+    const struct resource *r = find_longest_pending_resource(g);
+    const char *time = attention_format_time_since(f, item->since_ms);
 
-    if (badge_sign_when_late(g) != SIGN_CRITICAL)
+    if (get_overdue_group_severity(g) != SIGN_CRITICAL)
         item->severity = SEVERITY_WARNING;
     item->advice = arena_printf(f->a, "`holdfast why %s`", shell_operand(g->name).text);
     if (fold->names.count > 1) {
         item->text = arena_printf(f->a, "groups %s have been Pending for up to %s",
-                                  attention_names_text(f, &fold->names), time);
+                                  attention_format_names(f, &fold->names), time);
         return;
     }
     item->text = arena_printf(f->a, "group %s has been Pending for %s", g->name, time);
@@ -79,7 +78,7 @@ static void describe_long_pending(const struct finder *f, const struct fold *fol
     item->title = arena_printf(f->a, "%s is still %s", g->name, doing);
     item->detail = arena_printf(f->a, "%s has been %s on %s for %s", r->name, doing,
                                 cluster_node_name(f->facts->cluster, g->owner),
-                                attention_time_since(f, r->since_ms));
+                                attention_format_time_since(f, r->since_ms));
     item->text = arena_printf(f->a, "%s: %s", item->text, item->detail);
     item->does = arena_printf(
         f->a, "waits for %s until it has made no progress for its PendingTimeout", r->name);
@@ -90,7 +89,7 @@ static void describe_long_pending(const struct finder *f, const struct fold *fol
     item->resource = r->name;
 }
 
-const struct group_rule attention_late_rule = {ATTENTION_GROUP_LATE, BY_OWNER, true,
-                                               is_pending_too_long, describe_long_pending};
-const struct group_rule attention_slow_rule = {ATTENTION_GROUP_SLOW, BY_OWNER, true,
-                                               is_slow_to_start, describe_long_pending};
+const struct group_rule attention_late_rule = {
+    ATTENTION_GROUP_LATE, BY_OWNER, true, group_is_pending_too_long, describe_long_pending_groups};
+const struct group_rule attention_slow_rule = {
+    ATTENTION_GROUP_SLOW, BY_OWNER, true, group_is_slow_to_start, describe_long_pending_groups};

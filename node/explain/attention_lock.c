@@ -1,4 +1,4 @@
-/* Attention items for locks: one that lasts long, and a drain that waits for one. */
+/* Health warnings for a resource lock that lasts long, and for a drain that waits for one. */
 #include "base/format/shell_quote.h"
 #include "groupmgr/locks.h"
 #include "node/explain/attention_private.h"
@@ -6,8 +6,7 @@
 
 enum { LOCK_OVERDUE_MS = 3600 * 1000, DRAIN_PATIENCE_MS = 10 * 60 * 1000 };
 
-/* Get the advice for the oldest lock of `r`. */
-static const char *lock_advice(const struct finder *f, const struct resource *r)
+static const char *advise_on_resource_lock(const struct finder *f, const struct resource *r)
 {
     if (r->locks->holder == LOCK_BY_DRIVER)
         return arena_printf(f->a,
@@ -19,7 +18,7 @@ static const char *lock_advice(const struct finder *f, const struct resource *r)
 }
 
 /* Get the resource of `g` that has been locked for longest; NULL: none, or the time is unknown. */
-static const struct resource *longest_locked_resource(const struct group *g)
+static const struct resource *find_longest_locked_resource(const struct group *g)
 {
     const struct resource *longest = NULL;
 
@@ -33,9 +32,9 @@ static const struct resource *longest_locked_resource(const struct group *g)
     return longest;
 }
 
-static bool has_overdue_lock(const struct finder *f, struct finding *found)
+static bool group_has_overdue_lock(const struct finder *f, struct finding *found)
 {
-    const struct resource *r = longest_locked_resource(found->group);
+    const struct resource *r = find_longest_locked_resource(found->group);
 
     if (r == NULL)
         return false;
@@ -46,29 +45,31 @@ static bool has_overdue_lock(const struct finder *f, struct finding *found)
 static void describe_overdue_lock(const struct finder *f, const struct fold *fold,
                                   struct attention_item *item)
 {
-    const struct resource *r = longest_locked_resource(fold->oldest.group);
-    const char *lock = resource_lock_text(r, f->a), *time = attention_time_since(f, item->since_ms);
+    const struct resource *r = find_longest_locked_resource(fold->oldest.group);
+    const char *lock = resource_lock_text(r, f->a),
+               *time = attention_format_time_since(f, item->since_ms);
 
-    item->detail = fold_prefix_names(f, fold, lock);
-    item->text = arena_printf(f->a, "%s %s %s: %s", fold_subject(f, fold),
-                              fold_has_one_group(fold) ? "has been locked for"
-                                                       : "have been locked for up to",
+    item->detail = prefix_text_with_group_names(f, fold, lock);
+    item->text = arena_printf(f->a, "%s %s %s: %s", format_warning_subject(f, fold),
+                              warning_covers_one_group(fold) ? "has been locked for"
+                                                             : "have been locked for up to",
                               time, lock);
     item->does = "refuses stops and moves that do not have --ignore-locked";
-    item->advice = lock_advice(f, r);
+    item->advice = advise_on_resource_lock(f, r);
 }
 
 const struct group_rule attention_lock_rule = {ATTENTION_LOCK_OVERDUE, BY_OWNER, true,
-                                               has_overdue_lock, describe_overdue_lock};
+                                               group_has_overdue_lock, describe_overdue_lock};
 
 void attention_check_drain(const struct finder *f, const struct node *n)
 {
     const struct resource *r =
-        n->drain == DRAIN_IN_PROGRESS ? drain_locked_by(f->facts->cluster, n) : NULL;
+        n->drain == DRAIN_IN_PROGRESS ? find_resource_blocking_drain(f->facts->cluster, n) : NULL;
 
     if (r == NULL || (!drain_waits_for_locks(n) && drain_awaited_job(r->group) == NULL))
         return;
-    struct attention_item *item = attention_add_for(f, ATTENTION_DRAIN_WAITS, n->id, n->name);
+    struct attention_item *item =
+        attention_add_for_object(f, ATTENTION_DRAIN_WAITS, n->id, n->name);
 
     item->since_ms = n->drain_why.stamp_ms;
     if (f->facts->now_ms >= item->since_ms + DRAIN_PATIENCE_MS)
@@ -76,5 +77,5 @@ void attention_check_drain(const struct finder *f, const struct node *n)
     item->detail = resource_lock_text(r, f->a);
     item->text = arena_printf(f->a, "the drain of node %s waits: %s", n->name, item->detail);
     item->does = "continues the drain when the lock ends";
-    item->advice = lock_advice(f, r);
+    item->advice = advise_on_resource_lock(f, r);
 }

@@ -1,6 +1,6 @@
-/* Attention items for networks that should carry the cluster or a floating IP, and fail on some
- * nodes: one item of each kind for a network. The cluster's only network gets none, since a node
- * that loses it is down. Also the rule for running groups whose addresses clients cannot reach. */
+/* Health warnings for networks that should carry cluster traffic or a floating IP, and fail on some
+ * nodes: one of each kind per network. The cluster's only network gets none, since a node that
+ * loses it is down. Also warns of running groups whose addresses clients cannot reach. */
 #include <string.h>
 
 #include "base/format/shell_quote.h"
@@ -9,7 +9,7 @@
 #include "node/explain/attention_private.h"
 #include "node/views/badge.h"
 
-static const char *interface_fault_text(const struct finder *f, const struct net_interface *i)
+static const char *describe_interface_problem(const struct finder *f, const struct net_interface *i)
 {
     const struct node *other = cluster_node(f->facts->cluster, i->facts.unreached);
 
@@ -23,7 +23,7 @@ static const char *interface_fault_text(const struct finder *f, const struct net
 }
 
 /* Nodes need not reach each other in the clients' network, as long as they receive traffic. */
-static bool has_lost_network(const struct cluster *c, const struct net_interface *i)
+static bool interface_has_lost_network(const struct cluster *c, const struct net_interface *i)
 {
     if (i == NULL || i->state == INTERFACE_UP || i->state == INTERFACE_UNAVAILABLE)
         return false;
@@ -43,7 +43,7 @@ static void check_network_lost(const struct finder *f, const struct network *n)
     for (const struct node *node = NULL; (node = cluster_next_node(c, node)) != NULL;) {
         const struct net_interface *i = node_interface_in(node, n);
 
-        if (!has_lost_network(c, i))
+        if (!interface_has_lost_network(c, i))
             continue;
         first = first != NULL ? first : i;
         attention_names_add(&names, node->name);
@@ -54,8 +54,8 @@ static void check_network_lost(const struct finder *f, const struct network *n)
         attention_add(f, ATTENTION_NETWORK_LOST, ip_format_subnet(&n->subnet).text);
     item->names = names;
     item->text = arena_printf(f->a, "network %s does not work for %s: %s of %s %s", n->name,
-                              attention_names_text(f, &names), first->facts.adapter, names.first[0],
-                              interface_fault_text(f, first));
+                              attention_format_names(f, &names), first->facts.adapter,
+                              names.first[0], describe_interface_problem(f, first));
     if (interface_carries_cluster(c, first))
         item->does = "sends its own traffic over the other networks; clients cannot do that";
     item->advice =
@@ -65,7 +65,7 @@ static void check_network_lost(const struct finder *f, const struct network *n)
                      shell_operand(n->name).text);
 }
 
-static bool has_address_in(const struct node *n, const struct ip_address *subnet)
+static bool node_has_address_in_subnet(const struct node *n, const struct ip_address *subnet)
 {
     for (unsigned k = 0; k < n->interface_count; k++)
         if (ip_same_subnet(&n->interfaces[k]->facts.address, subnet))
@@ -73,8 +73,7 @@ static bool has_address_in(const struct node *n, const struct ip_address *subnet
     return false;
 }
 
-/* Return whether the configured address of `n` is in `subnet`, and on none of its adapters. */
-static bool has_lost_address(const struct node *n, const struct ip_address *subnet)
+static bool node_has_lost_its_address(const struct node *n, const struct ip_address *subnet)
 {
     struct ip_address a;
 
@@ -84,16 +83,17 @@ static bool has_lost_address(const struct node *n, const struct ip_address *subn
     return ip_parse_host(n->address, &a) && ip_contains(subnet, &a);
 }
 
-/* A witness often stands at another site, without the further networks. */
-static void check_addresses_in_subnet(const struct finder *f, const struct ip_address *subnet,
-                                      bool is_chosen)
+/* Exempt a witness: it is often at another site, without the cluster's additional networks. */
+static void warn_of_nodes_missing_from_subnet(const struct finder *f,
+                                              const struct ip_address *subnet, bool is_chosen)
 {
     const struct ip_text name = ip_format_subnet(subnet);
     struct attention_names names = {0};
 
     for (const struct node *n = NULL; (n = cluster_next_node(f->facts->cluster, n)) != NULL;)
-        if (n->state != NODE_DOWN && n->interface_count > 0 && !has_address_in(n, subnet) &&
-            (is_chosen ? !n->witness : has_lost_address(n, subnet)))
+        if (n->state != NODE_DOWN && n->interface_count > 0 &&
+            !node_has_address_in_subnet(n, subnet) &&
+            (is_chosen ? !n->witness : node_has_lost_its_address(n, subnet)))
             attention_names_add(&names, n->name);
     if (names.count == 0)
         return;
@@ -101,7 +101,7 @@ static void check_addresses_in_subnet(const struct finder *f, const struct ip_ad
     item->names = names;
     item->text =
         arena_printf(f->a, "network %s carries the cluster, but %s %s no address in it", name.text,
-                     attention_names_text(f, &names), names.count == 1 ? "has" : "have");
+                     attention_format_names(f, &names), names.count == 1 ? "has" : "have");
     item->advice = is_chosen ? arena_printf(f->a,
                                             "give each node an address with that prefix length, or "
                                             "`holdfast network remove %s`",
@@ -117,37 +117,35 @@ void attention_check_networks(const struct finder *f)
 
     for (size_t at = 0; at < chosen->len; at += strlen(chosen->text + at) + 1)
         if (ip_parse_subnet(chosen->text + at, &subnet))
-            check_addresses_in_subnet(f, &subnet, true);
+            warn_of_nodes_missing_from_subnet(f, &subnet, true);
     for (unsigned i = 0; i < cluster_network_count(c); i++) {
         const struct network *n = cluster_network_at(c, i);
 
         check_network_lost(f, n);
         if (chosen->len > 0 && network_carries_cluster(c, n) && !network_is_chosen(c, n))
-            check_addresses_in_subnet(f, &n->subnet, false);
+            warn_of_nodes_missing_from_subnet(f, &n->subnet, false);
     }
 }
 
-/* ----------------------------------------------------------------- groups */
-
-static bool is_unreachable(const struct finder *f, struct finding *found)
+static bool group_address_is_unreachable(const struct finder *f, struct finding *found)
 {
-    return badge_unreachable_address(f->facts->cluster, found->group) != NULL;
+    return find_unreachable_floating_ip(f->facts->cluster, found->group) != NULL;
 }
 
-static void describe_unreachable(const struct finder *f, const struct fold *fold,
-                                 struct attention_item *item)
+static void describe_unreachable_groups(const struct finder *f, const struct fold *fold,
+                                        struct attention_item *item)
 {
     const struct group *g = fold->oldest.group;
     const struct node *owner = cluster_node(f->facts->cluster, g->owner);
-    const struct resource *r = badge_unreachable_address(f->facts->cluster, g);
+    const struct resource *r = find_unreachable_floating_ip(f->facts->cluster, g);
     const struct net_interface *i = resource_interface(r, owner);
 
     item->text = arena_printf(f->a, "clients in network %s cannot reach %s: %s of %s %s",
-                              i->network->name, fold_subject(f, fold), i->facts.adapter,
-                              owner->name, interface_fault_text(f, i));
+                              i->network->name, format_warning_subject(f, fold), i->facts.adapter,
+                              owner->name, describe_interface_problem(f, i));
     if (g->dead_port_at_ms != 0)
         item->does = arena_printf(f->a, "moves group %s to another node in %s", g->name,
-                                  attention_time_until(f, g->dead_port_at_ms));
+                                  attention_format_time_until(f, g->dead_port_at_ms));
     item->advice = arena_printf(f->a,
                                 "check the cable, the switch port and the VLAN of %s; `holdfast "
                                 "network show %s` shows the other nodes",
@@ -155,4 +153,5 @@ static void describe_unreachable(const struct finder *f, const struct fold *fold
 }
 
 const struct group_rule attention_unreachable_rule = {ATTENTION_GROUP_UNREACHABLE, BY_OWNER, false,
-                                                      is_unreachable, describe_unreachable};
+                                                      group_address_is_unreachable,
+                                                      describe_unreachable_groups};

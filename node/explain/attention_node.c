@@ -1,4 +1,4 @@
-/* Attention items for the nodes. */
+/* Health warnings for the nodes. */
 #include "base/format/duration.h"
 #include "base/format/shell_quote.h"
 #include "node/explain/attention_private.h"
@@ -10,11 +10,10 @@
     "check the nodes' connections to the witness disk; if the disk is lost, `holdfast cluster " \
     "witness --disk DEVICE --replace`"
 
-/* Add an item whose text is "node NAME" and then `rest`. */
-static struct attention_item *add_item(const struct finder *f, enum attention_kind kind,
-                                       const struct member_facts *m, const char *rest)
+static struct attention_item *add_node_warning(const struct finder *f, enum attention_kind kind,
+                                               const struct member_facts *m, const char *rest)
 {
-    struct attention_item *item = attention_add_for(f, kind, m->id, m->name);
+    struct attention_item *item = attention_add_for_object(f, kind, m->id, m->name);
 
     item->text = arena_printf(f->a, "node %s%s", m->name, rest);
     return item;
@@ -22,15 +21,15 @@ static struct attention_item *add_item(const struct finder *f, enum attention_ki
 
 /* ---------------------------------------------------- what is known besides the state */
 
-/* With a quorum, a node that refuses this one is at fault, and is reported as Down. That leaves the
- * nodes that have never been up. */
-static void check_refusal(const struct finder *f, const struct member_facts *m,
-                          const struct node *n)
+/* With quorum, a node that refuses this node is already reported as Down, unless it has never been
+ * up. */
+static void warn_if_peer_refuses_this_node(const struct finder *f, const struct member_facts *m,
+                                           const struct node *n)
 {
     if (m->refuses == NULL || (f->facts->quorum && n != NULL))
         return;
     const char *rest = arena_printf(f->a, " refuses this node, saying \"%s\"", m->refuses);
-    add_item(f, ATTENTION_REFUSED_BY, m, rest)->advice =
+    add_node_warning(f, ATTENTION_REFUSED_BY, m, rest)->advice =
         "fix the misconfigured node, and restart holdfastd there";
 }
 
@@ -41,32 +40,33 @@ static void check_certificate_expiry(const struct finder *f, const struct member
 
     if (until_ms == 0 || until_ms > now_ms + 30 * day_ms)
         return;
-    struct attention_item *item = attention_add_for(f, ATTENTION_CERTIFICATE, m->id, m->name);
+    struct attention_item *item =
+        attention_add_for_object(f, ATTENTION_CERTIFICATE, m->id, m->name);
     if (until_ms > now_ms + 7 * day_ms)
         item->severity = SEVERITY_NOTICE;
     item->until_ms = until_ms;
     item->text = until_ms > now_ms
                      ? arena_printf(f->a, "the certificate of %s expires in %s", m->name,
-                                    attention_time_until(f, until_ms))
+                                    attention_format_time_until(f, until_ms))
                      : arena_printf(f->a, "the certificate of %s has expired", m->name);
     item->advice = "renew the certificate, then run `holdfast node rekey NAME`; if the node is "
                    "down, restart its holdfastd";
 }
 
-static void check_data_directory(const struct finder *f, const struct member_facts *m)
+static void warn_of_diverged_or_rejected_data(const struct finder *f, const struct member_facts *m)
 {
     if (m->deviant)
-        add_item(f, ATTENTION_NODE_DEVIANT, m,
-                 " exited because its replica differed from the majority's")
+        add_node_warning(f, ATTENTION_NODE_DEVIANT, m,
+                         " exited because its replica differed from the majority's")
             ->advice =
             "if the node does not rejoin automatically, run `holdfast node join --replace` there";
     if (m->refused != NULL)
-        add_item(
+        add_node_warning(
             f, ATTENTION_NODE_REFUSED, m,
             arena_printf(f->a, ": its data directory was rejected at startup: %s", m->refused));
 }
 
-/* One item names all nodes on which services would keep running if all of Holdfast were killed:
+/* One warning names all nodes on which services would keep running if all of Holdfast were killed:
  * usually all nodes are concerned, for the same reason. */
 static void check_double_run_risk(const struct finder *f)
 {
@@ -89,7 +89,7 @@ static void check_double_run_risk(const struct finder *f)
     item->text = arena_printf(f->a,
                               "services on %s could run twice, since they would survive if all "
                               "Holdfast processes there were killed",
-                              attention_names_text(f, &names));
+                              attention_format_names(f, &names));
     item->advice = arena_printf(f->a, "on %s, %s", names.first[0], reason);
 }
 
@@ -118,7 +118,7 @@ static void check_udp_blocked(const struct finder *f)
     item->text = arena_printf(f->a,
                               "UDP does not reach %s, so leases are renewed over TCP. With UDP, "
                               "lost packets would not interrupt services",
-                              attention_names_text(f, &names));
+                              attention_format_names(f, &names));
     item->advice = arena_printf(
         f->a,
         "open %s between the nodes, also as the source port of answers if the firewall is "
@@ -126,7 +126,7 @@ static void check_udp_blocked(const struct finder *f)
         port[0] != '\0' ? arena_printf(f->a, "UDP port %s", port) : "each node's port for UDP");
 }
 
-/* One item names all nodes that cannot reach another one, since a broken link affects both ends. */
+/* One warning names all nodes that cannot reach another node: a broken link affects both ends. */
 static void check_node_connectivity(const struct finder *f)
 {
     const struct member_facts *first = NULL;
@@ -153,12 +153,12 @@ static void check_node_connectivity(const struct finder *f)
 
 /* ----------------------------------------------------------------- by the state */
 
-/* The node has to rejoin, because its data is lost or from a former epoch. */
-static void report_must_rejoin(const struct finder *f, const struct member_facts *m,
-                               const struct node *n)
+/* Warn that a node must rejoin, because its data is lost or predates a forced recovery. */
+static void report_node_must_rejoin(const struct finder *f, const struct member_facts *m,
+                                    const struct node *n)
 {
     struct attention_item *item =
-        add_item(f, ATTENTION_NODE_VACANT, m, " must rejoin with an empty data directory");
+        add_node_warning(f, ATTENTION_NODE_VACANT, m, " must rejoin with an empty data directory");
 
     item->since_ms = n->since_ms;
     item->advice = arena_printf(f->a,
@@ -169,8 +169,8 @@ static void report_must_rejoin(const struct finder *f, const struct member_facts
         item->advice = "once both nodes are up, run `holdfast cluster witness --disk DEVICE`";
 }
 
-static const char *down_reason_text(const struct finder *f, const struct member_facts *m,
-                                    const struct node *n)
+static const char *explain_why_node_is_down(const struct finder *f, const struct member_facts *m,
+                                            const struct node *n)
 {
     const char *how = "It was lost";
 
@@ -186,18 +186,19 @@ static const char *down_reason_text(const struct finder *f, const struct member_
     return m->trouble != NULL ? arena_printf(f->a, "%s: %s", how, m->trouble) : how;
 }
 
-/* Every node reports this item, although not all of them may know why `n` is down. */
-static void report_down(const struct finder *f, const struct member_facts *m, const struct node *n)
+/* Every node reports that `n` is down, although not every node may know why. */
+static void report_node_down(const struct finder *f, const struct member_facts *m,
+                             const struct node *n)
 {
     const char *rest =
-        arena_printf(f->a, " has been Down for %s", attention_time_since(f, n->since_ms));
-    struct attention_item *item = add_item(f, ATTENTION_NODE_DOWN, m, rest);
+        arena_printf(f->a, " has been Down for %s", attention_format_time_since(f, n->since_ms));
+    struct attention_item *item = add_node_warning(f, ATTENTION_NODE_DOWN, m, rest);
 
     item->since_ms = n->since_ms;
-    item->detail = down_reason_text(f, m, n);
+    item->detail = explain_why_node_is_down(f, m, n);
     if (n->fencing.state == FENCING_UNDER_WAY)
         item->does = "fences the node";
-    /* A known reason comes with its own remedy, which the general advice would contradict. */
+    /* A known cause of failure has its own remedy, which general advice would contradict. */
     if (m->trouble != NULL)
         item->text = arena_printf(f->a, "%s: %s", item->text, m->trouble);
     else if (!m->deviant && m->refused == NULL)
@@ -211,9 +212,9 @@ static void report_down(const struct finder *f, const struct member_facts *m, co
         item->advice = WITNESS_ADVICE;
 }
 
-/* Return whether `n` was only paused, and not drained. Its state cannot show: the stop has drained
- * it since. A drain is the usual case, and is assumed if the events are not kept any more. */
-static bool was_only_paused(const struct cluster *c, const struct node *n)
+/* Return whether the stopped node `n` was paused without a drain. Only the events show this, as
+ * stopping drains a node, too. If they are no longer retained, assume the usual case, a drain. */
+static bool node_was_paused_without_drain(const struct cluster *c, const struct node *n)
 {
     for (unsigned i = cluster_event_count(c); i > 0; i--) {
         const struct event *e = cluster_event(c, i - 1);
@@ -227,12 +228,12 @@ static bool was_only_paused(const struct cluster *c, const struct node *n)
 static void report_off_for_maintenance(const struct finder *f, const struct member_facts *m,
                                        const struct node *n)
 {
-    const char *how = was_only_paused(f->facts->cluster, n) ? "paused" : "drained";
+    const char *how = node_was_paused_without_drain(f->facts->cluster, n) ? "paused" : "drained";
 
     if (n->asked != NULL && n->asked->command == COMMAND_NODE_PAUSE)
         how = arena_printf(f->a, "%s by %s", how, n->asked->name);
-    struct attention_item *item =
-        add_item(f, ATTENTION_NODE_OFF, m, arena_printf(f->a, " is off for maintenance (%s)", how));
+    struct attention_item *item = add_node_warning(
+        f, ATTENTION_NODE_OFF, m, arena_printf(f->a, " is off for maintenance (%s)", how));
     item->since_ms = n->since_ms;
     item->detail = arena_printf(f->a, "The node was %s, and then stopped gracefully", how);
     item->advice = "start holdfastd on the node";
@@ -253,13 +254,13 @@ static void check_raft_log_disk(const struct finder *f, const struct member_fact
 {
     if (n->log == LOG_CURRENT && !n->disk_low)
         return;
-    /* A node reports a stalled disk as its trouble. The state shows only that entries do not
-     * arrive, which a firewall causes, too. */
+    /* A node would report a stalled disk itself. The cluster state shows only that log entries do
+     * not arrive, which a firewall causes, too. */
     const char *rest =
         n->log != LOG_CURRENT
             ? ": its Raft log is stalled: running services continue, but no new ones start"
             : ": its disk has no space for the Raft log";
-    struct attention_item *item = add_item(f, ATTENTION_NODE_DISK, m, rest);
+    struct attention_item *item = add_node_warning(f, ATTENTION_NODE_DISK, m, rest);
 
     item->advice = n->disk_low ? "free some space in the node's data directory"
                                : "check that the node and the leader reach each other by TCP, and "
@@ -270,31 +271,31 @@ static void check_raft_log_disk(const struct finder *f, const struct member_fact
         item->advice = WITNESS_ADVICE;
 }
 
-static void check_health(const struct finder *f, const struct member_facts *m, const struct node *n)
+static void check_node_health(const struct finder *f, const struct member_facts *m,
+                              const struct node *n)
 {
     bool is_down = n->state == NODE_DOWN;
     bool is_vacant = is_down && n->disk[0] == '\0';
-    /* The state alone chooses among these three kinds. Not every node learns of a failed start, and
-     * nodes that disagreed would keep clearing each other's alerts. */
-    bool is_planned = badge_is_off_for_maintenance(n);
+    /* Classify a down node by the replicated state alone. Not all nodes learn of a failed start,
+     * and nodes that disagreed would keep clearing each other's alerts. */
+    bool is_planned = node_is_off_for_maintenance(n);
 
     if (is_vacant)
-        report_must_rejoin(f, m, n);
+        report_node_must_rejoin(f, m, n);
     else if (is_planned)
         report_off_for_maintenance(f, m, n);
     else if (is_down)
-        report_down(f, m, n);
+        report_node_down(f, m, n);
     if (m->trouble == NULL)
         check_raft_log_disk(f, m, n);
     else if (!is_down || is_vacant || is_planned)
-        add_item(f, ATTENTION_NODE_TROUBLE, m, arena_printf(f->a, ": %s", m->trouble))->advice =
-            n == disk_witness_of(f->facts->cluster) ? WITNESS_ADVICE : NULL;
+        add_node_warning(f, ATTENTION_NODE_TROUBLE, m, arena_printf(f->a, ": %s", m->trouble))
+            ->advice = n == disk_witness_of(f->facts->cluster) ? WITNESS_ADVICE : NULL;
     if (m->aio != NULL)
-        add_item(f, ATTENTION_NODE_AIO, m, arena_printf(f->a, ": %s", m->aio));
+        add_node_warning(f, ATTENTION_NODE_AIO, m, arena_printf(f->a, ": %s", m->aio));
 }
 
-/* Name the groups that a failed drain has left on `n`, each with its reason. */
-static const char *undrained_groups_text(const struct finder *f, const struct node *n)
+static const char *describe_groups_left_by_drain(const struct finder *f, const struct node *n)
 {
     const struct cluster *c = f->facts->cluster;
     const char *text = "";
@@ -315,28 +316,28 @@ static void check_pause_and_drain(const struct finder *f, const struct member_fa
     struct attention_item *item;
 
     if (n->drain == DRAIN_IN_PROGRESS) {
-        item =
-            add_item(f, ATTENTION_NODE_DRAINING, m,
-                     n->leaving ? " is stopping, and hands its groups over" : " is being drained");
+        item = add_node_warning(f, ATTENTION_NODE_DRAINING, m,
+                                n->leaving ? " is stopping, and hands its groups over"
+                                           : " is being drained");
         item->since_ms = n->drain_why.stamp_ms;
         item->does = "moves the node's groups to other nodes";
         if (!n->leaving)
             item->advice = arena_printf(f->a, "`holdfast node resume %s` cancels the drain",
                                         shell_operand(n->name).text);
     } else if (n->state == NODE_PAUSED) {
-        bool is_idle = badge_runs_nothing(f->facts->cluster, n);
+        bool is_idle = node_runs_no_groups(f->facts->cluster, n);
 
-        item = add_item(f, ATTENTION_NODE_PAUSED, m, " is paused, and takes no groups");
+        item = add_node_warning(f, ATTENTION_NODE_PAUSED, m, " is paused, and takes no groups");
         item->detail = is_idle ? "The node runs no groups, and receives none"
                                : "The node keeps its groups, but receives no new ones";
         if (n->drain == DRAIN_COMPLETED && is_idle)
             item->title = arena_printf(f->a, "%s is drained", n->name);
-        item->since_ms = badge_node_since_ms(n);
+        item->since_ms = get_node_status_start_time(n);
         item->advice = arena_printf(f->a, "`holdfast node resume %s`", shell_operand(n->name).text);
     }
     if (n->drain == DRAIN_FAILED) {
-        item = add_item(f, ATTENTION_DRAIN_FAILED, m, " could not be drained");
-        item->detail = undrained_groups_text(f, n);
+        item = add_node_warning(f, ATTENTION_DRAIN_FAILED, m, " could not be drained");
+        item->detail = describe_groups_left_by_drain(f, n);
         item->since_ms = n->drain_why.stamp_ms;
         item->advice = arena_printf(f->a, "`holdfast why %s`", shell_operand(n->name).text);
     }
@@ -349,17 +350,18 @@ static void check_quarantine(const struct finder *f, const struct member_facts *
     struct attention_item *item;
 
     if (n->quarantined_until_ms != 0) {
-        item = add_item(f, ATTENTION_NODE_QUARANTINED, m,
-                        arena_printf(f->a, " is in quarantine, which ends in %s",
-                                     attention_time_until(f, n->quarantined_until_ms)));
+        item =
+            add_node_warning(f, ATTENTION_NODE_QUARANTINED, m,
+                             arena_printf(f->a, " is in quarantine, which ends in %s",
+                                          attention_format_time_until(f, n->quarantined_until_ms)));
         item->detail = arena_printf(f->a, "The node failed too often; the quarantine ends in %s",
-                                    attention_time_until(f, n->quarantined_until_ms));
+                                    attention_format_time_until(f, n->quarantined_until_ms));
         item->until_ms = n->quarantined_until_ms;
         item->does = "places no groups on the node until then";
         item->advice = arena_printf(f->a, "`holdfast node resume %s` ends the quarantine now",
                                     shell_operand(n->name).text);
     } else if (n->departures > 0 && left <= 1) {
-        item = add_item(
+        item = add_node_warning(
             f, ATTENTION_NODE_UNSTEADY, m,
             arena_printf(f->a,
                          " failed %u time%s within an hour: %s it will be quarantined, and "
@@ -372,8 +374,8 @@ static void check_quarantine(const struct finder *f, const struct member_facts *
     }
 }
 
-/* Append to `text` why the last fencing of `n` failed, as far as its events are kept: what the last
- * level of devices said, or else why none was used. */
+/* Append to `text` why the last fencing of `n` failed, if its events are retained: the error of the
+ * last level of fence devices, or else why no device was used. */
 static const char *append_fencing_failure(const struct finder *f, const struct node *n,
                                           const char *text)
 {
@@ -393,8 +395,8 @@ static const char *append_fencing_failure(const struct finder *f, const struct n
     return failure != NULL ? arena_printf(f->a, "%s. The cause: %s", text, failure) : text;
 }
 
-static void check_fencing(const struct finder *f, const struct member_facts *m,
-                          const struct node *n)
+static void warn_of_fencing_problems(const struct finder *f, const struct member_facts *m,
+                                     const struct node *n)
 {
     const struct cluster *c = f->facts->cluster;
     bool failed = n->fencing.state == FENCING_FAILED, is_down = n->state == NODE_DOWN;
@@ -402,9 +404,10 @@ static void check_fencing(const struct finder *f, const struct member_facts *m,
     bool fenceable = n->fence_levels.len > 0;
     struct attention_item *item;
 
-    /* Without a device or FencingRequired nothing has failed, and group-unfenced says all. */
-    if (failed && (required || fenceable) && node_awaits_fencing(c, n) && badge_owns_groups(c, n)) {
-        item = add_item(
+    /* Without a fence device or FencingRequired, the warning group-unfenced is enough. */
+    if (failed && (required || fenceable) && node_awaits_fencing(c, n) &&
+        node_owns_any_group(c, n)) {
+        item = add_node_warning(
             f, ATTENTION_FENCING_BLOCKS, m,
             required
                 ? " could not be fenced, and its groups wait for that"
@@ -423,19 +426,21 @@ static void check_fencing(const struct finder *f, const struct member_facts *m,
                 f->a, "fix the node's fence devices, then `holdfast fence node %s`; or %s",
                 shell_operand(n->name).text, item->advice);
     } else if (required && !fenceable && !n->witness) {
-        item = add_item(f, ATTENTION_NO_FENCE_DEVICE, m,
-                        " has no fence device, and must be fenced before its groups fail over");
+        item = add_node_warning(
+            f, ATTENTION_NO_FENCE_DEVICE, m,
+            " has no fence device, and must be fenced before its groups fail over");
         item->advice =
             arena_printf(f->a, "`holdfast fence level %s 1 DEVICE`", shell_operand(n->name).text);
     } else if (failed && fenceable) {
-        item = add_item(f, ATTENTION_FENCING_FAILED, m,
-                        is_down ? " could not be fenced, and its groups do not wait for that"
-                                : " could not be fenced");
+        item =
+            add_node_warning(f, ATTENTION_FENCING_FAILED, m,
+                             is_down ? " could not be fenced, and its groups do not wait for that"
+                                     : " could not be fenced");
         item->detail = append_fencing_failure(
             f, n,
             is_down ? "The node's fence devices have failed; its groups do not wait for them"
                     : "The node's fence devices failed when they were last used");
-        /* The failure stays on record even after the device is repaired. */
+        /* Only a notice for a node that is up: the fence device may have been repaired. */
         if (!is_down)
             item->severity = SEVERITY_NOTICE;
         item->since_ms = n->fencing.why.stamp_ms;
@@ -451,16 +456,16 @@ void attention_check_nodes(const struct finder *f)
         const struct member_facts *m = &f->facts->members[i];
         const struct node *n = cluster_node(f->facts->cluster, m->id);
 
-        check_refusal(f, m, n);
+        warn_if_peer_refuses_this_node(f, m, n);
         check_certificate_expiry(f, m);
         if (n == NULL)
             continue;
-        check_data_directory(f, m);
-        check_health(f, m, n);
+        warn_of_diverged_or_rejected_data(f, m);
+        check_node_health(f, m, n);
         check_pause_and_drain(f, m, n);
         attention_check_drain(f, n);
         check_quarantine(f, m, n);
-        check_fencing(f, m, n);
+        warn_of_fencing_problems(f, m, n);
     }
     check_node_connectivity(f);
     check_udp_blocked(f);

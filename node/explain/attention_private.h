@@ -1,5 +1,5 @@
-/* Shared by the files that find what needs attention: attention.c has the list,
- * attention_cluster.c, attention_node.c and attention_fold.c add to it. */
+/* Shared by the files that compute health warnings: attention.c has the list; attention_cluster.c,
+ * attention_node.c and attention_fold.c add to it. */
 #ifndef HOLDFAST_NODE_EXPLAIN_ATTENTION_PRIVATE_H
 #define HOLDFAST_NODE_EXPLAIN_ATTENTION_PRIVATE_H
 
@@ -13,35 +13,31 @@ struct finder {
     struct crash_loops streaks;
 };
 
-/* Add an item with the severity of its kind, for the caller to fill in. It is valid until the next
- * one is added. `subject` distinguishes the items of a kind; NULL: there is only one. */
+/* Add a health warning for the caller to fill in; the pointer is valid until the next is added.
+ * `subject` distinguishes the warnings of a kind; NULL: there is only one. */
 struct attention_item *attention_add(const struct finder *f, enum attention_kind kind,
                                      const char *subject);
-/* Like attention_add(), for an item about one node or group. */
-struct attention_item *attention_add_for(const struct finder *f, enum attention_kind kind,
-                                         uint64_t id, const char *name);
+struct attention_item *attention_add_for_object(const struct finder *f, enum attention_kind kind,
+                                                uint64_t id, const char *name);
 
 void attention_names_add(struct attention_names *names, const char *name);
-/* Get "a, b, c, d, e and 7 more". */
-const char *attention_names_text(const struct finder *f, const struct attention_names *names);
-/* Get the time since `since_ms`, or until `until_ms`: "12 s". Texts have no time of day, since the
- * reader's time zone may be another than the node's. */
-const char *attention_time_since(const struct finder *f, uint64_t since_ms);
-const char *attention_time_until(const struct finder *f, uint64_t until_ms);
+const char *attention_format_names(const struct finder *f, const struct attention_names *names);
+/* Format the time since `since_ms`, or until `until_ms`: "12 s". Warnings have no time of day,
+ * since the reader's time zone may differ from the node's. */
+const char *attention_format_time_since(const struct finder *f, uint64_t since_ms);
+const char *attention_format_time_until(const struct finder *f, uint64_t until_ms);
 
-/* Give a finished item its actions, and its title unless it has one, and make a sentence of its
+/* Complete a health warning: add its actions and a default title, and make a sentence of its
  * `detail`. A rule sets `detail`, without the full stop, only if `text` would repeat the title. */
-void attention_complete(const struct finder *f, struct attention_item *item);
+void attention_complete_item(const struct finder *f, struct attention_item *item);
 
-/* Return whether the cluster would keep quorum after the loss of one more voter. */
 bool attention_has_spare_voter(const struct finder *f);
 
-/* Get the notices of resources in maintenance, to append to an item's text; "": there are none. */
-const char *attention_maintenance_notices(const struct finder *f);
+/* Format the status notices of resources in maintenance, to append to a warning; "": none. */
+const char *format_maintenance_notices(const struct finder *f);
 
 void attention_check_cluster(const struct finder *f);
 void attention_check_nodes(const struct finder *f);
-/* Report a lock that the drain of `n` waits for. */
 void attention_check_drain(const struct finder *f, const struct node *n);
 void attention_check_networks(const struct finder *f);
 void attention_check_groups(const struct finder *f);
@@ -53,35 +49,34 @@ void attention_check_disks(const struct finder *f);
 /* A problem of one group. */
 struct finding {
     const struct group *group;
-    uint32_t cause; /* An enum cause if the rule folds BY_CAUSE; else the group's owner. */
+    uint32_t cause; /* An enum cause if the rule merges BY_CAUSE; else the owner node's id. */
     uint64_t since_ms, until_ms;
 };
 
-/* The groups that are folded into one attention item. */
+/* The groups that are merged into one health warning. */
 struct fold {
     struct finding oldest;
     uint64_t until_ms; /* The latest of all. */
     struct attention_names names;
 };
 
-bool fold_has_one_group(const struct fold *fold);
-/* Get "group web", or "groups a, b, c, d, e and 7 more". */
-const char *fold_subject(const struct finder *f, const struct fold *fold);
-/* Get the `holdfast why` command for the first group. */
-const char *fold_why_command(const struct finder *f, const struct fold *fold);
-/* Put the names of several groups before `text`, which speaks of the oldest. */
-const char *fold_prefix_names(const struct finder *f, const struct fold *fold, const char *text);
+bool warning_covers_one_group(const struct fold *fold);
+const char *format_warning_subject(const struct finder *f, const struct fold *fold);
+const char *format_why_command_advice(const struct finder *f, const struct fold *fold);
+/* If a warning covers several groups, put their names before `text`, which describes the first. */
+const char *prefix_text_with_group_names(const struct finder *f, const struct fold *fold,
+                                         const char *text);
 
 struct group_rule {
     enum attention_kind kind;
     enum { BY_OWNER, BY_CAUSE } folds;
-    bool own_items; /* The oldest groups get an item each. */
-    /* Return whether the rule applies to `found->group`; if so, fill in the rest of `found`. */
+    bool own_items; /* The groups with the oldest problems get a separate warning each. */
+    /* Return whether `found->group` has the rule's problem; if so, fill in the rest of `found`. */
     bool (*applies)(const struct finder *f, struct finding *found);
     void (*describe)(const struct finder *f, const struct fold *fold, struct attention_item *item);
 };
 
-/* attention_set.c. These two rules apply to group sets, as attention_failing_rule does. */
+/* attention_set.c: warning rules that apply to group sets, as attention_failing_rule does. */
 extern const struct group_rule attention_copies_rule, attention_unwanted_rule;
 extern const struct group_rule attention_commits_rule, attention_behind_rule; /* Not for sets. */
 /* attention_group.c */

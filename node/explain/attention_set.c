@@ -1,5 +1,5 @@
-/* The rules for group sets that run fewer copies than they should, run against their desired state,
- * or have trouble with their replication. */
+/* Health warnings for group sets (clones) that run too few instances, run against their desired
+ * state, or have replication problems. */
 #include "base/format/shell_quote.h"
 #include "groupmgr/attributes.h"
 #include "groupmgr/set_state.h"
@@ -11,13 +11,13 @@
 
 enum { GRACE_MS = 5000, AGENT_CHECK_MS = 10000 };
 
-static bool lacks_copies(const struct finder *f, struct finding *found)
+static bool set_runs_too_few_instances(const struct finder *f, struct finding *found)
 {
     const struct group *set = found->group;
     unsigned running = 0;
 
     if (!group_is_set(set) || !set->persistent_online || set->state == GROUP_PENDING ||
-        badge_is_stopped_with_cluster(f->facts->cluster, set))
+        group_was_stopped_with_cluster(f->facts->cluster, set))
         return false;
     for (unsigned i = 0; i < set->member_count; i++)
         running += set->members[i]->state == GROUP_ONLINE ||
@@ -35,22 +35,22 @@ static void describe_missing_copies(const struct finder *f, const struct fold *f
 
     if (set->state != GROUP_PARTIAL_ONLINE)
         item->severity = SEVERITY_CRITICAL;
-    if (!fold_has_one_group(fold))
-        item->text = arena_printf(f->a, "%s run too few copies", fold_subject(f, fold));
+    if (!warning_covers_one_group(fold))
+        item->text = arena_printf(f->a, "%s run too few copies", format_warning_subject(f, fold));
     else if (set->state != GROUP_PARTIAL_ONLINE)
         item->text = arena_printf(f->a, "group %s should be Online, and no copy runs", set->name);
     else
         item->text = arena_printf(f->a, "group %s runs %u of %u copies", set->name, census.online,
                                   census.expected);
-    item->advice = fold_why_command(f, fold);
+    item->advice = format_why_command_advice(f, fold);
 }
 
-const struct group_rule attention_copies_rule = {ATTENTION_COPIES_MISSING, BY_CAUSE, true,
-                                                 lacks_copies, describe_missing_copies};
+const struct group_rule attention_copies_rule = {
+    ATTENTION_COPIES_MISSING, BY_CAUSE, true, set_runs_too_few_instances, describe_missing_copies};
 
-/* A set may run although its desired state is Offline; no spare then replaces a lost copy. A client
- * may have started a single member or, below SET_OPERATION_LEVEL, a stop was refused. */
-static bool runs_against_desired_state(const struct finder *f, struct finding *found)
+/* A group set may run although its desired state is Offline; it then replaces no lost instance. A
+ * client may have started one member or, below SET_OPERATION_LEVEL, a stop was refused. */
+static bool set_runs_against_desired_state(const struct finder *f, struct finding *found)
 {
     const struct group *set = found->group;
 
@@ -64,14 +64,14 @@ static bool runs_against_desired_state(const struct finder *f, struct finding *f
            (set->state == GROUP_ONLINE || set->state == GROUP_PARTIAL_ONLINE);
 }
 
-static void describe_undesired_copies(const struct finder *f, const struct fold *fold,
-                                      struct attention_item *item)
+static void describe_set_that_should_be_offline(const struct finder *f, const struct fold *fold,
+                                                struct attention_item *item)
 {
     const char *name = fold->oldest.group->name;
 
     item->text = arena_printf(f->a, "%s %s desired state is Offline, so no spare would take over",
-                              fold_subject(f, fold),
-                              fold_has_one_group(fold) ? "runs, but its" : "run, but their");
+                              format_warning_subject(f, fold),
+                              warning_covers_one_group(fold) ? "runs, but its" : "run, but their");
     item->advice = arena_printf(f->a,
                                 "`holdfast group online %s`; if it should not run, `holdfast "
                                 "group offline %s`",
@@ -79,39 +79,40 @@ static void describe_undesired_copies(const struct finder *f, const struct fold 
 }
 
 const struct group_rule attention_unwanted_rule = {ATTENTION_COPIES_UNWANTED, BY_CAUSE, true,
-                                                   runs_against_desired_state,
-                                                   describe_undesired_copies};
+                                                   set_runs_against_desired_state,
+                                                   describe_set_that_should_be_offline};
 
-static void describe_copy_problem(const struct finder *f, const struct fold *fold,
-                                  const struct resource *r, const char *problem,
-                                  struct attention_item *item)
+static void describe_replication_problem(const struct finder *f, const struct fold *fold,
+                                         const struct resource *r, const char *problem,
+                                         struct attention_item *item)
 {
     const char *state = replication_text(f->facts->cluster, r, f->a);
     const char *text = arena_printf(f->a, "copy %s %s (%s)", r->name, problem, state);
 
-    item->text = fold_prefix_names(f, fold, text);
-    item->advice = fold_why_command(f, fold);
+    item->text = prefix_text_with_group_names(f, fold, text);
+    item->advice = format_why_command_advice(f, fold);
 }
 
-static bool has_waiting_commits(const struct finder *f, struct finding *found)
+static bool group_has_waiting_commits(const struct finder *f, struct finding *found)
 {
-    return group_waiting_primary(f->facts->cluster, found->group) != NULL;
+    return find_primary_with_waiting_commits(f->facts->cluster, found->group) != NULL;
 }
 
 static void describe_waiting_commits(const struct finder *f, const struct fold *fold,
                                      struct attention_item *item)
 {
-    describe_copy_problem(f, fold, group_waiting_primary(f->facts->cluster, fold->oldest.group),
-                          "has too few standbys to confirm its commits", item);
+    describe_replication_problem(
+        f, fold, find_primary_with_waiting_commits(f->facts->cluster, fold->oldest.group),
+        "has too few standbys to confirm its commits", item);
 }
 
-const struct group_rule attention_commits_rule = {ATTENTION_COMMITS_WAIT, BY_OWNER, true,
-                                                  has_waiting_commits, describe_waiting_commits};
+const struct group_rule attention_commits_rule = {
+    ATTENTION_COMMITS_WAIT, BY_OWNER, true, group_has_waiting_commits, describe_waiting_commits};
 
-/* Return whether `copy` should have a score by now. Scores are missing for a moment after a start
- * or a promotion: an agent sets them in its next check, or in the one after if the standby had not
- * connected yet. While no copy is promoted, any problem is that of the promotion's group. */
-static bool is_score_due(const struct finder *f, const struct resource *copy)
+/* Return whether the instance `copy` should have a promotion score by now. After a start or a
+ * promotion, an agent sets scores in its next check, or in the one after if the standby had not
+ * connected yet. While no instance is promoted, the promotion's group reports any problem. */
+static bool promotion_score_is_overdue(const struct finder *f, const struct resource *copy)
 {
     const struct resource *p = resource_promotion(copy);
     uint64_t check_ms = copy->looks_alive_ms != UINT32_MAX ? copy->looks_alive_ms : AGENT_CHECK_MS;
@@ -127,17 +128,17 @@ static const struct resource *find_standby_without_score(const struct finder *f,
 {
     for (unsigned i = 0; i < g->resource_count; i++)
         if (copy_is_standby(g->resources[i]) && !copy_can_take_over(g->resources[i]) &&
-            is_score_due(f, g->resources[i]))
+            promotion_score_is_overdue(f, g->resources[i]))
             return g->resources[i];
     return NULL;
 }
 
-static bool has_standby_without_score(const struct finder *f, struct finding *found)
+static bool group_has_standby_without_score(const struct finder *f, struct finding *found)
 {
     return find_standby_without_score(f, found->group) != NULL;
 }
 
-/* ocf:heartbeat:pgsql scores only its synchronous standby, and marks the other healthy ones. */
+/* ocf:heartbeat:pgsql scores only its synchronous standby; other healthy ones get an HS: status. */
 static void describe_missing_score(const struct finder *f, const struct fold *fold,
                                    struct attention_item *item)
 {
@@ -150,10 +151,10 @@ static void describe_missing_score(const struct finder *f, const struct fold *fo
         item->severity = SEVERITY_CRITICAL;
     else if (status != NULL && (!strcmp(status, "HS:potential") || !strcmp(status, "HS:async")))
         item->severity = SEVERITY_NOTICE;
-    describe_copy_problem(
+    describe_replication_problem(
         f, fold, copy,
         is_last ? "has no valid score, nor has any other standby" : "has no valid score", item);
 }
 
-const struct group_rule attention_behind_rule = {ATTENTION_COPY_BEHIND, BY_OWNER, true,
-                                                 has_standby_without_score, describe_missing_score};
+const struct group_rule attention_behind_rule = {
+    ATTENTION_COPY_BEHIND, BY_OWNER, true, group_has_standby_without_score, describe_missing_score};

@@ -1,6 +1,6 @@
-/* Nodes that could not take over a group: a standby check has found a missing prerequisite there
- * (node/inventory/standby.h), or a start was refused. There is one item for each node.
- * Also nodes whose clock, release or SameFiles have drifted from the others. */
+/* Warns of nodes that could not take over a group: a standby check has found a prerequisite missing
+ * (node/inventory/standby.h), or a start was refused. There is one warning for each node. Also
+ * warns of nodes whose clock, release or SameFiles have drifted from the others. */
 #include <ctype.h>
 #include <string.h>
 
@@ -16,8 +16,8 @@
 #include "node/views/parts.h"
 #include "resources/os/file_hashes.h"
 
-/* Return whether `n` may have to take over `r`. A failed group has an attention item of its own. */
-static bool is_failover_target(const struct node *n, const struct resource *r)
+/* Return whether node `n` may have to take over `r`. A failed group gets another warning. */
+static bool node_is_failover_target(const struct node *n, const struct resource *r)
 {
     return r != NULL && r->group->owner != n->id && r->group->state != GROUP_FAILED &&
            resource_is_desired(r) && resource_possible_on(r, n->id) && !resource_is_unused_on(r, n);
@@ -33,7 +33,7 @@ static void check_failover_readiness(const struct finder *f, const struct node *
         if (lacks->items[i].node != n->id)
             continue;
         const struct resource *r = cluster_resource(f->facts->cluster, lacks->items[i].resource);
-        if (!is_failover_target(n, r))
+        if (!node_is_failover_target(n, r))
             continue;
         if (first == NULL)
             first = r;
@@ -42,9 +42,11 @@ static void check_failover_readiness(const struct finder *f, const struct node *
     }
     if (first == NULL)
         return;
-    struct attention_item *item = attention_add_for(f, ATTENTION_STANDBY_UNFIT, n->id, n->name);
-    const char *more =
-        others.count == 0 ? "" : arena_printf(f->a, " (nor %s)", attention_names_text(f, &others));
+    struct attention_item *item =
+        attention_add_for_object(f, ATTENTION_STANDBY_UNFIT, n->id, n->name);
+    const char *more = others.count == 0
+                           ? ""
+                           : arena_printf(f->a, " (nor %s)", attention_format_names(f, &others));
     item->text =
         arena_printf(f->a, "node %s could not start resource %s of group %s%s: %s", n->name,
                      first->name, first->group->name, more, lacks_find(lacks, n->id, first->id));
@@ -55,32 +57,31 @@ static void check_failover_readiness(const struct finder *f, const struct node *
                      n->name, shell_operand(first->name).text, shell_operand(n->name).text);
 }
 
-static bool is_up(const struct finder *f, uint32_t id)
+static bool node_with_id_is_up(const struct finder *f, uint32_t id)
 {
     const struct node *n = cluster_node(f->facts->cluster, id);
 
     return n != NULL && n->state != NODE_DOWN;
 }
 
-/* Get the hash of a file that `n` has been able to read; NULL: there is none. */
-static const char *readable_file_hash(const struct finder *f, const struct node *n,
-                                      const struct resource *r, unsigned position)
+static const char *get_file_hash_on_node(const struct finder *f, const struct node *n,
+                                         const struct resource *r, unsigned position)
 {
     const char *hash = same_files_hash(f->facts->hashes, n->id, r, position);
 
     return n->state != NODE_DOWN && hash != NULL && isxdigit((unsigned char)hash[0]) ? hash : NULL;
 }
 
-/* Get a node with the contents that most nodes have. The group's owner wins a tie. */
-static const struct node *node_with_majority_hash(const struct finder *f, const struct resource *r,
-                                                  unsigned position)
+/* Get a node whose copy of a file equals that of most nodes. The group's owner wins a tie. */
+static const struct node *find_node_with_majority_hash(const struct finder *f,
+                                                       const struct resource *r, unsigned position)
 {
     const struct node *nodes[NODES_MAX], *best = NULL;
     const char *hashes[NODES_MAX + 1];
     unsigned count = 0, most = 0;
 
     for (const struct node *n = NULL; (n = cluster_next_node(f->facts->cluster, n)) != NULL;)
-        if ((hashes[count] = readable_file_hash(f, n, r, position)) != NULL)
+        if ((hashes[count] = get_file_hash_on_node(f, n, r, position)) != NULL)
             nodes[count++] = n;
     for (unsigned i = 0; i < count; i++) {
         unsigned votes = nodes[i]->id == r->group->owner;
@@ -93,11 +94,11 @@ static const struct node *node_with_majority_hash(const struct finder *f, const 
     return best;
 }
 
-/* Add what is wrong with one of the SameFiles of `r` to the `faults` of each node. */
-static void compare_file(const struct finder *f, const struct resource *r, const char *path,
-                         unsigned position, struct attention_names faults[NODES_MAX])
+static void compare_file_across_nodes(const struct finder *f, const struct resource *r,
+                                      const char *path, unsigned position,
+                                      struct attention_names faults[NODES_MAX])
 {
-    const struct node *usual = node_with_majority_hash(f, r, position), *n = NULL;
+    const struct node *usual = find_node_with_majority_hash(f, r, position), *n = NULL;
 
     for (unsigned i = 0; (n = cluster_next_node(f->facts->cluster, n)) != NULL; i++) {
         const char *hash = same_files_hash(f->facts->hashes, n->id, r, position), *fault;
@@ -106,10 +107,10 @@ static void compare_file(const struct finder *f, const struct resource *r, const
             continue;
         if (hash[0] == FILE_HASH_MISSING)
             fault = "is missing";
-        else if (readable_file_hash(f, n, r, position) == NULL)
+        else if (get_file_hash_on_node(f, n, r, position) == NULL)
             fault =
                 arena_printf(f->a, "is no readable file of at most %d MiB", FILE_HASHED_MIB_MAX);
-        else if (memcmp(hash, readable_file_hash(f, usual, r, position), FILE_HASH_CHARS) != 0)
+        else if (memcmp(hash, get_file_hash_on_node(f, usual, r, position), FILE_HASH_CHARS) != 0)
             fault = arena_printf(f->a, "differs from the file on %s", usual->name);
         else
             continue;
@@ -126,11 +127,11 @@ static void compare_group_files(const struct finder *f, const struct group *g,
         unsigned position = 0;
 
         for (size_t at = 0; at < paths->len; at += strlen(paths->text + at) + 1)
-            compare_file(f, g->resources[i], paths->text + at, position++, faults);
+            compare_file_across_nodes(f, g->resources[i], paths->text + at, position++, faults);
     }
 }
 
-static void check_same_files(const struct finder *f)
+static void warn_of_differing_files(const struct finder *f)
 {
     const struct cluster *c = f->facts->cluster;
     struct attention_names faults[NODES_MAX] = {0}, *of = faults;
@@ -144,8 +145,9 @@ static void check_same_files(const struct finder *f)
     for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL; of++) {
         if (of->count == 0)
             continue;
-        struct attention_item *item = attention_add_for(f, ATTENTION_FILES_DIFFER, n->id, n->name);
-        item->text = arena_printf(f->a, "on node %s, %s", n->name, attention_names_text(f, of));
+        struct attention_item *item =
+            attention_add_for_object(f, ATTENTION_FILES_DIFFER, n->id, n->name);
+        item->text = arena_printf(f->a, "on node %s, %s", n->name, attention_format_names(f, of));
         item->advice = "install the same files on all possible owners, or change SameFiles";
     }
 }
@@ -157,7 +159,7 @@ static void check_clocks(const struct finder *f)
     for (unsigned i = 0; i < f->facts->member_count; i++) {
         const struct member_facts *m = &f->facts->members[i];
 
-        if (!is_up(f, m->id) || !is_up(f, m->clock_against))
+        if (!node_with_id_is_up(f, m->id) || !node_with_id_is_up(f, m->clock_against))
             continue;
         if (item == NULL) {
             item = attention_add(f, ATTENTION_CLOCK_DIFFERS, NULL);
@@ -177,13 +179,13 @@ static void check_versions(const struct finder *f)
     struct attention_names names = {0};
 
     for (unsigned i = 0; i < f->facts->member_count; i++)
-        if (is_up(f, all[i].id) && all[i].version != NULL &&
+        if (node_with_id_is_up(f, all[i].id) && all[i].version != NULL &&
             (newest == NULL || release_is_older(newest->version, all[i].version)))
             newest = &all[i];
     if (newest == NULL)
         return;
     for (unsigned i = 0; i < f->facts->member_count; i++)
-        if (is_up(f, all[i].id) && all[i].version != NULL &&
+        if (node_with_id_is_up(f, all[i].id) && all[i].version != NULL &&
             release_is_older(all[i].version, newest->version))
             attention_names_add(&names, all[i].name);
     if (names.count == 0)
@@ -191,7 +193,7 @@ static void check_versions(const struct finder *f)
     struct attention_item *item = attention_add(f, ATTENTION_VERSION_DIFFERS, NULL);
     item->names = names;
     item->text = arena_printf(f->a, "the release on %s is older than %s on %s",
-                              attention_names_text(f, &names), newest->version, newest->name);
+                              attention_format_names(f, &names), newest->version, newest->name);
     item->advice = "install the same release on all nodes";
 }
 
@@ -204,7 +206,7 @@ void attention_check_standbys(const struct finder *f)
         if (n->state != NODE_DOWN)
             check_failover_readiness(f, n, &lacks);
     lacks_release(&lacks);
-    check_same_files(f);
+    warn_of_differing_files(f);
     check_clocks(f);
     check_versions(f);
 }

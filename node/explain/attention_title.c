@@ -1,4 +1,4 @@
-/* What a console shows of an attention item besides its text: a title, the detail below it, and the
+/* What a console shows of a health warning besides its text: a title, the detail below it, and the
  * actions that fix the problem. */
 #include <ctype.h>
 #include <string.h>
@@ -8,9 +8,7 @@
 #include "node/views/badge.h"
 #include "node/views/parts.h"
 
-/* ----------------------------------------------------------------- titles */
-
-/* '@' is the name of the only object, or "3 groups". `many` is NULL if `one` always fits. */
+/* Titles of warnings. '@' becomes the object's name, or "3 groups". `many` NULL: use `one`. */
 static const struct {
     const char *one, *many;
 } titles[ATTENTION_KIND_COUNT] = {
@@ -82,7 +80,7 @@ static const struct {
     [ATTENTION_LEVEL] = {"The upgrade is not finalized", NULL},
 };
 
-static const char *item_title(const struct finder *f, const struct attention_item *item)
+static const char *format_warning_title(const struct finder *f, const struct attention_item *item)
 {
     const char *text = titles[item->kind].one, *subject = item->names.first[0];
     struct phrase phrase;
@@ -96,9 +94,9 @@ static const char *item_title(const struct finder *f, const struct attention_ite
     return arena_printf(f->a, "%s", phrase_fill(text, subject, NULL, &phrase));
 }
 
-/* Make a sentence of the item's detail, or else of its text. A detail may begin with a name, whose
- * case must stay. */
-static const char *item_detail_sentence(const struct finder *f, const struct attention_item *item)
+/* Make a sentence of the warning's detail, or else of its text. A detail is not capitalized, since
+ * it may begin with a name. */
+static const char *format_warning_detail(const struct finder *f, const struct attention_item *item)
 {
     char *text = arena_printf(f->a, "%s.", item->detail != NULL ? item->detail : item->text);
 
@@ -107,10 +105,8 @@ static const char *item_detail_sentence(const struct finder *f, const struct att
     return text;
 }
 
-/* ---------------------------------------------------------------- actions */
-
-static struct attention_action *add_action(struct attention_item *item, const char *label,
-                                           const char *method, const char *name)
+static struct attention_action *add_suggested_action(struct attention_item *item, const char *label,
+                                                     const char *method, const char *name)
 {
     struct attention_action *action = &item->actions[item->action_count++];
 
@@ -126,18 +122,19 @@ static void add_node_actions(const struct finder *f, struct attention_item *item
     switch (item->kind) {
     case ATTENTION_NODE_DOWN:
     case ATTENTION_NODE_VACANT:
-        if (n->fencing.state != FENCING_UNDER_WAY && !badge_owns_groups(f->facts->cluster, n))
-            add_action(item, "Permanently lost", "node.evict", n->name)->destructive = true;
+        if (n->fencing.state != FENCING_UNDER_WAY && !node_owns_any_group(f->facts->cluster, n))
+            add_suggested_action(item, "Permanently lost", "node.evict", n->name)->destructive =
+                true;
         break;
     case ATTENTION_FENCING_BLOCKS:
     case ATTENTION_FENCING_FAILED:
         if (is_down && n->fence_levels.len > 0)
-            add_action(item, "Fence it again", "fence.node", n->name)->destructive = true;
+            add_suggested_action(item, "Fence it again", "fence.node", n->name)->destructive = true;
         break;
     case ATTENTION_DRAIN_FAILED:
         if (!is_down) {
             struct attention_action *again =
-                add_action(item, "Drain it again", "node.pause", n->name);
+                add_suggested_action(item, "Drain it again", "node.pause", n->name);
 
             again->option = "drain";
             again->option_value = true;
@@ -145,26 +142,26 @@ static void add_node_actions(const struct finder *f, struct attention_item *item
         break;
     case ATTENTION_NODE_QUARANTINED:
         if (!is_down)
-            add_action(item, "End the quarantine", "node.resume", n->name);
+            add_suggested_action(item, "End the quarantine", "node.resume", n->name);
         break;
     case ATTENTION_NODE_DRAINING:
     case ATTENTION_NODE_PAUSED:
         if (!is_down && !n->leaving)
-            add_action(item, "Resume it", "node.resume", n->name);
+            add_suggested_action(item, "Resume it", "node.resume", n->name);
         break;
     default:
         break;
     }
 }
 
-/* Return whether a start of `g` could change anything: its node is up, nobody works on it, and
- * nothing else is planned for it. */
-static bool start_could_help(const struct finder *f, const struct group *g)
+/* Return whether starting the group could help: its node is up, it is not in maintenance, and no
+ * operation or restart is pending. */
+static bool starting_group_could_help(const struct finder *f, const struct group *g)
 {
     const struct view v = {.cluster = f->facts->cluster};
 
     return g->operation.kind == OPERATION_NONE && g->resource_count > 0 &&
-           !badge_is_down_in_maintenance(g) &&
+           !group_is_down_in_maintenance(g) &&
            cluster_node(v.cluster, g->owner)->state != NODE_DOWN && !view_group_recovers(&v, g);
 }
 
@@ -172,15 +169,16 @@ static void add_resource_start_action(const struct finder *f, struct attention_i
                                       const struct resource *r)
 {
     if (r->state == RESOURCE_OFFLINE)
-        add_action(item, arena_printf(f->a, "Start %s", r->name), "resource.online", r->name);
+        add_suggested_action(item, arena_printf(f->a, "Start %s", r->name), "resource.online",
+                             r->name);
 }
 
-/* Only a termination interrupts a running start or stop; a cancel does not. */
+/* Only terminating a resource interrupts its start or stop; cancelling the operation does not. */
 static void add_terminate_action(const struct finder *f, struct attention_item *item)
 {
     struct attention_action *action =
-        add_action(item, arena_printf(f->a, "Terminate %s", item->resource), "resource.offline",
-                   item->resource);
+        add_suggested_action(item, arena_printf(f->a, "Terminate %s", item->resource),
+                             "resource.offline", item->resource);
 
     action->flags = RESOURCE_OFFLINE_FORCE_WITH_TERMINATION;
     action->destructive = true;
@@ -193,7 +191,7 @@ static void add_end_maintenance_action(const struct finder *f, struct attention_
                             ? "End the maintenance"
                             : arena_printf(f->a, "End the maintenance of %s", resource);
 
-    add_action(item, label, "resource.maintenance", resource)->option = "on";
+    add_suggested_action(item, label, "resource.maintenance", resource)->option = "on";
 }
 
 static void add_group_actions(const struct finder *f, struct attention_item *item,
@@ -203,25 +201,28 @@ static void add_group_actions(const struct finder *f, struct attention_item *ite
     const char *it = alone ? "it" : g->name;
 
     if (item->kind == ATTENTION_GROUP_QUEUED)
-        add_action(item, alone ? "Cancel" : arena_printf(f->a, "Cancel for %s", it), "group.cancel",
-                   g->name);
+        add_suggested_action(item, alone ? "Cancel" : arena_printf(f->a, "Cancel for %s", it),
+                             "group.cancel", g->name);
     else if (item->kind == ATTENTION_GROUP_LATE && item->resource != NULL)
         add_terminate_action(f, item);
     else if (item->kind == ATTENTION_MAINTENANCE_OVERDUE && !view_failed_resource(g)->with_cluster)
         add_end_maintenance_action(f, item, view_failed_resource(g)->name);
-    else if (!start_could_help(f, g))
+    else if (!starting_group_could_help(f, g))
         return;
     else if (item->kind == ATTENTION_GROUP_FAILED)
-        add_action(item, arena_printf(f->a, "Start %s again", it), "group.online", g->name);
+        add_suggested_action(item, arena_printf(f->a, "Start %s again", it), "group.online",
+                             g->name);
     else if (item->kind == ATTENTION_GROUP_OFFLINE)
-        add_action(item, arena_printf(f->a, "Start %s", it), "group.online", g->name);
+        add_suggested_action(item, arena_printf(f->a, "Start %s", it), "group.online", g->name);
     else if (item->kind == ATTENTION_GROUP_INCOMPLETE)
-        add_resource_start_action(f, item, badge_unhealthy_resource(g));
+        add_resource_start_action(f, item, find_unhealthy_resource(g));
     else if (item->kind == ATTENTION_STATE_LOST)
-        add_action(item, alone ? "Acknowledge" : arena_printf(f->a, "Acknowledge for %s", it),
-                   "resource.online", badge_resource_with_lost_state(g)->name);
+        add_suggested_action(item,
+                             alone ? "Acknowledge" : arena_printf(f->a, "Acknowledge for %s", it),
+                             "resource.online", find_resource_with_lost_state(g)->name);
     else if (item->kind == ATTENTION_FAILOVERS_USED_UP)
-        add_action(item, arena_printf(f->a, "Reset failovers for %s", it), "group.online", g->name);
+        add_suggested_action(item, arena_printf(f->a, "Reset failovers for %s", it), "group.online",
+                             g->name);
 }
 
 static void add_object_actions(const struct finder *f, struct attention_item *item,
@@ -231,7 +232,8 @@ static void add_object_actions(const struct finder *f, struct attention_item *it
     enum object_kind object = attention_kind_info(item->kind)->object;
 
     if (item->kind == ATTENTION_COPIES_UNWANTED) {
-        add_action(item, arena_printf(f->a, "Keep %s online", name), "group.online", name);
+        add_suggested_action(item, arena_printf(f->a, "Keep %s online", name), "group.online",
+                             name);
     } else if (object == OBJECT_GROUP && !group_is_set(cluster_group_by_name(c, name))) {
         add_group_actions(f, item, cluster_group_by_name(c, name));
     } else if (object == OBJECT_NODE && cluster_node_by_name(c, name) != NULL) {
@@ -241,12 +243,12 @@ static void add_object_actions(const struct finder *f, struct attention_item *it
     }
 }
 
-void attention_complete(const struct finder *f, struct attention_item *item)
+void attention_complete_item(const struct finder *f, struct attention_item *item)
 {
     if (item->title == NULL)
-        item->title = item_title(f, item);
-    item->detail = item_detail_sentence(f, item);
-    /* Buttons for a few of many objects would look like a remedy for all. */
+        item->title = format_warning_title(f, item);
+    item->detail = format_warning_detail(f, item);
+    /* Offer no actions if the warning omits some objects: they would look like a fix for all. */
     if (!f->facts->quorum || f->facts->read_only != NULL || item->names.count > ATTENTION_NAMES_MAX)
         return;
     for (unsigned i = 0; i < item->names.count; i++)

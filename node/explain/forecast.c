@@ -7,14 +7,14 @@
 #include "groupmgr/set_state.h"
 #include "node/views/parts.h"
 
-/* A group that ran, was starting or had failed before the loss. */
+/* A group that ran, was starting or had failed before the simulated loss of a node. */
 struct watched_group {
     uint64_t id;
     bool on_node; /* The lost node owned it. */
     bool failed;
     bool given_up; /* The group has failed, and no restart or failover is under way. */
     bool preempted;
-    bool interrupted; /* The group has stopped for a provider. */
+    bool interrupted; /* The group has stopped because a group it depends on did. */
     enum cause wait;
     uint64_t wait_ms;
 };
@@ -24,14 +24,15 @@ struct watched_groups {
     size_t count;
 };
 
-static bool is_online(const struct group *g)
+static bool group_is_at_least_partly_online(const struct group *g)
 {
     return g->state == GROUP_ONLINE || g->state == GROUP_PARTIAL_ONLINE;
 }
 
-static bool could_be_affected(const struct group *g)
+static bool node_loss_could_affect_group(const struct group *g)
 {
-    return is_online(g) || (g->persistent_online && g->state != GROUP_OFFLINE);
+    return group_is_at_least_partly_online(g) ||
+           (g->persistent_online && g->state != GROUP_OFFLINE);
 }
 
 bool forecast_is_needed(const struct cluster *c, const struct node *n)
@@ -40,7 +41,7 @@ bool forecast_is_needed(const struct cluster *c, const struct node *n)
         return false;
     for (const struct group *g = cluster_next_group(c, NULL); g != NULL;
          g = cluster_next_group(c, g))
-        if (g->owner == n->id && could_be_affected(g))
+        if (g->owner == n->id && node_loss_could_affect_group(g))
             return true;
     return false;
 }
@@ -55,7 +56,7 @@ static struct watched_groups list_watched_groups(struct cluster *c, uint32_t nod
         count++;
     s.all = xcalloc(count + 1, sizeof *s.all);
     for (g = cluster_next_group(c, NULL); g != NULL; g = cluster_next_group(c, g))
-        if (could_be_affected(g))
+        if (node_loss_could_affect_group(g))
             s.all[s.count++] = (struct watched_group){
                 .id = g->id,
                 .on_node = g->owner == node,
@@ -72,8 +73,8 @@ static int compare_id(const void *key, const void *item)
     return (id > other) - (id < other);
 }
 
-/* A preempted group may find capacity elsewhere, and then its state no longer shows the stop. */
-static void on_change(const struct event *e, uint64_t after_ms, void *data)
+/* Record preemptions as they happen: the group may restart elsewhere, which hides the stop. */
+static void record_simulated_group_stop(const struct event *e, uint64_t after_ms, void *data)
 {
     const struct watched_groups *s = data;
 
@@ -87,8 +88,7 @@ static void on_change(const struct event *e, uint64_t after_ms, void *data)
         *(e->cause == CAUSE_PREEMPTED ? &victim->preempted : &victim->interrupted) = true;
 }
 
-/* Record the waits that the node's loss has just begun, other than queueing among many groups. */
-static void record_waits(const struct cluster *c, const struct watched_groups *all)
+static void record_failover_delays(const struct cluster *c, const struct watched_groups *all)
 {
     for (struct watched_group *s = all->all; s < all->all + all->count; s++) {
         const struct group *g = s->on_node ? cluster_group(c, s->id) : NULL;
@@ -106,7 +106,7 @@ static void record_waits(const struct cluster *c, const struct watched_groups *a
     }
 }
 
-static void add_fate(struct fated *f, struct arena *a, struct fated_group g)
+static void add_group_to_outcome_list(struct fated *f, struct arena *a, struct fated_group g)
 {
     if (f->count < FORECAST_NAMES_MAX) {
         g.name = arena_printf(a, "%s", g.name);
@@ -116,8 +116,7 @@ static void add_fate(struct fated *f, struct arena *a, struct fated_group g)
     f->count++;
 }
 
-/* Get the fate of a group that does not run after the simulation. */
-static enum fate fate_of_stopped(const struct group *g, const struct node *owner)
+static enum fate classify_stopped_group(const struct group *g, const struct node *owner)
 {
     if (g->state == GROUP_FAILED && owner->state != NODE_DOWN)
         return FATE_FAILS;
@@ -126,23 +125,23 @@ static enum fate fate_of_stopped(const struct group *g, const struct node *owner
     return g->priority == 0 ? FATE_UNSTARTED : FATE_STRANDED;
 }
 
-static void decide_fate(const struct cluster *c, const struct watched_group *s, struct arena *a,
-                        struct forecast *f)
+static void classify_group_outcome(const struct cluster *c, const struct watched_group *s,
+                                   struct arena *a, struct forecast *f)
 {
     const struct group *g = cluster_group(c, s->id);
 
-    /* The loss of a copy matters only if it is the last one. */
-    if (g == NULL || (g->set != NULL && is_online(g->set) && !s->preempted))
+    /* The loss of a clone instance matters only if it is the last one. */
+    if (g == NULL || (g->set != NULL && group_is_at_least_partly_online(g->set) && !s->preempted))
         return;
     const struct node *owner = cluster_node(c, g->owner);
     struct fated_group fated = {.name = g->name, .wait = s->wait, .wait_ms = s->wait_ms};
-    bool moves = owner->state != NODE_DOWN && is_online(g);
+    bool moves = owner->state != NODE_DOWN && group_is_at_least_partly_online(g);
 
     if (!s->on_node) {
         if (s->preempted)
-            add_fate(&f->fates[FATE_PREEMPTED], a, fated);
+            add_group_to_outcome_list(&f->fates[FATE_PREEMPTED], a, fated);
         else if (s->interrupted)
-            add_fate(
+            add_group_to_outcome_list(
                 &f->fates[moves || group_providers_are_coming(g) ? FATE_INTERRUPTED : FATE_FAILS],
                 a, fated);
         return;
@@ -150,18 +149,18 @@ static void decide_fate(const struct cluster *c, const struct watched_group *s, 
     if (s->failed && !moves)
         return;
     if (s->given_up) {
-        add_fate(&f->fates[FATE_RETRIED], a, fated);
+        add_group_to_outcome_list(&f->fates[FATE_RETRIED], a, fated);
         return;
     }
     if (s->wait_ms > 0)
-        add_fate(&f->fates[FATE_WAITS], a, fated);
+        add_group_to_outcome_list(&f->fates[FATE_WAITS], a, fated);
     if (moves) {
         fated.to = owner->name;
-        add_fate(&f->fates[FATE_MOVES], a, fated);
+        add_group_to_outcome_list(&f->fates[FATE_MOVES], a, fated);
     } else if (g->rescue_at_ms != 0 || g->ending_ms != 0) {
         f->is_late |= s->wait_ms > 0;
     } else {
-        add_fate(&f->fates[fate_of_stopped(g, owner)], a, fated);
+        add_group_to_outcome_list(&f->fates[classify_stopped_group(g, owner)], a, fated);
     }
 }
 
@@ -172,7 +171,7 @@ static void record_groups_awaiting_fencing(const struct cluster *c, const struct
         return;
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
         if (g->owner == n->id && group_awaits_fencing(g))
-            add_fate(held, a, (struct fated_group){.name = g->name});
+            add_group_to_outcome_list(held, a, (struct fated_group){.name = g->name});
 }
 
 void forecast_make(struct cluster *copy, const struct lacks *lacks, uint32_t id, struct arena *a,
@@ -181,7 +180,7 @@ void forecast_make(struct cluster *copy, const struct lacks *lacks, uint32_t id,
     const struct node *n = cluster_node(copy, id);
     struct watched_groups watched_groups = list_watched_groups(copy, id);
     struct prediction p = {.how = {.commands_max = REHEARSAL_COMMANDS_MAX,
-                                   .changed = on_change,
+                                   .changed = record_simulated_group_stop,
                                    .data = &watched_groups},
                            .lacks = lacks_with_refusals(lacks, copy)};
     struct command cmd = prediction_node_down_command(n);
@@ -193,16 +192,16 @@ void forecast_make(struct cluster *copy, const struct lacks *lacks, uint32_t id,
     ret->devices_fail = p.losses[0].devices_fail;
     if (ret->fencing == FENCING_STEP_BY_HAND) {
         record_groups_awaiting_fencing(copy, n, a, &ret->held);
-        if (ret->held.count > 0) /* The other groups do not wait for the confirmation. */
-            record_waits(copy, &watched_groups);
+        if (ret->held.count > 0) /* Groups without such a disk do not wait for the operator. */
+            record_failover_delays(copy, &watched_groups);
         cmd = (struct command){.kind = COMMAND_FENCE_CONFIRM, .name = n->name};
         prediction_simulate(&p, copy, &cmd, 1, &reply);
     }
-    record_waits(copy, &watched_groups);
+    record_failover_delays(copy, &watched_groups);
     p.how.horizon_ms = REHEARSAL_HORIZON_MS;
     prediction_simulate(&p, copy, NULL, 0, NULL);
     for (size_t i = 0; i < watched_groups.count; i++)
-        decide_fate(copy, &watched_groups.all[i], a, ret);
+        classify_group_outcome(copy, &watched_groups.all[i], a, ret);
     prediction_release(&p);
     free(watched_groups.all);
 }

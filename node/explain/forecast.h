@@ -9,11 +9,11 @@
 
 enum { FORECAST_NAMES_MAX = 8 };
 
-/* Only a group that runs or is starting has a fate. A failed group has one if it would be
- * started again. */
+/* What happens to a running or starting group when a node is lost. A failed group is included if it
+ * would be started again. */
 enum fate {
     FATE_STRANDED,    /* No node can take the group. */
-    FATE_FAILS,       /* Bad properties, or what the other nodes lack, rule out a start. */
+    FATE_FAILS,       /* Bad properties, or missing prerequisites, rule out a start. */
     FATE_UNWANTED,    /* The group runs and should be Offline, so nothing restarts it. */
     FATE_UNSTARTED,   /* A node takes the group and does not start it: Priority 0. */
     FATE_PREEMPTED,   /* A group of another node is taken offline to free capacity. */
@@ -27,8 +27,8 @@ enum fate {
 struct fated_group {
     const char *name;
     const char *to;   /* FATE_MOVES: the next owner. */
-    enum cause wait;  /* FATE_WAITS: CAUSE_ISOLATED or CAUSE_ENDING, whichever lasts longer, */
-    uint64_t wait_ms; /* and for how long. */
+    enum cause wait;  /* For FATE_WAITS: CAUSE_ISOLATED or CAUSE_ENDING, the longer wait. */
+    uint64_t wait_ms; /* Length of that wait. */
 };
 
 struct fated {
@@ -39,18 +39,17 @@ struct fated {
 struct forecast {
     uint32_t node;
     bool in_maintenance;       /* In cluster maintenance, all groups are stranded. */
-    enum fencing_step fencing; /* The fates assume this step, even if it is manual. */
+    enum fencing_step fencing; /* The fencing that the forecast assumes, even if manual. */
     bool devices_fail;
-    bool is_late;      /* A group of FATE_WAITS still waits at the horizon. */
-    struct fated held; /* If any: only these groups need an operator, because of their disks. */
+    bool is_late;      /* A group still waits when the simulation ends. */
+    struct fated held; /* If not empty: only these groups wait for manual fencing (disks). */
     struct fated fates[FATE_COUNT];
 };
 
-/* Return whether the loss of `n` would stop a group. If not, its forecast has no fates. */
+/* Return whether the loss of node `n` would stop a group. If not, its forecast is empty. */
 bool forecast_is_needed(const struct cluster *c, const struct node *n);
-/* Simulate the loss of node `id`, which is up. `copy` is changed. Names are copied to `a`.
- * A start fails where `lacks` (standby checks; may be NULL) or a recorded refusal says
- * so. */
+/* Simulate the loss of the running node `id` on `copy`, a copy of the cluster state. Names go in
+ * the arena `a`. A start fails where `lacks` (may be NULL) or a recorded refusal predicts it. */
 void forecast_make(struct cluster *copy, const struct lacks *lacks, uint32_t id, struct arena *a,
                    struct forecast *ret);
 

@@ -9,9 +9,9 @@ struct group_trace {
     uint64_t id;
     uint32_t owner;         /* Before the dry run. */
     enum group_state state; /* Before the dry run. */
-    uint64_t changes;       /* Of the group and its resources; 0: none. */
-    uint64_t changes_alone; /* The changes in a dry run without steps. */
-    bool ends_maintenance;  /* A resource leaves its maintenance, and was not asked to. */
+    uint64_t changes;       /* Hash of the changes of the group and its resources; 0: none. */
+    uint64_t changes_alone; /* The same hash for a dry run without the caller's steps. */
+    bool ends_maintenance;  /* A resource leaves maintenance as a side effect. */
     bool needs_fencing;     /* The owner was lost, and the failover needs fencing. */
 };
 
@@ -20,12 +20,12 @@ struct group_traces {
     size_t count;
 };
 
-/* Note the groups of `c`, with no changes yet. */
+/* Record the owner and state of each group of `c` before a dry run. */
 void group_traces_init(struct group_traces *t, const struct cluster *c);
 void group_traces_release(struct group_traces *t);
-/* Get the trace of group `id`; NULL: the dry run has created it. */
+/* Get the dry run's record of the group `id`; NULL: the dry run has created the group. */
 struct group_trace *group_traces_find(const struct group_traces *t, uint64_t id);
-/* Add the change `e`, which has just been made in `c`, to its trace. */
+/* Add the simulated event `e`, which has just happened in `c`, to the record of its group. */
 void group_traces_add_event(const struct group_traces *t, const struct cluster *c,
                             const struct event *e);
 

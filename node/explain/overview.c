@@ -21,10 +21,10 @@
 #include "node/views/parts.h"
 #include "node/views/view_role.h"
 
-/* With more groups, only those that are not as desired are shown with their resources. */
+/* With more groups than this, only groups not in their desired state list their resources. */
 enum { DETAILED_GROUPS_MAX = 60 };
-/* In a large failover thousands of groups are not as desired; their resources would be most of the
- * answer. Groups that are merely busy get theirs last. */
+/* Limits the resources in cluster.overview: in a large failover, those of thousands of groups would
+ * be most of the answer. Groups that are merely pending have the lowest priority. */
 enum { RESOURCES_SHOWN_MAX = 2000 };
 
 enum { STORIES_SHOWN = 10 };
@@ -32,7 +32,7 @@ enum { STORIES_SHOWN = 10 };
 struct tile {
     const struct group *group;
     struct badge badge;
-    unsigned card; /* Position of its owner among the cards; card_count: none. */
+    unsigned card; /* Index of the owner node in `cards`; card_count: unplaced. */
     bool detailed;
 };
 
@@ -45,20 +45,20 @@ struct card {
 
 struct overview {
     const struct view *view;
-    const char *known; /* Digests of the cards whose groups the caller has. */
+    const char *known; /* Digests of the per-node group lists that the caller has cached. */
     struct attention_facts facts;
     struct attention attention;
     struct card *cards;
     unsigned card_count, nodes_up;
-    struct tile *tiles;   /* Owned; by card, then by name. */
-    unsigned *first_tile; /* For each card and for the unplaced; then the number of tiles. */
+    struct tile *tiles;   /* The groups, sorted by node and name; owned. */
+    unsigned *first_tile; /* Start in `tiles` for each node and the unplaced, then the end. */
     unsigned tile_count, signs[SIGN_COUNT], failed, failing, unconfirmed, unreachable, stalled;
     struct arena arena;
 };
 
 /* -------------------------------------------------------------- gathering */
 
-static struct badge member_badge(const struct overview *o, const struct card *card)
+static struct badge get_node_display_status(const struct overview *o, const struct card *card)
 {
     const struct view *v = o->view;
     bool tls;
@@ -76,7 +76,7 @@ static struct badge member_badge(const struct overview *o, const struct card *ca
     return (struct badge){SIGN_CRITICAL, "does not answer"};
 }
 
-static void gather_cards(struct overview *o)
+static void gather_node_entries(struct overview *o)
 {
     o->card_count = o->facts.member_count;
     o->cards = arena_alloc(&o->arena, (o->card_count + 1) * sizeof *o->cards);
@@ -85,7 +85,7 @@ static void gather_cards(struct overview *o)
         struct card *card = &o->cards[i];
 
         *card = (struct card){m->name, m->id, cluster_node(o->view->cluster, m->id), {0}};
-        card->badge = member_badge(o, card);
+        card->badge = get_node_display_status(o, card);
         if (o->facts.quorum)
             o->nodes_up += card->node != NULL && card->node->state != NODE_DOWN;
         else
@@ -93,9 +93,9 @@ static void gather_cards(struct overview *o)
     }
 }
 
-/* A node that is down runs nothing, but its groups stay on its card while they wait for it or for
- * their turn. Only a group that should run, and that no node can take, is unplaced. */
-static unsigned find_owner_card(const struct overview *o, const struct group *g)
+/* Groups stay listed under a node that is down while they wait for that node, or in the failover
+ * queue. Only a group that should run, and that no node can take, is unplaced. */
+static unsigned find_owner_node_index(const struct overview *o, const struct group *g)
 {
     unsigned i = 0;
 
@@ -108,15 +108,14 @@ static unsigned find_owner_card(const struct overview *o, const struct group *g)
     return i;
 }
 
-static int compare_tiles(const void *first, const void *second)
+static int compare_group_entries_by_name(const void *first, const void *second)
 {
     const struct tile *a = first, *b = second;
 
     return strcmp(a->group->name, b->group->name);
 }
 
-/* Sort the tiles: first by card, in one pass, then the few of each card by name. */
-static void sort_tiles(struct overview *o, const struct tile *found)
+static void sort_groups_by_node_and_name(struct overview *o, const struct tile *found)
 {
     unsigned places = o->card_count + 1;
     unsigned *next = arena_alloc(&o->arena, places * sizeof *next);
@@ -133,10 +132,10 @@ static void sort_tiles(struct overview *o, const struct tile *found)
         o->tiles[next[found[i].card]++] = found[i];
     for (unsigned i = 0; i < places; i++)
         qsort(o->tiles + o->first_tile[i], o->first_tile[i + 1] - o->first_tile[i],
-              sizeof *o->tiles, compare_tiles);
+              sizeof *o->tiles, compare_group_entries_by_name);
 }
 
-static void choose_detailed_tiles(struct overview *o)
+static void choose_groups_to_show_in_detail(struct overview *o)
 {
     enum sign end = o->tile_count <= DETAILED_GROUPS_MAX ? SIGN_COUNT : SIGN_OK;
     unsigned left = RESOURCES_SHOWN_MAX;
@@ -152,7 +151,7 @@ static void choose_detailed_tiles(struct overview *o)
         }
 }
 
-static void gather_tiles(struct overview *o)
+static void gather_group_entries(struct overview *o)
 {
     struct tile *found = xmalloc(GROUPS_MAX * sizeof *found);
     const struct crash_loops streaks = crash_loops_find(o->view->cluster, &o->arena);
@@ -162,17 +161,17 @@ static void gather_tiles(struct overview *o)
         struct badge badge = badge_of_group(o->view, g, o->facts.quorum, &o->arena);
         struct crash_loop streak;
 
-        if (badge.sign == SIGN_BUSY && badge_is_pending_too_long(g, o->facts.now_ms))
-            badge.sign = badge_sign_when_late(g);
-        if (badge.sign == SIGN_OFF && badge_maintenance_is_overdue(g, o->facts.now_ms))
+        if (badge.sign == SIGN_BUSY && group_is_pending_over_limit(g, o->facts.now_ms))
+            badge.sign = get_overdue_group_severity(g);
+        if (badge.sign == SIGN_OFF && group_is_down_in_maintenance_too_long(g, o->facts.now_ms))
             badge.sign = SIGN_WARNING;
         if (badge.sign == SIGN_OK && crash_loop_of_group(&streaks, g, o->facts.now_ms, &streak)) {
             badge = (struct badge){SIGN_WARNING, "keeps failing"};
             o->failing++;
         }
-        if (badge.sign == SIGN_OK && badge_resource_with_lost_state(g) != NULL)
+        if (badge.sign == SIGN_OK && find_resource_with_lost_state(g) != NULL)
             badge = (struct badge){SIGN_WARNING, "has lost its state"};
-        found[o->tile_count++] = (struct tile){g, badge, find_owner_card(o, g), false};
+        found[o->tile_count++] = (struct tile){g, badge, find_owner_node_index(o, g), false};
         o->signs[badge.sign]++;
         o->unconfirmed += badge.sign == SIGN_CRITICAL && g->state != GROUP_FAILED &&
                           view_group_may_still_run(o->view, g);
@@ -180,26 +179,26 @@ static void gather_tiles(struct overview *o)
         o->stalled += strcmp(badge.word, "commits wait") == 0;
         o->unreachable += badge.sign == SIGN_CRITICAL &&
                           (g->state == GROUP_ONLINE || g->state == GROUP_PARTIAL_ONLINE) &&
-                          badge_unreachable_address(o->view->cluster, g) != NULL;
+                          find_unreachable_floating_ip(o->view->cluster, g) != NULL;
     }
-    sort_tiles(o, found);
+    sort_groups_by_node_and_name(o, found);
     free(found);
-    choose_detailed_tiles(o);
+    choose_groups_to_show_in_detail(o);
 }
 
 /* ---------------------------------------------------------------- verdict */
 
-static struct badge group_count_badge(struct overview *o, enum sign sign, unsigned count,
-                                      const char *one, const char *many)
+static struct badge make_status_with_group_count(struct overview *o, enum sign sign, unsigned count,
+                                                 const char *one, const char *many)
 {
     return (struct badge){sign, arena_printf(&o->arena, "%u group%s %s", count, plural_s(count),
                                              count == 1 ? one : many)};
 }
 
-/* The badges of groups show more than their items: a group that is being restarted has an item,
- * too. But the badge of a group that keeps failing changes with each restart, and the verdict must
+/* The summary prefers a group's status to its warnings: a group being restarted has a warning, too.
+ * But the status of a group that keeps failing changes with each restart, and the summary must
  * not. */
-static bool is_shown_by_badges(enum attention_kind kind)
+static bool warning_is_shown_in_group_status(enum attention_kind kind)
 {
     return attention_kind_info(kind)->object == OBJECT_GROUP && kind != ATTENTION_GROUP_FAILING &&
            kind != ATTENTION_COPIES_MISSING && kind != ATTENTION_COPIES_UNWANTED &&
@@ -207,53 +206,56 @@ static bool is_shown_by_badges(enum attention_kind kind)
            kind != ATTENTION_COPY_BEHIND;
 }
 
-/* Get the worst item that no group's badge shows, if it is at least as bad as `severity`. */
-static const struct attention_item *worst_item(const struct overview *o, enum severity severity)
+/* Get the worst health warning, of at least `severity`, that no group's status already shows. */
+static const struct attention_item *find_worst_health_warning(const struct overview *o,
+                                                              enum severity severity)
 {
     for (unsigned i = 0; i < o->attention.count; i++) {
         const struct attention_item *item = &o->attention.items[i];
 
-        if (item->severity <= severity && !is_shown_by_badges(item->kind) &&
+        if (item->severity <= severity && !warning_is_shown_in_group_status(item->kind) &&
             item->kind != ATTENTION_NODE_DOWN)
             return item;
     }
     return NULL;
 }
 
-/* Get the badge of the worst problem, apart from nodes that are down. */
-static struct badge worst_problem(struct overview *o)
+/* Get severity and text of the cluster's worst problem, apart from nodes that are down. */
+static struct badge describe_worst_problem(struct overview *o)
 {
     const unsigned *signs = o->signs;
     const struct attention_item *item;
 
     if (o->unconfirmed > 0)
-        return group_count_badge(o, SIGN_CRITICAL, o->unconfirmed, "waits for fencing",
-                                 "wait for fencing");
+        return make_status_with_group_count(o, SIGN_CRITICAL, o->unconfirmed, "waits for fencing",
+                                            "wait for fencing");
     if (signs[SIGN_CRITICAL] > o->failed + o->unreachable + o->stalled)
-        return group_count_badge(o, SIGN_CRITICAL,
-                                 signs[SIGN_CRITICAL] - o->unreachable - o->stalled, "does not run",
-                                 "do not run");
+        return make_status_with_group_count(o, SIGN_CRITICAL,
+                                            signs[SIGN_CRITICAL] - o->unreachable - o->stalled,
+                                            "does not run", "do not run");
     if (o->failed > 0)
-        return group_count_badge(o, SIGN_CRITICAL, o->failed, "has failed", "have failed");
+        return make_status_with_group_count(o, SIGN_CRITICAL, o->failed, "has failed",
+                                            "have failed");
     if (o->unreachable > 0)
-        return group_count_badge(o, SIGN_CRITICAL, o->unreachable, "is unreachable",
-                                 "are unreachable");
-    if ((item = worst_item(o, SEVERITY_CRITICAL)) != NULL)
+        return make_status_with_group_count(o, SIGN_CRITICAL, o->unreachable, "is unreachable",
+                                            "are unreachable");
+    if ((item = find_worst_health_warning(o, SEVERITY_CRITICAL)) != NULL)
         return (struct badge){SIGN_CRITICAL, item->title};
     if (signs[SIGN_WARNING] > o->failing)
-        return group_count_badge(o, SIGN_WARNING, signs[SIGN_WARNING], "needs attention",
-                                 "need attention");
-    if ((item = worst_item(o, SEVERITY_WARNING)) != NULL)
+        return make_status_with_group_count(o, SIGN_WARNING, signs[SIGN_WARNING], "needs attention",
+                                            "need attention");
+    if ((item = find_worst_health_warning(o, SEVERITY_WARNING)) != NULL)
         return (struct badge){SIGN_WARNING, item->title};
     if (signs[SIGN_BUSY] > 0)
-        return group_count_badge(o, SIGN_BUSY, signs[SIGN_BUSY], "is pending", "are pending");
-    /* A group can have a problem that its badge does not show, such as a resource's warning. */
+        return make_status_with_group_count(o, SIGN_BUSY, signs[SIGN_BUSY], "is pending",
+                                            "are pending");
+    /* A group can have a problem that its status does not show, such as a resource's warning. */
     for (unsigned i = 0; i < o->attention.count; i++) {
         item = &o->attention.items[i];
         if (item->severity <= SEVERITY_WARNING && item->kind != ATTENTION_NODE_DOWN)
             return (struct badge){SIGN_WARNING, item->title};
     }
-    /* Planned work is no problem. But a resource in maintenance is not checked, and may be down. */
+    /* Maintenance is no problem, but mention it: the resource is not checked, and may be down. */
     for (unsigned i = 0; i < o->attention.count; i++) {
         item = &o->attention.items[i];
         if (item->kind == ATTENTION_GROUP_FAILED || item->kind == ATTENTION_MAINTENANCE)
@@ -262,8 +264,7 @@ static struct badge worst_problem(struct overview *o)
     return (struct badge){SIGN_OK, "All is well"};
 }
 
-/* Get "n1 is down" or "2 nodes are down"; NULL: none is, unless for maintenance. */
-static const char *nodes_down_text(struct overview *o)
+static const char *describe_down_nodes(struct overview *o)
 {
     const char *title = NULL;
     unsigned count = 0;
@@ -274,12 +275,12 @@ static const char *nodes_down_text(struct overview *o)
     return count > 1 ? arena_printf(&o->arena, "%u nodes are down", count) : title;
 }
 
-static struct badge cluster_verdict(struct overview *o)
+static struct badge summarize_cluster_health(struct overview *o)
 {
     if (!o->facts.quorum)
         return (struct badge){SIGN_CRITICAL, "This node has no quorum: no services may run on it"};
-    const struct badge worst = worst_problem(o);
-    const char *down = nodes_down_text(o);
+    const struct badge worst = describe_worst_problem(o);
+    const char *down = describe_down_nodes(o);
     if (down == NULL)
         return worst;
     if (worst.sign != SIGN_CRITICAL && worst.sign != SIGN_WARNING)
@@ -308,7 +309,7 @@ static void write_resource(struct overview *o, const struct resource *r, struct 
     sink_end(s);
 }
 
-static void write_tile(struct overview *o, const struct tile *t, struct sink *s)
+static void write_group_entry(struct overview *o, const struct tile *t, struct sink *s)
 {
     const struct group *g = t->group;
 
@@ -325,14 +326,14 @@ static void write_tile(struct overview *o, const struct tile *t, struct sink *s)
     sink_end(s);
 }
 
-static void write_tiles(struct overview *o, const char *key, unsigned card, struct sink *s)
+static void write_group_entries(struct overview *o, const char *key, unsigned card, struct sink *s)
 {
     sink_kv_array(s, key, o->first_tile[card + 1] - o->first_tile[card]);
     for (unsigned i = o->first_tile[card]; i < o->first_tile[card + 1]; i++)
-        write_tile(o, &o->tiles[i], s);
+        write_group_entry(o, &o->tiles[i], s);
 }
 
-static void write_sets(struct overview *o, struct sink *s)
+static void write_group_sets(struct overview *o, struct sink *s)
 {
     const struct group *set = NULL;
 
@@ -341,31 +342,31 @@ static void write_sets(struct overview *o, struct sink *s)
         const struct tile t = {.group = set,
                                .badge = badge_of_set(o->view, set, o->facts.quorum, &o->arena)};
 
-        write_tile(o, &t, s);
+        write_group_entry(o, &t, s);
     }
     sink_end(s);
 }
 
-/* Write the digest of a card's groups, and the groups unless the caller has them. Most changes
- * concern one card, and all others would have to be converted, sent and parsed for nothing. */
-static void write_card_groups(struct overview *o, unsigned card, struct sink *s)
+/* Write the digest of a node's group list, and the list unless the caller has it cached. Most
+ * changes concern one node; the other lists would be converted, sent and parsed for nothing. */
+static void write_node_groups_unless_cached(struct overview *o, unsigned card, struct sink *s)
 {
     struct bytes encoded = BYTES_INIT;
     struct msgpack_sink m;
     char digest[17];
 
     msgpack_sink_init(&m, &encoded);
-    write_tiles(o, "groups", card, &m.sink);
+    write_group_entries(o, "groups", card, &m.sink);
     snprintf(digest, sizeof digest, "%016" PRIx64, digest_bytes(encoded.data, encoded.len));
     bytes_release(&encoded);
     sink_kv_str(s, "digest", digest);
     if (strstr(o->known, digest) == NULL)
-        write_tiles(o, "groups", card, s);
+        write_group_entries(o, "groups", card, s);
     else
         sink_kv_str(s, "groups", NULL);
 }
 
-static void write_cards(struct overview *o, uint32_t leader, struct sink *s)
+static void write_node_entries(struct overview *o, uint32_t leader, struct sink *s)
 {
     sink_kv_array(s, "nodes", o->card_count);
     for (unsigned i = 0; i < o->card_count; i++) {
@@ -376,12 +377,13 @@ static void write_cards(struct overview *o, uint32_t leader, struct sink *s)
         sink_kv_str(s, "name", card->name);
         sink_kv_str(s, "mark", sign_name(card->badge.sign));
         sink_kv_str(s, "word", card->badge.word);
-        sink_kv_uint(s, "since_ms", n != NULL && o->facts.quorum ? badge_node_since_ms(n) : 0);
+        sink_kv_uint(s, "since_ms",
+                     n != NULL && o->facts.quorum ? get_node_status_start_time(n) : 0);
         sink_kv_bool(s, "leader", card->id == leader);
         sink_kv_bool(s, "witness", n != NULL && n->witness);
         sink_kv_bool(s, "paused", n != NULL && n->paused);
         sink_kv_bool(s, "down", n != NULL && o->facts.quorum && n->state == NODE_DOWN);
-        write_card_groups(o, i, s);
+        write_node_groups_unless_cached(o, i, s);
         sink_end(s);
     }
 }
@@ -390,9 +392,9 @@ static void write_summary(struct overview *o, uint32_t leader, struct sink *s)
 {
     const struct view *v = o->view;
     const char *name = cluster_name(v->cluster), *node = view_node_name(v, v->self);
-    const struct badge verdict = cluster_verdict(o);
+    const struct badge verdict = summarize_cluster_health(o);
     struct cluster_stop stop;
-    /* Consoles call these groups healthy. */
+    /* Groups that are Offline as desired count as healthy, unless the cluster is stopped. */
     unsigned off_as_desired = cluster_is_stopped(v->cluster, &stop) ? 0 : o->signs[SIGN_OFF];
 
     /* A node that was started without a majority has not read its state yet. */
@@ -421,8 +423,8 @@ void view_overview(const struct view *v, uint64_t now_ms, const char *known, str
 
     view_attention_facts(v, now_ms, &o.arena, &o.facts);
     attention_find(&o.facts, &o.attention);
-    gather_cards(&o);
-    gather_tiles(&o);
+    gather_node_entries(&o);
+    gather_group_entries(&o);
     sink_map_begin(s);
     write_summary(&o, leader, s);
     sink_kv_array(s, "attention", o.attention.count);
@@ -434,9 +436,9 @@ void view_overview(const struct view *v, uint64_t now_ms, const char *known, str
             item.action_count = 0;
         view_attention_item(&item, s);
     }
-    write_cards(&o, leader, s);
-    write_tiles(&o, "unplaced", o.card_count, s);
-    write_sets(&o, s);
+    write_node_entries(&o, leader, s);
+    write_group_entries(&o, "unplaced", o.card_count, s);
+    write_group_sets(&o, s);
     sink_str(s, "stories");
     view_stories(v, o.facts.quorum, UINT64_MAX, STORIES_SHOWN, s);
     sink_end(s);

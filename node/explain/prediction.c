@@ -20,14 +20,12 @@ struct command prediction_node_down_command(const struct node *n)
                                         .suspicion = SUSPICION_ASSUMED,
                                         .cause = CAUSE_NODE_LEASE_EXPIRED}};
 
-    if (n->life.lease_ms != 0) /* The silence that a leader would wait for. */
+    if (n->life.lease_ms != 0) /* As long as a leader would wait for a lease renewal. */
         cmd.node_down.silent_ms = (uint32_t)lease_patience_ms(n->life.lease_ms) + 1;
     return cmd;
 }
 
-/* ------------------------------------------------------------- simulating */
-
-static void on_change(const struct event *e, uint64_t after_ms, void *data)
+static void forward_simulated_event(const struct event *e, uint64_t after_ms, void *data)
 {
     const struct prediction *p = data;
 
@@ -35,7 +33,8 @@ static void on_change(const struct event *e, uint64_t after_ms, void *data)
         p->how.changed(e, after_ms, p->how.data);
 }
 
-static void on_applied(const struct command *cmd, const struct reply *reply, void *data)
+static void forward_applied_command(const struct command *cmd, const struct reply *reply,
+                                    void *data)
 {
     const struct prediction *p = data;
 
@@ -43,32 +42,32 @@ static void on_applied(const struct command *cmd, const struct reply *reply, voi
         p->how.applied(cmd, reply, p->how.data);
 }
 
-static const char *fault_of_start(const struct resource *r, void *data)
+static const char *find_settings_error_at_start(const struct resource *r, void *data)
 {
     struct prediction *p = data;
 
     arena_release(&p->fault_arena);
-    return settings_warning_of_start(r, &p->fault_arena);
+    return explain_unstartable_settings(r, &p->fault_arena);
 }
 
-static const char *missing_on_owner(const struct resource *r, void *data)
+static const char *find_missing_prerequisite(const struct resource *r, void *data)
 {
     const struct prediction *p = data;
 
     return lacks_find(&p->lacks, r->group->owner, r->id);
 }
 
-/* Get the settings for a part of the dry run in which no time passes. */
-static struct rehearsal instant_dry_run(struct prediction *p)
+static struct rehearsal make_zero_time_dry_run_settings(struct prediction *p)
 {
     return (struct rehearsal){.commands_max = p->how.commands_max,
-                              .changed = on_change,
-                              .fault = fault_of_start,
-                              .lack = missing_on_owner,
+                              .changed = forward_simulated_event,
+                              .fault = find_settings_error_at_start,
+                              .lack = find_missing_prerequisite,
                               .data = p};
 }
 
-static struct rehearsal_result deduct_commands(struct prediction *p, struct rehearsal_result result)
+static struct rehearsal_result deduct_from_command_limit(struct prediction *p,
+                                                         struct rehearsal_result result)
 {
     p->how.commands_max -=
         result.commands < p->how.commands_max ? result.commands : p->how.commands_max;
@@ -78,12 +77,10 @@ static struct rehearsal_result deduct_commands(struct prediction *p, struct rehe
 static void simulate_leader_command(struct prediction *p, struct cluster *copy,
                                     const struct command *cmd)
 {
-    const struct rehearsal how = instant_dry_run(p);
+    const struct rehearsal how = make_zero_time_dry_run_settings(p);
 
-    deduct_commands(p, rehearse(copy, &how, cmd, 1, &(struct reply){0}));
+    deduct_from_command_limit(p, rehearse(copy, &how, cmd, 1, &(struct reply){0}));
 }
-
-/* ---------------------------------------------------------------- fencing */
 
 const struct node_loss *prediction_find_loss(const struct prediction *p, uint32_t id)
 {
@@ -93,7 +90,7 @@ const struct node_loss *prediction_find_loss(const struct prediction *p, uint32_
     return NULL;
 }
 
-/* Note a loss before it is applied, since a new fencing erases the failure of the last. */
+/* Record a node's loss before simulating it: a new fencing erases the last fencing's failure. */
 static void record_node_loss(struct prediction *p, const struct node *n)
 {
     if (n == NULL || n->state == NODE_DOWN || prediction_find_loss(p, n->id) != NULL)
@@ -138,7 +135,7 @@ static void simulate_fencing(struct prediction *p, struct cluster *copy, struct 
         simulate_fence_devices(p, copy, n, loss->devices_fail);
         loss->step = loss->devices_fail ? FENCING_STEP_NONE : FENCING_STEP_DEVICE;
     } else {
-        loss->devices_fail = false; /* A later step has confirmed that the node is off. */
+        loss->devices_fail = false; /* A later command has confirmed that the node is off. */
     }
     if (node_awaits_fencing(copy, n))
         loss->step = FENCING_STEP_BY_HAND;
@@ -148,23 +145,23 @@ struct rehearsal_result prediction_simulate(struct prediction *p, struct cluster
                                             const struct command *commands, unsigned count,
                                             struct reply *ret_replies)
 {
-    struct rehearsal how = instant_dry_run(p);
+    struct rehearsal how = make_zero_time_dry_run_settings(p);
     unsigned first_loss = p->loss_count;
 
     for (unsigned i = 0; i < count && !p->has_no_quorum; i++)
         if (commands[i].kind == COMMAND_NODE_DOWN)
             record_node_loss(p, cluster_node(copy, commands[i].node_down.node));
     how.check = p->how.check;
-    how.applied = on_applied;
+    how.applied = forward_applied_command;
     if (p->loss_count > first_loss) {
-        deduct_commands(p, rehearse(copy, &how, commands, count, ret_replies));
+        deduct_from_command_limit(p, rehearse(copy, &how, commands, count, ret_replies));
         for (unsigned i = first_loss; i < p->loss_count; i++)
             simulate_fencing(p, copy, &p->losses[i]);
-        how = instant_dry_run(p);
+        how = make_zero_time_dry_run_settings(p);
         count = 0;
     }
     how.horizon_ms = p->how.horizon_ms;
-    return deduct_commands(p, rehearse(copy, &how, commands, count, ret_replies));
+    return deduct_from_command_limit(p, rehearse(copy, &how, commands, count, ret_replies));
 }
 
 const char *prediction_fencing_text(const struct cluster *c, const struct node_loss *loss,

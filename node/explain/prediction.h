@@ -1,9 +1,9 @@
-/* The one prediction of what the loss of a node does. `what-if`, the drill and the console get it
- * through whatif.run, and `watch` through cluster.risk.
+/* Predicts what the loss of a node does. `what-if`, the drill and the console use this through
+ * whatif.run, and `watch` through cluster.risk.
  *
- * It is a dry run (groupmgr/rehearse.h) that also uses what the state machine cannot know: which
- * starts would fail, and what fence devices would answer. Devices are assumed to work, unless the
- * last fencing of their node has failed. No operator acts. Pure; any thread. */
+ * The prediction is a dry run (groupmgr/rehearse.h) that also uses what the state machine cannot
+ * know: which starts would fail, and what fence devices would answer. Devices are assumed to work,
+ * unless the last fencing of their node has failed. No operator acts. Pure; any thread. */
 #ifndef HOLDFAST_NODE_EXPLAIN_PREDICTION_H
 #define HOLDFAST_NODE_EXPLAIN_PREDICTION_H
 
@@ -11,7 +11,7 @@
 #include "groupmgr/rehearse.h"
 #include "node/inventory/lacks.h"
 
-/* The condition for the failover of a lost node's groups. */
+/* The fencing that a lost node needs before its groups fail over. */
 enum fencing_step {
     FENCING_STEP_NONE,
     FENCING_STEP_DEVICE,  /* Fence devices power the node off. */
@@ -28,8 +28,8 @@ struct node_loss {
 /* The caller sets the first three members, and zeroes the rest. */
 struct prediction {
     struct rehearsal how;               /* `fault` and `lack` are not used. */
-    struct lacks lacks;                 /* Owned. A start fails where this list says so. */
-    bool has_no_quorum;                 /* The steps cost the quorum, so nothing is fenced. */
+    struct lacks lacks; /* Owned. The resources that would fail to start on each node. */
+    bool has_no_quorum; /* The simulated failures lose quorum, so nothing is fenced. */
     struct node_loss losses[NODES_MAX]; /* The nodes that the commands have taken down. */
     unsigned loss_count;
     struct arena fault_arena;
@@ -37,14 +37,14 @@ struct prediction {
 
 /* Get the command by which a leader would declare `n` down if `n` fell silent now. */
 struct command prediction_node_down_command(const struct node *n);
-/* Run `commands` on `copy`, as rehearse() does. The nodes that `commands` take down are fenced
- * before time passes. The applied commands are deducted from `how.commands_max`. */
+/* Simulate `commands` on the cluster state `copy`, as rehearse() does. Nodes that they take down
+ * are fenced before time passes. The applied commands are deducted from `how.commands_max`. */
 struct rehearsal_result prediction_simulate(struct prediction *p, struct cluster *copy,
                                             const struct command *commands, unsigned count,
                                             struct reply *ret_replies);
-/* Get the loss of node `id`; NULL: no command has taken it down. */
+/* Get the record of the simulated loss of node `id`; NULL: no command has taken it down. */
 const struct node_loss *prediction_find_loss(const struct prediction *p, uint32_t id);
-/* Get sentences about the fencing in `loss`; NULL: there is none. */
+/* Describe how the lost node in `loss` would be fenced; NULL: it would not be. */
 const char *prediction_fencing_text(const struct cluster *c, const struct node_loss *loss,
                                     struct arena *a);
 void prediction_release(struct prediction *p);

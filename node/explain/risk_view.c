@@ -9,15 +9,15 @@
 #include "node/views/disk_verdict.h"
 #include "node/views/quorum.h"
 
-enum { NAMED_MAX = 3 }; /* Names in one clause of a text. */
+enum { NAMED_MAX = 3 }; /* Most names that one clause lists. */
 
-/* The result of a node's loss. The worst comes last. */
+/* The consequence of losing a node, in order of increasing severity. */
 enum danger {
     DANGER_NONE,
     DANGER_UNKNOWN, /* There is no forecast yet. */
     DANGER_LATE,
     DANGER_PREEMPTS,
-    DANGER_UNSTARTED, /* By a setting, a group that runs would not be started again. */
+    DANGER_UNSTARTED, /* A setting would keep a running group from restarting. */
     DANGER_BY_HAND,
     DANGER_STRANDS,
     DANGER_FAILS,
@@ -38,14 +38,14 @@ struct risks {
     struct node_risk of[NODES_MAX];
     unsigned count;
     bool quorum;
-    struct disk_verdict later; /* A danger after a start or a move, if it has a resource. */
-    struct fated unhealthy;    /* The groups that are down or failing before any loss. */
+    struct disk_verdict later; /* A disk risk after a later start or move, if `resource` is set. */
+    struct fated unhealthy;    /* The groups that are already down or failing. */
     struct arena arena;
 };
 
 static const struct forecast no_forecast;
 
-static enum danger danger_of(const struct forecast *f)
+static enum danger classify_node_loss_severity(const struct forecast *f)
 {
     if (f->fates[FATE_FAILS].count > 0)
         return DANGER_FAILS;
@@ -83,11 +83,12 @@ static void gather_node_risks(const struct view *v, const struct forecasts *f, s
         }
         for (unsigned i = 0; i < f->count; i++)
             r->forecast = f->of[i].node == n->id ? &f->of[i] : r->forecast;
-        r->danger = r->forecast == &no_forecast ? DANGER_UNKNOWN : danger_of(r->forecast);
+        r->danger =
+            r->forecast == &no_forecast ? DANGER_UNKNOWN : classify_node_loss_severity(r->forecast);
     }
 }
 
-static void apply_disk_verdict(struct risks *all, const struct disk_verdict *d)
+static void record_disk_protection_risk(struct risks *all, const struct disk_verdict *d)
 {
     bool waits = d->loss == LOSS_WAITS && d->guard == DISK_GUARD_WAIT && !d->required &&
                  d->node->state != NODE_DOWN;
@@ -105,27 +106,28 @@ static void apply_disk_verdict(struct risks *all, const struct disk_verdict *d)
     }
 }
 
-/* A forecast shows where a group goes, but not whether its data is safe. */
+/* A failover forecast shows where a group goes, but not whether its disks are protected. */
 static void gather_disk_risks(const struct view *v, const struct group *g, struct risks *all)
 {
     struct disk_hosts hosts;
     bool has_hosts = false;
 
     for (unsigned i = 0; i < g->resource_count; i++) {
-        if (!disk_verdict_applies(g->resources[i]))
+        if (!resource_needs_disk_protection(g->resources[i]))
             continue;
         if (!has_hosts)
             disk_find_possible_owners(v->cluster, standby_predictions(v->standby), g, &hosts);
         has_hosts = true;
         for (unsigned k = 0; k < hosts.count; k++) {
-            const struct disk_verdict d = disk_verdict_on(&hosts, g->resources[i], k);
+            const struct disk_verdict d =
+                assess_disk_protection_on_node(&hosts, g->resources[i], k);
 
-            apply_disk_verdict(all, &d);
+            record_disk_protection_risk(all, &d);
         }
     }
 }
 
-/* A forecast assumes that starts succeed, which says nothing about a group that fails already. */
+/* A failover forecast assumes that starts succeed, so list the groups that already fail. */
 static void gather_unhealthy_groups(const struct view *v, struct risks *all)
 {
     const struct crash_loops loops = crash_loops_find(v->cluster, &all->arena);
@@ -145,14 +147,14 @@ static void gather_unhealthy_groups(const struct view *v, struct risks *all)
     }
 }
 
-static const char *danger_sign_name(enum danger danger)
+static const char *get_risk_severity_name(enum danger danger)
 {
     return danger == DANGER_NONE ? "ok" : danger == DANGER_UNKNOWN ? "busy" : "warning";
 }
 
 /* ------------------------------------------------------------------ texts */
 
-/* Get "a", "a and b", "a, b and c", "a, b, c and 4 more". `names` has NAMED_MAX, or `count`. */
+/* Join names: "a and b", "a, b and c", "a, b, c and 4 more". Reads at most NAMED_MAX of them. */
 static const char *join_names(struct arena *a, const char *const names[], unsigned count,
                               const char *conjunction)
 {
@@ -166,9 +168,9 @@ static const char *join_names(struct arena *a, const char *const names[], unsign
     return arena_printf(a, "%s %s %u more", text, conjunction, count - NAMED_MAX);
 }
 
-/* Get the groups of `f`, of which there is at least one, followed by the verb that fits. */
-static const char *groups_clause(struct arena *a, const struct fated *f, const char *one,
-                                 const char *many)
+/* Format the names of the groups in `f` (at least one), and then the singular or plural verb. */
+static const char *format_group_names_with_verb(struct arena *a, const struct fated *f,
+                                                const char *one, const char *many)
 {
     const char *names[NAMED_MAX];
 
@@ -178,53 +180,58 @@ static const char *groups_clause(struct arena *a, const struct fated *f, const c
                         f->count == 1 ? one : many);
 }
 
-static const char *stranded_clause(struct arena *a, const struct forecast *f)
+static const char *describe_groups_without_target(struct arena *a, const struct forecast *f)
 {
     if (f->in_maintenance)
-        return groups_clause(a, &f->fates[FATE_STRANDED], "does not fail over in maintenance",
-                             "do not fail over in maintenance");
-    return groups_clause(a, &f->fates[FATE_STRANDED], "has nowhere to go", "have nowhere to go");
+        return format_group_names_with_verb(a, &f->fates[FATE_STRANDED],
+                                            "does not fail over in maintenance",
+                                            "do not fail over in maintenance");
+    return format_group_names_with_verb(a, &f->fates[FATE_STRANDED], "has nowhere to go",
+                                        "have nowhere to go");
 }
 
-static const char *fails_clause(struct arena *a, const struct forecast *f)
+static const char *describe_groups_that_cannot_start(struct arena *a, const struct forecast *f)
 {
-    return groups_clause(a, &f->fates[FATE_FAILS], "cannot start again", "cannot start again");
+    return format_group_names_with_verb(a, &f->fates[FATE_FAILS], "cannot start again",
+                                        "cannot start again");
 }
 
-static const char *preempted_clause(struct arena *a, const struct forecast *f)
+static const char *describe_preempted_groups(struct arena *a, const struct forecast *f)
 {
-    return groups_clause(a, &f->fates[FATE_PREEMPTED], "is stopped for a higher priority",
-                         "are stopped for a higher priority");
+    return format_group_names_with_verb(a, &f->fates[FATE_PREEMPTED],
+                                        "is stopped for a higher priority",
+                                        "are stopped for a higher priority");
 }
 
-static const char *unstarted_clause(struct arena *a, const struct forecast *f)
+static const char *describe_priority_zero_groups(struct arena *a, const struct forecast *f)
 {
-    return groups_clause(a, &f->fates[FATE_UNSTARTED], "stays offline (Priority 0)",
-                         "stay offline (Priority 0)");
+    return format_group_names_with_verb(a, &f->fates[FATE_UNSTARTED], "stays offline (Priority 0)",
+                                        "stay offline (Priority 0)");
 }
 
-static const char *unwanted_clause(struct arena *a, const struct forecast *f)
+static const char *describe_groups_desired_offline(struct arena *a, const struct forecast *f)
 {
-    return groups_clause(a, &f->fates[FATE_UNWANTED], "is not started again (desired Offline)",
-                         "are not started again (desired Offline)");
+    return format_group_names_with_verb(a, &f->fates[FATE_UNWANTED],
+                                        "is not started again (desired Offline)",
+                                        "are not started again (desired Offline)");
 }
 
-static const char *wait_name(const struct fated_group *g)
+static const char *get_delay_property_name(const struct fated_group *g)
 {
     return g->wait == CAUSE_ENDING ? "TerminateBudget" : "ResiliencyPeriod";
 }
 
-static const char *waits_clause(struct arena *a, const struct fated *f)
+static const char *describe_delayed_failovers(struct arena *a, const struct fated *f)
 {
     const struct fated_group *g = &f->first[0];
 
     if (f->count > 1)
-        return groups_clause(a, f, "", "wait first");
+        return format_group_names_with_verb(a, f, "", "wait first");
     return arena_printf(a, "%s waits %s first (%s)", g->name, text_duration(a, g->wait_ms),
-                        wait_name(g));
+                        get_delay_property_name(g));
 }
 
-static const char *moves_clause(struct arena *a, const struct fated *f)
+static const char *describe_failover_targets(struct arena *a, const struct fated *f)
 {
     const char *text = "";
 
@@ -236,13 +243,13 @@ static const char *moves_clause(struct arena *a, const struct fated *f)
     return text;
 }
 
-static const char *manual_fencing_clause(struct arena *a, const struct forecast *f)
+static const char *describe_wait_for_manual_fencing(struct arena *a, const struct forecast *f)
 {
     return arena_printf(a, "%s until you confirm that the node is off",
-                        groups_clause(a, &f->held, "waits", "wait"));
+                        format_group_names_with_verb(a, &f->held, "waits", "wait"));
 }
 
-static const char *fencing_prefix(const struct forecast *f)
+static const char *describe_fencing_before_failover(const struct forecast *f)
 {
     if (f->fencing == FENCING_STEP_DEVICE)
         return f->in_maintenance ? "the node is fenced, but " : "after fencing, ";
@@ -251,43 +258,44 @@ static const char *fencing_prefix(const struct forecast *f)
     return "nothing moves until you confirm that it is off; then ";
 }
 
-/* Get what follows "If it fails now:", the worst first. */
-static const char *forecast_text(struct arena *a, const struct forecast *f)
+/* Describe the effects of a node's failure, worst first, to follow "If it fails now:". */
+static const char *describe_node_failure_forecast(struct arena *a, const struct forecast *f)
 {
     const struct fated *fates = f->fates;
-    const char *clauses[FATE_COUNT + 1], *text = fencing_prefix(f);
+    const char *clauses[FATE_COUNT + 1], *text = describe_fencing_before_failover(f);
     unsigned count = 0;
 
     if (f->devices_fail)
         text = arena_printf(a, "its last fencing failed; %s", text);
     if (f->held.count > 0)
-        clauses[count++] = manual_fencing_clause(a, f);
+        clauses[count++] = describe_wait_for_manual_fencing(a, f);
     if (fates[FATE_FAILS].count > 0)
-        clauses[count++] = fails_clause(a, f);
+        clauses[count++] = describe_groups_that_cannot_start(a, f);
     if (fates[FATE_STRANDED].count > 0)
-        clauses[count++] = stranded_clause(a, f);
+        clauses[count++] = describe_groups_without_target(a, f);
     if (fates[FATE_MOVES].count > 0)
-        clauses[count++] = moves_clause(a, &fates[FATE_MOVES]);
+        clauses[count++] = describe_failover_targets(a, &fates[FATE_MOVES]);
     if (fates[FATE_PREEMPTED].count > 0)
-        clauses[count++] = preempted_clause(a, f);
+        clauses[count++] = describe_preempted_groups(a, f);
     if (fates[FATE_INTERRUPTED].count > 0)
-        clauses[count++] = groups_clause(a, &fates[FATE_INTERRUPTED], "restarts with its provider",
+        clauses[count++] =
+            format_group_names_with_verb(a, &fates[FATE_INTERRUPTED], "restarts with its provider",
                                          "restart with their providers");
     if (fates[FATE_WAITS].count > 0)
-        clauses[count++] = waits_clause(a, &fates[FATE_WAITS]);
+        clauses[count++] = describe_delayed_failovers(a, &fates[FATE_WAITS]);
     if (fates[FATE_UNSTARTED].count > 0)
-        clauses[count++] = unstarted_clause(a, f);
+        clauses[count++] = describe_priority_zero_groups(a, f);
     if (fates[FATE_UNWANTED].count > 0)
-        clauses[count++] = unwanted_clause(a, f);
+        clauses[count++] = describe_groups_desired_offline(a, f);
     if (fates[FATE_RETRIED].count > 0)
-        clauses[count++] = groups_clause(a, &fates[FATE_RETRIED], "(Failed) is tried elsewhere",
-                                         "(Failed) are tried elsewhere");
+        clauses[count++] = format_group_names_with_verb(
+            a, &fates[FATE_RETRIED], "(Failed) is tried elsewhere", "(Failed) are tried elsewhere");
     for (unsigned i = 0; i < count; i++)
         text = arena_printf(a, "%s%s%s", text, i > 0 ? "; " : "", clauses[i]);
     return count > 0 ? text : "no group is affected";
 }
 
-static const char *node_risk_text(struct risks *all, const struct node_risk *r)
+static const char *describe_risk_of_losing_node(struct risks *all, const struct node_risk *r)
 {
     if (!r->can_be_lost)
         return all->quorum ? "the node is down already" : "there is no quorum";
@@ -295,7 +303,7 @@ static const char *node_risk_text(struct risks *all, const struct node_risk *r)
         return "everything stops";
     if (r->danger == DANGER_UNKNOWN)
         return "not computed yet";
-    const char *text = forecast_text(&all->arena, r->forecast);
+    const char *text = describe_node_failure_forecast(&all->arena, r->forecast);
     if (r->unguarded != NULL)
         text = arena_printf(&all->arena, "%s; %s is unguarded, so data can be destroyed", text,
                             r->unguarded);
@@ -307,13 +315,13 @@ static const char *node_risk_text(struct risks *all, const struct node_risk *r)
     return text;
 }
 
-static const char *harmless_summary(struct risks *all)
+static const char *summarize_when_no_loss_is_harmful(struct risks *all)
 {
     if (all->unhealthy.count > 0)
         return arena_printf(
             &all->arena, "Only the healthy groups would survive the loss of a node: %s",
-            groups_clause(&all->arena, &all->unhealthy, "is down or failing already",
-                          "are down or failing already"));
+            format_group_names_with_verb(&all->arena, &all->unhealthy, "is down or failing already",
+                                         "are down or failing already"));
     if (all->later.resource == NULL)
         return "Any single node can fail safely";
     return arena_printf(&all->arena, "Any single node can fail now, but a later failover of %s %s",
@@ -321,42 +329,42 @@ static const char *harmless_summary(struct risks *all)
                         all->later.loss == LOSS_WAITS ? "may wait for you" : "can destroy data");
 }
 
-/* Get what `worst` means. `f` is the forecast of the only node that has it, or of one of several.
- */
-static const char *danger_text(struct arena *a, enum danger worst, const struct forecast *f,
-                               bool is_only)
+/* Describe the consequence `worst`. `f` is the forecast of one node whose loss would cause it. */
+static const char *describe_worst_consequence(struct arena *a, enum danger worst,
+                                              const struct forecast *f, bool is_only)
 {
     switch (worst) {
     case DANGER_UNGUARDED:
         return "an unguarded disk fails over, which can destroy data";
     case DANGER_FAILS:
-        return is_only ? fails_clause(a, f) : "some groups cannot start again";
+        return is_only ? describe_groups_that_cannot_start(a, f) : "some groups cannot start again";
     case DANGER_STRANDS:
         if (is_only)
-            return stranded_clause(a, f);
+            return describe_groups_without_target(a, f);
         return f->in_maintenance ? "its groups do not fail over in maintenance"
                                  : "some groups have nowhere to go";
     case DANGER_BY_HAND:
         if (f->held.count == 0)
             return "its groups wait until you confirm that it is off";
-        return is_only ? manual_fencing_clause(a, f)
+        return is_only ? describe_wait_for_manual_fencing(a, f)
                        : "some groups wait until you confirm that it is off";
     case DANGER_UNSTARTED:
         if (!is_only)
             return "some groups are not started again";
-        return f->fates[FATE_UNSTARTED].count > 0 ? unstarted_clause(a, f) : unwanted_clause(a, f);
+        return f->fates[FATE_UNSTARTED].count > 0 ? describe_priority_zero_groups(a, f)
+                                                  : describe_groups_desired_offline(a, f);
     case DANGER_PREEMPTS:
-        return is_only ? preempted_clause(a, f) : "some groups are stopped for a higher priority";
+        return is_only ? describe_preempted_groups(a, f)
+                       : "some groups are stopped for a higher priority";
     case DANGER_LATE:
-        return is_only ? waits_clause(a, &f->fates[FATE_WAITS])
+        return is_only ? describe_delayed_failovers(a, &f->fates[FATE_WAITS])
                        : "some groups wait long before they fail over";
     default:
         return "everything stops";
     }
 }
 
-/* Get the sentence, without its full stop, about the nodes whose loss means `worst`. */
-static const char *summary_text(struct risks *all, enum danger worst)
+static const char *summarize_node_loss_risk(struct risks *all, enum danger worst)
 {
     struct arena *a = &all->arena;
     const struct forecast *f = &no_forecast;
@@ -364,7 +372,7 @@ static const char *summary_text(struct risks *all, enum danger worst)
     unsigned count = 0;
 
     if (worst == DANGER_NONE)
-        return harmless_summary(all);
+        return summarize_when_no_loss_is_harmful(all);
     if (worst == DANGER_UNKNOWN)
         return "The failover forecast is being computed";
     for (unsigned i = 0; i < all->count; i++) {
@@ -374,12 +382,12 @@ static const char *summary_text(struct risks *all, enum danger worst)
         f = all->of[i].forecast;
     }
     return arena_printf(a, "If %s fails now, %s", join_names(a, names, count, "or"),
-                        danger_text(a, worst, f, count == 1));
+                        describe_worst_consequence(a, worst, f, count == 1));
 }
 
 /* ----------------------------------------------------------------- answer */
 
-static void write_groups_with_fate(enum fate fate, const struct fated *f, struct sink *s)
+static void write_groups_with_outcome(enum fate fate, const struct fated *f, struct sink *s)
 {
     static const char *const keys[FATE_COUNT][2] = {
         [FATE_STRANDED] = {"stranded", "stranded_count"},
@@ -403,7 +411,7 @@ static void write_groups_with_fate(enum fate fate, const struct fated *f, struct
         } else if (fate == FATE_WAITS) {
             sink_map(s, 3);
             sink_kv_str(s, "group", g->name);
-            sink_kv_str(s, "for", wait_name(g));
+            sink_kv_str(s, "for", get_delay_property_name(g));
             sink_kv_uint(s, "ms", g->wait_ms);
         } else {
             sink_str(s, g->name);
@@ -416,12 +424,12 @@ static void write_node(struct risks *all, const struct node_risk *r, struct sink
 {
     sink_map_begin(s);
     sink_kv_str(s, "name", r->node->name);
-    sink_kv_str(s, "mark", r->can_be_lost ? danger_sign_name(r->danger) : "off");
-    sink_kv_str(s, "text", node_risk_text(all, r));
+    sink_kv_str(s, "mark", r->can_be_lost ? get_risk_severity_name(r->danger) : "off");
+    sink_kv_str(s, "text", describe_risk_of_losing_node(all, r));
     sink_kv_bool(s, "stops_all", r->danger == DANGER_STOPS_ALL);
     sink_kv_str(s, "fencing", fencing_step_name(r->forecast->fencing));
     for (enum fate fate = 0; fate < FATE_COUNT; fate++)
-        write_groups_with_fate(fate, &r->forecast->fates[fate], s);
+        write_groups_with_outcome(fate, &r->forecast->fates[fate], s);
     sink_end(s);
 }
 
@@ -443,9 +451,9 @@ void view_risk(const struct view *v, const struct forecasts *f, bool current, st
         age = arena_printf(&all.arena, " (as of %s ago)",
                            text_duration(&all.arena, now_ms - f->stamp_ms));
     if (all.quorum)
-        text = arena_printf(&all.arena, "%s%s.", summary_text(&all, worst), age);
+        text = arena_printf(&all.arena, "%s%s.", summarize_node_loss_risk(&all, worst), age);
     const char *mark =
-        worst == DANGER_NONE && all.unhealthy.count > 0 ? "warning" : danger_sign_name(worst);
+        worst == DANGER_NONE && all.unhealthy.count > 0 ? "warning" : get_risk_severity_name(worst);
     sink_map(s, 6);
     sink_kv_uint(s, "index", all.quorum ? f->index : cluster_index(v->cluster));
     sink_kv_bool(s, "current", current);

@@ -6,7 +6,7 @@
 #include "node/explain/forecast.h"
 #include "node/views/views.h"
 
-/* The forecasts for the nodes that were up in one state. A zeroed struct has none. */
+/* The failover forecasts for all running nodes, from one cluster state. Zeroed: none. */
 struct forecasts {
     uint64_t index, stamp_ms; /* Of that state. */
     struct forecast *of;      /* In `arena`. */
@@ -14,7 +14,7 @@ struct forecasts {
     struct arena arena;
 };
 
-/* Write the answer. `current`: nothing relevant has changed since the forecasts were made. */
+/* Write the answer to cluster.risk. `current`: the forecasts `f` are still up to date. */
 void view_risk(const struct view *v, const struct forecasts *f, bool current, struct sink *s);
 
 #endif

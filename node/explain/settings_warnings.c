@@ -17,23 +17,20 @@
 #include "resources/schema/types.h"
 #include "resources/types/systemd/given.h"
 
-/* ---------------------------------------------------------------- conflicts */
-
-/* Get the claim of a resource of `type` that has `p`, which may be NULL, as its claim_property().
- */
-static struct claim claim_from_property(const char *type, const struct property *p)
+/* Get the disk, address, guest or unit that a resource of `type` claims by `p` (may be NULL). */
+static struct claim get_exclusive_object_from_property(const char *type, const struct property *p)
 {
     return claim_from_text(type,
                            p != NULL && p->type == PROPERTY_SZ && p->text_len > 0 ? p->text : "");
 }
 
-static bool has_same_claim(const struct resource *r, const struct claim *claim)
+static bool resource_uses_same_object(const struct resource *r, const struct claim *claim)
 {
     const char *property = claim_property(r->type);
 
     for (unsigned i = 0; property != NULL && i < r->property_count; i++) {
         if (name_equal(r->properties[i].name, property)) {
-            const struct claim own = claim_from_property(r->type, &r->properties[i]);
+            const struct claim own = get_exclusive_object_from_property(r->type, &r->properties[i]);
 
             return claim_compare(&own, claim) == 0;
         }
@@ -41,9 +38,9 @@ static bool has_same_claim(const struct resource *r, const struct claim *claim)
     return false;
 }
 
-/* Return whether the claim is a link-local address that `other` has on another interface. */
-static bool is_on_other_link(const struct cluster *c, const struct command *cmd,
-                             const struct claim *claim, const struct resource *other)
+static bool link_local_address_is_on_other_link(const struct cluster *c, const struct command *cmd,
+                                                const struct claim *claim,
+                                                const struct resource *other)
 {
     const struct resource *r = cluster_resource_by_name(c, cmd->name);
     const struct property *given = settings_property(cmd, "Interface");
@@ -57,32 +54,31 @@ static bool is_on_other_link(const struct cluster *c, const struct command *cmd,
            own[0] != '\0' && theirs[0] != '\0' && strcmp(own, theirs) != 0;
 }
 
-/* Warn of a resource of another group than `own` that names the same disk, address, guest or unit.
- * The two groups may be on two nodes, and a node finds only what runs on itself. This is only a
- * warning: each group may be bound to a node with a disk or a unit of its own. */
-static const char *shared_claim_warning(const struct cluster *c, const struct command *cmd,
-                                        const char *type, const struct group *own, struct arena *a)
+/* Warn if a resource outside the group `own` names the same disk, address, guest or unit. The two
+ * groups may be on two nodes, and a node detects only conflicts on itself. This is only a warning:
+ * each group may be bound to a node with its own disk or unit. */
+static const char *warn_of_object_used_by_other_group(const struct cluster *c,
+                                                      const struct command *cmd, const char *type,
+                                                      const struct group *own, struct arena *a)
 {
     const char *property = claim_property(type);
-    const struct claim claim =
-        claim_from_property(type, property != NULL ? settings_property(cmd, property) : NULL);
+    const struct claim claim = get_exclusive_object_from_property(
+        type, property != NULL ? settings_property(cmd, property) : NULL);
     const struct group *g = NULL;
 
     while (claim.len > 0 && (g = cluster_next_group(c, g)) != NULL)
         for (unsigned i = 0; g != own && (own == NULL || g->set != own) && i < g->resource_count;
              i++)
-            if (has_same_claim(g->resources[i], &claim) &&
-                !is_on_other_link(c, cmd, &claim, g->resources[i]))
+            if (resource_uses_same_object(g->resources[i], &claim) &&
+                !link_local_address_is_on_other_link(c, cmd, &claim, g->resources[i]))
                 return claim_warning(a, &claim, g->resources[i]->name, g->name);
     return NULL;
 }
 
-/* ------------------------------------------------------------------- faults */
-
-/* Report a fault that the resource was stored with; startable.h refuses new ones. A resource may
- * get its required properties one by one, so their lack counts only if the resource runs. */
-static const char *unstartable_warning(const struct command *cmd, const struct type *t,
-                                       const struct resource *r, struct arena *a)
+/* Warn of invalid settings that the resource already had; startable.h refuses new ones. Required
+ * properties may be set one by one, so a missing one counts only if the resource runs. */
+static const char *warn_if_resource_cannot_start(const struct command *cmd, const struct type *t,
+                                                 const struct resource *r, struct arena *a)
 {
     char lack[NAME_BYTES_MAX];
 
@@ -98,9 +94,8 @@ static const char *unstartable_warning(const struct command *cmd, const struct t
     return fault != NULL ? arena_printf(a, "the resource cannot come online: %s", fault) : NULL;
 }
 
-/* Warn of a promotion whose agent does not score copies by their data. */
-static const char *unsafe_scores_warning(const struct cluster *c, const struct command *cmd,
-                                         struct arena *a)
+static const char *warn_of_unsafe_promotion_scores(const struct cluster *c,
+                                                   const struct command *cmd, struct arena *a)
 {
     const struct property *of = settings_property(cmd, PROMOTION_OF);
     const struct resource *original = of != NULL && of->type == PROPERTY_SZ && of->text_len > 0
@@ -117,9 +112,9 @@ static const char *unsafe_scores_warning(const struct cluster *c, const struct c
                         original->name);
 }
 
-/* The agent computes SQL Server's write lease from CRM_meta_interval, which is always the type's.
- */
-static const char *write_lease_warning(const struct command *cmd, const char *type, struct arena *a)
+/* The agent derives SQL Server's write lease from CRM_meta_interval, always the type's default. */
+static const char *warn_of_sql_server_lease_expiry(const struct command *cmd, const char *type,
+                                                   struct arena *a)
 {
     const struct property *p = settings_property(cmd, "LooksAlivePollInterval");
 
@@ -136,8 +131,9 @@ static const char *write_lease_warning(const struct command *cmd, const char *ty
 
 /* Warn if LeaseLossAction=continue will have no effect in `set` after `cmd`, which creates a
  * resource there or sets `r`: node/executor/suspension.h. */
-static const char *partial_continue_warning(const struct command *cmd, const struct group *set,
-                                            const struct resource *r, struct arena *a)
+static const char *warn_of_ineffective_lease_loss_action(const struct command *cmd,
+                                                         const struct group *set,
+                                                         const struct resource *r, struct arena *a)
 {
     const struct property *given = settings_property(cmd, "LeaseLossAction");
     bool any = given != NULL && given->dword == LEASE_LOSS_CONTINUE, all = any;
@@ -159,8 +155,8 @@ static const char *partial_continue_warning(const struct command *cmd, const str
                        : NULL;
 }
 
-const char *settings_warning_of_settings(const struct cluster *c, const struct command *cmd,
-                                         struct arena *a)
+const char *get_warning_for_resource_settings(const struct cluster *c, const struct command *cmd,
+                                              struct arena *a)
 {
     bool is_new = cmd->kind == COMMAND_RESOURCE_CREATE;
     const struct resource *r = is_new ? NULL : cluster_resource_by_name(c, cmd->name);
@@ -175,9 +171,9 @@ const char *settings_warning_of_settings(const struct cluster *c, const struct c
             "same data, do not start it until that node is off",
             lost->name, cluster_node(c, lost->group->owner)->name, cmd->name);
     const char *type = is_new ? cmd->settings.type : r->type;
-    const char *wrong = unstartable_warning(cmd, type_find(type), r, a);
+    const char *wrong = warn_if_resource_cannot_start(cmd, type_find(type), r, a);
     if (wrong == NULL)
-        wrong = write_lease_warning(cmd, type, a);
+        wrong = warn_of_sql_server_lease_expiry(cmd, type, a);
     if (wrong != NULL)
         return wrong;
     if (is_new && name_equal(type, "ocf:heartbeat:pgsqlms"))
@@ -185,25 +181,26 @@ const char *settings_warning_of_settings(const struct cluster *c, const struct c
                "and a former primary may need a rebuild by hand. The type `postgresql` loses no "
                "acknowledged commit, and repairs its copies";
     if (name_equal(type, PROMOTION_TYPE))
-        return unsafe_scores_warning(c, cmd, a);
+        return warn_of_unsafe_promotion_scores(c, cmd, a);
     const struct group *g = is_new ? cluster_group_by_name(c, cmd->settings.group) : r->group;
-    const char *claimed = shared_claim_warning(c, cmd, type, g, a);
-    return claimed != NULL ? claimed : partial_continue_warning(cmd, g, r, a);
+    const char *claimed = warn_of_object_used_by_other_group(c, cmd, type, g, a);
+    return claimed != NULL ? claimed : warn_of_ineffective_lease_loss_action(cmd, g, r, a);
 }
 
-const char *settings_warning_of_start(const struct resource *r, struct arena *a)
+const char *explain_unstartable_settings(const struct resource *r, struct arena *a)
 {
     const struct type *t = type_find(r->type);
 
-    return t != NULL ? startable_fault(t, r, a) : NULL;
+    return t != NULL ? find_settings_error_preventing_start(t, r, a) : NULL;
 }
 
-const char *settings_warning_of_restart(const struct cluster *c, const char *name, struct arena *a)
+const char *get_warning_for_resource_restart(const struct cluster *c, const char *name,
+                                             struct arena *a)
 {
     const struct resource *r = cluster_resource_by_name(c, name);
     unsigned running = 0;
 
-    /* A dry run asks after the restart has begun. */
+    /* Count stopping instances, too: a dry run calls this after the restart has begun. */
     for (unsigned i = 0; r != NULL && i < r->group->member_count; i++) {
         enum resource_state state = resource_copy_in(r, r->group->members[i])->state;
 
@@ -217,10 +214,8 @@ const char *settings_warning_of_restart(const struct cluster *c, const char *nam
                         r->name, shell_operand_with(r->name, "--rolling", NULL).text);
 }
 
-/* ---------------------------------------------------------------- deletions */
-
-/* A unit keeps the drop-in of resources/types/systemd/gate.h. */
-const char *settings_warning_of_deletion(const struct resource *r, struct arena *a)
+/* A deleted systemd resource leaves a drop-in in its unit: resources/types/systemd/gate.h. */
+const char *get_warning_for_resource_deletion(const struct resource *r, struct arena *a)
 {
     if (type_find(r->type) != type_find("systemd"))
         return NULL;

@@ -21,9 +21,9 @@ static const struct property *find_property(const struct property *list, unsigne
     return NULL;
 }
 
-/* Get the numeric property `name` after the changes. The state machine refuses other values. */
-static uint32_t changed_number(const struct property_list *changes, const char *name,
-                               uint32_t before)
+/* Get the value of the numeric property `name` after `changes`. groupmgr refuses non-numbers. */
+static uint32_t get_number_after_changes(const struct property_list *changes, const char *name,
+                                         uint32_t before)
 {
     const struct property *p =
         changes != NULL ? find_property(changes->items, changes->count, name) : NULL;
@@ -33,61 +33,63 @@ static uint32_t changed_number(const struct property_list *changes, const char *
     return p->text_len > 0 ? (uint32_t)strtoul(p->text, NULL, 10) : p->dword;
 }
 
-static const char *terminate_budget_fault(const struct resource *r,
-                                          const struct property_list *changes, struct arena *a)
+static const char *check_budget_allows_self_fencing(const struct resource *r,
+                                                    const struct property_list *changes,
+                                                    struct arena *a)
 {
-    if (changed_number(changes, "SelfFencing", r != NULL ? r->self_fencing : 0) != 1 ||
-        changed_number(changes, "TerminateBudget", r != NULL ? r->terminate_budget_ms : 0) >=
+    if (get_number_after_changes(changes, "SelfFencing", r != NULL ? r->self_fencing : 0) != 1 ||
+        get_number_after_changes(changes, "TerminateBudget",
+                                 r != NULL ? r->terminate_budget_ms : 0) >=
             SELF_FENCING_BUDGET_MS_MIN)
         return NULL;
     return arena_printf(a, "SelfFencing needs a TerminateBudget of %d ms at least",
                         SELF_FENCING_BUDGET_MS_MIN);
 }
 
-const char *startable_fault(const struct type *t, const struct resource *r, struct arena *a)
+const char *find_settings_error_preventing_start(const struct type *t, const struct resource *r,
+                                                 struct arena *a)
 {
     const struct value properties = properties_map(NULL, r, a);
     const char *fault = type_start_fault(t, &properties, a);
 
-    return fault != NULL ? fault : terminate_budget_fault(r, NULL, a);
+    return fault != NULL ? fault : check_budget_allows_self_fencing(r, NULL, a);
 }
 
-/* ---------------------------------------------------------------- new faults */
-
-static bool may_need_to_start(const struct resource *r)
+static bool resource_may_need_to_start(const struct resource *r)
 {
     return (r->state != RESOURCE_OFFLINE && r->state != RESOURCE_FAILED) ||
            (r->persistent < 0 ? r->group->persistent_online : r->persistent > 0);
 }
 
-static const char *value_fault(const struct type *t, const struct property *p, struct arena *a)
+static const char *find_property_value_error(const struct type *t, const struct property *p,
+                                             struct arena *a)
 {
     const struct value alone = properties_map(&(struct property_list){p, 1}, NULL, a);
 
     return type_values_fault(t, &alone, a);
 }
 
-static const char *new_value_fault(const struct type *t, const struct resource *r,
-                                   const struct property *p, struct arena *a)
+static const char *find_new_property_error(const struct type *t, const struct resource *r,
+                                           const struct property *p, struct arena *a)
 {
     const struct type_property *known = type_find_property(t, p->name);
     const struct property *old =
         r != NULL ? find_property(r->properties, r->property_count, p->name) : NULL;
     bool removes = old != NULL && p->type != PROPERTY_DWORD && p->text_len == 0;
 
-    if (removes && known != NULL && known->required && may_need_to_start(r))
+    if (removes && known != NULL && known->required && resource_may_need_to_start(r))
         return arena_printf(a,
                             "property %s is required: without it the resource cannot start again "
                             "after a failover. Keep it, or take the resource offline first",
                             known->name);
-    const char *fault = value_fault(t, p, a);
-    const char *former = fault != NULL && old != NULL ? value_fault(t, old, a) : NULL;
+    const char *fault = find_property_value_error(t, p, a);
+    const char *former = fault != NULL && old != NULL ? find_property_value_error(t, old, a) : NULL;
     return former != NULL && strcmp(fault, former) == 0 ? NULL : fault;
 }
 
-/* Get why the values do not fit together. */
-static const char *combination_fault(const struct type *t, const struct resource *r,
-                                     const struct property_list *changes, struct arena *a)
+static const char *find_property_combination_error(const struct type *t, const struct resource *r,
+                                                   const struct property_list *changes,
+                                                   struct arena *a)
 {
     char lack[NAME_BYTES_MAX];
 
@@ -97,22 +99,22 @@ static const char *combination_fault(const struct type *t, const struct resource
     return type_check_required(t, &all, lack, sizeof lack) == 0 ? t->fault(t, &all, a) : NULL;
 }
 
-static const char *newly_introduced_fault(const struct type *t, const struct resource *r,
-                                          const struct property_list *changes, struct arena *a)
+static const char *find_new_settings_error(const struct type *t, const struct resource *r,
+                                           const struct property_list *changes, struct arena *a)
 {
     const char *fault = NULL;
 
     for (unsigned i = 0; fault == NULL && i < changes->count; i++)
-        fault = new_value_fault(t, r, &changes->items[i], a);
-    if (fault == NULL && (r == NULL || combination_fault(t, r, NULL, a) == NULL))
-        fault = combination_fault(t, r, changes, a);
-    if (fault == NULL && terminate_budget_fault(r, NULL, a) == NULL)
-        fault = terminate_budget_fault(r, changes, a);
+        fault = find_new_property_error(t, r, &changes->items[i], a);
+    if (fault == NULL && (r == NULL || find_property_combination_error(t, r, NULL, a) == NULL))
+        fault = find_property_combination_error(t, r, changes, a);
+    if (fault == NULL && check_budget_allows_self_fencing(r, NULL, a) == NULL)
+        fault = check_budget_allows_self_fencing(r, changes, a);
     return fault;
 }
 
-/* A cluster on loopback is for trying programs out. They may define addresses in its network,
- * although none can start there; the call only warns. */
+/* A cluster on loopback is for trying out client programs. They may define floating IPs in
+ * 127.0.0.0/8, although none can start there; the API call only warns. */
 static bool is_loopback_demo_address(const struct cluster *c, const struct command *cmd,
                                      const char *type)
 {
@@ -142,7 +144,7 @@ uint32_t startable_check(const struct cluster *c, const struct command *cmd, str
 
     if (r == NULL && cmd->kind != COMMAND_RESOURCE_CREATE)
         return 0;
-    /* The repeat of a call gets the first reply, whatever has happened since. */
+    /* A retried call must get its original reply, whatever has happened since. */
     if (cmd->client != 0 && cluster_knows_call(c, cmd->client, cmd->seq))
         return 0;
     const char *name = r != NULL ? r->type : cmd->settings.type;
@@ -151,7 +153,7 @@ uint32_t startable_check(const struct cluster *c, const struct command *cmd, str
     const struct type *member = family_member_from_state(c, name, &a);
     const struct type *t = member != NULL ? member : type_find(name);
     const char *fault =
-        t != NULL ? newly_introduced_fault(t, r, &cmd->settings.properties, &a) : NULL;
+        t != NULL ? find_new_settings_error(t, r, &cmd->settings.properties, &a) : NULL;
     const char *obstacle = r == NULL ? given_agent_obstacle(name) : NULL;
     uint32_t code = 0;
 

@@ -9,15 +9,16 @@
 
 struct type;
 
-/* Check `cmd`, of any kind, against the state before it. Returns 0, or ERROR_INVALID_PARAMETER and
- * fills `ret`; ERROR_NOT_SUPPORTED for a new resource of an agent that is known not to work.
+/* Refuse `cmd`, of any kind, if it would leave a resource unable to start. Returns 0, or
+ * ERROR_INVALID_PARAMETER and fills `ret`; ERROR_NOT_SUPPORTED for a new resource of an agent that
+ * is known not to work. `c` is the state before `cmd`.
  *
- * Only a new fault is refused, so a resource that was stored with faults can be corrected step by
- * step. A resource may also get its required properties one by one. It may not lose one while it
- * runs or should be online. */
+ * Only new errors are refused, so stored ones can be corrected one by one. Required properties may
+ * also be set one by one, but not removed while the resource runs or should be online. */
 uint32_t startable_check(const struct cluster *c, const struct command *cmd, struct reply *ret);
 
-/* Get why no node can start `r` of type `t`, in `a`; NULL: its settings allow a start. */
-const char *startable_fault(const struct type *t, const struct resource *r, struct arena *a);
+/* Explain why no node can start the resource `r` of type `t`, allocating in `a`; NULL: one can. */
+const char *find_settings_error_preventing_start(const struct type *t, const struct resource *r,
+                                                 struct arena *a);
 
 #endif

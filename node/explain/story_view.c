@@ -1,4 +1,4 @@
-/* Stories, as the API shows them: docs/api/overview.md. */
+/* Writes event summaries ("stories") for API answers: docs/api/overview.md. */
 #include <stdlib.h>
 
 #include "base/memory.h"
@@ -9,25 +9,25 @@
 
 enum { BRIEF_EFFECTS = 8 };
 
-/* A story's effect on a group, and that group's badge. */
+/* One affected group of an event summary, with the status to show for it. */
 struct effect_line {
     const struct effect *effect;
-    struct badge badge; /* Has a word only if the effect is open. */
+    struct badge badge; /* Its text is used only while the group has not recovered. */
 };
 
-/* An open effect has the badge that its group has now, so nothing stays red after it was fixed. */
-static struct effect_line make_effect_line(const struct view *v, const struct effect *effect,
-                                           bool quorum, struct arena *a)
+/* A group that has not recovered shows its current status, so nothing stays red once fixed. */
+static struct effect_line make_affected_group_line(const struct view *v,
+                                                   const struct effect *effect, bool quorum,
+                                                   struct arena *a)
 {
     const struct group *g = effect->open ? cluster_group(v->cluster, effect->group) : NULL;
 
     if (g != NULL)
         return (struct effect_line){effect, badge_of_group(v, g, quorum, a)};
-    return (struct effect_line){effect, {story_text_sign_of_effect(effect), "deleted"}};
+    return (struct effect_line){effect, {get_affected_group_severity(effect), "deleted"}};
 }
 
-/* Sort the worst effect first, then the longest downtime. */
-static int compare_lines(const void *first, const void *second)
+static int compare_affected_groups(const void *first, const void *second)
 {
     const struct effect_line *a = first, *b = second;
 
@@ -40,18 +40,18 @@ static int compare_lines(const void *first, const void *second)
     return a->effect->index < b->effect->index ? -1 : a->effect->index > b->effect->index;
 }
 
-/* Put the worst `capacity` effects into `lines`, in order. */
-static void select_worst_effects(const struct view *v, const struct story *story, bool quorum,
-                                 struct effect_line *lines, unsigned capacity, struct arena *a)
+static void select_worst_affected_groups(const struct view *v, const struct story *story,
+                                         bool quorum, struct effect_line *lines, unsigned capacity,
+                                         struct arena *a)
 {
     for (unsigned i = 0; i < capacity; i++)
-        lines[i] = make_effect_line(v, story->effects[i], quorum, a);
-    qsort(lines, capacity, sizeof *lines, compare_lines);
+        lines[i] = make_affected_group_line(v, story->effects[i], quorum, a);
+    qsort(lines, capacity, sizeof *lines, compare_affected_groups);
     for (unsigned i = capacity; i < story->effect_count; i++) {
-        const struct effect_line line = make_effect_line(v, story->effects[i], quorum, a);
+        const struct effect_line line = make_affected_group_line(v, story->effects[i], quorum, a);
         unsigned at = capacity;
 
-        for (; at > 0 && compare_lines(&line, &lines[at - 1]) < 0; at--)
+        for (; at > 0 && compare_affected_groups(&line, &lines[at - 1]) < 0; at--)
             if (at < capacity)
                 lines[at] = lines[at - 1];
         if (at < capacity)
@@ -59,7 +59,7 @@ static void select_worst_effects(const struct view *v, const struct story *story
     }
 }
 
-static void write_effect_line(const struct effect_line *line, struct arena *a, struct sink *s)
+static void write_affected_group(const struct effect_line *line, struct arena *a, struct sink *s)
 {
     const struct effect *effect = line->effect;
 
@@ -68,8 +68,8 @@ static void write_effect_line(const struct effect_line *line, struct arena *a, s
     sink_kv_str(s, "mark", sign_name(line->badge.sign));
     sink_kv_str(s, "from", effect->from);
     sink_kv_str(s, "to", effect->to);
-    sink_kv_str(s, "text", story_text_of_effect(effect, line->badge.word, a));
-    sink_kv_str(s, "away_text", story_text_of_absence(effect, a));
+    sink_kv_str(s, "text", describe_affected_group(effect, line->badge.word, a));
+    sink_kv_str(s, "away_text", format_group_downtime(effect, a));
     sink_str(s, "away_ms");
     if (effect->open || effect->unknown)
         sink_nil(s);
@@ -77,16 +77,16 @@ static void write_effect_line(const struct effect_line *line, struct arena *a, s
         sink_uint(s, effect->away_ms);
 }
 
-static void write_story(const struct view *v, const struct story *story, bool quorum, bool whole,
-                        struct sink *s)
+static void write_event_summary(const struct view *v, const struct story *story, bool quorum,
+                                bool whole, struct sink *s)
 {
     unsigned count = story->effect_count;
     unsigned shown = whole || count < BRIEF_EFFECTS ? count : BRIEF_EFFECTS;
     struct effect_line *lines = xmalloc((shown + 1) * sizeof *lines);
     struct arena a = {0};
-    struct story_text t = story_text_of(story, &a);
+    struct story_text t = describe_event_summary(story, &a);
 
-    select_worst_effects(v, story, quorum, lines, shown, &a);
+    select_worst_affected_groups(v, story, quorum, lines, shown, &a);
     if (shown > 0 && lines[0].badge.sign < t.sign && !sign_is_as_desired(lines[0].badge.sign))
         t.sign = lines[0].badge.sign;
     sink_map_begin(s);
@@ -106,7 +106,7 @@ static void write_story(const struct view *v, const struct story *story, bool qu
     sink_kv_uint(s, "count", count);
     sink_kv_array(s, "effects", shown);
     for (unsigned i = 0; i < shown; i++)
-        write_effect_line(&lines[i], &a, s);
+        write_affected_group(&lines[i], &a, s);
     if (whole) {
         sink_kv_bool(s, "more_events", story->has_more_events);
         sink_kv_array(s, "events", story->event_count);
@@ -128,7 +128,7 @@ void view_stories(const struct view *v, bool quorum, uint64_t before, uint32_t l
         count = limit;
     sink_array(s, count);
     for (uint32_t i = 0; i < count; i++)
-        write_story(v, stories[i], quorum, false, s);
+        write_event_summary(v, stories[i], quorum, false, s);
 }
 
 bool view_story(const struct view *v, bool quorum, uint64_t id, struct sink *s)
@@ -139,6 +139,6 @@ bool view_story(const struct view *v, bool quorum, uint64_t id, struct sink *s)
         story = story->older;
     if (story == NULL)
         return false;
-    write_story(v, story, quorum, true, s);
+    write_event_summary(v, story, quorum, true, s);
     return true;
 }

@@ -41,11 +41,11 @@ glob_t collector_glob(struct collector *c, const char *literal, const char *patt
     if (glob(arena_printf(&c->arena, "%s%s", escaped, pattern), GLOB_ERR, NULL, &found) ==
             GLOB_ABORTED &&
         errno != ENOENT)
-        part_note_unreadable(c, literal, errno);
+        note_unreadable_file(c, literal, errno);
     return found;
 }
 
-static void describe_machine(struct collector *c)
+static void write_machine_info_file(struct collector *c)
 {
     static const char *const files[] = {
         "/etc/os-release",    "/proc/version",     "/proc/uptime", "/proc/loadavg",
@@ -63,16 +63,16 @@ static void describe_machine(struct collector *c)
     for (size_t i = 0; i < sizeof files / sizeof files[0]; i++)
         if (file_read_start(files[i], content, sizeof content) > 0)
             bytes_printf(&text, "\n%s\n%s", files[i], content);
-    part_write_text(c, "machine.txt", &text);
+    write_redacted_text_file(c, "machine.txt", &text);
 }
 
-/* The daemon and the services have priority for CPU and memory. */
+/* The report collector must yield CPU and memory to the daemon and the services. */
 static void lower_priority(void)
 {
     sched_setscheduler(0, SCHED_OTHER, &(struct sched_param){0});
     setpriority(PRIO_PROCESS, 0, NICENESS);
     file_write_setting("/proc/self/oom_score_adj", "1000");
-    alarm(REPORT_COLLECT_MS / 1000); /* The parent may die before it can enforce its limit. */
+    alarm(REPORT_COLLECT_MS / 1000); /* The parent may die before its timeout kills this process. */
 }
 
 static bool read_request(struct collector *c)
@@ -90,8 +90,8 @@ static bool read_request(struct collector *c)
     return good;
 }
 
-/* Another user might read the logs, but not the secrets that are needed to redact them. */
-static bool has_full_access(const struct collector *c)
+/* Only root and the daemon's user can read the secrets that are needed to redact the logs. */
+static bool user_is_root_or_data_owner(const struct collector *c)
 {
     struct stat data;
 
@@ -99,7 +99,7 @@ static bool has_full_access(const struct collector *c)
            (c->data != NULL && stat(c->data, &data) == 0 && data.st_uid == geteuid());
 }
 
-static int collect_all(struct collector *c, const char *config_path)
+static int collect_node_report(struct collector *c, const char *config_path)
 {
     int error = collect_config(c, config_path);
 
@@ -107,22 +107,22 @@ static int collect_all(struct collector *c, const char *config_path)
         c->log = NULL;
         value_get_str(c->request, "log", PATH_MAX, &c->log);
         value_get_str(c->request, "socket", PATH_MAX, &c->socket);
-    } else if (!has_full_access(c)) {
+    } else if (!user_is_root_or_data_owner(c)) {
         return EX_NOPERM;
     }
-    part_begin(c);
+    write_report_header(c);
     collect_state(c);
     collect_secrets(c);
     if (error != 0)
-        part_note_unreadable(c, config_path, error);
+        note_unreadable_file(c, config_path, error);
     else
-        part_write_text(c, "holdfast.conf", &c->config);
-    part_write_definition(c);
+        write_redacted_text_file(c, "holdfast.conf", &c->config);
+    write_redacted_definition(c);
     for (const struct collected *a = c->answers; a != NULL; a = a->next)
-        part_write_tree(c, arena_printf(&c->arena, "state/%s.json", a->name), a->tree);
-    describe_machine(c);
+        write_redacted_json_file(c, arena_printf(&c->arena, "state/%s.json", a->name), a->tree);
+    write_machine_info_file(c);
     collect_logs(c);
-    part_end(c);
+    write_report_end_marker(c);
     return 0;
 }
 
@@ -136,7 +136,7 @@ int collector_run(const char *config_path)
 
     lower_priority();
     if (read_request(&c))
-        status = collect_all(&c, config_path);
+        status = collect_node_report(&c, config_path);
     else
         fputs("holdfastd: --report is internal; run `holdfast report`\n", stderr);
     redactor_release(&c.redactor);

@@ -1,6 +1,6 @@
-/* `holdfastd --report`: collects one node's part of a bug report, as api/report.h describes. It is
- * a process of its own, because disks may hang, and because it must also work without a daemon or a
- * valid configuration file.
+/* `holdfastd --report`: collects one node's part of a bug report, as api/report.h describes. The
+ * collector is a separate process, because disks may hang, and because it must also work without a
+ * daemon or a valid configuration file.
  *
  * Invariant: no file leaves the node unredacted. All secrets are gathered before the first file is
  * written, and part.c, which alone writes, redacts everything. Only named sources are collected:

@@ -13,7 +13,7 @@
 
 enum { CONFIG_BYTES_MAX = 1 << 20, KEY_CHARS_MAX = 20 };
 
-/* The keys of holdfast-web that may be shown. */
+/* The configuration keys of holdfast-web whose values a bug report may show. */
 static const char web_keys[] = " listen hosts url certificate plain anonymous recheck_s data "
                                "login_socket metrics client_certificates alert_folder "
                                "alert_severity alert_delay_ms alert_timeout_ms ";
@@ -27,7 +27,8 @@ static void parse_peers(struct collector *c, const char *list)
     }
 }
 
-static void store_known_setting(struct collector *c, const char *name, const char *value)
+static void store_setting_used_by_collector(struct collector *c, const char *name,
+                                            const char *value)
 {
     const struct {
         const char *name, **field;
@@ -51,13 +52,13 @@ static void add_redacted_key(struct collector *c, const char *section, const cha
                         ? strstr(web_keys, arena_printf(&c->arena, " %s ", key)) != NULL
                         : config_has_key(section, key);
 
-    /* These name a file, unless the secret itself was pasted there. */
+    /* `secret` and `key` name a file, unless the secret itself was pasted there. */
     if (strcmp(key, "secret") == 0 || strcmp(key, "key") == 0)
         is_shown = value[0] == '/' &&
                    secrets_read(&c->redactor.added, key, arena_printf(&c->arena, "file:%s", value));
     if (!is_shown) /* The daemon's log may quote the value in an error. */
-        redactor_add_possible(&c->redactor, value, strlen(value));
-    store_known_setting(c, arena_printf(&c->arena, "%s.%s", section, key), value);
+        redactor_add_possible_secret(&c->redactor, value, strlen(value));
+    store_setting_used_by_collector(c, arena_printf(&c->arena, "%s.%s", section, key), value);
     bytes_printf(&c->config, "%s = %s", key, is_shown ? value : SECRET_MASK);
 }
 
@@ -82,7 +83,7 @@ static void add_redacted_line(struct collector *c, char *line, const char **sect
         add_redacted_key(c, *section, arena_strndup(&c->arena, at, len),
                          config_text_value(equals + 1));
     } else if (*at != '\0') {
-        redactor_add_possible(&c->redactor, at, strlen(at));
+        redactor_add_possible_secret(&c->redactor, at, strlen(at));
         bytes_printf(&c->config, SECRET_MASK);
     }
     bytes_append(&c->config, "\n", 1);

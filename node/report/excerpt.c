@@ -36,8 +36,8 @@ static void drop_oldest_lines(struct excerpt *e)
     e->is_cut = true;
 }
 
-/* Add `line`, which has no newline, and empty it. NUL bytes are a hole that a rotation or a power
- * cut has left, so the line is broken there. */
+/* Move `line`, which has no newline, into the log excerpt. NUL bytes are a hole that a log rotation
+ * or a power cut has left, so such a line counts as incomplete. */
 static void add_line(struct excerpt *e, struct bytes *line, bool is_broken)
 {
     *bytes_reserve(line, 1) = '\0';
@@ -110,8 +110,6 @@ int excerpt_read(struct excerpt *e, int fd)
     return error == Z_OK ? 0 : EIO;
 }
 
-/* ---------------------------------------------------------------- the journal */
-
 static void add_journal_entry(struct excerpt *e, const uint8_t *at, const uint8_t *end)
 {
     struct bytes line = BYTES_INIT;
@@ -126,15 +124,15 @@ static void add_journal_entry(struct excerpt *e, const uint8_t *at, const uint8_
     bytes_release(&line);
 }
 
-/* journalctl indents the further lines of an entry. */
-static bool begins_entry(const struct bytes *text, size_t at)
+/* journalctl indents the continuation lines of an entry. */
+static bool journal_entry_begins_at(const struct bytes *text, size_t at)
 {
     return at == 0 || (text->data[at - 1] == '\n' && text->data[at] != ' ');
 }
 
 bool excerpt_read_reversed(struct excerpt *e, int fd)
 {
-    size_t enough = 2 * e->bytes_max + LINE_BYTES_MAX; /* Not all that is read is kept. */
+    size_t enough = 2 * e->bytes_max + LINE_BYTES_MAX; /* Read extra: some lines are dropped. */
     struct bytes text = BYTES_INIT;
     ssize_t len;
 
@@ -143,7 +141,7 @@ bool excerpt_read_reversed(struct excerpt *e, int fd)
         text.len += (size_t)len;
     close(fd);
     for (size_t end = text.len, at = end; at-- > 0;) {
-        if (begins_entry(&text, at)) {
+        if (journal_entry_begins_at(&text, at)) {
             add_journal_entry(e, text.data + at, text.data + end);
             end = at;
         }

@@ -11,20 +11,20 @@
 struct excerpt {
     uint64_t since_ms, until_ms;
     size_t bytes_max;
-    bool begins_cut; /* The first line of each file may be the rest of a line. */
-    bool ends_cut;   /* The writer may be in the middle of a secret. */
+    bool begins_cut; /* The first line of each log file may be incomplete. */
+    bool ends_cut;   /* The log's last line may be incomplete, and end inside a secret. */
 
     struct bytes text;
-    bool is_cut;      /* Lines are missing because of a limit. */
-    size_t undecided; /* Bytes at the end of `text` whose time the next time stamp will show. */
+    bool is_cut;      /* Log lines were dropped because of a size limit. */
+    size_t undecided; /* Trailing bytes of `text` that the next time stamp may show as too old. */
     uint64_t line_ms; /* The last time stamp. */
 };
 
-/* Add the lines of `fd`, plain or gzip, and close it. A line without a time stamp, such as the
- * message of a crash, is kept unless the stamps around it exclude it. Returns 0 or an errno. */
+/* Add the log lines of `fd`, plain or gzip, and close `fd`. A line without a time stamp, such as a
+ * crash message, is kept unless the stamps around it are out of range. Returns 0 or an errno. */
 int excerpt_read(struct excerpt *e, int fd);
-/* Fill an empty excerpt from the output of `journalctl --reverse`, and close `fd`. Returns whether
- * it stopped reading because the excerpt is full. */
+/* Fill an empty log excerpt from the output of `journalctl --reverse`, and close `fd`. Returns
+ * whether reading stopped early because the excerpt is full. */
 bool excerpt_read_reversed(struct excerpt *e, int fd);
 
 #endif

@@ -16,25 +16,23 @@
 
 enum {
     PIECE_BYTES = 64 << 10,
-    YIELD_MS = 10000, /* A job whose caller is silent this long yields to another caller. */
+    YIELD_MS = 10000, /* After this silence of its caller, a report yields to another caller's. */
     LIST_BYTES_MAX = REGISTRY_BYTES_MAX, /* Bounds what the loop copies. */
 };
 
 struct report_job {
     struct api *api;
     uint64_t id, asked_ms;
-    struct subprocess *collector; /* NULL: it has exited. */
+    struct subprocess *collector; /* The collector process; NULL: it has exited. */
     struct bytes input, output;
     uv_timer_t expiry;
     bool is_abandoned;
 };
 
-/* ------------------------------------------------------- the collector's input */
-
-/* An array that is being written. */
+/* A MessagePack array of limited size that is being written. */
 struct list {
     struct msgpack_sink *to;
-    size_t begin; /* Offset of its first item. */
+    size_t begin; /* Offset of the array's first item. */
 };
 
 static struct list list_begin(struct msgpack_sink *to, const char *key)
@@ -48,7 +46,7 @@ static bool list_has_space(const struct list *l)
     return l->to->out->len - l->begin < LIST_BYTES_MAX;
 }
 
-static bool list_secret(const struct secret_place *place, void *data)
+static bool append_secret_value(const struct secret_place *place, void *data)
 {
     struct list *l = data;
 
@@ -56,16 +54,16 @@ static bool list_secret(const struct secret_place *place, void *data)
     return list_has_space(l);
 }
 
-/* The registry key `own` has Holdfast's notes about alerts and the witness, which logs may show. */
-static bool list_registry(struct list *l, const struct registry_key *key,
-                          const struct registry_key *own)
+/* Skip the registry key `own`: Holdfast's data about alerts and the witness needs no masking. */
+static bool append_registry_values(struct list *l, const struct registry_key *key,
+                                   const struct registry_key *own)
 {
     if (key == own)
         return true;
     for (unsigned i = 0; i < key->value_count && list_has_space(l); i++)
         sink_bin(&l->to->sink, key->values[i]->data, key->values[i]->len);
     for (unsigned i = 0; i < key->subkey_count; i++)
-        list_registry(l, key->subkeys[i], own);
+        append_registry_values(l, key->subkeys[i], own);
     return list_has_space(l);
 }
 
@@ -89,20 +87,18 @@ static void write_collector_input(const struct request *r, struct bytes *out)
     sink_kv_str(&m.sink, "log", file->log);
     sink_kv_str(&m.sink, "socket", file->socket);
     struct list secrets = list_begin(&m, "secrets");
-    bool has_secrets = secrets_visit(c, list_secret, &secrets);
+    bool has_secrets = secrets_visit(c, append_secret_value, &secrets);
     sink_end(&m.sink);
     struct list registry = list_begin(&m, "registry");
-    bool has_registry =
-        list_registry(&registry, cluster_registry_key(c, ""), cluster_registry_key(c, "Holdfast"));
+    bool has_registry = append_registry_values(&registry, cluster_registry_key(c, ""),
+                                               cluster_registry_key(c, "Holdfast"));
     sink_end(&m.sink);
     sink_kv_bool(&m.sink, "knows_secrets",
                  has_secrets && has_registry && consensus_has_applied(r->api->consensus));
     sink_end(&m.sink);
 }
 
-/* -------------------------------------------------------------------- the job */
-
-static void on_closed(uv_handle_t *handle)
+static void free_report_job_after_close(uv_handle_t *handle)
 {
     struct report_job *j = handle->data;
 
@@ -122,10 +118,10 @@ void report_job_close(struct api *a)
         return;
     }
     a->report = NULL;
-    uv_close((uv_handle_t *)&j->expiry, on_closed);
+    uv_close((uv_handle_t *)&j->expiry, free_report_job_after_close);
 }
 
-static void on_expiry(uv_timer_t *timer)
+static void on_report_job_expired(uv_timer_t *timer)
 {
     const struct report_job *j = timer->data;
 
@@ -140,7 +136,7 @@ static void on_collector_output(bool is_error, const char *text, size_t len, voi
         bytes_append(&j->output, text, len);
 }
 
-/* The output itself shows whether it is complete. */
+/* Ignore the collector's exit status: the output itself shows whether it is complete. */
 static void on_collector_exited(int end, void *data)
 {
     struct report_job *j = data;
@@ -152,7 +148,7 @@ static void on_collector_exited(int end, void *data)
         report_job_close(j->api);
 }
 
-static struct report_job *job_start(const struct request *r)
+static struct report_job *start_report_collector(const struct request *r)
 {
     struct report_job *j = xcalloc(1, sizeof *j);
     char *args[] = {"/proc/self/exe", "--report", "--config", r->api->config.file->path, NULL};
@@ -173,8 +169,8 @@ static struct report_job *job_start(const struct request *r)
     return j;
 }
 
-/* A node that was started without a quorum may know the others only from its file. The disk witness
- * has no machine of its own. */
+/* A node that was started without quorum may know the other nodes only from its configuration file.
+ * The disk witness is left out: it has no machine of its own. */
 static void write_nodes(const struct api *a, struct sink *s)
 {
     const struct cluster *c = replica_cluster(a->config.replica);
@@ -190,7 +186,7 @@ static void write_nodes(const struct api *a, struct sink *s)
     sink_end(s);
 }
 
-static void reply_piece(struct report_job *j, struct rpc_request *rpc, size_t offset)
+static void reply_with_report_chunk(struct report_job *j, struct rpc_request *rpc, size_t offset)
 {
     size_t len = j->output.len - offset < PIECE_BYTES ? j->output.len - offset : PIECE_BYTES;
     bool done = j->collector == NULL && offset + len == j->output.len;
@@ -203,7 +199,7 @@ static void reply_piece(struct report_job *j, struct rpc_request *rpc, size_t of
     sink_kv_bool(s, "done", done);
     message_reply(rpc, &answer);
     j->asked_ms = clock_boot_ms();
-    uv_timer_start(&j->expiry, on_expiry, REPORT_COLLECT_MS, 0);
+    uv_timer_start(&j->expiry, on_report_job_expired, REPORT_COLLECT_MS, 0);
     if (done)
         report_job_close(j->api);
 }
@@ -217,11 +213,11 @@ void report_job_serve(const struct request *r)
         clock_boot_ms() - a->report->asked_ms >= YIELD_MS)
         report_job_close(a);
     if (a->report == NULL && offset == 0)
-        a->report = job_start(r);
+        a->report = start_report_collector(r);
 
     struct report_job *j = a->report;
     if (j != NULL && j->id == id && !j->is_abandoned && offset <= j->output.len)
-        reply_piece(j, r->rpc, (size_t)offset);
+        reply_with_report_chunk(j, r->rpc, (size_t)offset);
     else if (offset == 0)
         rpc_reply_error(r->rpc, ERROR_BUSY, "the node is collecting another report: try again");
     else

@@ -9,9 +9,9 @@
 
 #include "node/server/request.h"
 
-/* Answer `r` with a piece of this node's part. */
+/* Answer the call `r` with the next chunk of this node's bug report. */
 void report_job_serve(const struct request *r);
-/* Abandon the job, if there is one. Its memory is freed while the loop runs on. */
+/* Abandon the bug report in progress, if any. Its memory is freed later, by the event loop. */
 void report_job_close(struct api *a);
 
 #endif

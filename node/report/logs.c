@@ -18,8 +18,8 @@
 enum {
     OWN_LOG_BYTES = 4 << 20,
     SERVICE_LOG_BYTES = 1 << 20,
-    SERVICE_LOGS_BYTES = 16 << 20, /* All services share these, */
-    SERVICE_LOG_BYTES_MIN = 4096,  /* but each gets its last lines. */
+    SERVICE_LOGS_BYTES = 16 << 20, /* Size limit for all service logs together. */
+    SERVICE_LOG_BYTES_MIN = 4096,  /* Each service's log gets at least this much. */
     JOURNAL_S = 15,
     NOT_INSTALLED = 127,
 };
@@ -33,14 +33,14 @@ static struct excerpt excerpt_new(const struct collector *c, size_t bytes_max)
 static void write_excerpt(struct collector *c, const char *file, struct excerpt *e)
 {
     if (e->is_cut)
-        part_write_note(
+        write_report_note(
             c, "size-limit", file,
             arena_printf(&c->arena,
                          "The log is cut to its last %zu KiB in the span, without overlong "
                          "lines. An earlier --until gets earlier lines with time stamps.",
                          e->bytes_max >> 10));
     if (e->text.len > 0)
-        part_write_text(c, file, &e->text);
+        write_redacted_text_file(c, file, &e->text);
     bytes_release(&e->text);
 }
 
@@ -59,7 +59,7 @@ static void read_file(struct collector *c, const char *path, int flags, struct e
         error = fd < 0 ? errno : excerpt_read(e, fd);
     }
     if (error != 0)
-        part_note_unreadable(c, path, error);
+        note_unreadable_file(c, path, error);
 }
 
 static int compare_by_mtime(const void *a, const void *b)
@@ -72,7 +72,7 @@ static int compare_by_mtime(const void *a, const void *b)
 }
 
 /* logrotate appends a number or a date, and may compress. Returns whether the log exists. */
-static bool add_own_log(struct collector *c, const char *path, const char *file)
+static bool add_log_with_rotated_files(struct collector *c, const char *path, const char *file)
 {
     glob_t rotated = collector_glob(c, path, "[.-][0-9]*");
     struct excerpt e = excerpt_new(c, OWN_LOG_BYTES);
@@ -86,8 +86,8 @@ static bool add_own_log(struct collector *c, const char *path, const char *file)
         suffix += strspn(suffix, "0123456789.-");
         if (*suffix == '\0' || strcmp(suffix, "gz") == 0)
             read_file(c, rotated.gl_pathv[i], O_NOFOLLOW, &e);
-        else /* The redactor would not see through another compression. */
-            part_note_unreadable(c, rotated.gl_pathv[i], ENOTSUP);
+        else /* Secrets cannot be redacted in a log with another compression. */
+            note_unreadable_file(c, rotated.gl_pathv[i], ENOTSUP);
     }
     if (exists)
         read_file(c, path, 0, &e);
@@ -111,7 +111,7 @@ static void add_service_log(struct collector *c, const char *path, size_t bytes_
     /* The service may have been restarted with a new secret since the secrets were gathered. */
     int error = e.text.len > 0 ? redactor_add_fingerprints(&c->redactor, path) : 0;
     if (error != 0) {
-        part_note_unreadable(c, path, error);
+        note_unreadable_file(c, path, error);
         bytes_clear(&e.text);
     }
     write_excerpt(c, arena_printf(&c->arena, "services%s", strrchr(path, '/')), &e);
@@ -119,8 +119,8 @@ static void add_service_log(struct collector *c, const char *path, size_t bytes_
 
 /* ---------------------------------------------------------------- the journal */
 
-/* Read the entries of all boots that fit `matches`, which ends with NULL. The newest come first,
- * since a busy unit has more than journalctl can print in time. Returns its exit status, or -1. */
+/* Read the journal entries of all boots that fit `matches` (NULL-terminated), newest first: a busy
+ * unit has more than journalctl can print in time. Returns journalctl's exit status, or -1. */
 static int run_journalctl(struct collector *c, const char *const matches[], struct excerpt *e)
 {
     const char *args[24] = {"journalctl",
@@ -162,9 +162,9 @@ static int run_journalctl(struct collector *c, const char *const matches[], stru
     return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
-/* holdfast-web logs "alerts: ID STATE: PROGRAM FAILURE: OUTPUT". An alert program has its passwords
- * in files of its own, which the redactor does not know. So its output is dropped. */
-static void drop_alert_output(const struct collector *c, struct bytes *text)
+/* holdfast-web logs "alerts: ID STATE: PROGRAM FAILURE: OUTPUT". Drop OUTPUT: an alert program
+ * keeps passwords in its own files, so the redactor does not know them. */
+static void mask_alert_program_output(const struct collector *c, struct bytes *text)
 {
     struct bytes kept = BYTES_INIT;
 
@@ -193,14 +193,14 @@ static struct excerpt read_journal(struct collector *c, const char *file,
     int status = run_journalctl(c, matches, &e);
 
     if (status != 0 && status != NOT_INSTALLED)
-        part_write_note(c, "unreadable", file,
-                        "journalctl has failed or timed out. Try it on the node.");
+        write_report_note(c, "unreadable", file,
+                          "journalctl has failed or timed out. Try it on the node.");
     return e;
 }
 
-/* Resources run in the daemon's unit, and their syslog lines may hold secrets that are no longer
- * known. So of the whole unit only standard output and error are read, which no resource shares. */
-static void add_own_journals(struct collector *c, bool has_log_file)
+/* Resources run in the daemon's systemd unit, and their syslog lines may hold secrets that are no
+ * longer known. So read only the unit's stdout and stderr, which no resource writes to. */
+static void add_holdfast_journals(struct collector *c, bool has_log_file)
 {
     static const char *const daemon[] = {"_SYSTEMD_UNIT=holdfastd.service",
                                          "_TRANSPORT=stdout",
@@ -219,26 +219,25 @@ static void add_own_journals(struct collector *c, bool has_log_file)
     struct excerpt e = read_journal(c, "daemon-journal.log", daemon, OWN_LOG_BYTES);
 
     if (!has_log_file && e.text.len == 0)
-        part_write_note(
+        write_report_note(
             c, "no-log", "daemon.log",
             "The daemon has no log file, and the journal has no line in the span. If its "
             "standard error goes elsewhere, as in a container, get the log there.");
     else if (!has_log_file && c->since_ms + clock_slewed_ms() < clock_wall_ms() &&
              access("/var/log/journal", F_OK) != 0)
-        part_write_note(
+        write_report_note(
             c, "not-retained", "daemon-journal.log",
             "The journal from before the last boot is lost. Create /var/log/journal to keep "
             "it in future.");
     write_excerpt(c, "daemon-journal.log", &e);
     e = read_journal(c, "web-journal.log", web, SERVICE_LOG_BYTES);
-    drop_alert_output(c, &e.text);
+    mask_alert_program_output(c, &e.text);
     write_excerpt(c, "web-journal.log", &e);
 }
 
 /* ------------------------------------------------------------------- services */
 
-/* Find the systemd units that resources run. Returns how many resources have one. */
-static size_t find_units(struct collector *c, struct collected **units)
+static size_t find_resource_systemd_units(struct collector *c, struct collected **units)
 {
     size_t count = 0;
     const char *unit;
@@ -257,7 +256,8 @@ static void add_service_logs(struct collector *c)
 {
     glob_t logs = collector_glob(c, c->data, "/resources/*.log");
     struct collected *units = NULL;
-    size_t share = SERVICE_LOGS_BYTES / (logs.gl_pathc + find_units(c, &units) + 1);
+    size_t share =
+        SERVICE_LOGS_BYTES / (logs.gl_pathc + find_resource_systemd_units(c, &units) + 1);
 
     share = share < SERVICE_LOG_BYTES ? share : SERVICE_LOG_BYTES;
     share = share > SERVICE_LOG_BYTES_MIN ? share : SERVICE_LOG_BYTES_MIN;
@@ -278,14 +278,16 @@ void collect_logs(struct collector *c)
 {
     const char *log = c->log;
 
-    if (log == NULL && c->data != NULL) /* Where `node join` sends it without systemd. */
+    if (log == NULL && c->data != NULL) /* Without systemd, `node join` puts the log here. */
         log = arena_printf(&c->arena, "%s/log", c->data);
-    add_own_journals(c, log != NULL && add_own_log(c, log, "daemon.log"));
+    add_holdfast_journals(c, log != NULL && add_log_with_rotated_files(c, log, "daemon.log"));
     if (c->data == NULL) {
-        part_write_note(c, "no-log", "services", "The configuration file names no data directory.");
+        write_report_note(c, "no-log", "services",
+                          "The configuration file names no data directory.");
         return;
     }
-    add_own_log(c, arena_printf(&c->arena, "%s/monitor.log", c->data), "monitor.log");
+    add_log_with_rotated_files(c, arena_printf(&c->arena, "%s/monitor.log", c->data),
+                               "monitor.log");
     if (!c->withholds_services)
         add_service_logs(c);
 }

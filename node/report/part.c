@@ -1,4 +1,4 @@
-/* Redacts and writes the records of api/report.h. */
+/* Redacts and writes the records of a bug report: see api/report.h. */
 #include <unistd.h>
 
 #include "api/packed.h"
@@ -8,9 +8,9 @@
 #include "net/message.h"
 #include "node/report/private.h"
 
-enum { NOTES_BYTES = 1 << 20 }; /* Kept free for the notes about files that no longer fit. */
+enum { NOTES_BYTES = 1 << 20 }; /* Space reserved for notes about files that no longer fit. */
 
-static void record_write(struct collector *c, struct message *record)
+static void write_report_record(struct collector *c, struct message *record)
 {
     const struct bytes *bytes = message_bytes(record);
 
@@ -20,7 +20,7 @@ static void record_write(struct collector *c, struct message *record)
     message_release(record);
 }
 
-void part_begin(struct collector *c)
+void write_report_header(struct collector *c)
 {
     struct message r;
     struct sink *s = message_begin_map(&r);
@@ -31,10 +31,11 @@ void part_begin(struct collector *c)
     for (const struct collected *p = c->peers; p != NULL; p = p->next)
         sink_str(s, p->name);
     sink_end(s);
-    record_write(c, &r);
+    write_report_record(c, &r);
 }
 
-void part_write_note(struct collector *c, const char *reason, const char *subject, const char *text)
+void write_report_note(struct collector *c, const char *reason, const char *subject,
+                       const char *text)
 {
     struct message r;
     struct sink *s = message_begin_map(&r);
@@ -42,13 +43,13 @@ void part_write_note(struct collector *c, const char *reason, const char *subjec
     sink_kv_str(s, "reason", reason);
     sink_kv_str(s, "subject", subject);
     sink_kv_str(s, "text", text);
-    record_write(c, &r);
+    write_report_record(c, &r);
 }
 
-void part_note_unreadable(struct collector *c, const char *path, int error)
+void note_unreadable_file(struct collector *c, const char *path, int error)
 {
-    part_write_note(c, "unreadable", path,
-                    arena_printf(&c->arena, "The file cannot be read: %s.", strerror(error)));
+    write_report_note(c, "unreadable", path,
+                      arena_printf(&c->arena, "The file cannot be read: %s.", strerror(error)));
 }
 
 static void write_file(struct collector *c, const char *file, struct bytes *clean)
@@ -59,7 +60,7 @@ static void write_file(struct collector *c, const char *file, struct bytes *clea
     packed_compress(clean, &packed);
     if (clean->len > REPORT_FILE_BYTES_MAX ||
         c->written + packed.len > REPORT_PART_BYTES_MAX - NOTES_BYTES) {
-        part_write_note(
+        write_report_note(
             c, "size-limit", file,
             "The file is left out, because the node's part is full. Choose a shorter span.");
     } else {
@@ -67,19 +68,19 @@ static void write_file(struct collector *c, const char *file, struct bytes *clea
 
         sink_kv_str(s, "file", file);
         sink_kv_bin(s, "packed", packed.data, packed.len);
-        record_write(c, &r);
+        write_report_record(c, &r);
     }
     bytes_release(&packed);
     bytes_release(clean);
 }
 
-void part_write_text(struct collector *c, const char *file, struct bytes *text)
+void write_redacted_text_file(struct collector *c, const char *file, struct bytes *text)
 {
     redact_text(&c->redactor, text);
     write_file(c, file, text);
 }
 
-void part_write_tree(struct collector *c, const char *file, const struct value *tree)
+void write_redacted_json_file(struct collector *c, const char *file, const struct value *tree)
 {
     struct bytes text = BYTES_INIT;
     struct json_sink j;
@@ -91,7 +92,7 @@ void part_write_tree(struct collector *c, const char *file, const struct value *
     write_file(c, file, &text);
 }
 
-void part_write_definition(struct collector *c)
+void write_redacted_definition(struct collector *c)
 {
     struct bytes plain = BYTES_INIT, packed = BYTES_INIT;
     const struct value *tree;
@@ -108,16 +109,16 @@ void part_write_definition(struct collector *c)
         redact_tree(&c->redactor, tree, true, &m.sink);
         packed_compress(&plain, &packed);
         sink_kv_bin(message_begin_map(&r), "definition", packed.data, packed.len);
-        record_write(c, &r);
+        write_report_record(c, &r);
     }
     bytes_release(&plain);
     bytes_release(&packed);
 }
 
-void part_end(struct collector *c)
+void write_report_end_marker(struct collector *c)
 {
     struct message r;
 
     sink_kv_bool(message_begin_map(&r), "end", true);
-    record_write(c, &r);
+    write_report_record(c, &r);
 }

@@ -19,7 +19,7 @@ enum {
     KEY_LINE_CHARS_MIN = 60,
 };
 
-/* Each rule examines the text at `at`, and returns how many bytes it need not examine again. */
+/* A rule marks the secret that begins at `at`, if any, and returns how many bytes to skip. */
 typedef size_t rule_fn(struct secret_marks *m, const char *at);
 
 static void flag_as_secret(struct secret_marks *m, const char *at, size_t len)
@@ -32,7 +32,7 @@ static bool starts_with(const char *at, const char *prefix)
     return tolower((unsigned char)*at) == *prefix && strncasecmp(at, prefix, strlen(prefix)) == 0;
 }
 
-static bool is_preceded_by(const struct secret_marks *m, const char *at, const char *word)
+static bool text_is_preceded_by(const struct secret_marks *m, const char *at, const char *word)
 {
     return (size_t)(at - m->text) >= strlen(word) && starts_with(at - strlen(word), word);
 }
@@ -57,7 +57,7 @@ bool patterns_name_is_secret(const char *name, size_t len)
     return false;
 }
 
-static size_t name_len(const char *at)
+static size_t measure_identifier_length(const char *at)
 {
     size_t len = 0;
 
@@ -66,8 +66,7 @@ static size_t name_len(const char *at)
     return len;
 }
 
-/* Get the length of the value after the opening quotation mark at `at`. */
-static size_t quoted_len(const char *at)
+static size_t measure_quoted_value_length(const char *at)
 {
     size_t len = 1;
 
@@ -76,8 +75,8 @@ static size_t quoted_len(const char *at)
     return len - 1;
 }
 
-/* A password may have spaces. So a value lasts until the next option or assignment in its line. */
-static size_t assigned_len(const char *at)
+/* A password may have spaces, so a value extends to the next option or assignment in its line. */
+static size_t measure_unquoted_value_length(const char *at)
 {
     size_t len = strcspn(at, " \t\r\n");
 
@@ -85,16 +84,16 @@ static size_t assigned_len(const char *at)
         const char *word = at + len + strspn(at + len, " \t");
         size_t word_len = strcspn(word, " \t\r\n");
 
-        if (word_len == 0 || word[0] == '-' || word[name_len(word)] == '=')
+        if (word_len == 0 || word[0] == '-' || word[measure_identifier_length(word)] == '=')
             return len;
         len = (size_t)(word - at) + word_len;
     }
 }
 
-/* NAME=VALUE, "NAME": "VALUE", --NAME VALUE, NAME 'VALUE', and curl's --user NAME:PASSWORD. */
-static size_t match_named_value(struct secret_marks *m, const char *at)
+/* Mask VALUE in NAME=VALUE, "NAME": "VALUE", --NAME VALUE, NAME 'VALUE', and --user NAME:VALUE. */
+static size_t mask_value_of_secret_name(struct secret_marks *m, const char *at)
 {
-    size_t name = name_len(at);
+    size_t name = measure_identifier_length(at);
 
     /* The name of an API token is no secret. */
     if (starts_with(at, "token:") && isalnum((unsigned char)at[name + 1]))
@@ -110,43 +109,44 @@ static size_t match_named_value(struct secret_marks *m, const char *at)
     if (assigned)
         value += 1 + strspn(value + 1, " \t>\\");
     bool quoted = *value == '"' || *value == '\'';
-    /* Redis quotes lines of its configuration. These names are no words of a sentence. */
+    /* Redis logs lines of its configuration. These directives never occur in ordinary prose. */
     bool is_directive = starts_with(at, "requirepass ") || starts_with(at, "masterauth ");
     if (!assigned && !quoted && !is_bearer && !is_directive && *at != '-')
         return name;
-    bool is_header =
-        is_preceded_by(m, at + name, "authorization") || is_preceded_by(m, at + name, "cookie");
-    size_t len = quoted ? quoted_len(value++) : strcspn(value, is_header ? "\n" : " \t\r\n");
+    bool is_header = text_is_preceded_by(m, at + name, "authorization") ||
+                     text_is_preceded_by(m, at + name, "cookie");
+    size_t len = quoted ? measure_quoted_value_length(value++)
+                        : strcspn(value, is_header ? "\n" : " \t\r\n");
     if (assigned && !quoted && !is_header && !is_login && secret_path(value) == NULL)
-        len = assigned_len(value);
+        len = measure_unquoted_value_length(value);
     if (secret_path(value) == NULL && (!is_login || memchr(value, ':', len) != NULL))
         flag_as_secret(m, value, len);
     return (size_t)(value - at) + len;
 }
 
-/* XML's name="NAME" value="VALUE", and Erlang's {NAME, <<"VALUE">>}. */
-static size_t match_paired_value(struct secret_marks *m, const char *at)
+/* Mask VALUE in XML's name="NAME" value="VALUE", and in Erlang's {NAME, <<"VALUE">>}. */
+static size_t mask_xml_or_erlang_secret(struct secret_marks *m, const char *at)
 {
     static const char *const links[] = {"\" value=\"", ", <<\"", ",<<\""};
-    size_t name = name_len(at);
+    size_t name = measure_identifier_length(at);
 
     for (size_t i = 0; i < COUNT(links); i++) {
         if (!starts_with(at + name, links[i]) || !patterns_name_is_secret(at, name))
             continue;
         const char *value = at + name + strlen(links[i]);
-        flag_as_secret(m, value, quoted_len(value - 1));
+        flag_as_secret(m, value, measure_quoted_value_length(value - 1));
     }
     return name;
 }
 
-/* The path of a webhook's URL is its password. */
-static size_t match_url(struct secret_marks *m, const char *at)
+/* Mask a URL's login, and also its path: the path of a webhook acts as its password. */
+static size_t mask_url_login_and_path(struct secret_marks *m, const char *at)
 {
     if (!starts_with(at, "://"))
         return 0;
     const char *host = at + 3, *end = host + strcspn(host, VALUE_ENDS);
     const char *login_end = memrchr(host, '@', (size_t)(end - host));
-    bool is_web = is_preceded_by(m, at, "http") || is_preceded_by(m, at, "https");
+    bool is_web = text_is_preceded_by(m, at, "http") || text_is_preceded_by(m, at, "https");
     const char *rest = host + strcspn(host, is_web ? "/?" VALUE_ENDS : "?," VALUE_ENDS);
 
     if (login_end != NULL)
@@ -156,8 +156,8 @@ static size_t match_url(struct secret_marks *m, const char *at)
     return (size_t)(end - at);
 }
 
-/* net/auth/api_token.h and net/auth/join_token.h. */
-static size_t match_token(struct secret_marks *m, const char *at)
+/* Mask API tokens (net/auth/api_token.h) and join tokens (net/auth/join_token.h). */
+static size_t mask_api_or_join_token(struct secret_marks *m, const char *at)
 {
     size_t len = starts_with(at, "hft_") || starts_with(at, "hf1-") ? strspn(at + 4, ALNUM) : 0;
 
@@ -166,11 +166,11 @@ static size_t match_token(struct secret_marks *m, const char *at)
     return len;
 }
 
-/* The forms of crypt(5), such as $6$SALT$HASH, and that of PostgreSQL. */
-static size_t match_password_hash(struct secret_marks *m, const char *at)
+/* Mask password hashes in the formats of crypt(5), such as $6$SALT$HASH, and of PostgreSQL. */
+static size_t mask_password_hash(struct secret_marks *m, const char *at)
 {
     if (*at != '$' ||
-        !(at[1 + strspn(at + 1, LOWER DIGITS "-")] == '$' || is_preceded_by(m, at, "-256")))
+        !(at[1 + strspn(at + 1, LOWER DIGITS "-")] == '$' || text_is_preceded_by(m, at, "-256")))
         return 0;
     size_t len = strspn(at, ALNUM "$./+=,:-");
     if (len >= HASH_CHARS_MIN)
@@ -178,8 +178,8 @@ static size_t match_password_hash(struct secret_marks *m, const char *at)
     return len;
 }
 
-/* A key without its last line is left to match_encoded_key(), so that the rest of the log stays. */
-static size_t match_pem_key(struct secret_marks *m, const char *at)
+/* A PEM key without an END line is left to mask_base64_key(), so the rest of the log stays. */
+static size_t mask_pem_private_key(struct secret_marks *m, const char *at)
 {
     enum { PEM_BYTES_MAX = 16384 };
     static const char label[] = "private key-----";
@@ -193,8 +193,8 @@ static size_t match_pem_key(struct secret_marks *m, const char *at)
     return strlen(label);
 }
 
-/* A long run of base64. Paths have the same characters, but few capitals. */
-static size_t match_encoded_key(struct secret_marks *m, const char *at)
+/* Mask a long run of base64. File paths have the same characters, but few capitals. */
+static size_t mask_base64_key(struct secret_marks *m, const char *at)
 {
     size_t len = 0, upper = 0, lower = 0;
 
@@ -209,14 +209,14 @@ static size_t match_encoded_key(struct secret_marks *m, const char *at)
     return len;
 }
 
-static size_t match_digest(struct secret_marks *m, const char *at)
+static size_t mask_long_hex_digest(struct secret_marks *m, const char *at)
 {
     size_t len = 0;
 
     while (isxdigit((unsigned char)at[len]))
         len++;
     if (len >= DIGEST_CHARS_MIN) {
-        size_t shown = is_preceded_by(m, at, "sha256:") ? DIGEST_CHARS_SHOWN : 0;
+        size_t shown = text_is_preceded_by(m, at, "sha256:") ? DIGEST_CHARS_SHOWN : 0;
 
         flag_as_secret(m, at + shown, len - shown);
     }
@@ -225,9 +225,10 @@ static size_t match_digest(struct secret_marks *m, const char *at)
 
 void patterns_find_secrets(struct secret_marks *m)
 {
-    static rule_fn *const rules[] = {match_named_value, match_paired_value,  match_url,
-                                     match_token,       match_password_hash, match_pem_key,
-                                     match_encoded_key, match_digest};
+    static rule_fn *const rules[] = {mask_value_of_secret_name, mask_xml_or_erlang_secret,
+                                     mask_url_login_and_path,   mask_api_or_join_token,
+                                     mask_password_hash,        mask_pem_private_key,
+                                     mask_base64_key,           mask_long_hex_digest};
 
     for (size_t i = 0; i < COUNT(rules); i++)
         for (size_t at = 0, len; at<m->len; at += len> 0 ? len : 1)

@@ -5,10 +5,9 @@
 
 #include "base/secret.h"
 
-/* Return whether a variable, option or attribute of this name is likely to hold a secret. */
 bool patterns_name_is_secret(const char *name, size_t len);
-/* Flag tokens, PEM keys, password hashes, long digests, the logins and paths of URLs, and values
- * after a secret name. A NUL must follow the text. No match reaches across a NUL. */
+/* Mark the secrets in a text: tokens, PEM keys, password hashes, long digests, the logins and paths
+ * of URLs, and values of names like "password". A NUL must follow the text; no match spans one. */
 void patterns_find_secrets(struct secret_marks *m);
 
 #endif

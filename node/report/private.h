@@ -1,4 +1,4 @@
-/* The steps of the collector: see collector.h. Each blocks, and notes what it cannot get. */
+/* The stages of collecting a bug report (collector.h). Each blocks, and notes what is missing. */
 #ifndef HOLDFAST_NODE_REPORT_PRIVATE_H
 #define HOLDFAST_NODE_REPORT_PRIVATE_H
 
@@ -18,13 +18,13 @@ struct collector {
     uint64_t since_ms, until_ms;
     const char *node, *data, *socket, *alert_dir;
     const char *log;           /* NULL: the daemon writes to standard error. */
-    struct bytes config;       /* The file as it is reported. */
-    struct collected *peers;   /* The names in that file. */
+    struct bytes config;       /* The configuration file, with secrets masked. */
+    struct collected *peers;   /* The node names in the configuration file. */
     struct collected *answers; /* The daemon's answers to calls. */
     struct redactor redactor;
-    bool lacks_properties;   /* `answers` may lack resources, and so their variables. */
-    bool withholds_services; /* Their logs are not asked for, or cannot be redacted. */
-    struct bytes names;      /* Of the cluster's objects, which no argument may mask. */
+    bool lacks_properties; /* The daemon has not listed all resources, so secrets may be unknown. */
+    bool withholds_services; /* Omit service logs: not requested, or they cannot be redacted. */
+    struct bytes names;      /* Names of cluster objects; never masked as possible secrets. */
     size_t written;
 };
 
@@ -35,17 +35,16 @@ void collector_add(struct collector *c, struct collected **list, const char *nam
 glob_t collector_glob(struct collector *c, const char *literal, const char *pattern);
 
 /* part.c */
-void part_begin(struct collector *c);
+void write_report_header(struct collector *c);
 /* Releases `text`. */
-void part_write_text(struct collector *c, const char *file, struct bytes *text);
-void part_write_tree(struct collector *c, const char *file, const struct value *tree);
-void part_write_definition(struct collector *c);
-/* Report what is missing or truncated. `subject` and `text` must not quote the contents of a
- * file. */
-void part_write_note(struct collector *c, const char *reason, const char *subject,
-                     const char *text);
-void part_note_unreadable(struct collector *c, const char *path, int error);
-void part_end(struct collector *c);
+void write_redacted_text_file(struct collector *c, const char *file, struct bytes *text);
+void write_redacted_json_file(struct collector *c, const char *file, const struct value *tree);
+void write_redacted_definition(struct collector *c);
+/* Note in the report what is missing or truncated. `subject` and `text` must not quote a file. */
+void write_report_note(struct collector *c, const char *reason, const char *subject,
+                       const char *text);
+void note_unreadable_file(struct collector *c, const char *path, int error);
+void write_report_end_marker(struct collector *c);
 
 /* config_file.c. Returns 0 or an errno. */
 int collect_config(struct collector *c, const char *path);

@@ -9,12 +9,12 @@
 
 #define PROGRAM_CHARS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_./+-"
 
-/* These hold names, paths and addresses. patterns.c masks the logins and paths of their URLs. */
+/* Properties that hold names, paths and addresses. patterns.c masks logins and paths in URLs. */
 static const char harmless[] =
     /* Definition files. */
     "agent copies needs needs-here possible preferred starts-after state subnet type fence.1 "
     "fence.2 fence.3 fence.4 fence.5 fence.6 fence.7 fence.8 fence.9 "
-    /* The built-in types. The daemon has masked the values of Secrets. */
+    /* Properties of the built-in types. The daemon has already masked Secrets. */
     "Address CannotOnlineOn CheckHttp CheckTcp ContainerName ControlActions CurrentDirectory "
     "Device Directory DiskFencing Domain EnvironmentFiles FailPromoteOn Group Image Interface "
     "Limits MigrationDataUri MigrationUri Network Of Ports ReadyHttp ReadyTcp RecordFile Secrets "
@@ -23,11 +23,11 @@ static const char harmless[] =
     /* Common OCF agents. */
     "binary cidr_netmask config configfile datadir drbd_resource fstype nic pgdata vgname ";
 
-/* A container's Command is not here: its first word may be an argument of the entry point. */
+/* Properties with a command line. Not a container's Command, which may begin with an argument. */
 static const char commands[] =
     "CheckCommand CommandLine ControlCommand ReadyCommand ScriptFilepath StopCommand ";
 
-static bool is_listed(const char *list, const char *name)
+static bool word_list_contains_name(const char *list, const char *name)
 {
     for (size_t len; *list != '\0'; list += len + 1) {
         len = strcspn(list, " ");
@@ -37,8 +37,8 @@ static bool is_listed(const char *list, const char *name)
     return false;
 }
 
-/* A definition writes numbers as text, such as "30s" or "high". */
-static bool is_numeric_property(const char *name)
+/* A cluster definition file writes numeric properties as text, such as "30s" or "high". */
+static bool name_is_numeric_property(const char *name)
 {
     for (unsigned i = 0; i < type_count(); i++) {
         const struct type_property *p = type_find_property(type_at(i), name);
@@ -52,7 +52,7 @@ static bool is_numeric_property(const char *name)
     return false;
 }
 
-static bool is_common_property(const char *name)
+static bool name_is_harmless_common_property(const char *name)
 {
     static const enum object_kind objects[] = {OBJECT_CLUSTER, OBJECT_NODE, OBJECT_GROUP,
                                                OBJECT_RESOURCE, OBJECT_NETWORK};
@@ -63,8 +63,8 @@ static bool is_common_property(const char *name)
     return false;
 }
 
-/* Only a plain first word is certain to be a program, unlike PASSWORD=x. */
-static size_t shown_program_len(const char *command)
+/* Show a command's first word only if it is plainly a program, unlike PASSWORD=x. */
+static size_t get_safe_command_prefix_length(const char *command)
 {
     const char *program = command + (strncmp(command, "exec ", 5) == 0 ? 5 : 0);
     const char *end = program + strspn(program, PROGRAM_CHARS);
@@ -74,9 +74,9 @@ static size_t shown_program_len(const char *command)
     return (size_t)(end - command) + (*end == ' ');
 }
 
-/* patterns.c finds a login only in a URL, which for it ends at a space or quotation mark. The
- * source of a FUSE mount may be USER:PASSWORD@HOST, and an image NAME:TAG@sha256:DIGEST. */
-static size_t shown_address_len(const char *value)
+/* Hide the logins that patterns.c misses: it finds them only in URLs without spaces or quotes. The
+ * source of a FUSE mount may be USER:PASSWORD@HOST, but an image is NAME:TAG@sha256:DIGEST. */
+static size_t get_safe_address_prefix_length(const char *value)
 {
     const char *url = strstr(value, "://"), *colon = strchr(value, ':'), *at = strrchr(value, '@');
 
@@ -87,20 +87,20 @@ static size_t shown_address_len(const char *value)
     return strlen(value);
 }
 
-size_t property_shown_len(const char *name, const char *value)
+size_t get_safe_property_prefix_length(const char *name, const char *value)
 {
-    bool is_harmless = is_listed(harmless, name) || secret_may_show(name);
+    bool is_harmless = word_list_contains_name(harmless, name) || secret_may_show(name);
 
-    /* Samba takes USER%PASSWORD for a user, and Oracle USER/PASSWORD. */
+    /* A user name may hold a password: USER%PASSWORD for Samba, USER/PASSWORD for Oracle. */
     if (is_harmless && strcasestr(name, "user") != NULL && strpbrk(value, "%/") != NULL)
         return strcspn(value, "%/:") + 1;
     if (is_harmless)
-        return shown_address_len(value);
-    /* A sentence or an SQLite URI may begin like the name of a secret's file. */
-    if (is_common_property(name) || is_numeric_property(name) ||
+        return get_safe_address_prefix_length(value);
+    /* Show a secret's "file:PATH", but not a sentence or SQLite URI that begins the same way. */
+    if (name_is_harmless_common_property(name) || name_is_numeric_property(name) ||
         (secret_path(value) != NULL && strpbrk(value, " \t\n?;") == NULL))
         return strlen(value);
     if (name_equal(name, "Environment") && strchr(value, '=') != NULL)
         return strcspn(value, "=") + 1;
-    return is_listed(commands, name) ? shown_program_len(value) : 0;
+    return word_list_contains_name(commands, name) ? get_safe_command_prefix_length(value) : 0;
 }

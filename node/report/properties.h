@@ -5,9 +5,9 @@
 
 #include <stddef.h>
 
-/* Get how many bytes at the beginning of `value` may be shown: all of a harmless property, the
- * program of a command, the name of a variable, and nothing of any other. `name` may also be a key
- * of a definition file. */
-size_t property_shown_len(const char *name, const char *value);
+/* Get how many leading bytes of a property's `value` a bug report may show: all of a harmless
+ * property, the program of a command, the name of a variable, and nothing of any other. `name` may
+ * also be a key of a definition file. */
+size_t get_safe_property_prefix_length(const char *name, const char *value);
 
 #endif

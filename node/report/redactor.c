@@ -10,15 +10,15 @@
 
 enum { POSSIBLE_BYTES_MIN = 8, WRAPPED_DIGITS_MIN = 32, BATCH_BYTES = 1 << 20 };
 
-static struct secret_marks marks_of(const char *text, size_t len)
+static struct secret_marks new_secret_marks_for_text(const char *text, size_t len)
 {
     return (struct secret_marks){.text = text, .len = len, .marked = xcalloc(len + 1, 1)};
 }
 
-static struct secret_marks marks_of_bytes(struct bytes *text)
+static struct secret_marks new_secret_marks_for_buffer(struct bytes *text)
 {
     *bytes_reserve(text, 1) = '\0';
-    return marks_of((const char *)text->data, text->len);
+    return new_secret_marks_for_text((const char *)text->data, text->len);
 }
 
 static struct log_secrets *add_secret_set(struct redactor *r)
@@ -41,7 +41,7 @@ void redactor_add(struct redactor *r, const char *secret, size_t len)
     secrets_add(&r->added, &(struct secret){.name = "", .bytes = secret, .len = len});
 }
 
-void redactor_add_possible(struct redactor *r, const char *value, size_t len)
+void redactor_add_possible_secret(struct redactor *r, const char *value, size_t len)
 {
     if (len >= POSSIBLE_BYTES_MIN)
         redactor_add(r, value, len);
@@ -49,18 +49,18 @@ void redactor_add_possible(struct redactor *r, const char *value, size_t len)
 
 void redactor_add_pattern_matches(struct redactor *r, const char *text)
 {
-    struct secret_marks m = marks_of(text, strlen(text));
+    struct secret_marks m = new_secret_marks_for_text(text, strlen(text));
 
     patterns_find_secrets(&m);
     for (size_t at = 0, end; at < m.len; at = end + 1) {
         for (end = at; m.marked[end];)
             end++;
-        size_t word = strcspn(text + at, " \t"); /* Where an unquoted value ends is a guess. */
-        redactor_add_possible(r, text + at, end - at);
-        redactor_add_possible(r, text + at, word < end - at ? word : 0);
+        size_t word = strcspn(text + at, " \t"); /* An unquoted secret may end at a space. */
+        redactor_add_possible_secret(r, text + at, end - at);
+        redactor_add_possible_secret(r, text + at, word < end - at ? word : 0);
         const char *colon = memchr(text + at, ':', end - at); /* NAME:PASSWORD */
         if (colon != NULL)
-            redactor_add_possible(r, colon + 1, (size_t)(text + end - colon) - 1);
+            redactor_add_possible_secret(r, colon + 1, (size_t)(text + end - colon) - 1);
     }
     free(m.marked);
 }
@@ -76,14 +76,12 @@ static void find_plain_secrets(const struct redactor *r, struct secret_marks *m)
     patterns_find_secrets(m);
 }
 
-/* ------------------------------------------------------------------ encodings */
-
-/* A fingerprint cannot be encoded, so the text is decoded instead: each run of digits, from each
- * position at which a byte could begin. A run that holds a secret is masked whole. */
+/* Hex or base64. A secret known only by its fingerprint cannot be encoded, so each run of digits is
+ * decoded instead, from every possible byte offset. A run with a secret is masked whole. */
 struct encoding {
     int (*digit)(unsigned char c); /* -1: it is none. */
     unsigned bits, phases;
-    bool has_pairs; /* Dumps put a space or colon between bytes. */
+    bool has_pairs; /* Hex dumps may put a space or colon between bytes. */
 };
 
 struct run {
@@ -108,8 +106,9 @@ static int base64_digit(unsigned char c)
     return c == '/' || c == '_' ? 63 : -1;
 }
 
-/* Read the run that begins at `text` into `digits`, and return its length in the text. */
-static size_t read_encoded_run(const struct encoding *e, const char *text, struct bytes *digits)
+/* Read the run of hex or base64 digits at `text` into `digits`; return its length in the text. */
+static size_t read_hex_or_base64_digits(const struct encoding *e, const char *text,
+                                        struct bytes *digits)
 {
     size_t len = 0, in_line = 0;
 
@@ -129,8 +128,9 @@ static size_t read_encoded_run(const struct encoding *e, const char *text, struc
     }
 }
 
-/* Stretches that are too short for a piece of a secret are dropped, which saves searching them. */
-static void decode_run(const struct encoding *e, const struct bytes *digits, struct bytes *out)
+/* Drop decoded data that is too short to hold a piece of a secret, which saves searching it. */
+static void decode_digits_at_all_offsets(const struct encoding *e, const struct bytes *digits,
+                                         struct bytes *out)
 {
     for (size_t phase = 0; phase < e->phases; phase++) {
         unsigned held = 0, bits = 0;
@@ -151,11 +151,11 @@ static void decode_run(const struct encoding *e, const struct bytes *digits, str
     }
 }
 
-static void find_secrets_in_runs(const struct redactor *r, struct bytes *runs,
-                                 struct bytes *decoded, struct secret_marks *m)
+static void find_secrets_in_decoded_data(const struct redactor *r, struct bytes *runs,
+                                         struct bytes *decoded, struct secret_marks *m)
 {
     const struct run *run = (const void *)runs->data;
-    struct secret_marks found = marks_of_bytes(decoded);
+    struct secret_marks found = new_secret_marks_for_buffer(decoded);
 
     find_plain_secrets(r, &found);
     for (size_t i = 0, at = 0; i < runs->len / sizeof *run; at = run[i++].decoded_end)
@@ -172,23 +172,21 @@ static void find_encoded_secrets(const struct redactor *r, const struct encoding
     struct bytes digits = BYTES_INIT, decoded = BYTES_INIT, runs = BYTES_INIT;
 
     for (size_t at = 0, len; at < m->len; at += len + 1) {
-        len = read_encoded_run(e, m->text + at, &digits);
+        len = read_hex_or_base64_digits(e, m->text + at, &digits);
         if (digits.len * e->bits / 8 < SECRET_STRUCK_BYTES_MIN)
             continue;
-        decode_run(e, &digits, &decoded);
+        decode_digits_at_all_offsets(e, &digits, &decoded);
         bytes_append(&runs, &(struct run){at, at + len, decoded.len}, sizeof(struct run));
         if (decoded.len >= BATCH_BYTES)
-            find_secrets_in_runs(r, &runs, &decoded, m);
+            find_secrets_in_decoded_data(r, &runs, &decoded, m);
     }
-    find_secrets_in_runs(r, &runs, &decoded, m);
+    find_secrets_in_decoded_data(r, &runs, &decoded, m);
     bytes_release(&digits);
 }
 
-/* ------------------------------------------------------------ texts and trees */
-
 void redact_text(struct redactor *r, struct bytes *text)
 {
-    struct secret_marks m = marks_of_bytes(text);
+    struct secret_marks m = new_secret_marks_for_buffer(text);
     struct bytes clean = BYTES_INIT;
 
     if (r->added.first != NULL) {
@@ -198,7 +196,7 @@ void redact_text(struct redactor *r, struct bytes *text)
     find_plain_secrets(r, &m);
     find_encoded_secrets(r, &(struct encoding){hex_digit, 4, 2, true}, &m);
     find_encoded_secrets(r, &(struct encoding){base64_digit, 6, 4, false}, &m);
-    for (size_t i = 0; i < m.len; i++) /* redact_tree() relies on each NUL. */
+    for (size_t i = 0; i < m.len; i++) /* Keep the NULs: redact_tree() splits at them. */
         m.marked[i] = m.marked[i] && m.text[i] != '\0';
     secret_strike_marked(&m, 0, m.len, &clean);
     free(m.marked);
@@ -211,25 +209,25 @@ struct gathering {
     bool shows_arguments;
 };
 
-static size_t shown_len(const struct gathering *g, const char *key, const char *text,
-                        bool is_property)
+static size_t get_unmasked_prefix_length(const struct gathering *g, const char *key,
+                                         const char *text, bool is_property)
 {
     if (secret_path(text) == NULL && !name_equal(key, "Secrets") &&
         patterns_name_is_secret(key, strlen(key)))
         return 0;
     if (name_equal(key, "Environment") || (is_property && !g->shows_arguments))
-        return property_shown_len(key, text);
+        return get_safe_property_prefix_length(key, text);
     return strlen(text);
 }
 
-/* Append the strings of `v`, each with a NUL: one search of all is much faster than one of each. */
+/* Append the strings of `v`, each with a NUL: one search for secrets is faster than many. */
 static void gather_strings(struct gathering *g, const char *key, const struct value *v,
                            bool is_property)
 {
     is_property |= strcmp(key, "properties") == 0 || strcmp(key, "pending_properties") == 0 ||
                    name_equal(key, "Description");
     if (v->type == VALUE_STR) {
-        size_t len = shown_len(g, key, v->str, is_property);
+        size_t len = get_unmasked_prefix_length(g, key, v->str, is_property);
 
         bytes_printf(&g->all, "%.*s%s", (int)len, v->str, v->str[len] != '\0' ? SECRET_MASK : "");
         bytes_append(&g->all, "", 1);
@@ -241,7 +239,7 @@ static void gather_strings(struct gathering *g, const char *key, const struct va
                        &v->pairs[i].value, is_property);
 }
 
-/* Write `v` with the strings at `next` in place of its own. Returns the first unused string. */
+/* Write `v`, replacing its strings with the redacted ones at `next`. Returns the unused rest. */
 static const char *write_redacted_tree(const struct value *v, const char *next, struct sink *out)
 {
     if (v->type == VALUE_STR) {

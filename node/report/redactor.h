@@ -11,22 +11,22 @@ struct redactor {
     struct secrets added; /* Not yet in `sets`. */
     struct log_secrets *sets;
     size_t set_count;
-    bool shows_arguments; /* Of properties, mask only variables and the secrets that are found. */
+    bool shows_arguments; /* Show property values, except variables and recognized secrets. */
 };
 
 void redactor_release(struct redactor *r);
 void redactor_add(struct redactor *r, const char *secret, size_t len);
 /* Add a value that may be a secret, unless it is so short that it is likely to be a common word. */
-void redactor_add_possible(struct redactor *r, const char *value, size_t len);
-/* Add what patterns.h finds in `text`, since a log may repeat it without its context. */
+void redactor_add_possible_secret(struct redactor *r, const char *value, size_t len);
+/* Register the secrets that patterns.h finds in `text`: a log may repeat them without context. */
 void redactor_add_pattern_matches(struct redactor *r, const char *text);
-/* Add the fingerprints of the service log at `path`. Returns 0 or an errno. */
+/* Load the fingerprints of the secrets in the service log at `path`. Returns 0 or an errno. */
 int redactor_add_fingerprints(struct redactor *r, const char *path);
 
 void redact_text(struct redactor *r, struct bytes *text);
-/* Write `tree` with its strings redacted. Binary data, the values of Environment and values under a
- * secret name are masked whole. Properties, which are all that a definition has, show only
- * what properties.h allows. The keys of maps are names, and stay. */
+/* Write `tree` with its strings redacted. Binary data, the values of Environment and values of keys
+ * like "password" are masked whole. Properties, and so all of a cluster definition, show only what
+ * properties.h allows. The keys of maps are not redacted. */
 void redact_tree(struct redactor *r, const struct value *tree, bool is_definition,
                  struct sink *out);
 

@@ -1,4 +1,4 @@
-/* Gathers the secrets that this node can know, for the redactor. */
+/* Gathers all secrets known on this node, so that the bug report can mask them. */
 #include <errno.h>
 
 #include "base/array.h"
@@ -14,7 +14,7 @@ static void withhold_service_logs(struct collector *c, const char *path, int err
     if (!value_is_true(c->request, "with_output"))
         return;
     c->withholds_services = true;
-    part_write_note(
+    write_report_note(
         c, "withheld", path,
         arena_printf(&c->arena,
                      "The services' logs are left out, because the secrets of this file "
@@ -22,7 +22,6 @@ static void withhold_service_logs(struct collector *c, const char *path, int err
                      strerror(error)));
 }
 
-/* Get the text of a file; "" if it cannot be read. */
 static const char *read_text_file(struct collector *c, const char *path)
 {
     struct secrets file = {0};
@@ -34,21 +33,20 @@ static const char *read_text_file(struct collector *c, const char *path)
     return text;
 }
 
-/* Paths and addresses are common in variables and arguments, and a log is of little use without
- * them. */
-static bool is_path_or_address(const char *value)
+/* Do not treat paths and addresses as secrets: a log is of little use without them. */
+static bool value_is_path_or_address(const char *value)
 {
     return value[0] == '/' || value[strspn(value, "0123456789.:/")] == '\0';
 }
 
-static void on_variable(const char *name, const char *value, void *data)
+static void gather_secrets_from_variable(const char *name, const char *value, void *data)
 {
     struct collector *c = data;
 
     if (patterns_name_is_secret(name, strlen(name)))
         redactor_add(&c->redactor, value, strlen(value));
-    else if (!is_path_or_address(value))
-        redactor_add_possible(&c->redactor, value, strlen(value));
+    else if (!value_is_path_or_address(value))
+        redactor_add_possible_secret(&c->redactor, value, strlen(value));
     redactor_add_pattern_matches(&c->redactor, value);
 }
 
@@ -60,19 +58,20 @@ static void ignore_parse_problem(unsigned line, const char *text, bool is_error,
     (void)data;
 }
 
-/* Plain words, such as `resource` or `--no-daemon`, would be masked in Holdfast's own messages. */
-static void gather_from_argument(struct collector *c, const char *at, size_t len)
+/* Do not mask plain words such as `resource` or `--no-daemon`: Holdfast's logs use them too. */
+static void gather_secret_from_argument(struct collector *c, const char *at, size_t len)
 {
     const char *word = arena_strndup(&c->arena, at, len);
 
-    if (!is_path_or_address(word) && word[strspn(word, "abcdefghijklmnopqrstuvwxyz-")] != '\0' &&
+    if (!value_is_path_or_address(word) &&
+        word[strspn(word, "abcdefghijklmnopqrstuvwxyz-")] != '\0' &&
         memmem(c->names.data, c->names.len, word, len) == NULL)
-        redactor_add_possible(&c->redactor, word, len);
+        redactor_add_possible_secret(&c->redactor, word, len);
 }
 
-/* A program may quote any part of its arguments: all, a quoted string, a word, the value of
- * -pVALUE, or a field of user:VALUE@host. */
-static void gather_from_arguments(struct collector *c, const char *text)
+/* Treat each part of a program's arguments as a possible secret, since it may log any: all, a
+ * quoted string, a word, the value of -pVALUE, or a field of user:VALUE@host. */
+static void gather_secrets_from_arguments(struct collector *c, const char *text)
 {
     static const char *const separators[] = {"", "\"'", " \t\n\"'", " \t\n\"'=,;",
                                              " \t\n\"'=,;:/@%()"};
@@ -83,34 +82,35 @@ static void gather_from_arguments(struct collector *c, const char *text)
             bool is_in_path = at > text && at[-1] == '/' && at[len] != '@';
 
             if (!is_in_path)
-                gather_from_argument(c, at, len);
+                gather_secret_from_argument(c, at, len);
             if (len > 2 && at[0] == '-' && at[1] != '-')
-                gather_from_argument(c, at + 2, len - 2);
+                gather_secret_from_argument(c, at + 2, len - 2);
             at += len;
         }
     }
 }
 
-static void gather_from_property(struct collector *c, const char *name, const char *value)
+static void gather_secrets_from_property(struct collector *c, const char *name, const char *value)
 {
     const char *equals = strchr(value, '=');
 
     if (name_equal(name, "Environment") && equals != NULL) {
-        on_variable(arena_strndup(&c->arena, value, (size_t)(equals - value)), equals + 1, c);
+        gather_secrets_from_variable(arena_strndup(&c->arena, value, (size_t)(equals - value)),
+                                     equals + 1, c);
     } else if (name_equal(name, "EnvironmentFiles")) {
         const char *text = read_text_file(c, value + (value[0] == '-'));
 
         environment_text_parse(
             text, strlen(text),
-            &(struct environment_listener){on_variable, ignore_parse_problem, c});
+            &(struct environment_listener){gather_secrets_from_variable, ignore_parse_problem, c});
     } else {
         redactor_add_pattern_matches(&c->redactor, value);
         if (!c->redactor.shows_arguments && !name_equal(name, "Description"))
-            gather_from_arguments(c, value + property_shown_len(name, value));
+            gather_secrets_from_arguments(c, value + get_safe_property_prefix_length(name, value));
     }
 }
 
-static void gather_from_properties(struct collector *c, const struct value *map)
+static void gather_secrets_from_properties(struct collector *c, const struct value *map)
 {
     for (uint32_t i = 0; map != NULL && i < map->len; i++) {
         const struct value *v = &map->pairs[i].value;
@@ -118,7 +118,7 @@ static void gather_from_properties(struct collector *c, const struct value *map)
 
         for (uint32_t k = 0; k < (v->type == VALUE_ARRAY ? v->len : 1); k++)
             if (items[k].type == VALUE_STR)
-                gather_from_property(c, map->pairs[i].key.str, items[k].str);
+                gather_secrets_from_property(c, map->pairs[i].key.str, items[k].str);
     }
 }
 
@@ -135,49 +135,50 @@ static void gather_object_names(struct collector *c, const struct value *v)
 }
 
 /* Find passwords that were not declared as secrets, in properties and attributes. */
-static void gather_from_answer(struct collector *c, const struct value *v)
+static void gather_secrets_from_api_answer(struct collector *c, const struct value *v)
 {
     const char *name, *value;
 
-    gather_from_properties(c, value_get_map(v, "properties"));
-    gather_from_properties(c, value_get_map(v, "pending_properties"));
+    gather_secrets_from_properties(c, value_get_map(v, "properties"));
+    gather_secrets_from_properties(c, value_get_map(v, "pending_properties"));
     if (value_get_str(v, "name", SIZE_MAX, &name) && value_get_str(v, "value", SIZE_MAX, &value) &&
         patterns_name_is_secret(name, strlen(name)))
         redactor_add(&c->redactor, value, strlen(value));
     VALUE_EACH (item, v)
-        gather_from_answer(c, item);
+        gather_secrets_from_api_answer(c, item);
     for (uint32_t i = 0; v->type == VALUE_MAP && i < v->len; i++)
-        gather_from_answer(c, &v->pairs[i].value);
+        gather_secrets_from_api_answer(c, &v->pairs[i].value);
 }
 
-/* The registry does not interpret its data. Strings are mostly UTF-16. */
-static void gather_from_registry_data(struct collector *c, const uint8_t *data, size_t size)
+/* Any registry value may be a secret. Its data is untyped here; strings are mostly UTF-16. */
+static void gather_secrets_from_registry_value(struct collector *c, const uint8_t *data,
+                                               size_t size)
 {
-    /* A large blob would give so many short pieces that the search took minutes. */
+    /* Skip large binary values: searching for all their short pieces would take minutes. */
     if (size <= SECRET_ESCAPED_BYTES_MAX || utf8_is_valid((const char *)data, size))
-        redactor_add_possible(&c->redactor, (const char *)data, size);
+        redactor_add_possible_secret(&c->redactor, (const char *)data, size);
     for (size_t at = 0, len; at < size; at += len + PROPLIST_UTF16) {
         len = proplist_text_len(data + at, size - at, PROPLIST_UTF16);
         const char *text = proplist_text_to_utf8(data + at, len, PROPLIST_UTF16, &c->arena);
         if (text != NULL)
-            redactor_add_possible(&c->redactor, text, strlen(text));
+            redactor_add_possible_secret(&c->redactor, text, strlen(text));
     }
 }
 
-static void gather_from_request(struct collector *c)
+static void gather_secrets_sent_by_daemon(struct collector *c)
 {
-    /* A file that cannot be read is no risk: a service that once got it has left fingerprints. */
+    /* An unreadable secret file is no risk: a service that once got it has left its fingerprint. */
     VALUE_EACH (secret, value_get(c->request, "secrets"))
         if (secret->type == VALUE_STR)
             secrets_read(&c->redactor.added, "", secret->str);
     VALUE_EACH (data, value_get(c->request, "registry"))
         if (data->type == VALUE_BIN)
-            gather_from_registry_data(c, data->bin, data->len);
+            gather_secrets_from_registry_value(c, data->bin, data->len);
     if (c->withholds_services ||
         (value_is_true(c->request, "knows_secrets") && !c->lacks_properties))
         return;
     c->withholds_services = true;
-    part_write_note(
+    write_report_note(
         c, "withheld", "services",
         "The services' logs are left out, because this node does not know the secrets to "
         "mask: its daemon is down, is of an older release, or has had no quorum since its "
@@ -185,7 +186,7 @@ static void gather_from_request(struct collector *c)
         "once the node is Up.");
 }
 
-static void gather_from_data_directory(struct collector *c)
+static void gather_secrets_from_data_directory(struct collector *c)
 {
     glob_t keys = collector_glob(c, c->data, "/keys/*.pem");
     glob_t logs = collector_glob(c, c->data, "/resources/*.log");
@@ -209,13 +210,13 @@ void collect_secrets(struct collector *c)
     for (size_t i = 0; i < programs.gl_pathc; i++)
         redactor_add_pattern_matches(&c->redactor, read_text_file(c, programs.gl_pathv[i]));
     globfree(&programs);
-    gather_from_request(c);
+    gather_secrets_sent_by_daemon(c);
     bytes_append(&c->names, "", 1);
     for (const struct collected *a = c->answers; a != NULL; a = a->next)
         gather_object_names(c, a->tree);
     for (const struct collected *a = c->answers; a != NULL; a = a->next)
-        gather_from_answer(c, a->tree);
+        gather_secrets_from_api_answer(c, a->tree);
     bytes_release(&c->names);
     if (c->data != NULL)
-        gather_from_data_directory(c);
+        gather_secrets_from_data_directory(c);
 }

@@ -15,14 +15,14 @@ struct session {
 
 static void report_daemon_down(struct session *s)
 {
-    part_write_note(s->c, "daemon-down", "state",
-                    "The daemon does not answer, so state and events are missing.");
+    write_report_note(s->c, "daemon-down", "state",
+                      "The daemon does not answer, so state and events are missing.");
     s->c->lacks_properties = true;
     client_close(s->client);
     s->client = NULL;
 }
 
-/* Call `method` with `count` further parameters. Returns NULL after noting a failure. */
+/* Call the daemon's `method` with `count` parameters. On failure, add a note and return NULL. */
 static const struct value *call_daemon(struct session *s, const char *method,
                                        const char *const keys[], const struct value values[],
                                        uint32_t count)
@@ -45,13 +45,12 @@ static const struct value *call_daemon(struct session *s, const char *method,
     if (code == ERROR_TIMEOUT || code == RPC_S_CALL_FAILED)
         report_daemon_down(s);
     else if (code != 0 && code != ERROR_CLUSTER_INCOMPATIBLE_VERSIONS)
-        part_write_note(s->c, "no-state", method,
-                        arena_printf(&s->c->arena, "The call has failed: %s.", error_text(code)));
+        write_report_note(s->c, "no-state", method,
+                          arena_printf(&s->c->arena, "The call has failed: %s.", error_text(code)));
     return code == 0 ? answer : NULL;
 }
 
-/* Store the values in `items` as one array, and release `items`. */
-static void store_items(struct collector *c, const char *method, struct bytes *items)
+static void store_items_as_answer(struct collector *c, const char *method, struct bytes *items)
 {
     struct value *list = arena_alloc(&c->arena, sizeof *list + items->len);
 
@@ -63,12 +62,12 @@ static void store_items(struct collector *c, const char *method, struct bytes *i
     bytes_release(items);
 }
 
-static void read_list(struct session *s, const char *method)
+static void fetch_all_list_pages(struct session *s, const char *method)
 {
     static const char *const keys[] = {"limit", "after", "sets"};
     struct value values[] = {
         {VALUE_UINT, .uint = PAGE_ITEMS}, {.type = VALUE_NIL}, {VALUE_BOOL, .boolean = true}};
-    /* COMPAT(level 3): a daemon that has not started this process may be too old for `sets`. */
+    /* COMPAT(level 3): unless the daemon started this collector, it may be too old for `sets`. */
     uint32_t count = value_get(s->c->request, "data") != NULL ? 3 : 2;
     struct bytes items = BYTES_INIT;
 
@@ -84,7 +83,7 @@ static void read_list(struct session *s, const char *method)
         bytes_append(&items, list->items, list->len * sizeof *list);
         values[1] = *next;
     } while (values[1].type == VALUE_STR);
-    store_items(s->c, method, &items);
+    store_items_as_answer(s->c, method, &items);
 }
 
 static void reverse_items(struct bytes *items)
@@ -99,8 +98,7 @@ static void reverse_items(struct bytes *items)
     }
 }
 
-/* Read the events page by page, back to the beginning of the time span. */
-static void read_events(struct session *s)
+static void fetch_events_in_time_span(struct session *s)
 {
     static const char *const keys[] = {"limit", "candidates", "before"};
     struct value values[] = {
@@ -121,11 +119,11 @@ static void read_events(struct session *s)
         }
     } while (page->len == PAGE_ITEMS && *oldest > 1 && stamp_ms >= s->c->since_ms);
     if (*oldest > 1 && stamp_ms >= s->c->since_ms)
-        part_write_note(s->c, "not-retained", "events.list",
-                        "The node no longer has the events from the beginning of the span.");
+        write_report_note(s->c, "not-retained", "events.list",
+                          "The node no longer has the events from the beginning of the span.");
     reverse_items(&items);
     if (page != NULL || items.len > 0)
-        store_items(s->c, "events.list", &items);
+        store_items_as_answer(s->c, "events.list", &items);
 }
 
 void collect_state(struct collector *c)
@@ -147,8 +145,8 @@ void collect_state(struct collector *c)
         if (answer != NULL)
             collector_add(c, &c->answers, methods[i], answer);
     }
-    read_list(&s, "group.list");
-    read_list(&s, "resource.list");
-    read_events(&s);
+    fetch_all_list_pages(&s, "group.list");
+    fetch_all_list_pages(&s, "resource.list");
+    fetch_events_in_time_span(&s);
     client_close(s.client);
 }

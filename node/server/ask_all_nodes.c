@@ -15,7 +15,7 @@
 
 enum { DIAL_MS = 900, POLL_MS = 10, ANSWER_MS = 1000 };
 
-/* A client's call that waits for a poll. */
+/* A client's API call that waits for the answers of all nodes. */
 struct waiting_call {
     struct api *api;
     const struct ask_all_plan *plan;
@@ -28,7 +28,7 @@ struct waiting_call {
 struct node_poll {
     struct api *api;
     const struct ask_all_plan *plan;
-    struct waiting_call *calls; /* Not answered yet. The last one frees the poll. */
+    struct waiting_call *calls; /* Unanswered API calls; answering the last frees this struct. */
     struct node_poll *next;
     struct inquiry inquiry;
     unsigned count;
@@ -64,7 +64,7 @@ static void answer_caller(void *data)
     free(c);
 }
 
-static void on_inquiry_done(void *data)
+static void on_all_nodes_answered(void *data)
 {
     struct node_poll *c = data;
     struct node_poll *following = find_poll(c->next, c->plan);
@@ -78,7 +78,7 @@ static void on_inquiry_done(void *data)
         start_poll(following);
 }
 
-static void on_answer(const struct inquiry_answer *answer, void *data)
+static void store_node_answer(const struct inquiry_answer *answer, void *data)
 {
     struct node_poll *c = data;
 
@@ -103,8 +103,8 @@ static void start_poll(struct node_poll *c)
 {
     static const struct inquiry_plan inquiry = {.poll_ms = POLL_MS,
                                                 .poll = ask_connected_nodes,
-                                                .answered = on_answer,
-                                                .done = on_inquiry_done};
+                                                .answered = store_node_answer,
+                                                .done = on_all_nodes_answered};
     const struct api *a = c->api;
     const struct cluster *state = replica_cluster(a->config.replica);
 
@@ -122,8 +122,7 @@ static void start_poll(struct node_poll *c)
     inquiry_start(&c->inquiry, &inquiry, a->config.peers, c);
 }
 
-/* Let `k` take part in the next poll that begins. */
-static void join_next_poll(struct waiting_call *k)
+static void add_call_to_next_poll(struct waiting_call *k)
 {
     struct node_poll *running = find_poll(k->api->node_polls, k->plan);
     struct node_poll *c = running != NULL ? find_poll(running->next, k->plan) : NULL;
@@ -140,13 +139,13 @@ static void join_next_poll(struct waiting_call *k)
         start_poll(c);
 }
 
-static void on_caught_up(uint32_t code, void *data)
+static void on_read_barrier_passed(uint32_t code, void *data)
 {
     struct waiting_call *k = data;
     char message[READ_FAILURE_BYTES];
 
     if (code == 0 && !k->api->closing) {
-        join_next_poll(k);
+        add_call_to_next_poll(k);
         return;
     }
     code = api_read_failure(k->api, code != 0 ? code : ERROR_CLUSTER_NODE_SHUTTING_DOWN, message,
@@ -161,9 +160,9 @@ void ask_all_nodes(const struct request *r, const struct ask_all_plan *plan)
 
     *k = (struct waiting_call){.api = r->api, .plan = plan, .method = r->method, .request = r->rpc};
     if (value_is_true(r->params, "stale"))
-        join_next_poll(k);
+        add_call_to_next_poll(k);
     else
-        relay_read(r->api->config.relay, api_timeout(r->params), on_caught_up, k);
+        relay_read(r->api->config.relay, api_timeout(r->params), on_read_barrier_passed, k);
 }
 
 void ask_all_write_unanswered(const struct ask_all_answer *answers, unsigned count, struct sink *s)

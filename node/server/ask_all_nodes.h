@@ -1,8 +1,8 @@
 /* Serves a read that combines the answers of all nodes.
  *
- * Invariant: at most one poll of a plan is under way, and the calls that come meanwhile share the
- * next one. Nodes answer their peers with priority, so clients must not control how many questions
- * a node gets. Loop thread. */
+ * Invariant: for each ask_all_plan, at most one poll of the nodes is under way; calls that come
+ * meanwhile share the next poll. Nodes answer their peers with priority, so clients must not
+ * control how many questions a node gets. Loop thread. */
 #ifndef HOLDFAST_NODE_SERVER_ASK_ALL_NODES_H
 #define HOLDFAST_NODE_SERVER_ASK_ALL_NODES_H
 
@@ -17,17 +17,16 @@ struct ask_all_answer {
 };
 
 struct ask_all_plan {
-    const char *method; /* Called on each other node, without parameters. */
+    const char *method; /* The RPC method to call on each other node, without parameters. */
     void (*write_own)(const struct api *a, struct sink *s); /* Answer `method` on this node. */
     /* Write the answer to the client. The nodes' results are not validated. */
     void (*write_answer)(const struct api *a, const struct ask_all_answer *answers, unsigned count,
                          struct sink *s);
 };
 
-/* Wait for a barrier as any read does, and for the poll under way. Then ask the nodes for at
- * most two seconds, and answer `r`. `plan` is borrowed permanently. */
+/* Wait for a Raft read barrier, and for the poll of the nodes that is under way. Then ask the nodes
+ * for at most two seconds, and answer `r`. `plan` is borrowed permanently. */
 void ask_all_nodes(const struct request *r, const struct ask_all_plan *plan);
-/* Write the pair `unanswered`, with the names of the nodes that have no result. */
 void ask_all_write_unanswered(const struct ask_all_answer *answers, unsigned count, struct sink *s);
 
 #endif

@@ -14,7 +14,7 @@
 enum {
     TOPICS_MAX = 256, /* Topics for each kind of entry. */
     TOPIC_BYTES = 240,
-    TOPIC_KEPT_MS = 60000, /* Minimum time after a topic's last entry. */
+    TOPIC_KEPT_MS = 60000, /* A topic is kept at least this long after its last entry. */
     WHO_BYTES = 100,
     FROM_BYTES = 64,
     WHAT_BYTES = 64,
@@ -27,21 +27,21 @@ struct topic {
     char text[TOPIC_BYTES]; /* "ops from 10.0.0.7: group.move". */
     uint64_t count;         /* Entries that have not been logged yet. */
     uint64_t last_ms;       /* Time of the last entry. */
-    uint64_t due_ms;        /* The count is not written before this time. */
+    uint64_t due_ms;        /* `count` is not logged before this time. */
     unsigned interval_ms;
 };
 
 /* The entries of one kind. */
 struct kind_log {
-    uint64_t digests[TOPICS_MAX]; /* Of the topics' texts; 0: never used. */
+    uint64_t digests[TOPICS_MAX]; /* Hashes of the topics' texts; 0: slot never used. */
     struct topic topics[TOPICS_MAX];
-    struct topic others; /* Entries for which there was no line or no topic left. */
+    struct topic others; /* Counts the entries that exceed the line limit or the topic limit. */
     unsigned lines_left;
     uint64_t refilled_ms;
 };
 
 struct audit_log {
-    struct loop_timer timer; /* Runs while a count is not logged yet. */
+    struct loop_timer timer; /* Runs while a count of repeated entries waits to be logged. */
     bool closed;
     struct kind_log sections[AUDIT_LOG_KIND_END];
 };
@@ -64,8 +64,7 @@ static void sanitize_text(char *out, size_t size, const char *text)
     out[len] = '\0';
 }
 
-/* Return whether one more line may be written now, and count it if so. */
-static bool try_spend_line(struct kind_log *s, uint64_t now_ms)
+static bool try_take_log_line_quota(struct kind_log *s, uint64_t now_ms)
 {
     uint64_t earned = (now_ms - s->refilled_ms) / LINE_EVERY_MS;
 
@@ -79,9 +78,7 @@ static bool try_spend_line(struct kind_log *s, uint64_t now_ms)
     return true;
 }
 
-/* ---------------------------------------------------------------------- counts */
-
-static void write_count(enum audit_log_kind kind, struct topic *t, uint64_t now_ms)
+static void log_repeat_count(enum audit_log_kind kind, struct topic *t, uint64_t now_ms)
 {
     log_write(KINDS[kind].level, "access", "%s %" PRIu64 " more time%s: %s", KINDS[kind].word,
               t->count, t->count == 1 ? "" : "s", t->text);
@@ -91,50 +88,47 @@ static void write_count(enum audit_log_kind kind, struct topic *t, uint64_t now_
     t->due_ms = now_ms + t->interval_ms;
 }
 
-/* Write the counts that are due, or all of them. Returns whether a count still waits. */
-static bool write_counts(struct audit_log *j, enum audit_log_kind kind, bool all)
+/* Log the counts of repeated entries that are due, or `all`. Returns whether any count remains. */
+static bool log_due_repeat_counts(struct audit_log *j, enum audit_log_kind kind, bool all)
 {
     struct kind_log *s = &j->sections[kind];
     uint64_t now_ms = uv_now(j->timer.handle.loop);
     bool waits = false;
 
     for (struct topic *t = s->topics; t < s->topics + TOPICS_MAX; t++) {
-        if (t->count > 0 && (all || (now_ms >= t->due_ms && try_spend_line(s, now_ms))))
-            write_count(kind, t, now_ms);
+        if (t->count > 0 && (all || (now_ms >= t->due_ms && try_take_log_line_quota(s, now_ms))))
+            log_repeat_count(kind, t, now_ms);
         waits = waits || t->count > 0;
     }
     if (s->others.count > 0 && (all || now_ms >= s->others.due_ms))
-        write_count(kind, &s->others, now_ms);
+        log_repeat_count(kind, &s->others, now_ms);
     return waits || s->others.count > 0;
 }
 
-static void on_timer(void *data)
+static void on_repeat_count_timer(void *data)
 {
     struct audit_log *j = data;
     bool waits = false;
 
     for (enum audit_log_kind kind = 0; kind < AUDIT_LOG_KIND_END; kind++)
-        waits = write_counts(j, kind, false) || waits;
+        waits = log_due_repeat_counts(j, kind, false) || waits;
     if (!waits)
         loop_timer_stop(&j->timer);
 }
 
-/* ---------------------------------------------------------------------- topics */
-
-/* Return whether the topic has been quiet for so long that its next entry gets a line again. */
-static bool topic_has_expired(const struct topic *t, uint64_t now_ms)
+static bool repeat_counter_has_expired(const struct topic *t, uint64_t now_ms)
 {
     return t->count == 0 && now_ms >= t->last_ms + TOPIC_KEPT_MS;
 }
 
-static void topic_start(struct topic *t, uint64_t now_ms)
+static void reset_repeat_counter(struct topic *t, uint64_t now_ms)
 {
     t->last_ms = now_ms;
     t->interval_ms = AUDIT_LOG_COUNT_FIRST_MS;
     t->due_ms = now_ms + AUDIT_LOG_COUNT_FIRST_MS;
 }
 
-static struct topic *find_topic(struct kind_log *s, uint64_t digest, const char *text)
+static struct topic *find_repeat_counter(struct kind_log *s, uint64_t digest, const char *text)
 {
     for (unsigned i = 0; i < TOPICS_MAX; i++)
         if (s->digests[i] == digest && strcmp(s->topics[i].text, text) == 0)
@@ -142,8 +136,8 @@ static struct topic *find_topic(struct kind_log *s, uint64_t digest, const char 
     return NULL;
 }
 
-/* Get an unused topic, or else the one that has been quiet longest. NULL: each has a count. */
-static struct topic *find_spare_topic(struct kind_log *s)
+/* Get an unused topic slot, or else the one idle longest. NULL: all have unlogged counts. */
+static struct topic *find_reusable_repeat_counter(struct kind_log *s)
 {
     struct topic *spare = NULL;
 
@@ -158,25 +152,26 @@ static struct topic *find_spare_topic(struct kind_log *s)
     return spare;
 }
 
-/* Get the topic that counts an entry with this `text`; NULL: the entry gets a line. */
-static struct topic *topic_for_entry(struct kind_log *s, const char *text, uint64_t now_ms)
+/* Get the counter of repeats for an audit entry with this `text`; NULL: log the entry in full. */
+static struct topic *get_repeat_counter_for_entry(struct kind_log *s, const char *text,
+                                                  uint64_t now_ms)
 {
     uint64_t digest = digest_bytes(text, strlen(text)) | 1;
-    struct topic *t = find_topic(s, digest, text);
+    struct topic *t = find_repeat_counter(s, digest, text);
 
-    if (t != NULL && !topic_has_expired(t, now_ms))
+    if (t != NULL && !repeat_counter_has_expired(t, now_ms))
         return t;
-    if (try_spend_line(s, now_ms)) {
-        t = t != NULL ? t : find_spare_topic(s);
+    if (try_take_log_line_quota(s, now_ms)) {
+        t = t != NULL ? t : find_reusable_repeat_counter(s);
         if (t != NULL) {
             s->digests[t - s->topics] = digest;
             snprintf(t->text, sizeof t->text, "%s", text);
-            topic_start(t, now_ms);
+            reset_repeat_counter(t, now_ms);
         }
         return NULL;
     }
-    if (s->others.interval_ms == 0 || topic_has_expired(&s->others, now_ms))
-        topic_start(&s->others, now_ms);
+    if (s->others.interval_ms == 0 || repeat_counter_has_expired(&s->others, now_ms))
+        reset_repeat_counter(&s->others, now_ms);
     return &s->others;
 }
 
@@ -195,7 +190,7 @@ void audit_log_add(struct audit_log *j, const struct audit_log_entry *e)
     int host_len = (int)(port != NULL ? (size_t)(port - from) : strlen(from));
     snprintf(text, sizeof text, "%s from %.*s: %s", who, host_len, from, what);
 
-    struct topic *t = topic_for_entry(&j->sections[e->kind], text, now_ms);
+    struct topic *t = get_repeat_counter_for_entry(&j->sections[e->kind], text, now_ms);
     if (t == NULL) {
         sanitize_text(outcome, sizeof outcome, e->outcome);
         log_write(KINDS[e->kind].level, "access", "%s: %s from %s: %s: %s", KINDS[e->kind].word,
@@ -205,10 +200,9 @@ void audit_log_add(struct audit_log *j, const struct audit_log_entry *e)
     t->count++;
     t->last_ms = now_ms;
     if (!loop_timer_is_pending(&j->timer))
-        loop_timer_start(&j->timer, on_timer, AUDIT_LOG_COUNT_FIRST_MS, AUDIT_LOG_COUNT_FIRST_MS);
+        loop_timer_start(&j->timer, on_repeat_count_timer, AUDIT_LOG_COUNT_FIRST_MS,
+                         AUDIT_LOG_COUNT_FIRST_MS);
 }
-
-/* ------------------------------------------------------------------- lifecycle */
 
 struct audit_log *audit_log_open(uv_loop_t *loop)
 {
@@ -226,7 +220,7 @@ struct audit_log *audit_log_open(uv_loop_t *loop)
 void audit_log_close(struct audit_log *j)
 {
     for (enum audit_log_kind kind = 0; kind < AUDIT_LOG_KIND_END; kind++)
-        (void)write_counts(j, kind, true);
+        (void)log_due_repeat_counts(j, kind, true);
     j->closed = true;
     uv_close((uv_handle_t *)&j->timer.handle, NULL);
 }

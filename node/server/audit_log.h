@@ -18,14 +18,13 @@
 enum audit_log_kind { AUDIT_LOG_LOGIN, AUDIT_LOG_REFUSAL, AUDIT_LOG_TOKEN, AUDIT_LOG_KIND_END };
 
 enum {
-    AUDIT_LOG_LINES_AT_ONCE =
-        256, /* Of one kind. After these, one more line is allowed each second. */
+    AUDIT_LOG_LINES_AT_ONCE = 256, /* Burst limit for each kind; then one more line per second. */
     AUDIT_LOG_COUNT_FIRST_MS = 1000,
     AUDIT_LOG_COUNT_MS_MAX = 600000,
 };
 
-/* The texts may be untrusted: they are cut, and all but printable ASCII becomes '?'. They must
- * hold no secret. */
+/* An audit log entry. The texts may be untrusted: they are truncated, and all but printable ASCII
+ * becomes '?'. They must hold no secret. */
 struct audit_log_entry {
     enum audit_log_kind kind;
     const char *who;     /* "ops", "uid:1000". */

@@ -38,8 +38,6 @@ void connection_identify(struct connection *c)
     }
 }
 
-/* --------------------------------------------------------------------- audit log */
-
 void audit_caller(struct api *a, const struct author *who, enum audit_log_kind kind,
                   const char *what, const char *outcome)
 {
@@ -91,11 +89,9 @@ void connection_record_access(struct connection *c)
     c->admitted = true;
 }
 
-/* ------------------------------------------------------------------- dismissal */
-
 /* Close the connection if its calls are answered, or DISMISS_MS have passed. Returns whether it is
- * still open. A change that is under way may have been applied before the caller lost its
- * permission. The caller must get that result, and not mistake the disconnect for it. */
+ * still open. A pending change may have been applied before the caller lost its permission. The
+ * caller must get the change's result, and not mistake the disconnect for a failure. */
 static bool close_unless_calls_pending(struct connection *c)
 {
     struct message params;
@@ -112,7 +108,7 @@ static bool close_unless_calls_pending(struct connection *c)
     return false;
 }
 
-static void on_dismiss_timer(void *data)
+static void on_disconnect_timer(void *data)
 {
     struct api *a = data;
     bool waits = false;
@@ -133,5 +129,5 @@ void connection_dismiss(struct connection *c, uint32_t code, const char *why)
     c->dismissal = (struct dismissal){code, xstrdup(why), clock_boot_ms() + DISMISS_MS};
     audit_caller(a, &c->caller.author, AUDIT_LOG_REFUSAL, "its open connection", why);
     if (close_unless_calls_pending(c) && !loop_timer_is_pending(&a->dismiss_timer))
-        loop_timer_start(&a->dismiss_timer, on_dismiss_timer, DISMISS_POLL_MS, DISMISS_POLL_MS);
+        loop_timer_start(&a->dismiss_timer, on_disconnect_timer, DISMISS_POLL_MS, DISMISS_POLL_MS);
 }

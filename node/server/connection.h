@@ -11,27 +11,27 @@
 /* Why a connection is being closed. */
 struct dismissal {
     uint32_t code;
-    char *why;         /* Owned; NULL: it is not being closed. */
-    uint64_t until_ms; /* The caller waits for its answers until then; 0: it does not wait. */
+    char *why;         /* The reason, owned; NULL: the connection is not being closed. */
+    uint64_t until_ms; /* Deadline for answering pending calls before the close; 0: no wait. */
 };
 
 struct connection {
     struct api *api;
     struct rpc_conn *rpc;
     struct caller caller;
-    uint64_t accepted_ms; /* By clock_slewed_ms(), like the start of a process. */
+    uint64_t accepted_ms; /* Time of accept() by clock_slewed_ms(), as for process start times. */
     bool follows;         /* The client has called events.follow. */
     bool with_candidates; /* Placement events are sent with their candidates. */
     uint64_t last_event;  /* Events up to this number are not sent, or not again. */
-    bool with_registry;   /* The follower gets the changes of the registry, */
-    uint64_t last_change; /* and has been sent those up to this number. */
-    bool admitted;        /* A call that needs access has been served. */
+    bool with_registry;   /* The client has subscribed to registry changes. */
+    uint64_t last_change; /* Number of the last registry change sent to the client. */
+    bool admitted;        /* An API call that needs a permission has been served. */
     uint64_t calls;       /* Requests that have arrived. */
-    struct arena web_user; /* Texts and groups of caller.author, after identity.assume. */
+    struct arena web_user; /* Memory for the strings and gids of caller.author (identity.assume). */
     struct recent_callers_hint sighting;
     struct dismissal dismissal;
-    enum rpc_rank rank;  /* The rank that limits.c has asked the gate for. */
-    bool is_over_limit;  /* The gate had no capacity for that rank. */
+    enum rpc_rank rank; /* The priority that limits.c has requested from net/rpc/gate.h. */
+    bool is_over_limit; /* The connection limit for that priority was reached. */
     struct connection *next, **at;
     struct connection *prev_follower, *next_follower;
 };
@@ -41,10 +41,10 @@ struct connection *connection_of(const struct request *r);
 
 /* caller.c: fill in c->caller, once the first message has arrived. */
 void connection_identify(struct connection *c);
-/* Note that a call which needs read or full access is served. The first one is a login. */
+/* Record that `c` makes an API call that needs a permission. The first is logged as a login. */
 void connection_record_access(struct connection *c);
-/* Send no more events. Once the calls under way are answered, or after a second, send the caller
- * `why`, and close the connection. */
+/* Disconnect a client: stop its events and, once its pending calls are answered or after a second,
+ * send it `why` and close the connection. */
 void connection_dismiss(struct connection *c, uint32_t code, const char *why);
 
 /* server.c: send no more events to `c`, if it follows them. */
@@ -55,8 +55,8 @@ void dispatch_request(struct rpc_conn *conn, struct rpc_request *rpc, const char
                       const struct value *params, void *data);
 void dispatch_notification(struct rpc_conn *conn, const char *method, const struct value *params,
                            void *data);
-/* Check a call that has waited, and serve or refuse it. With `may_wait`, it may wait once more: see
- * permission_recheck.h. */
+/* Authorize a deferred API call again, and serve or refuse it. With `may_wait`, the call may be
+ * deferred once more: see permission_recheck.h. */
 void dispatch_again(const struct request *held, bool may_wait);
 
 /* The handler of raft.connect: Raft takes the connection over. */

@@ -18,7 +18,7 @@
 
 enum { PATIENCE_MS = 2000, POLL_MS = 10 };
 
-/* No pointer into the state outlives a loop iteration. */
+/* A pending prediction. It keeps no pointer into the cluster state, which may change. */
 struct prediction {
     const struct request *request; /* Valid until `done`. */
     struct inquiry inquiry;
@@ -56,19 +56,19 @@ static void prediction_free(void *data)
     free(p);
 }
 
-static void add_answer(struct prediction *p, uint32_t node, const struct guard_prediction *guard,
-                       const char *text)
+static void add_node_prediction(struct prediction *p, uint32_t node,
+                                const struct guard_prediction *guard, const char *text)
 {
     lacks_add(&p->answers, node, p->resource, text)->prediction =
         (struct guard_prediction){p->setting, guard->guard, guard->flags};
     p->unanswered--;
 }
 
-static void on_own_answer(const struct guard_prediction *guard, const char *text, void *data)
+static void on_local_prediction(const struct guard_prediction *guard, const char *text, void *data)
 {
     struct prediction *p = data;
 
-    add_answer(p, p->self, guard, text);
+    add_node_prediction(p, p->self, guard, text);
     inquiry_drop(&p->inquiry);
 }
 
@@ -77,10 +77,10 @@ static void on_peer_answer(const struct inquiry_answer *answer, void *data)
     const char *text;
     const struct guard_prediction guard = standby_read_prediction(answer->result, &text);
 
-    add_answer(data, answer->node, &guard, text);
+    add_node_prediction(data, answer->node, &guard, text);
 }
 
-static void ask_self(struct prediction *p)
+static void start_local_prediction(struct prediction *p)
 {
     const struct value *params = NULL;
     struct arena a = {0};
@@ -89,11 +89,11 @@ static void ask_self(struct prediction *p)
     inquiry_hold(&p->inquiry);
     msgpack_read(p->params.data, p->params.len, &a, &params);
     standby_predict(p->request->api->config.standby, value_get_map(params, "question"),
-                    on_own_answer, p);
+                    on_local_prediction, p);
     arena_release(&a);
 }
 
-static bool ask_owners(void *data)
+static bool ask_owners_for_prediction(void *data)
 {
     struct prediction *p = data;
 
@@ -103,7 +103,7 @@ static bool ask_owners(void *data)
         if (*id != p->self)
             inquiry_ask_once(&p->inquiry, *id, "peer.predict_guard", &p->params, PATIENCE_MS);
         else if (!p->has_asked_self)
-            ask_self(p);
+            start_local_prediction(p);
     }
     return true;
 }
@@ -119,15 +119,15 @@ static void report_prediction(void *data)
 
     lacks_sort(&p->answers);
     msgpack_sink_init(&m, &view);
-    if (r != NULL && disk_verdict_applies(r))
+    if (r != NULL && resource_needs_disk_protection(r))
         view_disk_guard(c, &p->answers, r, NULL, &m.sink);
     p->done(r != NULL ? 0 : ERROR_RESOURCE_NOT_FOUND, view.len > 0 ? &view : NULL, p->data);
     bytes_release(&view);
     arena_release(&a);
 }
 
-static void prepare_questions(struct prediction *p, const struct cluster *c,
-                              const struct resource *r)
+static void prepare_prediction_requests(struct prediction *p, const struct cluster *c,
+                                        const struct resource *r)
 {
     struct disk_hosts hosts;
     struct msgpack_sink m;
@@ -145,10 +145,10 @@ static void prepare_questions(struct prediction *p, const struct cluster *c,
     p->unanswered = p->node_count;
 }
 
-static void on_caught_up(uint32_t code, void *data)
+static void predict_after_read_barrier(uint32_t code, void *data)
 {
     static const struct inquiry_plan plan = {.poll_ms = POLL_MS,
-                                             .poll = ask_owners,
+                                             .poll = ask_owners_for_prediction,
                                              .answered = on_peer_answer,
                                              .done = report_prediction,
                                              .release = prediction_free};
@@ -164,7 +164,7 @@ static void on_caught_up(uint32_t code, void *data)
     }
     const struct resource *r = resource_draft(c, p->request->params, &a);
     if (r != NULL && disk_needs_prediction(c, r))
-        prepare_questions(p, c, r);
+        prepare_prediction_requests(p, c, r);
     arena_release(&a);
     inquiry_start(&p->inquiry, &plan, config->peers, p);
 }
@@ -184,7 +184,7 @@ void disk_predict(const struct request *r, disk_prediction_done done, void *data
     p->until_ms = clock_boot_ms() + limit_ms;
     p->done = done;
     p->data = data;
-    relay_read(r->api->config.relay, limit_ms, on_caught_up, p);
+    relay_read(r->api->config.relay, limit_ms, predict_after_read_barrier, p);
 }
 
 static void reply_to_peer(const struct guard_prediction *guard, const char *text, void *data)

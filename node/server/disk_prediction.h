@@ -1,4 +1,4 @@
-/* Asks the possible owners of a resource which guard its disk would get there, without waiting for
+/* Asks a resource's possible owners which protection its disk would get there, without waiting for
  * their routine checks (node/inventory/standby.h). The resource need not exist. Loop thread.
  *
  *   peer.predict_guard  {question}  ->  {guard, flags, text} */
@@ -9,16 +9,14 @@
 #include "groupmgr/groupmgr.h"
 #include "node/server/deferred.h"
 
-/* Return whether `cmd` may change what guards the resource that it names. */
 bool disk_prediction_is_needed(const struct cluster *c, const struct command *cmd);
 
-/* `view` is an encoded DiskGuard, borrowed during the call; NULL: there is none. */
+/* `view` is the encoded disk protection (DiskGuard), borrowed during the call; NULL: none. */
 typedef void (*disk_prediction_done)(uint32_t code, const struct bytes *view, void *data);
-/* Predict for the resource that the parameters describe (node/types/resource_draft.h). `r` is
- * borrowed until `done`, which is called once, within two seconds and a quarter of the call's
- * timeout. A node that is slower has an unknown guard. */
+/* Predict the disk protection of the resource that the parameters describe
+ * (node/types/resource_draft.h). `r` is borrowed until `done`, which is called once, within two
+ * seconds and a quarter of the call's timeout. For a slower node the protection is unknown. */
 void disk_predict(const struct request *r, disk_prediction_done done, void *data);
-/* Answer peer.predict_guard. */
 void disk_prediction_serve(const struct request *r);
 
 #endif

@@ -16,7 +16,7 @@
 #include "node/server/permissions.h"
 #include "node/server/server.h"
 
-static bool is_for_clients(const struct method *m)
+static bool method_is_for_clients(const struct method *m)
 {
     return m->right >= RIGHT_READ && m->right <= RIGHT_DIRECT;
 }
@@ -29,9 +29,9 @@ static uint32_t check_params(const struct request *r, char fault[PARAMS_FAULT_BY
     return ERROR_INVALID_PARAMETER;
 }
 
-/* Return whether a newer state could change the outcome of a call that was checked with `code`. The
- * answer to identity.get is itself about the caller's access. */
-static bool needs_recheck(const struct request *r, uint32_t code)
+/* Return whether a newer cluster state could change `code`, the result of the permission check. The
+ * answer to identity.get itself reports the caller's access. */
+static bool call_needs_permission_recheck(const struct request *r, uint32_t code)
 {
     const struct author *who = &r->caller->author;
     char fault[PARAMS_FAULT_BYTES];
@@ -39,15 +39,15 @@ static bool needs_recheck(const struct request *r, uint32_t code)
     if (r->method->describes_caller)
         return !value_is_true(r->params, "stale") && permissions_may_be_stale(r->api, who) &&
                permission_check_access(r->api, who, ACCESS_FULL, fault) != 0;
-    return code != 0 && is_for_clients(r->method) && permissions_may_be_stale(r->api, who);
+    return code != 0 && method_is_for_clients(r->method) && permissions_may_be_stale(r->api, who);
 }
 
-static void check_and_serve(struct connection *c, const struct request *r, bool may_wait)
+static void authorize_and_serve_call(struct connection *c, const struct request *r, bool may_wait)
 {
     char fault[PARAMS_FAULT_BYTES];
     uint32_t code = permission_check_call(r, fault);
 
-    if (may_wait && needs_recheck(r, code) && permission_recheck_enqueue(r))
+    if (may_wait && call_needs_permission_recheck(r, code) && permission_recheck_enqueue(r))
         return;
     if (code == 0)
         code = check_params(r, fault);
@@ -57,14 +57,14 @@ static void check_and_serve(struct connection *c, const struct request *r, bool 
     }
     if (limits_refuse_call(r) || service_caller_refuse_flood(r))
         return;
-    if (is_for_clients(r->method) && service_caller_resource(r) == NULL)
+    if (method_is_for_clients(r->method) && service_caller_resource(r) == NULL)
         connection_record_access(c);
     r->api->config.calls->serve(r);
 }
 
 /* Refuse a method that is not served. A caller that may not read does not learn which methods this
  * build has. `rpc` is NULL for a notification. */
-static void refuse_unknown(struct connection *c, struct rpc_request *rpc, const char *method)
+static void refuse_unknown_method(struct connection *c, struct rpc_request *rpc, const char *method)
 {
     char fault[PARAMS_FAULT_BYTES];
     uint32_t code = c->caller.is_node
@@ -88,8 +88,8 @@ static bool refuse_if_not_ready(const struct api *a, struct rpc_request *rpc)
     return true;
 }
 
-/* Only the first message shows whether a connection is plain. */
-static struct connection *identified_connection(struct rpc_conn *conn)
+/* Identify the caller now: only the first message shows whether a connection uses TLS. */
+static struct connection *get_connection_and_identify_caller(struct rpc_conn *conn)
 {
     struct connection *c = rpc_conn_user(conn);
 
@@ -101,7 +101,7 @@ static struct connection *identified_connection(struct rpc_conn *conn)
 void dispatch_request(struct rpc_conn *conn, struct rpc_request *rpc, const char *method,
                       const struct value *params, void *data)
 {
-    struct connection *c = identified_connection(conn);
+    struct connection *c = get_connection_and_identify_caller(conn);
     struct request r = {data, method_find(method, false), &c->caller, params, rpc};
     struct arena arena = {0};
 
@@ -111,14 +111,14 @@ void dispatch_request(struct rpc_conn *conn, struct rpc_request *rpc, const char
         return;
     c->calls++;
     if (r.method == NULL || !r.method->is_served) {
-        refuse_unknown(c, rpc, method);
+        refuse_unknown_method(c, rpc, method);
         return;
     }
-    /* An array that has no map form stays as it is. check_params() refuses it, after the caller's
-     * permission has been checked. */
+    /* Positional parameters that cannot be converted to a map stay an array. check_params() refuses
+     * them, after the caller's permission has been checked. */
     r.params = positional_to_map(r.method, params, &arena);
     if (!service_caller_verify(&r))
-        check_and_serve(c, &r, true);
+        authorize_and_serve_call(c, &r, true);
     arena_release(&arena);
 }
 
@@ -138,21 +138,21 @@ void dispatch_again(const struct request *held, bool may_wait)
         return;
     }
     r.caller = &c->caller;
-    check_and_serve(c, &r, may_wait);
+    authorize_and_serve_call(c, &r, may_wait);
 }
 
 /* Handle a notification. Drop it if it is invalid, since a notification is not answered. */
 void dispatch_notification(struct rpc_conn *conn, const char *method, const struct value *params,
                            void *data)
 {
-    struct connection *c = identified_connection(conn);
+    struct connection *c = get_connection_and_identify_caller(conn);
     char fault[PARAMS_FAULT_BYTES];
 
     if (c == NULL)
         return;
     struct request r = {data, method_find(method, true), &c->caller, params, NULL};
     if (r.method == NULL) {
-        refuse_unknown(c, NULL, method);
+        refuse_unknown_method(c, NULL, method);
         return;
     }
     uint32_t code = permission_check_call(&r, fault);

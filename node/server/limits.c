@@ -57,9 +57,7 @@ static unsigned connections_max(void)
                : CONNECTIONS_MIN;
 }
 
-/* ------------------------------------------------------------------- ranks */
-
-static enum rpc_rank rank_of(const struct connection *c)
+static enum rpc_rank compute_connection_priority(const struct connection *c)
 {
     const struct author *who = &c->caller.author;
     char fault[PARAMS_FAULT_BYTES];
@@ -72,16 +70,16 @@ static enum rpc_rank rank_of(const struct connection *c)
     if (c->caller.service_of != 0) /* A service stays connected while it renews a lock. */
         return RPC_RANK_CLIENT;
     code = permission_check_access(c->api, who, ACCESS_READ, fault);
-    /* A client keeps its rank while this node cannot check permissions. A web user does not keep
-     * the rank of root, whose connection it may have been. */
+    /* A client keeps its priority while this node cannot check permissions. But a web user must not
+     * inherit root's priority from a connection that root has opened. */
     if (code == ERROR_NOT_READY)
         return c->rank == RPC_RANK_LOCAL ? RPC_RANK_CLIENT : c->rank;
     return code == 0 ? RPC_RANK_CLIENT : RPC_RANK_UNAUTHORIZED;
 }
 
-/* Get the name under which a client's usage is counted. Anybody can make keys without limit, so a
- * key that is not listed counts by its host, as a caller without a key does. */
-static struct author_text quota_name_of(const struct connection *c)
+/* Get the name under which a client's quota is counted. Anybody can generate TLS keys, so a key
+ * that is not in the access list is counted by its host, like a caller without a key. */
+static struct author_text get_client_quota_name(const struct connection *c)
 {
     const struct author *who = &c->caller.author;
     struct author_text name = author_name(replica_cluster(c->api->config.replica), who);
@@ -96,11 +94,11 @@ static struct author_text quota_name_of(const struct connection *c)
 
 void limits_update_rank(struct connection *c)
 {
-    c->rank = rank_of(c);
-    c->is_over_limit = !rpc_gate_rank(c->rpc, c->rank, quota_name_of(c).text);
+    c->rank = compute_connection_priority(c);
+    c->is_over_limit = !rpc_gate_rank(c->rpc, c->rank, get_client_quota_name(c).text);
 }
 
-static void on_rank_check(struct rpc_conn *conn, void *data)
+static void recheck_connection_priority(struct rpc_conn *conn, void *data)
 {
     struct connection *c = rpc_conn_user(conn);
 
@@ -109,11 +107,9 @@ static void on_rank_check(struct rpc_conn *conn, void *data)
         return;
     if (c->caller.author.kind == AUTHOR_CLUSTER)
         connection_identify(c);
-    if (c->is_over_limit || rank_of(c) != c->rank)
+    if (c->is_over_limit || compute_connection_priority(c) != c->rank)
         limits_update_rank(c);
 }
-
-/* ---------------------------------------------------------------- refusals */
 
 static void on_connection_dropped(struct rpc_conn *conn, const char *topic, const char *reason,
                                   void *data)
@@ -143,7 +139,7 @@ static bool refuse_as_busy(const struct request *r, const char *why)
 
 bool limits_refuse_call(const struct request *r)
 {
-    /* In an open cluster, a node looks like any client until its first call is accepted. */
+    /* Without authentication, a peer looks like any client until its first call is accepted. */
     if (!connection_of(r)->is_over_limit || method_is_internal(r->method))
         return false;
     return refuse_as_busy(
@@ -170,8 +166,6 @@ void limits_defer(struct rpc_request *r, void (*work)(void *data), void *data)
     rpc_gate_defer(r, work, data);
 }
 
-/* --------------------------------------------------------------- lifecycle */
-
 /* Return memory after a flood of calls. free() returns only the end of the heap, not its holes. */
 static void trim_heap(void *data)
 {
@@ -186,7 +180,7 @@ void limits_open(struct api *a)
     struct rpc_gate_config config = {.loop = a->config.loop,
                                      .limits = default_limits,
                                      .peer_methods = peer_methods,
-                                     .judge = on_rank_check,
+                                     .judge = recheck_connection_priority,
                                      .dropped = on_connection_dropped,
                                      .relieved = trim_heap,
                                      .data = a};

@@ -12,18 +12,18 @@ struct connection;
 struct request;
 struct rpc_request;
 
-/* The daemon raises its limit of open files to this. With a lower one it takes fewer callers. */
+/* The daemon raises RLIMIT_NOFILE to this. With a lower limit it accepts fewer connections. */
 enum { LIMITS_OPEN_FILES = 16384 };
 
-/* Put the servers of `a` under the limits. Call limits_close() after closing them. */
+/* Apply the connection limits to the RPC servers of `a`. Call limits_close() after they close. */
 void limits_open(struct api *a);
 void limits_close(struct api *a);
 
 /* Answer `r` with RPC_S_SERVER_TOO_BUSY, and return true, if its caller has permissions but there
  * is no capacity for its connection. */
 bool limits_refuse_call(const struct request *r);
-/* Refuse `r` if there is no capacity for one more follower of events. Otherwise count the caller as
- * one, until its connection closes. */
+/* Refuse `r` if the limit of event subscribers is reached. Otherwise count the caller as a
+ * subscriber until its connection closes. */
 bool limits_refuse_follower(const struct request *r);
 
 /* Call `work`, which answers `r`, in the time slice of its caller: see rpc_gate_defer(). */

@@ -7,7 +7,7 @@
 
 enum {
     PAUSE_MS = 100,
-    RECHECK_MS = 800, /* Clients give the first answer of a node one second. */
+    RECHECK_MS = 800, /* Clients wait only one second for a node's first answer. */
     WAITING_BYTES_MAX = 2 << 20,
     CALL_BYTES = 8 << 10, /* Memory of a call without its parameters. */
 };
@@ -26,7 +26,7 @@ static size_t estimate_tree_bytes(const struct value *v) // NOLINT(misc-no-recur
     return bytes;
 }
 
-static void dispatch_all(struct deferred *h)
+static void dispatch_deferred_calls(struct deferred *h)
 {
     while (h != NULL) {
         struct deferred *next = h->next;
@@ -37,7 +37,7 @@ static void dispatch_all(struct deferred *h)
     }
 }
 
-static struct deferred *take_waiting(struct permission_recheck *s)
+static struct deferred *take_waiting_calls(struct permission_recheck *s)
 {
     struct deferred *first = s->waiting;
 
@@ -47,18 +47,18 @@ static struct deferred *take_waiting(struct permission_recheck *s)
     return first;
 }
 
-static void on_pause_over(void *data);
+static void on_recheck_pause_over(void *data);
 
-static void on_caught_up(uint32_t code, void *data)
+static void recheck_after_read_barrier(uint32_t code, void *data)
 {
     struct api *a = data;
     struct permission_recheck *s = &a->recheck;
 
     (void)code; /* Without a leader, check against this node's state as it is. */
-    dispatch_all(s->passing);
+    dispatch_deferred_calls(s->passing);
     s->passing = NULL;
     if (!a->closing)
-        loop_timer_start(&s->pause, on_pause_over, PAUSE_MS, 0);
+        loop_timer_start(&s->pause, on_recheck_pause_over, PAUSE_MS, 0);
 }
 
 static void start_recheck(struct api *a)
@@ -67,14 +67,14 @@ static void start_recheck(struct api *a)
 
     if (s->waiting == NULL || s->passing != NULL || loop_timer_is_pending(&s->pause))
         return;
-    s->passing = take_waiting(s);
+    s->passing = take_waiting_calls(s);
     if (relay_has_caught_up(a->config.relay))
-        relay_glance(a->config.relay, RECHECK_MS, on_caught_up, a);
+        relay_glance(a->config.relay, RECHECK_MS, recheck_after_read_barrier, a);
     else
-        relay_read(a->config.relay, RECHECK_MS, on_caught_up, a);
+        relay_read(a->config.relay, RECHECK_MS, recheck_after_read_barrier, a);
 }
 
-static void on_pause_over(void *data)
+static void on_recheck_pause_over(void *data)
 {
     start_recheck(data);
 }
@@ -105,6 +105,6 @@ void permission_recheck_open(struct api *a)
 
 void permission_recheck_close(struct api *a)
 {
-    dispatch_all(take_waiting(&a->recheck));
+    dispatch_deferred_calls(take_waiting_calls(&a->recheck));
     uv_close((uv_handle_t *)&a->recheck.pause.handle, NULL);
 }

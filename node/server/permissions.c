@@ -12,7 +12,7 @@
 #include "node/server/connection.h"
 #include "node/server/server.h"
 
-static const struct cluster *state_of(const struct api *a)
+static const struct cluster *get_cluster_state(const struct api *a)
 {
     return replica_cluster(a->config.replica);
 }
@@ -20,39 +20,39 @@ static const struct cluster *state_of(const struct api *a)
 bool api_is_secured(const struct api *a)
 {
     return keyring_is_secured(a->config.keyring) ||
-           (cluster_is_secured(state_of(a)) && !keyring_is_ahead(a->config.keyring, state_of(a)));
+           (cluster_is_secured(get_cluster_state(a)) &&
+            !keyring_is_ahead(a->config.keyring, get_cluster_state(a)));
 }
 
-/* Return whether the permissions in this node's state may be out of date by more than the usual
- * replication lag. In an open cluster any open state will do, since all callers may read
- * everything. */
-static bool permissions_are_uncertain(const struct api *a)
+/* Return whether the permissions in this replica may be out of date by more than the usual lag. In
+ * an unsecured cluster any unsecured state will do, since all callers may read everything. */
+static bool permissions_may_be_far_behind(const struct api *a)
 {
     if (!api_is_secured(a))
-        return cluster_is_secured(state_of(a));
-    return !cluster_is_secured(state_of(a)) || !relay_has_caught_up(a->config.relay) ||
-           keyring_is_ahead(a->config.keyring, state_of(a));
+        return cluster_is_secured(get_cluster_state(a));
+    return !cluster_is_secured(get_cluster_state(a)) || !relay_has_caught_up(a->config.relay) ||
+           keyring_is_ahead(a->config.keyring, get_cluster_state(a));
 }
 
 /* Return whether an entry of the access list could match `who`. */
-static bool has_identity(const struct author *who)
+static bool caller_has_identity(const struct author *who)
 {
     return who->address == NULL || !key_id_is_none(&who->key) || author_is_web_user(who);
 }
 
-/* Return whether this node cannot know what `who` may do. An open cluster's state may be empty
- * after a start without a majority, and must not call a good token unknown. */
+/* Return whether this node cannot know what `who` may do. After a start without quorum, an
+ * unsecured cluster's replica may be empty, and a valid token must not be rejected as unknown. */
 static bool access_is_unknown(const struct api *a, const struct author *who)
 {
     if (author_bypasses_access_list(who))
         return false;
-    return permissions_are_uncertain(a) ||
+    return permissions_may_be_far_behind(a) ||
            (who->kind == AUTHOR_TOKEN && consensus_leader(a->consensus) == 0 &&
             !relay_has_caught_up(a->config.relay) &&
-            cluster_access(state_of(a), who) == ACCESS_NONE);
+            cluster_access(get_cluster_state(a), who) == ACCESS_NONE);
 }
 
-static uint32_t refuse_with(uint32_t code, const char *why, char fault[PARAMS_FAULT_BYTES])
+static uint32_t set_refusal_reason(uint32_t code, const char *why, char fault[PARAMS_FAULT_BYTES])
 {
     snprintf(fault, PARAMS_FAULT_BYTES, "%s", why);
     return code;
@@ -64,15 +64,15 @@ uint32_t permission_check_access(const struct api *a, const struct author *who, 
     if (who->kind == AUTHOR_ROOT)
         return 0;
     if (!access_is_unknown(a, who)) {
-        if (cluster_access(state_of(a), who) >= needed)
+        if (cluster_access(get_cluster_state(a), who) >= needed)
             return 0;
-        return refuse_with(ERROR_ACCESS_DENIED, author_refusal(state_of(a), who, needed).text,
-                           fault);
+        return set_refusal_reason(ERROR_ACCESS_DENIED,
+                                  author_refusal(get_cluster_state(a), who, needed).text, fault);
     }
-    if (!has_identity(who) && api_is_secured(a))
-        return refuse_with(ERROR_ACCESS_DENIED, author_refusal(state_of(a), who, needed).text,
-                           fault);
-    return refuse_with(
+    if (!caller_has_identity(who) && api_is_secured(a))
+        return set_refusal_reason(ERROR_ACCESS_DENIED,
+                                  author_refusal(get_cluster_state(a), who, needed).text, fault);
+    return set_refusal_reason(
         ERROR_NOT_READY,
         "this node has not caught up with the cluster, so it cannot check permissions: "
         "ask another node, or this one as root on its own machine",
@@ -81,28 +81,29 @@ uint32_t permission_check_access(const struct api *a, const struct author *who, 
 
 bool permissions_may_be_stale(const struct api *a, const struct author *who)
 {
-    if (author_bypasses_access_list(who) || !has_identity(who) ||
+    if (author_bypasses_access_list(who) || !caller_has_identity(who) ||
         consensus_leader(a->consensus) == 0)
         return false;
-    if (permissions_are_uncertain(a))
+    if (permissions_may_be_far_behind(a))
         return true;
-    return !consensus_is_leader(a->consensus) && cluster_level(state_of(a)) >= ACCESS_LEVEL;
+    return !consensus_is_leader(a->consensus) &&
+           cluster_level(get_cluster_state(a)) >= ACCESS_LEVEL;
 }
 
 struct author request_author(const struct request *r)
 {
     const struct api *a = r->api;
-    /* Only a committed entry of ACCESS_LEVEL can have put the keyring ahead. */
-    bool has_authors = cluster_level(state_of(a)) >= ACCESS_LEVEL || api_is_secured(a) ||
-                       keyring_is_ahead(a->config.keyring, state_of(a));
+    /* A keyring newer than the replica proves that the cluster has reached ACCESS_LEVEL. */
+    bool has_authors = cluster_level(get_cluster_state(a)) >= ACCESS_LEVEL || api_is_secured(a) ||
+                       keyring_is_ahead(a->config.keyring, get_cluster_state(a));
     struct author who = has_authors ? r->caller->author : (struct author){0};
 
     who.operates = author_is_web_user(&who) && r->method->right == RIGHT_OPERATE;
     return who;
 }
 
-/* Authorize a call that needs more than reading. Keep the message for local users of an open
- * cluster, who mostly need sudo: scripts and people know it. */
+/* Authorize a call that needs more than read access. Do not reword the message for local users of
+ * an unsecured cluster, who mostly need sudo: scripts and people know it. */
 static uint32_t check_write_access(const struct request *r, char fault[PARAMS_FAULT_BYTES])
 {
     const struct author *who = &r->caller->author;
@@ -110,7 +111,8 @@ static uint32_t check_write_access(const struct request *r, char fault[PARAMS_FA
 
     if (who->kind == AUTHOR_WEB && r->method->command == COMMAND_REGISTRY_WRITE)
         return 0;
-    bool is_denied = service_may_call(r->method) && author_is_denied(state_of(r->api), who);
+    bool is_denied =
+        service_may_call(r->method) && author_is_denied(get_cluster_state(r->api), who);
     if (service_caller_resource(r) != NULL && !is_denied)
         return 0;
     uint32_t code = permission_check_access(r->api, who, needed, fault);
@@ -120,12 +122,12 @@ static uint32_t check_write_access(const struct request *r, char fault[PARAMS_FA
                  "%s needs full access, unless a running service calls it for its own resource",
                  r->method->name);
     else if (code == ERROR_ACCESS_DENIED && who->kind == AUTHOR_UNIX && !api_is_secured(r->api) &&
-             cluster_access(state_of(r->api), who) == ACCESS_READ)
+             cluster_access(get_cluster_state(r->api), who) == ACCESS_READ)
         snprintf(fault, PARAMS_FAULT_BYTES, "%s needs full access: be root or the daemon's user",
                  r->method->does == CHANGES ? "changing the cluster" : r->method->name);
     else if (code == ERROR_ACCESS_DENIED && r->method->does != CHANGES && !author_is_web_user(who))
         snprintf(fault, PARAMS_FAULT_BYTES, "%s needs full access: %s", r->method->name,
-                 author_refusal(state_of(r->api), who, ACCESS_FULL).text);
+                 author_refusal(get_cluster_state(r->api), who, ACCESS_FULL).text);
     return code;
 }
 
@@ -138,14 +140,14 @@ static uint32_t check_unauthenticated_node(const struct request *r, char fault[P
         return who->kind == AUTHOR_UNIX || who->kind == AUTHOR_WEB ? check_write_access(r, fault)
                                                                    : 0;
     if (key_id_is_none(&who->key))
-        return refuse_with(
+        return set_refusal_reason(
             ERROR_ACCESS_DENIED,
             FORMAT_KEY_REQUIRED
             "accepts calls between nodes only over TLS with a node's key: initial members need the "
             "same `[cluster] secret`; to add a node, run `holdfast node invite`",
             fault);
-    if (cluster_user_with_key(state_of(r->api), &who->key) != NULL)
-        return refuse_with(
+    if (cluster_user_with_key(get_cluster_state(r->api), &who->key) != NULL)
+        return set_refusal_reason(
             ERROR_ACCESS_DENIED,
             "this is a user's key, and calls between nodes need a node's key: to add a "
             "node, run `holdfast node invite`",
@@ -153,14 +155,14 @@ static uint32_t check_unauthenticated_node(const struct request *r, char fault[P
     return 0;
 }
 
-/* Explain a refusal that is due to an expired certificate. The state sees only an unlisted key. */
+/* Explain a denial caused by an expired certificate, which otherwise reads as an unknown key. */
 static uint32_t explain_expired_certificate(const struct request *r, uint32_t code,
                                             char fault[PARAMS_FAULT_BYTES])
 {
     const struct tls_peer *peer = r->caller->tls;
 
     if (code == ERROR_ACCESS_DENIED && tls_peer_certificate_is_invalid(peer) &&
-        cluster_user_with_key(state_of(r->api), &peer->key) == NULL)
+        cluster_user_with_key(get_cluster_state(r->api), &peer->key) == NULL)
         snprintf(fault, PARAMS_FAULT_BYTES,
                  "the CA does not validate the caller's certificate: %s. Ask the CA for a new "
                  "certificate",
@@ -168,8 +170,8 @@ static uint32_t explain_expired_certificate(const struct request *r, uint32_t co
     return code;
 }
 
-/* This is an allowlist, so that a new permission is closed to web users. */
-static bool is_for_web_users(const struct method *m)
+/* Permissions are allowlisted here, so that calls with a new one are closed to web users. */
+static bool method_allows_web_users(const struct method *m)
 {
     return m->right == RIGHT_READ || m->right == RIGHT_OPERATE || m->right == RIGHT_FULL ||
            m->describes_caller;
@@ -180,11 +182,12 @@ uint32_t permission_check_call(const struct request *r, char fault[PARAMS_FAULT_
     const struct caller *c = r->caller;
     const char *why = NULL;
 
-    if (author_is_web_user(&c->author) && !is_for_web_users(r->method))
-        return refuse_with(ERROR_ACCESS_DENIED,
-                           "this call is not available through holdfast-web, for any role: use the "
-                           "command `holdfast` on a node",
-                           fault);
+    if (author_is_web_user(&c->author) && !method_allows_web_users(r->method))
+        return set_refusal_reason(
+            ERROR_ACCESS_DENIED,
+            "this call is not available through holdfast-web, for any role: use the "
+            "command `holdfast` on a node",
+            fault);
     switch (r->method->right) {
     case RIGHT_NONE:
         break;
@@ -214,7 +217,7 @@ uint32_t permission_check_call(const struct request *r, char fault[PARAMS_FAULT_
         why = c->is_node ? peer_incompatibility(r->api, c) : "peer.hello must be called first";
         break;
     }
-    return why != NULL ? refuse_with(ERROR_ACCESS_DENIED, why, fault) : 0;
+    return why != NULL ? set_refusal_reason(ERROR_ACCESS_DENIED, why, fault) : 0;
 }
 
 bool refuse_if_not_permitted(struct api *a, struct rpc_request *rpc, const struct method *m)
@@ -236,14 +239,14 @@ bool refuse_if_not_permitted(struct api *a, struct rpc_request *rpc, const struc
 
 void dismiss_revoked_callers(struct api *a)
 {
-    uint64_t index = cluster_access_index(state_of(a));
+    uint64_t index = cluster_access_index(get_cluster_state(a));
     char fault[PARAMS_FAULT_BYTES];
 
     if (index == a->reviewed_index)
         return;
     a->reviewed_index = index;
     for (struct connection *c = a->connections; c != NULL; c = c->next) {
-        if (!c->admitted || cluster_access(state_of(a), &c->caller.author) != ACCESS_NONE)
+        if (!c->admitted || cluster_access(get_cluster_state(a), &c->caller.author) != ACCESS_NONE)
             continue;
         uint32_t code = permission_check_access(a, &c->caller.author, ACCESS_READ, fault);
         connection_dismiss(c, code, fault);

@@ -13,18 +13,18 @@
 #include "api/calls.h"
 #include "node/server/request.h"
 
-/* Return whether the cluster is secured, by the state or the keyring, whichever knows better. */
+/* Return whether the cluster requires authentication, by the newer of replica and keyring. */
 bool api_is_secured(const struct api *a);
-/* Check whether `who` has `needed`. Returns 0, ERROR_ACCESS_DENIED, or ERROR_NOT_READY if this node
- * cannot know; with a code, `fault` gets the reason. */
+/* Check whether the caller `who` has the access level `needed`. Returns 0, ERROR_ACCESS_DENIED, or
+ * ERROR_NOT_READY if this node cannot know; on error, `fault` gets the reason. */
 uint32_t permission_check_access(const struct api *a, const struct author *who, enum access needed,
                                  char fault[PARAMS_FAULT_BYTES]);
 /* Check whether the caller may make the call, as permission_check_access() does. */
 uint32_t permission_check_call(const struct request *r, char fault[PARAMS_FAULT_BYTES]);
 /* Return whether a state that is newer than this node's could give `who` more access. */
 bool permissions_may_be_stale(const struct api *a, const struct author *who);
-/* Get the author for a command of this call, borrowed from the caller. It is AUTHOR_CLUSTER below
- * ACCESS_LEVEL, but not merely because this node's state is still empty after a start. */
+/* Get the caller's identity to record in a replicated command; borrowed. Below the functional level
+ * ACCESS_LEVEL it is AUTHOR_CLUSTER, but not merely because the replica is still empty. */
 struct author request_author(const struct request *r);
 /* Recheck the permission for a call that has waited. If the caller has lost it or has disconnected,
  * refuse `rpc` and return true. */

@@ -22,8 +22,8 @@ static bool is_same_caller(const struct sighting *s, const struct author *who)
     return strncmp(s->who.address, who->address, len) == 0 && s->who.address[len] == '\0';
 }
 
-/* Make a sighting as one block, with the groups and texts of `who` behind it. */
-static struct sighting *sighting_new(const struct author *who)
+/* Allocate a caller's record as one block, followed by copies of the gids and strings of `who`. */
+static struct sighting *caller_record_new(const struct author *who)
 {
     size_t gid_bytes = who->gid_count * sizeof *who->gids;
     size_t host = who->address != NULL ? host_len(who->address) : 0;
@@ -43,8 +43,8 @@ static struct sighting *sighting_new(const struct author *who)
     return s;
 }
 
-/* Get the slot for `who`: its own, an empty one, or the one that was seen longest ago. */
-static unsigned slot_for_caller(const struct recent_callers *s, const struct author *who)
+/* Get the table index for `who`: the caller's entry, a free one, or the least recently used. */
+static unsigned choose_slot_for_caller(const struct recent_callers *s, const struct author *who)
 {
     unsigned oldest = 0;
 
@@ -57,11 +57,11 @@ static unsigned slot_for_caller(const struct recent_callers *s, const struct aut
     return s->count < SIGHTINGS_MAX ? s->count : oldest;
 }
 
-/* Store `who` in its slot. A known caller is copied again, since its groups may have changed. */
+/* Store `who` in the table. A known caller is copied again, since its groups may have changed. */
 static struct recent_callers_hint store_caller(struct recent_callers *s, const struct author *who)
 {
-    unsigned slot = slot_for_caller(s, who);
-    struct sighting *former = s->all[slot], *now = sighting_new(who);
+    unsigned slot = choose_slot_for_caller(s, who);
+    struct sighting *former = s->all[slot], *now = caller_record_new(who);
 
     if (former != NULL && is_same_caller(former, who)) {
         now->calls = former->calls;

@@ -9,7 +9,7 @@ void recent_unlocks_record(struct recent_unlocks *u, const struct cluster *c,
         return;
     const struct resource *r = cluster_resource_by_name(c, cmd->name);
 
-    if (r == NULL) /* The call was repeated after a deletion. */
+    if (r == NULL) /* A retried unlock whose resource has since been deleted. */
         return;
     u->all[u->next] = (struct recent_unlock){.index = reply->index,
                                              .resource = r->id,
@@ -18,8 +18,7 @@ void recent_unlocks_record(struct recent_unlocks *u, const struct cluster *c,
     u->next = (u->next + 1) % RECENT_UNLOCKS_MAX;
 }
 
-/* Return whether resource `id` is `r`, its original, or a copy of it. */
-static bool is_same_or_copy(const struct resource *r, uint64_t id)
+static bool id_is_resource_or_its_copy(const struct resource *r, uint64_t id)
 {
     for (unsigned i = 0; i < r->group->member_count; i++)
         if (resource_copy_in(r, r->group->members[i])->id == id)
@@ -33,7 +32,7 @@ bool recent_unlocks_cover(const struct recent_unlocks *u, const struct resource 
     /* The id of a lock is the index of the command that took it. */
     for (const struct recent_unlock *one = u->all; one < u->all + RECENT_UNLOCKS_MAX; one++)
         if (one->index > lock && (one->lock == 0 || one->lock == lock) &&
-            (of_service || !one->by_service) && is_same_or_copy(r, one->resource))
+            (of_service || !one->by_service) && id_is_resource_or_its_copy(r, one->resource))
             return true;
     return false;
 }

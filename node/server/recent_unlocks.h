@@ -1,12 +1,12 @@
-/* The latest unlocks that this node has applied. A holder takes a lost lock again after a failover,
- * but must not after an unlock, and the state does not keep why a lock is gone. Kept in memory
- * only. Pure. */
+/* The latest resource unlocks that this node has applied. A lock holder takes a lost lock again
+ * after a failover, but must not after an unlock, and the cluster state does not keep why a lock is
+ * gone. Kept in memory only. Pure. */
 #ifndef HOLDFAST_NODE_SERVER_RECENT_UNLOCKS_H
 #define HOLDFAST_NODE_SERVER_RECENT_UNLOCKS_H
 
 #include "groupmgr/groupmgr.h"
 
-enum { RECENT_UNLOCKS_MAX = 1024 }; /* When full, the oldest is replaced. */
+enum { RECENT_UNLOCKS_MAX = 1024 }; /* When full, the oldest unlock is replaced. */
 
 struct recent_unlock {
     uint64_t index, resource;
@@ -19,11 +19,10 @@ struct recent_unlocks { /* A zeroed struct is valid. */
     unsigned next;
 };
 
-/* Note `cmd`, which was just applied to `c`, if it is an unlock that has succeeded. */
 void recent_unlocks_record(struct recent_unlocks *u, const struct cluster *c,
                            const struct command *cmd, const struct reply *reply);
-/* Return whether an unlock has covered the lock `lock` of `r`, which its service holds if
- * `of_service`. */
+/* Return whether a recent unlock has released the lock with id `lock` of the resource `r`.
+ * `of_service` says that the resource's own service held the lock. */
 bool recent_unlocks_cover(const struct recent_unlocks *u, const struct resource *r, uint64_t lock,
                           bool of_service);
 

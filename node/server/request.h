@@ -17,14 +17,14 @@ struct caller {
     struct author author;
     const char *address;        /* For the log; never NULL. Borrowed from the connection. */
     const struct tls_peer *tls; /* NULL: the connection is plain. */
-    bool is_node;               /* The caller's peer.hello was accepted, */
-    uint32_t node_id;  /* with this node id, */
-    uint32_t lease_ms; /* the lease_ms of its configuration file, */
-    uint32_t level;    /* and the highest functional level that it knows; 0: not sent. */
-    uint64_t service_of; /* The resource that its process belongs to: service_caller.h; or 0. */
+    bool is_node;               /* The caller is a node whose peer.hello was accepted. */
+    uint32_t node_id;           /* The calling node's id. */
+    uint32_t lease_ms;          /* lease_ms in the calling node's configuration file. */
+    uint32_t level;      /* Highest functional level that the calling node supports; 0: not sent. */
+    uint64_t service_of; /* Id of the resource that the calling process belongs to, or 0. */
 };
 
-/* A call. If the answer comes later, only `api` and `rpc` may be kept after the handler returns. */
+/* An API call. A handler that answers later may keep only `api` and `rpc` after it returns. */
 struct request {
     struct api *api;
     const struct method *method;

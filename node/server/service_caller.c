@@ -16,7 +16,7 @@
 #include "node/server/server.h"
 
 enum {
-    WAITING_MAX = 256, /* Calls of users other than root that wait for the thread. */
+    WAITING_MAX = 256, /* Limits the non-root lock calls that wait for their process check. */
     /* Each call is an entry in the Raft log. A resource may make a burst of calls, and then one in
      * each interval. */
     CALL_INTERVAL_MS = 500,
@@ -36,8 +36,7 @@ bool service_may_call(const struct method *m)
            (m->command == COMMAND_RESOURCE_LOCK || m->command == COMMAND_RESOURCE_UNLOCK);
 }
 
-/* Get the resource of this node that a local process wants to lock or unlock; NULL: none. */
-static const struct resource *local_lock_target(const struct request *r)
+static const struct resource *find_local_resource_to_lock(const struct request *r)
 {
     const struct cluster *c = replica_cluster(r->api->config.replica);
     enum author_kind kind = r->caller->author.kind;
@@ -54,14 +53,13 @@ static const struct resource *local_lock_target(const struct request *r)
 
 const struct resource *service_caller_resource(const struct request *r)
 {
-    const struct resource *target = r->caller->service_of != 0 ? local_lock_target(r) : NULL;
+    const struct resource *target =
+        r->caller->service_of != 0 ? find_local_resource_to_lock(r) : NULL;
 
     return target != NULL && target->id == r->caller->service_of ? target : NULL;
 }
 
-/* ---------------------------------------------------------------- the proof */
-
-static void check_process(uv_work_t *work)
+static void check_process_belongs_to_service(uv_work_t *work)
 {
     struct process_check *e = work->data;
 
@@ -73,7 +71,7 @@ static void on_process_checked(uv_work_t *work, int status)
     struct process_check *e = work->data;
     const struct request *r = &e->held->request;
 
-    (void)status; /* A call whose connection has closed is not proved. */
+    (void)status; /* A canceled check leaves `is_proved` false. */
     r->api->services.waiting--;
     if (e->is_proved && !r->api->closing && rpc_request_conn(r->rpc) != NULL) {
         connection_of(r)->caller.service_of = e->question.resource;
@@ -84,14 +82,14 @@ static void on_process_checked(uv_work_t *work, int status)
     free(e);
 }
 
-/* Refuse `r` if the caller's process cannot be checked now. Root does not depend on the proof. */
-static bool refuse_if_unverifiable(const struct request *r, const struct resource *target)
+/* Refuse `r` if the calling process cannot be identified now. Root is never refused here. */
+static bool refuse_if_process_unverifiable(const struct request *r, const struct resource *target)
 {
     const struct executor *x = r->api->config.executor;
 
     if (r->caller->author.kind == AUTHOR_ROOT)
         return false;
-    /* A service that locks as its first act may be faster than the report of its start. */
+    /* A service may ask for a lock before this daemon has learned that the service started. */
     if (!executor_has_monitor(x) ||
         (target->state == RESOURCE_ONLINE_PENDING && executor_service_ancestor(x, target->id) == 0))
         rpc_reply_error(r->rpc, ERROR_NOT_READY, "this node cannot identify services yet");
@@ -104,7 +102,7 @@ static bool refuse_if_unverifiable(const struct request *r, const struct resourc
 
 bool service_caller_verify(const struct request *r)
 {
-    const struct resource *target = local_lock_target(r);
+    const struct resource *target = find_local_resource_to_lock(r);
     const struct connection *c = connection_of(r);
     char fault[PARAMS_FAULT_BYTES];
     struct api *a = r->api;
@@ -112,7 +110,7 @@ bool service_caller_verify(const struct request *r)
     if (target == NULL || target->id == r->caller->service_of ||
         method_check(r->method, r->params, NULL, fault) != 0)
         return false;
-    if (refuse_if_unverifiable(r, target))
+    if (refuse_if_process_unverifiable(r, target))
         return true;
     struct process_check *e = xcalloc(1, sizeof *e);
     e->work.data = e;
@@ -124,12 +122,10 @@ bool service_caller_verify(const struct request *r)
         .resource = target->id,
         .ancestor = executor_service_ancestor(a->config.executor, target->id)};
     a->services.waiting++;
-    work_queue_add(&a->services.queue, a->config.loop, r->rpc, &e->work, check_process,
-                   on_process_checked);
+    work_queue_add(&a->services.queue, a->config.loop, r->rpc, &e->work,
+                   check_process_belongs_to_service, on_process_checked);
     return true;
 }
-
-/* --------------------------------------------------------------- the budget */
 
 bool service_caller_refuse_flood(const struct request *r)
 {
@@ -139,7 +135,7 @@ bool service_caller_refuse_flood(const struct request *r)
         return false;
     uint64_t *spent_ms = &r->api->services.spent_ms[own->id % SERVICE_BUDGETS];
     uint64_t now_ms = clock_boot_ms();
-    /* A service that has used up its budget must still be able to release its locks. */
+    /* A service that has reached its rate limit must still be able to release its locks. */
     uint64_t calls = r->method->command == COMMAND_RESOURCE_UNLOCK ? 2 * BURST_CALLS : BURST_CALLS;
 
     if (*spent_ms < now_ms + calls * CALL_INTERVAL_MS) {

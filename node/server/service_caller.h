@@ -18,13 +18,12 @@ struct service_callers { /* A zeroed struct is valid. */
     uint64_t spent_ms[SERVICE_BUDGETS];
 };
 
-/* Return whether `m` is a call that a service may make for its own resource. */
 bool service_may_call(const struct method *m);
-/* If `r` may be a service's call for its own resource, take it and return true. It is then refused,
- * or passed to dispatch_again() once its process has been checked. */
+/* Take over `r` and return true if it may be a service's lock call for its own resource. The call
+ * is then refused, or passed to dispatch_again() once the calling process is identified. */
 bool service_caller_verify(const struct request *r);
-/* Get the resource that `r` locks or unlocks, if the caller is proved to be a process of it; else
- * NULL. For the name of an original, that is the copy on this node. */
+/* Get the resource that `r` locks or unlocks, if the calling process is proved to belong to that
+ * resource; else NULL. For a resource of a group set, get the copy on this node. */
 const struct resource *service_caller_resource(const struct request *r);
 /* Answer `r` with RPC_S_SERVER_TOO_BUSY, and return true, if its service calls too often. */
 bool service_caller_refuse_flood(const struct request *r);

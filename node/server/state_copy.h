@@ -10,18 +10,18 @@
 struct replica;
 
 struct state_copy {
-    struct fork_snapshot *forked; /* NULL: no process could be forked, */
-    struct bytes bytes;    /* and the loop has written the bytes here. */
+    struct fork_snapshot *forked; /* The child process; NULL: fork failed. */
+    struct bytes bytes;           /* The state as serialized on the event loop if fork failed. */
 };
 
-/* Allocate the memory. Slow, so do not call it on the loop. */
+/* Allocate memory for the copy of the cluster state. Slow: do not call it on the event loop. */
 void state_copy_prepare(struct state_copy *s);
-/* Copy the state as it is now. Loop thread. */
+/* Take the copy of the current cluster state. Loop thread. */
 void state_copy_take(struct state_copy *s, struct replica *replica);
-/* Wait for the bytes, once, and decode them for cluster_read(); not on the loop. The tree borrows
- * from `a` and `s`. Returns NULL if the forked process has died. */
+/* Wait for the serialized state and decode it for cluster_read(). Call it once, off the event loop.
+ * The result borrows from `a` and `s`. Returns NULL if the forked process has died. */
 const struct value *state_copy_decode(struct state_copy *s, struct arena *a);
-/* Free the memory. Slow after state_copy_take(), so do not call it on the loop. */
+/* Free the copy of the state. Slow after state_copy_take(): do not call it on the event loop. */
 void state_copy_release(struct state_copy *s);
 
 #endif

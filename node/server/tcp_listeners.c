@@ -105,7 +105,7 @@ static bool has_listener_for(const struct tcp_listeners *all, const struct addre
     return false;
 }
 
-static bool is_still_needed(const struct tcp_listener *l, const struct node_addresses *own)
+static bool listener_is_still_needed(const struct tcp_listener *l, const struct node_addresses *own)
 {
     for (unsigned i = 1; i < own->count; i++)
         if (strcmp(l->address.host, own->hosts[i]) == 0)
@@ -116,7 +116,7 @@ static bool is_still_needed(const struct tcp_listener *l, const struct node_addr
 void tcp_listeners_update(struct api *a, const struct node_addresses *own)
 {
     for (struct tcp_listener **at = &a->listeners->list; *at != NULL;) {
-        if (is_still_needed(*at, own)) {
+        if (listener_is_still_needed(*at, own)) {
             at = &(*at)->next;
             continue;
         }
@@ -141,7 +141,7 @@ static uint32_t open_configured_listener(struct api *a, const struct address *ad
 
     l->is_configured = true;
     uint32_t code = listener_open(a, l);
-    /* Further attempts are made on the loop, which must not look a name up. */
+    /* Retries run on the event loop, which must not block on DNS: keep the resolved address. */
     name_cache_first(address->host, l->address.host, sizeof l->address.host);
     if (code == 0)
         return 0;
@@ -174,7 +174,7 @@ void tcp_listeners_on_keys(struct api *a)
             rpc_server_set_key(l->server, keyring_own(a->config.keyring));
 }
 
-static void on_closed(uv_handle_t *timer)
+static void free_listeners_after_close(uv_handle_t *timer)
 {
     const struct api *a = timer->data;
 
@@ -185,5 +185,5 @@ void tcp_listeners_close(struct api *a)
 {
     while (a->listeners->list != NULL)
         listener_remove(&a->listeners->list);
-    uv_close((uv_handle_t *)&a->listeners->timer, on_closed);
+    uv_close((uv_handle_t *)&a->listeners->timer, free_listeners_after_close);
 }

@@ -9,11 +9,11 @@
 struct api;
 struct tcp_listeners;
 
-/* Set a->listeners; needs a->gate. Fails if the configured address cannot be used, unless it is
- * only missing and the node has other ones. Returns 0, or a code with *ret_why (to free). */
+/* Open a->listeners; a->gate must be set. Fails if the configured address cannot be used, unless it
+ * is only missing and the node has others. Returns 0, or a code with *ret_why (to free). */
 uint32_t tcp_listeners_open(struct api *a, const struct rpc_handlers *handlers,
                             void (*accepted)(struct rpc_conn *c, void *data), char **ret_why);
-/* Listen on these addresses of the node, and close the connections at those that it has lost. */
+/* Listen on the node's addresses `own`, and close the connections at addresses it has lost. */
 void tcp_listeners_update(struct api *a, const struct node_addresses *own);
 /* Use this node's current TLS key for new connections. */
 void tcp_listeners_on_keys(struct api *a);

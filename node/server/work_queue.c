@@ -19,16 +19,16 @@ struct queued_work {
     struct queued_work *prev, *next;
 };
 
-static void queue_advance(struct work_queue *q);
+static void start_queued_work(struct work_queue *q);
 
-static void on_work(uv_work_t *own)
+static void run_work_in_thread(uv_work_t *own)
 {
     const struct queued_work *w = own->data;
 
     w->run(w->work);
 }
 
-static void on_done(uv_work_t *own, int status)
+static void on_queued_work_done(uv_work_t *own, int status)
 {
     struct queued_work *w = own->data;
     struct work_queue *q = w->queue;
@@ -36,10 +36,10 @@ static void on_done(uv_work_t *own, int status)
     w->done(w->work, status);
     free(w);
     q->running--;
-    queue_advance(q);
+    start_queued_work(q);
 }
 
-static void queue_advance(struct work_queue *q)
+static void start_queued_work(struct work_queue *q)
 {
     while (q->waiting != NULL && q->running < RUNNING_MAX) {
         struct queued_work *w = q->waiting;
@@ -51,7 +51,7 @@ static void queue_advance(struct work_queue *q)
             continue;
         }
         q->running++;
-        if (uv_queue_work(w->loop, &w->own, on_work, on_done) != 0)
+        if (uv_queue_work(w->loop, &w->own, run_work_in_thread, on_queued_work_done) != 0)
             abort(); /* uv_queue_work() fails only without a function to call. */
     }
 }
@@ -65,5 +65,5 @@ void work_queue_add(struct work_queue *q, uv_loop_t *loop, const struct rpc_requ
         .queue = q, .loop = loop, .request = request, .work = work, .run = run, .done = done};
     w->own.data = w;
     DL_APPEND(q->waiting, w);
-    queue_advance(q);
+    start_queued_work(q);
 }

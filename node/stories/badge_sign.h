@@ -1,4 +1,4 @@
-/* The five severity signs of the status badges in consoles. API answers call them `mark`. */
+/* The five severity levels of a status shown in consoles. API answers call them `mark`. */
 #ifndef HOLDFAST_NODE_STORIES_BADGE_SIGN_H
 #define HOLDFAST_NODE_STORIES_BADGE_SIGN_H
 

@@ -1,10 +1,10 @@
-/* Keeps the effects of stories, and for each group the effects that are still open. */
+/* Keeps what happened to each group of an event summary (an "effect"), until it recovers. */
 #include <stdlib.h>
 
 #include "base/memory.h"
 #include "node/stories/fold.h"
 
-static struct track *track_find(const struct story_log *stories, uint64_t group)
+static struct track *find_group_tracking_entry(const struct story_log *stories, uint64_t group)
 {
     struct track *t;
 
@@ -12,9 +12,9 @@ static struct track *track_find(const struct story_log *stories, uint64_t group)
     return t;
 }
 
-struct track *track_get(struct story_log *stories, uint64_t group)
+struct track *get_group_tracking_entry(struct story_log *stories, uint64_t group)
 {
-    struct track *t = track_find(stories, group);
+    struct track *t = find_group_tracking_entry(stories, group);
 
     if (t == NULL) {
         t = xcalloc(1, sizeof *t);
@@ -24,13 +24,13 @@ struct track *track_get(struct story_log *stories, uint64_t group)
     return t;
 }
 
-void track_delete(struct story_log *stories, struct track *t)
+void delete_group_tracking_entry(struct story_log *stories, struct track *t)
 {
     HASH_DEL(stories->tracks, t);
     free(t);
 }
 
-void tracks_release(struct story_log *stories)
+void free_group_tracking_entries(struct story_log *stories)
 {
     struct track *t = stories->tracks;
 
@@ -43,14 +43,14 @@ void tracks_release(struct story_log *stories)
     }
 }
 
-struct effect *track_open_effect(const struct track *t)
+struct effect *get_unfinished_group_entry(const struct track *t)
 {
     return t->last != NULL && t->last->open ? t->last : NULL;
 }
 
-/* Add an effect to `s` that is not open. */
-static struct effect *effect_add(const struct folding *f, struct story *s, uint64_t group,
-                                 const char *name, uint32_t owner)
+static struct effect *add_affected_group_to_summary(const struct folding *f, struct story *s,
+                                                    uint64_t group, const char *name,
+                                                    uint32_t owner)
 {
     struct effect *effect = arena_alloc(&s->arena, sizeof *effect);
     unsigned count = s->effect_count++;
@@ -58,7 +58,7 @@ static struct effect *effect_add(const struct folding *f, struct story *s, uint6
     *effect = (struct effect){.story = s,
                               .group = group,
                               .name = arena_copy_text(&s->arena, name),
-                              .from = story_node_name(f, s, owner),
+                              .from = get_node_name_for_summary(f, s, owner),
                               .index = f->event->index,
                               .state = GROUP_PENDING,
                               .outcome = GROUP_PENDING};
@@ -69,13 +69,13 @@ static struct effect *effect_add(const struct folding *f, struct story *s, uint6
     return effect;
 }
 
-struct effect *effect_begin(const struct folding *f, struct story *s, struct track *t,
-                            const char *name, uint32_t owner)
+struct effect *add_or_reopen_affected_group(const struct folding *f, struct story *s,
+                                            struct track *t, const char *name, uint32_t owner)
 {
     struct effect *before = t->last;
 
     if (before == NULL || before->story != s) {
-        t->last = effect_add(f, s, t->group, name, owner);
+        t->last = add_affected_group_to_summary(f, s, t->group, name, owner);
         if (before != NULL && before->open) {
             before->taken_over = true;
             t->last->earlier = before;
@@ -85,7 +85,7 @@ struct effect *effect_begin(const struct folding *f, struct story *s, struct tra
     return t->last;
 }
 
-void effect_set_owner(struct effect *effect, const char *node)
+void set_owner_of_affected_group(struct effect *effect, const char *node)
 {
     struct hops *hops = effect->hops;
     const char *former = effect->to;
@@ -104,8 +104,8 @@ void effect_set_owner(struct effect *effect, const char *node)
     hops->nodes[hops->count++] = former;
 }
 
-/* A drain that fails first notes for each group of its node why the group stays. */
-void effects_add_undrained(const struct folding *f, struct story *s)
+/* Before a drain fails, it emits an event with the reason for each group that stays behind. */
+void add_groups_left_by_drain(const struct folding *f, struct story *s)
 {
     const struct event *e = f->event;
 
@@ -114,18 +114,18 @@ void effects_add_undrained(const struct folding *f, struct story *s)
 
         if (g == NULL || t->owner != e->node || t->noted_index != e->index)
             continue;
-        story_add_name(s, &s->names, g->name);
-        /* The groups of a node that stops get their effects when it is down. */
+        add_name_to_summary_list(s, &s->names, g->name);
+        /* If the node is stopping, its groups are added when it goes down. */
         if (s->kind != STORY_PAUSE || (t->last != NULL && t->last->story == s))
             continue;
-        struct effect *effect = effect_add(f, s, g->id, g->name, e->node);
+        struct effect *effect = add_affected_group_to_summary(f, s, g->id, g->name, e->node);
         effect->left_behind = true;
         effect->setback = t->noted;
     }
 }
 
-/* Close the newest of the open effects that begin with `effect`, and get the next. */
-static struct effect *effect_close(struct effect *effect)
+/* Mark a group's `effect` as finished, and return the earlier unfinished one that it superseded. */
+static struct effect *finish_affected_group_entry(struct effect *effect)
 {
     struct effect *earlier = effect->earlier;
 
@@ -141,8 +141,8 @@ void story_log_watch_returns(struct story_log *stories, story_log_return on_retu
     stories->on_return_data = data;
 }
 
-/* Several stories may share one downtime. It counts once, for the story that began it. */
-void effects_notify_return(const struct story_log *stories, const struct track *t, uint64_t now_ms)
+/* Several event summaries may share one downtime of a group. Count it once, for the first. */
+void report_group_downtime(const struct story_log *stories, const struct track *t, uint64_t now_ms)
 {
     const struct effect *first = NULL;
 
@@ -153,29 +153,30 @@ void effects_notify_return(const struct story_log *stories, const struct track *
         stories->on_return(first->story->kind, now_ms - first->left_ms, stories->on_return_data);
 }
 
-void effects_close(struct track *t, enum group_state outcome, uint64_t now_ms)
+void finish_group_in_all_summaries(struct track *t, enum group_state outcome, uint64_t now_ms)
 {
     t->settled_ms = now_ms;
-    for (struct effect *effect = t->last; effect != NULL; effect = effect_close(effect)) {
+    for (struct effect *effect = t->last; effect != NULL;
+         effect = finish_affected_group_entry(effect)) {
         effect->outcome = outcome;
         if (effect->left_ms != 0 && now_ms > effect->left_ms)
             effect->away_ms += now_ms - effect->left_ms;
     }
 }
 
-void effects_close_as_unknown(struct story_log *stories)
+void finish_all_groups_as_unknown(struct story_log *stories)
 {
     for (struct track *t = stories->tracks; t != NULL; t = t->hh.next)
         for (struct effect *effect = t->last; effect != NULL && effect->open;
-             effect = effect_close(effect))
+             effect = finish_affected_group_entry(effect))
             effect->unknown = effect->story->incomplete = true;
-    tracks_release(stories);
+    free_group_tracking_entries(stories);
 }
 
-void effects_unlink_story(struct story_log *stories, const struct story *s)
+void unlink_summary_from_groups(struct story_log *stories, const struct story *s)
 {
     for (unsigned i = 0; i < s->effect_count; i++) {
-        struct track *t = track_find(stories, s->effects[i]->group);
+        struct track *t = find_group_tracking_entry(stories, s->effects[i]->group);
 
         for (struct effect **at = t != NULL ? &t->last : NULL; at != NULL && *at != NULL;
              at = &(*at)->earlier)

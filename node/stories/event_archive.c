@@ -36,12 +36,12 @@ void event_copy(const struct event *e, struct arena *a, struct event *ret)
     }
 }
 
-static unsigned block_of(const struct archive *a, uint64_t position)
+static unsigned get_block_index_for_event(const struct archive *a, uint64_t position)
 {
     return (unsigned)((a->oldest + position / ARCHIVE_BLOCK_EVENTS) % BLOCKS_MAX);
 }
 
-static void drop_oldest(struct archive *a)
+static void drop_oldest_event_block(struct archive *a)
 {
     struct archive_block *b = a->blocks[a->oldest];
     unsigned count = a->count < ARCHIVE_BLOCK_EVENTS ? a->count : ARCHIVE_BLOCK_EVENTS;
@@ -61,8 +61,8 @@ void archive_add(struct archive *a, const struct event *e, uint64_t number)
         a->first = number;
     }
     while (a->count == ARCHIVE_EVENTS_MAX || a->bytes > ARCHIVE_BYTES_MAX)
-        drop_oldest(a);
-    struct archive_block **b = &a->blocks[block_of(a, a->count)];
+        drop_oldest_event_block(a);
+    struct archive_block **b = &a->blocks[get_block_index_for_event(a, a->count)];
     unsigned at = a->count++ % ARCHIVE_BLOCK_EVENTS;
 
     if (at == 0) {
@@ -80,11 +80,12 @@ const struct event *archive_event(const struct archive *a, uint64_t number)
     if (number < a->first || number - a->first >= a->count)
         return NULL;
     uint64_t position = number - a->first;
-    return &a->blocks[block_of(a, position)]->events[position % ARCHIVE_BLOCK_EVENTS];
+    return &a->blocks[get_block_index_for_event(a, position)]
+                ->events[position % ARCHIVE_BLOCK_EVENTS];
 }
 
 void archive_release(struct archive *a)
 {
     while (a->count > 0)
-        drop_oldest(a);
+        drop_oldest_event_block(a);
 }

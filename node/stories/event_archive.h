@@ -13,21 +13,21 @@ enum { ARCHIVE_EVENTS_MAX = 32768, ARCHIVE_BYTES_MAX = 8 << 20, ARCHIVE_BLOCK_EV
 struct archive {
     struct archive_block *blocks[ARCHIVE_EVENTS_MAX / ARCHIVE_BLOCK_EVENTS]; /* A ring; owned. */
     unsigned oldest;                                                         /* The first block. */
-    uint64_t first; /* Number of the oldest event, as cluster_event_total() counts. */
+    uint64_t first; /* Sequence number of the oldest event, as in cluster_event_total(). */
     unsigned count;
     size_t bytes;
 };
 
-/* Keep a copy of `e`. The numbers have no gaps: if `number` is not the next one, all earlier events
- * are dropped. */
+/* Archive a copy of the event `e`. Event numbers must have no gaps: if `number` is not the next
+ * one, all earlier events are dropped. */
 void archive_add(struct archive *a, const struct event *e, uint64_t number);
 /* Get an event, valid until the next archive_add(); NULL: it is not kept. */
 const struct event *archive_event(const struct archive *a, uint64_t number);
 void archive_release(struct archive *a);
 
-/* Copy `e` to *ret, and all that it points to into `a`. */
+/* Deep-copy the event `e` to *ret, allocating in the arena `a`. */
 void event_copy(const struct event *e, struct arena *a, struct event *ret);
-/* Get a copy of `text` in `a`; NULL for NULL. */
+/* Copy `text` into the arena `a`; NULL stays NULL. */
 char *arena_copy_text(struct arena *a, const char *text);
 
 #endif

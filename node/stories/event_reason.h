@@ -1,4 +1,4 @@
-/* The reason of an event, for stories and views. */
+/* Parses the reason code of an event, for event summaries and API answers. */
 #ifndef HOLDFAST_NODE_STORIES_EVENT_REASON_H
 #define HOLDFAST_NODE_STORIES_EVENT_REASON_H
 

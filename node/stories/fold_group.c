@@ -1,17 +1,15 @@
-/* Folds the events of groups.
+/* Assigns the events of groups to event summaries.
  *
- * An effect begins with an event whose cause is a reason of its own: a request, a node's loss, a
- * failure. All later events of the group belong to it, until the group reaches its desired state or
- * another such reason takes the group over. */
+ * A group enters a summary with an event that has a root cause: a request, a node's loss, a
+ * failure. Its later events belong there, too, until the group reaches its desired state or another
+ * root cause takes the group over. */
 #include "groupmgr/set_state.h"
 #include "groupmgr/sets.h"
 #include "node/stories/event_reason.h"
 #include "node/stories/fold.h"
 
-/* ------------------------------------------------------------- beginnings */
-
-/* Get the kind of story that the event begins on its own; STORY_NOTE: none. */
-static enum story_kind story_kind_of_event(const struct event *e)
+/* Get the kind of event summary for which this event is the root cause; STORY_NOTE: none. */
+static enum story_kind get_summary_kind_for_event(const struct event *e)
 {
     bool is_queued = ((e->cause >= CAUSE_WAITS_FOR_LOCK && e->cause <= CAUSE_WAITS_FOR_TURN) ||
                       e->cause == CAUSE_WAITS_FOR_PROVIDER || e->cause == CAUSE_WAITS_FOR_SCORE) &&
@@ -33,7 +31,7 @@ static enum story_kind story_kind_of_event(const struct event *e)
     case CAUSE_PROVIDER_STOPS:
     case CAUSE_PROVIDER_LOST:
         return STORY_DEPENDENCY;
-    case CAUSE_CONDITION_UNMET: /* The event that begins ConditionDelay has the condition. */
+    case CAUSE_CONDITION_UNMET: /* Only the event that starts ConditionDelay has a text. */
         return e->text == NULL && e->to == GROUP_PENDING ? STORY_CONDITION : STORY_NOTE;
     case CAUSE_DEAD_PORT:
         return STORY_CONDITION;
@@ -51,18 +49,18 @@ static enum story_kind story_kind_of_event(const struct event *e)
     }
 }
 
-static bool is_request(enum story_kind kind)
+static bool summary_kind_is_user_request(enum story_kind kind)
 {
     return kind >= STORY_START && kind <= STORY_RESTART;
 }
 
-/* A request for one resource gets the resource's name, while the state still knows it. */
-static struct story *begin_resource_story(const struct folding *f, enum story_kind kind)
+/* Name the summary of a request for one resource after that resource, if the state still has it. */
+static struct story *begin_resource_request_summary(const struct folding *f, enum story_kind kind)
 {
     const struct group *g = cluster_group(f->cluster, f->event->id);
     bool runs = g != NULL && g->operation.id == f->event->index;
     const struct resource *r = runs ? cluster_resource(f->cluster, g->operation.resource) : NULL;
-    struct story *s = story_begin(f, kind);
+    struct story *s = begin_event_summary(f, kind);
 
     if (r != NULL) {
         s->object = OBJECT_RESOURCE;
@@ -71,26 +69,26 @@ static struct story *begin_resource_story(const struct folding *f, enum story_ki
     return s;
 }
 
-static struct story *join_or_begin_story(const struct folding *f, enum story_kind kind,
-                                         const struct track *t)
+static struct story *join_or_begin_event_summary(const struct folding *f, enum story_kind kind,
+                                                 const struct track *t)
 {
     enum command_kind command = f->event->command;
-    struct story *s = story_to_continue(f, kind, GROUPS_TOGETHER_MS);
+    struct story *s = find_summary_to_continue(f, kind, GROUPS_TOGETHER_MS);
 
-    if (is_request(kind) &&
+    if (summary_kind_is_user_request(kind) &&
         (command == COMMAND_RESOURCE_ONLINE || command == COMMAND_RESOURCE_OFFLINE ||
          command == COMMAND_RESOURCE_RESTART))
-        return begin_resource_story(f, kind);
-    /* The last effect of a group that is in the story is not older than the story. */
+        return begin_resource_request_summary(f, kind);
+    /* Begin a new summary, too, if the group has had an entry since the latest summary began. */
     if (s == NULL || s->object != OBJECT_GROUP || (t->last != NULL && t->last->index >= s->index))
-        return story_begin(f, kind);
-    story_move_to_top(f, s);
+        return begin_event_summary(f, kind);
+    move_summary_to_top(f, s);
     return s;
 }
 
-/* Return whether the event, whose cause is about a node, shows how the group continues after it has
- * left that node. The new owner is not what the cause is about. */
-static bool follows_new_owner(const struct event *e, const struct track *t)
+/* Return whether the event continues a group's move off a lost or drained node. The event's cause
+ * is then about the former owner, and not about the new one. */
+static bool event_continues_move_off_node(const struct event *e, const struct track *t)
 {
     if (t->last == NULL || t->last->story->kind > STORY_RECOVERY)
         return false;
@@ -98,65 +96,66 @@ static bool follows_new_owner(const struct event *e, const struct track *t)
                                           e->cause == CAUSE_DRAIN && e->operation != e->index);
 }
 
-/* Get the story that the event belongs to; NULL: none. `former` was the group's owner before. */
-static struct story *story_of_event(const struct folding *f, const struct track *t, uint32_t former)
+static struct story *choose_summary_for_group_event(const struct folding *f, const struct track *t,
+                                                    uint32_t former)
 {
     const struct event *e = f->event;
     const struct effect *last = t->last;
-    struct story *present = track_open_effect(t) != NULL ? last->story : NULL;
-    enum story_kind kind = story_kind_of_event(e);
+    struct story *present = get_unfinished_group_entry(t) != NULL ? last->story : NULL;
+    enum story_kind kind = get_summary_kind_for_event(e);
 
     if (e->cause == CAUSE_COPY_DRAINED) {
         const struct node *n = cluster_node(f->cluster, e->node);
 
-        return story_of_node(f, e->node,
-                             n != NULL && n->leaving ? CAUSE_NODE_LEAVING : CAUSE_DRAIN);
+        return find_or_begin_node_summary(
+            f, e->node, n != NULL && n->leaving ? CAUSE_NODE_LEAVING : CAUSE_DRAIN);
     }
     /* The group has stopped, and waits for a lost node that need not be its owner. */
     if (e->cause == CAUSE_ENDING && e->from == GROUP_OFFLINE && e->to == GROUP_PENDING &&
         e->command != COMMAND_NODE_DOWN)
         return present;
     if (cause_is_node_event(e->cause))
-        return follows_new_owner(e, t) ? last->story : story_of_node(f, former, e->cause);
-    /* A member that has stopped starts again if the call for its set is undone. */
+        return event_continues_move_off_node(e, t)
+                   ? last->story
+                   : find_or_begin_node_summary(f, former, e->cause);
+    /* A stopped member of a group set starts again if the set's stop is rolled back. */
     if (e->id >= COPY_ID_MIN && last != NULL && last->story->kind == STORY_STOP &&
         e->operation == last->index)
         return last->story;
     if (kind != STORY_NOTE) {
-        /* The id of an operation is the index of its request. */
-        bool continues = last != NULL && last->story->kind == kind &&
-                         (last->index == e->index ||
-                          (last->open && (!is_request(kind) || e->operation <= last->index)));
+        /* An operation's id is the log index of its request. */
+        bool continues =
+            last != NULL && last->story->kind == kind &&
+            (last->index == e->index ||
+             (last->open && (!summary_kind_is_user_request(kind) || e->operation <= last->index)));
 
-        return continues ? last->story : join_or_begin_story(f, kind, t);
+        return continues ? last->story : join_or_begin_event_summary(f, kind, t);
     }
     if (present != NULL)
         return present;
     if (e->node == former && (e->to != GROUP_PENDING || e->from == e->to))
         return NULL;
-    struct story *s = story_of_command(f);
-    return s != NULL ? s : join_or_begin_story(f, STORY_AUTO_START, t);
+    struct story *s = find_node_summary_of_command(f);
+    return s != NULL ? s : join_or_begin_event_summary(f, STORY_AUTO_START, t);
 }
 
-/* --------------------------------------------------------------- progress */
-
-static bool is_running_state(uint32_t state)
+static bool group_state_is_running(uint32_t state)
 {
     return state == GROUP_ONLINE || state == GROUP_PARTIAL_ONLINE;
 }
 
-/* Return whether `s` counts downtime. A requested stop, or the start of one resource, does not. */
-static bool counts_as_away(const struct story *s)
+/* Return whether the summary `s` counts downtime. Stops, and starts of one resource, do not. */
+static bool summary_counts_downtime(const struct story *s)
 {
     return s->kind != STORY_STOP && s->kind != STORY_END &&
            !(s->kind == STORY_START && s->object == OBJECT_RESOURCE);
 }
 
-static void update_effect(const struct folding *f, struct effect *effect, bool is_new)
+static void update_affected_group_entry(const struct folding *f, struct effect *effect, bool is_new)
 {
     const struct event *e = f->event;
     struct story *s = effect->story;
-    bool ran = is_running_state(e->from);
+    bool ran = group_state_is_running(e->from);
 
     if (is_new && s->kind == STORY_DEPARTURE && s->cause != CAUSE_NONE &&
         (ran || e->from == GROUP_PENDING) && effect->left_ms == 0) {
@@ -165,40 +164,40 @@ static void update_effect(const struct folding *f, struct effect *effect, bool i
     }
     if (is_new && s->kind == STORY_OUTAGE && (ran || e->from == GROUP_PENDING))
         effect->left_ms = s->outage->from_ms;
-    /* Starting the rest of a group that is partly online interrupts nothing either. */
+    /* Starting the rest of a group that is partly online is no downtime. */
     bool completes = s->kind == STORY_START && e->from == GROUP_PARTIAL_ONLINE;
-    if (ran && !is_running_state(e->to) && effect->left_ms == 0 && counts_as_away(s) && !completes)
+    if (ran && !group_state_is_running(e->to) && effect->left_ms == 0 &&
+        summary_counts_downtime(s) && !completes)
         effect->left_ms = e->stamp_ms;
     if (e->cause == CAUSE_CANCELLED || e->cause == CAUSE_RETURNED ||
         e->cause == CAUSE_STAYED_ONLINE)
         effect->setback = e->cause;
     effect->ran_whole |= e->from == GROUP_ONLINE;
     effect->state = (enum group_state)e->to;
-    effect_set_owner(effect, story_node_name(f, s, e->node));
+    set_owner_of_affected_group(effect, get_node_name_for_summary(f, s, e->node));
 }
 
-/* Return whether the event leaves the group in its desired state. */
-static bool reaches_desired_state(const struct folding *f, const struct effect *effect)
+static bool group_reaches_desired_state(const struct folding *f, const struct effect *effect)
 {
     const struct event *e = f->event;
 
     if (e->cause == CAUSE_DELETED && e->command == COMMAND_GROUP_DELETE)
         return true;
-    /* An event with a code gives an operation up, and the group may have run all along. */
-    if (is_running_state(e->to))
+    /* An event with an error code abandons an operation; the group may have run all along. */
+    if (group_state_is_running(e->to))
         return e->from != e->to || (e->code != 0 && effect->left_ms == 0);
     if (e->to != GROUP_OFFLINE)
         return false;
     if (e->cause == CAUSE_CANCELLED && e->command == COMMAND_GROUP_CANCEL &&
         effect->story->kind == STORY_DEPENDENCY)
-        return true; /* The group no longer comes back with its provider. */
+        return true; /* The group will not restart with the group it depends on. */
     const struct group *g = cluster_group(f->cluster, e->id);
     return g == NULL || effect->story->kind == STORY_STOP || effect->story->kind == STORY_END ||
            g->resource_count == 0 || member_waits_as_standby(g) ||
            (!group_should_run(g) && g->operation.kind == OPERATION_NONE);
 }
 
-static uint32_t former_owner(const struct folding *f, const struct track *t)
+static uint32_t find_former_owner_node(const struct folding *f, const struct track *t)
 {
     if (t->owner != 0)
         return t->owner;
@@ -210,32 +209,33 @@ static uint32_t former_owner(const struct folding *f, const struct track *t)
     return n != NULL ? n->id : f->event->node;
 }
 
-static void close_if_desired_offline(struct story_log *stories, const struct cluster *c,
-                                     const struct group *g)
+static void finish_summaries_of_offline_group(struct story_log *stories, const struct cluster *c,
+                                              const struct group *g)
 {
     if (g->state != GROUP_OFFLINE || g->persistent_online || g->operation.kind != OPERATION_NONE)
         return;
-    struct track *t = track_get(stories, g->id);
-    if (track_open_effect(t) != NULL)
-        effects_close(t, GROUP_OFFLINE, cluster_now_ms(c));
+    struct track *t = get_group_tracking_entry(stories, g->id);
+    if (get_unfinished_group_entry(t) != NULL)
+        finish_group_in_all_summaries(t, GROUP_OFFLINE, cluster_now_ms(c));
 }
 
-void fold_offline_call(struct story_log *stories, const struct cluster *c, const char *name)
+void finish_summaries_on_offline_call(struct story_log *stories, const struct cluster *c,
+                                      const char *name)
 {
     const struct group *g = name != NULL ? cluster_group_by_name(c, name) : NULL;
 
     if (g != NULL && !group_is_set(g))
-        close_if_desired_offline(stories, c, g);
+        finish_summaries_of_offline_group(stories, c, g);
     for (unsigned i = 0; g != NULL && i < g->member_count; i++)
-        close_if_desired_offline(stories, c, g->members[i]);
+        finish_summaries_of_offline_group(stories, c, g->members[i]);
 }
 
-void fold_group(const struct folding *f)
+void summarize_group_event(const struct folding *f)
 {
     const struct event *e = f->event;
-    struct track *t = track_get(f->story_log, e->id);
-    uint32_t former = former_owner(f, t);
-    struct story *s = story_of_event(f, t, former);
+    struct track *t = get_group_tracking_entry(f->story_log, e->id);
+    uint32_t former = find_former_owner_node(f, t);
+    struct story *s = choose_summary_for_group_event(f, t, former);
 
     if (e->node != former)
         t->moved_index = e->index;
@@ -246,20 +246,20 @@ void fold_group(const struct folding *f)
     }
     if (s != NULL) {
         bool is_new = t->last == NULL || t->last->story != s;
-        struct effect *effect = effect_begin(f, s, t, e->name, former);
+        struct effect *effect = add_or_reopen_affected_group(f, s, t, e->name, former);
 
-        update_effect(f, effect, is_new);
-        if (reaches_desired_state(f, effect)) {
-            if (is_running_state(e->to))
-                effects_notify_return(f->story_log, t, e->stamp_ms);
+        update_affected_group_entry(f, effect, is_new);
+        if (group_reaches_desired_state(f, effect)) {
+            if (group_state_is_running(e->to))
+                report_group_downtime(f->story_log, t, e->stamp_ms);
             else if (e->id >= COPY_ID_MIN)
-                effect->left_ms = 0; /* A member that stays Offline as a spare was not away. */
-            effects_close(t, effect->state, e->stamp_ms);
+                effect->left_ms = 0; /* A spare that stays Offline had no downtime. */
+            finish_group_in_all_summaries(t, effect->state, e->stamp_ms);
         }
-        story_add_event(f, s);
+        add_event_to_summary(f, s);
     }
     if (e->cause == CAUSE_DELETED &&
         (e->command == COMMAND_GROUP_DELETE ||
          (e->id >= COPY_ID_MIN && cluster_group(f->cluster, e->id) == NULL)))
-        track_delete(f->story_log, t);
+        delete_group_tracking_entry(f->story_log, t);
 }

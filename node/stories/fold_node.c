@@ -1,26 +1,26 @@
-/* Folds the events of nodes: a node goes down, comes up, is paused, drained and resumed. */
+/* Summarizes the events of nodes: a node goes down, comes up, is paused, drained and resumed. */
 #include "node/stories/event_reason.h"
 #include "node/stories/fold.h"
 
-/* Nodes that come up for the first time within this time share a story. */
+/* Nodes that come up for the first time within this time share one event summary. */
 enum { TOGETHER_MS = 10000 };
 
 /* ---------------------------------------------------------------- finding */
 
-/* Get the newest story of `kind` about `node`, unless it is over. */
-static struct story *find_open_story(const struct folding *f, enum story_kind kind, uint32_t node)
+static struct story *find_unfinished_node_summary(const struct folding *f, enum story_kind kind,
+                                                  uint32_t node)
 {
     struct story *s = f->story_log->newest;
 
     while (s != NULL && (s->kind != kind || s->node != node))
         s = s->older;
-    /* The events of groups follow those of the nodes in a command. */
+    /* A summary that this command has finished still takes the command's later group events. */
     return s != NULL && (!s->over || s->back_index == f->event->index) ? s : NULL;
 }
 
-/* Get the story of `kind` and `node` that the event's command has begun; `node` 0: of any. */
-static struct story *find_story_of_command(const struct folding *f, enum story_kind kind,
-                                           uint32_t node)
+/* Get the event summary of `kind` that the current command has begun for `node`; 0: any node. */
+static struct story *find_summary_begun_by_command(const struct folding *f, enum story_kind kind,
+                                                   uint32_t node)
 {
     for (struct story *s = f->story_log->newest; s != NULL && s->index == f->event->index;
          s = s->older)
@@ -29,7 +29,7 @@ static struct story *find_story_of_command(const struct folding *f, enum story_k
     return NULL;
 }
 
-struct story *story_of_command(const struct folding *f)
+struct story *find_node_summary_of_command(const struct folding *f)
 {
     for (struct story *s = f->story_log->newest; s != NULL && s->index == f->event->index;
          s = s->older)
@@ -39,28 +39,28 @@ struct story *story_of_command(const struct folding *f)
     return still->node_index == f->event->index ? still->story : NULL;
 }
 
-static struct story *existing_or_new_story(const struct folding *f, struct story *found,
-                                           enum story_kind kind)
+static struct story *reuse_or_begin_event_summary(const struct folding *f, struct story *found,
+                                                  enum story_kind kind)
 {
-    return found != NULL ? found : story_begin(f, kind);
+    return found != NULL ? found : begin_event_summary(f, kind);
 }
 
-/* A fencing that has failed may leave its node up for months: that story has ended. */
-static struct story *find_departure(const struct folding *f, uint32_t node)
+/* A node may stay up for months after a failed fencing, so treat that event summary as finished. */
+static struct story *find_node_down_summary(const struct folding *f, uint32_t node)
 {
-    struct story *s = find_open_story(f, STORY_DEPARTURE, node);
+    struct story *s = find_unfinished_node_summary(f, STORY_DEPARTURE, node);
     bool has_ended = s != NULL && s->cause == CAUSE_NONE && !s->leaving &&
                      s->fencing == CAUSE_FENCING_FAILED && s->index != f->event->index;
 
     return has_ended ? NULL : s;
 }
 
-static struct story *find_or_begin_departure(const struct folding *f)
+static struct story *find_or_begin_node_down_summary(const struct folding *f)
 {
-    struct story *s = find_departure(f, f->event->node);
+    struct story *s = find_node_down_summary(f, f->event->node);
 
     if (s == NULL) {
-        s = story_begin(f, STORY_DEPARTURE);
+        s = begin_event_summary(f, STORY_DEPARTURE);
         s->cause = CAUSE_NONE;
     }
     return s;
@@ -87,16 +87,16 @@ bool cause_is_node_event(enum cause cause)
     }
 }
 
-/* Begin the story of a node whose own event fell into a gap, or whose story was dropped. */
-static struct story *begin_incomplete_story(const struct folding *f, enum story_kind kind,
-                                            uint32_t node)
+/* Begin an event summary for a node whose own event was missed, or whose summary was dropped. */
+static struct story *begin_incomplete_node_summary(const struct folding *f, enum story_kind kind,
+                                                   uint32_t node)
 {
-    struct story *s = story_begin(f, kind);
+    struct story *s = begin_event_summary(f, kind);
     enum cause cause = f->event->cause;
 
     s->object = OBJECT_NODE;
     s->node = node;
-    s->name = story_node_name(f, s, node);
+    s->name = get_node_name_for_summary(f, s, node);
     s->incomplete = true;
     s->leaving = cause == CAUSE_NODE_LEAVING;
     if (cause == CAUSE_ISOLATED || cause == CAUSE_RESILIENCY_ENDED || cause == CAUSE_ENDING)
@@ -108,28 +108,28 @@ static struct story *begin_incomplete_story(const struct folding *f, enum story_
     return s;
 }
 
-struct story *story_of_node(const struct folding *f, uint32_t node, enum cause cause)
+struct story *find_or_begin_node_summary(const struct folding *f, uint32_t node, enum cause cause)
 {
     enum story_kind kind = cause == CAUSE_DRAIN       ? STORY_PAUSE
                            : cause == CAUSE_EVICTED   ? STORY_EVICTION
                            : cause == CAUSE_RECOVERED ? STORY_RECOVERY
                                                       : STORY_DEPARTURE;
-    struct story *s = find_story_of_command(f, kind, kind == STORY_RECOVERY ? 0 : node);
+    struct story *s = find_summary_begun_by_command(f, kind, kind == STORY_RECOVERY ? 0 : node);
 
     if (s == NULL && kind == STORY_RECOVERY)
         for (s = f->story_log->newest; s != NULL && s->kind != kind;)
             s = s->older;
     if (s == NULL)
-        s = find_open_story(f, kind, node);
+        s = find_unfinished_node_summary(f, kind, node);
     if (s == NULL && kind == STORY_DEPARTURE)
-        s = outage_of_node(f, node);
-    return s != NULL ? s : begin_incomplete_story(f, kind, node);
+        s = find_outage_that_lost_node(f, node);
+    return s != NULL ? s : begin_incomplete_node_summary(f, kind, node);
 }
 
 /* ------------------------------------------------------------ down and up */
 
 /* Count downtimes from the node's last contact, which the leader reports after the group events. */
-static void apply_reported_silence(struct story *s, const struct event *e)
+static void backdate_downtime_to_last_contact(struct story *s, const struct event *e)
 {
     uint64_t ms = event_reason(e).number;
 
@@ -141,49 +141,51 @@ static void apply_reported_silence(struct story *s, const struct event *e)
             s->effects[i]->left_ms = s->silence.from_ms;
 }
 
-static struct story *fold_node_down(const struct folding *f)
+static struct story *summarize_node_down_event(const struct folding *f)
 {
     const struct event *e = f->event;
-    struct story *pause = find_open_story(f, STORY_PAUSE, e->node);
-    bool has_story = find_departure(f, e->node) != NULL;
-    struct story *outage = outage_of_departure(f, has_story);
+    struct story *pause = find_unfinished_node_summary(f, STORY_PAUSE, e->node);
+    bool has_story = find_node_down_summary(f, e->node) != NULL;
+    struct story *outage = find_outage_for_node_down(f, has_story);
 
     if (pause != NULL)
         pause->over = true;
     if (outage != NULL && !has_story)
         return outage;
-    struct story *s = find_or_begin_departure(f);
+    struct story *s = find_or_begin_node_down_summary(f);
     /* The last nodes of a cluster that stops have no quorum to report that they are done. */
     s->cause = s->leaving && e->cause == CAUSE_NODE_RESTARTED && outage_is_recent(f)
                    ? CAUSE_NODE_STOPPED
                    : e->cause;
     if (e->cause != CAUSE_NODE_STOPPED)
-        s->silence = renewal_gaps_current(&f->story_log->silences, e->node);
+        s->silence = get_current_renewal_gap(&f->story_log->silences, e->node);
     if (s->silence.ms == 0)
         s->silence.from_ms = e->stamp_ms;
     return s;
 }
 
-static struct story *add_arrival(const struct folding *f, uint64_t absence_ms)
+static struct story *add_node_to_node_up_summary(const struct folding *f, uint64_t absence_ms)
 {
-    struct story *s = absence_ms == 0 ? story_to_continue(f, STORY_ARRIVAL, TOGETHER_MS) : NULL;
+    struct story *s =
+        absence_ms == 0 ? find_summary_to_continue(f, STORY_ARRIVAL, TOGETHER_MS) : NULL;
 
-    s = existing_or_new_story(f, s != NULL && s->absence_ms == 0 ? s : NULL, STORY_ARRIVAL);
+    s = reuse_or_begin_event_summary(f, s != NULL && s->absence_ms == 0 ? s : NULL, STORY_ARRIVAL);
     s->absence_ms = absence_ms;
-    story_add_name(s, &s->names, f->event->name);
+    add_name_to_summary_list(s, &s->names, f->event->name);
     return s;
 }
 
-static struct story *fold_node_up(const struct folding *f)
+static struct story *summarize_node_up_event(const struct folding *f)
 {
     const struct event *e = f->event;
-    struct story *gone = find_open_story(f, STORY_DEPARTURE, e->node);
-    const struct story *explaining_outage = outage_of_node(f, e->node);
+    struct story *gone = find_unfinished_node_summary(f, STORY_DEPARTURE, e->node);
+    const struct story *explaining_outage = find_outage_that_lost_node(f, e->node);
     uint64_t left_ms = explaining_outage != NULL ? explaining_outage->outage->from_ms
                        : gone != NULL            ? gone->silence.from_ms
                                                  : 0;
     uint64_t absence_ms = left_ms != 0 && left_ms < e->stamp_ms ? e->stamp_ms - left_ms : 0;
-    struct story *outage = gone != NULL || explaining_outage != NULL ? outage_of_arrival(f) : NULL;
+    struct story *outage =
+        gone != NULL || explaining_outage != NULL ? find_outage_for_node_up(f) : NULL;
 
     if (gone != NULL) {
         gone->over = true;
@@ -192,119 +194,121 @@ static struct story *fold_node_up(const struct folding *f)
     }
     if (outage != NULL)
         return outage;
-    return gone != NULL && gone->cause == CAUSE_NODE_RESTARTED ? gone : add_arrival(f, absence_ms);
+    return gone != NULL && gone->cause == CAUSE_NODE_RESTARTED
+               ? gone
+               : add_node_to_node_up_summary(f, absence_ms);
 }
 
-/* A node reports why it lost its lease in the command that brings it up again. */
-static struct story *fold_lease_loss_cause(const struct folding *f)
+/* A node reports why it lost its lease only in the command that brings it up again. */
+static struct story *add_lease_loss_cause_to_summary(const struct folding *f)
 {
     struct story *s = f->story_log->newest;
 
-    if (outage_of_node(f, f->event->node) != NULL)
-        return story_of_command(f);
+    if (find_outage_that_lost_node(f, f->event->node) != NULL)
+        return find_node_summary_of_command(f);
     while (s != NULL && s->kind != STORY_GAP &&
            (s->kind != STORY_DEPARTURE || s->node != f->event->node))
         s = s->older;
     if (s == NULL || s->kind == STORY_GAP)
-        return story_of_command(f);
+        return find_node_summary_of_command(f);
     s->lapse = f->event->cause;
     s->lapse_ms = event_reason(f->event).number;
     return s;
 }
 
-static struct story *fold_eviction(const struct folding *f)
+static struct story *summarize_eviction_event(const struct folding *f)
 {
-    struct story *gone = find_open_story(f, STORY_DEPARTURE, f->event->node);
+    struct story *gone = find_unfinished_node_summary(f, STORY_DEPARTURE, f->event->node);
 
     if (gone != NULL)
         gone->over = true;
-    return existing_or_new_story(f, find_story_of_command(f, STORY_EVICTION, f->event->node),
-                                 STORY_EVICTION);
+    return reuse_or_begin_event_summary(
+        f, find_summary_begun_by_command(f, STORY_EVICTION, f->event->node), STORY_EVICTION);
 }
 
 /* ------------------------------------------------------- pausing, fencing */
 
-static struct story *fold_drain(const struct folding *f)
+static struct story *summarize_drain_event(const struct folding *f)
 {
     const struct event *e = f->event;
-    struct story *s = find_departure(f, e->node);
+    struct story *s = find_node_down_summary(f, e->node);
 
     if (s == NULL || !s->leaving)
-        s = find_open_story(f, STORY_PAUSE, e->node);
-    /* A node that is paused may be drained later, and again: each is a story. */
+        s = find_unfinished_node_summary(f, STORY_PAUSE, e->node);
+    /* A paused node may be drained later, and repeatedly: each drain gets its own event summary. */
     if (s == NULL || (e->cause == CAUSE_DRAIN && !s->leaving && s->index != e->index))
-        s = story_begin(f, STORY_PAUSE);
+        s = begin_event_summary(f, STORY_PAUSE);
     s->drain = e->cause;
     if (e->cause == CAUSE_DRAIN_FAILED)
-        effects_add_undrained(f, s);
+        add_groups_left_by_drain(f, s);
     return s;
 }
 
-static struct story *fold_resume(const struct folding *f)
+static struct story *summarize_resume_event(const struct folding *f)
 {
-    struct story *pause = find_open_story(f, STORY_PAUSE, f->event->node);
+    struct story *pause = find_unfinished_node_summary(f, STORY_PAUSE, f->event->node);
 
     if (pause != NULL)
         pause->over = true;
-    return story_begin(f, STORY_RESUME);
+    return begin_event_summary(f, STORY_RESUME);
 }
 
-static struct story *story_of_event(const struct folding *f)
+static struct story *choose_summary_for_node_event(const struct folding *f)
 {
     const struct event *e = f->event;
     struct story *s;
 
     switch (e->cause) {
     case CAUSE_NODE_UP:
-        return fold_node_up(f);
+        return summarize_node_up_event(f);
     case CAUSE_NODE_LEAVING:
-        s = find_or_begin_departure(f);
+        s = find_or_begin_node_down_summary(f);
         s->leaving = true;
         return s;
     case CAUSE_EVICTED:
-        return fold_eviction(f);
+        return summarize_eviction_event(f);
     case CAUSE_RECOVERED:
-        return existing_or_new_story(f, find_story_of_command(f, STORY_RECOVERY, 0),
-                                     STORY_RECOVERY);
+        return reuse_or_begin_event_summary(f, find_summary_begun_by_command(f, STORY_RECOVERY, 0),
+                                            STORY_RECOVERY);
     case CAUSE_PAUSED:
-        return story_begin(f, STORY_PAUSE);
+        return begin_event_summary(f, STORY_PAUSE);
     case CAUSE_RESUMED:
-        return fold_resume(f);
+        return summarize_resume_event(f);
     case CAUSE_DRAIN:
     case CAUSE_DRAIN_COMPLETED:
     case CAUSE_DRAIN_FAILED:
-        return fold_drain(f);
+        return summarize_drain_event(f);
     case CAUSE_FENCING_ATTEMPT:
     case CAUSE_FENCING_LEVEL_FAILED:
     case CAUSE_POWERED_ON:
-        return find_departure(f, e->node);
+        return find_node_down_summary(f, e->node);
     default:
         break;
     }
     if (cause_is_lapse(e->cause))
-        return fold_lease_loss_cause(f);
+        return add_lease_loss_cause_to_summary(f);
     if (e->to == NODE_DOWN && e->from != e->to)
-        return fold_node_down(f);
+        return summarize_node_down_event(f);
     if (e->cause == CAUSE_NODE_LEASE_EXPIRED) {
-        s = story_of_node(f, e->node, e->cause);
-        apply_reported_silence(s, e);
+        s = find_or_begin_node_summary(f, e->node, e->cause);
+        backdate_downtime_to_last_contact(s, e);
         return s;
     }
     if (e->cause < CAUSE_FENCING_BEGUN || e->cause > CAUSE_FENCING_CONFIRMED)
         return NULL;
-    s = find_or_begin_departure(f);
+    s = find_or_begin_node_down_summary(f);
     s->fencing = e->cause;
     return s;
 }
 
-bool fold_node(const struct folding *f)
+bool summarize_node_event(const struct folding *f)
 {
     const struct event *e = f->event;
     bool is_own =
         e->object == OBJECT_NODE || (e->object == OBJECT_CLUSTER && e->cause == CAUSE_RECOVERED);
-    struct story *s = is_own && e->cause != CAUSE_JOINED ? story_of_event(f) : NULL;
+    struct story *s = is_own && e->cause != CAUSE_JOINED ? choose_summary_for_node_event(f) : NULL;
 
     if (s != NULL)
-        story_add_event(f, s);
+        add_event_to_summary(f, s);
     return s != NULL;
 }

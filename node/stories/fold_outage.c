@@ -1,23 +1,25 @@
-/* Folds all that a loss of quorum has caused into one story. With quorum, lease renewals ("pulses")
- * keep the Raft log going, or record how long it was idle. So any other standstill that is longer
- * than a lease may have expired all leases. But a clock jump leaves the same hole in the
- * timestamps, so the story begins only with an event that confirms the outage: a lease that
- * expired, or a node that comes up, unless the other nodes' own clocks show a jump. The loss of a
- * node confirms it only if no node has renewed, since the next leader's clock may be ahead. A jump
- * shows only with the second renewal after it; a story that began sooner is corrected then. */
+/* Collects all that a loss of quorum has caused into one event summary.
+ *
+ * With quorum, lease renewals ("pulses") keep the Raft log going, or record how long it was idle.
+ * So any other pause of the log ("standstill") that is longer than a lease may have expired all
+ * leases. But a clock jump leaves the same hole in the timestamps, so the summary begins only with
+ * an event that confirms the outage: a lease that expired, or a node that comes up, unless the
+ * other nodes' own clocks show a jump. The loss of a node confirms the outage only if no node has
+ * renewed, since the next leader's clock may be ahead. A jump shows only with the second renewal
+ * after it; a summary that began sooner is corrected then. */
 #include "node/stories/fold.h"
 
-/* Nodes come up, and monitors report expired leases, within this time after an outage. */
+/* Nodes come up, and their monitor processes report expired leases, this soon after an outage. */
 enum { AFTERMATH_MS = 30000 };
 
-void outage_begin_command(struct story_log *stories, const struct cluster *c)
+void detect_log_pause_before_command(struct story_log *stories, const struct cluster *c)
 {
     struct standstill *still = &stories->standstill;
     uint64_t from_ms = stories->silences.command_ms, now_ms = cluster_now_ms(c);
 
     if (from_ms == 0 || !silence_outlasts_leases(c, from_ms, now_ms))
         return;
-    /* A quorum that was lost again before it had done anything has not ended the standstill. */
+    /* If quorum was lost again before it had achieved anything, the same outage continues. */
     if (still->story == NULL && still->to_ms != 0 && still->to_ms <= from_ms &&
         !silence_outlasts_leases(c, still->to_ms, from_ms)) {
         from_ms = still->from_ms;
@@ -28,17 +30,16 @@ void outage_begin_command(struct story_log *stories, const struct cluster *c)
     *still = (struct standstill){from_ms, now_ms, still->is_vague, .index = cluster_index(c)};
 }
 
-/* Return whether the standstill is no outage, as far as the nodes' own clocks show by now. */
-static bool is_clock_jump(const struct story_log *stories, const struct cluster *c)
+static bool log_pause_was_clock_jump(const struct story_log *stories, const struct cluster *c)
 {
     const struct standstill *still = &stories->standstill;
-    uint64_t jump_ms = renewal_gaps_jump_ms(&stories->silences);
+    uint64_t jump_ms = estimate_clock_jump_ms(&stories->silences);
 
     return jump_ms != 0 && !silence_outlasts_leases(c, still->from_ms + jump_ms, still->to_ms);
 }
 
-/* Subtract `jump_ms` from the times of `s`, which all count from the beginning of its outage. */
-static void subtract_jump(struct story *s, uint64_t jump_ms)
+/* Subtract a clock jump from the downtimes in the outage summary `s`, and from its duration. */
+static void subtract_clock_jump_from_outage(struct story *s, uint64_t jump_ms)
 {
     struct outage *o = s->outage;
 
@@ -62,7 +63,7 @@ void outage_note_idle_time(struct story_log *stories, const struct cluster *c, u
         renewal_gaps_skip_idle(&stories->silences, c, ms);
         return;
     }
-    /* The leader that resumed the idle log had just started; another node reports the time. */
+    /* A newly started leader did not know how long the log was idle; another node reports it. */
     if (!still->is_vague || still->from_ms != from_ms)
         return;
     if (ms > still->to_ms - from_ms)
@@ -71,27 +72,27 @@ void outage_note_idle_time(struct story_log *stories, const struct cluster *c, u
     still->from_ms += ms;
     still->is_vague = false;
     if (still->story != NULL) {
-        subtract_jump(still->story, ms);
+        subtract_clock_jump_from_outage(still->story, ms);
         still->story->outage->is_vague = false;
     } else if (!silence_outlasts_leases(c, still->from_ms, still->to_ms)) {
         *still = (struct standstill){0};
     }
 }
 
-/* Deciding on a clock jump is final, so wait for one lease: by then no delayed renewal is left. */
-void outage_end_command(struct story_log *stories, const struct cluster *c)
+/* Wait one lease before concluding that the clock jumped: then no delayed renewal is left. */
+void correct_outage_if_clock_jumped(struct story_log *stories, const struct cluster *c)
 {
     struct standstill *still = &stories->standstill;
     uint64_t now_ms = cluster_now_ms(c), length_ms = still->to_ms - still->from_ms;
 
     if (now_ms > still->to_ms + AFTERMATH_MS || !silence_outlasts_leases(c, still->to_ms, now_ms) ||
-        !is_clock_jump(stories, c))
+        !log_pause_was_clock_jump(stories, c))
         return;
-    uint64_t jump_ms = renewal_gaps_jump_ms(&stories->silences);
+    uint64_t jump_ms = estimate_clock_jump_ms(&stories->silences);
     if (jump_ms > length_ms)
         jump_ms = length_ms;
     if (still->story != NULL) {
-        subtract_jump(still->story, jump_ms);
+        subtract_clock_jump_from_outage(still->story, jump_ms);
         still->story->outage->jump_ms = jump_ms;
     }
     renewal_gaps_subtract_jump(&stories->silences, still->from_ms, jump_ms);
@@ -105,20 +106,19 @@ bool outage_is_recent(const struct folding *f)
     return still->to_ms != 0 && f->event->stamp_ms <= still->to_ms + AFTERMATH_MS;
 }
 
-/* Return whether the event may belong to an outage that has just ended. */
-static bool follows_outage(const struct folding *f)
+static bool event_follows_outage(const struct folding *f)
 {
-    return outage_is_recent(f) &&
-           (f->story_log->standstill.story != NULL || !is_clock_jump(f->story_log, f->cluster));
+    return outage_is_recent(f) && (f->story_log->standstill.story != NULL ||
+                                   !log_pause_was_clock_jump(f->story_log, f->cluster));
 }
 
-static struct story *find_or_begin_outage(const struct folding *f)
+static struct story *find_or_begin_outage_summary(const struct folding *f)
 {
     struct standstill *still = &f->story_log->standstill;
 
     if (still->story != NULL)
         return still->story;
-    struct story *s = still->story = story_begin(f, STORY_OUTAGE);
+    struct story *s = still->story = begin_event_summary(f, STORY_OUTAGE);
     s->object = OBJECT_CLUSTER;
     s->name = arena_copy_text(&s->arena, cluster_name(f->cluster));
     s->outage = arena_alloc(&s->arena, sizeof *s->outage);
@@ -127,22 +127,19 @@ static struct story *find_or_begin_outage(const struct folding *f)
     return s;
 }
 
-struct story *outage_of_lease_expiry(const struct folding *f, struct silence silence)
+struct story *find_outage_for_lease_expiry(const struct folding *f, struct silence silence)
 {
-    bool is_explained = follows_outage(f) && silence.from_ms < f->story_log->standstill.to_ms;
+    bool is_explained = event_follows_outage(f) && silence.from_ms < f->story_log->standstill.to_ms;
 
-    return is_explained ? find_or_begin_outage(f) : NULL;
+    return is_explained ? find_or_begin_outage_summary(f) : NULL;
 }
 
-/* ------------------------------------------------------------------ nodes */
-
-/* Note in `s` that the event's node has gone down or come up. */
 static void add_outage_node(const struct folding *f, struct story *s, struct story_names *list)
 {
     struct standstill *still = &f->story_log->standstill;
     const struct node *n = NULL;
 
-    story_add_name(s, list, f->event->name);
+    add_name_to_summary_list(s, list, f->event->name);
     still->node_index = f->event->index;
     do
         n = cluster_next_node(f->cluster, n);
@@ -150,7 +147,7 @@ static void add_outage_node(const struct folding *f, struct story *s, struct sto
     s->outage->is_total |= n == NULL;
 }
 
-static struct casualty *find_casualty(const struct story *s, uint32_t node)
+static struct casualty *find_node_lost_in_outage(const struct story *s, uint32_t node)
 {
     for (unsigned i = 0; s->kind == STORY_OUTAGE && i < s->outage->casualty_count; i++)
         if (s->outage->casualties[i].node == node)
@@ -158,10 +155,10 @@ static struct casualty *find_casualty(const struct story *s, uint32_t node)
     return NULL;
 }
 
-struct story *outage_of_node(const struct folding *f, uint32_t node)
+struct story *find_outage_that_lost_node(const struct folding *f, uint32_t node)
 {
     for (struct story *s = f->story_log->newest; s != NULL && s->kind != STORY_GAP; s = s->older) {
-        const struct casualty *casualty = find_casualty(s, node);
+        const struct casualty *casualty = find_node_lost_in_outage(s, node);
 
         if (casualty != NULL)
             return casualty->back_index == 0 || casualty->back_index == f->event->index ? s : NULL;
@@ -169,8 +166,7 @@ struct story *outage_of_node(const struct folding *f, uint32_t node)
     return NULL;
 }
 
-/* Return whether any node has renewed its lease since the Raft log resumed. */
-static bool any_node_has_renewed(const struct folding *f)
+static bool any_node_has_renewed_its_lease(const struct folding *f)
 {
     const struct story_log *stories = f->story_log;
 
@@ -180,18 +176,19 @@ static bool any_node_has_renewed(const struct folding *f)
     return false;
 }
 
-struct story *outage_of_departure(const struct folding *f, bool has_story)
+struct story *find_outage_for_node_down(const struct folding *f, bool has_story)
 {
     const struct event *e = f->event;
     const struct standstill *still = &f->story_log->standstill;
     bool restarts = e->cause == CAUSE_NODE_RESTARTED;
-    /* An event that has a story already cannot begin another. */
-    bool may_begin = !has_story && follows_outage(f) && (restarts || !any_node_has_renewed(f));
+    /* An event that belongs to a summary already cannot begin another. */
+    bool may_begin =
+        !has_story && event_follows_outage(f) && (restarts || !any_node_has_renewed_its_lease(f));
 
     if (e->cause == CAUSE_NODE_STOPPED || (still->story == NULL && !may_begin) ||
         renewal_gaps_last_renewal_ms(&f->story_log->silences, e->node) >= still->to_ms)
         return NULL;
-    struct story *s = find_or_begin_outage(f);
+    struct story *s = find_or_begin_outage_summary(f);
     struct outage *o = s->outage;
 
     add_outage_node(f, s, restarts ? &o->restarted : &o->lost);
@@ -200,20 +197,20 @@ struct story *outage_of_departure(const struct folding *f, bool has_story)
     return s;
 }
 
-struct story *outage_of_arrival(const struct folding *f)
+struct story *find_outage_for_node_up(const struct folding *f)
 {
     const struct event *e = f->event;
     const struct standstill *still = &f->story_log->standstill;
-    struct story *earlier = outage_of_node(f, e->node);
+    struct story *earlier = find_outage_that_lost_node(f, e->node);
 
     if (earlier != NULL)
-        find_casualty(earlier, e->node)->back_index = e->index;
+        find_node_lost_in_outage(earlier, e->node)->back_index = e->index;
     if (still->story != NULL && still->node_index == e->index)
         return still->story; /* The node has restarted. */
-    if (!follows_outage(f) || (earlier != NULL && earlier == still->story) ||
+    if (!event_follows_outage(f) || (earlier != NULL && earlier == still->story) ||
         renewal_gaps_last_renewal_ms(&f->story_log->silences, e->node) >= still->to_ms)
         return NULL;
-    struct story *s = find_or_begin_outage(f);
+    struct story *s = find_or_begin_outage_summary(f);
 
     add_outage_node(f, s, &s->outage->returned);
     return s;

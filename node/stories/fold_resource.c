@@ -1,4 +1,4 @@
-/* Folds the events of resources that a story reports: failures, and stops that took too long. */
+/* Adds the events of resources to event summaries: failures, and stops that took too long. */
 #include <stdlib.h>
 
 #include "base/error.h"
@@ -7,15 +7,15 @@
 #include "node/stories/fold.h"
 
 enum {
-    /* A resource that fails again within this time continues its story. A failure so soon after a
-     * start or move is reported there, too. */
+    /* A resource that fails again within this time continues its event summary. A failure so soon
+     * after a start or move is mentioned in that summary, too. */
     AGAIN_MS = 60000,
-    /* Failures of two groups are usually two problems. Only after so many stories of failures in a
-     * row do further ones join the last, or a storm of them would push all else out. */
+    /* Failures of two groups are usually two problems. After this many failure summaries in a row,
+     * further failures join the last summary, or they would push out all others. */
     FAILURES_APART = 3,
 };
 
-static struct story *find_failure_storm(const struct folding *f)
+static struct story *find_summary_of_failure_burst(const struct folding *f)
 {
     const struct story *s = f->story_log->newest;
     uint64_t next_ms = f->event->stamp_ms;
@@ -28,50 +28,53 @@ static struct story *find_failure_storm(const struct folding *f)
     return f->story_log->newest;
 }
 
-static struct story *story_of_failure(const struct folding *f, const struct effect *last)
+static struct story *choose_summary_for_failure(const struct folding *f, const struct effect *last)
 {
     const struct event *e = f->event;
 
     if (last != NULL && last->story->kind == STORY_FAILURE && last->failure->id == e->id &&
         last->story->last_ms + AGAIN_MS >= e->stamp_ms)
         return last->story;
-    struct story *storm = find_failure_storm(f);
-    return storm != NULL ? storm : story_begin(f, STORY_FAILURE);
+    struct story *storm = find_summary_of_failure_burst(f);
+    return storm != NULL ? storm : begin_event_summary(f, STORY_FAILURE);
 }
 
-static struct story *story_of_lease_expiry(const struct folding *f, struct silence silence)
+static struct story *join_or_begin_lease_expiry_summary(const struct folding *f,
+                                                        struct silence silence)
 {
-    struct story *s = story_to_continue(f, STORY_LEASE_EXPIRY, GROUPS_TOGETHER_MS);
+    struct story *s = find_summary_to_continue(f, STORY_LEASE_EXPIRY, GROUPS_TOGETHER_MS);
 
     if (s == NULL)
-        s = story_begin(f, STORY_LEASE_EXPIRY);
+        s = begin_event_summary(f, STORY_LEASE_EXPIRY);
     s->object = OBJECT_NODE;
-    s->name = story_node_name(f, s, s->node);
-    story_add_name(s, &s->names, cluster_node_name(f->cluster, f->event->node));
+    s->name = get_node_name_for_summary(f, s, s->node);
+    add_name_to_summary_list(s, &s->names, cluster_node_name(f->cluster, f->event->node));
     if (silence.ms > s->silence.ms)
         s->silence = silence;
     return s;
 }
 
-/* The monitor has stopped the resource because its lease expired. `open` may be NULL. */
-static struct effect *fold_lease_expiry(const struct folding *f, const struct group *g,
-                                        struct effect *open)
+/* Record that the monitor process stopped a resource as its lease expired. `open` may be NULL. */
+static struct effect *summarize_lease_expiry_event(const struct folding *f, const struct group *g,
+                                                   struct effect *open)
 {
     uint32_t node = f->event->node;
-    const struct silence silence = renewal_gaps_recent(&f->story_log->silences, f->cluster, node);
-    struct story *s = outage_of_lease_expiry(f, silence);
+    const struct silence silence =
+        get_recent_long_renewal_gap(&f->story_log->silences, f->cluster, node);
+    struct story *s = find_outage_for_lease_expiry(f, silence);
 
     if (s == NULL && open != NULL && open->story->kind == STORY_LEASE_EXPIRY)
         return open;
     if (s == NULL)
-        s = story_of_lease_expiry(f, silence);
-    struct effect *effect = effect_begin(f, s, track_get(f->story_log, g->id), g->name, node);
+        s = join_or_begin_lease_expiry_summary(f, silence);
+    struct effect *effect = add_or_reopen_affected_group(
+        f, s, get_group_tracking_entry(f->story_log, g->id), g->name, node);
     if (effect->left_ms == 0 && effect->away_ms == 0)
         effect->left_ms = s->kind == STORY_OUTAGE ? s->outage->from_ms : silence.from_ms;
     return effect;
 }
 
-/* Let the story that has just brought the group up report that this did not last. */
+/* If a group fails soon after a start or move, note that in the summary of the start or move. */
 static void flag_short_lived_start(const struct event *e, const struct track *t)
 {
     struct effect *last = t->last;
@@ -93,43 +96,44 @@ static void count_failure(const struct folding *f, struct effect *effect)
         event_copy(e, &s->arena, first);
         effect->failure = first;
     }
-    /* A provider's failure takes its dependents along, and remains the cause. */
+    /* When a dependency fails, its dependents fail too: keep the dependency as the cause. */
     if (e->cause == CAUSE_PROVIDER_FAILED && s->last_failure.resource != NULL)
         return;
     free(s->last_failure.resource);
     free(s->last_failure.text);
     s->last_failure = (struct last_failure){.resource = xstrdup(e->name),
                                             .text = xstrdup(e->text),
-                                            .node = story_node_name(f, s, e->node),
+                                            .node = get_node_name_for_summary(f, s, e->node),
                                             .code = e->code};
-    /* A story of nodes keeps its time: the node was not lost or drained again. */
+    /* A node's summary keeps its time: the node was not lost or drained again. */
     if (s->kind > STORY_LEASE_EXPIRY)
-        story_move_to_top(f, s);
+        move_summary_to_top(f, s);
 }
 
-static void fold_failure(const struct folding *f, const struct group *g)
+static void summarize_resource_failure(const struct folding *f, const struct group *g)
 {
     const struct event *e = f->event;
-    struct track *t = track_get(f->story_log, g->id);
-    struct effect *effect = track_open_effect(t);
+    struct track *t = get_group_tracking_entry(f->story_log, g->id);
+    struct effect *effect = get_unfinished_group_entry(t);
 
-    /* A group that runs while its operation waits in the queue fails for a reason of its own. */
+    /* If the group was running, its failure is unrelated to its queued operation. */
     if (effect != NULL && (effect->state == GROUP_ONLINE || effect->state == GROUP_PARTIAL_ONLINE))
         effect = effect->index == e->index ? effect : NULL;
     if (e->code == ERROR_CLUSTER_NODE_DOWN) {
-        effect = fold_lease_expiry(f, g, effect);
+        effect = summarize_lease_expiry_event(f, g, effect);
     } else {
         if (effect == NULL) {
             flag_short_lived_start(e, t);
-            effect = effect_begin(f, story_of_failure(f, t->last), t, g->name, e->node);
+            effect = add_or_reopen_affected_group(f, choose_summary_for_failure(f, t->last), t,
+                                                  g->name, e->node);
         }
         count_failure(f, effect);
     }
     effect->state = GROUP_FAILED;
-    story_add_event(f, effect->story);
+    add_event_to_summary(f, effect->story);
 }
 
-static bool is_stop_timeout(const struct event *e)
+static bool event_is_stop_timeout(const struct event *e)
 {
     if (e->from != RESOURCE_OFFLINE_PENDING || e->to == e->from)
         return false;
@@ -139,16 +143,17 @@ static bool is_stop_timeout(const struct event *e)
 
 static void record_stop_timeout(const struct folding *f, const struct group *g)
 {
-    struct effect *effect = track_open_effect(track_get(f->story_log, g->id));
+    struct effect *effect =
+        get_unfinished_group_entry(get_group_tracking_entry(f->story_log, g->id));
 
     if (effect == NULL || effect->overdue != NULL)
         return;
     effect->overdue = arena_copy_text(&effect->story->arena, f->event->name);
-    if (f->event->to != RESOURCE_FAILED) /* fold_failure() adds a failure's event. */
-        story_add_event(f, effect->story);
+    if (f->event->to != RESOURCE_FAILED) /* summarize_resource_failure() adds a failure's event. */
+        add_event_to_summary(f, effect->story);
 }
 
-static bool is_recovery_decision(enum cause cause)
+static bool cause_is_recovery_decision(enum cause cause)
 {
     return cause == CAUSE_RESTART || cause == CAUSE_FAILOVER || cause == CAUSE_RETURNED ||
            cause == CAUSE_CANNOT_ONLINE_HERE || cause == CAUSE_CANNOT_ONLINE_ANYWHERE ||
@@ -156,29 +161,30 @@ static bool is_recovery_decision(enum cause cause)
            (cause >= CAUSE_RESTART_ACTION_NONE && cause <= CAUSE_WAS_STOPPING);
 }
 
-bool fold_resource(const struct folding *f)
+bool summarize_resource_event(const struct folding *f)
 {
     const struct event *e = f->event;
     bool has_failed =
-        e->to == RESOURCE_FAILED && (e->from != e->to || is_recovery_decision(e->cause));
+        e->to == RESOURCE_FAILED && (e->from != e->to || cause_is_recovery_decision(e->cause));
 
-    if (e->object != OBJECT_RESOURCE || (!has_failed && !is_stop_timeout(e)))
+    if (e->object != OBJECT_RESOURCE || (!has_failed && !event_is_stop_timeout(e)))
         return false;
     const struct resource *r = cluster_resource(f->cluster, e->id);
     if (r == NULL)
         return true; /* The event is from a snapshot, and the resource was deleted since. */
-    if (is_stop_timeout(e))
+    if (event_is_stop_timeout(e))
         record_stop_timeout(f, r->group);
     if (!has_failed)
         return true;
     if (e->from != e->to) {
-        fold_failure(f, r->group);
+        summarize_resource_failure(f, r->group);
         return true;
     }
-    struct effect *effect = track_open_effect(track_get(f->story_log, r->group->id));
+    struct effect *effect =
+        get_unfinished_group_entry(get_group_tracking_entry(f->story_log, r->group->id));
     if (effect != NULL) {
         effect->verdict = e->cause;
-        story_add_event(f, effect->story);
+        add_event_to_summary(f, effect->story);
     }
     return true;
 }

@@ -1,12 +1,12 @@
 #include "node/stories/renewal_gaps.h"
 
-/* The monitor's reports follow the end of a silence within this time. */
+/* The monitor process reports an expired lease within this time after renewals resume. */
 enum { RECENT_MS = 30000 };
 /* COMPAT(level 2): below level 3 the state does not know how long leases last. */
 enum { USUAL_LEASE_MS = 2000 };
 
-/* Get the position of `node`; NODES_MAX: it has none. */
-static unsigned node_position(const struct renewal_gaps *s, uint32_t node)
+/* Get the index of `node` in s->nodes; NODES_MAX: it has no entry. */
+static unsigned find_node_entry_index(const struct renewal_gaps *s, uint32_t node)
 {
     unsigned i = 0;
 
@@ -15,8 +15,8 @@ static unsigned node_position(const struct renewal_gaps *s, uint32_t node)
     return i;
 }
 
-/* Half a lease is a long silence: a lease counts from its request, and expires a margin early. */
-static bool is_long_silence(const struct cluster *c, uint32_t node, struct silence silence)
+/* A renewal gap of half a lease is long: a lease counts from its request, and expires early. */
+static bool renewal_gap_is_long(const struct cluster *c, uint32_t node, struct silence silence)
 {
     const struct node *n = cluster_node(c, node);
 
@@ -24,18 +24,18 @@ static bool is_long_silence(const struct cluster *c, uint32_t node, struct silen
            (n != NULL && n->life.lease_ms != 0 ? n->life.lease_ms : USUAL_LEASE_MS) / 2;
 }
 
-static void record_renewal(struct renewal_gaps *s, const struct cluster *c, uint32_t node)
+static void record_lease_renewal(struct renewal_gaps *s, const struct cluster *c, uint32_t node)
 {
-    const struct silence ended = renewal_gaps_current(s, node);
-    unsigned i = node_position(s, node);
+    const struct silence ended = get_current_renewal_gap(s, node);
+    unsigned i = find_node_entry_index(s, node);
 
     if (i == NODES_MAX) {
-        /* `node` is a member, so a place is free or belongs to a node that was evicted. */
+        /* `node` is a member, so some entry is free or belongs to an evicted node. */
         for (i = 0; cluster_node(c, s->nodes[i].node) != NULL;)
             i++;
         s->nodes[i] = (struct heard){.node = node};
     }
-    if (is_long_silence(c, node, ended))
+    if (renewal_gap_is_long(c, node, ended))
         s->nodes[i].last = ended;
     s->nodes[i].at_ms = s->command_ms;
     s->nodes[i].stall_ms = 0;
@@ -63,14 +63,14 @@ void renewal_gaps_end_command(struct renewal_gaps *s, const struct cluster *c,
 
     if (cmd->kind == COMMAND_NODE_UP && (n = cluster_node(c, cmd->node_up.node)) != NULL &&
         n->incarnation == cluster_index(c))
-        record_renewal(s, c, n->id);
+        record_lease_renewal(s, c, n->id);
     for (unsigned i = 0; cmd->kind == COMMAND_PULSE && i < cmd->pulse.renewals.count; i++) {
         const struct renewal *r = &cmd->pulse.renewals.items[i];
 
         n = cluster_node(c, r->node);
         if (n != NULL && n->state != NODE_DOWN && n->incarnation == r->incarnation &&
             n->renewed_seq == r->seq)
-            record_renewal(s, c, n->id);
+            record_lease_renewal(s, c, n->id);
     }
     for (unsigned i = 0; cmd->kind == COMMAND_PULSE && i < cmd->pulse.heard.count; i++) {
         const struct renewal *r = &cmd->pulse.heard.items[i];
@@ -78,7 +78,7 @@ void renewal_gaps_end_command(struct renewal_gaps *s, const struct cluster *c,
         n = cluster_node(c, r->node);
         if (n != NULL && n->state != NODE_DOWN && n->incarnation == r->incarnation &&
             n->heard_seq == r->seq && (r->flags & RENEWAL_OLD) == 0)
-            record_renewal(s, c, n->id);
+            record_lease_renewal(s, c, n->id);
     }
     s->rests = cmd->kind == COMMAND_PULSE && cmd->pulse.rests;
 }
@@ -99,14 +99,14 @@ void renewal_gaps_skip_idle(struct renewal_gaps *s, const struct cluster *c, uin
 
 uint64_t renewal_gaps_last_renewal_ms(const struct renewal_gaps *s, uint32_t node)
 {
-    unsigned i = node_position(s, node);
+    unsigned i = find_node_entry_index(s, node);
 
     return i < NODES_MAX ? s->nodes[i].at_ms : 0;
 }
 
-struct silence renewal_gaps_current(const struct renewal_gaps *s, uint32_t node)
+struct silence get_current_renewal_gap(const struct renewal_gaps *s, uint32_t node)
 {
-    unsigned i = node_position(s, node);
+    unsigned i = find_node_entry_index(s, node);
 
     if (i == NODES_MAX || s->nodes[i].at_ms >= s->command_ms)
         return (struct silence){0};
@@ -114,13 +114,13 @@ struct silence renewal_gaps_current(const struct renewal_gaps *s, uint32_t node)
                             s->nodes[i].stall_ms};
 }
 
-struct silence renewal_gaps_recent(const struct renewal_gaps *s, const struct cluster *c,
-                                   uint32_t node)
+struct silence get_recent_long_renewal_gap(const struct renewal_gaps *s, const struct cluster *c,
+                                           uint32_t node)
 {
-    const struct silence present = renewal_gaps_current(s, node);
-    unsigned i = node_position(s, node);
+    const struct silence present = get_current_renewal_gap(s, node);
+    unsigned i = find_node_entry_index(s, node);
 
-    if (is_long_silence(c, node, present))
+    if (renewal_gap_is_long(c, node, present))
         return present;
     if (i == NODES_MAX ||
         s->nodes[i].last.from_ms + s->nodes[i].last.ms + RECENT_MS < s->command_ms)
@@ -137,12 +137,12 @@ void renewal_gaps_set_baseline(struct renewal_gaps *s)
     }
 }
 
-uint64_t renewal_gaps_jump_ms(const struct renewal_gaps *s)
+uint64_t estimate_clock_jump_ms(const struct renewal_gaps *s)
 {
     uint64_t least_ms = UINT64_MAX;
 
     for (const struct heard *h = s->nodes; h < s->nodes + NODES_MAX; h++) {
-        /* The first renewal may have waited through an outage, and so look like a jump. */
+        /* The first lease renewal may have been delayed by an outage, and look like a jump. */
         if (h->baseline.seq == 0 || h->baseline.renewals < 2)
             continue;
         uint64_t expected_ms = h->baseline.at_ms + (h->seq - h->baseline.seq);

@@ -11,39 +11,38 @@ struct renewal_gaps {
     struct heard {
         uint32_t node;
         uint64_t at_ms;
-        uint64_t stall_ms;   /* The longest time without a command since then. */
-        struct silence last; /* The last long gap that has ended. */
-        uint64_t seq;        /* Of the renewal at `at_ms`: the node's own clock. 0: it came up. */
+        uint64_t stall_ms;   /* The longest pause of the Raft log since the last renewal. */
+        struct silence last; /* The last long gap between two lease renewals. */
+        uint64_t seq; /* The last renewal's time on the node's own clock; 0: the node came up. */
         struct {
-            /* As at renewal_gaps_set_baseline(). `seq` 0: unknown, or of another incarnation. */
+            /* Saved by renewal_gaps_set_baseline(). `seq` 0: unknown, or the node restarted. */
             uint64_t at_ms, seq;
             unsigned renewals; /* Since then. */
         } baseline;
     } nodes[NODES_MAX];
     uint64_t command_ms; /* Stamp of the last command. */
-    bool rests;          /* The Raft log has been idle since, for an unknown time. */
+    bool rests;          /* The Raft log has been idle since that command, for an unknown time. */
 };
 
-/* Note a command that has just been applied to `c`. Its own events see the silence that it ends,
- * if they are folded between the two calls. */
+/* Call these two around each command applied to `c`. Events that are summarized between the two
+ * calls still see the gap in lease renewals that the command ends. */
 void renewal_gaps_begin_command(struct renewal_gaps *s, const struct cluster *c);
 void renewal_gaps_end_command(struct renewal_gaps *s, const struct cluster *c,
                               const struct command *cmd);
 /* Record `ms` of idle Raft log since the last command, in which all nodes that are up renewed. */
 void renewal_gaps_skip_idle(struct renewal_gaps *s, const struct cluster *c, uint64_t ms);
-/* Get the stamp of the last renewal of `node`; 0: none is known. */
+/* Get the timestamp of the node's last lease renewal; 0: none is known. */
 uint64_t renewal_gaps_last_renewal_ms(const struct renewal_gaps *s, uint32_t node);
-/* Get the time since the last renewal of `node`. */
-struct silence renewal_gaps_current(const struct renewal_gaps *s, uint32_t node);
-/* Get the silence in which a lease of `node` may have expired a short while ago. */
-struct silence renewal_gaps_recent(const struct renewal_gaps *s, const struct cluster *c,
-                                   uint32_t node);
+struct silence get_current_renewal_gap(const struct renewal_gaps *s, uint32_t node);
+/* Get the gap between lease renewals in which the node's lease may have expired recently. */
+struct silence get_recent_long_renewal_gap(const struct renewal_gaps *s, const struct cluster *c,
+                                           uint32_t node);
 
-/* Get how far the stamps have run ahead of the nodes' own clocks since renewal_gaps_set_baseline(),
- * according to all nodes that stayed up and renewed since; 0: no node can know yet. */
-uint64_t renewal_gaps_jump_ms(const struct renewal_gaps *s);
+/* Get how far the log's timestamps have run ahead of the nodes' own clocks since
+ * renewal_gaps_set_baseline(), by all nodes that stayed up and renewed since; 0: not known yet. */
+uint64_t estimate_clock_jump_ms(const struct renewal_gaps *s);
 void renewal_gaps_set_baseline(struct renewal_gaps *s);
-/* Subtract a clock jump of `jump_ms`, just after `at_ms`, from the silences that span it. */
+/* Subtract a clock jump of `jump_ms`, just after `at_ms`, from the renewal gaps that span it. */
 void renewal_gaps_subtract_jump(struct renewal_gaps *s, uint64_t at_ms, uint64_t jump_ms);
 
 /* Return whether every lease has expired at `to_ms` if the log has no command since `from_ms`.

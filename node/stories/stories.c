@@ -5,10 +5,8 @@
 #include "base/memory.h"
 #include "node/stories/fold.h"
 
-/* ---------------------------------------------------------------- stories */
-
-static struct story *story_add(struct story_log *stories, enum story_kind kind, uint64_t id,
-                               const struct event *first)
+static struct story *append_event_summary(struct story_log *stories, enum story_kind kind,
+                                          uint64_t id, const struct event *first)
 {
     struct story *s = xcalloc(1, sizeof *s);
 
@@ -23,11 +21,11 @@ static struct story *story_add(struct story_log *stories, enum story_kind kind, 
     return s;
 }
 
-static void drop_oldest(struct story_log *stories)
+static void drop_oldest_event_summary(struct story_log *stories)
 {
     struct story *s = stories->oldest;
 
-    effects_unlink_story(stories, s);
+    unlink_summary_from_groups(stories, s);
     if (stories->standstill.story == s)
         stories->standstill = (struct standstill){0};
     stories->oldest = s->newer;
@@ -42,10 +40,10 @@ static void drop_oldest(struct story_log *stories)
     free(s);
 }
 
-struct story *story_begin(const struct folding *f, enum story_kind kind)
+struct story *begin_event_summary(const struct folding *f, enum story_kind kind)
 {
     const struct event *e = f->event;
-    struct story *s = story_add(f->story_log, kind, f->number, e);
+    struct story *s = append_event_summary(f->story_log, kind, f->number, e);
 
     s->cause = e->cause;
     s->object = e->object;
@@ -54,7 +52,7 @@ struct story *story_begin(const struct folding *f, enum story_kind kind)
     return s;
 }
 
-void story_add_event(const struct folding *f, struct story *s)
+void add_event_to_summary(const struct folding *f, struct story *s)
 {
     if (s->event_count < STORY_EVENTS_MAX) {
         struct story_event *kept = arena_alloc(&s->arena, sizeof *kept);
@@ -73,13 +71,13 @@ void story_add_event(const struct folding *f, struct story *s)
     s->counted_bytes = bytes;
 }
 
-void story_move_to_top(const struct folding *f, struct story *s)
+void move_summary_to_top(const struct folding *f, struct story *s)
 {
     s->position = f->number;
     s->position_ms = f->event->stamp_ms;
 }
 
-void story_add_name(struct story *s, struct story_names *list, const char *name)
+void add_name_to_summary_list(struct story *s, struct story_names *list, const char *name)
 {
     for (unsigned i = 0; name != NULL && i < list->count; i++)
         if (strcmp(list->items[i], name) == 0)
@@ -90,7 +88,7 @@ void story_add_name(struct story *s, struct story_names *list, const char *name)
         list->has_more = true;
 }
 
-const char *story_node_name(const struct folding *f, struct story *s, uint32_t node)
+const char *get_node_name_for_summary(const struct folding *f, struct story *s, uint32_t node)
 {
     for (unsigned i = 0; i < s->node_count; i++)
         if (s->nodes[i].id == node)
@@ -107,17 +105,18 @@ static bool is_same_author(const struct authorship *a, const struct authorship *
     return a == NULL || b == NULL ? a == b : strcmp(a->name, b->name) == 0;
 }
 
-/* A setup script alternates creations and starts: neither interrupts the other's story. */
-static bool is_routine_story(const struct story *s)
+/* A setup script alternates creations and starts, so neither ends the other's event summary. */
+static bool summary_is_routine_setup(const struct story *s)
 {
     return s->kind == STORY_SETTINGS || s->kind == STORY_ACCESS || s->kind == STORY_START;
 }
 
-struct story *story_to_continue(const struct folding *f, enum story_kind kind, uint64_t within_ms)
+struct story *find_summary_to_continue(const struct folding *f, enum story_kind kind,
+                                       uint64_t within_ms)
 {
     struct story *s = f->story_log->newest;
 
-    while (s != NULL && s->kind != kind && is_routine_story(s))
+    while (s != NULL && s->kind != kind && summary_is_routine_setup(s))
         s = s->older;
     if (s == NULL || s->kind != kind || s->incomplete ||
         s->last_ms + within_ms < f->event->stamp_ms)
@@ -125,18 +124,16 @@ struct story *story_to_continue(const struct folding *f, enum story_kind kind, u
     return is_same_author(s->by, f->event->by) ? s : NULL;
 }
 
-/* ------------------------------------------------------------------ input */
-
 struct story_log *story_log_new(void)
 {
     return xcalloc(1, sizeof(struct story_log));
 }
 
-static void story_log_clear(struct story_log *stories)
+static void clear_event_history(struct story_log *stories)
 {
     while (stories->oldest != NULL)
-        drop_oldest(stories);
-    tracks_release(stories);
+        drop_oldest_event_summary(stories);
+    free_group_tracking_entries(stories);
     archive_release(&stories->archive);
     stories->seen = 0;
 }
@@ -145,28 +142,30 @@ void story_log_free(struct story_log *stories)
 {
     if (stories == NULL)
         return;
-    story_log_clear(stories);
+    clear_event_history(stories);
     free(stories);
 }
 
-static void fold_event(struct story_log *stories, const struct cluster *c, const struct event *e)
+static void add_event_to_summaries(struct story_log *stories, const struct cluster *c,
+                                   const struct event *e)
 {
     const struct folding f = {
         .story_log = stories, .cluster = c, .event = e, .number = ++stories->seen};
-    bool is_folded = fold_settings(&f) || fold_access(&f) || fold_node(&f) || fold_resource(&f);
+    bool is_folded = summarize_settings_event(&f) || summarize_access_event(&f) ||
+                     summarize_node_event(&f) || summarize_resource_event(&f);
 
-    /* A set has no owner. The events of its members have all that a story needs. */
+    /* Skip a group set, which has no owner: the events of its members are enough. */
     if (e->object == OBJECT_GROUP && e->node != 0 && e->cause != CAUSE_RULES_CUT_OFF)
-        fold_group(&f);
+        summarize_group_event(&f);
     else if (!is_folded)
-        fold_note(&f);
+        summarize_standalone_event(&f);
 }
 
-static void keep_within_limits(struct story_log *stories)
+static void drop_summaries_beyond_limits(struct story_log *stories)
 {
     while (stories->count > STORIES_MAX ||
            (stories->bytes > STORIES_BYTES_MAX && stories->count > 1))
-        drop_oldest(stories);
+        drop_oldest_event_summary(stories);
 }
 
 void story_log_on_command(struct story_log *stories, const struct cluster *c,
@@ -177,34 +176,33 @@ void story_log_on_command(struct story_log *stories, const struct cluster *c,
     stories->seen = cluster_event_total(c) - count;
     if (cmd->kind == COMMAND_PULSE && cmd->pulse.rest_from_ms != 0)
         outage_note_idle_time(stories, c, cmd->pulse.rest_from_ms, cmd->pulse.rest_ms);
-    outage_begin_command(stories, c);
+    detect_log_pause_before_command(stories, c);
     renewal_gaps_begin_command(&stories->silences, c);
     for (unsigned i = 0; i < count; i++) {
         const struct event *e = cluster_change(c, i);
 
-        fold_event(stories, c, e);
-        if (count - i <= ARCHIVE_EVENTS_MAX) /* Earlier ones would be dropped at once. */
+        add_event_to_summaries(stories, c, e);
+        if (count - i <= ARCHIVE_EVENTS_MAX) /* Earlier events would not fit. */
             archive_add(&stories->archive, e, stories->seen);
     }
     if (cmd->kind == COMMAND_GROUP_OFFLINE)
-        fold_offline_call(stories, c, cmd->name);
+        finish_summaries_on_offline_call(stories, c, cmd->name);
     renewal_gaps_end_command(&stories->silences, c, cmd);
-    outage_end_command(stories, c);
-    keep_within_limits(stories);
+    correct_outage_if_clock_jumped(stories, c);
+    drop_summaries_beyond_limits(stories);
 }
 
-/* Note that the events before `next`, which has `number`, will never be seen. */
 static void record_missed_events(struct story_log *stories, const struct event *next,
                                  uint64_t number)
 {
-    effects_close_as_unknown(stories);
+    finish_all_groups_as_unknown(stories);
     for (struct story *s = stories->newest; s != NULL; s = s->older) {
         bool is_open = s->kind == STORY_DEPARTURE || s->drain == CAUSE_DRAIN;
 
         s->incomplete |= is_open && !s->over;
         s->over = true;
     }
-    struct story *gap = story_add(stories, STORY_GAP, number - 1, next);
+    struct story *gap = append_event_summary(stories, STORY_GAP, number - 1, next);
     gap->object = OBJECT_CLUSTER;
     gap->incomplete = true;
     gap->count = number - 1 - stories->seen;
@@ -216,8 +214,8 @@ void story_log_on_snapshot(struct story_log *stories, const struct cluster *c)
     unsigned count = cluster_event_count(c);
     uint64_t total = cluster_event_total(c), first = total - count + 1;
 
-    if (total < stories->seen) /* The snapshot is of another history. */
-        story_log_clear(stories);
+    if (total < stories->seen) /* The snapshot is from a different Raft log. */
+        clear_event_history(stories);
     stories->silences = (struct renewal_gaps){.command_ms = cluster_now_ms(c)};
     stories->standstill = (struct standstill){0};
     bool has_gap = count > 0 && first > stories->seen + 1;
@@ -226,13 +224,13 @@ void story_log_on_snapshot(struct story_log *stories, const struct cluster *c)
     for (uint64_t i = stories->seen + 1 - first; i < count; i++) {
         const struct event *e = cluster_event(c, (unsigned)i);
 
-        fold_event(stories, c, e);
+        add_event_to_summaries(stories, c, e);
         archive_add(&stories->archive, e, stories->seen);
     }
-    /* The gap may end in the middle of a command. */
+    /* The missed events may include the first ones of a command. */
     for (struct story *s = stories->newest; has_gap && s->id >= first; s = s->older)
         s->incomplete |= s->index == cluster_event(c, 0)->index;
-    keep_within_limits(stories);
+    drop_summaries_beyond_limits(stories);
 }
 
 const struct story *story_log_newest(const struct story_log *stories)
@@ -240,7 +238,7 @@ const struct story *story_log_newest(const struct story_log *stories)
     return stories->newest;
 }
 
-static int compare_positions(const void *first, const void *second)
+static int compare_summaries_newest_first(const void *first, const void *second)
 {
     const struct story *const *a = first, *const *b = second;
 
@@ -255,7 +253,7 @@ unsigned story_log_list(const struct story_log *stories, uint64_t before,
     for (const struct story *s = stories->newest; s != NULL; s = s->older)
         if (s->position < before)
             ret[count++] = s;
-    qsort(ret, count, sizeof *ret, compare_positions);
+    qsort(ret, count, sizeof *ret, compare_summaries_newest_first);
     return count;
 }
 

@@ -1,5 +1,5 @@
-/* A story: one cause, and its effects on groups. stories.h makes and owns stories, text.h puts
- * them into words. All texts belong to the story, and names are those of that time. */
+/* An event summary ("story"): one cause, and its effects on groups. stories.h makes and owns them,
+ * text.h describes them. All strings belong to the summary; names are as they were then. */
 #ifndef HOLDFAST_NODE_STORIES_STORY_H
 #define HOLDFAST_NODE_STORIES_STORY_H
 
@@ -13,7 +13,7 @@ enum story_kind {
     STORY_PAUSE, /* With or without a drain. */
     STORY_RESUME,
     STORY_EVICTION,
-    STORY_OUTAGE,   /* The cluster decided nothing for longer than a lease. */
+    STORY_OUTAGE,   /* The cluster committed nothing for longer than a lease. */
     STORY_RECOVERY, /* An operator forced a recovery without quorum. */
     /* Of groups. */
     STORY_LEASE_EXPIRY, /* Leases expired, but no node was declared down. */
@@ -22,13 +22,13 @@ enum story_kind {
     STORY_STOP,
     STORY_MOVE,
     STORY_RESTART,
-    STORY_AUTO_START, /* By the cluster, for no cause that another story reports. */
+    STORY_AUTO_START, /* Started by the cluster, for no cause that is reported elsewhere. */
     STORY_FAILBACK,
     STORY_PREEMPTION,
-    STORY_CONDITION, /* The owner has failed Requires, or has a dead port. */
+    STORY_CONDITION, /* The owner no longer meets Requires, or has a dead switch port. */
     STORY_GIVE_WAY,
     STORY_SCORE,      /* The owner has lost its promotion score. */
-    STORY_DEPENDENCY, /* Groups stop for their providers. */
+    STORY_DEPENDENCY, /* Groups stop because groups that they depend on stop. */
     STORY_END,        /* A resource has stopped on its own. */
     /* Without effects. */
     STORY_SETTINGS,
@@ -46,65 +46,65 @@ struct story_names {
     bool has_more;
 };
 
-/* The last owners of a group between its first and its present one, the oldest first. */
+/* The last few intermediate nodes that a group was on, oldest first. */
 struct hops {
     const char *nodes[HOPS_MAX];
     unsigned count;
     bool has_earlier;
 };
 
-/* The effect of a story's cause on one group. */
+/* What happened to one group in an event summary. */
 struct effect {
     struct story *story;
     uint64_t group;
     const char *name;
     const char *from, *to; /* The first and the last owner. */
-    struct hops *hops;     /* NULL: there was no other owner. */
-    uint64_t index;        /* Of the command that began it. */
-    /* The group has not reached its desired state. An effect stays open even when a later story has
-     * taken the group over: the group is away until it runs again. */
+    struct hops *hops;     /* Intermediate owners; NULL: there were none. */
+    uint64_t index;        /* Log index of the command that first affected the group. */
+    /* The group has not reached its desired state. This stays set even when a later event summary
+     * has taken the group over: the downtime lasts until the group runs again. */
     bool open;
-    bool taken_over; /* Since then only `open` and the times have changed. */
-    bool unknown;    /* This node missed the closing event. */
-    bool with_node;  /* `left_ms` is the last contact with the story's node. */
-    bool then_failed;    /* The group ran, and failed soon after: another story reports that. */
-    bool ran_whole;      /* The group was Online when the effect began. */
+    bool taken_over;  /* A later summary has the group; only `open` and the times still change. */
+    bool unknown;     /* This node missed the event that ended the group's change. */
+    bool with_node;   /* `left_ms` is the time of the last contact with the lost node. */
+    bool then_failed; /* The group ran, and failed soon after: see a later summary. */
+    bool ran_whole;   /* The group was fully Online before this change. */
     bool left_behind;    /* A drain did not move the group; `setback` says why. */
     const char *overdue; /* The first resource whose stop ran into its timeout; may be NULL. */
     enum group_state state;
     enum group_state outcome; /* The state in which the group settled, also if `taken_over`. */
     enum cause setback; /* Why the operation was given up or undone; else CAUSE_NONE. */
-    uint64_t left_ms;   /* Since when the group is away; 0: it is not. */
-    uint64_t away_ms;   /* Without the time since `left_ms`. */
-    /* The first failure of a resource, how many there were, and what was done about the last. The
-     * expiry of a lease is no failure. */
+    uint64_t left_ms;   /* Start of the group's current downtime; 0: it is not down. */
+    uint64_t away_ms;   /* The group's downtime, not counting the time since `left_ms`. */
+    /* The first resource failure in the group, the number of failures, and the recovery decision
+     * for the last. A lease expiry does not count as a failure. */
     const struct event *failure;
     unsigned failures;
     enum cause verdict;
-    struct effect *earlier; /* The open effect that this one has taken the group over from. */
+    struct effect *earlier; /* The group's unfinished entry in an earlier event summary. */
 };
 
 /* A time in which a node renewed no lease. */
 struct silence {
     uint64_t from_ms, ms; /* `ms` 0: none is known. */
-    uint64_t stall_ms;    /* The part of it in which the cluster applied no command at all. */
+    uint64_t stall_ms;    /* The longest time within the gap in which no command was applied. */
 };
 
 struct outage {
-    uint64_t from_ms, to_ms; /* Stamps of the last command before it, and of the first after it. */
-    bool is_vague;           /* It began at `from_ms` or later, while the log was idle. */
-    bool is_total;           /* No node stayed up through it. */
-    uint64_t jump_ms; /* Not 0: it has turned out as a jump of the clock; `from_ms` is corrected. */
-    struct story_names restarted, lost, returned; /* `returned`: down before, up at its end. */
-    /* The nodes whose departures it reports. */
+    uint64_t from_ms, to_ms; /* Times of the last command before the outage, and the first after. */
+    bool is_vague;           /* The log was idle, so the outage may have begun after `from_ms`. */
+    bool is_total;           /* No node stayed up through the outage. */
+    uint64_t jump_ms; /* Not 0: the outage was a clock jump of this size; `from_ms` is corrected. */
+    struct story_names restarted, lost, returned; /* `returned`: were down, and came up. */
+    /* The nodes that went down in the outage. */
     struct casualty {
         uint32_t node;
-        uint64_t back_index; /* Of the command that brought the node up again; 0: none yet. */
+        uint64_t back_index; /* Log index at which the node came up again; 0: not yet. */
     } casualties[NODES_MAX];
     unsigned casualty_count;
 };
 
-/* The changes of a story of settings. */
+/* The configuration changes that one event summary lists. */
 struct settings_edits {
     unsigned created[OBJECT_NETWORK + 1], deleted[OBJECT_NETWORK + 1]; /* By enum object_kind. */
     struct story_names created_names, deleted_names;
@@ -117,58 +117,58 @@ struct story_node {
 };
 
 struct story {
-    uint64_t id;    /* Number of its first event; of a gap, the last event that is missing. */
-    uint64_t index; /* Index and stamp of the command that began it. */
+    uint64_t id;    /* Number of the first event; for STORY_GAP, of the last missing event. */
+    uint64_t index; /* Log index of the command that began the summary. */
     uint64_t stamp_ms;
     uint64_t last_ms; /* Stamp of its last event. */
-    /* Number and stamp of the event by which it is listed: its first, or the last that repeated its
-     * cause, such as another failure. No two stories have the same position. */
+    /* Number and time of the event by which the summary is sorted: its first, or the last that
+     * repeated its cause, such as another failure. Positions are unique. */
     uint64_t position, position_ms;
     enum story_kind kind;
-    enum cause cause; /* Of its first event; of a departure, why the node is down, if it is. */
+    enum cause cause; /* The first event's cause; for STORY_DEPARTURE, why the node is down. */
     enum object_kind object;
-    const char *name; /* Of the first object that it is about. */
-    uint32_t node;    /* The node of a story of nodes; else the first owner. */
+    const char *name; /* Name of the first object that the summary is about. */
+    uint32_t node;    /* The node that the summary is about; else the first owner. */
     const struct authorship *by;
-    bool incomplete; /* This node missed some of its events. */
+    bool incomplete; /* This node missed some of the summary's events. */
 
-    /* For departure stories; `silence` also for the expiry of a lease. */
+    /* For a node that went down; `silence` also for the expiry of a lease. */
     struct silence silence;
-    bool leaving;        /* The node said that it would stop. */
-    enum cause fencing;  /* The last step of its fencing. */
-    enum cause lapse;    /* Why it lost its lease, as the node reported. */
-    uint64_t lapse_ms;   /* How long that reason lasted. */
+    bool leaving;        /* The node announced a graceful stop. */
+    enum cause fencing;  /* The last step of the node's fencing. */
+    enum cause lapse;    /* Why the node lost its lease, as it reported. */
+    uint64_t lapse_ms;   /* How long the cause in `lapse` lasted. */
     bool over;           /* The node is back or gone permanently, or the drain was ended. */
-    uint64_t back_index; /* Of the command that brought the node back; 0: none. */
-    uint64_t absence_ms; /* How long it was away, once it is back; also of its arrival. */
-    enum cause drain;    /* Of a departure or pause: the last step of its drain. */
+    uint64_t back_index; /* Log index at which the node came back; 0: it has not. */
+    uint64_t absence_ms; /* The node's downtime, once it is back; also for STORY_ARRIVAL. */
+    enum cause drain;    /* The last step of the drain of a stopping or paused node. */
 
     struct outage *outage;   /* Of an outage. */
     struct settings_edits *edits; /* Of settings. */
-    uint64_t count;          /* Of access, its changes; of a gap, the missing events. */
-    /* The objects whose settings were changed, the nodes of an arrival or lapse, or the groups that
-     * a drain has left behind. */
+    uint64_t count;               /* Number of access changes; for STORY_GAP, of missing events. */
+    /* The objects whose settings were changed, the nodes that came up or lost their lease, or the
+     * groups that a drain has left behind. */
     struct story_names names;
 
-    /* The last failure of a resource, if there was one. A crash loop may go on for ever, so each
-     * failure replaces the one before in memory of its own. */
+    /* The last failure of a resource, if there was one. A crash loop may go on for ever, so these
+     * strings are not in the arena: each failure frees those of the one before. */
     struct last_failure {
         char *resource, *text; /* Owned; `text` may be NULL. */
         const char *node;
         uint32_t code;
     } last_failure;
 
-    struct effect **effects; /* In the order in which they began; the array is owned. */
+    struct effect **effects; /* The affected groups, oldest first; the array is owned. */
     unsigned effect_count;
     struct story_event {
         struct event event;
         uint64_t number;
-    } * events[STORY_EVENTS_MAX]; /* The first ones, without starts and stops of resources. */
+    } * events[STORY_EVENTS_MAX]; /* The first events, except resource starts and stops. */
     unsigned event_count;
     bool has_more_events;
 
-    /* The other members are private to the story log. */
-    struct story_node *nodes; /* Owned: the names that effects point to. */
+    /* The remaining members are private to node/stories/. */
+    struct story_node *nodes; /* Owned: the node names that `effects` point to. */
     unsigned node_count;
     struct arena arena;
     size_t counted_bytes;

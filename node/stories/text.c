@@ -1,4 +1,4 @@
-/* The texts of stories of groups. */
+/* Describes the event summaries that are about groups. */
 #include "node/stories/text.h"
 
 #include <inttypes.h>
@@ -12,7 +12,7 @@
 
 /* ------------------------------------------------------------------ parts */
 
-void story_text_add(struct story_text *t, struct arena *a, const char *format, ...)
+void append_summary_sentence(struct story_text *t, struct arena *a, const char *format, ...)
 {
     va_list arguments;
     char *sentence;
@@ -25,19 +25,19 @@ void story_text_add(struct story_text *t, struct arena *a, const char *format, .
     free(sentence);
 }
 
-void story_text_add_author(struct story_text *t, const struct story *s, struct arena *a)
+void append_requester_sentence(struct story_text *t, const struct story *s, struct arena *a)
 {
     const char *name = s->by != NULL ? s->by->name : NULL;
     const char *inviter =
         name != NULL && s->by->kind == AUTHOR_GUEST ? strstr(name, AUTHOR_INVITED_BY) : NULL;
 
     if (inviter != NULL && scan_text(&inviter, AUTHOR_INVITED_BY))
-        story_text_add(t, a, "Invited by %.*s", (int)strlen(inviter) - 1, inviter);
+        append_summary_sentence(t, a, "Invited by %.*s", (int)strlen(inviter) - 1, inviter);
     else if (name != NULL)
-        story_text_add(t, a, "Asked for by %s", name);
+        append_summary_sentence(t, a, "Asked for by %s", name);
 }
 
-const char *story_text_names(const struct story_names *names, struct arena *a)
+const char *join_summary_names(const struct story_names *names, struct arena *a)
 {
     const char *text = names->count > 0 ? names->items[0] : "nodes";
 
@@ -48,8 +48,7 @@ const char *story_text_names(const struct story_names *names, struct arena *a)
     return names->has_more ? arena_printf(a, "%s and others", text) : text;
 }
 
-/* Get "web", "web and db" or "3 groups". */
-static const char *story_subject(const struct story *s, struct arena *a)
+static const char *format_affected_group_names(const struct story *s, struct arena *a)
 {
     if (s->effect_count == 1)
         return s->object == OBJECT_RESOURCE ? s->name : s->effects[0]->name;
@@ -60,7 +59,7 @@ static const char *story_subject(const struct story *s, struct arena *a)
 
 /* --------------------------------------------------------------- failures */
 
-static const char *last_failure_text(const struct story *s, struct arena *a)
+static const char *describe_last_resource_failure(const struct story *s, struct arena *a)
 {
     const struct last_failure *last = &s->last_failure;
     bool has_text = last->text != NULL && last->text[0] != '\0';
@@ -69,7 +68,7 @@ static const char *last_failure_text(const struct story *s, struct arena *a)
                         has_text ? last->text : error_text(last->code), last->code);
 }
 
-static const char *times_text(unsigned count, struct arena *a)
+static const char *format_number_of_times(unsigned count, struct arena *a)
 {
     return count == 2 ? "twice" : arena_printf(a, "%u times", count);
 }
@@ -80,16 +79,17 @@ static void add_recovery_sentence(struct story_text *t, const struct effect *eff
     struct phrase phrase;
 
     if (effect->verdict == CAUSE_RESTART)
-        story_text_add(t, a, "It was %srestarted %s", effect_is_not_back(effect) ? "to be " : "",
-                       effect->from == effect->to && effect->hops == NULL ? "in place" : "there");
+        append_summary_sentence(
+            t, a, "It was %srestarted %s", group_recovered_incompletely(effect) ? "to be " : "",
+            effect->from == effect->to && effect->hops == NULL ? "in place" : "there");
     else if (effect->verdict == CAUSE_ELECTION)
-        story_text_add(t, a, "The agent elected another copy, so its group went there");
+        append_summary_sentence(t, a, "The agent elected another copy, so its group went there");
     else if (effect->verdict == CAUSE_FAILOVER)
-        story_text_add(t, a, "No restarts were left, so its group was failed over");
+        append_summary_sentence(t, a, "No restarts were left, so its group was failed over");
     else if (effect->verdict != CAUSE_NONE && effect->verdict != CAUSE_RETURNED &&
              effect->verdict != CAUSE_WAS_STOPPING)
-        story_text_add(t, a, "Then it stayed failed, because %s",
-                       cause_text(effect->verdict, effect->to, &phrase));
+        append_summary_sentence(t, a, "Then it stayed failed, because %s",
+                                cause_text(effect->verdict, effect->to, &phrase));
 }
 
 static struct story_text describe_failure(const struct story *s, struct arena *a)
@@ -98,22 +98,22 @@ static struct story_text describe_failure(const struct story *s, struct arena *a
     struct story_text t = {"failure", SIGN_WARNING, NULL, ""};
 
     if (s->effect_count > 1) {
-        t.title = arena_printf(a, "Resources of %s failed", story_subject(s, a));
-        story_text_add(&t, a, "The last was %s on %s", s->last_failure.resource,
-                       last_failure_text(s, a));
+        t.title = arena_printf(a, "Resources of %s failed", format_affected_group_names(s, a));
+        append_summary_sentence(&t, a, "The last was %s on %s", s->last_failure.resource,
+                                describe_last_resource_failure(s, a));
         return t;
     }
     t.title = arena_printf(a, "%s of %s failed", s->name, first->name);
     if (strcmp(s->name, first->name) == 0)
         t.title = arena_printf(a, "%s failed", s->name);
     if (first->failures == 1) {
-        story_text_add(&t, a, "On %s", last_failure_text(s, a));
+        append_summary_sentence(&t, a, "On %s", describe_last_resource_failure(s, a));
     } else {
-        story_text_add(
-            &t, a, "%s failed %s in %s", first->name, times_text(first->failures, a),
+        append_summary_sentence(
+            &t, a, "%s failed %s in %s", first->name, format_number_of_times(first->failures, a),
             text_duration(a, s->position_ms > s->stamp_ms ? s->position_ms - s->stamp_ms : 0));
-        story_text_add(&t, a, "The last failure was of %s on %s", s->last_failure.resource,
-                       last_failure_text(s, a));
+        append_summary_sentence(&t, a, "The last failure was of %s on %s", s->last_failure.resource,
+                                describe_last_resource_failure(s, a));
     }
     add_recovery_sentence(&t, first, a);
     return t;
@@ -124,37 +124,40 @@ static struct story_text describe_suspension(const struct story *s, struct arena
     const char *details = s->events[0]->event.text;
     struct story_text t = {
         "suspended", SIGN_WARNING,
-        arena_printf(a, "%s resumed after a suspension", story_text_names(&s->names, a)), ""};
+        arena_printf(a, "%s resumed after a suspension", join_summary_names(&s->names, a)), ""};
 
-    story_text_add(&t, a, "A lease expired, but was renewed before another node took over");
+    append_summary_sentence(&t, a,
+                            "A lease expired, but was renewed before another node took over");
     if (details != NULL)
-        story_text_add(&t, a, "%s was %s", s->name, details);
+        append_summary_sentence(&t, a, "%s was %s", s->name, details);
     return t;
 }
 
 static struct story_text describe_lease_expiry(const struct story *s, struct arena *a)
 {
     const struct silence *silence = &s->silence;
-    const char *nodes = story_text_names(&s->names, a);
+    const char *nodes = join_summary_names(&s->names, a);
     bool one = s->names.count == 1;
     struct story_text t = {"lapse", SIGN_WARNING,
                            arena_printf(a, "The lease%s of %s expired", one ? "" : "s", nodes), ""};
 
     if (silence->ms == 0)
-        story_text_add(&t, a,
-                       "This node saw no gap between lease renewals: a daemon or monitor may have "
-                       "stalled; see the affected node's log");
+        append_summary_sentence(
+            &t, a,
+            "This node saw no gap between lease renewals: a daemon or monitor may have "
+            "stalled; see the affected node's log");
     else if (2 * silence->stall_ms > silence->ms)
-        story_text_add(&t, a,
-                       "The cluster committed nothing for %s: it had no quorum, or its "
-                       "machines or disks stalled",
-                       text_duration(a, silence->stall_ms));
+        append_summary_sentence(&t, a,
+                                "The cluster committed nothing for %s: it had no quorum, or its "
+                                "machines or disks stalled",
+                                text_duration(a, silence->stall_ms));
     else
-        story_text_add(&t, a, "The cluster kept working, but got no lease renewal from %s for %s",
-                       nodes, text_duration(a, silence->ms));
-    story_text_add(&t, a,
-                   "No node was declared down, so %s %s stopped for a restart on the same node",
-                   story_subject(s, a), s->effect_count == 1 ? "was" : "were");
+        append_summary_sentence(&t, a,
+                                "The cluster kept working, but got no lease renewal from %s for %s",
+                                nodes, text_duration(a, silence->ms));
+    append_summary_sentence(
+        &t, a, "No node was declared down, so %s %s stopped for a restart on the same node",
+        format_affected_group_names(s, a), s->effect_count == 1 ? "was" : "were");
     return t;
 }
 
@@ -177,7 +180,7 @@ static const struct {
     [STORY_DEPENDENCY] = {"dependency", "stopped for a dependency", SIGN_WARNING},
 };
 
-static const char *auxiliary_verb(const struct story *s)
+static const char *choose_auxiliary_verb_for_title(const struct story *s)
 {
     bool one = s->effect_count == 1, under_way = false;
     unsigned missed = 0;
@@ -185,7 +188,7 @@ static const char *auxiliary_verb(const struct story *s)
     for (unsigned i = 0; i < s->effect_count; i++) {
         const struct effect *effect = s->effects[i];
 
-        if (effect_missed_its_goal(effect))
+        if (group_missed_target_state(effect))
             missed++;
         else if (s->kind != STORY_CONDITION && s->kind != STORY_SCORE &&
                  s->kind != STORY_DEPENDENCY && s->kind != STORY_PREEMPTION)
@@ -204,32 +207,36 @@ static struct story_text describe_operation(const struct story *s, struct arena 
 {
     const struct effect *first = s->effects[0];
     struct story_text t = {operations[s->kind].kind, operations[s->kind].sign,
-                           arena_printf(a, "%s %s %s", story_subject(s, a), auxiliary_verb(s),
+                           arena_printf(a, "%s %s %s", format_affected_group_names(s, a),
+                                        choose_auxiliary_verb_for_title(s),
                                         operations[s->kind].done),
                            ""};
     struct phrase phrase;
 
     if (s->kind == STORY_FAILBACK)
-        story_text_add(&t, a, "A preferred or previously drained node is available again");
+        append_summary_sentence(&t, a, "A preferred or previously drained node is available again");
     else if (s->kind == STORY_PREEMPTION)
-        story_text_add(&t, a, "A group of higher priority needed the node or its capacity");
+        append_summary_sentence(&t, a,
+                                "A group of higher priority needed the node or its capacity");
     else if (s->kind == STORY_CONDITION && s->cause == CAUSE_DEAD_PORT)
-        story_text_add(&t, a, "Clients could not reach the group's address: check the switch port");
+        append_summary_sentence(
+            &t, a, "Clients could not reach the group's address: check the switch port");
     else if (s->kind == STORY_CONDITION)
-        story_text_add(&t, a, "The node's attributes no longer met the group's Requires");
+        append_summary_sentence(&t, a, "The node's attributes no longer met the group's Requires");
     else if (s->kind == STORY_SCORE)
-        story_text_add(&t, a, "The agent withdrew the node's promotion score");
+        append_summary_sentence(&t, a, "The agent withdrew the node's promotion score");
     else if (s->kind == STORY_GIVE_WAY)
-        story_text_add(&t, a, "The group has GivesWay, and shared its node with one of its class");
+        append_summary_sentence(
+            &t, a, "The group has GivesWay, and shared its node with one of its class");
     else if (s->kind == STORY_AUTO_START || s->kind == STORY_DEPENDENCY)
-        story_text_add(&t, a, "The reason: %s", cause_text(s->cause, NULL, &phrase));
+        append_summary_sentence(&t, a, "The reason: %s", cause_text(s->cause, NULL, &phrase));
     else
-        story_text_add_author(&t, s, a);
+        append_requester_sentence(&t, s, a);
     if (s->effect_count == 1 && first->failure != NULL) {
-        story_text_add(&t, a, "Resource %s failed on %s", s->last_failure.resource,
-                       last_failure_text(s, a));
+        append_summary_sentence(&t, a, "Resource %s failed on %s", s->last_failure.resource,
+                                describe_last_resource_failure(s, a));
         if (first->failures > 1)
-            story_text_add(&t, a, "That was the last of %u failures", first->failures);
+            append_summary_sentence(&t, a, "That was the last of %u failures", first->failures);
         add_recovery_sentence(&t, first, a);
     }
     return t;
@@ -237,10 +244,10 @@ static struct story_text describe_operation(const struct story *s, struct arena 
 
 /* -------------------------------------------------------------- any story */
 
-static struct story_text describe_by_kind(const struct story *s, struct arena *a)
+static struct story_text describe_summary_by_kind(const struct story *s, struct arena *a)
 {
     if (s->kind <= STORY_RECOVERY)
-        return story_text_of_node(s, a);
+        return describe_node_summary(s, a);
     switch (s->kind) {
     case STORY_LEASE_EXPIRY:
         return describe_lease_expiry(s, a);
@@ -248,14 +255,16 @@ static struct story_text describe_by_kind(const struct story *s, struct arena *a
         return describe_failure(s, a);
     case STORY_END:
         return (struct story_text){
-            "end", SIGN_OFF, arena_printf(a, "%s stopped without a request", story_subject(s, a)),
+            "end", SIGN_OFF,
+            arena_printf(a, "%s stopped without a request", format_affected_group_names(s, a)),
             "A resource exited cleanly on its own."};
     case STORY_SETTINGS:
-        return story_text_of_settings(s, a);
+        return describe_settings_summary(s, a);
     case STORY_ACCESS:
-        return story_text_of_access(s, a);
+        return describe_access_summary(s, a);
     case STORY_NOTE:
-        return s->cause == CAUSE_SUSPENDED ? describe_suspension(s, a) : story_text_of_note(s, a);
+        return s->cause == CAUSE_SUSPENDED ? describe_suspension(s, a)
+                                           : describe_single_event_summary(s, a);
     case STORY_GAP:
         return (struct story_text){"gap", SIGN_OFF, "This node has a gap in its event history",
                                    arena_printf(a,
@@ -268,11 +277,11 @@ static struct story_text describe_by_kind(const struct story *s, struct arena *a
     }
 }
 
-struct story_text story_text_of(const struct story *s, struct arena *a)
+struct story_text describe_event_summary(const struct story *s, struct arena *a)
 {
-    struct story_text t = describe_by_kind(s, a);
+    struct story_text t = describe_summary_by_kind(s, a);
 
     if (s->incomplete && s->kind != STORY_GAP)
-        story_text_add(&t, a, "This node saw only some of these events");
+        append_summary_sentence(&t, a, "This node saw only some of these events");
     return t;
 }

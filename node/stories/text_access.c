@@ -1,11 +1,11 @@
-/* The texts of stories about changes of access. They are made from the reasons of the events. */
+/* Describes the event summaries of access changes, from the reason codes of their events. */
 #include <inttypes.h>
 
 #include "base/format/scan.h"
 #include "node/stories/event_reason.h"
 #include "node/stories/text.h"
 
-/* One change, as a title and a sentence; `detail` may be NULL. */
+/* One access change, as a title and a sentence; `detail` may be NULL. */
 struct change {
     const char *title, *detail;
 };
@@ -19,7 +19,8 @@ static struct change describe_invitation(const struct reason *r, struct arena *a
                            arena_printf(a, "The invitation is valid for %s", r->rest)};
 }
 
-static const char *title_of_access(const struct reason *r, const char *text, struct arena *a)
+static const char *format_access_change_title(const struct reason *r, const char *text,
+                                              struct arena *a)
 {
     if (reason_is(r, "cluster-secured"))
         return "The cluster is secured now";
@@ -29,11 +30,11 @@ static const char *title_of_access(const struct reason *r, const char *text, str
         text = arena_printf(a, "%s was created, and %s", r->subject, r->rest);
     if (reason_is(r, "access-removed"))
         text = arena_printf(a, "%s was removed", r->subject);
-    /* The title begins with the name of the entry. */
+    /* The title begins with the name of the access list entry, such as "token:NAME". */
     return scan_text(&text, "token:") ? arena_printf(a, "The token %s", text) : text;
 }
 
-static struct change describe_change(const struct event *e, struct arena *a)
+static struct change describe_access_change(const struct event *e, struct arena *a)
 {
     const struct reason r = event_reason(e);
 
@@ -51,10 +52,10 @@ static struct change describe_change(const struct event *e, struct arena *a)
     if (reason_is(&r, "logged-in"))
         return (struct change){arena_printf(a, "%s has accepted an invitation", r.subject),
                                e->text};
-    return (struct change){title_of_access(&r, e->text != NULL ? e->text : "", a), NULL};
+    return (struct change){format_access_change_title(&r, e->text != NULL ? e->text : "", a), NULL};
 }
 
-static const char *title_of_several_changes(const struct story *s, struct arena *a)
+static const char *format_title_for_several_changes(const struct story *s, struct arena *a)
 {
     switch (s->cause) {
     case CAUSE_INVITED:
@@ -68,18 +69,19 @@ static const char *title_of_several_changes(const struct story *s, struct arena 
     }
 }
 
-struct story_text story_text_of_access(const struct story *s, struct arena *a)
+struct story_text describe_access_summary(const struct story *s, struct arena *a)
 {
-    const struct change first = describe_change(&s->events[0]->event, a);
+    const struct change first = describe_access_change(&s->events[0]->event, a);
     struct story_text t = {"access", SIGN_OK,
-                           s->count == 1 ? first.title : title_of_several_changes(s, a), ""};
+                           s->count == 1 ? first.title : format_title_for_several_changes(s, a),
+                           ""};
 
     if (s->count == 1 && first.detail != NULL)
-        story_text_add(&t, a, "%s", first.detail);
+        append_summary_sentence(&t, a, "%s", first.detail);
     for (unsigned i = 0; s->count > 1 && i < s->count && i < STORY_NAMES_MAX; i++)
-        story_text_add(&t, a, "%s", describe_change(&s->events[i]->event, a).title);
+        append_summary_sentence(&t, a, "%s", describe_access_change(&s->events[i]->event, a).title);
     if (s->count > STORY_NAMES_MAX)
-        story_text_add(&t, a, "And %" PRIu64 " more", s->count - STORY_NAMES_MAX);
-    story_text_add_author(&t, s, a);
+        append_summary_sentence(&t, a, "And %" PRIu64 " more", s->count - STORY_NAMES_MAX);
+    append_requester_sentence(&t, s, a);
     return t;
 }

@@ -1,8 +1,8 @@
-/* The texts for the effect of a story on one group. */
+/* Describes what happened to one group in an event summary. */
 #include "base/format/duration.h"
 #include "node/stories/text.h"
 
-bool effect_missed_its_goal(const struct effect *effect)
+bool group_missed_target_state(const struct effect *effect)
 {
     if (effect->setback != CAUSE_NONE)
         return true;
@@ -13,20 +13,20 @@ bool effect_missed_its_goal(const struct effect *effect)
            effect->verdict != CAUSE_RESTART;
 }
 
-static bool has_moved(const struct effect *effect)
+static bool group_changed_node(const struct effect *effect)
 {
     return effect->from != effect->to || effect->hops != NULL;
 }
 
-/* Return whether another story took the group over before it ran on its new owner. */
-static bool has_not_arrived(const struct effect *effect)
+/* Return whether a later event affected the group before it ran on its new owner. */
+static bool group_never_ran_on_new_node(const struct effect *effect)
 {
-    return effect->taken_over && has_moved(effect) && effect->state != GROUP_ONLINE &&
+    return effect->taken_over && group_changed_node(effect) && effect->state != GROUP_ONLINE &&
            effect->state != GROUP_PARTIAL_ONLINE;
 }
 
-/* Get the state in which the downtime of a group ended, if that is less than Online; else NULL. */
-static const char *partial_return_text(const struct effect *effect)
+/* Describe the state in which a group's downtime ended, if less than Online; else NULL. */
+static const char *describe_incomplete_recovery(const struct effect *effect)
 {
     if (effect->away_ms == 0)
         return NULL;
@@ -35,13 +35,13 @@ static const char *partial_return_text(const struct effect *effect)
     return effect->outcome == GROUP_OFFLINE && effect->taken_over ? ", then Offline" : NULL;
 }
 
-bool effect_is_not_back(const struct effect *effect)
+bool group_recovered_incompletely(const struct effect *effect)
 {
-    return partial_return_text(effect) != NULL &&
+    return describe_incomplete_recovery(effect) != NULL &&
            (effect->ran_whole || effect->outcome == GROUP_OFFLINE);
 }
 
-static const char *setback_text(const struct effect *effect)
+static const char *describe_why_operation_was_abandoned(const struct effect *effect)
 {
     switch (effect->setback) {
     case CAUSE_CANCELLED:
@@ -59,31 +59,31 @@ static const char *setback_text(const struct effect *effect)
     }
 }
 
-/* Get what went wrong with an effect that is not open; NULL: nothing. */
-static const char *trouble_text(const struct effect *effect)
+static const char *describe_what_went_wrong(const struct effect *effect)
 {
     if (effect->unknown)
         return ", the rest is not known";
     if (effect->setback != CAUSE_NONE)
-        return setback_text(effect);
+        return describe_why_operation_was_abandoned(effect);
     if (effect->then_failed)
         return ", then failed";
-    if (effect_missed_its_goal(effect))
-        return has_moved(effect) ? ", then failed" : ", failed";
-    return has_not_arrived(effect) ? ", did not come up there" : NULL;
+    if (group_missed_target_state(effect))
+        return group_changed_node(effect) ? ", then failed" : ", failed";
+    return group_never_ran_on_new_node(effect) ? ", did not come up there" : NULL;
 }
 
-enum sign story_text_sign_of_effect(const struct effect *effect)
+enum sign get_affected_group_severity(const struct effect *effect)
 {
-    if (trouble_text(effect) != NULL || effect->overdue != NULL || effect_is_not_back(effect))
+    if (describe_what_went_wrong(effect) != NULL || effect->overdue != NULL ||
+        group_recovered_incompletely(effect))
         return SIGN_WARNING;
     return effect->state == GROUP_OFFLINE && !effect->taken_over ? SIGN_OFF : SIGN_OK;
 }
 
-static const char *outcome_text(const struct effect *effect, struct arena *a)
+static const char *describe_group_end_state(const struct effect *effect, struct arena *a)
 {
-    if (trouble_text(effect) != NULL)
-        return trouble_text(effect);
+    if (describe_what_went_wrong(effect) != NULL)
+        return describe_what_went_wrong(effect);
     if (effect->story->kind == STORY_STOP)
         return "";
     if (effect->state == GROUP_OFFLINE && !effect->taken_over)
@@ -94,44 +94,45 @@ static const char *outcome_text(const struct effect *effect, struct arena *a)
                                  : arena_printf(a, ", after %u failures", effect->failures);
 }
 
-static const char *name_or_unknown(const char *node)
+static const char *get_node_name_or_question_mark(const char *node)
 {
     return node != NULL ? node : "?";
 }
 
-/* Get "on n1", "n1 → n3" or "n1 → … → n2 → n3". */
-static const char *route_text(const struct effect *effect, struct arena *a)
+static const char *format_nodes_group_was_on(const struct effect *effect, struct arena *a)
 {
     const struct hops *hops = effect->hops;
-    const char *way = name_or_unknown(effect->from);
+    const char *way = get_node_name_or_question_mark(effect->from);
 
-    if (!has_moved(effect))
+    if (!group_changed_node(effect))
         return arena_printf(a, "on %s", way);
     if (hops != NULL && hops->has_earlier)
         way = arena_printf(a, "%s → …", way);
     for (unsigned i = 0; hops != NULL && i < hops->count; i++)
-        way = arena_printf(a, "%s → %s", way, name_or_unknown(hops->nodes[i]));
-    return arena_printf(a, "%s → %s", way, name_or_unknown(effect->to));
+        way = arena_printf(a, "%s → %s", way, get_node_name_or_question_mark(hops->nodes[i]));
+    return arena_printf(a, "%s → %s", way, get_node_name_or_question_mark(effect->to));
 }
 
-const char *story_text_of_absence(const struct effect *effect, struct arena *a)
+const char *format_group_downtime(const struct effect *effect, struct arena *a)
 {
-    /* The time until a start that did not last would read as the whole interruption. */
+    /* If the group failed again, the downtime until its start would understate the outage. */
     if (effect->open || effect->away_ms == 0 || effect->then_failed)
         return NULL;
-    return arena_printf(a, "%s%s", text_duration(a, effect->away_ms),
-                        partial_return_text(effect) != NULL ? partial_return_text(effect) : "");
+    return arena_printf(
+        a, "%s%s", text_duration(a, effect->away_ms),
+        describe_incomplete_recovery(effect) != NULL ? describe_incomplete_recovery(effect) : "");
 }
 
-const char *story_text_of_effect(const struct effect *effect, const char *now, struct arena *a)
+const char *describe_affected_group(const struct effect *effect, const char *now, struct arena *a)
 {
-    const char *text = route_text(effect, a), *absence = story_text_of_absence(effect, a);
+    const char *text = format_nodes_group_was_on(effect, a),
+               *absence = format_group_downtime(effect, a);
 
     if (effect->overdue != NULL)
         text = arena_printf(a, "%s, the stop of %s timed out", text, effect->overdue);
     if (effect->open)
         return arena_printf(a, "%s, %s", text, now);
-    text = arena_printf(a, "%s%s", text, outcome_text(effect, a));
-    /* COMPAT(e6146c99): the released console looks for these words. */
+    text = arena_printf(a, "%s%s", text, describe_group_end_state(effect, a));
+    /* COMPAT(e6146c99): the released console looks for the words "away for". */
     return absence != NULL ? arena_printf(a, "%s, away for %s", text, absence) : text;
 }

@@ -1,43 +1,43 @@
-/* The texts of stories of nodes. */
+/* Describes the event summaries that are about nodes. */
 #include <time.h>
 
 #include "base/format/duration.h"
 #include "node/stories/text.h"
 
-static struct story_text node_story_title(const struct story *s, const char *kind, enum sign sign,
-                                          const char *rest, struct arena *a)
+static struct story_text make_node_summary_title(const struct story *s, const char *kind,
+                                                 enum sign sign, const char *rest, struct arena *a)
 {
     return (struct story_text){
         kind, sign, arena_printf(a, "%s %s", s->name != NULL ? s->name : "A node", rest), ""};
 }
 
-static struct story_text departure_title(const struct story *s, struct arena *a)
+static struct story_text make_node_down_title(const struct story *s, struct arena *a)
 {
     switch (s->cause) {
     case CAUSE_NODE_LEASE_EXPIRED:
-        return node_story_title(s, "node-lost", SIGN_WARNING, "was lost", a);
+        return make_node_summary_title(s, "node-lost", SIGN_WARNING, "was lost", a);
     case CAUSE_NODE_STOPPED:
-        return node_story_title(s, "node-stopped", SIGN_OFF, "was stopped", a);
+        return make_node_summary_title(s, "node-stopped", SIGN_OFF, "was stopped", a);
     case CAUSE_NODE_RESTARTED:
-        return node_story_title(s, "node-restarted", SIGN_WARNING, "restarted", a);
+        return make_node_summary_title(s, "node-restarted", SIGN_WARNING, "restarted", a);
     case CAUSE_NONE:
         break;
     default:
-        return node_story_title(s, "node-fenced", SIGN_WARNING, "was fenced", a);
+        return make_node_summary_title(s, "node-fenced", SIGN_WARNING, "was fenced", a);
     }
     if (s->leaving)
-        return s->over ? node_story_title(s, "node-stopped", SIGN_OFF, "was to stop", a)
-                       : node_story_title(s, "node-stopped", SIGN_BUSY, "is stopping", a);
+        return s->over ? make_node_summary_title(s, "node-stopped", SIGN_OFF, "was to stop", a)
+                       : make_node_summary_title(s, "node-stopped", SIGN_BUSY, "is stopping", a);
     if (s->fencing == CAUSE_FENCING_BEGUN && !s->over)
-        return node_story_title(s, "node-fenced", SIGN_BUSY, "is being fenced", a);
-    return node_story_title(s, "node-fenced", SIGN_WARNING,
-                            s->fencing == CAUSE_FENCING_FAILED  ? "could not be fenced"
-                            : s->fencing == CAUSE_FENCING_BEGUN ? "was to be fenced"
-                                                                : "was fenced",
-                            a);
+        return make_node_summary_title(s, "node-fenced", SIGN_BUSY, "is being fenced", a);
+    return make_node_summary_title(s, "node-fenced", SIGN_WARNING,
+                                   s->fencing == CAUSE_FENCING_FAILED  ? "could not be fenced"
+                                   : s->fencing == CAUSE_FENCING_BEGUN ? "was to be fenced"
+                                                                       : "was fenced",
+                                   a);
 }
 
-static const char *fencing_text(const struct story *s)
+static const char *describe_fencing_result(const struct story *s)
 {
     switch (s->fencing) {
     case CAUSE_FENCING_BEGUN:
@@ -53,42 +53,45 @@ static const char *fencing_text(const struct story *s)
     }
 }
 
-static const char *undrained_groups_text(const struct story *s, struct arena *a)
+static const char *format_undrained_group_names(const struct story *s, struct arena *a)
 {
-    return s->names.count > 0 ? story_text_names(&s->names, a) : "Some groups";
+    return s->names.count > 0 ? join_summary_names(&s->names, a) : "Some groups";
 }
 
-static struct story_text describe_departure(const struct story *s, struct arena *a)
+static struct story_text describe_node_going_down(const struct story *s, struct arena *a)
 {
-    struct story_text t = departure_title(s, a);
+    struct story_text t = make_node_down_title(s, a);
     struct phrase phrase;
 
-    story_text_add_author(&t, s, a);
+    append_requester_sentence(&t, s, a);
     if (s->cause == CAUSE_NODE_RESTARTED)
-        story_text_add(
+        append_summary_sentence(
             &t, a, "The node returned before it was declared down, but its services had stopped");
     if (s->silence.ms != 0 && s->cause != CAUSE_NODE_STOPPED &&
         (s->cause == CAUSE_NODE_LEASE_EXPIRED || s->by == NULL))
-        story_text_add(&t, a, "It was unreachable for %s", text_duration(a, s->silence.ms));
-    if (fencing_text(s) != NULL)
-        story_text_add(&t, a, "%s", fencing_text(s));
+        append_summary_sentence(&t, a, "It was unreachable for %s",
+                                text_duration(a, s->silence.ms));
+    if (describe_fencing_result(s) != NULL)
+        append_summary_sentence(&t, a, "%s", describe_fencing_result(s));
     if (s->drain == CAUSE_DRAIN_FAILED)
-        story_text_add(&t, a, "%s could not move away first", undrained_groups_text(s, a));
+        append_summary_sentence(&t, a, "%s could not move away first",
+                                format_undrained_group_names(s, a));
     if (s->lapse != CAUSE_NONE)
-        story_text_add(&t, a, "The node reported that %s, for %s",
-                       cause_text(s->lapse, s->name, &phrase), text_duration(a, s->lapse_ms));
+        append_summary_sentence(&t, a, "The node reported that %s, for %s",
+                                cause_text(s->lapse, s->name, &phrase),
+                                text_duration(a, s->lapse_ms));
     return t;
 }
 
-static struct story_text describe_arrival(const struct story *s, struct arena *a)
+static struct story_text describe_node_coming_up(const struct story *s, struct arena *a)
 {
     struct story_text t = {"node-up", SIGN_OK,
-                           arena_printf(a, "%s came %s", story_text_names(&s->names, a),
+                           arena_printf(a, "%s came %s", join_summary_names(&s->names, a),
                                         s->absence_ms != 0 ? "back" : "up"),
                            ""};
 
     if (s->absence_ms != 0)
-        story_text_add(&t, a, "It was away for %s", text_duration(a, s->absence_ms));
+        append_summary_sentence(&t, a, "It was away for %s", text_duration(a, s->absence_ms));
     return t;
 }
 
@@ -96,18 +99,19 @@ static struct story_text describe_pause(const struct story *s, struct arena *a)
 {
     switch (s->drain) {
     case CAUSE_DRAIN:
-        return s->over ? node_story_title(s, "node-drained", SIGN_OFF, "was partly drained", a)
-                       : node_story_title(s, "node-drained", SIGN_BUSY, "is being drained", a);
+        return s->over
+                   ? make_node_summary_title(s, "node-drained", SIGN_OFF, "was partly drained", a)
+                   : make_node_summary_title(s, "node-drained", SIGN_BUSY, "is being drained", a);
     case CAUSE_DRAIN_COMPLETED:
-        return node_story_title(s, "node-drained", SIGN_OK, "was drained", a);
+        return make_node_summary_title(s, "node-drained", SIGN_OK, "was drained", a);
     case CAUSE_DRAIN_FAILED:
-        return node_story_title(s, "node-drained", SIGN_WARNING, "could not be drained", a);
+        return make_node_summary_title(s, "node-drained", SIGN_WARNING, "could not be drained", a);
     default:
-        return node_story_title(s, "node-paused", SIGN_OFF, "was paused", a);
+        return make_node_summary_title(s, "node-paused", SIGN_OFF, "was paused", a);
     }
 }
 
-static const char *utc_time(uint64_t ms, bool with_day, struct arena *a)
+static const char *format_utc_time(uint64_t ms, bool with_day, struct arena *a)
 {
     time_t seconds = (time_t)(ms / 1000);
     char text[48] = "?";
@@ -122,10 +126,10 @@ static void add_nodes_sentence(struct story_text *t, const struct story_names *n
                                const char *did, struct arena *a)
 {
     if (nodes->count > 0)
-        story_text_add(t, a, "%s %s", story_text_names(nodes, a), did);
+        append_summary_sentence(t, a, "%s %s", join_summary_names(nodes, a), did);
 }
 
-static bool has_stopped_any_group(const struct story *s)
+static bool outage_stopped_any_group(const struct story *s)
 {
     for (unsigned i = 0; i < s->effect_count; i++)
         if (s->effects[i]->left_ms != 0 || s->effects[i]->away_ms != 0)
@@ -142,16 +146,19 @@ static struct story_text describe_outage(const struct story *s, struct arena *a)
     bool with_day = o->from_ms / DAY_MS != o->to_ms / DAY_MS;
     struct story_text t = {"outage", SIGN_WARNING, NULL, ""};
 
-    t.title = o->is_total ? arena_printf(a, "The whole cluster was down for %s", length)
-                          : arena_printf(a, "No quorum for %s%s", length,
-                                         has_stopped_any_group(s) ? ": all services stopped" : "");
-    story_text_add(&t, a, "From %s to %s UTC the cluster could commit nothing%s",
-                   utc_time(o->from_ms, with_day, a), utc_time(o->to_ms, with_day, a),
-                   o->is_total ? ""
-                               : ": too few nodes ran or reached each other, or they "
-                                 "stalled");
+    t.title = o->is_total
+                  ? arena_printf(a, "The whole cluster was down for %s", length)
+                  : arena_printf(a, "No quorum for %s%s", length,
+                                 outage_stopped_any_group(s) ? ": all services stopped" : "");
+    append_summary_sentence(&t, a, "From %s to %s UTC the cluster could commit nothing%s",
+                            format_utc_time(o->from_ms, with_day, a),
+                            format_utc_time(o->to_ms, with_day, a),
+                            o->is_total ? ""
+                                        : ": too few nodes ran or reached each other, or they "
+                                          "stalled");
     if (o->is_vague)
-        story_text_add(&t, a, "The outage may have begun later: an idle cluster records no time");
+        append_summary_sentence(&t, a,
+                                "The outage may have begun later: an idle cluster records no time");
     add_nodes_sentence(&t, &o->returned, "came back", a);
     add_nodes_sentence(&t, &o->restarted, "restarted", a);
     add_nodes_sentence(&t, &o->lost, "stayed silent, and could be declared lost only afterwards",
@@ -159,7 +166,7 @@ static struct story_text describe_outage(const struct story *s, struct arena *a)
     return t;
 }
 
-/* Describe what happened to nodes in a story that was taken for an outage at first. */
+/* Describe what happened to the nodes in a suspected outage that proved to be a clock jump. */
 static struct story_text describe_clock_jump(const struct story *s, struct arena *a)
 {
     const struct outage *o = s->outage;
@@ -178,44 +185,44 @@ static struct story_text describe_clock_jump(const struct story *s, struct arena
         if (parts[i].nodes->count == 0)
             continue;
         const char *said =
-            arena_printf(a, "%s %s", story_text_names(parts[i].nodes, a), parts[i].did);
+            arena_printf(a, "%s %s", join_summary_names(parts[i].nodes, a), parts[i].did);
         if (has_title)
-            story_text_add(&t, a, "%s", said);
+            append_summary_sentence(&t, a, "%s", said);
         else
             t = (struct story_text){parts[i].kind, parts[i].sign, said, ""};
         has_title = true;
     }
-    story_text_add(&t, a, "Just before, the cluster's clock had jumped ahead by %s",
-                   text_duration(a, o->jump_ms));
+    append_summary_sentence(&t, a, "Just before, the cluster's clock had jumped ahead by %s",
+                            text_duration(a, o->jump_ms));
     return t;
 }
 
-struct story_text story_text_of_node(const struct story *s, struct arena *a)
+struct story_text describe_node_summary(const struct story *s, struct arena *a)
 {
     struct story_text t;
 
     switch (s->kind) {
     case STORY_DEPARTURE:
-        return describe_departure(s, a);
+        return describe_node_going_down(s, a);
     case STORY_ARRIVAL:
-        return describe_arrival(s, a);
+        return describe_node_coming_up(s, a);
     case STORY_OUTAGE:
         return s->outage->jump_ms != 0 ? describe_clock_jump(s, a) : describe_outage(s, a);
     case STORY_PAUSE:
         t = describe_pause(s, a);
         if (s->drain == CAUSE_DRAIN_FAILED)
-            story_text_add(&t, a, "%s stayed there", undrained_groups_text(s, a));
+            append_summary_sentence(&t, a, "%s stayed there", format_undrained_group_names(s, a));
         break;
     case STORY_RESUME:
-        t = node_story_title(s, "node-resumed", SIGN_OK, "was resumed", a);
+        t = make_node_summary_title(s, "node-resumed", SIGN_OK, "was resumed", a);
         break;
     case STORY_EVICTION:
-        t = node_story_title(s, "node-evicted", SIGN_OFF, "was evicted", a);
+        t = make_node_summary_title(s, "node-evicted", SIGN_OFF, "was evicted", a);
         break;
     default:
         t = (struct story_text){"recovery", SIGN_WARNING, "The cluster was recovered",
                                 "Quorum was permanently lost, and an operator forced a recovery."};
     }
-    story_text_add_author(&t, s, a);
+    append_requester_sentence(&t, s, a);
     return t;
 }

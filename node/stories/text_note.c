@@ -1,9 +1,7 @@
-/* The texts of stories about settings, and of notes: stories of a single event. */
+/* Describes the event summaries of configuration changes, and those of a single event ("notes"). */
 #include "node/stories/text.h"
 
-/* ------------------------------------------------------------------ notes */
-
-/* '@' in a title is the object's name. */
+/* Titles for single events. '@' is replaced by the object's name. */
 static const struct note {
     enum object_kind object;
     enum cause cause;
@@ -40,7 +38,7 @@ static const struct note link_lost = {OBJECT_INTERFACE, CAUSE_LINK_CHANGED, SIGN
 static const struct note reach_lost = {OBJECT_INTERFACE, CAUSE_REACH_CHANGED, SIGN_WARNING,
                                        "@ became unreachable"};
 
-static const struct note *find_note(const struct event *e)
+static const struct note *find_title_for_single_event(const struct event *e)
 {
     if (e->object == OBJECT_INTERFACE && e->cause == CAUSE_LINK_CHANGED &&
         e->to < INTERFACE_UNREACHABLE)
@@ -53,32 +51,29 @@ static const struct note *find_note(const struct event *e)
     return NULL;
 }
 
-bool story_text_has_note(const struct event *e)
+bool event_gets_standalone_summary(const struct event *e)
 {
-    return find_note(e) != NULL;
+    return find_title_for_single_event(e) != NULL;
 }
 
-struct story_text story_text_of_note(const struct story *s, struct arena *a)
+struct story_text describe_single_event_summary(const struct story *s, struct arena *a)
 {
-    const struct note *note = find_note(&s->events[0]->event);
+    const struct note *note = find_title_for_single_event(&s->events[0]->event);
     struct phrase phrase;
     struct story_text t = {cause_name(s->cause), note->sign,
                            arena_printf(a, "%s", phrase_fill(note->title, s->name, NULL, &phrase)),
                            ""};
 
-    story_text_add_author(&t, s, a);
+    append_requester_sentence(&t, s, a);
     return t;
 }
-
-/* --------------------------------------------------------------- settings */
 
 static unsigned count_objects(const unsigned counts[])
 {
     return counts[OBJECT_GROUP] + counts[OBJECT_RESOURCE];
 }
 
-/* Get "2 groups and 5 resources". */
-static const char *object_counts_text(const unsigned counts[], struct arena *a)
+static const char *format_group_and_resource_counts(const unsigned counts[], struct arena *a)
 {
     unsigned groups = counts[OBJECT_GROUP], resources = counts[OBJECT_RESOURCE];
     const char *of_groups = arena_printf(a, "%u group%s", groups, plural_s(groups));
@@ -89,43 +84,47 @@ static const char *object_counts_text(const unsigned counts[], struct arena *a)
     return arena_printf(a, "%s and %s", of_groups, of_resources);
 }
 
-static const char *objects_sentence(const unsigned counts[], const struct story_names *names,
-                                    const char *done, struct arena *a)
+static const char *describe_created_or_deleted_objects(const unsigned counts[],
+                                                       const struct story_names *names,
+                                                       const char *done, struct arena *a)
 {
     if (count_objects(counts) == 1)
         return arena_printf(a, "%s was %s", names->items[0], done);
-    return arena_printf(a, "%s were %s", object_counts_text(counts, a), done);
+    return arena_printf(a, "%s were %s", format_group_and_resource_counts(counts, a), done);
 }
 
-static const char *changes_text(const struct story_names *changes, struct arena *a)
+static const char *format_list_of_settings_changes(const struct story_names *changes,
+                                                   struct arena *a)
 {
     const char *text = changes->items[0];
 
-    for (unsigned i = 1; i < changes->count; i++) /* A change may have commas of its own. */
+    for (unsigned i = 1; i < changes->count; i++) /* Use ";": a change may contain commas. */
         text = arena_printf(a, "%s; %s", text, changes->items[i]);
     return arena_printf(a, "Changed: %s%s", text, changes->has_more ? "; and more" : "");
 }
 
-struct story_text story_text_of_settings(const struct story *s, struct arena *a)
+struct story_text describe_settings_summary(const struct story *s, struct arena *a)
 {
     const struct settings_edits *edits = s->edits;
     unsigned created = count_objects(edits->created), deleted = count_objects(edits->deleted);
     struct story_text t = {"settings", deleted > 0 ? SIGN_OFF : SIGN_OK, NULL, ""};
-    const char *creations = objects_sentence(edits->created, &edits->created_names, "created", a);
-    const char *deletions = objects_sentence(edits->deleted, &edits->deleted_names, "deleted", a);
+    const char *creations =
+        describe_created_or_deleted_objects(edits->created, &edits->created_names, "created", a);
+    const char *deletions =
+        describe_created_or_deleted_objects(edits->deleted, &edits->deleted_names, "deleted", a);
 
     if (created + deleted == 0)
-        t.title = arena_printf(a, "Settings of %s were changed", story_text_names(&s->names, a));
+        t.title = arena_printf(a, "Settings of %s were changed", join_summary_names(&s->names, a));
     else if (created > 0 && deleted > 0)
         t.title = arena_printf(a, "%s, and %s", deletions, creations);
     else
         t.title = created > 0 ? creations : deletions;
     if (created > 1)
-        story_text_add(&t, a, "New: %s", story_text_names(&edits->created_names, a));
+        append_summary_sentence(&t, a, "New: %s", join_summary_names(&edits->created_names, a));
     if (deleted > (created == 0))
-        story_text_add(&t, a, "Deleted: %s", story_text_names(&edits->deleted_names, a));
+        append_summary_sentence(&t, a, "Deleted: %s", join_summary_names(&edits->deleted_names, a));
     if (edits->changes.count > 0)
-        story_text_add(&t, a, "%s", changes_text(&edits->changes, a));
-    story_text_add_author(&t, s, a);
+        append_summary_sentence(&t, a, "%s", format_list_of_settings_changes(&edits->changes, a));
+    append_requester_sentence(&t, s, a);
     return t;
 }

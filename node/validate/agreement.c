@@ -17,9 +17,7 @@
 
 enum { TEXT_BYTES_MAX = 16384, AUTHORITY_BYTES_MAX = 1 << 20 };
 
-/* ------------------------------------------------------------------ one node */
-
-/* The checksum ignores whitespace, such as line endings. */
+/* The CA file's checksum ignores whitespace, such as line endings. */
 static void print_ca_checksum(const char *path, struct bytes *out)
 {
     struct bytes file = BYTES_INIT;
@@ -37,7 +35,7 @@ static void print_ca_checksum(const char *path, struct bytes *out)
     bytes_release(&file);
 }
 
-/* Two bytes of the secret's public id are too few to test guesses against. */
+/* Show only two bytes of the cluster secret's public id: too few to test guesses against. */
 static void print_secret_checksum(const char *path, struct bytes *out)
 {
     struct proof_keys keys;
@@ -49,7 +47,7 @@ static void print_secret_checksum(const char *path, struct bytes *out)
     free(why);
 }
 
-/* holdfast-web skips the same files (docs/reference/alerts.md). */
+/* List only the alert programs that holdfast-web would run (docs/reference/alerts.md). */
 static void print_alert_programs(const struct config *file, struct bytes *out)
 {
     char *set = config_read_web_key(file->path, "alert_folder");
@@ -75,7 +73,7 @@ static void write_text(struct sink *s, const char *key, struct bytes *text)
     bytes_release(text);
 }
 
-void agreement_write(const struct config *file, struct sink *s)
+void write_settings_to_compare(const struct config *file, struct sink *s)
 {
     const struct config_timing *t = &file->timing;
     struct bytes settings = BYTES_INIT, alerts = BYTES_INIT;
@@ -96,7 +94,7 @@ void agreement_write(const struct config *file, struct sink *s)
     write_text(s, "alerts", &alerts);
 }
 
-void agreement_read(struct agreement *to, const struct value *map, struct arena *a)
+void read_settings_to_compare(struct agreement *to, const struct value *map, struct arena *a)
 {
     const char *settings, *alerts;
 
@@ -105,10 +103,8 @@ void agreement_read(struct agreement *to, const struct value *map, struct arena 
         *to = (struct agreement){arena_printf(a, "%s", settings), arena_printf(a, "%s", alerts)};
 }
 
-/* ----------------------------------------------------------------- all nodes */
-
-/* Returns NULL if `n` has not reported `key`. */
-static const char *setting_of(const struct node_result *n, const char *key, struct arena *a)
+static const char *get_node_config_value(const struct node_result *n, const char *key,
+                                         struct arena *a)
 {
     const char *all = n->agreement.settings, *start = arena_printf(a, "\n%s=", key);
     const char *at = all != NULL ? strstr(all, start) : NULL;
@@ -119,14 +115,14 @@ static const char *setting_of(const struct node_result *n, const char *key, stru
     return arena_strndup(a, at, strcspn(at, "\n"));
 }
 
-static void compare_setting(struct validation *all, const char *key)
+static void compare_setting_across_nodes(struct validation *all, const char *key)
 {
     struct arena *a = &all->findings.arena;
     const char *values[NODES_MAX];
     unsigned usual = 0, most = 0;
 
     for (unsigned i = 0; i < all->count; i++)
-        values[i] = setting_of(&all->nodes[i], key, a);
+        values[i] = get_node_config_value(&all->nodes[i], key, a);
     for (unsigned i = 0; i < all->count; i++) {
         unsigned votes = 0;
 
@@ -136,7 +132,7 @@ static void compare_setting(struct validation *all, const char *key)
         most = votes > most ? votes : most;
     }
     for (unsigned i = 0; i < all->count; i++) {
-        /* Members no longer need the secret. */
+        /* A differing cluster secret is only a notice: members no longer need it. */
         const struct validation_finding f = {
             "config-differs",
             strcmp(key, SECRET_KEY) == 0 ? SEVERITY_NOTICE : SEVERITY_WARNING,
@@ -152,7 +148,7 @@ static void compare_setting(struct validation *all, const char *key)
     }
 }
 
-/* Any node may have to send an alert, so each needs every program that another has. */
+/* Any node may have to send an alert, so each node needs all alert programs. */
 static void compare_alert_programs(struct validation *all, const struct node_result *n)
 {
     struct arena *a = &all->findings.arena;
@@ -182,7 +178,7 @@ static void compare_alert_programs(struct validation *all, const struct node_res
     }
 }
 
-void agreement_compare(struct validation *all)
+void compare_settings_of_all_nodes(struct validation *all)
 {
     static const char *const keys[] = {
         "[timing] lease_ms",    "[timing] direct_lease_ms", "[timing] pulse_ms",
@@ -190,7 +186,7 @@ void agreement_compare(struct validation *all)
         "[cluster] voters",     "[tls] authority",          SECRET_KEY};
 
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
-        compare_setting(all, keys[i]);
+        compare_setting_across_nodes(all, keys[i]);
     for (unsigned i = 0; i < all->count; i++)
         if (all->nodes[i].agreement.alerts != NULL)
             compare_alert_programs(all, &all->nodes[i]);

@@ -1,4 +1,4 @@
-/* Compares what must be equal on all nodes: some keys of their files, and their alert programs. */
+/* Compares what must be equal on all nodes: some configuration keys, and the alert programs. */
 #ifndef HOLDFAST_NODE_VALIDATE_AGREEMENT_H
 #define HOLDFAST_NODE_VALIDATE_AGREEMENT_H
 
@@ -7,17 +7,16 @@
 struct config;
 struct validation;
 
-/* One node's values. Both are NULL if it has not reported them, as with an older release. */
+/* One node's settings and alert programs. Both are NULL if it has not reported them. */
 struct agreement {
     const char *settings; /* "\nKEY=VALUE" for each key. */
     const char *alerts;   /* "/NAME" for each program, and a last "/". */
 };
 
-/* Write the pairs `settings` and `alerts` for this machine. Blocks. */
-void agreement_write(const struct config *file, struct sink *s);
-/* Copy those pairs of `map` into `a`, if it has them. */
-void agreement_read(struct agreement *to, const struct value *map, struct arena *a);
-/* Add a finding for each node that differs from the others. Pure. */
-void agreement_compare(struct validation *all);
+/* Write this node's configuration values and alert programs as `settings` and `alerts`. Blocks. */
+void write_settings_to_compare(const struct config *file, struct sink *s);
+void read_settings_to_compare(struct agreement *to, const struct value *map, struct arena *a);
+/* Add a finding for each node whose settings or alert programs differ from the others'. Pure. */
+void compare_settings_of_all_nodes(struct validation *all);
 
 #endif

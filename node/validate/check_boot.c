@@ -15,7 +15,7 @@ enum { CHILD_MS = 20000, OUTPUT_BYTES_MAX = 1 << 20 };
 
 struct child_check {
     struct inspection *in;
-    struct subprocess *process; /* NULL: it has exited, or was not needed. */
+    struct subprocess *process; /* NULL: the child has exited, or was not started. */
     int status;
     struct bytes input, output;
 };
@@ -24,8 +24,8 @@ struct boot {
     struct child_check file, unit;
 };
 
-/* Errors are not kept, since they may quote a secret from the file. */
-static void on_printed(bool is_error, const char *text, size_t len, void *data)
+/* Drop the child's stderr: it may quote a secret from the configuration file. */
+static void on_child_output(bool is_error, const char *text, size_t len, void *data)
 {
     struct child_check *q = data;
 
@@ -40,7 +40,7 @@ static void on_child_exited(int status, void *data)
     q->process = NULL;
     q->status = status;
     bytes_release(&q->input);
-    inspection_drop(q->in);
+    inspection_unref(q->in);
 }
 
 static void start_child(struct inspection *in, struct child_check *q, char **args)
@@ -48,7 +48,7 @@ static void start_child(struct inspection *in, struct child_check *q, char **arg
     const struct subprocess_plan plan = {.args = args,
                                          .input = &q->input,
                                          .timeout_ms = CHILD_MS,
-                                         .printed = on_printed,
+                                         .printed = on_child_output,
                                          .done = on_child_exited,
                                          .data = q};
 
@@ -58,11 +58,11 @@ static void start_child(struct inspection *in, struct child_check *q, char **arg
     (void)subprocess_start(in->config->loop, &plan, &q->process); /* on_child_exited() follows. */
 }
 
-static void *boot_check_start(struct inspection *in)
+static void *start_reboot_readiness_check(struct inspection *in)
 {
     struct boot *b = arena_alloc(in->a, sizeof *b);
 
-    fitness_write_request(in->config->file, inspection_state(in), &b->file.input);
+    write_config_check_request(in->config->file, inspection_get_cluster_state(in), &b->file.input);
     start_child(
         in, &b->file,
         (char *[]){"/proc/self/exe", "--validate", "--config", in->config->file->path, NULL});
@@ -74,7 +74,7 @@ static void *boot_check_start(struct inspection *in)
     return b;
 }
 
-static bool boot_check_poll(void *state, uint64_t elapsed_ms)
+static bool poll_reboot_readiness_check(void *state, uint64_t elapsed_ms)
 {
     const struct boot *b = state;
 
@@ -82,13 +82,13 @@ static bool boot_check_poll(void *state, uint64_t elapsed_ms)
     return b->file.process == NULL && b->unit.process == NULL;
 }
 
-static bool is_disabled(const char *state)
+static bool unit_state_is_disabled(const char *state)
 {
     return strcmp(state, "disabled\n") == 0 || strcmp(state, "masked\n") == 0 ||
            strcmp(state, "enabled-runtime\n") == 0;
 }
 
-/* Returns false if the answer is malformed. */
+/* Add the findings that `holdfastd --validate` has printed. Returns false if they are malformed. */
 static bool read_config_findings(struct inspection *in, const struct bytes *output)
 {
     const struct value *answer, *list;
@@ -99,14 +99,14 @@ static bool read_config_findings(struct inspection *in, const struct bytes *outp
     for (uint32_t i = 0; i < list->len; i++) {
         struct validation_finding f = finding_read(&list->items[i]);
 
-        f.node = in->node; /* The file may give the node another name. */
+        f.node = in->node; /* The edited configuration file may rename the node. */
         findings_add(&in->findings, f, "In %s on %s: %s", in->config->file->path, in->node, f.text);
     }
-    agreement_read(&in->agreement, answer, in->a);
+    read_settings_to_compare(&in->agreement, answer, in->a);
     return true;
 }
 
-static void boot_check_finish(void *state)
+static void finish_reboot_readiness_check(void *state)
 {
     struct boot *b = state;
     struct inspection *in = b->file.in;
@@ -122,12 +122,12 @@ static void boot_check_finish(void *state)
                      in->node, path);
     } else if (b->file.status != 0 || !read_config_findings(in, &b->file.output) ||
                b->unit.status < 0) {
-        findings_add(&in->findings, finding_not_checked(in->node, "node", in->node),
+        findings_add(&in->findings, make_not_checked_finding(in->node, "node", in->node),
                      "Node %s could not check whether it would start again.", in->node);
     }
-    /* Some operators want to inspect a fenced machine before it rejoins. */
+    /* A disabled unit is only a notice: some operators inspect a fenced machine first. */
     bytes_append(&b->unit.output, "", 1);
-    if (is_disabled((const char *)b->unit.output.data)) {
+    if (unit_state_is_disabled((const char *)b->unit.output.data)) {
         f.reason = "not-enabled";
         f.severity = SEVERITY_NOTICE;
         f.fix = arena_printf(
@@ -143,4 +143,5 @@ static void boot_check_finish(void *state)
     bytes_release(&b->unit.output);
 }
 
-const struct check check_boot = {boot_check_start, boot_check_poll, boot_check_finish};
+const struct check check_boot = {start_reboot_readiness_check, poll_reboot_readiness_check,
+                                 finish_reboot_readiness_check};

@@ -2,8 +2,8 @@
  *
  * Many devices allow only one session. So nodes that share a device are tested one after the other,
  * validations take turns (fence_turn.h), and all tests are cancelled as soon as a node is being
- * fenced. A node without quorum would not learn of that, so it tests nothing. It waits for one
- * lease, which outlasts an election. */
+ * fenced. A node without quorum would not learn of a fencing, so it tests nothing; it waits one
+ * lease for quorum, which outlasts an election. */
 #include "base/format/shell_quote.h"
 #include "base/text.h"
 #include "node/config/config.h"
@@ -14,7 +14,7 @@
 
 enum { RUNNING_MAX = 8, LONG_WAIT_MS = 1000, DEVICES_MAX = FENCE_LEVELS_MAX * FENCE_ITEMS_MAX };
 
-/* Why a device has no result. */
+/* Why a fence device could not be tested, and what to do about it. */
 struct obstacle {
     const char *sentence_end, *fix;
 };
@@ -35,8 +35,8 @@ struct target {
     uint32_t id;
     const char *node, *devices[DEVICES_MAX];
     unsigned count, answered;
-    unsigned repeats;           /* Answers to skip: they were counted before a restart. */
-    struct fence_devices *work; /* NULL: it has not begun, or is done. */
+    unsigned repeats;           /* Device results to skip: counted before the test restarted. */
+    struct fence_devices *work; /* The running device test, or NULL. */
     bool is_done;
 };
 
@@ -45,8 +45,8 @@ struct fencing_check {
     struct target targets[NODES_MAX];
     unsigned count;
     struct fence_turn *turn;
-    uint64_t quorate_ms; /* The elapsed time when there last was a quorum. */
-    uint64_t waited_ms;  /* The elapsed time when the tests last had to wait. */
+    uint64_t quorate_ms; /* Time since the check began at which quorum was last seen. */
+    uint64_t waited_ms;  /* Time since the check began at which the tests last had to wait. */
     const struct obstacle *obstacle;
 };
 
@@ -55,7 +55,7 @@ static void on_device_status(unsigned level, const struct fence_item *item,
 {
     struct target *t = data;
     struct inspection *in = t->in;
-    const struct node *n = cluster_node(inspection_state(in), t->id);
+    const struct node *n = cluster_node(inspection_get_cluster_state(in), t->id);
     struct validation_finding f = {
         "fence-device-failed",
         SEVERITY_WARNING,
@@ -89,7 +89,7 @@ static void on_device_status(unsigned level, const struct fence_item *item,
     }
 }
 
-static void on_target_tested(bool ok, const char *message, void *data)
+static void on_node_fence_devices_tested(bool ok, const char *message, void *data)
 {
     struct target *t = data;
 
@@ -99,7 +99,7 @@ static void on_target_tested(bool ok, const char *message, void *data)
     t->is_done = true;
 }
 
-static void add_target(struct fencing_check *k, const struct node *n)
+static void add_fencing_target(struct fencing_check *k, const struct node *n)
 {
     struct target *t = &k->targets[k->count++];
     struct fence_item items[FENCE_ITEMS_MAX];
@@ -117,15 +117,16 @@ static void *fencing_check_start(struct inspection *in)
     struct fencing_check *k = arena_alloc(in->a, sizeof *k);
 
     k->in = in;
-    k->turn = fence_turn_begin(in);
+    k->turn = fence_device_lock_new(in);
     k->obstacle = &slow_device;
-    for (const struct node *n = NULL; (n = cluster_next_node(inspection_state(in), n)) != NULL;)
+    for (const struct node *n = NULL;
+         (n = cluster_next_node(inspection_get_cluster_state(in), n)) != NULL;)
         if (n->id != in->config->self && n->fence_levels.len > 0)
-            add_target(k, n);
+            add_fencing_target(k, n);
     return k;
 }
 
-static bool share_device(const struct target *a, const struct target *b)
+static bool targets_share_fence_device(const struct target *a, const struct target *b)
 {
     for (unsigned i = 0; i < a->count; i++)
         for (unsigned j = 0; j < b->count; j++)
@@ -134,26 +135,27 @@ static bool share_device(const struct target *a, const struct target *b)
     return false;
 }
 
-static bool may_start_test(const struct fencing_check *k, const struct target *t)
+static bool device_test_may_start(const struct fencing_check *k, const struct target *t)
 {
     unsigned running = 0;
 
     for (const struct target *other = k->targets; other < k->targets + k->count; other++)
-        if (other->work != NULL && (++running == RUNNING_MAX || share_device(t, other)))
+        if (other->work != NULL &&
+            (++running == RUNNING_MAX || targets_share_fence_device(t, other)))
             return false;
     return true;
 }
 
-static void start_target_test(struct target *t)
+static void start_fence_device_test(struct target *t)
 {
     const struct api_config *config = t->in->config;
-    const struct node *n = cluster_node(inspection_state(t->in), t->id);
+    const struct node *n = cluster_node(inspection_get_cluster_state(t->in), t->id);
     const struct fence_devices_plan plan = {.loop = config->loop,
                                             .replica = config->replica,
                                             .agents = fence_agents_of(config->fence),
                                             .kind = FENCE_DEVICES_TEST,
                                             .told = on_device_status,
-                                            .done = on_target_tested,
+                                            .done = on_node_fence_devices_tested,
                                             .data = t};
 
     t->is_done = n == NULL;
@@ -171,8 +173,7 @@ static void cancel_tests(struct fencing_check *k)
     }
 }
 
-/* Returns NULL if the devices may be used now. */
-static const struct obstacle *find_obstacle(const struct fencing_check *k)
+static const struct obstacle *find_reason_to_postpone_tests(const struct fencing_check *k)
 {
     const struct view v = api_view(k->in->validator->api, replica_cluster(k->in->config->replica));
 
@@ -182,7 +183,7 @@ static const struct obstacle *find_obstacle(const struct fencing_check *k)
             return &fencing;
     if (!quorum_is_present(&v))
         return &no_quorum;
-    return fence_turn_claim(k->turn) ? NULL : &no_turn;
+    return fence_device_lock_try_acquire(k->turn) ? NULL : &no_turn;
 }
 
 static bool fencing_check_poll(void *state, uint64_t elapsed_ms)
@@ -190,7 +191,7 @@ static bool fencing_check_poll(void *state, uint64_t elapsed_ms)
     struct fencing_check *k = state;
     bool is_done = true;
 
-    k->obstacle = find_obstacle(k);
+    k->obstacle = find_reason_to_postpone_tests(k);
     if (k->obstacle != &no_quorum)
         k->quorate_ms = elapsed_ms;
     if (k->obstacle != NULL) {
@@ -201,8 +202,8 @@ static bool fencing_check_poll(void *state, uint64_t elapsed_ms)
     }
     k->obstacle = k->waited_ms >= LONG_WAIT_MS ? &no_turn : &slow_device;
     for (struct target *t = k->targets; t < k->targets + k->count; t++) {
-        if (!t->is_done && t->work == NULL && may_start_test(k, t))
-            start_target_test(t);
+        if (!t->is_done && t->work == NULL && device_test_may_start(k, t))
+            start_fence_device_test(t);
         is_done &= t->is_done;
     }
     return is_done;
@@ -213,10 +214,11 @@ static void fencing_check_finish(void *state)
     struct fencing_check *k = state;
 
     cancel_tests(k);
-    fence_turn_end(k->turn);
+    fence_device_lock_release(k->turn);
     for (const struct target *t = k->targets; t < k->targets + k->count; t++) {
         for (unsigned i = t->answered; !t->is_done && i < t->count; i++) {
-            struct validation_finding f = finding_not_checked(t->node, "device", t->devices[i]);
+            struct validation_finding f =
+                make_not_checked_finding(t->node, "device", t->devices[i]);
 
             f.fix = k->obstacle->fix;
             findings_add(&k->in->findings, f, "Node %s got no status of %s from fence device %s%s.",

@@ -6,8 +6,8 @@
 #include "node/validate/inspection.h"
 #include "node/validate/probe.h"
 
-/* An election and the first commit after it take about four syncs, one after the other. They may
- * use half of the lease. */
+/* A Raft election and the first commit after it take about four disk syncs in sequence. Together
+ * they may use half of the lease. */
 enum { SYNCS_PER_LEASE = 8 };
 
 struct machine {
@@ -17,7 +17,7 @@ struct machine {
     uint64_t elapsed_ms;
 };
 
-static bool asks_for_watchdog(const struct config *file)
+static bool config_requests_watchdog(const struct config *file)
 {
     enum self_fence how = SELF_FENCE_AUTO;
 
@@ -27,7 +27,7 @@ static bool asks_for_watchdog(const struct config *file)
            (how == SELF_FENCE_WATCHDOG || (how == SELF_FENCE_AUTO && file->watchdog != NULL));
 }
 
-static bool has_watchdog_guard(const struct cluster *c)
+static bool any_disk_relies_on_watchdog(const struct cluster *c)
 {
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
         for (unsigned i = 0; i < g->resource_count; i++)
@@ -40,7 +40,7 @@ static void *machine_check_start(struct inspection *in)
 {
     const struct config *file = in->config->file;
     struct machine *m = arena_alloc(in->a, sizeof *m);
-    struct probe question = {.run = probe_sync,
+    struct probe question = {.run = measure_disk_sync_time,
                              .limit_ms = file->timing.lease_ms / SYNCS_PER_LEASE};
 
     snprintf(question.dir, sizeof question.dir, "%s", file->data_dir);
@@ -48,12 +48,13 @@ static void *machine_check_start(struct inspection *in)
              file->watchdog != NULL ? file->watchdog : "/dev/watchdog");
     m->in = in;
     m->sync = probe_start(&in->validator->probes, &question);
-    m->has_watchdog = asks_for_watchdog(file);
+    m->has_watchdog = config_requests_watchdog(file);
     question.run = probe_watchdog;
     if (m->has_watchdog)
         m->watchdog = probe_start(&in->validator->probes, &question);
-    question.run = probe_sleep;
-    if (m->has_watchdog || (file->witness_host == 0 && has_watchdog_guard(inspection_state(in))))
+    question.run = check_machine_may_suspend;
+    if (m->has_watchdog ||
+        (file->witness_host == 0 && any_disk_relies_on_watchdog(inspection_get_cluster_state(in))))
         m->sleep = probe_start(&in->validator->probes, &question);
     return m;
 }
@@ -83,7 +84,7 @@ static void report_disk_speed(const struct machine *m)
 
     if (!probe_is_done(m->sync)) {
         if (m->sync == NULL || m->elapsed_ms < lease_ms)
-            f = finding_not_checked(in->node, "device", dir);
+            f = make_not_checked_finding(in->node, "device", dir);
         findings_add(&in->findings, f, "The test writes to %s on %s did not finish within %s.", dir,
                      in->node, text_duration(in->a, m->elapsed_ms));
     } else if (m->sync->fault[0] != '\0') {
@@ -101,10 +102,10 @@ static void report_disk_speed(const struct machine *m)
     }
 }
 
-static void report_watchdog(struct inspection *in, const struct probe *p)
+static void report_unusable_watchdog(struct inspection *in, const struct probe *p)
 {
     if (!probe_is_done(p)) {
-        findings_add(&in->findings, finding_not_checked(in->node, "node", in->node),
+        findings_add(&in->findings, make_not_checked_finding(in->node, "node", in->node),
                      "The check of the watchdog on %s did not finish.", in->node);
     } else if (p->fault[0] != '\0') {
         const struct validation_finding f = {
@@ -121,7 +122,7 @@ static void report_watchdog(struct inspection *in, const struct probe *p)
     }
 }
 
-static void report_sleep_risk(struct inspection *in, const struct probe *p)
+static void report_machine_may_suspend(struct inspection *in, const struct probe *p)
 {
     const struct validation_finding f = {
         "risky-setup", SEVERITY_NOTICE, in->node,
@@ -140,8 +141,8 @@ static void machine_check_finish(void *state)
 
     report_disk_speed(m);
     if (m->has_watchdog)
-        report_watchdog(m->in, m->watchdog);
-    report_sleep_risk(m->in, m->sleep);
+        report_unusable_watchdog(m->in, m->watchdog);
+    report_machine_may_suspend(m->in, m->sleep);
     probe_abandon(m->sleep);
     probe_abandon(m->sync);
     probe_abandon(m->watchdog);

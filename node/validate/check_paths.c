@@ -19,7 +19,7 @@ struct path {
     uint32_t id;
     const char *node;
     struct probe *probe;
-    bool is_elsewhere; /* The node cannot be at a loopback address. */
+    bool is_elsewhere; /* The node is on another machine: a loopback address is wrong. */
     bool awaits_udp;
     struct path *next;
 };
@@ -31,10 +31,11 @@ struct paths_check {
     uint64_t elapsed_ms, send_at_ms;
 };
 
-static void add_path(struct paths_check *k, const struct node *n, const struct address *to)
+static void start_probing_address(struct paths_check *k, const struct node *n,
+                                  const struct address *to)
 {
     struct inspection *in = k->in;
-    const struct node *self = cluster_node(inspection_state(in), in->config->self);
+    const struct node *self = cluster_node(inspection_get_cluster_state(in), in->config->self);
     bool dials = n != self && n->state != NODE_DOWN;
     const struct probe question = {
         .run = probe_address, .address = *to, .limit_ms = dials ? CONNECT_MS : 0};
@@ -59,7 +60,7 @@ static void add_paths_to_node(struct paths_check *k, const struct cluster *c, co
 
     if (n == disk_witness_of(c) || address_parse(n->address, 0, &to) != 0)
         return;
-    add_path(k, n, &to);
+    start_probing_address(k, n, &to);
     for (unsigned i = 0; self != NULL && n != self && i < n->interface_count; i++) {
         const struct net_interface *face = n->interfaces[i];
 
@@ -67,13 +68,13 @@ static void add_paths_to_node(struct paths_check *k, const struct cluster *c, co
             node_interface_in(self, face->network) == NULL)
             continue;
         snprintf(to.host, sizeof to.host, "%s", ip_format(&face->facts.address).text);
-        add_path(k, n, &to);
+        start_probing_address(k, n, &to);
     }
 }
 
 static void *paths_check_start(struct inspection *in)
 {
-    const struct cluster *c = inspection_state(in);
+    const struct cluster *c = inspection_get_cluster_state(in);
     struct paths_check *k = arena_alloc(in->a, sizeof *k);
 
     *k = (struct paths_check){.in = in, .begun_ms = uv_now(in->config->loop)};
@@ -82,7 +83,7 @@ static void *paths_check_start(struct inspection *in)
     return k;
 }
 
-/* The datagrams may use another address of a name than the probe has. Then any answer counts. */
+/* UDP may use another IP address of the node's name than the TCP probe; then any answer counts. */
 static bool udp_has_answered(const struct paths_check *k, const struct path *p)
 {
     struct datagram_path known[DATAGRAM_PATHS_MAX];
@@ -117,8 +118,9 @@ static bool paths_check_poll(void *state, uint64_t elapsed_ms)
     return is_done || elapsed_ms >= WAIT_MS_MAX;
 }
 
-/* `fault` is "" if the probe has succeeded. */
-static void report_path(struct inspection *in, const struct path *p, const char *fault)
+/* Add a finding if the network path `p` is faulty. `fault` is the TCP probe's error, or "". */
+static void report_network_path_problem(struct inspection *in, const struct path *p,
+                                        const char *fault)
 {
     const struct address *to = &p->probe->address;
     struct validation_finding f = {
@@ -177,10 +179,11 @@ static void paths_check_finish(void *state)
         bool is_probed = probe_is_done(p->probe);
 
         if (p->probe == NULL || ((!is_probed || p->awaits_udp) && k->elapsed_ms < CONNECT_MS))
-            findings_add(&in->findings, finding_not_checked(in->node, "node", p->node),
+            findings_add(&in->findings, make_not_checked_finding(in->node, "node", p->node),
                          "The check of a path from %s to %s did not finish.", in->node, p->node);
         else
-            report_path(in, p, is_probed ? p->probe->fault : "there was no answer in time");
+            report_network_path_problem(
+                in, p, is_probed ? p->probe->fault : "there was no answer in time");
         probe_abandon(p->probe);
     }
 }

@@ -1,4 +1,4 @@
-/* Runs a thorough standby check for each resource that this node may own, online or not. */
+/* Checks whether this node could start each resource that it may own, online or not. */
 #include "base/format/scan.h"
 #include "base/format/shell_quote.h"
 #include "groupmgr/alternatives.h"
@@ -22,28 +22,29 @@ struct resources_check {
     struct inspection *in;
     struct standby_config config;
     bool knows_types;
-    struct same_files_run *hashing; /* NULL: none is awaited. */
+    struct same_files_run *hashing; /* The running hashing of SameFiles, or NULL. */
     uint64_t *ids;
     unsigned count, next;
     struct slot {
         struct resources_check *of;
         struct standby_check *check; /* NULL: this slot is free. */
         uint64_t id;
-        bool is_standby; /* The driver was told that the resource does not run here. */
-        bool is_killed;  /* Its finding has been added. */
+        bool is_standby; /* The check assumes that the resource does not run here. */
+        bool is_killed;  /* The check was killed, and its finding has been added. */
     } slots[RUNNING_MAX];
 };
 
 /* -------------------------------------------------------------------- results */
 
-static void add_start_finding(struct inspection *in, const struct resource *r, const char *lack)
+static void add_cannot_start_finding(struct inspection *in, const struct resource *r,
+                                     const char *lack)
 {
     struct validation_finding f = {"cannot-start", SEVERITY_WARNING, in->node,
                                    "resource",     r->name,          .fix = NULL};
     const char *verb = "could not start";
 
     if (scan_text(&lack, STANDBY_UNCHECKED)) {
-        f = finding_not_checked(in->node, "resource", r->name);
+        f = make_not_checked_finding(in->node, "resource", r->name);
         verb = "did not finish checking";
     } else if (scan_text(&lack, STANDBY_UNSURE)) {
         f.reason = "inconclusive";
@@ -85,7 +86,7 @@ static void add_start_finding(struct inspection *in, const struct resource *r, c
                  r->name, r->group->name, lack);
 }
 
-/* A start may be refused for a cause that no check sees, and placement then avoids the node. */
+/* A resource may refuse to start for a cause that no check sees; placement then avoids the node. */
 static void add_refused_start_finding(struct inspection *in, const struct resource *r)
 {
     const struct validation_finding f = {
@@ -103,7 +104,7 @@ static void add_refused_start_finding(struct inspection *in, const struct resour
                  r->name);
 }
 
-/* Some agents give only one standby a score, so this is a notice while another could take over. */
+/* Some agents give only one standby a promotion score: just a notice if another can take over. */
 static void check_promotion_score(struct inspection *in, const struct resource *r)
 {
     if (!copy_is_standby(r) || copy_can_take_over(r))
@@ -124,76 +125,76 @@ static void check_promotion_score(struct inspection *in, const struct resource *
         r->name);
 }
 
-/* `lack` is what keeps `r` from starting here; "": nothing. */
+/* Record a resource check's result. `lack` says why `r` cannot start here; "": it can. */
 static void record_check_result(struct inspection *in, const struct resource *r, const char *lack)
 {
     in->resources++;
     standby_recheck_if_different(in->config->standby, r->id, lack[0] != '\0');
     if (lack[0] != '\0')
-        add_start_finding(in, r, lack);
+        add_cannot_start_finding(in, r, lack);
     for (unsigned i = 0; lack[0] == '\0' && i < r->refused_count; i++)
         if (r->refused[i] == in->config->self)
             add_refused_start_finding(in, r);
 }
 
-/* Free the slot, and get its resource; NULL if the result no longer matters. */
-static const struct resource *free_slot(struct slot *slot)
+/* Free the slot of a finished check. Returns its resource; NULL if deleted, or the check killed. */
+static const struct resource *free_slot_and_get_resource(struct slot *slot)
 {
     slot->check = NULL;
-    return slot->is_killed ? NULL : cluster_resource(inspection_state(slot->of->in), slot->id);
+    return slot->is_killed ? NULL
+                           : cluster_resource(inspection_get_cluster_state(slot->of->in), slot->id);
 }
 
-static void on_checked_without_providers(const char *lack, const struct disk_report *disk,
-                                         void *data)
+static void on_strict_resource_check_done(const char *lack, const struct disk_report *disk,
+                                          void *data)
 {
     struct slot *slot = data;
     struct inspection *in = slot->of->in;
-    const struct resource *r = free_slot(slot);
+    const struct resource *r = free_slot_and_get_resource(slot);
 
     (void)disk;
     if (r != NULL && (lack == NULL || lack[0] != '\0'))
-        add_start_finding(
+        add_cannot_start_finding(
             in, r, lack != NULL ? arena_printf(in->a, STANDBY_UNSURE "%s", lack) : NO_ANSWER);
-    inspection_drop(in);
+    inspection_unref(in);
 }
 
-/* Check again without assuming that a dependency creates what is missing. Skip storage, whose
- * device LVM or DRBD is meant to provide. */
-static void recheck_without_providers(struct slot *slot, const struct resource *r)
+/* Check the resource again without assuming that a dependency creates what is missing. Skip storage
+ * resources, whose device LVM or DRBD is meant to provide. */
+static void recheck_without_dependencies(struct slot *slot, const struct resource *r)
 {
     if (!standby_depends_on_program(r) || disk_type_uses_storage(r->type))
         return;
     slot->of->in->holds++;
     slot->check = standby_check_start(&slot->of->config, r, STANDBY_STRICT,
-                                      on_checked_without_providers, slot);
+                                      on_strict_resource_check_done, slot);
 }
 
-static void on_checked(const char *lack, const struct disk_report *disk, void *data)
+static void on_resource_check_done(const char *lack, const struct disk_report *disk, void *data)
 {
     struct slot *slot = data;
     struct inspection *in = slot->of->in;
-    const struct resource *r = free_slot(slot);
+    const struct resource *r = free_slot_and_get_resource(slot);
 
     if (r != NULL && lack == NULL) {
-        add_start_finding(in, r, NO_ANSWER);
+        add_cannot_start_finding(in, r, NO_ANSWER);
     } else if (r != NULL) {
-        const struct guard_prediction guard = {disk_next_order(inspection_state(in), r).fencing,
-                                               disk->guard, disk->flags};
+        const struct guard_prediction guard = {
+            disk_next_order(inspection_get_cluster_state(in), r).fencing, disk->guard, disk->flags};
 
         record_check_result(in, r, lack);
         if (lack[0] == '\0')
-            recheck_without_providers(slot, r);
+            recheck_without_dependencies(slot, r);
         if (guard.setting != DISK_FENCING_NONE)
             lacks_add(&in->guards, in->config->self, r->id, disk->why)->prediction = guard;
     }
-    inspection_drop(in);
+    inspection_unref(in);
 }
 
 /* --------------------------------------------------------------------- checks */
 
-/* Skip storage that runs here: its check would mistake the resource for another user of the
- * disk. */
-static bool needs_driver(const struct resource *r, uint32_t self)
+/* Skip a storage resource that runs here: its driver's check would find the disk in use. */
+static bool resource_needs_driver_check(const struct resource *r, uint32_t self)
 {
     return standby_check_applies(r) && !resource_is_promotion(r) &&
            !(standby_runs_on(r, self) && disk_type_uses_storage(r->type));
@@ -203,12 +204,12 @@ static void check_resource(struct resources_check *k, const struct resource *r, 
 {
     struct inspection *in = k->in;
     struct arena a = {0};
-    const struct type *t = secrets_type_of(inspection_state(in), r, &a);
-    const char *fault = t != NULL ? startable_fault(t, r, &a) : NULL;
+    const struct type *t = secrets_type_of(inspection_get_cluster_state(in), r, &a);
+    const char *fault = t != NULL ? find_settings_error_preventing_start(t, r, &a) : NULL;
     const char *lack = standby_check_settings(&k->config, r, &a);
 
     check_promotion_score(in, r);
-    ports_check(in, r, t);
+    check_resource_ports_are_free(in, r, t);
     if (fault != NULL) {
         const struct validation_finding f = {
             "misconfigured",
@@ -221,32 +222,33 @@ static void check_resource(struct resources_check *k, const struct resource *r, 
 
         in->resources++;
         findings_add(&in->findings, f, "No node could start resource %s: %s.", r->name, fault);
-    } else if (lack != NULL || !needs_driver(r, k->config.self)) {
+    } else if (lack != NULL || !resource_needs_driver_check(r, k->config.self)) {
         record_check_result(in, r, lack != NULL ? lack : "");
     } else {
         in->holds++;
         *slot =
             (struct slot){.of = k, .id = r->id, .is_standby = !standby_runs_on(r, k->config.self)};
-        slot->check = standby_check_start(&k->config, r, STANDBY_THOROUGH, on_checked, slot);
+        slot->check =
+            standby_check_start(&k->config, r, STANDBY_THOROUGH, on_resource_check_done, slot);
     }
     arena_release(&a);
 }
 
-static void on_types_known(void *data)
+static void on_installed_types_scanned(void *data)
 {
     struct resources_check *k = data;
 
     k->knows_types = true;
-    inspection_drop(k->in);
+    inspection_unref(k->in);
 }
 
 static void add_unfinished_hash_finding(struct inspection *in)
 {
-    findings_add(&in->findings, finding_not_checked(in->node, "node", in->node),
+    findings_add(&in->findings, make_not_checked_finding(in->node, "node", in->node),
                  "Node %s did not finish reading the files in SameFiles.", in->node);
 }
 
-static void on_hashed(const struct lacks *hashes, bool is_whole, void *data)
+static void on_same_files_hashed(const struct lacks *hashes, bool is_whole, void *data)
 {
     struct resources_check *k = data;
 
@@ -254,13 +256,13 @@ static void on_hashed(const struct lacks *hashes, bool is_whole, void *data)
     if (!is_whole && k->hashing != NULL)
         add_unfinished_hash_finding(k->in);
     k->hashing = NULL;
-    inspection_drop(k->in);
+    inspection_unref(k->in);
 }
 
 static void *resources_check_start(struct inspection *in)
 {
     const struct api_config *config = in->config;
-    const struct cluster *c = inspection_state(in);
+    const struct cluster *c = inspection_get_cluster_state(in);
     const struct node *self = cluster_node(c, config->self);
     struct resources_check *k = arena_alloc(in->a, sizeof *k);
     size_t capacity = 1;
@@ -278,36 +280,38 @@ static void *resources_check_start(struct inspection *in)
             for (unsigned i = 0; i < g->resource_count; i++)
                 if (!resource_is_unused_on(g->resources[i], self))
                     k->ids[k->count++] = g->resources[i]->id;
-    k->hashing = same_files_start(&k->config, on_hashed, k);
+    k->hashing = same_files_start(&k->config, on_same_files_hashed, k);
     in->holds += k->hashing != NULL ? 2 : 1;
-    type_report_refresh(config->catalog, on_types_known, k);
+    type_report_refresh(config->catalog, on_installed_types_scanned, k);
     return k;
 }
 
 static void kill_check(struct slot *slot, const char *lack)
 {
-    const struct resource *r = cluster_resource(inspection_state(slot->of->in), slot->id);
+    const struct resource *r =
+        cluster_resource(inspection_get_cluster_state(slot->of->in), slot->id);
 
     if (slot->is_killed)
         return;
     slot->is_killed = true;
     standby_check_kill(slot->check);
     if (r != NULL)
-        add_start_finding(slot->of->in, r, lack);
+        add_cannot_start_finding(slot->of->in, r, lack);
 }
 
-/* Invariant: a check lasts at most one poll into a start of its resource, because the replica
- * shows the resource as pending before it is started. The check's agent might hold a lock that the
- * start needs. */
+/* Invariant: a resource check overlaps a start of the resource by at most one poll, because the
+ * replica shows the resource as pending before it is started. The check's agent might hold a lock
+ * that the start needs. */
 static void kill_check_if_starting(struct slot *slot)
 {
-    const struct resource *r = cluster_resource(inspection_state(slot->of->in), slot->id);
+    const struct resource *r =
+        cluster_resource(inspection_get_cluster_state(slot->of->in), slot->id);
 
     if (slot->is_standby && r != NULL && standby_runs_on(r, slot->of->config.self))
         kill_check(slot, STANDBY_UNCHECKED "the resource began to start there");
 }
 
-/* One poll starts at most one process, so that it does not block the loop. */
+/* Start at most one check process per call, so that the event loop is not blocked. */
 static bool resources_check_poll(void *state, uint64_t elapsed_ms)
 {
     struct resources_check *k = state;
@@ -323,7 +327,8 @@ static bool resources_check_poll(void *state, uint64_t elapsed_ms)
     if (idle == NULL || (!k->knows_types && elapsed_ms < TYPES_MS))
         return is_done;
     for (unsigned i = 0; i < VISITS_PER_STEP && idle->check == NULL && k->next < k->count; i++) {
-        const struct resource *r = cluster_resource(inspection_state(k->in), k->ids[k->next++]);
+        const struct resource *r =
+            cluster_resource(inspection_get_cluster_state(k->in), k->ids[k->next++]);
 
         if (r != NULL)
             check_resource(k, r, idle);
@@ -345,7 +350,7 @@ static void resources_check_finish(void *state)
         add_unfinished_hash_finding(in);
     }
     if (k->next < k->count)
-        findings_add(&in->findings, finding_not_checked(in->node, "node", in->node),
+        findings_add(&in->findings, make_not_checked_finding(in->node, "node", in->node),
                      "Node %s had no time to check %u of %u resources.", in->node,
                      k->count - k->next, k->count);
 }

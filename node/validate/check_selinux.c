@@ -18,18 +18,18 @@ enum { LABELS_MAX = 64, LABEL_MS = 5000 };
 struct labels {
     struct inspection *in;
     unsigned count;
-    struct probe *probes[LABELS_MAX]; /* Of the data directory, then of mounted file systems. */
+    struct probe *probes[LABELS_MAX]; /* Data directory first, then mounted file systems. */
 };
 
-/* A label is read from the disk. The probe leaves it in `fault`. */
-static void probe_label(struct probe *p)
+/* Read the SELinux label of p->dir into p->fault. This may block on the disk. */
+static void read_selinux_label(struct probe *p)
 {
     (void)getxattr(p->dir, "security.selinux", p->fault, SELINUX_LABEL_BYTES - 1);
 }
 
-static void read_label(struct labels *l, const char *dir)
+static void start_reading_selinux_label(struct labels *l, const char *dir)
 {
-    struct probe question = {.run = probe_label};
+    struct probe question = {.run = read_selinux_label};
 
     _Static_assert(sizeof question.fault >= SELINUX_LABEL_BYTES, "a label fits");
     snprintf(question.dir, sizeof question.dir, "%s", dir);
@@ -37,7 +37,7 @@ static void read_label(struct labels *l, const char *dir)
         l->probes[l->count++] = probe_start(&l->in->validator->probes, &question);
 }
 
-static void check_drbd(struct inspection *in, const struct resource *r)
+static void check_selinux_allows_drbd(struct inspection *in, const struct resource *r)
 {
     const struct validation_finding f = {
         "selinux-denies",
@@ -54,7 +54,7 @@ static void check_drbd(struct inspection *in, const struct resource *r)
                      in->node, r->name);
 }
 
-static void report_unconfined(struct inspection *in, const struct resource *example)
+static void report_unconfined_services(struct inspection *in, const struct resource *example)
 {
     const struct validation_finding f = {
         "selinux-unconfined",
@@ -70,26 +70,27 @@ static void report_unconfined(struct inspection *in, const struct resource *exam
                  in->node, example->name);
 }
 
-static void check_group(struct labels *l, const struct group *g, const struct resource **unconfined)
+static void check_group_under_selinux(struct labels *l, const struct group *g,
+                                      const struct resource **unconfined)
 {
     for (unsigned i = 0; i < g->resource_count; i++) {
         const struct resource *r = g->resources[i];
         const struct type *t = type_find(r->type);
 
         if (name_equal(r->type, "ocf:linbit:drbd"))
-            check_drbd(l->in, r);
+            check_selinux_allows_drbd(l->in, r);
         else if (t == type_find("ocf") || t == type_find("process") || t == type_find("script"))
             *unconfined = r;
         if (r->state != RESOURCE_ONLINE || g->owner != l->in->config->self)
             continue;
         if (t == type_find("filesystem") || name_equal(r->type, "ocf:heartbeat:Filesystem"))
-            read_label(l, resource_private_text(r, "Directory"));
+            start_reading_selinux_label(l, resource_private_text(r, "Directory"));
     }
 }
 
 static void *selinux_check_start(struct inspection *in)
 {
-    const struct cluster *c = inspection_state(in);
+    const struct cluster *c = inspection_get_cluster_state(in);
     const struct node *self = cluster_node(c, in->config->self);
     struct labels *l = arena_alloc(in->a, sizeof *l);
     const struct resource *unconfined = NULL;
@@ -97,12 +98,12 @@ static void *selinux_check_start(struct inspection *in)
     l->in = in;
     if (!selinux_is_enforcing())
         return l;
-    read_label(l, in->config->file->data_dir);
+    start_reading_selinux_label(l, in->config->file->data_dir);
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
         if (self != NULL && !self->witness && group_is_allowed_on(g, self))
-            check_group(l, g, &unconfined);
+            check_group_under_selinux(l, g, &unconfined);
     if (unconfined != NULL)
-        report_unconfined(in, unconfined);
+        report_unconfined_services(in, unconfined);
     return l;
 }
 
@@ -164,7 +165,8 @@ static void selinux_check_finish(void *state)
         const struct probe *p = l->probes[i];
 
         if (!probe_is_done(p))
-            findings_add(&l->in->findings, finding_not_checked(l->in->node, "node", l->in->node),
+            findings_add(&l->in->findings,
+                         make_not_checked_finding(l->in->node, "node", l->in->node),
                          "Node %s did not finish reading an SELinux label.", l->in->node);
         else if (i == 0)
             check_log_label(l->in, p);

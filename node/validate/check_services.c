@@ -25,17 +25,17 @@ struct services_check {
     } slots[RUNNING_MAX];
 };
 
-/* `answer` is the service's state, a space, and the obstacle to a handover, if any. */
+/* `answer` is the service's state, a space, and what prevents its handover, if anything. */
 static void record_probe_result(struct inspection *in, uint64_t id, const char *answer)
 {
     lacks_add(&in->probes, in->config->self, id, answer);
 }
 
-static void on_probed(const char *answer, const struct disk_report *disk, void *data)
+static void on_service_probed(const char *answer, const struct disk_report *disk, void *data)
 {
     struct slot *slot = data;
     struct inspection *in = slot->of->in;
-    const struct resource *r = cluster_resource(inspection_state(in), slot->id);
+    const struct resource *r = cluster_resource(inspection_get_cluster_state(in), slot->id);
     const char *lack = r != NULL ? standby_check_settings(&slot->of->config, r, in->a) : NULL;
 
     (void)disk;
@@ -44,11 +44,11 @@ static void on_probed(const char *answer, const struct disk_report *disk, void *
         (strcmp(answer, "running ") == 0 || strcmp(answer, "promoted ") == 0))
         answer = arena_printf(in->a, "%s%s", answer, lack);
     if (answer == NULL && r != NULL && type_find(r->type) == type_find("systemd") &&
-        cluster_is_released(inspection_state(in)))
+        cluster_is_released(inspection_get_cluster_state(in)))
         answer = "unreleased its driver failed or timed out"; /* The probe removes drop-ins. */
     record_probe_result(in, slot->id,
                         answer != NULL ? answer : "unknown its driver failed or timed out");
-    inspection_drop(in);
+    inspection_unref(in);
 }
 
 static void probe_resource(struct services_check *k, const struct resource *r, struct slot *slot)
@@ -62,11 +62,11 @@ static void probe_resource(struct services_check *k, const struct resource *r, s
     } else if (t != NULL && t->driver != NULL) {
         k->in->holds++;
         *slot = (struct slot){.of = k, .id = r->id};
-        slot->check = standby_check_start(&k->config, r, STANDBY_PROBE, on_probed, slot);
+        slot->check = standby_check_start(&k->config, r, STANDBY_PROBE, on_service_probed, slot);
     } else if (promotion_original(r) != NULL && !is_managed &&
                executor_runs_promoted(k->in->config->executor,
                                       resource_copy_on(promotion_original(r), k->config.self))) {
-        /* An interrupted release has left the role. */
+        /* An interrupted `cluster release` has left the instance promoted. */
         record_probe_result(k->in, r->id, "running ");
     } else if (t == type_find("process")) {
         record_probe_result(k->in, r->id,
@@ -76,8 +76,8 @@ static void probe_resource(struct services_check *k, const struct resource *r, s
     }
 }
 
-/* One member of a set stands for it on each node: the node's own, or else the first. */
-static bool is_probed_on(const struct group *g, uint32_t node)
+/* Each node probes one member of a group set: the member on that node, or else the first. */
+static bool group_is_probed_on_node(const struct group *g, uint32_t node)
 {
     for (unsigned i = 0; g->set != NULL && i < g->set->member_count; i++)
         if (g->set->members[i]->owner == node)
@@ -85,7 +85,7 @@ static bool is_probed_on(const struct group *g, uint32_t node)
     return g->set == NULL || g->set->members[0] == g;
 }
 
-static void check_pacemaker(struct inspection *in)
+static void report_if_pacemaker_runs(struct inspection *in)
 {
     const struct validation_finding f = {
         "pacemaker-runs", SEVERITY_NOTICE, in->node,
@@ -99,7 +99,7 @@ static void check_pacemaker(struct inspection *in)
 static void *services_check_start(struct inspection *in)
 {
     const struct api_config *config = in->config;
-    const struct cluster *c = inspection_state(in);
+    const struct cluster *c = inspection_get_cluster_state(in);
     struct services_check *k = arena_alloc(in->a, sizeof *k);
     size_t capacity = 1;
 
@@ -112,13 +112,13 @@ static void *services_check_start(struct inspection *in)
         capacity += g->resource_count;
     k->ids = arena_alloc(in->a, capacity * sizeof *k->ids);
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
-        for (unsigned i = 0; i < g->resource_count && is_probed_on(g, config->self); i++)
+        for (unsigned i = 0; i < g->resource_count && group_is_probed_on_node(g, config->self); i++)
             k->ids[k->count++] = g->resources[i]->id;
-    check_pacemaker(in);
+    report_if_pacemaker_runs(in);
     return k;
 }
 
-/* One poll starts at most one process, so that it does not block the loop. */
+/* Start at most one probe process per call, so that the event loop is not blocked. */
 static bool services_check_poll(void *state, uint64_t elapsed_ms)
 {
     struct services_check *k = state;
@@ -132,7 +132,8 @@ static bool services_check_poll(void *state, uint64_t elapsed_ms)
     }
     if (idle == NULL || k->next == k->count)
         return is_done;
-    const struct resource *r = cluster_resource(inspection_state(k->in), k->ids[k->next++]);
+    const struct resource *r =
+        cluster_resource(inspection_get_cluster_state(k->in), k->ids[k->next++]);
     if (r != NULL)
         probe_resource(k, r, idle);
     return false;
@@ -150,7 +151,7 @@ static void services_check_finish(void *state)
             standby_check_kill(slot->check);
     }
     if (missing > 0)
-        findings_add(&in->findings, finding_not_checked(in->node, "node", in->node),
+        findings_add(&in->findings, make_not_checked_finding(in->node, "node", in->node),
                      "Node %s had no time to probe %u of %u resources.", in->node, missing,
                      k->count);
 }

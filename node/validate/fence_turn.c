@@ -11,8 +11,9 @@ enum { REPEAT_MS = 100, HELD_MS = 4000, EXPIRY_MS = 5000 };
 
 /* ----------------------------------------------------------------- the leader */
 
-/* Add, renew or withdraw a claim. Returns whether it is the oldest. */
-static bool queue_update(struct fence_queue *q, uint64_t node, uint64_t number, bool is_done)
+/* Add, renew or withdraw a request for the fence devices. Returns whether it is first in line. */
+static bool update_device_lock_queue(struct fence_queue *q, uint64_t node, uint64_t number,
+                                     bool is_done)
 {
     uint64_t now_ms = clock_boot_ms();
     const struct fence_claim claim = {node, number, is_done ? 0 : now_ms + EXPIRY_MS};
@@ -36,9 +37,9 @@ static bool queue_update(struct fence_queue *q, uint64_t node, uint64_t number, 
 void validate_fence_turn(const struct request *r)
 {
     struct message answer;
-    bool is_oldest =
-        queue_update(&r->api->validator->fence_queue, value_number(r->params, "node"),
-                     value_number(r->params, "number"), value_is_true(r->params, "done"));
+    bool is_oldest = update_device_lock_queue(
+        &r->api->validator->fence_queue, value_number(r->params, "node"),
+        value_number(r->params, "number"), value_is_true(r->params, "done"));
 
     sink_kv_bool(message_begin_map(&answer), "granted",
                  is_oldest && consensus_is_leader(r->api->consensus));
@@ -50,42 +51,44 @@ void validate_fence_turn(const struct request *r)
 struct fence_turn {
     struct inspection *in;
     uint64_t number;
-    uint32_t leader; /* The node that was last asked, in `term`; 0: none. */
+    uint32_t leader; /* The Raft leader that was last asked, in `term`; 0: none. */
     uint64_t term, asked_ms, held_until_ms;
     bool is_asking, is_done;
 };
 
-static bool claim_in_own_queue(const struct fence_turn *t)
+static bool request_device_lock_locally(const struct fence_turn *t)
 {
-    return queue_update(&t->in->validator->fence_queue, t->in->config->self, t->number, t->is_done);
+    return update_device_lock_queue(&t->in->validator->fence_queue, t->in->config->self, t->number,
+                                    t->is_done);
 }
 
-static void record_grant(struct fence_turn *t, bool is_granted)
+static void record_device_lock_grant(struct fence_turn *t, bool is_granted)
 {
     t->held_until_ms = is_granted ? t->asked_ms + HELD_MS : 0;
 }
 
-static void on_answer(uint32_t code, const char *message, const struct value *result, void *data)
+static void on_device_lock_reply(uint32_t code, const char *message, const struct value *result,
+                                 void *data)
 {
     struct fence_turn *t = data;
 
     (void)message;
     t->is_asking = false;
     if (code == 0)
-        record_grant(t, value_is_true(result, "granted"));
-    else if (code == ERROR_INVALID_FUNCTION) /* COMPAT(level 3): such a leader has no queue. */
-        record_grant(t, claim_in_own_queue(t));
-    inspection_drop(t->in);
+        record_device_lock_grant(t, value_is_true(result, "granted"));
+    else if (code == ERROR_INVALID_FUNCTION) /* COMPAT(level 3): an old leader has no queue. */
+        record_device_lock_grant(t, request_device_lock_locally(t));
+    inspection_unref(t->in);
 }
 
-static void send_claim(struct fence_turn *t)
+static void send_device_lock_request(struct fence_turn *t)
 {
     const struct api_config *config = t->in->config;
     struct message params;
 
     t->asked_ms = clock_boot_ms();
     if (t->leader == config->self) {
-        record_grant(t, claim_in_own_queue(t));
+        record_device_lock_grant(t, request_device_lock_locally(t));
         return;
     }
     struct rpc_conn *conn = t->leader != 0 ? peers_get(config->peers, t->leader) : NULL;
@@ -97,10 +100,10 @@ static void send_claim(struct fence_turn *t)
     sink_kv_bool(s, "done", t->is_done);
     t->is_asking = true;
     t->in->holds++;
-    message_call(conn, "peer.fence_turn", &params, HELD_MS, on_answer, t);
+    message_call(conn, "peer.fence_turn", &params, HELD_MS, on_device_lock_reply, t);
 }
 
-struct fence_turn *fence_turn_begin(struct inspection *in)
+struct fence_turn *fence_device_lock_new(struct inspection *in)
 {
     struct fence_turn *t = arena_alloc(in->a, sizeof *t);
 
@@ -108,7 +111,7 @@ struct fence_turn *fence_turn_begin(struct inspection *in)
     return t;
 }
 
-bool fence_turn_claim(struct fence_turn *t)
+bool fence_device_lock_try_acquire(struct fence_turn *t)
 {
     const struct consensus *consensus = t->in->validator->api->consensus;
     uint64_t now_ms = clock_boot_ms(), term = consensus_term(consensus);
@@ -118,13 +121,13 @@ bool fence_turn_claim(struct fence_turn *t)
     if (!t->is_asking && now_ms - t->asked_ms >= REPEAT_MS) {
         t->leader = consensus_leader(consensus);
         t->term = term;
-        send_claim(t);
+        send_device_lock_request(t);
     }
     return now_ms < t->held_until_ms;
 }
 
-void fence_turn_end(struct fence_turn *t)
+void fence_device_lock_release(struct fence_turn *t)
 {
     t->is_done = true;
-    send_claim(t);
+    send_device_lock_request(t);
 }

@@ -40,8 +40,8 @@ void findings_add(struct findings *l, struct validation_finding f, const char *f
     l->counts[f.severity]++;
 }
 
-struct validation_finding finding_not_checked(const char *node, const char *object,
-                                              const char *subject)
+struct validation_finding make_not_checked_finding(const char *node, const char *object,
+                                                   const char *subject)
 {
     return (struct validation_finding){
         "not-checked",
@@ -88,7 +88,7 @@ void findings_write(struct findings *l, struct sink *s)
     sink_kv_uint(s, "omitted", l->omitted);
 }
 
-static const char *text_field(const struct value *item, const char *key)
+static const char *get_string_field(const struct value *item, const char *key)
 {
     const char *text = "";
 
@@ -98,13 +98,14 @@ static const char *text_field(const struct value *item, const char *key)
 
 struct validation_finding finding_read(const struct value *item)
 {
-    bool is_notice = strcmp(text_field(item, "severity"), severity_name(SEVERITY_NOTICE)) == 0;
+    bool is_notice =
+        strcmp(get_string_field(item, "severity"), severity_name(SEVERITY_NOTICE)) == 0;
 
     return (struct validation_finding){
-        text_field(item, "reason"),  is_notice ? SEVERITY_NOTICE : SEVERITY_WARNING,
-        text_field(item, "node"),    text_field(item, "object"),
-        text_field(item, "subject"), text_field(item, "text"),
-        text_field(item, "fix")};
+        get_string_field(item, "reason"),  is_notice ? SEVERITY_NOTICE : SEVERITY_WARNING,
+        get_string_field(item, "node"),    get_string_field(item, "object"),
+        get_string_field(item, "subject"), get_string_field(item, "text"),
+        get_string_field(item, "fix")};
 }
 
 void findings_read(struct findings *l, const struct value *map)

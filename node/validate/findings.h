@@ -20,20 +20,19 @@ struct findings {
     struct listed_finding *first;
     unsigned counts[SEVERITY_NOTICE + 1];
     uint64_t omitted;
-    struct arena arena; /* Callers may use it for texts. */
+    struct arena arena; /* Callers may allocate strings here. */
 };
 
-/* Add a copy of `f` with the formatted text. Beyond the limit of its severity, only count it. */
+/* Add a copy of the finding `f` with the formatted text; past its severity's limit, count it. */
 void findings_add(struct findings *l, struct validation_finding f, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-/* Get the finding for a check that has no result. */
-struct validation_finding finding_not_checked(const char *node, const char *object,
-                                              const char *subject);
-/* Write the pairs `findings`, worst first, and `omitted`. */
+struct validation_finding make_not_checked_finding(const char *node, const char *object,
+                                                   const char *subject);
+/* Write the fields `findings`, worst first, and `omitted`. */
 void findings_write(struct findings *l, struct sink *s);
-/* Read one item of `findings`, which may be malformed. The result borrows from it. */
+/* Parse one validation finding, which may be malformed. The result borrows from `item`. */
 struct validation_finding finding_read(const struct value *item);
-/* Add what findings_write() has written to `map`, which may be malformed. */
+/* Add the findings that findings_write() has written to `map`, which may be malformed. */
 void findings_read(struct findings *l, const struct value *map);
 /* Print a line for each finding, as "PREFIX: SEVERITY: TEXT FIX". */
 void findings_print(const struct findings *l, const char *prefix, FILE *to);

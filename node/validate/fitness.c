@@ -31,33 +31,32 @@ struct fitness {
     const struct running_config *running;
     struct findings *l;
     struct arena *a;
-    const char *data_dir; /* The running daemon's, else the file's. */
+    const char *data_dir; /* The running daemon's data directory, or else the configured one. */
     bool daemon_runs;
     struct joined member;         /* `id` 0: the node has not been started yet. */
-    struct peers_file_self known; /* `id` 0: the data directory does not have it. */
+    struct peers_file_self known; /* This node in its data directory; `id` 0: not recorded. */
     struct peers_file_entry *others;
     unsigned other_count;
 };
 
-static struct validation_finding config_warning(const struct fitness *f, const char *key,
-                                                const char *fix)
+static struct validation_finding make_config_warning(const struct fitness *f, const char *key,
+                                                     const char *fix)
 {
     return (struct validation_finding){
         "config-unfit", SEVERITY_WARNING, f->file->node, "setting", key, .fix = fix};
 }
 
-/* Get the finding for a changed setting that does not keep the node from starting. */
-static struct validation_finding config_notice(const struct fitness *f, const char *key,
-                                               const char *fix)
+static struct validation_finding make_config_notice(const struct fitness *f, const char *key,
+                                                    const char *fix)
 {
-    struct validation_finding notice = config_warning(f, key, fix);
+    struct validation_finding notice = make_config_warning(f, key, fix);
 
     notice.reason = "config-changed";
     notice.severity = SEVERITY_NOTICE;
     return notice;
 }
 
-static bool has_file(const struct fitness *f, const char *name)
+static bool data_dir_has_file(const struct fitness *f, const char *name)
 {
     return access(arena_printf(f->a, "%s/%s", f->data_dir, name), F_OK) == 0 || errno != ENOENT;
 }
@@ -72,7 +71,7 @@ static bool is_same_file(const char *path, const char *other)
            a.st_ino == b.st_ino;
 }
 
-static bool socket_answers(const char *path)
+static bool daemon_listens_on_socket(const char *path)
 {
     struct address address = {.is_unix = true};
     struct client *client = NULL;
@@ -91,37 +90,39 @@ static void check_data_directory(const struct fitness *f)
     if (f->running != NULL && !is_same_file(c->data_dir, f->data_dir))
         findings_add(
             f->l,
-            config_warning(
+            make_config_warning(
                 f, key,
                 arena_printf(f->a, "Set data = %s, or move the data while the node is stopped.",
                              f->data_dir)),
             "[node] data is %s, but the node's data is in %s.", c->data_dir, f->data_dir);
-    else if (f->daemon_runs && !has_file(f, "identity"))
-        findings_add(f->l, config_warning(f, key, "Name the data directory of that daemon."),
+    else if (f->daemon_runs && !data_dir_has_file(f, "identity"))
+        findings_add(f->l, make_config_warning(f, key, "Name the data directory of that daemon."),
                      "[node] data is %s, but the daemon at %s uses another directory.", c->data_dir,
                      c->socket);
-    else if (c->founded && c->join == NULL && !has_file(f, "member") && !has_file(f, "found"))
-        findings_add(f->l, config_warning(f, key, "Correct [node] data, or mount it. " REPLACE),
-                     "[node] data is %s, which is empty, but the cluster exists (`founded`).",
-                     c->data_dir);
+    else if (c->founded && c->join == NULL && !data_dir_has_file(f, "member") &&
+             !data_dir_has_file(f, "found"))
+        findings_add(
+            f->l, make_config_warning(f, key, "Correct [node] data, or mount it. " REPLACE),
+            "[node] data is %s, which is empty, but the cluster exists (`founded`).", c->data_dir);
 }
 
-static void check_programs(const struct fitness *f)
+static void check_monitor_and_log_paths(const struct fitness *f)
 {
     const struct config *c = f->file;
 
     if (access(c->monitor, X_OK) != 0)
-        findings_add(f->l, config_warning(f, "[node] monitor", "Correct or remove that key."),
+        findings_add(f->l, make_config_warning(f, "[node] monitor", "Correct or remove that key."),
                      "[node] monitor is %s, which cannot be run: %s.", c->monitor, strerror(errno));
     if (c->log != NULL && access(dirname(arena_printf(f->a, "%s", c->log)), F_OK) != 0)
-        findings_add(f->l,
-                     config_warning(f, "[node] log", "Create the directory, or correct that key."),
-                     "[node] log is %s, but its directory does not exist.", c->log);
+        findings_add(
+            f->l,
+            make_config_warning(f, "[node] log", "Create the directory, or correct that key."),
+            "[node] log is %s, but its directory does not exist.", c->log);
 }
 
 /* --------------------------------------------------------------------- names */
 
-static void check_name(const struct fitness *f)
+static void check_configured_node_name(const struct fitness *f)
 {
     const char *name = f->file->node, *known = f->known.entry.name;
 
@@ -130,28 +131,29 @@ static void check_name(const struct fitness *f)
     for (unsigned i = 0; i < f->other_count; i++) {
         if (!name_equal(name, f->others[i].name))
             continue;
-        findings_add(f->l,
-                     config_warning(f, "[node] name", arena_printf(f->a, "Set name = %s.", known)),
-                     "[node] name is %s, which is another member. This node is %s.", name, known);
+        findings_add(
+            f->l,
+            make_config_warning(f, "[node] name", arena_printf(f->a, "Set name = %s.", known)),
+            "[node] name is %s, which is another member. This node is %s.", name, known);
         return;
     }
     findings_add(f->l,
-                 config_notice(f, "[node] name",
-                               arena_printf(f->a, "To keep the name, set name = %s.", known)),
+                 make_config_notice(f, "[node] name",
+                                    arena_printf(f->a, "To keep the name, set name = %s.", known)),
                  "[node] name is %s, so the next start renames node %s.", name, known);
 }
 
-static void check_membership(const struct fitness *f)
+static void check_cluster_name_level_and_witness(const struct fitness *f)
 {
     const struct config *c = f->file;
     const struct peers_file_self *known = &f->known;
 
-    /* A single node may rename its cluster. Below that level, the state keeps the first name. */
+    /* A single node may rename its cluster. Below CLUSTER_RENAME_LEVEL, the first name stays. */
     if (f->other_count > 0 && known->level >= CLUSTER_RENAME_LEVEL &&
         strcmp(c->cluster, known->cluster) != 0)
         findings_add(
             f->l,
-            config_warning(
+            make_config_warning(
                 f, "[cluster] name",
                 arena_printf(
                     f->a,
@@ -161,16 +163,16 @@ static void check_membership(const struct fitness *f)
             "would refuse it.",
             c->cluster, known->cluster);
     if (c->functional_level < known->level)
-        findings_add(
-            f->l,
-            config_warning(f, "[node] functional_level", "Remove that key, or upgrade Holdfast."),
-            "[node] functional_level is %u, but the cluster needs %u.", c->functional_level,
-            known->level);
+        findings_add(f->l,
+                     make_config_warning(f, "[node] functional_level",
+                                         "Remove that key, or upgrade Holdfast."),
+                     "[node] functional_level is %u, but the cluster needs %u.",
+                     c->functional_level, known->level);
     if (config_self(c)->witness != known->witness)
         findings_add(
             f->l,
-            config_warning(f, "/witness",
-                           "Unless that is intended, restore the node's address in the file."),
+            make_config_warning(f, "/witness",
+                                "Unless that is intended, restore the node's address in the file."),
             known->witness ? "The node is a witness, but its address lacks /witness. It "
                              "would receive groups."
                            : "The node's address ends with /witness. It would run no "
@@ -179,21 +181,20 @@ static void check_membership(const struct fitness *f)
 
 /* ----------------------------------------------------------------- addresses */
 
-static const char *address_key(const struct config *c)
+static const char *get_address_setting_name(const struct config *c)
 {
     return c->join != NULL ? "[node] address" : "[cluster] peers";
 }
 
-static bool is_wildcard(const struct address *a)
+static bool address_is_wildcard(const struct address *a)
 {
     return strcmp(a->host, "0.0.0.0") == 0 || strcmp(a->host, "::") == 0;
 }
 
-/* Returns whether the daemon could listen. */
-static bool check_listen(const struct fitness *f)
+static bool check_listen_address(const struct fitness *f)
 {
     const struct config *c = f->file;
-    const char *key = c->listen_given ? "[node] listen" : address_key(c);
+    const char *key = c->listen_given ? "[node] listen" : get_address_setting_name(c);
     bool may_be_own =
         f->running != NULL ? f->running->listen.port == c->listen.port : f->daemon_runs;
     int error = source_address_bind_error(&c->listen, LOOK_UP_MS);
@@ -206,15 +207,16 @@ static bool check_listen(const struct fitness *f)
         fix = arena_printf(f->a, "%s The cluster knows the node at %s.%s", fix,
                            f->known.entry.address,
                            error == EADDRNOTAVAIL ? " " ADVICE_ALL_ADDRESSES "." : "");
-    findings_add(f->l, config_warning(f, key, fix), "%s has %s, where the node cannot listen: %s.",
-                 key, address_format(&c->listen, text, sizeof text),
+    findings_add(f->l, make_config_warning(f, key, fix),
+                 "%s has %s, where the node cannot listen: %s.", key,
+                 address_format(&c->listen, text, sizeof text),
                  error == EADDRNOTAVAIL ? "this machine does not have that address now"
                  : error == ENOENT      ? "the name cannot be resolved"
                                         : strerror(error));
     return false;
 }
 
-/* NAT may lead from any address to any other, so only an edit since the start is suspicious. */
+/* With NAT the listen address may differ from the node's address, so warn only if it was edited. */
 static void check_listen_matches_address(const struct fitness *f)
 {
     const struct address *listen = &f->file->listen, *before = &f->running->listen;
@@ -223,21 +225,22 @@ static void check_listen_matches_address(const struct fitness *f)
 
     if (!f->file->listen_given || address_parse(config_self(f->file)->address, 0, &own) != 0 ||
         (listen->port == before->port && strcmp(listen->host, before->host) == 0) ||
-        (listen->port == own.port && (is_wildcard(listen) || strcmp(listen->host, own.host) == 0)))
+        (listen->port == own.port &&
+         (address_is_wildcard(listen) || strcmp(listen->host, own.host) == 0)))
         return;
-    findings_add(
-        f->l,
-        config_warning(f, "[node] listen",
-                       arena_printf(f->a, "Unless the address is forwarded there, set listen = %s.",
-                                    address_format(before, text, sizeof text))),
-        "[node] listen is %s, but the other nodes connect to %s.",
-        address_format(listen, (char[300]){0}, 300), config_self(f->file)->address);
+    findings_add(f->l,
+                 make_config_warning(
+                     f, "[node] listen",
+                     arena_printf(f->a, "Unless the address is forwarded there, set listen = %s.",
+                                  address_format(before, text, sizeof text))),
+                 "[node] listen is %s, but the other nodes connect to %s.",
+                 address_format(listen, (char[300]){0}, 300), config_self(f->file)->address);
 }
 
-static void check_address(const struct fitness *f)
+static void check_node_address_change(const struct fitness *f)
 {
     const char *own = config_self(f->file)->address, *known = f->known.entry.address;
-    const char *key = address_key(f->file);
+    const char *key = get_address_setting_name(f->file);
     const char *fix = arena_printf(f->a, "Unless the node is moving, change it back to %s.", known);
     struct address parsed;
 
@@ -246,23 +249,24 @@ static void check_address(const struct fitness *f)
     for (unsigned i = 0; i < f->other_count; i++) {
         if (strcmp(own, f->others[i].address) != 0)
             continue;
-        findings_add(f->l, config_warning(f, key, fix), "%s gives this node %s, the address of %s.",
-                     key, own, f->others[i].name);
+        findings_add(f->l, make_config_warning(f, key, fix),
+                     "%s gives this node %s, the address of %s.", key, own, f->others[i].name);
         return;
     }
     if (address_parse(own, 0, &parsed) == 0 &&
         source_address_bind_error(&parsed, LOOK_UP_MS) == EADDRNOTAVAIL)
-        findings_add(f->l, config_warning(f, key, fix),
+        findings_add(f->l, make_config_warning(f, key, fix),
                      "%s gives this node the new address %s, which this machine does not have.",
                      key, own);
     else
-        findings_add(f->l,
-                     config_notice(f, key, arena_printf(f->a, "%s " ADVICE_ALL_ADDRESSES ".", fix)),
-                     "%s gives this node %s, but the cluster knows it at %s.", key, own, known);
+        findings_add(
+            f->l,
+            make_config_notice(f, key, arena_printf(f->a, "%s " ADVICE_ALL_ADDRESSES ".", fix)),
+            "%s gives this node %s, but the cluster knows it at %s.", key, own, known);
 }
 
-/* A host name and an IP address may be the same machine, so compare only addresses and ports. */
-static bool is_different_endpoint(const char *address, const char *other)
+/* A host name and an IP address may be the same machine, so compare only IP addresses and ports. */
+static bool endpoints_certainly_differ(const char *address, const char *other)
 {
     struct address a, b;
     struct ip_address ip;
@@ -274,27 +278,28 @@ static bool is_different_endpoint(const char *address, const char *other)
 
 /* Report wrong addresses in `peers`. One node can rejoin despite them, since the others connect to
  * it, but a restart of all nodes may fail. */
-static void check_peers(const struct fitness *f)
+static void check_peer_addresses(const struct fitness *f)
 {
     const struct config *c = f->file;
 
     for (const struct config_peer *p = c->peers; p < c->peers + c->peer_count; p++)
         for (const struct peers_file_entry *o = f->others; o < f->others + f->other_count; o++)
             if (p != config_self(c) && name_equal(p->name, o->name) &&
-                is_different_endpoint(p->address, o->address))
-                findings_add(f->l,
-                             config_notice(f, "[cluster] peers",
-                                           arena_printf(f->a, "Unless %s is moving, write %s=%s.",
-                                                        o->name, o->name, o->address)),
-                             "[cluster] peers has %s=%s, but the cluster knows %s at %s.", p->name,
-                             p->address, o->name, o->address);
+                endpoints_certainly_differ(p->address, o->address))
+                findings_add(
+                    f->l,
+                    make_config_notice(f, "[cluster] peers",
+                                       arena_printf(f->a, "Unless %s is moving, write %s=%s.",
+                                                    o->name, o->name, o->address)),
+                    "[cluster] peers has %s=%s, but the cluster knows %s at %s.", p->name,
+                    p->address, o->name, o->address);
 }
 
 /* ---------------------------------------------------------------------- keys */
 
-/* Get the other member that has the key or the name of the certificate, or NULL. */
-static const char *other_certificate_owner(const struct fitness *f, const struct key_list *keys,
-                                           const struct tls_peer *shown)
+static const char *find_other_certificate_owner(const struct fitness *f,
+                                                const struct key_list *keys,
+                                                const struct tls_peer *shown)
 {
     for (unsigned i = 0; i < f->other_count; i++)
         if (key_list_node_of(keys, &shown->key) == f->others[i].id ||
@@ -303,8 +308,8 @@ static const char *other_certificate_owner(const struct fitness *f, const struct
     return NULL;
 }
 
-/* Only initial members without a secret are admitted by their CN. Returns false if this is one that
- * has never started, and will be refused. */
+/* Check this node's TLS certificate. Returns false if the node has never started and would be
+ * refused for its CN, by which only initial members without a secret are admitted. */
 static bool check_certificate(const struct fitness *f, const struct key_list *keys)
 {
     const struct config *c = f->file;
@@ -313,14 +318,14 @@ static bool check_certificate(const struct fitness *f, const struct key_list *ke
     char *why = NULL;
 
     if (files.key == NULL || tls_key_load(&files, &key, &why) != 0) {
-        free(why); /* The caller has reported that. */
+        free(why); /* The caller has already reported the load error. */
         return true;
     }
     char *subject = tls_own_subject(key);
     const struct tls_peer shown = {.key = *tls_key_id(key), .subject = subject};
-    const char *holder = other_certificate_owner(f, keys, &shown);
+    const char *holder = find_other_certificate_owner(f, keys, &shown);
     bool is_misnamed = subject != NULL && !proof_has_certified_name(&shown, c->node);
-    const struct validation_finding finding = config_warning(
+    const struct validation_finding finding = make_config_warning(
         f, "[tls] certificate",
         arena_printf(f->a, "Use a certificate with CN=%s and a key of its own.", c->node));
 
@@ -332,17 +337,19 @@ static bool check_certificate(const struct fitness *f, const struct key_list *ke
                      c->node);
     free(subject);
     tls_key_drop(key);
-    return !is_misnamed || has_file(f, "member") || c->secret != NULL || c->peer_count == 1;
+    return !is_misnamed || data_dir_has_file(f, "member") || c->secret != NULL ||
+           c->peer_count == 1;
 }
 
-static bool check_keys(const struct fitness *f)
+static bool check_tls_keys_and_certificate(const struct fitness *f)
 {
     struct key_record *keys = arena_alloc(f->a, sizeof *keys);
     struct key_store store;
     char *why = NULL;
 
     if (f->member.id != 0 && key_store_read(&store, f->data_dir, keys, &why) != 0)
-        findings_add(f->l, config_warning(f, "[node] data", "Do that before the daemon restarts."),
+        findings_add(f->l,
+                     make_config_warning(f, "[node] data", "Do that before the daemon restarts."),
                      "%s.", why);
     bool may_join = check_certificate(f, &keys->list);
     key_record_release(keys);
@@ -370,29 +377,30 @@ bool fitness_check(const struct config *file, const struct running_config *runni
                         .l = l,
                         .a = &l->arena,
                         .data_dir = running != NULL ? running->data_dir : file->data_dir,
-                        .daemon_runs = running != NULL || socket_answers(file->socket),
+                        .daemon_runs = running != NULL || daemon_listens_on_socket(file->socket),
                         .others = arena_alloc(&l->arena, NODES_MAX * sizeof *f.others)};
 
     own_id_recall(f.data_dir, &f.member);
     if (f.member.id != 0) {
         load_known_members(&f);
-        check_programs(&f);
+        check_monitor_and_log_paths(&f);
     }
     check_data_directory(&f);
-    bool listens = check_listen(&f);
+    bool listens = check_listen_address(&f);
     if (listens && running != NULL)
         check_listen_matches_address(&f);
     if (f.known.entry.id != 0) {
-        check_name(&f);
-        check_membership(&f);
+        check_configured_node_name(&f);
+        check_cluster_name_level_and_witness(&f);
         if (listens)
-            check_address(&f);
+            check_node_address_change(&f);
     }
-    check_peers(&f);
-    return check_keys(&f);
+    check_peer_addresses(&f);
+    return check_tls_keys_and_certificate(&f);
 }
 
-void fitness_write_request(const struct config *running, const struct cluster *c, struct bytes *out)
+void write_config_check_request(const struct config *running, const struct cluster *c,
+                                struct bytes *out)
 {
     const struct peers_file_texts members = peers_file_format(c, config_self(running)->id);
     struct msgpack_sink m;
@@ -431,7 +439,7 @@ int fitness_serve_request(const struct config *file)
         msgpack_sink_init(&m, &bytes);
         sink_map_begin(&m.sink);
         findings_write(&l, &m.sink);
-        agreement_write(file, &m.sink);
+        write_settings_to_compare(file, &m.sink);
         sink_end(&m.sink);
         is_good = file_write_all(STDOUT_FILENO, bytes.data, bytes.len);
     }

@@ -8,23 +8,23 @@
 #include "node/config/config.h"
 #include "node/validate/findings.h"
 
-/* What the running daemon uses. */
+/* The settings that the running daemon uses, as opposed to those in the file. */
 struct running_config {
     const char *data_dir;
     struct address listen;
-    const char *others, *own; /* The members in its state, as peers_file_format() gives them. */
+    const char *others, *own; /* The cluster members, as peers_file_format() gives them. */
 };
 
-/* Add what does not fit to `l`. `running` is NULL if the caller is not the node's daemon. Returns
- * false if the node certainly cannot become a member. */
+/* Add a finding to `l` for each setting that does not fit this machine. `running` is NULL if the
+ * caller is not the node's daemon. Returns false if the node certainly cannot become a member. */
 bool fitness_check(const struct config *file, const struct running_config *running,
                    struct findings *l);
 
-/* Write the child's input, for a daemon with the configuration `running` and the state `c`. */
-void fitness_write_request(const struct config *running, const struct cluster *c,
-                           struct bytes *out);
-/* In the child: read that input, check the file, and print a map with the pairs of
- * findings_write() and agreement_write(). Returns the exit status. */
+/* Write the input of `holdfastd --validate`, from the daemon's settings and the cluster state. */
+void write_config_check_request(const struct config *running, const struct cluster *c,
+                                struct bytes *out);
+/* Run `holdfastd --validate`: read the daemon's settings from stdin, check the file, and print the
+ * fields of findings_write() and write_settings_to_compare(). Returns the exit status. */
 int fitness_serve_request(const struct config *file);
 
 #endif

@@ -15,7 +15,7 @@
 
 enum { CATCH_UP_MS = 5000 };
 
-void inspection_drop(struct inspection *in)
+void inspection_unref(struct inspection *in)
 {
     if (--in->holds > 0)
         return;
@@ -26,9 +26,9 @@ void inspection_drop(struct inspection *in)
     free(in);
 }
 
-static void on_closed(uv_handle_t *timer)
+static void on_inspection_timer_closed(uv_handle_t *timer)
 {
-    inspection_drop(timer->data);
+    inspection_unref(timer->data);
 }
 
 static void write_answer(struct inspection *in, struct sink *s)
@@ -57,7 +57,7 @@ static void write_answer(struct inspection *in, struct sink *s)
     sink_end(s);
 }
 
-static void finish_inspection(struct inspection *in)
+static void finish_local_validation(struct inspection *in)
 {
     struct message answer;
 
@@ -66,19 +66,19 @@ static void finish_inspection(struct inspection *in)
             in->checks[i]->finish(in->states[i]);
     probes_free_finished(&in->validator->probes, false);
     LL_DELETE(in->validator->inspections, in);
-    uv_close((uv_handle_t *)&in->timer, on_closed);
+    uv_close((uv_handle_t *)&in->timer, on_inspection_timer_closed);
     write_answer(in, message_begin(&answer));
     in->done(message_bytes(&answer), in->data);
     message_release(&answer);
 }
 
-/* A replica that stays behind does not hold up the checks: they may find the cause. */
+/* Start the checks even if the replica does not catch up in time: they may find the cause. */
 static void start_checks_when_caught_up(struct inspection *in, uint64_t now_ms)
 {
-    if (cluster_index(inspection_state(in)) < in->index) {
+    if (cluster_index(inspection_get_cluster_state(in)) < in->index) {
         if (now_ms - in->asked_ms < MIN(CATCH_UP_MS, in->limit_ms / 4))
             return;
-        findings_add(&in->findings, finding_not_checked(in->node, "node", in->node),
+        findings_add(&in->findings, make_not_checked_finding(in->node, "node", in->node),
                      "The replica of %s is behind, so the latest changes were not checked there.",
                      in->node);
     }
@@ -88,7 +88,7 @@ static void start_checks_when_caught_up(struct inspection *in, uint64_t now_ms)
             in->states[i] = in->checks[i]->start(in);
 }
 
-static void on_timer(uv_timer_t *timer)
+static void poll_validation_checks(uv_timer_t *timer)
 {
     struct inspection *in = timer->data;
     uint64_t now_ms = clock_boot_ms();
@@ -106,7 +106,7 @@ static void on_timer(uv_timer_t *timer)
         is_done &= in->checks[i] == NULL;
     }
     if (is_done || now_ms - in->asked_ms >= in->limit_ms)
-        finish_inspection(in);
+        finish_local_validation(in);
 }
 
 void inspection_start(struct validator *v, const struct value *params, inspection_done done,
@@ -150,7 +150,7 @@ void inspection_start(struct validator *v, const struct value *params, inspectio
     LL_PREPEND(v->inspections, in);
     uv_timer_init(config->loop, &in->timer);
     in->timer.data = in;
-    uv_timer_start(&in->timer, on_timer, 0, VALIDATE_STEP_MS);
+    uv_timer_start(&in->timer, poll_validation_checks, 0, VALIDATE_STEP_MS);
 }
 
 static void reply_to_peer(const struct bytes *answer, void *data)
@@ -177,9 +177,9 @@ struct validator *validator_open(struct api *a)
 void validator_close(struct validator *v)
 {
     for (struct inspection *in; (in = v->inspections) != NULL;) {
-        findings_add(&in->findings, finding_not_checked(in->node, "node", in->node),
+        findings_add(&in->findings, make_not_checked_finding(in->node, "node", in->node),
                      "Node %s stopped during its checks.", in->node);
-        finish_inspection(in);
+        finish_local_validation(in);
     }
 }
 

@@ -1,5 +1,5 @@
-/* This node's part of one validation. A timer advances its checks until all are done, or it times
- * out. No check keeps a pointer into the state between two polls. Loop thread. */
+/* This node's part of one cluster validation. A timer polls the checks until all are done or time
+ * is up. No check keeps a pointer into the cluster state between two polls. Loop thread. */
 #ifndef HOLDFAST_NODE_VALIDATE_INSPECTION_H
 #define HOLDFAST_NODE_VALIDATE_INSPECTION_H
 
@@ -17,11 +17,11 @@ struct validator {
     struct probe *probes;
     unsigned rounds;
     struct fence_queue fence_queue;
-    uint64_t last_claim; /* Numbers this node's claims in the leader's queue. */
+    uint64_t last_claim; /* Last id of this node's requests for the fence devices. */
 };
 
-/* Do what peer.validate with `params` asks for. `done` is called once: with the encoded answer, or
- * at once with NULL if too many inspections run. */
+/* Run the checks that the peer.validate parameters `params` select. `done` is called once: with the
+ * encoded answer, or at once with NULL if too many validations run on this node. */
 typedef void (*inspection_done)(const struct bytes *answer, void *data);
 void inspection_start(struct validator *v, const struct value *params, inspection_done done,
                       void *data);
@@ -41,12 +41,12 @@ struct inspection {
     struct agreement agreement;
     int64_t sync_ms; /* -1: not measured. */
     unsigned paths, resources, fence_devices;
-    /* A check takes a hold for each callback that may come after its finish(). */
+    /* Reference count. A check adds one for each callback that may come after its finish(). */
     unsigned holds;
     /* Private. */
     uv_timer_t timer;
     uint64_t index, asked_ms, begun_ms, limit_ms;
-    const struct check *checks[CHECKS_MAX]; /* NULL: none, or it has finished. */
+    const struct check *checks[CHECKS_MAX]; /* NULL: unused, or the check has finished. */
     void *states[CHECKS_MAX];
     inspection_done done;
     void *data;
@@ -54,19 +54,19 @@ struct inspection {
 };
 
 struct check {
-    void *(*start)(struct inspection *in); /* Returns the state, which is in `in->a`. */
+    void *(*start)(struct inspection *in); /* Returns the check's state, from `in->a`. */
     /* Return whether the check is done, or has waited long enough. */
     bool (*poll)(void *state, uint64_t elapsed_ms);
-    /* Stop what still runs, and add a finding for all that has no result. Called once. */
+    /* Stop what the check still runs, and add a finding for each missing result. Called once. */
     void (*finish)(void *state);
 };
 extern const struct check check_machine, check_boot, check_paths, check_resources, check_fencing,
     check_selinux;
 extern const struct check check_services;
 
-void inspection_drop(struct inspection *in);
+void inspection_unref(struct inspection *in);
 
-static inline const struct cluster *inspection_state(const struct inspection *in)
+static inline const struct cluster *inspection_get_cluster_state(const struct inspection *in)
 {
     return replica_cluster(in->config->replica);
 }

@@ -15,7 +15,7 @@
 #include "resources/schema/probe_parse.h"
 #include "resources/types/container/given.h"
 
-enum { PORTS_MAX = 32 }; /* Of one resource. Bounds the work for a range. */
+enum { PORTS_MAX = 32 }; /* Ports checked per resource; bounds the work for a range. */
 
 struct port {
     const char *property, *host;
@@ -34,8 +34,8 @@ static void add_port(struct ports *l, struct port port)
         l->items[l->count++] = port;
 }
 
-/* A probe may also watch a server on another machine. */
-static bool is_own_host(const struct group *g, const char *host)
+/* A resource's health check may also watch a server on another machine. */
+static bool host_is_loopback_or_group_ip(const struct group *g, const char *host)
 {
     struct address address = {.is_unix = false};
 
@@ -59,19 +59,20 @@ static void find_health_check_ports(const struct resource *r, struct arena *a, s
         struct probe p;
 
         if (text[0] != '\0' && (is_tcp ? probe_parse_tcp : probe_parse_http)(text, a, &p) == NULL &&
-            is_own_host(r->group, p.host))
+            host_is_loopback_or_group_ip(r->group, p.host))
             add_port(l, (struct port){names[i],
                                       strcmp(p.host, "localhost") == 0 ? "127.0.0.1" : p.host,
                                       (uint16_t)strtoul(p.port, NULL, 10), false});
     }
 }
 
-static struct ports ports_of(const struct resource *r, const struct type *t, struct arena *a)
+static struct ports list_resource_ports(const struct resource *r, const struct type *t,
+                                        struct arena *a)
 {
     struct ports l = {.count = 0};
     struct given_ports p;
 
-    /* A promotion probes the port of its copy, which runs on standbys, too. */
+    /* Skip a promotion resource: it checks its instance's port, which standbys use, too. */
     if (t == NULL || t->family != NULL || name_equal(t->alias, "promotion"))
         return l;
     find_health_check_ports(r, a, &l);
@@ -86,7 +87,7 @@ static struct ports ports_of(const struct resource *r, const struct type *t, str
     return l;
 }
 
-static bool is_in_use(const struct port *p)
+static bool port_is_in_use(const struct port *p)
 {
     struct addrinfo *at = socket_literal(p->host, p->number);
     int on = 1;
@@ -94,9 +95,9 @@ static bool is_in_use(const struct port *p)
     if (at == NULL)
         return false;
     int fd = socket(at->ai_family, (p->is_udp ? SOCK_DGRAM : SOCK_STREAM) | SOCK_CLOEXEC, 0);
-    if (fd >= 0 && !p->is_udp) /* Connections that are closing do not count. */
+    if (fd >= 0 && !p->is_udp) /* Sockets in TIME_WAIT must not count as in use. */
         setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-    if (fd >= 0) /* A floating IP is not here yet. */
+    if (fd >= 0) /* Bind even to a floating IP that is not on this node yet. */
         setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &on, sizeof on);
     bool is_used = fd >= 0 && bind(fd, at->ai_addr, at->ai_addrlen) != 0 && errno == EADDRINUSE;
     if (fd >= 0)
@@ -105,10 +106,10 @@ static bool is_in_use(const struct port *p)
     return is_used;
 }
 
-/* The nodes of a cluster on loopback addresses share their ports. */
-static bool runs_on_this_machine(const struct inspection *in, const struct resource *r)
+/* Nodes with loopback addresses run on one machine, and so share its ports. */
+static bool resource_runs_on_this_machine(const struct inspection *in, const struct resource *r)
 {
-    const struct node *owner = cluster_node(inspection_state(in), r->group->owner);
+    const struct node *owner = cluster_node(inspection_get_cluster_state(in), r->group->owner);
     struct address at;
 
     return owner != NULL && standby_runs_on(r, owner->id) &&
@@ -116,19 +117,18 @@ static bool runs_on_this_machine(const struct inspection *in, const struct resou
             (address_parse(owner->address, 0, &at) == 0 && address_is_loopback(&at)));
 }
 
-/* Get a resource that runs here and names the same port, or NULL. */
-static const struct resource *resource_using_port(const struct inspection *in, const struct port *p,
-                                                  struct arena *a)
+static const struct resource *find_resource_using_port(const struct inspection *in,
+                                                       const struct port *p, struct arena *a)
 {
-    const struct cluster *c = inspection_state(in);
+    const struct cluster *c = inspection_get_cluster_state(in);
 
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;) {
         for (unsigned i = 0; i < g->resource_count; i++) {
             const struct resource *r = g->resources[i];
 
-            if (!runs_on_this_machine(in, r))
+            if (!resource_runs_on_this_machine(in, r))
                 continue;
-            const struct ports l = ports_of(r, type_find(r->type), a);
+            const struct ports l = list_resource_ports(r, type_find(r->type), a);
             for (unsigned k = 0; k < l.count; k++)
                 if (l.items[k].number == p->number && l.items[k].is_udp == p->is_udp)
                     return r;
@@ -137,17 +137,18 @@ static const struct resource *resource_using_port(const struct inspection *in, c
     return NULL;
 }
 
-void ports_check(struct inspection *in, const struct resource *r, const struct type *t)
+void check_resource_ports_are_free(struct inspection *in, const struct resource *r,
+                                   const struct type *t)
 {
     struct arena a = {0};
-    const struct ports l = ports_of(r, t, &a);
-    const struct port *p = l.items, *end = p + (runs_on_this_machine(in, r) ? 0 : l.count);
+    const struct ports l = list_resource_ports(r, t, &a);
+    const struct port *p = l.items, *end = p + (resource_runs_on_this_machine(in, r) ? 0 : l.count);
 
-    while (p < end && !is_in_use(p))
+    while (p < end && !port_is_in_use(p))
         p++;
-    const struct resource *user = p < end ? resource_using_port(in, p, &a) : NULL;
-    /* Groups that share a port may be kept apart on purpose. A health check may go through a proxy
-     * that runs on every node. */
+    const struct resource *user = p < end ? find_resource_using_port(in, p, &a) : NULL;
+    /* A conflict may be intended: groups that share a port may be kept on different nodes, and a
+     * health check may go through a proxy that runs on every node. */
     bool may_be_meant = user != NULL || (p < end && strncmp(p->property, "Check", 5) == 0);
     const struct validation_finding f = {
         "port-in-use",

@@ -5,7 +5,8 @@
 
 #include "node/validate/inspection.h"
 
-/* Add a finding for the first such port of `r`, whose type is `t`. */
-void ports_check(struct inspection *in, const struct resource *r, const struct type *t);
+/* Add a finding for the first port of the resource `r` (type `t`) that is already in use here. */
+void check_resource_ports_are_free(struct inspection *in, const struct resource *r,
+                                   const struct type *t);
 
 #endif

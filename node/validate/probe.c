@@ -15,9 +15,7 @@
 
 enum { THREADS_MAX = 600, SYNCS = 5 };
 
-/* --------------------------------------------------------------- measurements */
-
-static void set_fault_from_errno(struct probe *p, int error)
+static void set_probe_error_from_errno(struct probe *p, int error)
 {
     char buffer[100];
 
@@ -31,8 +29,8 @@ static int compare_times(const void *first, const void *second)
     return (*a > *b) - (*a < *b);
 }
 
-/* The file has a name, because btrfs syncs nothing of a deleted file. */
-void probe_sync(struct probe *p)
+/* The test file is not unlinked early, because btrfs syncs nothing of a deleted file. */
+void measure_disk_sync_time(struct probe *p)
 {
     static const char block[4096] = {1};
     char *path = xasprintf("%s/sync-test", p->dir);
@@ -40,12 +38,12 @@ void probe_sync(struct probe *p)
     uint64_t times_ms[SYNCS] = {0};
 
     if (fd < 0)
-        set_fault_from_errno(p, errno);
+        set_probe_error_from_errno(p, errno);
     for (unsigned i = 0, slow = 0; i < SYNCS && slow <= SYNCS / 2 && p->fault[0] == '\0'; i++) {
         uint64_t begun_ms = clock_boot_ms();
 
         if (pwrite(fd, block, sizeof block, 0) < 0 || fdatasync(fd) != 0)
-            set_fault_from_errno(p, errno);
+            set_probe_error_from_errno(p, errno);
         times_ms[i] = clock_boot_ms() - begun_ms;
         slow += times_ms[i] > p->limit_ms;
     }
@@ -67,7 +65,7 @@ void probe_watchdog(struct probe *p)
         snprintf(p->fault, sizeof p->fault, "%s", list.why);
 }
 
-void probe_sleep(struct probe *p)
+void check_machine_may_suspend(struct probe *p)
 {
     if (watchdog_may_sleep(""))
         snprintf(p->fault, sizeof p->fault, "sleep.target is not masked");
@@ -88,7 +86,7 @@ static int try_connect(const struct addrinfo *to, unsigned limit_ms)
     return error;
 }
 
-/* This bypasses the daemon's cache of names, which would hide a broken resolver. */
+/* Bypass the daemon's DNS cache, which would hide a broken resolver. */
 void probe_address(struct probe *p)
 {
     const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};
@@ -108,11 +106,9 @@ void probe_address(struct probe *p)
         if ((error = try_connect(to, p->limit_ms)) == 0)
             break;
     if (error != 0)
-        set_fault_from_errno(p, error);
+        set_probe_error_from_errno(p, error);
     freeaddrinfo(list);
 }
-
-/* -------------------------------------------------------------------- threads */
 
 static void probe_unref(struct probe *p)
 {

@@ -18,11 +18,11 @@ struct probe {
     char dir[PATH_MAX], device[WATCHDOG_PATH_BYTES];
     struct address address;
     unsigned limit_ms;
-    /* The answer; valid once probe_is_done(). */
+    /* The probe's results; valid once probe_is_done(). */
     char fault[WATCHDOG_PATH_BYTES + 128]; /* "": none. */
     uint64_t took_ms;
-    struct address resolved; /* The first address; valid once `is_resolved`. */
-    atomic_bool is_resolved; /* This may be read at any time. */
+    struct address resolved; /* The first IP address of the name; valid once `is_resolved`. */
+    atomic_bool is_resolved; /* Unlike the other results, readable while the thread runs. */
     /* Private. */
     atomic_uint holds;
     bool is_in_use;
@@ -30,17 +30,18 @@ struct probe {
 };
 
 /* The values of `run`. */
-void probe_sync(struct probe *p);     /* The median time to sync a small write in `dir`. */
-void probe_watchdog(struct probe *p); /* Whether the node in `dir` could use `device`. */
-void probe_sleep(struct probe *p);    /* Sets `fault` if the machine may be suspended. */
+void measure_disk_sync_time(
+    struct probe *p);                 /* Measure the median time of a synced write in `dir`. */
+void probe_watchdog(struct probe *p); /* Check that the watchdog `device` is usable. */
+void check_machine_may_suspend(struct probe *p); /* Sets `fault` if the machine may be suspended. */
 void probe_address(struct probe *p);  /* Resolve `address`; connect unless `limit_ms` is 0. */
 
-/* Start a copy of `question`. Returns NULL if there are too many threads. */
+/* Run a copy of the probe `question` in a new thread. Returns NULL if too many threads run. */
 struct probe *probe_start(struct probe **list, const struct probe *question);
 bool probe_is_done(const struct probe *p); /* False for NULL. */
-/* Stop using `p`, which may be NULL. */
+/* Give up the probe `p`, which may be NULL. It is freed later, once its thread is done. */
 void probe_abandon(struct probe *p);
-/* Free the abandoned probes that are done. With `all`, leave the others to their threads. */
+/* Free the abandoned probes that are done. With `all`, running probes will free themselves. */
 void probes_free_finished(struct probe **list, bool all);
 
 #endif

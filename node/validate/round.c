@@ -1,9 +1,9 @@
-/* One cluster.validate on the called node. It asks each node for its time, and then for its
- * inspection. Any voter may have to fence, so each tests the fence devices. The voters take turns
- * at that, because many devices allow only one session.
+/* Coordinates one cluster.validate on the called node, which asks each node for its time, and then
+ * to run its checks. Any voter may have to fence, so each voter tests the fence devices. The voters
+ * do so one after the other, because many devices allow only one session.
  *
- * Invariant: the round is answered and freed only when no question is open. Each question has a
- * time limit, and is closed either by its answer or with a finding. */
+ * Invariant: the validation is answered and freed only when no request to a node is open. Each
+ * request has a time limit, and is closed either by its answer or with a finding. */
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -42,18 +42,18 @@ struct round {
     bool probes; /* The call is cluster.probe. */
     uint64_t index;
     uint64_t until_ms;  /* Deadline of the inspections. */
-    unsigned margin_ms; /* Reserved twice: for the nodes' answers, and for ours. */
+    unsigned margin_ms; /* Time reserved for the nodes' replies, and again for this node's. */
     struct validation all;
     struct question questions[NODES_MAX][TOPICS];
 };
 
 /* -------------------------------------------------------------------- answers */
 
-static void close_with_finding(struct question *q, uint32_t code)
+static void fail_request_with_finding(struct question *q, uint32_t code)
 {
     struct round *r = q->round;
     struct question *siblings = r->questions[q->node - r->all.nodes];
-    struct validation_finding f = finding_not_checked(q->node->name, "node", q->node->name);
+    struct validation_finding f = make_not_checked_finding(q->node->name, "node", q->node->name);
     const char *why = "it did not answer";
 
     if (code == ERROR_INVALID_FUNCTION) { /* COMPAT(level 3) */
@@ -73,14 +73,14 @@ static void close_with_finding(struct question *q, uint32_t code)
         siblings[TOPIC_NODE].stage = siblings[TOPIC_FENCING].stage = CLOSED;
 }
 
-static void read_inspection(struct validation *all, struct node_result *n,
-                            const struct value *answer)
+static void merge_node_validation_result(struct validation *all, struct node_result *n,
+                                         const struct value *answer)
 {
     const char *text;
 
     findings_read(&all->findings, answer);
     same_files_read(&all->hashes, n->id, answer);
-    agreement_read(&n->agreement, answer, &all->findings.arena);
+    read_settings_to_compare(&n->agreement, answer, &all->findings.arena);
     n->has_sync |= value_get_uint(answer, "sync_ms", &n->sync_ms);
     n->paths += value_number(answer, "paths");
     n->resources += value_number(answer, "resources");
@@ -95,7 +95,8 @@ static void read_inspection(struct validation *all, struct node_result *n,
     }
 }
 
-static void on_answer(uint32_t code, const char *message, const struct value *result, void *data)
+static void on_node_validation_reply(uint32_t code, const char *message, const struct value *result,
+                                     void *data)
 {
     struct question *q = data;
 
@@ -105,28 +106,28 @@ static void on_answer(uint32_t code, const char *message, const struct value *re
         q->node->clock = clock_offset_read(result, q->asked_ms);
         q->node->has_clock = true;
     } else if (code == 0 && value_get_array(result, "findings") != NULL) {
-        read_inspection(&q->round->all, q->node, result);
+        merge_node_validation_result(&q->round->all, q->node, result);
         q->node->is_checked |= q->topic == TOPIC_NODE;
     } else {
-        close_with_finding(q, code);
+        fail_request_with_finding(q, code);
     }
 }
 
-static void on_own_answer(const struct bytes *answer, void *data)
+static void on_local_validation_done(const struct bytes *answer, void *data)
 {
     const struct value *result = NULL;
     struct arena a = {0};
     uint32_t code = answer != NULL ? msgpack_read(answer->data, answer->len, &a, &result)
                                    : RPC_S_SERVER_TOO_BUSY;
 
-    on_answer(code, NULL, result, data);
+    on_node_validation_reply(code, NULL, result, data);
     arena_release(&a);
 }
 
 /* ------------------------------------------------------------------ questions */
 
 /* `conn` is NULL for this node. */
-static void ask_for_inspection(struct question *q, struct rpc_conn *conn, unsigned limit_ms)
+static void request_node_validation(struct question *q, struct rpc_conn *conn, unsigned limit_ms)
 {
     struct message params;
     struct arena a = {0};
@@ -138,14 +139,16 @@ static void ask_for_inspection(struct question *q, struct rpc_conn *conn, unsign
     sink_kv_uint(s, "limit_ms", limit_ms);
     sink_kv_bool(s, "fencing", q->topic == TOPIC_FENCING);
     if (conn != NULL)
-        message_call(conn, "peer.validate", &params, limit_ms + q->round->margin_ms, on_answer, q);
+        message_call(conn, "peer.validate", &params, limit_ms + q->round->margin_ms,
+                     on_node_validation_reply, q);
     else
-        inspection_start(q->round->api->validator, message_to_value(&params, &a), on_own_answer, q);
+        inspection_start(q->round->api->validator, message_to_value(&params, &a),
+                         on_local_validation_done, q);
     arena_release(&a);
 }
 
-/* Ask `q` if there is a connection. It gets one of `shares` equal parts of the remaining time. */
-static void ask_if_connected(struct question *q, unsigned shares)
+/* Send the request `q` if its node is connected. Its timeout is the remaining time / `shares`. */
+static void send_request_if_connected(struct question *q, unsigned shares)
 {
     const struct api *a = q->round->api;
     uint64_t now_ms = clock_boot_ms();
@@ -154,7 +157,7 @@ static void ask_if_connected(struct question *q, unsigned shares)
     q->tried_ms = q->tried_ms != 0 ? q->tried_ms : now_ms;
     if (a->closing || rpc_request_conn(q->round->rpc) == NULL || now_ms >= q->round->until_ms ||
         now_ms - q->tried_ms >= DIAL_MS) {
-        close_with_finding(q, ERROR_TIMEOUT);
+        fail_request_with_finding(q, ERROR_TIMEOUT);
         return;
     }
     unsigned limit_ms = (unsigned)(q->round->until_ms - now_ms) / shares + 1;
@@ -164,9 +167,9 @@ static void ask_if_connected(struct question *q, unsigned shares)
     q->stage = ASKED;
     q->asked_ms = now_ms;
     if (q->topic == TOPIC_CLOCK)
-        rpc_call(conn, "peer.clock", NULL, MIN(limit_ms, CLOCK_MS), on_answer, q);
+        rpc_call(conn, "peer.clock", NULL, MIN(limit_ms, CLOCK_MS), on_node_validation_reply, q);
     else
-        ask_for_inspection(q, conn, limit_ms);
+        request_node_validation(q, conn, limit_ms);
 }
 
 static void start_next_fencing_test(struct round *r)
@@ -183,12 +186,12 @@ static void start_next_fencing_test(struct round *r)
         next = q->stage == DUE && q->node->has_clock ? q : next;
     }
     if (next != NULL)
-        ask_if_connected(next, due);
+        send_request_if_connected(next, due);
 }
 
 /* ------------------------------------------------------------------ the round */
 
-static void on_closed(uv_handle_t *timer)
+static void free_validation_after_close(uv_handle_t *timer)
 {
     struct round *r = timer->data;
 
@@ -199,7 +202,7 @@ static void on_closed(uv_handle_t *timer)
     free(r);
 }
 
-static void finish_round(struct round *r)
+static void finish_cluster_validation(struct round *r)
 {
     struct message result;
 
@@ -210,16 +213,16 @@ static void finish_round(struct round *r)
         struct sink *s = message_begin(&result);
 
         if (r->probes)
-            verdict_write_probes(&r->all, &v, s);
+            write_cluster_probe_result(&r->all, &v, s);
         else
-            verdict_write(&r->all, &v, s);
+            write_validation_result(&r->all, &v, s);
         message_reply(r->rpc, &result);
     }
     r->api->validator->rounds--;
-    uv_close((uv_handle_t *)&r->timer, on_closed);
+    uv_close((uv_handle_t *)&r->timer, free_validation_after_close);
 }
 
-static void on_timer(uv_timer_t *timer)
+static void send_due_validation_requests(uv_timer_t *timer)
 {
     struct round *r = timer->data;
     bool is_done = true;
@@ -229,15 +232,15 @@ static void on_timer(uv_timer_t *timer)
         struct question *q = &r->questions[i][r->all.nodes[i].has_clock ? TOPIC_NODE : TOPIC_CLOCK];
 
         if (q->stage == DUE)
-            ask_if_connected(q, 1);
+            send_request_if_connected(q, 1);
         for (unsigned topic = 0; topic < TOPICS; topic++)
             is_done &= r->questions[i][topic].stage == CLOSED;
     }
     if (is_done)
-        finish_round(r);
+        finish_cluster_validation(r);
 }
 
-/* With a single voter, the other nodes test the devices of that voter. */
+/* Voters test the fence devices. With a single voter, the other nodes test that voter's devices. */
 static bool node_tests_fence_devices(const struct api *a, const struct cluster *c,
                                      const struct node *n)
 {
@@ -256,7 +259,7 @@ static bool node_tests_fence_devices(const struct api *a, const struct cluster *
     return has_target && (votes || voters == 1) && n != disk_witness_of(c);
 }
 
-static void add_node(struct round *r, const struct cluster *c, const struct node *n)
+static void add_node_to_validation(struct round *r, const struct cluster *c, const struct node *n)
 {
     struct question *questions = r->questions[r->all.count];
     struct node_result *result = &r->all.nodes[r->all.count++];
@@ -274,27 +277,27 @@ static void add_node(struct round *r, const struct cluster *c, const struct node
     if (is_own)
         questions[TOPIC_CLOCK].stage = CLOSED;
     else if (n->state == NODE_DOWN)
-        close_with_finding(&questions[TOPIC_CLOCK], ERROR_CLUSTER_NODE_DOWN);
+        fail_request_with_finding(&questions[TOPIC_CLOCK], ERROR_CLUSTER_NODE_DOWN);
 }
 
-/* The checks run even if the read has failed: they may show why there is no quorum. */
-static void on_caught_up(uint32_t code, void *data)
+/* Run the checks even if the read barrier has failed: they may show why there is no quorum. */
+static void validate_after_read_barrier(uint32_t code, void *data)
 {
     struct round *r = data;
     const struct cluster *c = replica_cluster(r->api->config.replica);
 
     if (r->api->closing) {
-        finish_round(r);
+        finish_cluster_validation(r);
         return;
     }
     if (code != 0)
-        findings_add(&r->all.findings, finding_not_checked(NULL, "cluster", cluster_name(c)),
+        findings_add(&r->all.findings, make_not_checked_finding(NULL, "cluster", cluster_name(c)),
                      "The latest changes may not have been checked: %s.", error_text(code));
     r->index = cluster_index(c);
     for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)
         if (!r->probes || !n->witness)
-            add_node(r, c, n);
-    uv_timer_start(&r->timer, on_timer, 0, VALIDATE_STEP_MS);
+            add_node_to_validation(r, c, n);
+    uv_timer_start(&r->timer, send_due_validation_requests, 0, VALIDATE_STEP_MS);
 }
 
 void validate_cluster(const struct request *r)
@@ -317,5 +320,6 @@ void validate_cluster(const struct request *r)
     made->until_ms = made->all.begun_ms + (timeout_ms - 2 * made->margin_ms);
     uv_timer_init(r->api->config.loop, &made->timer);
     made->timer.data = made;
-    relay_read_quietly(r->api->config.relay, MIN(timeout_ms / 4 + 1, READ_MS), on_caught_up, made);
+    relay_read_quietly(r->api->config.relay, MIN(timeout_ms / 4 + 1, READ_MS),
+                       validate_after_read_barrier, made);
 }

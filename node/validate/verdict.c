@@ -15,7 +15,7 @@
 /* --------------------------------------------------------------------- clocks */
 
 /* Get the node whose clock most others agree with. The answering node wins a tie. */
-static const struct node_result *reference_clock(const struct validation *all, uint32_t self)
+static const struct node_result *choose_reference_clock(const struct validation *all, uint32_t self)
 {
     const struct node_result *best = NULL, *end = all->nodes + all->count;
     unsigned most = 0;
@@ -52,15 +52,16 @@ static void check_clock(struct findings *l, const struct node_result *n,
 
 /* ------------------------------------------------------------------- versions */
 
-/* COMPAT(level 2): such a node does not report its version. */
-static const char *version_of(const struct view *v, const struct node *n)
+/* COMPAT(level 2): an old node does not report its version. */
+static const char *get_node_version_text(const struct view *v, const struct node *n)
 {
     const char *version = peers_version(v->peers, n->id);
 
     return version != NULL ? version : "(unknown)";
 }
 
-static bool is_older(const struct view *v, const struct node *n, const struct node *than)
+static bool node_release_is_older(const struct view *v, const struct node *n,
+                                  const struct node *than)
 {
     const char *own = peers_version(v->peers, n->id), *other = peers_version(v->peers, than->id);
 
@@ -78,21 +79,21 @@ static void check_version(struct findings *l, const struct view *v, const struct
 
     if (self_report_has_old_monitor(v->exposure, n))
         findings_add(l, f, "Node %s still runs the monitor from before its upgrade.", n->name);
-    if (is_older(v, n, newest)) {
+    if (node_release_is_older(v, n, newest)) {
         f.reason = "version-differs";
         f.fix = "Install the same release on all nodes, and remove any [node] functional_level "
                 "from their configuration.";
         findings_add(l, f, "Node %s runs version %s up to level %u, but %s runs %s up to level %u.",
-                     n->name, version_of(v, n), n->level_max, newest->name, version_of(v, newest),
-                     newest->level_max);
+                     n->name, get_node_version_text(v, n), n->level_max, newest->name,
+                     get_node_version_text(v, newest), newest->level_max);
     } else if (peers_version(v->peers, n->id) != NULL &&
-               strcmp(version_of(v, n), version_of(v, newest)) != 0) {
+               strcmp(get_node_version_text(v, n), get_node_version_text(v, newest)) != 0) {
         f.reason = "build-differs";
         f.severity = SEVERITY_NOTICE;
         f.fix = "Install the same package on both nodes, unless their distributions or "
                 "architectures differ.";
-        findings_add(l, f, "Node %s runs build %s, but %s runs %s.", n->name, version_of(v, n),
-                     newest->name, version_of(v, newest));
+        findings_add(l, f, "Node %s runs build %s, but %s runs %s.", n->name,
+                     get_node_version_text(v, n), newest->name, get_node_version_text(v, newest));
     }
 }
 
@@ -101,7 +102,7 @@ static void check_versions(struct findings *l, const struct view *v)
     const struct node *newest = cluster_node(v->cluster, v->self), *n = NULL;
 
     while (newest != NULL && (n = cluster_next_node(v->cluster, n)) != NULL)
-        if (n->state != NODE_DOWN && is_older(v, newest, n))
+        if (n->state != NODE_DOWN && node_release_is_older(v, newest, n))
             newest = n;
     while (newest != NULL && (n = cluster_next_node(v->cluster, n)) != NULL)
         if (n->state != NODE_DOWN)
@@ -110,8 +111,8 @@ static void check_versions(struct findings *l, const struct view *v)
 
 /* ------------------------------------------------------------------ attention */
 
-/* Health warnings of these kinds may be outdated, and the validation has just checked them. */
-static bool is_checked_by_validation(enum attention_kind kind)
+/* The validation checks these conditions afresh, so their possibly stale warnings are skipped. */
+static bool warning_is_rechecked_by_validation(enum attention_kind kind)
 {
     return kind == ATTENTION_STANDBY_UNFIT || kind == ATTENTION_GROUP_UNSTARTABLE ||
            kind == ATTENTION_NODES_APART || kind == ATTENTION_NETWORK_LOST ||
@@ -129,8 +130,8 @@ static const char *format_sentence(const struct cluster *c, const char *text, st
     return made;
 }
 
-static void add_attention_item(struct findings *l, const struct cluster *c,
-                               const struct attention_item *item)
+static void add_health_warning_as_finding(struct findings *l, const struct cluster *c,
+                                          const struct attention_item *item)
 {
     const struct attention_kind_info *kind = attention_kind_info(item->kind);
     const char *text = format_sentence(c, item->text, &l->arena);
@@ -155,8 +156,9 @@ static void add_attention_item(struct findings *l, const struct cluster *c,
     }
 }
 
-/* Get the guards that were just predicted, and the known ones of disks that were not checked. */
-static struct lacks merge_guards(struct lacks *fresh, const struct lacks *known)
+/* Merge the fresh predictions of disk protection with the older ones for unchecked disks. */
+static struct lacks merge_disk_protection_predictions(struct lacks *fresh,
+                                                      const struct lacks *known)
 {
     struct lacks all = {0};
 
@@ -172,7 +174,7 @@ static struct lacks merge_guards(struct lacks *fresh, const struct lacks *known)
     return all;
 }
 
-static bool was_asked(const struct validation *all, uint32_t id)
+static bool node_was_in_validation(const struct validation *all, uint32_t id)
 {
     for (unsigned i = 0; i < all->count; i++)
         if (all->nodes[i].id == id)
@@ -180,10 +182,10 @@ static bool was_asked(const struct validation *all, uint32_t id)
     return false;
 }
 
-/* A restarted node reads its log only with a quorum. Until then, its state lacks the members. */
+/* A restarted node applies its Raft log only with quorum; until then it knows no members. */
 static void add_unchecked_node(struct findings *l, const struct view *v, const char *name)
 {
-    struct validation_finding f = finding_not_checked(name, "node", name);
+    struct validation_finding f = make_not_checked_finding(name, "node", name);
     bool has_state = consensus_has_applied(v->consensus);
 
     f.fix = has_state ? "Start holdfastd there, or evict the node."
@@ -194,22 +196,22 @@ static void add_unchecked_node(struct findings *l, const struct view *v, const c
                              "not know the members yet");
 }
 
-static void add_attention_findings(struct validation *all, const struct view *v)
+static void add_health_warning_findings(struct validation *all, const struct view *v)
 {
     struct findings *l = &all->findings;
     struct attention_facts facts;
     struct attention found;
 
     view_attention_facts(v, clock_wall_ms(), &l->arena, &facts);
-    struct lacks guards = merge_guards(&all->guards, facts.predictions);
+    struct lacks guards = merge_disk_protection_predictions(&all->guards, facts.predictions);
     facts.predictions = &guards;
     facts.hashes = &all->hashes;
     attention_find(&facts, &found);
     for (unsigned i = 0; i < found.count; i++)
-        if (!is_checked_by_validation(found.items[i].kind))
-            add_attention_item(l, v->cluster, &found.items[i]);
+        if (!warning_is_rechecked_by_validation(found.items[i].kind))
+            add_health_warning_as_finding(l, v->cluster, &found.items[i]);
     for (const struct member_facts *m = facts.members; m < facts.members + facts.member_count; m++)
-        if (!was_asked(all, m->id))
+        if (!node_was_in_validation(all, m->id))
             add_unchecked_node(l, v, m->name);
     attention_release(&found);
     lacks_release(&guards);
@@ -217,7 +219,7 @@ static void add_attention_findings(struct validation *all, const struct view *v)
 
 /* --------------------------------------------------------------------- answer */
 
-static void write_number(struct sink *s, const char *key, bool is_known, int64_t number)
+static void write_number_or_nil(struct sink *s, const char *key, bool is_known, int64_t number)
 {
     if (is_known)
         sink_kv_int(s, key, number);
@@ -232,8 +234,8 @@ static void write_node(const struct view *v, const struct node_result *n, int64_
     sink_kv_str(s, "name", n->name);
     sink_kv_bool(s, "checked", n->is_checked);
     sink_kv_str(s, "version", peers_version(v->peers, n->id));
-    write_number(s, "clock_ms", n->has_clock, n->clock.ahead_ms - reference_ms);
-    write_number(s, "sync_ms", n->has_sync, (int64_t)n->sync_ms);
+    write_number_or_nil(s, "clock_ms", n->has_clock, n->clock.ahead_ms - reference_ms);
+    write_number_or_nil(s, "sync_ms", n->has_sync, (int64_t)n->sync_ms);
     sink_kv_uint(s, "paths", n->paths);
     sink_kv_uint(s, "fence_devices", n->fence_devices);
     sink_kv_uint(s, "resources", n->resources);
@@ -252,16 +254,16 @@ static const char *format_summary(struct findings *l, unsigned problems)
         l->omitted == 0 ? "" : " Further findings are not listed.");
 }
 
-void verdict_write(struct validation *all, const struct view *v, struct sink *s)
+void write_validation_result(struct validation *all, const struct view *v, struct sink *s)
 {
-    const struct node_result *reference = reference_clock(all, v->self);
+    const struct node_result *reference = choose_reference_clock(all, v->self);
     struct findings *l = &all->findings;
 
     for (unsigned i = 0; reference != NULL && i < all->count; i++)
         check_clock(l, &all->nodes[i], reference);
     check_versions(l, v);
-    agreement_compare(all);
-    add_attention_findings(all, v);
+    compare_settings_of_all_nodes(all);
+    add_health_warning_findings(all, v);
     unsigned problems = l->counts[SEVERITY_CRITICAL] + l->counts[SEVERITY_WARNING];
     sink_map_begin(s);
     sink_kv_bool(s, "ok", problems == 0);
@@ -274,7 +276,8 @@ void verdict_write(struct validation *all, const struct view *v, struct sink *s)
     sink_end(s);
 }
 
-static void write_probe(const struct view *v, const struct lack *probe, struct sink *s)
+static void write_service_probe_result(const struct view *v, const struct lack *probe,
+                                       struct sink *s)
 {
     const struct resource *r = cluster_resource(v->cluster, probe->resource);
     char *obstacle = probe->text;
@@ -287,12 +290,12 @@ static void write_probe(const struct view *v, const struct lack *probe, struct s
     sink_kv_str(s, "obstacle", obstacle != NULL && obstacle[0] != '\0' ? obstacle : NULL);
     sink_kv_bool(s, "possible",
                  r != NULL && resource_possible_on(resource_definition(r), probe->node));
-    /* The reservation below a volume, which may be inactive, is that of its `disk`. */
+    /* If a volume depends on a `disk` resource, the reservation is reported for that `disk`. */
     sink_kv_bool(s, "reserved",
                  r != NULL && r->disk.reserved != NULL && !resource_depends_on_disk(r));
 }
 
-void verdict_write_probes(struct validation *all, const struct view *v, struct sink *s)
+void write_cluster_probe_result(struct validation *all, const struct view *v, struct sink *s)
 {
     struct attention_facts facts;
 
@@ -304,6 +307,6 @@ void verdict_write_probes(struct validation *all, const struct view *v, struct s
     findings_write(&all->findings, s);
     sink_kv_array(s, "probes", all->probes.count);
     for (unsigned i = 0; i < all->probes.count; i++)
-        write_probe(v, &all->probes.items[i], s);
+        write_service_probe_result(v, &all->probes.items[i], s);
     sink_end(s);
 }

@@ -1,4 +1,4 @@
-/* Makes the answer to cluster.validate from the nodes' results and the state. Loop thread. */
+/* Builds the answer to cluster.validate from the nodes' results and the replica. Loop thread. */
 #ifndef HOLDFAST_NODE_VALIDATE_VERDICT_H
 #define HOLDFAST_NODE_VALIDATE_VERDICT_H
 
@@ -20,17 +20,16 @@ struct node_result {
 
 struct validation {
     struct findings findings;
-    struct lacks guards; /* As standby_predictions(), but unsorted. */
+    struct lacks guards; /* Predicted disk protection, as standby_predictions() but unsorted. */
     struct lacks hashes; /* As standby_hashes(). */
-    struct lacks probes; /* Of cluster.probe: the answers of check_services.c. */
+    struct lacks probes; /* For cluster.probe: each service's state on each node. */
     struct node_result nodes[NODES_MAX];
     unsigned count;
     uint64_t begun_ms; /* By clock_boot_ms(). */
 };
 
-/* Add the findings that concern several nodes, or come from the state. Then write the answer. */
-void verdict_write(struct validation *all, const struct view *v, struct sink *s);
-/* Write the answer to cluster.probe. */
-void verdict_write_probes(struct validation *all, const struct view *v, struct sink *s);
+/* Add the findings that compare nodes or come from the cluster state; write the call's answer. */
+void write_validation_result(struct validation *all, const struct view *v, struct sink *s);
+void write_cluster_probe_result(struct validation *all, const struct view *v, struct sink *s);
 
 #endif

@@ -7,7 +7,7 @@
 #include "groupmgr/attributes.h"
 #include "node/views/parts.h"
 
-static const char *unmet_requirement_on(const struct group *g, const struct node *n)
+static const char *find_unmet_requirement_on_node(const struct group *g, const struct node *n)
 {
     bool matters = !n->witness && n->state != NODE_DOWN && (g->set == NULL || g->owner == n->id);
 
@@ -21,7 +21,7 @@ void view_unmet_requirements(const struct view *v, const struct group *g, struct
     sink_kv_uint(s, "unmet_at_ms", cluster_in_maintenance(v->cluster) ? 0 : g->unmet_at_ms);
     sink_kv_array_begin(s, "unmet");
     while ((n = cluster_next_node(v->cluster, n)) != NULL) {
-        const char *condition = unmet_requirement_on(g, n);
+        const char *condition = find_unmet_requirement_on_node(g, n);
         char name[NAME_BYTES_MAX + 1];
 
         if (condition == NULL)

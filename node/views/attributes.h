@@ -1,4 +1,4 @@
-/* Attributes, as the API shows them. */
+/* Writes node and cluster attributes for API answers. */
 #ifndef HOLDFAST_NODE_VIEWS_ATTRIBUTES_H
 #define HOLDFAST_NODE_VIEWS_ATTRIBUTES_H
 
@@ -9,7 +9,6 @@
 void view_attributes(const struct view *v, const struct node *only, const char *name,
                      struct sink *s);
 
-/* Write the pairs of a group that say which nodes fail its Requires. */
 void view_unmet_requirements(const struct view *v, const struct group *g, struct sink *s);
 
 #endif

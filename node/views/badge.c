@@ -24,13 +24,13 @@ static bool any_resource_should_run(const struct group *g)
     return false;
 }
 
-bool badge_is_stopped_with_cluster(const struct cluster *c, const struct group *g)
+bool group_was_stopped_with_cluster(const struct cluster *c, const struct group *g)
 {
     return g->state == GROUP_OFFLINE && g->persistent_online && !any_resource_should_run(g) &&
            cluster_registry_key(c, CLUSTER_STOP_KEY) != NULL;
 }
 
-static struct badge badge_of_offline_group(const struct group *g)
+static struct badge get_offline_group_status(const struct group *g)
 {
     if (group_is_released(g))
         return (struct badge){SIGN_OFF, "released"};
@@ -38,10 +38,10 @@ static struct badge badge_of_offline_group(const struct group *g)
                                                                   : "Offline, as desired"};
 }
 
-static struct badge badge_without_quorum(const struct group *g)
+static struct badge get_group_status_without_quorum(const struct group *g)
 {
     if (g->state == GROUP_OFFLINE && !group_should_run(g))
-        return badge_of_offline_group(g);
+        return get_offline_group_status(g);
     if (g->state == GROUP_ONLINE || g->state == GROUP_PARTIAL_ONLINE)
         return (struct badge){SIGN_CRITICAL, "was Online"};
     return (struct badge){SIGN_CRITICAL, g->state == GROUP_FAILED    ? "Failed"
@@ -49,7 +49,8 @@ static struct badge badge_without_quorum(const struct group *g)
                                                                      : "was changing"};
 }
 
-static const char *operation_label(const struct view *v, const struct group *g, struct arena *a)
+static const char *format_operation_label(const struct view *v, const struct group *g,
+                                          struct arena *a)
 {
     const struct operation *op = &g->operation;
 
@@ -60,7 +61,7 @@ static const char *operation_label(const struct view *v, const struct group *g, 
     return op->kind == OPERATION_RESTART ? "restarting" : "starting";
 }
 
-static const char *wait_label(enum cause wait)
+static const char *get_wait_reason_label(enum cause wait)
 {
     switch (wait) {
     case CAUSE_WAITS_FOR_LOCK:
@@ -76,9 +77,8 @@ static const char *wait_label(enum cause wait)
     }
 }
 
-/* Get the badge of a group that is Offline and should run. */
-static struct badge badge_of_unstarted_group(const struct view *v, const struct group *g,
-                                             struct arena *a)
+static struct badge get_unstarted_group_status(const struct view *v, const struct group *g,
+                                               struct arena *a)
 {
     if (view_group_may_still_run(v, g))
         return (struct badge){SIGN_CRITICAL, "waits for fencing"};
@@ -87,7 +87,7 @@ static struct badge badge_of_unstarted_group(const struct view *v, const struct 
         return (struct badge){group_providers_are_coming(g) ? SIGN_BUSY : SIGN_CRITICAL,
                               arena_printf(a, "waits for %s", provider->name)};
     if (g->operation.queued)
-        return (struct badge){SIGN_CRITICAL, wait_label(g->operation.wait)};
+        return (struct badge){SIGN_CRITICAL, get_wait_reason_label(g->operation.wait)};
     if (group_awaits_owner(v->cluster, g) || view_cold_start_at_ms(v, g) != 0)
         return (struct badge){SIGN_WARNING,
                               arena_printf(a, "waits for %s", view_node_name(v, g->owner))};
@@ -96,7 +96,7 @@ static struct badge badge_of_unstarted_group(const struct view *v, const struct 
     return (struct badge){SIGN_CRITICAL, "Offline"};
 }
 
-const struct resource *badge_unhealthy_resource(const struct group *g)
+const struct resource *find_unhealthy_resource(const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
         if (!sign_is_as_desired(badge_of_resource(g->resources[i], true)))
@@ -104,7 +104,7 @@ const struct resource *badge_unhealthy_resource(const struct group *g)
     return NULL;
 }
 
-const struct resource *badge_resource_with_lost_state(const struct group *g)
+const struct resource *find_resource_with_lost_state(const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
         if (resource_has_lost_state(g->resources[i]))
@@ -112,7 +112,7 @@ const struct resource *badge_resource_with_lost_state(const struct group *g)
     return NULL;
 }
 
-const struct resource *badge_unreachable_address(const struct cluster *c, const struct group *g)
+const struct resource *find_unreachable_floating_ip(const struct cluster *c, const struct group *g)
 {
     const struct node *owner = cluster_node(c, g->owner);
 
@@ -130,7 +130,7 @@ const struct resource *badge_unreachable_address(const struct cluster *c, const 
     return NULL;
 }
 
-bool badge_is_down_in_maintenance(const struct group *g)
+bool group_is_down_in_maintenance(const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
         if (g->resources[i]->state == RESOURCE_FAILED && !g->resources[i]->maintenance)
@@ -138,17 +138,17 @@ bool badge_is_down_in_maintenance(const struct group *g)
     return g->state == GROUP_FAILED;
 }
 
-bool badge_maintenance_is_overdue(const struct group *g, uint64_t now_ms)
+bool group_is_down_in_maintenance_too_long(const struct group *g, uint64_t now_ms)
 {
     return g->state == GROUP_FAILED && now_ms >= g->since_ms + BADGE_OVERDUE_MS &&
-           badge_is_down_in_maintenance(g);
+           group_is_down_in_maintenance(g);
 }
 
 struct badge badge_of_group(const struct view *v, const struct group *g, bool quorum,
                             struct arena *a)
 {
     if (!quorum)
-        return badge_without_quorum(g);
+        return get_group_status_without_quorum(g);
     if (view_obstructed_resource(g) != NULL)
         return (struct badge){SIGN_CRITICAL, "cannot be stopped"};
     if (g->ending_ms != 0)
@@ -158,8 +158,8 @@ struct badge badge_of_group(const struct view *v, const struct group *g, bool qu
     if (g->state == GROUP_PENDING && view_group_may_still_run(v, g))
         return (struct badge){SIGN_CRITICAL, "waits for fencing"};
     if (operation_runs(&g->operation))
-        return (struct badge){SIGN_BUSY, operation_label(v, g, a)};
-    if (badge_is_down_in_maintenance(g))
+        return (struct badge){SIGN_BUSY, format_operation_label(v, g, a)};
+    if (group_is_down_in_maintenance(g))
         return (struct badge){SIGN_OFF, "down in maintenance"};
     if (g->state == GROUP_FAILED)
         return view_group_recovers(v, g) ? (struct badge){SIGN_BUSY, "restarting"}
@@ -167,23 +167,24 @@ struct badge badge_of_group(const struct view *v, const struct group *g, bool qu
     if (g->state == GROUP_PENDING)
         return (struct badge){SIGN_BUSY, view_awaits_lost_dependent(g) ? "waits for a dependent"
                                                                        : "restarting"};
-    if (badge_is_stopped_with_cluster(v->cluster, g) && !view_group_may_still_run(v, g))
-        return badge_of_offline_group(g);
+    if (group_was_stopped_with_cluster(v->cluster, g) && !view_group_may_still_run(v, g))
+        return get_offline_group_status(g);
     if (g->state == GROUP_OFFLINE && g->persistent_online &&
         (g->spare != CAUSE_NONE || member_waits_as_standby(g)) && !view_group_may_still_run(v, g))
         return (struct badge){SIGN_OFF, "spare"};
     if (g->state == GROUP_OFFLINE && g->persistent_online)
-        return badge_of_unstarted_group(v, g, a);
-    if (badge_unreachable_address(v->cluster, g) != NULL)
+        return get_unstarted_group_status(v, g, a);
+    if (find_unreachable_floating_ip(v->cluster, g) != NULL)
         return (struct badge){SIGN_CRITICAL, "unreachable"};
-    if (group_waiting_primary(v->cluster, g) != NULL)
+    if (find_primary_with_waiting_commits(v->cluster, g) != NULL)
         return (struct badge){SIGN_CRITICAL, "commits wait"};
     if (g->operation.queued)
-        return (struct badge){SIGN_WARNING, wait_label(g->operation.wait)};
+        return (struct badge){SIGN_WARNING, get_wait_reason_label(g->operation.wait)};
     if (g->state == GROUP_PARTIAL_ONLINE)
-        return (struct badge){badge_unhealthy_resource(g) != NULL ? SIGN_WARNING : SIGN_OK,
+        return (struct badge){find_unhealthy_resource(g) != NULL ? SIGN_WARNING : SIGN_OK,
                               "Partly online"};
-    return g->state == GROUP_ONLINE ? (struct badge){SIGN_OK, "Online"} : badge_of_offline_group(g);
+    return g->state == GROUP_ONLINE ? (struct badge){SIGN_OK, "Online"}
+                                    : get_offline_group_status(g);
 }
 
 static bool member_is_promoted(const struct group *member)
@@ -204,9 +205,9 @@ struct badge badge_of_set(const struct view *v, const struct group *set, bool qu
     if (quorum && set->state == GROUP_OFFLINE && view_group_may_continue(set))
         return (struct badge){SIGN_WARNING, "may still run"};
     if (!quorum || (set->state == GROUP_OFFLINE && !set->persistent_online))
-        return badge_without_quorum(set);
-    if (badge_is_stopped_with_cluster(v->cluster, set))
-        return badge_of_offline_group(set);
+        return get_group_status_without_quorum(set);
+    if (group_was_stopped_with_cluster(v->cluster, set))
+        return get_offline_group_status(set);
     if (set->state == GROUP_PENDING && !set->persistent_online && view_group_may_still_run(v, set))
         return (struct badge){SIGN_WARNING, "may still run"};
     if (set->operation.kind == OPERATION_OFFLINE && !set->persistent_online)
@@ -223,18 +224,18 @@ struct badge badge_of_set(const struct view *v, const struct group *set, bool qu
     return (struct badge){set->state == GROUP_PARTIAL_ONLINE ? SIGN_WARNING : SIGN_CRITICAL, word};
 }
 
-bool badge_is_just_pending(const struct group *g)
+bool group_is_pending_without_blocker(const struct group *g)
 {
     return g->state == GROUP_PENDING && g->ending_ms == 0 && !group_awaits_fencing(g) &&
            view_obstructed_resource(g) == NULL;
 }
 
-bool badge_is_pending_too_long(const struct group *g, uint64_t now_ms)
+bool group_is_pending_over_limit(const struct group *g, uint64_t now_ms)
 {
-    return now_ms >= g->since_ms + BADGE_LATE_MS && badge_is_just_pending(g);
+    return now_ms >= g->since_ms + BADGE_LATE_MS && group_is_pending_without_blocker(g);
 }
 
-enum sign badge_sign_when_late(const struct group *g)
+enum sign get_overdue_group_severity(const struct group *g)
 {
     return g->persistent_online && g->operation.kind != OPERATION_OFFLINE ? SIGN_CRITICAL
                                                                           : SIGN_WARNING;
@@ -257,13 +258,13 @@ enum sign badge_of_resource(const struct resource *r, bool quorum)
     return state == RESOURCE_OFFLINE ? SIGN_WARNING : SIGN_BUSY;
 }
 
-bool badge_is_off_for_maintenance(const struct node *n)
+bool node_is_off_for_maintenance(const struct node *n)
 {
     return n->state == NODE_DOWN && n->paused && n->why.cause == CAUSE_NODE_STOPPED &&
            n->disk[0] != '\0';
 }
 
-bool badge_owns_groups(const struct cluster *c, const struct node *n)
+bool node_owns_any_group(const struct cluster *c, const struct node *n)
 {
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
         if (g->owner == n->id)
@@ -271,7 +272,7 @@ bool badge_owns_groups(const struct cluster *c, const struct node *n)
     return false;
 }
 
-bool badge_runs_nothing(const struct cluster *c, const struct node *n)
+bool node_runs_no_groups(const struct cluster *c, const struct node *n)
 {
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
         if (g->owner == n->id && g->state != GROUP_OFFLINE)
@@ -279,7 +280,7 @@ bool badge_runs_nothing(const struct cluster *c, const struct node *n)
     return true;
 }
 
-uint64_t badge_node_since_ms(const struct node *n)
+uint64_t get_node_status_start_time(const struct node *n)
 {
     if (n->state != NODE_PAUSED || n->leaving)
         return n->since_ms;
@@ -294,7 +295,7 @@ struct badge badge_of_node(const struct cluster *c, const struct node *n)
         return (struct badge){SIGN_CRITICAL, "being fenced"};
     if (n->state == NODE_DOWN && n->why.cause == CAUSE_JOINED)
         return (struct badge){SIGN_BUSY, "joining"};
-    if (badge_is_off_for_maintenance(n))
+    if (node_is_off_for_maintenance(n))
         return (struct badge){SIGN_OFF, "off for maintenance"};
     if (n->state == NODE_DOWN)
         return (struct badge){SIGN_CRITICAL, "Down"};
@@ -306,7 +307,7 @@ struct badge badge_of_node(const struct cluster *c, const struct node *n)
         return (struct badge){SIGN_WARNING, "in quarantine"};
     if (n->log != LOG_CURRENT || n->disk_low)
         return (struct badge){SIGN_WARNING, n->disk_low ? "disk full" : "Raft log stalled"};
-    if (n->state == NODE_PAUSED && n->drain == DRAIN_COMPLETED && badge_runs_nothing(c, n))
+    if (n->state == NODE_PAUSED && n->drain == DRAIN_COMPLETED && node_runs_no_groups(c, n))
         return (struct badge){SIGN_OFF, "drained"};
     if (n->state == NODE_PAUSED)
         return (struct badge){n->drain == DRAIN_FAILED ? SIGN_WARNING : SIGN_OFF, "Paused"};

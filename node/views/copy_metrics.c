@@ -7,13 +7,13 @@
 #include "groupmgr/set_state.h"
 #include "node/views/view_role.h"
 
-/* A metric with more samples is left out: each sample would be a time series on each node. */
+/* A metric with more samples than this is omitted: each would be a time series on each node. */
 enum { SAMPLES_MAX = 2000 };
 
 struct samples {
     const char *key, *labels[2];
     void (*gather)(const struct cluster *c, struct samples *to);
-    const char *report_key; /* For gather_roles(); NULL: it asks `holds` of each copy. */
+    const char *report_key; /* Field of the replication report to sample; NULL: use `holds`. */
     bool (*holds)(const struct resource *copy);
     struct sink *sink; /* NULL: only count. */
     uint32_t count;
@@ -32,20 +32,20 @@ static void add_sample(struct samples *to, const char *first, const char *second
     sink_end(to->sink);
 }
 
-static void gather_copies_online(const struct cluster *c, struct samples *to)
+static void sample_online_instance_counts(const struct cluster *c, struct samples *to)
 {
     for (const struct group *set = NULL; (set = cluster_next_set(c, set)) != NULL;)
         add_sample(to, set->name, NULL, set_state_summary(set).online);
 }
 
-static void gather_copies_expected(const struct cluster *c, struct samples *to)
+static void sample_expected_instance_counts(const struct cluster *c, struct samples *to)
 {
     for (const struct group *set = NULL; (set = cluster_next_set(c, set)) != NULL;)
         add_sample(to, set->name, NULL,
                    set->persistent_online ? set_state_summary(set).expected : 0);
 }
 
-static void gather_roles(const struct cluster *c, struct samples *to)
+static void sample_promotable_instances(const struct cluster *c, struct samples *to)
 {
     for (const struct group *set = NULL; (set = cluster_next_set(c, set)) != NULL;)
         for (unsigned i = 0; i < set->resource_count * set->member_count; i++) {
@@ -59,7 +59,7 @@ static void gather_roles(const struct cluster *c, struct samples *to)
         }
 }
 
-static void add_dependencies(struct samples *to, const struct group *g)
+static void sample_dependencies_of_group(struct samples *to, const struct group *g)
 {
     for (unsigned i = 0; i < g->provider_count && to->count <= SAMPLES_MAX; i++)
         add_sample(to, g->name, g->providers[i].group->name,
@@ -69,9 +69,9 @@ static void add_dependencies(struct samples *to, const struct group *g)
 static void gather_dependencies(const struct cluster *c, struct samples *to)
 {
     for (const struct group *set = NULL; (set = cluster_next_set(c, set)) != NULL;)
-        add_dependencies(to, set);
+        sample_dependencies_of_group(to, set);
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
-        add_dependencies(to, g);
+        sample_dependencies_of_group(to, g);
 }
 
 static void gather_locks(const struct cluster *c, struct samples *to)
@@ -97,12 +97,15 @@ static void gather_attributes(const struct cluster *c, struct samples *to)
 void view_copy_metrics(const struct view *v, struct sink *s)
 {
     static const struct samples lists[] = {
-        {"copies_online", {"group"}, .gather = gather_copies_online},
-        {"copies_expected", {"group"}, .gather = gather_copies_expected},
-        {"promoted", {"node", "resource"}, gather_roles, .holds = copy_is_promoted},
-        {"can_take_over", {"node", "resource"}, gather_roles, .holds = copy_can_take_over},
-        {"timelines", {"node", "resource"}, gather_roles, .report_key = "timeline"},
-        {"lags", {"node", "resource"}, gather_roles, .report_key = "lag_bytes"},
+        {"copies_online", {"group"}, .gather = sample_online_instance_counts},
+        {"copies_expected", {"group"}, .gather = sample_expected_instance_counts},
+        {"promoted", {"node", "resource"}, sample_promotable_instances, .holds = copy_is_promoted},
+        {"can_take_over",
+         {"node", "resource"},
+         sample_promotable_instances,
+         .holds = copy_can_take_over},
+        {"timelines", {"node", "resource"}, sample_promotable_instances, .report_key = "timeline"},
+        {"lags", {"node", "resource"}, sample_promotable_instances, .report_key = "lag_bytes"},
         {"dependencies", {"group", "provider"}, .gather = gather_dependencies},
         {"locks", {"group", "resource"}, .gather = gather_locks},
         {"attributes", {"attribute", "node"}, .gather = gather_attributes},

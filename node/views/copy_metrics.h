@@ -4,7 +4,7 @@
 
 #include "node/views/views.h"
 
-/* Write one pair for each metric: a list of maps with one or two labels and an integer `value`. */
+/* Write one field for each metric: a list of maps with one or two labels and an integer `value`. */
 void view_copy_metrics(const struct view *v, struct sink *s);
 
 #endif

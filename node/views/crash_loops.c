@@ -3,7 +3,7 @@
 #include "base/error.h"
 #include "node/views/parts.h"
 
-static struct crash_loop *find_streak(const struct crash_loops *all, uint64_t resource)
+static struct crash_loop *find_resource_crash_loop(const struct crash_loops *all, uint64_t resource)
 {
     for (unsigned i = 0; i < all->count; i++)
         if (all->items[i].resource == resource)
@@ -12,15 +12,15 @@ static struct crash_loop *find_streak(const struct crash_loops *all, uint64_t re
 }
 
 /* A service that was stopped because its node had lost its lease is not at fault. */
-static bool is_failure(const struct event *e)
+static bool event_is_resource_failure(const struct event *e)
 {
     return e->object == OBJECT_RESOURCE && e->to == RESOURCE_FAILED && e->from != e->to &&
            e->code != ERROR_CLUSTER_NODE_DOWN;
 }
 
-static void note_failure(struct crash_loops *all, const struct event *e)
+static void count_failure_event(struct crash_loops *all, const struct event *e)
 {
-    struct crash_loop *s = find_streak(all, e->id);
+    struct crash_loop *s = find_resource_crash_loop(all, e->id);
 
     if (s == NULL)
         s = &all->items[all->count++];
@@ -36,24 +36,24 @@ struct crash_loops crash_loops_find(const struct cluster *c, struct arena *a)
     unsigned events = cluster_event_count(c), failures = 0;
 
     for (unsigned i = 0; i < events; i++)
-        failures += is_failure(cluster_event(c, i));
+        failures += event_is_resource_failure(cluster_event(c, i));
     struct crash_loops all = {.items = arena_alloc(a, (failures + 1) * sizeof *all.items)};
     for (unsigned i = 0; failures > 0 && i < events; i++) {
         const struct event *e = cluster_event(c, i);
         struct crash_loop *s;
 
-        if (is_failure(e))
-            note_failure(&all, e);
+        if (event_is_resource_failure(e))
+            count_failure_event(&all, e);
         else if (e->object == OBJECT_RESOURCE && e->cause == CAUSE_REQUESTED_ONLINE &&
-                 (s = find_streak(&all, e->id)) != NULL)
+                 (s = find_resource_crash_loop(&all, e->id)) != NULL)
             s->count = 0;
     }
     return all;
 }
 
-static struct crash_loop streak_from_counters(const struct resource *r,
-                                              const struct crash_loop *kept, unsigned count,
-                                              uint64_t first_ms)
+static struct crash_loop make_crash_loop_from_counters(const struct resource *r,
+                                                       const struct crash_loop *kept,
+                                                       unsigned count, uint64_t first_ms)
 {
     return (struct crash_loop){.resource = r->id,
                                .count = count,
@@ -62,22 +62,23 @@ static struct crash_loop streak_from_counters(const struct resource *r,
                                .last = kept != NULL ? kept->last : NULL};
 }
 
-/* In a busy cluster the events may not reach far back. The state's own counts then stand in for
- * them, unless the restarts were so rare that a quiet time lay between two. */
-static struct crash_loop streak_of_resource(const struct crash_loops *all, const struct resource *r)
+/* In a busy cluster the events may not reach far back. Then use the resource's failure and restart
+ * counters, unless two restarts must have been CRASH_LOOP_QUIET_MS apart. */
+static struct crash_loop compute_resource_crash_loop(const struct crash_loops *all,
+                                                     const struct resource *r)
 {
-    const struct crash_loop *kept = find_streak(all, r->id);
+    const struct crash_loop *kept = find_resource_crash_loop(all, r->id);
     bool are_rare = r->verdict.stamp_ms + CRASH_LOOP_QUIET_MS >=
                     r->restarts_since_ms + (uint64_t)r->restarts * CRASH_LOOP_QUIET_MS;
 
     if (r->failures > r->restarts && (kept == NULL || r->failures > kept->count))
-        return streak_from_counters(r, kept, r->failures, r->failures_since_ms);
+        return make_crash_loop_from_counters(r, kept, r->failures, r->failures_since_ms);
     if (are_rare && kept == NULL)
         return (struct crash_loop){0};
     if (kept != NULL &&
         (are_rare || kept->count >= r->restarts || kept->first_ms <= r->restarts_since_ms))
         return *kept;
-    return streak_from_counters(r, kept, r->restarts, r->restarts_since_ms);
+    return make_crash_loop_from_counters(r, kept, r->restarts, r->restarts_since_ms);
 }
 
 bool crash_loop_of_group(const struct crash_loops *all, const struct group *g, uint64_t now_ms,
@@ -91,7 +92,7 @@ bool crash_loop_of_group(const struct crash_loops *all, const struct group *g, u
         if (now_ms >= r->verdict.stamp_ms + CRASH_LOOP_QUIET_MS || r->maintenance ||
             !view_resource_is_wanted(r))
             continue;
-        const struct crash_loop s = streak_of_resource(all, r);
+        const struct crash_loop s = compute_resource_crash_loop(all, r);
         if (s.count > longest.count && now_ms < s.last_ms + CRASH_LOOP_QUIET_MS)
             longest = s;
     }
@@ -103,8 +104,8 @@ bool crash_loop_of_group(const struct crash_loops *all, const struct group *g, u
 
 bool crash_loop_is_outage(const struct group *g, uint64_t now_ms)
 {
-    /* Restarts have always helped. A set's member cannot show that: it resets `tried_count`
-     * whenever it gets a new slot. */
+    /* No outage if local restarts have always helped. For a member of a group set that is unknown:
+     * its `tried_count` is reset whenever it gets a new slot. */
     if (g->tried_count == 0 && g->set == NULL)
         return false;
     for (unsigned i = 0; i < g->resource_count; i++) {

@@ -1,5 +1,5 @@
-/* Finds resources that fail again and again. A restart wipes a failure from the state, so this
- * reads the events that the state keeps; they are equal on all nodes. Pure. */
+/* Finds resources in a crash loop. A restart clears the resource's failed state, so this reads the
+ * events in the cluster state, which are equal on all nodes. Pure. */
 #ifndef HOLDFAST_NODE_VIEWS_CRASH_LOOPS_H
 #define HOLDFAST_NODE_VIEWS_CRASH_LOOPS_H
 
@@ -8,16 +8,15 @@
 
 enum {
     CRASH_LOOP_FAILURES_MIN = 3,
-    CRASH_LOOP_QUIET_MS = 10 * 60 * 1000, /* A streak is over after this time without a failure. */
+    CRASH_LOOP_QUIET_MS = 10 * 60 * 1000, /* A crash loop ends after this time without failure. */
 };
 
-/* One resource's streak of failures. CRASH_LOOP_QUIET_MS without one, or a manual start, ends
- * it. */
+/* Repeated failures of one resource. A manual start, or CRASH_LOOP_QUIET_MS of calm, ends them. */
 struct crash_loop {
     uint64_t resource;
     unsigned count;
     uint64_t first_ms, last_ms;
-    const struct event *last; /* Borrowed from the state; NULL: not kept any more. */
+    const struct event *last; /* The last failure event, borrowed; NULL: no longer kept. */
 };
 
 struct crash_loops {
@@ -25,11 +24,11 @@ struct crash_loops {
     unsigned count;
 };
 
-/* Find the failure streaks in the events of `c`. The result is in `a`. */
+/* Find the series of resource failures in the cluster's events. Allocates in the arena `a`. */
 struct crash_loops crash_loops_find(const struct cluster *c, struct arena *a);
 
-/* Get the longest streak in `g` that has CRASH_LOOP_FAILURES_MIN failures and is not over at
- * `now_ms`. Returns false if there is none. */
+/* Get the longest crash loop among the group's resources that has CRASH_LOOP_FAILURES_MIN failures
+ * and has not ended at `now_ms`. Returns false if there is none. */
 bool crash_loop_of_group(const struct crash_loops *all, const struct group *g, uint64_t now_ms,
                          struct crash_loop *ret);
 

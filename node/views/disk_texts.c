@@ -1,4 +1,4 @@
-/* The wording of disk verdicts, and their form in answers. */
+/* Describes the protection of shared disks in words, and writes it for API answers. */
 #include <ctype.h>
 #include <string.h>
 
@@ -6,10 +6,10 @@
 #include "node/types/disk_settings.h"
 #include "node/views/disk_verdict.h"
 
-enum { NAMED_MAX = 4 }; /* Nodes and reasons in one sentence. */
+enum { NAMED_MAX = 4 }; /* Most nodes or reasons that one sentence lists. */
 
-static const char *guard_reason_text(const struct cluster *c, const struct disk_verdict *d,
-                                     struct arena *a)
+static const char *explain_disk_protection_choice(const struct cluster *c,
+                                                  const struct disk_verdict *d, struct arena *a)
 {
     if (!resource_has_disk(d->resource))
         return "agents guard no disks";
@@ -20,7 +20,7 @@ static const char *guard_reason_text(const struct cluster *c, const struct disk_
     return d->reason;
 }
 
-static const char *fencing_wait_text(const struct disk_verdict *d, struct arena *a)
+static const char *describe_wait_for_fencing(const struct disk_verdict *d, struct arena *a)
 {
     const char *wait = d->loss == LOSS_FENCES ? "fails over once that node is fenced"
                                               : "waits until that node is known to be off";
@@ -31,7 +31,7 @@ static const char *fencing_wait_text(const struct disk_verdict *d, struct arena 
                         d->required ? "FencingRequired" : d->waits_for->name);
 }
 
-static const char *node_loss_text(const struct disk_verdict *d, struct arena *a)
+static const char *describe_effect_of_node_loss(const struct disk_verdict *d, struct arena *a)
 {
     switch (d->loss) {
     case LOSS_STAYS:
@@ -42,7 +42,7 @@ static const char *node_loss_text(const struct disk_verdict *d, struct arena *a)
                    : "fails over once the watchdog has had time to reset that node";
     case LOSS_FENCES:
     case LOSS_WAITS:
-        return fencing_wait_text(d, a);
+        return describe_wait_for_fencing(d, a);
     case LOSS_UNGUARDED:
         return d->guard == DISK_GUARD_WATCHDOG
                    ? "fails over, but a paused virtual machine pauses its watchdog too, and can "
@@ -54,7 +54,7 @@ static const char *node_loss_text(const struct disk_verdict *d, struct arena *a)
     }
 }
 
-static const char *guard_caveat_text(const struct disk_verdict *d, struct arena *a)
+static const char *describe_disk_protection_caveat(const struct disk_verdict *d, struct arena *a)
 {
     static const char forgets[] = "the target forgets reservations when it restarts: the disk is "
                                   "then unguarded until the next check fails the resource";
@@ -78,8 +78,8 @@ static void set_remedy(struct disk_texts *w, struct arena *a, const char *before
     w->remedy = arena_printf(a, "%s `%s`%s", before, w->command, after);
 }
 
-static void find_remedy(const struct cluster *c, const struct disk_verdict *d, struct arena *a,
-                        struct disk_texts *w)
+static void choose_disk_protection_remedy(const struct cluster *c, const struct disk_verdict *d,
+                                          struct arena *a, struct disk_texts *w)
 {
     const struct resource *r = d->resource;
     const char *set_auto =
@@ -128,11 +128,12 @@ static void find_remedy(const struct cluster *c, const struct disk_verdict *d, s
             arena_printf(a, "holdfast disk test %s", shell_operand(r->name).text), "");
 }
 
-struct disk_texts disk_verdict_texts(const struct cluster *c, const struct disk_verdict *d,
-                                     const char *nodes, struct arena *a)
+struct disk_texts describe_disk_protection(const struct cluster *c, const struct disk_verdict *d,
+                                           const char *nodes, struct arena *a)
 {
     const char *group = d->resource->group->name;
-    struct disk_texts w = {.reason = guard_reason_text(c, d, a), .caveat = guard_caveat_text(d, a)};
+    struct disk_texts w = {.reason = explain_disk_protection_choice(c, d, a),
+                           .caveat = describe_disk_protection_caveat(d, a)};
 
     if (d->node->state == NODE_DOWN && !d->predicted && d->guard == DISK_GUARD_WAIT) {
         w.consequence = arena_printf(
@@ -150,15 +151,16 @@ struct disk_texts disk_verdict_texts(const struct cluster *c, const struct disk_
                    "ls -l /dev/disk/by-id", "");
         return w;
     }
-    w.consequence =
-        d->loss == LOSS_CANNOT_START
-            ? arena_printf(a, "until that is fixed, %s cannot run there", group)
-            : arena_printf(a, "if %s is lost, %s %s", nodes, group, node_loss_text(d, a));
-    find_remedy(c, d, a, &w);
+    w.consequence = d->loss == LOSS_CANNOT_START
+                        ? arena_printf(a, "until that is fixed, %s cannot run there", group)
+                        : arena_printf(a, "if %s is lost, %s %s", nodes, group,
+                                       describe_effect_of_node_loss(d, a));
+    choose_disk_protection_remedy(c, d, a, &w);
     return w;
 }
 
-const char *disk_wait_cause(const struct cluster *c, const struct group *g, struct arena *a)
+const char *explain_disk_fencing_wait(const struct cluster *c, const struct group *g,
+                                      struct arena *a)
 {
     const struct node *owner = cluster_node(c, g->owner);
     const struct resource *r = cluster_resource(c, g->fencing_resource);
@@ -170,34 +172,34 @@ const char *disk_wait_cause(const struct cluster *c, const struct group *g, stru
         return "FencingRequired is on";
     if (r == NULL)
         return "a deleted disk was guarded only by waiting";
-    const struct disk_verdict d = disk_verdict_on(&hosts, r, 0);
-    const char *reason = guard_reason_text(c, &d, a);
+    const struct disk_verdict d = assess_disk_protection_on_node(&hosts, r, 0);
+    const char *reason = explain_disk_protection_choice(c, &d, a);
     const char *cause = arena_printf(a, "%s is guarded only by waiting", d.resource->name);
     return reason != NULL ? arena_printf(a, "%s (%s)", cause, reason) : cause;
 }
 
 /* ------------------------------------------------------------------ answers */
 
-/* The nodes that have the same verdict, apart from its reason. */
+/* The nodes on which a disk has the same protection, possibly for different reasons. */
 struct disk_case {
     struct disk_verdict verdict;
     const char *nodes[NODES_MAX];
     unsigned count, reasons;
 };
 
-static bool verdicts_are_alike(const struct disk_verdict *a, const struct disk_verdict *b)
+static bool disk_protections_are_alike(const struct disk_verdict *a, const struct disk_verdict *b)
 {
     return a->guard == b->guard && a->loss == b->loss && a->setting == b->setting &&
            a->predicted == b->predicted && a->forgets == b->forgets && a->untested == b->untested &&
            a->required == b->required && a->differs_from == b->differs_from;
 }
 
-/* Get the reason with "the node" for the node's name, so that equal reasons are shown once. */
-static const char *reason_without_node_name(const struct disk_verdict *d, struct arena *a)
+/* Replace the node's name in the reason with "the node", so that equal reasons are shown once. */
+static const char *remove_node_name_from_reason(const struct disk_verdict *d, struct arena *a)
 {
     if (d->reason == NULL)
         return NULL;
-    /* The leading space lets the name match as the first word, too. */
+    /* The leading space lets the node's name match as the first word, too. */
     const char *text = arena_printf(a, " %s", d->reason);
     const char *word = arena_printf(a, " %s ", d->node->name), *at = strstr(text, word);
 
@@ -206,9 +208,10 @@ static const char *reason_without_node_name(const struct disk_verdict *d, struct
     return arena_printf(a, "%.*s the node %s", (int)(at - text), text, at + strlen(word)) + 1;
 }
 
-static void case_add_node(struct disk_case *k, const struct disk_verdict *d, struct arena *a)
+static void add_node_to_protection_case(struct disk_case *k, const struct disk_verdict *d,
+                                        struct arena *a)
 {
-    const char *known = k->verdict.reason, *reason = reason_without_node_name(d, a);
+    const char *known = k->verdict.reason, *reason = remove_node_name_from_reason(d, a);
 
     if (known == NULL) {
         k->verdict = *d;
@@ -219,8 +222,8 @@ static void case_add_node(struct disk_case *k, const struct disk_verdict *d, str
     k->nodes[k->count++] = d->node->name;
 }
 
-static const char *case_nodes_text(const struct disk_case *k, const char *conjunction,
-                                   struct arena *a)
+static const char *join_case_node_names(const struct disk_case *k, const char *conjunction,
+                                        struct arena *a)
 {
     const char *text = k->nodes[0];
 
@@ -231,8 +234,7 @@ static const char *case_nodes_text(const struct disk_case *k, const char *conjun
     return text;
 }
 
-/* Get "On n1, data is guarded by a disk reservation". */
-static const char *case_title(const struct disk_case *k, struct arena *a)
+static const char *format_disk_protection_title(const struct disk_case *k, struct arena *a)
 {
     static const char *const means[] = {
         [DISK_GUARD_RESERVATION] = "by a disk reservation",
@@ -240,7 +242,7 @@ static const char *case_title(const struct disk_case *k, struct arena *a)
         [DISK_GUARD_WAIT] = "only by waiting for fencing",
     };
     const struct disk_verdict *d = &k->verdict;
-    const char *name = d->resource->name, *nodes = case_nodes_text(k, " and ", a);
+    const char *name = d->resource->name, *nodes = join_case_node_names(k, " and ", a);
     const char *is = d->predicted ? "will be" : "is";
 
     if (d->loss == LOSS_CANNOT_START)
@@ -254,7 +256,7 @@ static const char *case_title(const struct disk_case *k, struct arena *a)
     return arena_printf(a, "On %s, %s %s guarded %s", nodes, name, is, means[d->guard]);
 }
 
-static const char *as_sentence(const char *clause, struct arena *a)
+static const char *make_sentence_from_clause(const char *clause, struct arena *a)
 {
     return arena_printf(a, "%c%s.", toupper((unsigned char)clause[0]), clause + 1);
 }
@@ -263,11 +265,11 @@ static const char *append_sentence(const char *text, const char *clause, struct 
 {
     if (clause == NULL)
         return text;
-    return arena_printf(a, "%s %s", text, as_sentence(clause, a));
+    return arena_printf(a, "%s %s", text, make_sentence_from_clause(clause, a));
 }
 
-static void write_case(const struct cluster *c, const struct disk_case *k, struct arena *a,
-                       struct sink *s)
+static void write_disk_protection_case(const struct cluster *c, const struct disk_case *k,
+                                       struct arena *a, struct sink *s)
 {
     static const struct {
         const char *name, *mark;
@@ -281,9 +283,10 @@ static void write_case(const struct cluster *c, const struct disk_case *k, struc
         [LOSS_UNGUARDED] = {"unguarded", "warning"},
     };
     const struct disk_verdict *d = &k->verdict;
-    const struct disk_texts w = disk_verdict_texts(c, d, case_nodes_text(k, " or ", a), a);
-    const char *text = arena_printf(a, "%s%s%s.", case_title(k, a), w.reason != NULL ? ": " : "",
-                                    w.reason != NULL ? w.reason : "");
+    const struct disk_texts w =
+        describe_disk_protection(c, d, join_case_node_names(k, " or ", a), a);
+    const char *text = arena_printf(a, "%s%s%s.", format_disk_protection_title(k, a),
+                                    w.reason != NULL ? ": " : "", w.reason != NULL ? w.reason : "");
 
     sink_map(s, 12);
     sink_kv_array(s, "nodes", k->count);
@@ -302,7 +305,6 @@ static void write_case(const struct cluster *c, const struct disk_case *k, struc
     sink_kv_str(s, "text", append_sentence(text, w.consequence, a));
 }
 
-/* Write the caveats and remedies of all cases as sentences, each once. */
 static void write_caveats_and_remedies(const struct cluster *c, const struct disk_case *cases,
                                        unsigned count, struct arena *a, struct sink *s)
 {
@@ -316,7 +318,7 @@ static void write_caveats_and_remedies(const struct cluster *c, const struct dis
         notes[len++] = "once a node has reserved the disk, the nodes that cannot reserve it do not "
                        "start the resource";
     for (unsigned i = 0; i < 2 * count; i++) {
-        const struct disk_texts w = disk_verdict_texts(c, &cases[i % count].verdict, "", a);
+        const struct disk_texts w = describe_disk_protection(c, &cases[i % count].verdict, "", a);
         const char *note = i < count ? w.caveat : w.remedy;
 
         for (unsigned k = 0; note != NULL && k < len; k++)
@@ -326,7 +328,7 @@ static void write_caveats_and_remedies(const struct cluster *c, const struct dis
     }
     sink_kv_array(s, "notes", len);
     for (unsigned i = 0; i < len; i++)
-        sink_str(s, as_sentence(notes[i], a));
+        sink_str(s, make_sentence_from_clause(notes[i], a));
 }
 
 void view_disk_guard(const struct cluster *c, const struct lacks *predictions,
@@ -339,22 +341,22 @@ void view_disk_guard(const struct cluster *c, const struct lacks *predictions,
     disk_find_possible_owners(c, predictions, r->group, &hosts);
     struct disk_case *cases = arena_alloc(&a, (hosts.count + 1) * sizeof *cases);
     for (unsigned i = 0; i < hosts.count; i++) {
-        const struct disk_verdict d = disk_verdict_on(&hosts, r, i);
+        const struct disk_verdict d = assess_disk_protection_on_node(&hosts, r, i);
         unsigned k = 0;
 
         if ((only != NULL && d.node != only) || d.guard == DISK_GUARD_UNNEEDED ||
             (d.predicted && (d.node->state == NODE_DOWN || !resource_possible_on(r, d.node->id))))
             continue;
-        while (k < count && !verdicts_are_alike(&cases[k].verdict, &d))
+        while (k < count && !disk_protections_are_alike(&cases[k].verdict, &d))
             k++;
         count += k == count;
-        case_add_node(&cases[k], &d, &a);
+        add_node_to_protection_case(&cases[k], &d, &a);
     }
     sink_map(s, 3);
     sink_kv_str(s, "resource", r->name);
     sink_kv_array(s, "cases", count);
     for (unsigned k = 0; k < count; k++)
-        write_case(c, &cases[k], &a, s);
+        write_disk_protection_case(c, &cases[k], &a, s);
     write_caveats_and_remedies(c, cases, count, &a, s);
     arena_release(&a);
 }

@@ -5,20 +5,20 @@
 #include "groupmgr/alternatives.h"
 #include "node/types/disk_settings.h"
 
-/* How many disks of a group are searched for the guard `wait`, which also delays its other disks.
- * Each view of a resource repeats the search. */
+/* How many disks of a group are searched for one that must wait for fencing, and so delays the
+ * others. Limited because each API answer about a resource repeats the search. */
 enum { SIBLINGS_MAX = 32 };
 
-bool disk_verdict_applies(const struct resource *r)
+bool resource_needs_disk_protection(const struct resource *r)
 {
     return disk_type_uses_storage(r->type) &&
            (disk_is_written(r, false) || disk_is_written(r, true)) &&
            (resource_has_disk(r) || !resource_depends_on_disk(r)) && !disk_is_left_to_drbd(r);
 }
 
-/* The text of a reservation is the WWID. That of another guard is its reason. */
-static void apply_guard_report(struct disk_verdict *d, enum disk_guard guard, uint32_t flags,
-                               const char *text)
+/* `text` is the disk's WWID if a reservation protects it, else the reason for the protection. */
+static void apply_driver_protection_report(struct disk_verdict *d, enum disk_guard guard,
+                                           uint32_t flags, const char *text)
 {
     d->in_guest = (flags & DISK_FLAG_VIRTUAL) != 0;
     d->forgets = (flags & DISK_FLAG_FORGETS) != 0;
@@ -32,9 +32,9 @@ static void apply_guard_report(struct disk_verdict *d, enum disk_guard guard, ui
         d->reason = text;
 }
 
-/* Fill in the guard of an instance that runs on the node, or was lost with it. A start that has not
- * reported yet is left to the prediction, or each start would briefly need attention. */
-static bool find_current_guard(struct disk_verdict *d)
+/* Fill in the disk protection of a resource that runs on the node, or was lost with it. Until a
+ * start has reported its protection, use the prediction, or each start would raise a warning. */
+static bool find_current_disk_protection(struct disk_verdict *d)
 {
     const struct resource *r = d->resource;
     bool is_lost = r->group->fencing_resource == r->id;
@@ -50,7 +50,7 @@ static bool find_current_guard(struct disk_verdict *d)
     d->guard = is_lost ? DISK_GUARD_WAIT : resource_guard(r);
     if (!is_lost && d->setting == DISK_FENCING_NONE)
         d->guard = disk_is_written(r, true) ? DISK_GUARD_NONE : DISK_GUARD_UNNEEDED;
-    apply_guard_report(d, r->disk.guard, r->disk.flags, r->disk.reason);
+    apply_driver_protection_report(d, r->disk.guard, r->disk.flags, r->disk.reason);
     if (d->guard == DISK_GUARD_WAIT && d->setting != DISK_FENCING_WAIT &&
         r->disk.guard != DISK_GUARD_WAIT)
         d->reason = is_reported ? "the watchdog guards it only while it runs"
@@ -58,7 +58,7 @@ static bool find_current_guard(struct disk_verdict *d)
     return true;
 }
 
-static void predict_next_guard(const struct disk_hosts *hosts, struct disk_verdict *d)
+static void predict_next_disk_protection(const struct disk_hosts *hosts, struct disk_verdict *d)
 {
     static const enum disk_guard guards[DISK_FENCING_COUNT] = {
         [DISK_FENCING_NONE] = DISK_GUARD_NONE,
@@ -77,7 +77,7 @@ static void predict_next_guard(const struct disk_hosts *hosts, struct disk_verdi
         d->guard == DISK_GUARD_UNNEEDED)
         return;
     enum disk_guard guard = said->prediction.guard;
-    apply_guard_report(d, guard, said->prediction.flags, said->text);
+    apply_driver_protection_report(d, guard, said->prediction.flags, said->text);
     if (guard == DISK_GUARD_UNKNOWN ? d->reason != NULL
                                     : order.must_reserve && guard != DISK_GUARD_RESERVATION) {
         d->loss = LOSS_CANNOT_START;
@@ -87,13 +87,13 @@ static void predict_next_guard(const struct disk_hosts *hosts, struct disk_verdi
     }
 }
 
-static struct disk_verdict find_guard(const struct disk_hosts *hosts, const struct resource *r,
-                                      unsigned position)
+static struct disk_verdict find_disk_protection_on_node(const struct disk_hosts *hosts,
+                                                        const struct resource *r, unsigned position)
 {
     struct disk_verdict d = {.resource = r, .node = hosts->nodes[position]};
 
-    if (!find_current_guard(&d))
-        predict_next_guard(hosts, &d);
+    if (!find_current_disk_protection(&d))
+        predict_next_disk_protection(hosts, &d);
     d.failed_test = (r->disk.flags & DISK_TEST_FAILED) != 0 &&
                     (d.predicted ? d.guard : r->disk.guard) == DISK_GUARD_RESERVATION;
     if (d.failed_test) {
@@ -104,10 +104,10 @@ static struct disk_verdict find_guard(const struct disk_hosts *hosts, const stru
 }
 
 /* A resource that stays offline while its group runs does not delay the failover. */
-static void record_wait_guards(struct disk_hosts *hosts, const struct resource *r)
+static void record_disk_if_it_delays_failover(struct disk_hosts *hosts, const struct resource *r)
 {
     for (unsigned i = 0; i < hosts->count; i++) {
-        const struct disk_verdict d = find_guard(hosts, r, i);
+        const struct disk_verdict d = find_disk_protection_on_node(hosts, r, i);
 
         if (hosts->waits_for[i] == NULL && d.guard == DISK_GUARD_WAIT &&
             (!d.predicted || r->state != RESOURCE_OFFLINE || r->group->state == GROUP_OFFLINE))
@@ -126,16 +126,16 @@ void disk_find_possible_owners(const struct cluster *c, const struct lacks *pred
             ret->nodes[ret->count++] = n;
     for (unsigned i = 0, disks = 0; i < g->resource_count && disks < SIBLINGS_MAX; i++) {
         if (g->resources[i]->id != 0 && resource_has_disk(g->resources[i])) {
-            record_wait_guards(ret, g->resources[i]);
+            record_disk_if_it_delays_failover(ret, g->resources[i]);
             disks++;
         }
     }
 }
 
-/* SelfFencing is no guard: a paused virtual machine pauses its watchdog, and without DiskFencing
- * the cluster does not learn which nodes are virtual machines. */
-static enum after_loss effect_of_node_loss(const struct disk_hosts *hosts,
-                                           const struct disk_verdict *d)
+/* SelfFencing does not protect a disk: a paused virtual machine pauses its watchdog, and without
+ * DiskFencing the cluster does not learn which nodes are virtual machines. */
+static enum after_loss determine_effect_of_node_loss(const struct disk_hosts *hosts,
+                                                     const struct disk_verdict *d)
 {
     if (hosts->count < 2)
         return LOSS_STAYS;
@@ -146,19 +146,19 @@ static enum after_loss effect_of_node_loss(const struct disk_hosts *hosts,
     return d->guard == DISK_GUARD_UNKNOWN ? LOSS_UNKNOWN : LOSS_FAILS_OVER;
 }
 
-static bool has_wwid(const struct disk_verdict *d)
+static bool node_has_comparable_wwid(const struct disk_verdict *d)
 {
     return d->wwid != NULL && (!d->predicted || (d->node->state != NODE_DOWN &&
                                                  resource_possible_on(d->resource, d->node->id)));
 }
 
-/* Compare the disk with that of the first node that knows its own. */
+/* Compare the disk's WWID on this node with that on the first node that has reported one. */
 static void compare_wwids(const struct disk_hosts *hosts, unsigned position, struct disk_verdict *d)
 {
     for (unsigned i = 0; i < position; i++) {
-        const struct disk_verdict first = find_guard(hosts, d->resource, i);
+        const struct disk_verdict first = find_disk_protection_on_node(hosts, d->resource, i);
 
-        if (!has_wwid(&first))
+        if (!node_has_comparable_wwid(&first))
             continue;
         if (strcmp(first.wwid, d->wwid) != 0) {
             d->differs_from = first.node;
@@ -168,18 +168,18 @@ static void compare_wwids(const struct disk_hosts *hosts, unsigned position, str
     }
 }
 
-struct disk_verdict disk_verdict_on(const struct disk_hosts *hosts, const struct resource *r,
-                                    unsigned position)
+struct disk_verdict assess_disk_protection_on_node(const struct disk_hosts *hosts,
+                                                   const struct resource *r, unsigned position)
 {
-    struct disk_verdict d = find_guard(hosts, r, position);
+    struct disk_verdict d = find_disk_protection_on_node(hosts, r, position);
 
     d.required =
         d.node->fencing_required != 0 || cluster_settings(hosts->cluster)->fencing_required != 0;
     d.waits_for = hosts->waits_for[position];
-    if (has_wwid(&d))
+    if (node_has_comparable_wwid(&d))
         compare_wwids(hosts, position, &d);
     if (d.loss != LOSS_CANNOT_START)
-        d.loss = effect_of_node_loss(hosts, &d);
+        d.loss = determine_effect_of_node_loss(hosts, &d);
     if (d.guard != DISK_GUARD_WATCHDOG)
         d.untested = d.guard == DISK_GUARD_RESERVATION && d.in_guest && r->disk.tested_ms == 0 &&
                      !resource_depends_on_disk(r);

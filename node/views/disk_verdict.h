@@ -1,6 +1,7 @@
-/* What guards a resource's storage on each node, and what the loss of that node would mean.
- * disk_verdict.c decides, and disk_texts.c has all texts about it. The owner's guard comes from
- * the state; all others are predictions (node/inventory/standby.h). Pure; any thread. */
+/* Assesses how a resource's shared disk is protected on each node (a "verdict"), and what the loss
+ * of that node would mean. disk_verdict.c decides, and disk_texts.c has the texts. The protection
+ * on the owner comes from the cluster state; on other nodes it is predicted
+ * (node/inventory/standby.h). Pure; any thread. */
 #ifndef HOLDFAST_NODE_VIEWS_DISK_VERDICT_H
 #define HOLDFAST_NODE_VIEWS_DISK_VERDICT_H
 
@@ -25,7 +26,7 @@ struct disk_hosts {
     const struct cluster *cluster;
     const struct lacks *predictions;             /* NULL: there are none. */
     const struct node *nodes[NODES_MAX];         /* The owner comes first. */
-    const struct resource *waits_for[NODES_MAX]; /* A resource with the guard `wait` there. */
+    const struct resource *waits_for[NODES_MAX]; /* Per node: a disk that delays the failover. */
     unsigned count;
 };
 
@@ -35,45 +36,46 @@ struct disk_verdict {
     enum disk_fencing setting;
     enum disk_guard guard;
     enum after_loss loss;
-    bool predicted;     /* The verdict is about the next start on `node`. */
+    bool predicted;     /* Describes the next start on `node`, not a running resource. */
     bool in_guest;      /* `node` is known to be a virtual machine. */
-    bool forgets;       /* The target loses reservations when it restarts. */
-    bool cannot_abort;  /* The target completes the writes that it accepted before a takeover. */
-    bool untested;      /* A watchdog, or a reservation in a guest, has not passed its test. */
-    bool failed_test;   /* A reservation counts as `wait`, because `disk test` has failed. */
+    bool forgets;       /* The storage target loses reservations when it restarts. */
+    bool cannot_abort;  /* The storage target completes writes accepted before a takeover. */
+    bool untested;      /* The watchdog, or a reservation in a VM, has not passed its test. */
+    bool failed_test;   /* `disk test` has failed, so the reservation is not trusted. */
     bool required;      /* FencingRequired applies to `node`. */
-    const char *reason; /* The driver's; NULL: none. */
+    const char *reason; /* Why the driver chose this protection; NULL: not given. */
     const struct resource *waits_for; /* As in struct disk_hosts. */
-    const char *wwid;                 /* Of the disk that `node` reserves; NULL: unknown. */
+    const char *wwid;                 /* WWID of the disk that `node` reserves; NULL: unknown. */
     const struct node *differs_from;  /* A node on which Device is another disk, or NULL. */
     const char *other_wwid;           /* Of that disk. */
 };
 
-/* Return whether `r` writes to storage that other nodes may reach, now or from its next start. An
- * agent that depends on a `disk` or on DRBD does not count: that one's verdict covers it. */
-bool disk_verdict_applies(const struct resource *r);
+/* Return whether `r` writes to shared storage, now or from its next start. An agent that depends on
+ * a `disk` or on DRBD does not count: the protection of that dependency covers it. */
+bool resource_needs_disk_protection(const struct resource *r);
 void disk_find_possible_owners(const struct cluster *c, const struct lacks *predictions,
                                const struct group *g, struct disk_hosts *ret);
-/* Get the verdict on `r` for the node at `position` in `hosts`. */
-struct disk_verdict disk_verdict_on(const struct disk_hosts *hosts, const struct resource *r,
-                                    unsigned position);
+/* Assess the disk protection of the resource `r` on the node at `position` in `hosts`. */
+struct disk_verdict assess_disk_protection_on_node(const struct disk_hosts *hosts,
+                                                   const struct resource *r, unsigned position);
 
-/* The texts of a verdict: clauses without a full stop; NULL: there is nothing to say. */
+/* Texts about a disk's protection: clauses without a full stop; NULL: there is nothing to say. */
 struct disk_texts {
-    const char *reason;      /* Why no better guard applies. */
+    const char *reason;      /* Why the disk has no better protection. */
     const char *consequence; /* Never NULL. */
-    const char *caveat;      /* What the guard does not cover. */
+    const char *caveat;      /* What the disk protection does not cover. */
     const char *remedy;      /* Has `command` in backticks. */
     const char *command;
 };
-/* Get the texts of a verdict. `nodes` names the nodes that it applies to: "n1 or n2". */
-struct disk_texts disk_verdict_texts(const struct cluster *c, const struct disk_verdict *d,
-                                     const char *nodes, struct arena *a);
-/* Get why `g` waits until its lost owner is known to be off; NULL: it does not. */
-const char *disk_wait_cause(const struct cluster *c, const struct group *g, struct arena *a);
+/* Describe a disk's protection. `nodes` names the nodes that `d` applies to: "n1 or n2". */
+struct disk_texts describe_disk_protection(const struct cluster *c, const struct disk_verdict *d,
+                                           const char *nodes, struct arena *a);
+/* Explain why group `g` waits until its lost owner is known to be off; NULL: it does not wait. */
+const char *explain_disk_fencing_wait(const struct cluster *c, const struct group *g,
+                                      struct arena *a);
 
-/* Write the DiskGuard of `r` (docs/api/calls.md), to which verdicts apply.
- * `only` NULL: for all possible owners. */
+/* Write the disk protection of `r` (DiskGuard in docs/api/calls.md) on the node `only`, or with
+ * NULL on all possible owners. resource_needs_disk_protection() must hold. */
 void view_disk_guard(const struct cluster *c, const struct lacks *predictions,
                      const struct resource *r, const struct node *only, struct sink *s);
 

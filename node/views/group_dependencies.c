@@ -6,7 +6,7 @@
 #include "groupmgr/sets.h"
 #include "node/views/views.h"
 
-static void view_providers(const struct group *g, struct sink *s)
+static void write_provider_groups(const struct group *g, struct sink *s)
 {
     const struct group *definition = group_definition(g);
 
@@ -47,7 +47,7 @@ const struct group *view_awaited_dependent(const struct group *g)
 void view_dependencies(const struct group *g, struct sink *s)
 {
     if (group_definition(g)->provider_count > 0)
-        view_providers(g, s);
+        write_provider_groups(g, s);
     if (group_dependent_at(g, 0) == NULL)
         return;
     sink_kv_array_begin(s, "dependents");
@@ -58,8 +58,8 @@ void view_dependencies(const struct group *g, struct sink *s)
     sink_kv_str(s, "awaited_dependent", awaited != NULL ? awaited->name : NULL);
 }
 
-/* Get the member whose wait holds up the operation `op` of `set`; NULL: none. */
-static const struct group *waiting_member(const struct group *set, const struct operation *op)
+static const struct group *find_member_blocking_operation(const struct group *set,
+                                                          const struct operation *op)
 {
     for (unsigned i = 0; i < set->member_count; i++)
         if (set->members[i]->operation.id == op->id && set->members[i]->operation.wait == op->wait)
@@ -70,7 +70,7 @@ static const struct group *waiting_member(const struct group *set, const struct 
 const char *view_wait_text(const struct group *g, const struct operation *op, struct phrase *ret)
 {
     if (g != NULL && group_is_set(g))
-        g = waiting_member(g, op);
+        g = find_member_blocking_operation(g, op);
     const struct group *provider =
         g != NULL && op->wait == CAUSE_WAITS_FOR_PROVIDER ? group_awaited_provider(g) : NULL;
 

@@ -5,14 +5,13 @@
 #include "base/value.h"
 #include "groupmgr/group_dependencies.h"
 
-/* Write the pairs "providers", "dependents" and "awaited_dependent", as far as `g` has any. */
+/* Write the fields "providers", "dependents" and "awaited_dependent", if the group has any. */
 void view_dependencies(const struct group *g, struct sink *s);
-/* Get what the queued operation `op` of `g` waits for, with the name of a provider. `g` may be
- * NULL. */
+/* Describe what the queued operation `op` of group `g` waits for. `g` may be NULL. */
 const char *view_wait_text(const struct group *g, const struct operation *op, struct phrase *ret);
-/* Return whether `g` has stopped, and is Pending only because a dependent may still run. */
+/* Return whether `g` has stopped, and is Pending only because a dependent group may still run. */
 bool view_awaits_lost_dependent(const struct group *g);
-/* Get a dependent whose stop `g` waits for, also one on a lost node; NULL: none is known. */
+/* Get a dependent group whose stop `g` waits for, even on a lost node; NULL: none is known. */
 const struct group *view_awaited_dependent(const struct group *g);
 
 #endif

@@ -6,7 +6,7 @@
 #include "groupmgr/sets.h"
 #include "node/views/parts.h"
 
-static const char *holder_text(const struct resource_lock *lock)
+static const char *get_lock_holder_name(const struct resource_lock *lock)
 {
     if (lock->holder == LOCK_BY_OPERATOR)
         return lock->by != NULL ? lock->by->name : "an operator";
@@ -15,12 +15,13 @@ static const char *holder_text(const struct resource_lock *lock)
 
 const char *lock_text(const struct resource_lock *lock, struct arena *a)
 {
-    return lock->reason != NULL ? arena_printf(a, "by %s: %s", holder_text(lock), lock->reason)
-                                : arena_printf(a, "by %s", holder_text(lock));
+    return lock->reason != NULL
+               ? arena_printf(a, "by %s: %s", get_lock_holder_name(lock), lock->reason)
+               : arena_printf(a, "by %s", get_lock_holder_name(lock));
 }
 
-/* Get the copies of the original `r`, or else `r` itself; NULL after the last. */
-static const struct resource *copy_or_self_at(const struct resource *r, unsigned i)
+/* Get instance `i` of a resource: a copy in a group set, else `r` itself. NULL after the last. */
+static const struct resource *get_resource_instance_at(const struct resource *r, unsigned i)
 {
     if (!group_is_set(r->group))
         return i == 0 ? r : NULL;
@@ -32,7 +33,7 @@ static unsigned count_locks(const struct resource *r)
     const struct resource *one;
     unsigned count = 0;
 
-    for (unsigned i = 0; (one = copy_or_self_at(r, i)) != NULL; i++)
+    for (unsigned i = 0; (one = get_resource_instance_at(r, i)) != NULL; i++)
         count += one->lock_count;
     return count;
 }
@@ -41,7 +42,7 @@ const char *resource_lock_text(const struct resource *r, struct arena *a)
 {
     const struct resource *one;
 
-    for (unsigned i = 0; (one = copy_or_self_at(r, i)) != NULL; i++) {
+    for (unsigned i = 0; (one = get_resource_instance_at(r, i)) != NULL; i++) {
         if (!resource_is_locked(one))
             continue;
         const char *text = arena_printf(a, "%s is locked %s", one->name, lock_text(one->locks, a));
@@ -63,7 +64,7 @@ const char *refusal_lock_text(const struct cluster *c, const struct reply *reply
     return text != NULL ? arena_printf(a, "resource %s", text) : NULL;
 }
 
-const struct resource *drain_locked_by(const struct cluster *c, const struct node *n)
+const struct resource *find_resource_blocking_drain(const struct cluster *c, const struct node *n)
 {
     if (n->drain == DRAIN_COMPLETED || (n->drain != DRAIN_IN_PROGRESS && !drain_heeds_locks(n)))
         return NULL;
@@ -81,13 +82,13 @@ const struct resource *drain_locked_by(const struct cluster *c, const struct nod
 
 const char *drain_lock_text(const struct cluster *c, const struct node *n, struct arena *a)
 {
-    const struct resource *locked = drain_locked_by(c, n);
+    const struct resource *locked = find_resource_blocking_drain(c, n);
 
     return locked != NULL ? resource_lock_text(locked, a) : NULL;
 }
 
-static void view_lock(const struct view *v, const struct resource *r,
-                      const struct resource_lock *lock, struct sink *s)
+static void write_resource_lock(const struct view *v, const struct resource *r,
+                                const struct resource_lock *lock, struct sink *s)
 {
     struct arena a = {0};
 
@@ -104,19 +105,20 @@ static void view_lock(const struct view *v, const struct resource *r,
     arena_release(&a);
 }
 
-static void view_each_lock(const struct view *v, const struct resource *r, struct sink *s)
+static void write_locks_of_all_instances(const struct view *v, const struct resource *r,
+                                         struct sink *s)
 {
     const struct resource *one;
 
-    for (unsigned i = 0; (one = copy_or_self_at(r, i)) != NULL; i++)
+    for (unsigned i = 0; (one = get_resource_instance_at(r, i)) != NULL; i++)
         for (unsigned k = 0; k < one->lock_count; k++)
-            view_lock(v, one, &one->locks[k], s);
+            write_resource_lock(v, one, &one->locks[k], s);
 }
 
 void view_resource_locks(const struct view *v, const struct resource *r, struct sink *s)
 {
     sink_kv_array_begin(s, "locks");
-    view_each_lock(v, r, s);
+    write_locks_of_all_instances(v, r, s);
     sink_end(s);
 }
 
@@ -124,6 +126,6 @@ void view_group_locks(const struct view *v, const struct group *g, struct sink *
 {
     sink_kv_array_begin(s, "locks");
     for (unsigned i = 0; i < g->resource_count; i++)
-        view_each_lock(v, g->resources[i], s);
+        write_locks_of_all_instances(v, g->resources[i], s);
     sink_end(s);
 }

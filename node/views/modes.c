@@ -10,7 +10,7 @@
 #include "groupmgr/management.h"
 #include "node/views/parts.h"
 
-static struct mode describe_stop_mode(const struct cluster_stop *stop, struct arena *a)
+static struct mode describe_stopped_cluster(const struct cluster_stop *stop, struct arena *a)
 {
     const char *how = stop->is_partial ? "partly stopped" : "stopped";
     const char *waiting =
@@ -26,7 +26,7 @@ static struct mode describe_stop_mode(const struct cluster_stop *stop, struct ar
                          "end the stop with `holdfast cluster start`"};
 }
 
-static bool runs_any_resource(const struct cluster *c)
+static bool cluster_runs_any_resource(const struct cluster *c)
 {
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
         for (unsigned i = 0; i < g->resource_count; i++)
@@ -36,7 +36,7 @@ static bool runs_any_resource(const struct cluster *c)
     return false;
 }
 
-static struct mode describe_management_mode(const struct cluster *c)
+static struct mode describe_release_or_adoption(const struct cluster *c)
 {
     uint64_t since_ms = cluster_maintenance(c)->since_ms;
 
@@ -45,7 +45,7 @@ static struct mode describe_management_mode(const struct cluster *c)
                              "an adoption is unfinished, so nothing is checked, restarted or moved",
                              "repeat `holdfast cluster adopt` with the same options, or go back "
                              "with `holdfast cluster release`"};
-    if (runs_any_resource(c))
+    if (cluster_runs_any_resource(c))
         return (struct mode){MODE_CLUSTER_RELEASED, since_ms, "The services are partly released",
                              "the services are partly released, and the others still need Holdfast",
                              "repeat `holdfast cluster release`, or go back with `holdfast cluster "
@@ -56,8 +56,8 @@ static struct mode describe_management_mode(const struct cluster *c)
                          "take them back with `holdfast cluster adopt`"};
 }
 
-/* Decode the stored record of a roll; NULL if it is not JSON. */
-static const struct value *roll_decode(const struct registry_value *stored, struct arena *a)
+static const struct value *decode_rolling_restart_record(const struct registry_value *stored,
+                                                         struct arena *a)
 {
     size_t len = proplist_text_len(stored->data, stored->len, PROPLIST_UTF16);
     const char *json = proplist_text_to_utf8(stored->data, len, PROPLIST_UTF16, a), *why;
@@ -66,7 +66,7 @@ static const struct value *roll_decode(const struct registry_value *stored, stru
     return json != NULL && json_read(json, strlen(json), a, &record, &why) == 0 ? record : NULL;
 }
 
-static const char *short_text_at(const struct value *map, const char *key)
+static const char *get_short_string_field(const struct value *map, const char *key)
 {
     const char *text = "";
 
@@ -74,12 +74,11 @@ static const char *short_text_at(const struct value *map, const char *key)
     return text;
 }
 
-/* Get "at n2, with 1 of 3 nodes done". */
-static const char *roll_progress_text(const struct value *record, struct arena *a)
+static const char *describe_rolling_restart_progress(const struct value *record, struct arena *a)
 {
     const struct value *done = value_get_array(record, "done");
     const struct value *pending = value_get_array(record, "pending");
-    const char *node = short_text_at(record, "node");
+    const char *node = get_short_string_field(record, "node");
 
     if (done == NULL || pending == NULL)
         return "at an unknown step";
@@ -88,15 +87,16 @@ static const char *roll_progress_text(const struct value *record, struct arena *
                         plural_s(done->len + pending->len));
 }
 
-static struct mode describe_roll_mode(const struct registry_key *key, const struct value *record,
-                                      uint64_t now_ms, struct arena *a)
+static struct mode describe_rolling_restart(const struct registry_key *key,
+                                            const struct value *record, uint64_t now_ms,
+                                            struct arena *a)
 {
     const struct value *holder = value_get_map(record, "holder");
-    const char *progress = roll_progress_text(record, a);
-    /* COMPAT(978ad1f4): a process of that release writes only between two steps. */
+    const char *progress = describe_rolling_restart_progress(record, a);
+    /* COMPAT(978ad1f4): that release's `cluster roll` updates its record only between steps. */
     uint64_t silence_ms = value_is_true(holder, "heartbeat") ? ROLL_SILENCE_MS : ROLL_STEP_MS;
     const char *process = arena_printf(a, "process %u on %s", (unsigned)value_number(holder, "pid"),
-                                       short_text_at(holder, "host"));
+                                       get_short_string_field(holder, "host"));
     struct mode m = {MODE_ROLL_STOPPED, value_number(record, "begun_ms"),
                      "A roll has stopped before it was finished",
                      arena_printf(a, "a roll has stopped %s", progress),
@@ -126,12 +126,13 @@ unsigned modes_find(const struct cluster *c, uint64_t now_ms, struct arena *a,
     struct cluster_stop stop;
     unsigned count = 0;
 
-    if (cluster_management(c) != MANAGEMENT_MANAGED) /* A release keeps the record of a stop. */
-        ret[count++] = describe_management_mode(c);
+    if (cluster_management(c) != MANAGEMENT_MANAGED) /* A released cluster may also be stopped. */
+        ret[count++] = describe_release_or_adoption(c);
     else if (cluster_is_stopped(c, &stop))
-        ret[count++] = describe_stop_mode(&stop, a);
+        ret[count++] = describe_stopped_cluster(&stop, a);
     if (roll != NULL)
-        ret[count++] = describe_roll_mode(key, roll_decode(roll, a), now_ms, a);
+        ret[count++] =
+            describe_rolling_restart(key, decode_rolling_restart_record(roll, a), now_ms, a);
     return count;
 }
 

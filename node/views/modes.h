@@ -18,13 +18,12 @@ struct mode {
     enum mode_kind kind;
     uint64_t since_ms;
     const char *title, *text;
-    const char *advice; /* Has the command that ends the mode. */
+    const char *advice; /* Names the command that ends the cluster-wide mode. */
 };
 
-/* Get the modes that `c` is in at `now_ms`, and return their number. Texts are in `a`. */
+/* Get the cluster-wide modes in force at `now_ms`, and return their number. Allocates in `a`. */
 unsigned modes_find(const struct cluster *c, uint64_t now_ms, struct arena *a,
                     struct mode ret[MODES_MAX]);
-/* Write the pair `modes`. */
 void view_modes(const struct view *v, struct sink *s);
 
 #endif

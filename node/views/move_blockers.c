@@ -13,8 +13,7 @@
 
 enum { NODES_SHOWN_MAX = 4 };
 
-/* Find a resource of `g` that does not have `node` among its possible owners. */
-static const struct resource *find_resource_barred_from(const struct group *g, uint32_t node)
+static const struct resource *find_resource_barred_from_node(const struct group *g, uint32_t node)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
         if (!resource_possible_on(g->resources[i], node) &&
@@ -23,7 +22,7 @@ static const struct resource *find_resource_barred_from(const struct group *g, u
     return NULL;
 }
 
-static const struct resource *pinned_resource(const struct group *g)
+static const struct resource *find_resource_pinned_to_owner(const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++) {
         const struct resource *r = g->resources[i];
@@ -35,12 +34,12 @@ static const struct resource *pinned_resource(const struct group *g)
     return NULL;
 }
 
-/* Report a lasting obstacle first: resuming a node does not help if it is no possible owner. */
-static const char *exclusion_text(const struct cluster *c, const struct group *g,
-                                  const struct candidate *excluded, struct arena *a)
+/* Report permanent reasons first: resuming a node does not help if it is no possible owner. */
+static const char *explain_node_exclusion(const struct cluster *c, const struct group *g,
+                                          const struct candidate *excluded, struct arena *a)
 {
     const char *node = cluster_node_name(c, excluded->node);
-    const struct resource *r = find_resource_barred_from(g, excluded->node);
+    const struct resource *r = find_resource_barred_from_node(g, excluded->node);
     struct phrase phrase;
 
     if (excluded->rule == PLACEMENT_WITNESS)
@@ -63,7 +62,7 @@ static const char *exclusion_text(const struct cluster *c, const struct group *g
 const char *move_blocker_reason(const struct cluster *c, const struct group *g, struct arena *a)
 {
     struct candidate others[NODES_MAX];
-    const struct resource *pinned = pinned_resource(g);
+    const struct resource *pinned = find_resource_pinned_to_owner(g);
 
     if (group_is_set(group_definition(g)))
         return "a copy never leaves its node";
@@ -77,14 +76,14 @@ const char *move_blocker_reason(const struct cluster *c, const struct group *g, 
     const char *text = count == 0 ? "there is no other node" : "";
     for (unsigned i = 0; i < count && i < NODES_SHOWN_MAX; i++)
         text = arena_printf(a, "%s%s%s", text, i == 0 ? "" : "; ",
-                            exclusion_text(c, g, &others[i], a));
+                            explain_node_exclusion(c, g, &others[i], a));
     if (count > NODES_SHOWN_MAX)
         text = arena_printf(a, "%s; and %u more cannot take it", text, count - NODES_SHOWN_MAX);
     return text;
 }
 
-/* Describe the failure on another node that has sent `g` back, as far as the events are kept. */
-static const char *failed_move_text(const struct cluster *c, const struct group *g, struct arena *a)
+static const char *describe_failed_move(const struct cluster *c, const struct group *g,
+                                        struct arena *a)
 {
     for (unsigned i = cluster_event_count(c); i-- > 0;) {
         const struct event *e = cluster_event(c, i);
@@ -116,7 +115,7 @@ const char *move_blocker_after_drain(const struct cluster *c, const struct group
     if (g->drain_failed)
         return g->why.cause == CAUSE_STAYED_ONLINE
                    ? "the group could not be stopped, and is still running"
-                   : failed_move_text(c, g, a);
+                   : describe_failed_move(c, g, a);
     if (locked != NULL)
         return resource_lock_text(locked, a);
     if (owner->drain != DRAIN_FAILED)

@@ -1,14 +1,13 @@
-/* Operations that have finished and have no outcome (outcome.c), as the kept events still show
- * them: those that the cluster began on its own, and calls whose outcome is no longer kept. Each
- * operation leaves an event of its group when it finishes, and none after that: see
- * group_update_state(). */
+/* Shows finished operations that have no stored outcome (outcome.c), from the retained events:
+ * those that the cluster began by itself, and API calls whose outcome has expired. A group's last
+ * event with an operation's id marks the operation's end: see group_update_state(). */
 #include "base/error.h"
 #include "groupmgr/sets.h"
 #include "node/views/parts.h"
 
-/* Find the last event of the operation's group that names it, and return its number; 0: none. The
- * id of an operation is the index of the command that began it, so no earlier event names it. */
-static uint64_t last_event_of(const struct view *v, uint64_t operation)
+/* Get the number of the last group event that belongs to `operation`; 0: none. An operation's id is
+ * the log index of the command that began it, so the search can stop there. */
+static uint64_t find_last_operation_event(const struct view *v, uint64_t operation)
 {
     const struct event *e;
     uint64_t of_member = 0;
@@ -19,13 +18,13 @@ static uint64_t last_event_of(const struct view *v, uint64_t operation)
             continue;
         if (e->id < COPY_ID_MIN)
             return number;
-        of_member = of_member != 0 ? of_member : number; /* The set's own event has precedence. */
+        of_member = of_member != 0 ? of_member : number; /* Prefer the group set's event. */
     }
     return of_member;
 }
 
-/* Get the operation's first event in the group of the event `last`; NULL: it is no longer kept. */
-static const struct event *first_event_of(const struct view *v, uint64_t last)
+/* Get the first event of the operation that ends with event `last`; NULL: no longer retained. */
+static const struct event *find_first_operation_event(const struct view *v, uint64_t last)
 {
     const struct event *end = view_kept_event(v, last), *first = end, *e;
 
@@ -36,9 +35,9 @@ static const struct event *first_event_of(const struct view *v, uint64_t last)
     return first->index == first->operation ? first : NULL;
 }
 
-/* Find the first event of the operation that ends with the event `last` in which a resource failed
- * while it was to stop, or did not stop or start as it was instructed; NULL: none. */
-static const struct event *find_resource_fault(const struct view *v, uint64_t last)
+/* Find an operation's first event in which a resource failed while stopping, or did not stop or
+ * start as instructed; NULL: none. `last` is the number of the operation's last event. */
+static const struct event *find_resource_failure_event(const struct view *v, uint64_t last)
 {
     const struct event *end = view_kept_event(v, last), *found = NULL, *e;
 
@@ -56,7 +55,7 @@ static const struct event *find_resource_fault(const struct view *v, uint64_t la
     return found;
 }
 
-static const char *outcome_name(const struct event *end)
+static const char *get_operation_result_name(const struct event *end)
 {
     if (end->code == ERROR_CANCELLED)
         return "cancelled";
@@ -67,15 +66,15 @@ static const char *outcome_name(const struct event *end)
 
 bool view_ended_operation(const struct view *v, uint64_t id, struct sink *s)
 {
-    uint64_t last = id != 0 ? last_event_of(v, id) : 0;
+    uint64_t last = id != 0 ? find_last_operation_event(v, id) : 0;
     const struct event *end = view_kept_event(v, last);
     struct phrase phrase;
 
     if (end == NULL)
         return false;
-    const struct event *first = first_event_of(v, last);
-    const struct event *e = end->code == 0 ? find_resource_fault(v, last) : NULL;
-    const char *outcome = e != NULL ? "failed" : outcome_name(end);
+    const struct event *first = find_first_operation_event(v, last);
+    const struct event *e = end->code == 0 ? find_resource_failure_event(v, last) : NULL;
+    const char *outcome = e != NULL ? "failed" : get_operation_result_name(end);
     struct outcome_fault fault = {0};
     struct arena a = {0};
 

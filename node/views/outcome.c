@@ -1,27 +1,26 @@
-/* Outcomes of calls (groupmgr/outcomes.h), as operation.get shows them. */
+/* Writes the results of group operations and drains (groupmgr/outcomes.h) for operation.get. */
 #include "base/error.h"
 #include "node/views/parts.h"
 
-static bool is_drain(const struct outcome *o)
+static bool outcome_is_of_node_drain(const struct outcome *o)
 {
     return o->call == COMMAND_NODE_PAUSE;
 }
 
-static const char *call_kind_name(const struct outcome *o)
+static const char *get_operation_kind_name(const struct outcome *o)
 {
-    return is_drain(o) ? "drain" : operation_kind_name(outcome_operation_kind(o));
+    return outcome_is_of_node_drain(o) ? "drain" : operation_kind_name(outcome_operation_kind(o));
 }
 
-static const char *name_of_node(const struct view *v, uint32_t id)
+static const char *get_node_name_or_placeholder(const struct view *v, uint32_t id)
 {
     const char *name = view_node_name(v, id);
 
     return name != NULL ? name : "a node that has left the cluster";
 }
 
-/* --------------------------------------------------------------- messages */
-
-static const char *fault_text(const struct view *v, const struct outcome_fault *f, struct arena *a)
+static const char *describe_resource_failure(const struct view *v, const struct outcome_fault *f,
+                                             struct arena *a)
 {
     static const char *const what[] = {
         [FAULT_ENDED] = "exited without a stop request",
@@ -33,53 +32,58 @@ static const char *fault_text(const struct view *v, const struct outcome_fault *
     bool said = f->text != NULL && f->text[0] != '\0';
 
     return arena_printf(a, "resource %s %s on %s%s%s", f->resource, what[f->kind],
-                        name_of_node(v, f->node), said || f->kind != FAULT_ENDED ? ": " : "",
+                        get_node_name_or_placeholder(v, f->node),
+                        said || f->kind != FAULT_ENDED ? ": " : "",
                         said                     ? f->text
                         : f->kind != FAULT_ENDED ? error_text(f->code)
                                                  : "");
 }
 
-static const char *outcome_cause_text(const struct view *v, const struct outcome *o,
-                                      struct phrase *ret)
+static const char *describe_why_operation_ended(const struct view *v, const struct outcome *o,
+                                                struct phrase *ret)
 {
     return cause_text(o->cause, view_node_name(v, o->owner), ret);
 }
 
-/* Describe why a call failed in which no resource was at fault. */
-static const char *missed_goal_text(const struct view *v, const struct outcome *o, struct arena *a)
+static const char *explain_unreached_target_state(const struct view *v, const struct outcome *o,
+                                                  struct arena *a)
 {
     const struct group *g = cluster_group(v->cluster, o->group);
 
-    if (is_drain(o))
+    if (outcome_is_of_node_drain(o))
         return "a group could not leave the node";
-    if (o->owner == 0) /* The group is a set. */
+    if (o->owner == 0) /* Only a group set has no owner. */
         return g != NULL && g->resource_count == 0 ? "the group has no resources"
                                                    : "too few copies are as requested";
     if (o->target != 0 && o->owner != o->target)
         return arena_printf(a, "the group did not get to %s, and is on %s",
-                            name_of_node(v, o->target), name_of_node(v, o->owner));
+                            get_node_name_or_placeholder(v, o->target),
+                            get_node_name_or_placeholder(v, o->owner));
     if (o->owner == o->source)
-        return arena_printf(a, "the group is still on %s", name_of_node(v, o->owner));
+        return arena_printf(a, "the group is still on %s",
+                            get_node_name_or_placeholder(v, o->owner));
     if (g != NULL && g->resource_count == 0)
         return "the group has no resources";
     return arena_printf(a, "the group is %s on %s", group_state_name(o->state),
-                        name_of_node(v, o->owner));
+                        get_node_name_or_placeholder(v, o->owner));
 }
 
-static const char *call_text(const struct view *v, const struct outcome *o, struct arena *a)
+static const char *describe_requested_operation(const struct view *v, const struct outcome *o,
+                                                struct arena *a)
 {
     const struct resource *r = cluster_resource(v->cluster, o->resource);
-    const char *call = call_kind_name(o);
+    const char *call = get_operation_kind_name(o);
 
     if (r != NULL)
         return arena_printf(a, "The %s of resource %s", call, r->name);
     return arena_printf(a, "The %s %s %s %s", call, o->resource != 0 ? "in" : "of",
-                        is_drain(o) ? "node" : "group", o->name);
+                        outcome_is_of_node_drain(o) ? "node" : "group", o->name);
 }
 
-static const char *outcome_text(const struct view *v, const struct outcome *o, struct arena *a)
+static const char *describe_operation_result(const struct view *v, const struct outcome *o,
+                                             struct arena *a)
 {
-    const char *call = call_text(v, o, a);
+    const char *call = describe_requested_operation(v, o, a);
     struct phrase phrase;
 
     if (o->result == OUTCOME_DONE)
@@ -88,17 +92,16 @@ static const char *outcome_text(const struct view *v, const struct outcome *o, s
         return arena_printf(a, "%s was cancelled.", call);
     if (o->result == OUTCOME_ABORTED)
         return arena_printf(a, "%s was aborted: %s.", call,
-                            o->cause != CAUSE_OPERATION_ENDED ? outcome_cause_text(v, o, &phrase)
-                                                              : "another operation took its place");
+                            o->cause != CAUSE_OPERATION_ENDED
+                                ? describe_why_operation_ended(v, o, &phrase)
+                                : "another operation took its place");
     if (o->cause == CAUSE_DRAIN_COMPLETED && o->fault.kind == FAULT_FAILED)
         return arena_printf(a, "%s has left a service down: %s.", call,
-                            fault_text(v, &o->fault, a));
+                            describe_resource_failure(v, &o->fault, a));
     return arena_printf(a, "%s failed: %s.", call,
-                        o->fault.kind != FAULT_NONE ? fault_text(v, &o->fault, a)
-                                                    : missed_goal_text(v, o, a));
+                        o->fault.kind != FAULT_NONE ? describe_resource_failure(v, &o->fault, a)
+                                                    : explain_unreached_target_state(v, o, a));
 }
-
-/* ------------------------------------------------------------------ views */
 
 void view_outcome_reason(const struct view *v, const struct outcome_fault *f, const char *message,
                          struct sink *s)
@@ -112,7 +115,7 @@ void view_outcome_reason(const struct view *v, const struct outcome_fault *f, co
     sink_kv_str(s, "message", message);
 }
 
-static void view_decided_outcome(const struct view *v, const struct outcome *o, struct sink *s)
+static void write_finished_operation(const struct view *v, const struct outcome *o, struct sink *s)
 {
     const struct group *g = cluster_group(v->cluster, o->group);
     struct phrase phrase;
@@ -120,26 +123,27 @@ static void view_decided_outcome(const struct view *v, const struct outcome *o, 
 
     sink_map_begin(s);
     sink_kv_uint(s, "id", o->id);
-    sink_kv_str(s, "kind", call_kind_name(o));
+    sink_kv_str(s, "kind", get_operation_kind_name(o));
     sink_kv_bool(s, "ended", true);
     sink_kv_str(s, "outcome", outcome_result_name(o->result));
     sink_kv_uint(s, "code", o->code);
-    sink_kv_str(s, "group", g != NULL ? g->name : is_drain(o) ? "" : o->name);
-    sink_kv_str(s, "state", is_drain(o) ? "" : group_state_name(o->state));
+    sink_kv_str(s, "group", g != NULL ? g->name : outcome_is_of_node_drain(o) ? "" : o->name);
+    sink_kv_str(s, "state", outcome_is_of_node_drain(o) ? "" : group_state_name(o->state));
     sink_kv_str(s, "owner", view_node_name(v, o->owner));
     sink_kv_uint(s, "since_ms", o->since_ms);
     sink_kv_uint(s, "ended_ms", o->ended_ms);
     sink_kv_uint(s, "decided_ms", o->decided_ms);
     sink_kv_str(s, "end_cause", cause_name(o->cause));
-    sink_kv_str(s, "end_text", outcome_cause_text(v, o, &phrase));
+    sink_kv_str(s, "end_text", describe_why_operation_ended(v, o, &phrase));
     view_authorship(v, "by", o->by, s);
-    view_outcome_reason(v, &o->fault, outcome_text(v, o, &a), s);
+    view_outcome_reason(v, &o->fault, describe_operation_result(v, o, &a), s);
     sink_end(s);
     arena_release(&a);
 }
 
-/* Show a call whose outcome is open as an operation that runs, even if that has finished. */
-static void view_open_outcome(const struct view *v, const struct outcome *o, struct sink *s)
+/* Until a request's result is decided, show its operation as running, even if it has finished. */
+static void write_unfinished_operation(const struct view *v, const struct outcome *o,
+                                       struct sink *s)
 {
     static const enum cause causes[] = {[OPERATION_ONLINE] = CAUSE_REQUESTED_ONLINE,
                                         [OPERATION_OFFLINE] = CAUSE_REQUESTED_OFFLINE,
@@ -154,7 +158,7 @@ static void view_open_outcome(const struct view *v, const struct outcome *o, str
                               .since_ms = o->since_ms,
                               .by = o->by};
 
-    ended.cause = is_drain(o) ? CAUSE_DRAIN : causes[ended.kind];
+    ended.cause = outcome_is_of_node_drain(o) ? CAUSE_DRAIN : causes[ended.kind];
     if (g != NULL && g->next.id == o->id)
         view_operation(v, g, &g->next, s);
     else if (g != NULL && g->operation.id == o->id)
@@ -166,7 +170,7 @@ static void view_open_outcome(const struct view *v, const struct outcome *o, str
 void view_outcome(const struct view *v, const struct outcome *o, struct sink *s)
 {
     if (o->result == OUTCOME_OPEN)
-        view_open_outcome(v, o, s);
+        write_unfinished_operation(v, o, s);
     else
-        view_decided_outcome(v, o, s);
+        write_finished_operation(v, o, s);
 }

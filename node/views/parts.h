@@ -65,10 +65,10 @@ uint64_t view_cold_start_at_ms(const struct view *v, const struct group *g);
 void view_copy(const struct view *v, struct sink *s);
 /* Get the wall-clock time at which the last applied entry came. 0 until this process applies one:
  * the state is empty or that of an old snapshot. */
-uint64_t view_copy_as_of_ms(const struct view *v);
+uint64_t get_replica_as_of_time(const struct view *v);
 /* Get the cluster's time, which also passes while the log rests. */
 uint64_t view_now_ms(const struct view *v);
-bool view_copy_has_data(const struct view *v);
+bool replica_log_has_data(const struct view *v);
 /* Get where other machines reach this node, in `text`, if the cluster is open; else NULL. */
 const char *view_open_at(const struct view *v, char *text, size_t size);
 /* Get why this node refused the data directory of `n` when the daemon of `n` was started. NULL

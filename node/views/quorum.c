@@ -41,7 +41,7 @@ static unsigned count_all_voters(const struct view *v)
     return count;
 }
 
-/* Get and count the voters that are up and not in `down`. `expected` (may be NULL) counts as up. */
+/* List and count the voters that are up and not in `down`. `expected`, if any, counts as up. */
 static unsigned find_up_voters(const struct view *v, uint64_t down, const struct node *expected,
                                const struct node *ret[NODES_MAX])
 {
@@ -63,7 +63,7 @@ void quorum_count_voters(const struct view *v, unsigned *ret_all, unsigned *ret_
     *ret_up = find_up_voters(v, 0, NULL, up);
 }
 
-static bool is_majority_left(const struct view *v, uint64_t down, const struct node *expected)
+static bool voter_majority_remains(const struct view *v, uint64_t down, const struct node *expected)
 {
     const struct node *left[NODES_MAX];
     unsigned count = find_up_voters(v, down, expected, left), half = count_all_voters(v) / 2;
@@ -80,8 +80,7 @@ static bool is_majority_left(const struct view *v, uint64_t down, const struct n
     return false;
 }
 
-/* Get the disk witness while it is down only because it passes from one node to the other. */
-static const struct node *moving_witness(const struct view *v)
+static const struct node *find_witness_changing_host(const struct view *v)
 {
     const struct node *n = disk_witness_of(v->cluster);
 
@@ -91,13 +90,14 @@ static const struct node *moving_witness(const struct view *v)
                : NULL;
 }
 
-/* Add the disk witness to `down` if its host is in it, and find whether another node can host
- * it. */
-static uint64_t add_lost_witness(const struct view *v, uint64_t down, bool *ret_has_successor)
+/* Add the disk witness to the mask `down` if its host is lost; find whether a node can take
+ * over. */
+static uint64_t add_witness_to_lost_nodes(const struct view *v, uint64_t down,
+                                          bool *ret_has_successor)
 {
     const struct node *witness = disk_witness_of(v->cluster);
     const struct node *host = disk_witness_host(v->cluster, witness);
-    bool can_move = host != NULL || moving_witness(v) != NULL;
+    bool can_move = host != NULL || find_witness_changing_host(v) != NULL;
     uint64_t bit = 1, witness_bit = 0, host_bit = 0;
 
     *ret_has_successor = false;
@@ -116,16 +116,16 @@ bool quorum_needs_witness_takeover(const struct view *v, uint64_t down)
 {
     bool has_successor;
 
-    return !is_majority_left(v, add_lost_witness(v, down, &has_successor), NULL) && has_successor &&
-           disk_witness_of(v->cluster)->log == LOG_CURRENT &&
-           is_majority_left(v, down, moving_witness(v));
+    return !voter_majority_remains(v, add_witness_to_lost_nodes(v, down, &has_successor), NULL) &&
+           has_successor && disk_witness_of(v->cluster)->log == LOG_CURRENT &&
+           voter_majority_remains(v, down, find_witness_changing_host(v));
 }
 
 bool quorum_survives_loss(const struct view *v, uint64_t down)
 {
     bool has_successor;
 
-    return is_majority_left(v, add_lost_witness(v, down, &has_successor), NULL) ||
+    return voter_majority_remains(v, add_witness_to_lost_nodes(v, down, &has_successor), NULL) ||
            quorum_needs_witness_takeover(v, down);
 }
 

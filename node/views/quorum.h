@@ -1,11 +1,11 @@
-/* Whether the cluster has quorum, and whether it would keep it: all API answers use these
- * functions. No decision depends on it. Loop thread. */
+/* Tells API answers whether the cluster has quorum, and whether it would keep it. For display only:
+ * no cluster decision depends on these functions. Loop thread. */
 #ifndef HOLDFAST_NODE_VIEWS_QUORUM_H
 #define HOLDFAST_NODE_VIEWS_QUORUM_H
 
 #include "node/views/views.h"
 
-/* Return whether this node knows a leader, and the log is not stalled. */
+/* Return whether this node knows a Raft leader, and the Raft log is not stalled. */
 bool quorum_is_present(const struct view *v);
 /* Return whether a leader is known, but Raft log entries wait, and none was committed for longer
  * than any lease lasts. Nodes whose disks hang still answer their leader. */
@@ -14,12 +14,11 @@ bool quorum_is_stalled(const struct view *v);
 /* Count all voters, and the voters that are up. A voter that the state does not know counts as not
  * up: it has never been up, or it was evicted and votes only until other nodes can. */
 void quorum_count_voters(const struct view *v, unsigned *ret_all, unsigned *ret_up);
-/* Return whether, without the nodes of `down`, a voter that is up reaches a majority. `down` has
- * one bit per node, in the order of cluster_next_node(). */
+/* Return whether quorum survives the loss of the nodes in the bit mask `down`: a remaining voter
+ * must reach a majority. The bits are in the order of cluster_next_node(). */
 bool quorum_survives_loss(const struct view *v, uint64_t down);
 /* Return whether quorum survives the loss of `down` only once another node has the witness disk. */
 bool quorum_needs_witness_takeover(const struct view *v, uint64_t down);
-/* Write the pair `witness` of cluster.status. */
 void quorum_view_witness(const struct view *v, struct sink *s);
 
 #endif

@@ -8,7 +8,7 @@
 #include "node/views/parts.h"
 #include "node/views/quorum.h"
 
-static bool has_services(const struct cluster *c, uint32_t node)
+static bool node_has_active_resources(const struct cluster *c, uint32_t node)
 {
     const struct group *g = NULL;
 
@@ -20,11 +20,12 @@ static bool has_services(const struct cluster *c, uint32_t node)
     return false;
 }
 
-/* Get the wall-clock time by which the monitor had stopped all services of this node. That is one
- * lease after the last entry arrived, because this node asked for its last renewal before that
- * entry arrived; or later, if a service has used its TerminateBudget. Returns 0 if the time is in
- * the future, or is unknown because this process has applied no entry or has no monitor. */
-static uint64_t services_stopped_by_ms(const struct view *v, uint64_t arrived_ms, uint64_t now_ms)
+/* Get the wall-clock time by which the monitor process had stopped all services of this node. That
+ * is one lease after the last log entry arrived, because this node asked for its last lease renewal
+ * before then; or later, if a service has used its TerminateBudget. Returns 0 if the time is in the
+ * future, or is unknown because this daemon has applied no entry or has no monitor process. */
+static uint64_t compute_time_services_stopped(const struct view *v, uint64_t arrived_ms,
+                                              uint64_t now_ms)
 {
     const struct node *self = cluster_node(v->cluster, v->self);
     uint64_t lease_ms = self != NULL ? self->life.lease_ms : 0;
@@ -39,12 +40,12 @@ static uint64_t services_stopped_by_ms(const struct view *v, uint64_t arrived_ms
     return clock_wall_ms() - (now_ms - end_ms);
 }
 
-static const char *name_or_configured(const char *name, const char *configured)
+static const char *get_name_or_configured_default(const char *name, const char *configured)
 {
     return name != NULL && name[0] != '\0' ? name : configured;
 }
 
-static bool log_is_idle(const struct view *v)
+static bool raft_log_is_idle(const struct view *v)
 {
     return v->replica != NULL && replica_cluster(v->replica) == v->cluster &&
            replica_rests(v->replica);
@@ -52,30 +53,30 @@ static bool log_is_idle(const struct view *v)
 
 uint64_t view_now_ms(const struct view *v)
 {
-    return log_is_idle(v) ? replica_now_ms(v->replica) : cluster_now_ms(v->cluster);
+    return raft_log_is_idle(v) ? replica_now_ms(v->replica) : cluster_now_ms(v->cluster);
 }
 
 /* Get the last boot time at which this replica is known to have been current; 0: this process has
  * applied no entry. */
-static uint64_t last_current_ms(const struct view *v)
+static uint64_t get_time_replica_was_current(const struct view *v)
 {
-    return log_is_idle(v) ? replica_rest(v->replica).began_ms + replica_rest(v->replica).ms
-                          : consensus_arrived_ms(v->consensus);
+    return raft_log_is_idle(v) ? replica_rest(v->replica).began_ms + replica_rest(v->replica).ms
+                               : consensus_arrived_ms(v->consensus);
 }
 
-uint64_t view_copy_as_of_ms(const struct view *v)
+uint64_t get_replica_as_of_time(const struct view *v)
 {
-    uint64_t arrived_ms = last_current_ms(v);
+    uint64_t arrived_ms = get_time_replica_was_current(v);
 
     return arrived_ms != 0 ? clock_wall_ms() - (clock_boot_ms() - arrived_ms) : 0;
 }
 
-bool view_copy_has_data(const struct view *v)
+bool replica_log_has_data(const struct view *v)
 {
     struct consensus_end end;
 
     consensus_log_end(v->consensus, &end);
-    return end.index > 1; /* The first entry of a log is its configuration, which is not data. */
+    return end.index > 1; /* The first Raft log entry holds only the membership. */
 }
 
 void view_copy(const struct view *v, struct sink *s)
@@ -84,22 +85,22 @@ void view_copy(const struct view *v, struct sink *s)
         sink_kv_str(s, "copy", NULL);
         return;
     }
-    uint64_t arrived_ms = last_current_ms(v), now_ms = clock_boot_ms();
+    uint64_t arrived_ms = get_time_replica_was_current(v), now_ms = clock_boot_ms();
     bool runs = v->executor != NULL && !executor_is_idle(v->executor);
 
     sink_kv_map(s, "copy", 10);
     sink_kv_str(s, "cluster",
-                name_or_configured(cluster_name(v->cluster),
-                                   v->config != NULL ? v->config->cluster : NULL));
-    sink_kv_str(
-        s, "node",
-        name_or_configured(view_node_name(v, v->self), v->config != NULL ? v->config->node : NULL));
+                get_name_or_configured_default(cluster_name(v->cluster),
+                                               v->config != NULL ? v->config->cluster : NULL));
+    sink_kv_str(s, "node",
+                get_name_or_configured_default(view_node_name(v, v->self),
+                                               v->config != NULL ? v->config->node : NULL));
     sink_kv_bool(s, "quorum", quorum_is_present(v));
-    sink_kv_uint(s, "as_of_ms", view_copy_as_of_ms(v));
-    sink_kv_bool(s, "has_data", view_copy_has_data(v));
-    sink_kv_bool(s, "had_services", has_services(v->cluster, v->self));
+    sink_kv_uint(s, "as_of_ms", get_replica_as_of_time(v));
+    sink_kv_bool(s, "has_data", replica_log_has_data(v));
+    sink_kv_bool(s, "had_services", node_has_active_resources(v->cluster, v->self));
     sink_kv_bool(s, "runs_services", runs);
     sink_kv_uint(s, "suspended", v->executor != NULL ? executor_suspended(v->executor) : 0);
     sink_kv_uint(s, "continuing", runs ? executor_continuing(v->executor) : 0);
-    sink_kv_uint(s, "ended_by_ms", runs ? 0 : services_stopped_by_ms(v, arrived_ms, now_ms));
+    sink_kv_uint(s, "ended_by_ms", runs ? 0 : compute_time_services_stopped(v, arrived_ms, now_ms));
 }

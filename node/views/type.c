@@ -7,7 +7,7 @@
 #include "resources/schema/types.h"
 
 /* Write the unit of a numeric property, and the keywords that stand for some of its values. */
-static void view_number_unit(const struct measure *m, struct sink *s)
+static void write_property_unit(const struct measure *m, struct sink *s)
 {
     sink_kv_str(s, "unit", m->unit != UNIT_NONE ? measure_unit_name(m->unit) : NULL);
     sink_kv_map_begin(s, "words");
@@ -16,7 +16,7 @@ static void view_number_unit(const struct measure *m, struct sink *s)
     sink_end(s);
 }
 
-static void view_common_property(const struct common_property *p, struct sink *s)
+static void write_common_property_metadata(const struct common_property *p, struct sink *s)
 {
     static const char *const kinds[] = {
         [PROPERTY_SZ] = "SZ", [PROPERTY_DWORD] = "DWORD", [PROPERTY_MULTI_SZ] = "MULTI_SZ"};
@@ -31,11 +31,11 @@ static void view_common_property(const struct common_property *p, struct sink *s
     sink_kv_str(s, "default", preset);
     sink_kv_bool(s, "required", false);
     sink_kv_str(s, "description", m->text);
-    view_number_unit(&m->measure, s);
+    write_property_unit(&m->measure, s);
     sink_end(s);
 }
 
-static void view_private_property(const struct type_property *p, struct sink *s)
+static void write_type_property_metadata(const struct type_property *p, struct sink *s)
 {
     sink_map_begin(s);
     sink_kv_str(s, "name", p->name);
@@ -43,7 +43,7 @@ static void view_private_property(const struct type_property *p, struct sink *s)
     sink_kv_str(s, "default", p->default_text);
     sink_kv_bool(s, "required", p->required);
     sink_kv_str(s, "description", p->description);
-    view_number_unit(&p->measure, s);
+    write_property_unit(&p->measure, s);
     sink_kv_bool(s, "secret", p->secret);
     sink_kv_bool(s, "assignments", p->assignments);
     sink_kv_uint(s, "min", p->min);
@@ -51,9 +51,9 @@ static void view_private_property(const struct type_property *p, struct sink *s)
     sink_end(s);
 }
 
-/* Write the nodes that have reported having the type or, unless `has`, lacking it. */
-static void view_nodes_by_type(const struct view *v, const char *key, const char *type, bool has,
-                               struct sink *s)
+/* Write the nodes that have reported having the resource type or, if `has` is false, lacking it. */
+static void write_nodes_with_or_without_type(const struct view *v, const char *key,
+                                             const char *type, bool has, struct sink *s)
 {
     uint32_t ids[NODES_MAX];
     unsigned count = 0;
@@ -74,21 +74,21 @@ static void view_nodes_by_type(const struct view *v, const char *key, const char
 
 void view_nodes_without(const struct view *v, const char *key, const char *type, struct sink *s)
 {
-    view_nodes_by_type(v, key, type, false, s);
+    write_nodes_with_or_without_type(v, key, type, false, s);
 }
 
-static void view_type_head(const struct view *v, const char *name, const char *alias,
-                           const char *description, struct sink *s)
+static void write_basic_type_fields(const struct view *v, const char *name, const char *alias,
+                                    const char *description, struct sink *s)
 {
     sink_kv_str(s, "name", name);
     sink_kv_str(s, "alias", alias);
     sink_kv_str(s, "description", description);
     sink_kv_str(s, "member_of", type_is_member(name) ? type_find(name)->name : NULL);
-    view_nodes_by_type(v, "nodes", name, true, s);
-    view_nodes_by_type(v, "missing_on", name, false, s);
+    write_nodes_with_or_without_type(v, "nodes", name, true, s);
+    write_nodes_with_or_without_type(v, "missing_on", name, false, s);
 }
 
-static void view_instruction(const struct type *t, struct sink *s)
+static void write_stop_instruction_metadata(const struct type *t, struct sink *s)
 {
     if (!type_takes_instruction(t)) {
         sink_kv_str(s, "instruction", NULL);
@@ -97,7 +97,7 @@ static void view_instruction(const struct type *t, struct sink *s)
     sink_kv_map_begin(s, "instruction");
     sink_kv_uint(s, "max", t->instruction_max);
     sink_kv_bool(s, "text", t->instruction_is_text);
-    view_number_unit(&t->instruction, s);
+    write_property_unit(&t->instruction, s);
     sink_end(s);
 }
 
@@ -106,25 +106,25 @@ void view_type(const struct view *v, const struct type *t, struct sink *s)
     const struct common_property *common;
 
     sink_map_begin(s);
-    view_type_head(v, t->name, t->alias, t->description, s);
+    write_basic_type_fields(v, t->name, t->alias, t->description, s);
     sink_kv_array_begin(s, "common");
     for (unsigned i = 0; (common = common_property(OBJECT_RESOURCE, i)) != NULL; i++)
         sink_str(s, common->name);
     sink_end(s);
     sink_kv_array_begin(s, "common_properties");
     for (unsigned i = 0; (common = common_property(OBJECT_RESOURCE, i)) != NULL; i++)
-        view_common_property(common, s);
+        write_common_property_metadata(common, s);
     sink_end(s);
     sink_kv_array(s, "properties", t->property_count);
     for (unsigned i = 0; i < t->property_count; i++)
-        view_private_property(&t->properties[i], s);
+        write_type_property_metadata(&t->properties[i], s);
     sink_kv_str(s, "family", t->family);
     sink_kv_str(s, "shorthand", t->shorthand);
     sink_kv_str(s, "shorthand_property", t->shorthand_property);
     sink_kv_uint(s, "looks_alive_ms", t->looks_alive_ms);
     sink_kv_uint(s, "is_alive_ms", t->is_alive_ms);
     sink_kv_uint(s, "ending_ms", type_ending_ms(t, NULL));
-    view_instruction(t, s);
+    write_stop_instruction_metadata(t, s);
     sink_end(s);
 }
 
@@ -133,10 +133,10 @@ static int compare_names(const void *a, const void *b)
     return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-/* Get the types that any node has, or that the state describes: ascending, each once. Those of
- * `without`, which may be NULL, are left out. */
-static struct name_list all_type_names(const struct cluster *c, const struct node *without,
-                                       struct arena *a)
+/* List the resource types that any node has or that have stored metadata: sorted, each once. Leave
+ * out the types of the node `without`, which may be NULL. */
+static struct name_list list_all_type_names(const struct cluster *c, const struct node *without,
+                                            struct arena *a)
 {
     const struct type_set *sets[NODES_MAX], *own = without != NULL ? without->types : NULL;
     unsigned set_count = cluster_type_sets(c, sets), count = 0, kept = 0;
@@ -160,14 +160,14 @@ static struct name_list all_type_names(const struct cluster *c, const struct nod
     return (struct name_list){names, kept};
 }
 
-/* A member of a type family gets empty property lists: programs expect them of every type. */
-static void view_family_member(const struct view *v, const char *name, struct sink *s)
+/* A listed agent (ocf:...) gets empty property lists: clients expect them of every type. */
+static void write_agent_type_summary(const struct view *v, const char *name, struct sink *s)
 {
     struct arena a = {0};
     const struct type *t = family_member_from_state(v->cluster, name, &a);
 
     sink_map_begin(s);
-    view_type_head(v, name, name, t != NULL ? t->description : "", s);
+    write_basic_type_fields(v, name, name, t != NULL ? t->description : "", s);
     sink_kv_bool(s, "in_use", t != NULL);
     sink_kv_array(s, "common", 0);
     sink_kv_array(s, "common_properties", 0);
@@ -179,14 +179,14 @@ static void view_family_member(const struct view *v, const char *name, struct si
 void view_types(const struct view *v, struct sink *s)
 {
     struct arena a = {0};
-    struct name_list names = all_type_names(v->cluster, NULL, &a);
+    struct name_list names = list_all_type_names(v->cluster, NULL, &a);
 
     sink_array_begin(s);
     for (unsigned i = 0; i < type_count(); i++)
         view_type(v, type_at(i), s);
     for (unsigned i = 0; i < names.count; i++)
         if (type_is_member(names.items[i]))
-            view_family_member(v, names.items[i], s);
+            write_agent_type_summary(v, names.items[i], s);
     sink_end(s);
     arena_release(&a);
 }
@@ -201,7 +201,7 @@ void view_node_types(const struct view *v, const struct node *n, struct sink *s)
         sink_nil(s);
     } else {
         sink_uint(s, n->types->count);
-        missing = all_type_names(v->cluster, n, &a);
+        missing = list_all_type_names(v->cluster, n, &a);
     }
     sink_kv_array(s, "types_missing", missing.count);
     for (unsigned i = 0; i < missing.count; i++)

@@ -275,7 +275,7 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
         arena_release(&a);
         view_nodes_without(v, "type_missing_on", r->type, s);
         sink_str(s, "disk_guard");
-        if (disk_verdict_applies(r))
+        if (resource_needs_disk_protection(r))
             view_disk_guard(v->cluster, standby_predictions(v->standby), r, NULL, s);
         else
             sink_nil(s);

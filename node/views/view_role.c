@@ -10,17 +10,18 @@
 #include "groupmgr/attributes.h"
 #include "groupmgr/sets.h"
 
-static bool has_role(const struct resource *r)
+static bool resource_is_promotable_instance(const struct resource *r)
 {
     return r->original != NULL && resource_promotion(r) != NULL;
 }
 
-/* Get the rest of the report of `r` after "KEY="; "" if it has no such field. */
-static const char *report_field(const struct cluster *c, const struct resource *r, const char *key)
+/* Get the text after "KEY=" in the replication status of `r`; "" if there is no such field. */
+static const char *find_replication_status_field(const struct cluster *c, const struct resource *r,
+                                                 const char *key)
 {
     char name[sizeof COPY_REPORT_PREFIX + NAME_BYTES_MAX];
 
-    if (!has_role(r) || r->state != RESOURCE_ONLINE)
+    if (!resource_is_promotable_instance(r) || r->state != RESOURCE_ONLINE)
         return "";
     snprintf(name, sizeof name, COPY_REPORT_PREFIX "%s", r->original->name);
     const char *report = cluster_attribute(c, r->group->owner, name);
@@ -32,25 +33,28 @@ static const char *report_field(const struct cluster *c, const struct resource *
 
 int64_t copy_report_number(const struct cluster *c, const struct resource *r, const char *key)
 {
-    int64_t number = copy_has_report(c, r) ? strtoll(report_field(c, r, key), NULL, 10) : 0;
+    int64_t number =
+        copy_has_report(c, r) ? strtoll(find_replication_status_field(c, r, key), NULL, 10) : 0;
 
     return number > 0 ? number : 0;
 }
 
 bool copy_has_report(const struct cluster *c, const struct resource *r)
 {
-    return report_field(c, r, "role")[0] != '\0';
+    return find_replication_status_field(c, r, "role")[0] != '\0';
 }
 
-static const char *reported_role(const struct cluster *c, const struct resource *r, struct arena *a)
+static const char *get_reported_replication_role(const struct cluster *c, const struct resource *r,
+                                                 struct arena *a)
 {
-    return arena_strndup(a, report_field(c, r, "role"), strcspn(report_field(c, r, "role"), " "));
+    return arena_strndup(a, find_replication_status_field(c, r, "role"),
+                         strcspn(find_replication_status_field(c, r, "role"), " "));
 }
 
 const char *replication_text(const struct cluster *c, const struct resource *r, struct arena *a)
 {
     const char *readiness = copy_can_take_over(r) ? "can take over" : "cannot take over";
-    const char *role = reported_role(c, r, a), *text = role;
+    const char *role = get_reported_replication_role(c, r, a), *text = role;
     int64_t timeline = copy_report_number(c, r, "timeline");
     int64_t lag = copy_report_number(c, r, "lag_bytes"), mib = lag >> 20;
 
@@ -75,7 +79,8 @@ const char *replication_text(const struct cluster *c, const struct resource *r, 
 
 bool copy_is_standby(const struct resource *r)
 {
-    return has_role(r) && r->state == RESOURCE_ONLINE && !copy_is_promoted(r);
+    return resource_is_promotable_instance(r) && r->state == RESOURCE_ONLINE &&
+           !copy_is_promoted(r);
 }
 
 bool copy_can_take_over(const struct resource *r)
@@ -99,7 +104,8 @@ unsigned copy_count_other_promotable(const struct resource *copy)
     return count;
 }
 
-const struct resource *group_waiting_primary(const struct cluster *c, const struct group *g)
+const struct resource *find_primary_with_waiting_commits(const struct cluster *c,
+                                                         const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++) {
         const struct resource *copy = promotion_copy(g->resources[i]);
@@ -110,14 +116,15 @@ const struct resource *group_waiting_primary(const struct cluster *c, const stru
     return NULL;
 }
 
-static const char *role_name(const struct resource *copy)
+static const char *get_promotion_role_name(const struct resource *copy)
 {
     if (copy->state == RESOURCE_OFFLINE || copy->state == RESOURCE_FAILED)
         return "stopped";
     return copy_is_promoted(copy) ? "promoted" : "unpromoted";
 }
 
-static const char *score_text(const struct resource *original, uint32_t node, struct arena *a)
+static const char *format_promotion_score(const struct resource *original, uint32_t node,
+                                          struct arena *a)
 {
     int64_t score;
 
@@ -126,9 +133,8 @@ static const char *score_text(const struct resource *original, uint32_t node, st
     return promotion_score(original, node, &score) ? arena_printf(a, "%" PRId64, score) : "none";
 }
 
-/* Get "scores (master-db): n1 10 (promoted), n2 5, n3 none". */
-static const char *scores_text(const struct cluster *c, const struct resource *original,
-                               struct arena *a)
+static const char *format_all_promotion_scores(const struct cluster *c,
+                                               const struct resource *original, struct arena *a)
 {
     const char *text = arena_printf(a, "scores (" SCORE_PREFIX "%s):", original->name);
 
@@ -137,13 +143,13 @@ static const char *scores_text(const struct cluster *c, const struct resource *o
 
         text = arena_printf(
             a, "%s%s %s %s%s", text, i > 0 ? "," : "", cluster_node(c, member->owner)->name,
-            score_text(original, member->owner, a),
+            format_promotion_score(original, member->owner, a),
             copy_is_promoted(resource_copy_in(original, member)) ? " (promoted)" : "");
     }
     return text;
 }
 
-static const char *step_wait_text(const struct resource *r, struct arena *a)
+static const char *describe_awaited_clone_action(const struct resource *r, struct arena *a)
 {
     const struct resource *awaited = step_awaited_resource(r);
     struct copy_step step = resource_step(r);
@@ -157,31 +163,34 @@ static const char *step_wait_text(const struct resource *r, struct arena *a)
                         step_phase_name(step.phase), step_list_name(step.action));
 }
 
-static const char *role_text(const struct cluster *c, const struct resource *r, struct arena *a)
+static const char *describe_promotion_role(const struct cluster *c, const struct resource *r,
+                                           struct arena *a)
 {
     if (resource_waits_for_step(r))
-        return step_wait_text(r, a);
+        return describe_awaited_clone_action(r, a);
     const char *more = replication_text(c, r, a);
-    if (has_role(r))
-        return arena_printf(a, "%s, score %s%s%s", role_name(r),
-                            score_text(r->original, r->group->owner, a), more != NULL ? "; " : "",
-                            more != NULL ? more : "");
-    return scores_text(c, promotion_original(r) != NULL ? promotion_original(r) : r, a);
+    if (resource_is_promotable_instance(r))
+        return arena_printf(a, "%s, score %s%s%s", get_promotion_role_name(r),
+                            format_promotion_score(r->original, r->group->owner, a),
+                            more != NULL ? "; " : "", more != NULL ? more : "");
+    return format_all_promotion_scores(c, promotion_original(r) != NULL ? promotion_original(r) : r,
+                                       a);
 }
 
-static void write_copy_role(const struct cluster *c, const struct resource *r, struct sink *s)
+static void write_instance_role_fields(const struct cluster *c, const struct resource *r,
+                                       struct sink *s)
 {
     static const char *const keys[] = {"timeline",    "lag_bytes", "progress",
                                        "synchronous", "waiting",   "restart"};
     struct arena a = {0};
 
-    sink_kv_str(s, "role", role_name(r));
-    sink_kv_str(s, "score", score_text(r->original, r->group->owner, &a));
+    sink_kv_str(s, "role", get_promotion_role_name(r));
+    sink_kv_str(s, "score", format_promotion_score(r->original, r->group->owner, &a));
     sink_kv_bool(s, "can_take_over", copy_can_take_over(r));
     sink_kv_str(s, "replication_text", replication_text(c, r, &a));
     sink_kv_map_begin(s, "replication");
     if (copy_has_report(c, r)) {
-        sink_kv_str(s, "role", reported_role(c, r, &a));
+        sink_kv_str(s, "role", get_reported_replication_role(c, r, &a));
         for (unsigned i = 0; i < COUNT(keys); i++)
             sink_kv_int(s, keys[i], copy_report_number(c, r, keys[i]));
     }
@@ -196,7 +205,7 @@ void view_roles(const struct view *v, const struct group *set, struct sink *s)
         for (unsigned k = 0; resource_promotion(set->resources[i]) && k < set->member_count; k++) {
             sink_map_begin(s);
             sink_kv_str(s, "name", set->members[k]->resources[i]->name);
-            write_copy_role(v->cluster, set->members[k]->resources[i], s);
+            write_instance_role_fields(v->cluster, set->members[k]->resources[i], s);
             sink_end(s);
         }
     sink_end(s);
@@ -207,11 +216,11 @@ void view_role(const struct view *v, const struct resource *r, struct sink *s)
     const struct resource *original = resource_promotion(r) != NULL ? r : promotion_original(r);
     struct arena a = {0};
 
-    if (has_role(r))
-        write_copy_role(v->cluster, r, s);
+    if (resource_is_promotable_instance(r))
+        write_instance_role_fields(v->cluster, r, s);
     else if (original != NULL)
         view_roles(v, original->group, s);
     if (original != NULL || resource_waits_for_step(r))
-        sink_kv_str(s, "role_text", role_text(v->cluster, r, &a));
+        sink_kv_str(s, "role_text", describe_promotion_role(v->cluster, r, &a));
     arena_release(&a);
 }

@@ -1,28 +1,29 @@
-/* Shows the promotion roles, scores and steps of copies (groupmgr/promotion.h), and their
- * replication reports (base/copy_report.h). */
+/* Shows the promotion role, score and pending action of clone instances ("copies",
+ * groupmgr/promotion.h), and their replication status (base/copy_report.h). */
 #ifndef HOLDFAST_NODE_VIEWS_VIEW_ROLE_H
 #define HOLDFAST_NODE_VIEWS_VIEW_ROLE_H
 
 #include "groupmgr/promotion.h"
 #include "node/views/views.h"
 
-/* Get a number from the replication report of `r`, or 0. Only Online, promotable copies report. */
+/* Get a number from the replication status of `r`, or 0. Only Online, promotable copies report. */
 int64_t copy_report_number(const struct cluster *c, const struct resource *r, const char *key);
 bool copy_has_report(const struct cluster *c, const struct resource *r);
-/* Get "standby, timeline 3, lag 16 MiB, can take over"; NULL: there is nothing to say of `r`. */
+/* Format replication status: "standby, timeline 3, lag 16 MiB, can take over"; NULL: none. */
 const char *replication_text(const struct cluster *c, const struct resource *r, struct arena *a);
-/* Return whether `r` is an Online copy that has a promotion, and is not promoted. */
+/* Return whether `r` is an Online, unpromoted instance of a promotable resource. */
 bool copy_is_standby(const struct resource *r);
-/* Return whether `r` is a standby with a valid score, so that it could be promoted. */
+/* Return whether `r` is a standby instance with a promotion score that lets it be promoted. */
 bool copy_can_take_over(const struct resource *r);
-/* Count the other copies of the same original that are promoted, or can take over. */
+/* Count the other instances of the same resource that are promoted, or could be promoted. */
 unsigned copy_count_other_promotable(const struct resource *copy);
-/* Get a copy that `g` has promoted, and whose commits wait for a standby; NULL: none. */
-const struct resource *group_waiting_primary(const struct cluster *c, const struct group *g);
+/* Get a primary that the group `g` has promoted, and whose commits wait for a standby; or NULL. */
+const struct resource *find_primary_with_waiting_commits(const struct cluster *c,
+                                                         const struct group *g);
 
-/* Write one pair, "roles": the copies in `set` that have a promotion. */
+/* Write the field "roles": the role of each promotable resource instance in the group set. */
 void view_roles(const struct view *v, const struct group *set, struct sink *s);
-/* Write the pairs about the promotion role of `r`; most resources have none. */
+/* Write the fields about the promotion role of the resource `r`; most resources have none. */
 void view_role(const struct view *v, const struct resource *r, struct sink *s);
 
 #endif

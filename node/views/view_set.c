@@ -4,25 +4,25 @@
 #include "node/views/parts.h"
 #include "node/views/view_role.h"
 
-static const char *spare_cause_name(const struct group *member)
+static const char *get_reason_member_is_spare(const struct group *member)
 {
     return member->spare != CAUSE_NONE ? cause_name(member->spare) : NULL;
 }
 
-/* Return whether the copy `r` was lost with its node, where it may keep running without a lease. */
-static bool copy_may_continue(const struct resource *r)
+/* Return whether the instance `r` was on a lost node, where it may keep running without a lease. */
+static bool instance_may_run_on_lost_node(const struct resource *r)
 {
     return r->continues && r->state == RESOURCE_OFFLINE && cause_ends_lives(r->why.cause);
 }
 
-/* Count only copies that should be offline: clients take `may_still_run` for a failed stop. */
+/* Count only instances that should be offline: clients take `may_still_run` for a failed stop. */
 bool view_resource_may_continue(const struct resource *r)
 {
     for (unsigned i = 0; i < r->group->member_count; i++)
         if (r->group->members[i]->spare == CAUSE_NOT_WANTED &&
-            copy_may_continue(resource_copy_in(r, r->group->members[i])))
+            instance_may_run_on_lost_node(resource_copy_in(r, r->group->members[i])))
             return true;
-    return copy_may_continue(r);
+    return instance_may_run_on_lost_node(r);
 }
 
 bool view_group_may_continue(const struct group *g)
@@ -33,8 +33,7 @@ bool view_group_may_continue(const struct group *g)
     return false;
 }
 
-/* Get why a member still runs although it was to stop; NULL: it has refused no stop. */
-static const char *failed_stop_text(const struct group *m, struct arena *a)
+static const char *describe_failed_member_stop(const struct group *m, struct arena *a)
 {
     for (unsigned i = 0; i < m->resource_count; i++) {
         const struct resource *r = m->resources[i];
@@ -46,15 +45,15 @@ static const char *failed_stop_text(const struct group *m, struct arena *a)
     return NULL;
 }
 
-/* Get why a member does not simply run; NULL: it does. */
-static const char *member_status_text(const struct view *v, const struct group *m, struct arena *a)
+static const char *describe_set_member_status(const struct view *v, const struct group *m,
+                                              struct arena *a)
 {
     const struct node *n = cluster_node(v->cluster, m->owner);
     const struct resource *failed = view_failed_resource(m);
     struct phrase *phrase = arena_alloc(a, sizeof *phrase);
 
     if (m->state == GROUP_ONLINE)
-        return failed_stop_text(m, a);
+        return describe_failed_member_stop(m, a);
     if (failed != NULL)
         return arena_printf(a, "%s failed: %s", failed->name,
                             failed->status_text != NULL ? failed->status_text : "no details");
@@ -78,9 +77,9 @@ static const char *member_status_text(const struct view *v, const struct group *
     return view_group_cause(v, m, &m->why, group_state_name(m->state), phrase);
 }
 
-/* Write the nodes on which `original` runs, or with NULL any resource of the set. */
-static void view_running_nodes(const struct view *v, const struct group *set,
-                               const struct resource *original, struct sink *s)
+/* Write the nodes on which a copy of `original` runs; with NULL, any resource of the group set. */
+static void write_nodes_running_instances(const struct view *v, const struct group *set,
+                                          const struct resource *original, struct sink *s)
 {
     uint32_t nodes[NODES_MAX];
     unsigned count = 0;
@@ -95,7 +94,7 @@ static void view_running_nodes(const struct view *v, const struct group *set,
             runs |= (original == NULL || original == r->original) &&
                     ((r->state != RESOURCE_OFFLINE && r->state != RESOURCE_FAILED) ||
                      resource_may_still_run(r) ||
-                     (m->spare == CAUSE_NOT_WANTED && copy_may_continue(r)));
+                     (m->spare == CAUSE_NOT_WANTED && instance_may_run_on_lost_node(r)));
         }
         if (runs)
             nodes[count++] = m->owner;
@@ -107,7 +106,7 @@ void view_set(const struct view *v, const struct group *g, struct sink *s)
 {
     if (g->set != NULL) {
         sink_kv_str(s, "set", g->set->name);
-        sink_kv_str(s, "spare", spare_cause_name(g));
+        sink_kv_str(s, "spare", get_reason_member_is_spare(g));
     }
     if (!group_is_set(g))
         return;
@@ -117,7 +116,7 @@ void view_set(const struct view *v, const struct group *g, struct sink *s)
     sink_kv_uint(s, "copies", g->copies);
     sink_kv_uint(s, "copies_online", census.online);
     sink_kv_uint(s, "copies_expected", census.expected);
-    view_running_nodes(v, g, NULL, s);
+    write_nodes_running_instances(v, g, NULL, s);
     view_roles(v, g, s);
     sink_kv_array(s, "members", g->member_count);
     for (unsigned i = 0; i < g->member_count; i++) {
@@ -128,8 +127,8 @@ void view_set(const struct view *v, const struct group *g, struct sink *s)
         sink_kv_str(s, "owner", view_node_name(v, m->owner));
         sink_kv_str(s, "state", group_state_name(m->state));
         sink_kv_uint(s, "since_ms", m->since_ms);
-        sink_kv_str(s, "spare", spare_cause_name(m));
-        sink_kv_str(s, "reason", member_status_text(v, m, &a));
+        sink_kv_str(s, "spare", get_reason_member_is_spare(m));
+        sink_kv_str(s, "reason", describe_set_member_status(v, m, &a));
     }
     arena_release(&a);
 }
@@ -139,10 +138,10 @@ void view_copies(const struct view *v, const struct resource *r, struct sink *s)
     if (r->original != NULL)
         sink_kv_str(s, "original", r->original->name);
     else if (group_is_set(r->group))
-        view_running_nodes(v, r->group, r, s);
+        write_nodes_running_instances(v, r->group, r, s);
 }
 
-static unsigned copy_urgency(const struct resource *r)
+static unsigned rank_instance_by_severity(const struct resource *r)
 {
     if (resource_may_still_run(r))
         return 6;
@@ -162,7 +161,7 @@ const struct resource *view_most_urgent_copy(const struct resource *r)
     for (unsigned i = 0; i < r->group->member_count; i++) {
         const struct resource *copy = resource_copy_in(r, r->group->members[i]);
 
-        if (copy_urgency(copy) > copy_urgency(worst))
+        if (rank_instance_by_severity(copy) > rank_instance_by_severity(worst))
             worst = copy;
     }
     return worst;

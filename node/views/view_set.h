@@ -1,19 +1,19 @@
-/* The fields that group sets add to the views of groups and resources. */
+/* Writes the extra fields that API answers have for group sets (clones) and their resources. */
 #ifndef HOLDFAST_NODE_VIEWS_VIEW_SET_H
 #define HOLDFAST_NODE_VIEWS_VIEW_SET_H
 
 #include "groupmgr/set_state.h"
 #include "node/views/views.h"
 
-/* Write the pairs for a set or a member; a plain group has none. */
+/* Write the extra fields of a group set or of one of its members; a plain group has none. */
 void view_set(const struct view *v, const struct group *g, struct sink *s);
-/* Write the pair for an original or a copy; a plain resource has none. */
+/* Write `original` for a resource's copy, or `runs_on` for the original; else nothing. */
 void view_copies(const struct view *v, const struct resource *r, struct sink *s);
-/* Get the resource whose failure and status a view of `r` shows: `r` itself, or for an original the
- * copy that most needs attention. */
+/* Get the resource whose failure and status are shown for `r`: `r` itself or, for a resource of a
+ * group set, the copy (clone instance) in the worst state. */
 const struct resource *view_most_urgent_copy(const struct resource *r);
-/* Return whether a copy may be running on a lost node, by LeaseLossAction=continue. Nothing waits
- * for such a copy. For a set or an original, only copies that should be offline count. */
+/* Return whether a clone instance may still run on a lost node, by LeaseLossAction=continue;
+ * nothing waits for it. For a set or its resource, count only instances that should be offline. */
 bool view_resource_may_continue(const struct resource *r);
 bool view_group_may_continue(const struct group *g);
 

@@ -13,14 +13,14 @@ static bool is_as_wanted(const struct group *g)
 
 static void check_story(struct stage *s, const struct story *story, struct arena *a)
 {
-    const char *title = story_text_of(story, a).title;
+    const char *title = describe_event_summary(story, a).title;
 
     if (story->incomplete || (story->older != NULL && story->older->id >= story->id))
         stage_alarm(s, "the story \"%s\" is incomplete or out of order", title);
     for (unsigned i = 0; i < story->effect_count; i++) {
         const struct effect *effect = story->effects[i];
         const struct group *g = cluster_group(s->cluster, effect->group);
-        const char *text = story_text_of_effect(effect, "open", a);
+        const char *text = describe_affected_group(effect, "open", a);
 
         if (effect->open && (g == NULL || is_as_wanted(g)))
             stage_alarm(s, "the story \"%s\" still misses %s: %s", title, effect->name, text);

@@ -200,7 +200,7 @@ static struct disk_verdict verdict(uint32_t node)
     struct disk_hosts hosts;
 
     disk_find_possible_owners(t.cluster, &predictions, data()->group, &hosts);
-    return disk_verdict_on(&hosts, data(), node - A);
+    return assess_disk_protection_on_node(&hosts, data(), node - A);
 }
 
 static void expect_advice(const char *key, const char *text, const char *advice)
@@ -279,15 +279,15 @@ Test(attention_guard, a_reservation_in_a_guest_asks_for_a_test_and_tells_what_th
     expect_advice("disk-untested", "data", "`holdfast disk test data`");
     const struct disk_verdict d = verdict(A);
     cr_expect_not_null(
-        strstr(disk_verdict_texts(t.cluster, &d, "a", &t.found.arena).caveat, "forgets"));
+        strstr(describe_disk_protection(t.cluster, &d, "a", &t.found.arena).caveat, "forgets"));
 }
 
 Test(attention_guard, a_target_without_abort_has_a_caveat)
 {
     run_with("auto", DISK_GUARD_RESERVATION, DISK_FLAG_NO_ABORT, NULL);
     const struct disk_verdict d = verdict(A);
-    cr_expect_not_null(
-        strstr(disk_verdict_texts(t.cluster, &d, "a", &t.found.arena).caveat, "cannot abort"));
+    cr_expect_not_null(strstr(describe_disk_protection(t.cluster, &d, "a", &t.found.arena).caveat,
+                              "cannot abort"));
 }
 
 Test(attention_guard, an_untested_watchdog_asks_for_a_test)

@@ -50,7 +50,7 @@ static void create(const char *type)
 
 static const char *fault(void)
 {
-    const char *text = settings_warning_of_start(cluster_resource_by_name(t.cluster, "r"), &a);
+    const char *text = explain_unstartable_settings(cluster_resource_by_name(t.cluster, "r"), &a);
 
     return text != NULL ? text : "";
 }
@@ -70,7 +70,7 @@ Test(startable, stored_faults_are_reported_and_corrected_one_by_one, .fini = tea
     store("SelfFencing", "1");
 
     const struct command other = setting("Description", "shop");
-    cr_expect_not_null(strstr(settings_warning_of_settings(t.cluster, &other, &a), "Limits"));
+    cr_expect_not_null(strstr(get_warning_for_resource_settings(t.cluster, &other, &a), "Limits"));
     cr_expect_eq(call("Description", "shop"), 0u);
     cr_expect_eq(call("ReadyTcp", "http"), 0u, "a program writes back what it has read");
     cr_expect_eq(call("ReadyTcp", "https"), ERROR_INVALID_PARAMETER);

@@ -86,12 +86,12 @@ static const struct story *expect_told(struct tale *t, unsigned place, const cha
 
     cr_assert_gt(story_log_list(t->story_log, UINT64_MAX, stories), place);
     const struct story *s = stories[place];
-    const struct story_text telling = story_text_of(s, &t->arena);
+    const struct story_text telling = describe_event_summary(s, &t->arena);
     const char *told = arena_printf(&t->arena, "%s. %s", telling.title, telling.text);
 
     for (unsigned i = 0; i < s->effect_count && i < 2; i++)
         told = arena_printf(&t->arena, "%s | %s %s", told, s->effects[i]->name,
-                            story_text_of_effect(s->effects[i], "open", &t->arena));
+                            describe_affected_group(s->effects[i], "open", &t->arena));
     cr_expect_str_eq(told, expected, "told: %s", told);
     return s;
 }
@@ -152,9 +152,10 @@ Test(stories, an_outage_during_a_rest_is_vague_until_a_survivor_tells)
     const struct command telling = rest(&t);
     start_node(&t, 620000, B);
     const struct story *s = story_log_newest(t.story_log);
-    cr_expect_not_null(strstr(story_text_of(s, &t.arena).title, "No quorum for at most 10 m"));
+    cr_expect_not_null(
+        strstr(describe_event_summary(s, &t.arena).title, "No quorum for at most 10 m"));
     apply(&t, 100, &telling);
-    cr_expect_str_eq(story_text_of(s, &t.arena).title, "No quorum for 20 s");
+    cr_expect_str_eq(describe_event_summary(s, &t.arena).title, "No quorum for 20 s");
     tale_teardown(&t);
 }
 
@@ -245,7 +246,7 @@ Test(stories, an_outage_is_taken_back_when_the_renewals_show_a_jump_of_the_clock
         &t, 0,
         "a restarted. Just before, the cluster's clock had jumped ahead by 60 s. | g0 on a, "
         "away for 0.2 s");
-    cr_expect_str_eq(story_text_of(s, &t.arena).kind, "node-restarted");
+    cr_expect_str_eq(describe_event_summary(s, &t.arena).kind, "node-restarted");
     tale_lose(&t, C);
     expect_told(&t, 0, "c was lost. It was unreachable for 2.0 s.");
     tale_teardown(&t);
@@ -280,7 +281,8 @@ Test(stories, a_renewal_that_has_waited_through_an_outage_does_not_hide_it)
         start_node(&t, 0, B);
         renew_by_clocks(&t, 1000, fresh_ones > 0 ? 1000 : 61000, A);
         renew_by_clocks(&t, 1000, 1000, A);
-        cr_expect_str_eq(story_text_of(story_log_newest(t.story_log), &t.arena).kind, "outage");
+        cr_expect_str_eq(describe_event_summary(story_log_newest(t.story_log), &t.arena).kind,
+                         "outage");
         tale_teardown(&t);
     }
 }
@@ -320,7 +322,7 @@ Test(stories, a_failover_that_does_not_last_is_no_success)
     crash(&t, "g0", NULL);
     const struct story *s =
         expect_told(&t, 1, "a was lost. It was unreachable for 2.0 s. | g0 a → b, then failed");
-    cr_expect_eq(story_text_sign_of_effect(s->effects[0]), SIGN_WARNING);
+    cr_expect_eq(get_affected_group_severity(s->effects[0]), SIGN_WARNING);
     tale_teardown(&t);
 }
 
@@ -376,12 +378,12 @@ Test(stories, a_group_that_runs_only_in_part_is_not_told_as_back)
         expect_told(&t, 1,
                     "g0 failed. On a: crash (error 1067). It was to be restarted in place. | g0 on "
                     "a, away for 2 min, then only partly online");
-    cr_expect_eq(story_text_sign_of_effect(s->effects[0]), SIGN_WARNING);
+    cr_expect_eq(get_affected_group_severity(s->effects[0]), SIGN_WARNING);
     order(&t, COMMAND_GROUP_MOVE, "g0");
     report(&t, "address", (struct report){.event = REPORT_OFFLINE});
     come_online(&t, "address");
     s = expect_told(&t, 0, "g0 was moved.  | g0 a → b, away for 0.5 s, then only partly online");
-    cr_expect_eq(story_text_sign_of_effect(s->effects[0]), SIGN_OK,
+    cr_expect_eq(get_affected_group_severity(s->effects[0]), SIGN_OK,
                  "it has lost nothing by the move");
     tale_teardown(&t);
 }
@@ -396,7 +398,7 @@ Test(stories, a_group_that_is_stopped_while_it_is_away_is_not_told_as_back)
         expect_told(&t, 1,
                     "g0 failed. On a: crash (error 1067). It was to be restarted in place. | g0 on "
                     "a, away for 2 min, then Offline");
-    cr_expect_eq(story_text_sign_of_effect(s->effects[0]), SIGN_WARNING);
+    cr_expect_eq(get_affected_group_severity(s->effects[0]), SIGN_WARNING);
     tale_teardown(&t);
 }
 
@@ -421,8 +423,8 @@ static void expect_one_closed_story(struct tale *t, unsigned before, const char 
     const struct story *stories[STORIES_MAX];
 
     cr_assert_eq(story_log_list(t->story_log, UINT64_MAX, stories), before + 1);
-    cr_expect_str_eq(story_text_of(stories[0], &t->arena).title, title, "%s",
-                     story_text_of(stories[0], &t->arena).title);
+    cr_expect_str_eq(describe_event_summary(stories[0], &t->arena).title, title, "%s",
+                     describe_event_summary(stories[0], &t->arena).title);
     for (unsigned i = 0; i < stories[0]->effect_count; i++)
         cr_expect_not(stories[0]->effects[i]->open);
     tale_teardown(t);
@@ -492,7 +494,7 @@ Test(stories, a_drain_names_what_stayed_and_a_stop_that_was_overdue)
                     "a could not be drained. g1 stayed there. | g0 a → b, the stop of g0 timed "
                     "out, away for 40 s | g1 on a, stayed: no other node can take it");
     for (unsigned i = 0; i < s->effect_count; i++)
-        cr_expect_eq(story_text_sign_of_effect(s->effects[i]), SIGN_WARNING);
+        cr_expect_eq(get_affected_group_severity(s->effects[i]), SIGN_WARNING);
     tale_teardown(&t);
 }
 

@@ -8,7 +8,7 @@
 static const struct story *expect_title(struct tale *t, const struct story *s, const char *title)
 {
     cr_assert_not_null(s);
-    cr_expect_str_eq(story_text_of(s, &t->arena).title, title);
+    cr_expect_str_eq(describe_event_summary(s, &t->arena).title, title);
     return s;
 }
 
@@ -34,7 +34,8 @@ Test(stories_log, a_group_is_away_from_the_last_sign_of_life_until_it_runs)
     t.care.facts.now_ms += 600;
     care_report(&t.care, "g0", REPORT_ONLINE, NULL);
     tale_see(&t);
-    cr_expect_str_eq(story_text_of_effect(s->effects[0], NULL, &t.arena), "a → b, away for 2.6 s");
+    cr_expect_str_eq(describe_affected_group(s->effects[0], NULL, &t.arena),
+                     "a → b, away for 2.6 s");
     tale_teardown(&t);
 }
 
