@@ -17,8 +17,8 @@ struct control_record {
     bool refused; /* No handler has seen the call. */
     uint32_t code;
     char *text;
-    uint8_t *output; /* Not NULL: the record is in `with_output`. */
-    size_t len;      /* Stays when the output is dropped. */
+    uint8_t *output; /* Not NULL: the record is in the list `with_output`. */
+    size_t len;      /* Length of the output, even after it is dropped. */
     struct control_record *prev, *next, *output_prev, *output_next;
     UT_hash_handle hh;
 };

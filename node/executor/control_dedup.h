@@ -17,7 +17,7 @@
 enum {
     CONTROL_DEDUP_MS = 60000,
     CONTROL_DEDUP_CLIENTS_MAX = 16384,
-    CONTROL_DEDUP_BYTES_MAX = 16 << 20, /* Of all outputs; the oldest go first. */
+    CONTROL_DEDUP_BYTES_MAX = 16 << 20, /* Limit for all cached outputs together. */
     CONTROL_DEDUP_WAITERS_MAX = 4,      /* Retries of one call that wait for its answer. */
 };
 
@@ -41,8 +41,8 @@ struct control_caller {
  * is then called once, perhaps from inside this call. */
 bool control_dedup_handle_retry(struct control_dedup *m, const struct control_caller *caller,
                                 uint64_t now_ms);
-/* Record a call for which control_dedup_handle_retry() has returned false. `done` is called once:
- * by control_dedup_finish(), or at once with a refusal, and then the result is NULL. */
+/* Record a new control request (control_dedup_handle_retry() has returned false). `done` is called
+ * once: by control_dedup_finish(), or at once with a refusal, and then the result is NULL. */
 struct control_record *control_dedup_begin(struct control_dedup *m,
                                            const struct control_caller *caller);
 /* Answer the call and all its retries. A refusal is not cached: the next retry is a new attempt. */

@@ -12,7 +12,7 @@ struct running_control {
     struct control_record *record; /* NULL: the caller has named no client. */
 };
 
-static void on_answer(const struct control_answer *answer, void *data)
+static void on_monitor_control_reply(const struct control_answer *answer, void *data)
 {
     struct running_control *r = data;
 
@@ -24,8 +24,7 @@ static void on_answer(const struct control_answer *answer, void *data)
     free(r);
 }
 
-/* Check whether a new control request may go to the monitor. If so, the answer's code is 0. */
-static struct control_answer check_admission(const struct executor *x, uint64_t until_ms)
+static struct control_answer check_control_admission(const struct executor *x, uint64_t until_ms)
 {
     if (until_ms != 0 && replica_now_ms(x->replica) > until_ms)
         return control_refusal(RPC_S_CALL_FAILED_DNE,
@@ -46,7 +45,7 @@ bool executor_repeat_control(struct executor *x, const struct control_caller *ca
 void executor_control(struct executor *x, uint64_t resource, const struct control *control,
                       uint64_t until_ms, const struct control_caller *caller)
 {
-    const struct control_answer refusal = check_admission(x, until_ms);
+    const struct control_answer refusal = check_control_admission(x, until_ms);
     struct control_record *record = NULL;
     struct running_control *r;
 
@@ -61,5 +60,5 @@ void executor_control(struct executor *x, uint64_t resource, const struct contro
     r = xcalloc(1, sizeof *r);
     *r = (struct running_control){x, *caller, record};
     x->controls_running++;
-    monitor_control(x->monitor, resource, control, on_answer, r);
+    monitor_control(x->monitor, resource, control, on_monitor_control_reply, r);
 }

@@ -17,7 +17,7 @@ static void append_text(struct bytes *out, const char *text)
     bytes_append(out, text, strlen(text));
 }
 
-/* An empty list is one space, as agents expect. */
+/* Append a notify variable. OCF agents expect one space for an empty list. */
 static void append_notify_list(const struct executor *x, const struct resource *r,
                                enum step_list list, const char *name, struct bytes *out)
 {
@@ -85,7 +85,7 @@ void executor_notify(struct executor *x, struct local *l, const struct resource 
     const struct copy_step step = resource_step(copy);
     struct arena a = {0};
 
-    /* Report a failure first, so that the cluster repeats the step without this copy. */
+    /* Report the copy's failure first, so that the cluster repeats the step without the copy. */
     if (l->state == MONITOR_TERMINATING && l->obstacle == NULL)
         return;
     /* `cluster release` changes no role, so the agents must not prepare for a demote or a stop. */
@@ -114,7 +114,7 @@ void executor_follow_maintenance(const struct executor *x, const struct resource
 {
     const struct resource *p = r->original != NULL ? copy_promotion(r) : NULL;
     const struct local *l = executor_local(x, r->id);
-    /* The cluster's maintenance covers a failed promotion until its copy has been checked. */
+    /* In cluster-wide maintenance, a failed promotion does not stop the checks of its copy. */
     bool unwatched = r->maintenance || (p != NULL && p->maintenance && !p->with_cluster);
 
     if (l != NULL && l->state == MONITOR_ONLINE && l->unwatched != unwatched)
@@ -123,8 +123,8 @@ void executor_follow_maintenance(const struct executor *x, const struct resource
 
 /* ---------------------------------------------------------------- promotions */
 
-static const struct local *local_of_promoted_copy(const struct executor *x,
-                                                  const struct resource *r)
+static const struct local *find_local_promoted_copy(const struct executor *x,
+                                                    const struct resource *r)
 {
     const struct resource *copy = r != NULL ? promotion_copy(r) : NULL;
 
@@ -133,21 +133,21 @@ static const struct local *local_of_promoted_copy(const struct executor *x,
 
 bool executor_copy_is_ending(const struct executor *x, const struct resource *r)
 {
-    const struct local *copy = local_of_promoted_copy(x, r);
+    const struct local *copy = find_local_promoted_copy(x, r);
 
     if (copy == NULL || promotion_copy(r)->state != RESOURCE_ONLINE)
         return false;
-    /* A stop that hangs must not keep the promotion from other nodes. */
+    /* A copy whose stop hangs must not prevent a promotion on another node. */
     return copy->state == MONITOR_TERMINATING ? copy->obstacle == NULL : !local_runs(copy);
 }
 
 bool executor_awaits_copy(const struct executor *x, uint64_t id)
 {
-    const struct local *copy = local_of_promoted_copy(x, cluster_resource(executor_state(x), id));
+    const struct local *copy = find_local_promoted_copy(x, cluster_resource(executor_state(x), id));
 
     if (copy == NULL || cluster_is_released(executor_state(x)))
         return false;
-    /* The monitor has not run this promotion, so it did not wait for the copy's demotion. */
+    /* The monitor process never ran this promotion, so it has not demoted the copy. */
     if (copy->promoted) {
         monitor_demote(x->monitor, copy->id);
         return true;

@@ -1,6 +1,6 @@
 /* A "Physical Disk" without a reservation has stopped only when nothing uses the disk. But the
- * state stops dependents only once their provider is reported as Failed. After a failure of such a
- * disk each would wait for the other, so the executor fails the dependents itself. The same holds
+ * cluster stops dependents only once their provider is reported as Failed. A failed disk and its
+ * dependents would wait for each other, so the executor fails the dependents itself. The same holds
  * for a promotion: DRBD cannot be demoted while its device is open. */
 #include <stdlib.h>
 #include <string.h>
@@ -9,7 +9,7 @@
 #include "groupmgr/promotion.h"
 #include "node/executor/executor_private.h"
 
-static bool is_among(const struct resource *r, const struct resource **list)
+static bool is_resource_in_list(const struct resource *r, const struct resource **list)
 {
     while (*list != NULL && *list != r)
         list++;
@@ -23,7 +23,7 @@ static bool needs_lost_provider(const struct resource *r, const struct resource 
 
     for (unsigned i = 0; i < r->provider_count; i++) {
         const struct local *l = executor_local(x, r->providers[i]->id);
-        bool is_lost = is_among(r->providers[i], lost);
+        bool is_lost = is_resource_in_list(r->providers[i], lost);
 
         any |= is_lost;
         available[i] = !is_lost && l != NULL && l->state == MONITOR_ONLINE;
@@ -50,7 +50,7 @@ void executor_free_failed_disk(struct executor *x, const struct local *l,
             const struct resource *r = g->resources[i];
             const struct local *user = executor_local(x, r->id);
 
-            if (is_among(r, lost) || !needs_lost_provider(r, lost, x))
+            if (is_resource_in_list(r, lost) || !needs_lost_provider(r, lost, x))
                 continue;
             lost[count++] = r;
             if (user != NULL &&

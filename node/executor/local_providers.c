@@ -1,4 +1,4 @@
-/* Dependencies between the groups of this node, where the node knows more than the state. */
+/* Handles dependencies between local groups, using resource states that are not yet replicated. */
 #include "groupmgr/group_dependencies.h"
 #include "groupmgr/sets.h"
 #include "node/executor/executor_private.h"
@@ -16,7 +16,7 @@ static const struct group *next_local_group(const struct executor *x, struct gro
     return g;
 }
 
-/* Return whether nothing can stand in for the provider of `d` on this node. */
+/* Return whether no other group can replace the provider in dependency `d` on this node. */
 static bool is_sole_provider(const struct group_dependency *d)
 {
     return !group_is_set(d->group) || group_dependency_kind(d) == GROUP_DEPENDENCY_SAME_NODE;

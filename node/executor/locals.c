@@ -1,4 +1,4 @@
-/* The executor's record of each resource on this node, kept current from the monitor's reports. */
+/* The executor's record (struct local) of each resource, updated from monitor process reports. */
 #include <stdlib.h>
 
 #include "base/clock.h"
@@ -9,8 +9,8 @@ struct local *executor_local(const struct executor *x, uint64_t id)
 {
     struct local *l;
 
-    /* Check the slot's counter first, which is faster. Most often there is no such local: a lost
-     * node may have had 65,536 resources that were never here. */
+    /* The per-slot counter is faster than the hash table. Most lookups find no record: a lost node
+     * may have had 65,536 resources that never ran on this node. */
     if (x->in_slot[id % LOCAL_SLOTS] == 0)
         return NULL;
     HASH_FIND(hh, x->locals, &id, sizeof id, l);
@@ -26,13 +26,13 @@ struct local *local_get(struct executor *x, uint64_t id)
     l = xcalloc(1, sizeof *l);
     l->id = id;
     l->state = MONITOR_OFFLINE;
-    l->idle = x->lost_by_former == 0; /* Otherwise it may have run under the monitor that died. */
+    l->idle = x->lost_by_former == 0; /* Else it may have run under a dead monitor process. */
     HASH_ADD(hh, x->locals, id, sizeof l->id, l);
     x->in_slot[id % LOCAL_SLOTS]++;
     return l;
 }
 
-static void local_set_obstacle(struct executor *x, struct local *l, const char *obstacle)
+static void local_set_stop_blocker(struct executor *x, struct local *l, const char *obstacle)
 {
     x->obstacles += obstacle != NULL;
     x->obstacles -= l->obstacle != NULL;
@@ -47,7 +47,7 @@ void local_free(struct executor *x, struct local *l)
     x->owing -= l->owes_outcome;
     HASH_DEL(x->locals, l);
     x->in_slot[l->id % LOCAL_SLOTS]--;
-    local_set_obstacle(x, l, NULL);
+    local_set_stop_blocker(x, l, NULL);
     executor_note_suspension(x, l, NULL);
     free(l->lock);
     free(l->notice);
@@ -61,14 +61,14 @@ void local_set(struct executor *x, const struct monitor_resource *m)
     bool is_new = executor_local(x, m->id) == NULL;
     struct local *l = local_get(x, m->id);
 
-    if (is_new) /* A former daemon has started it. */
+    if (is_new) /* A previous daemon process has started the resource. */
         l->idle = false;
-    if (local_runs(l)) /* The last such report is that of its end. */
+    if (local_runs(l)) /* The last update of a running resource reports its stop. */
         x->last_end_ms = clock_boot_ms();
     if (l->operation != m->operation)
         l->embedded_told = TOLD_NOTHING;
     l->operation = m->operation;
-    if (m->operation == 0) /* The monitor has forgotten the resource, and its orders. */
+    if (m->operation == 0) /* The monitor process has forgotten the resource and its orders. */
         l->ordered = 0;
     if (is_new || l->state != m->state)
         l->since_ms = clock_boot_ms();
@@ -93,9 +93,9 @@ void local_set(struct executor *x, const struct monitor_resource *m)
     l->promoted = m->promoted;
     l->listens = m->listens;
     l->notified = m->notified;
-    if (!m->listens) /* The monitor drops a notification then. */
+    if (!m->listens) /* The monitor process drops notifications for such a copy. */
         l->notifying = 0;
-    local_set_obstacle(x, l, m->obstacle);
+    local_set_stop_blocker(x, l, m->obstacle);
     executor_note_suspension(x, l, m);
     free(l->text);
     l->text = xstrdup(m->text);
@@ -154,7 +154,7 @@ void executor_forget_states(struct executor *x, bool lost)
         x->ailing -= l->ailing;
         local_set_held(x, l, false);
         local_set_owes_outcome(x, l, false);
-        local_set_obstacle(x, l, NULL);
+        local_set_stop_blocker(x, l, NULL);
         executor_note_suspension(x, l, NULL);
         free(l->lock);
         free(l->notice);

@@ -17,10 +17,10 @@
 #include "groupmgr/state/resources/continuation.h"
 #include "node/executor/executor_private.h"
 
-#ifndef LOOKS_A_TURN /* The simulation sets fewer, since its groups have fewer resources. */
+#ifndef LOOKS_A_TURN /* The simulation lowers this, since its groups have fewer resources. */
 enum { LOOKS_A_TURN = 1024 };
 #endif
-enum { CHANGES_A_TURN = 8 * LOOKS_A_TURN }; /* Applying so many takes as long as the passes. */
+enum { CHANGES_A_TURN = 8 * LOOKS_A_TURN }; /* As slow to apply as one batch of passes. */
 
 static enum look_kind pass_kind_for_owner(const struct executor *x, uint32_t owner)
 {
@@ -39,7 +39,7 @@ static void reconcile_group(struct executor *x, const struct group *g)
         reconcile_resource(x, g->resources[i]->id, pass_kind_for_owner(x, g->owner));
 }
 
-static void queue_pass(struct executor *x, uint64_t id, enum look_kind kind)
+static void queue_reconcile_pass(struct executor *x, uint64_t id, enum look_kind kind)
 {
     struct looks *l = &x->looks;
 
@@ -81,17 +81,17 @@ static void queue_own_groups(struct executor *x)
     for (const struct group *g = cluster_next_group(executor_state(x), NULL); g != NULL;
          g = cluster_next_group(executor_state(x), g))
         if (g->owner == x->self)
-            queue_pass(x, g->id, LOOK_GROUP);
+            queue_reconcile_pass(x, g->id, LOOK_GROUP);
 }
 
 void executor_reconcile_all(struct executor *x)
 {
     struct local *l, *next;
 
-    x->looks.next = x->looks.count = 0; /* A full pass replaces those that still wait. */
+    x->looks.next = x->looks.count = 0; /* Reconciling everything replaces the queued passes. */
     queue_own_groups(x);
     HASH_ITER(hh, x->locals, l, next)
-    queue_pass(x, l->id, LOOK_RESOURCE);
+    queue_reconcile_pass(x, l->id, LOOK_RESOURCE);
     executor_run_queued_passes(x);
 }
 
@@ -102,41 +102,41 @@ static int compare_ids(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-/* Queue each group once, however much of it has changed. */
+/* Queue each changed group once, even if several events name the group. */
 static void queue_changed_groups(struct executor *x, uint64_t ids[], unsigned count)
 {
     if (count > 1)
         qsort(ids, count, sizeof *ids, compare_ids);
     for (unsigned i = 0; i < count; i++)
         if (i == 0 || ids[i] != ids[i - 1])
-            queue_pass(x, ids[i], LOOK_GROUP);
+            queue_reconcile_pass(x, ids[i], LOOK_GROUP);
 }
 
-/* A refused stop undoes the group's operation, and so may withdraw the stops of other resources. */
-static void queue_siblings(struct executor *x, const struct resource *r)
+/* A refused stop cancels the group's move, so the group's other stops may be withdrawn. */
+static void queue_group_of_refused_stop(struct executor *x, const struct resource *r)
 {
     if (r != NULL && r->group->owner == x->self && r->group->operation.kind == OPERATION_MOVE)
-        queue_pass(x, r->group->id, LOOK_GROUP);
+        queue_reconcile_pass(x, r->group->id, LOOK_GROUP);
 }
 
-/* Whether a copy continues without a lease depends on the other resources of its set, too. */
-static void queue_continuing_members(struct executor *x)
+/* Whether a copy keeps running without a lease also depends on its set's other resources. */
+static void queue_members_running_without_lease(struct executor *x)
 {
     for (const struct group *s = NULL; (s = cluster_next_set(executor_state(x), s)) != NULL;) {
         const struct group *member = group_member_on(s, x->self);
 
         if (member != NULL && member_continuing_copy(member) != NULL)
-            queue_pass(x, member->id, LOOK_GROUP);
+            queue_reconcile_pass(x, member->id, LOOK_GROUP);
     }
 }
 
-static void queue_step_changes(struct executor *x)
+static void queue_copies_with_changed_step(struct executor *x)
 {
     unsigned count;
     const uint64_t *ids = cluster_step_changes(executor_state(x), &count);
 
     for (unsigned i = 0; i < count; i++)
-        queue_pass(x, ids[i], LOOK_RESOURCE);
+        queue_reconcile_pass(x, ids[i], LOOK_RESOURCE);
 }
 
 void executor_on_command(struct executor *x)
@@ -159,9 +159,9 @@ void executor_on_command(struct executor *x)
             (e->command == COMMAND_CLUSTER_MAINTENANCE || e->cause == CAUSE_FOUND_PROMOTED))
             queue_own_groups(x);
         if (e->object == OBJECT_RESOURCE)
-            queue_pass(x, e->id, pass_kind_for_owner(x, e->node));
+            queue_reconcile_pass(x, e->id, pass_kind_for_owner(x, e->node));
         if (e->object == OBJECT_RESOURCE && e->cause == CAUSE_STAYED_ONLINE)
-            queue_siblings(x, cluster_resource(c, e->id));
+            queue_group_of_refused_stop(x, cluster_resource(c, e->id));
         if (e->object != OBJECT_GROUP || (group_count > 0 && groups[group_count - 1] == e->id))
             continue;
         if (group_count == room) {
@@ -174,8 +174,8 @@ void executor_on_command(struct executor *x)
     free(groups);
     if (kind == COMMAND_RESOURCE_CREATE || kind == COMMAND_RESOURCE_SET ||
         kind == COMMAND_RESOURCE_DELETE)
-        queue_continuing_members(x);
-    queue_step_changes(x);
+        queue_members_running_without_lease(x);
+    queue_copies_with_changed_step(x);
     executor_on_reports_applied(x);
     if (behind)
         executor_act_later(x);

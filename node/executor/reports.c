@@ -7,9 +7,9 @@
 #include "node/executor/executor_private.h"
 #include "node/relay/relay.h"
 
-/* Look again at the resources in `g` whose start waits for a provider to end. The
- * state may give no other reason to look at them. */
-static void look_at_held_in(struct executor *x, const struct group *g)
+/* Reconcile the resources in `g` whose start was deferred until a provider has stopped. No change
+ * of the replicated state may come to trigger that. */
+static void retry_deferred_starts_in_group(struct executor *x, const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++) {
         struct local *l = executor_local(x, g->resources[i]->id);
@@ -21,27 +21,27 @@ static void look_at_held_in(struct executor *x, const struct group *g)
     }
 }
 
-static void look_at_held(struct executor *x, const struct resource *ended)
+static void retry_deferred_starts(struct executor *x, const struct resource *ended)
 {
     struct group_walk w = {.from = ended != NULL ? ended->group : NULL};
 
     for (const struct group *g = w.from; x->held > 0 && g != NULL; g = group_next_dependent(&w))
-        look_at_held_in(x, g);
+        retry_deferred_starts_in_group(x, g);
 }
 
-static void reports_look(struct executor *x, const struct sent_reports *s)
+static void reconcile_reported_resources(struct executor *x, const struct sent_reports *s)
 {
     for (unsigned i = 0; i < s->count; i++) {
         executor_reconcile(x, s->ids[i]);
-        look_at_held(x, cluster_resource(executor_state(x), s->ids[i]));
+        retry_deferred_starts(x, cluster_resource(executor_state(x), s->ids[i]));
     }
     executor_act_later(x);
 }
 
-/* The reports were applied, refused or lost: look at what the state wants now. A forwarded report
- * is answered before this copy has applied it, so look again once it has. Only a failure is
- * reported in between: a copy whose disk hangs never gets that far. */
-static void reports_done(uint32_t code, const struct reply *reply, void *data)
+/* Reports were applied, refused or lost: reconcile their resources. A forwarded report is answered
+ * before this replica has applied it, so reconcile again once it has. Only failures are reported in
+ * between: a replica whose disk hangs never applies the report. */
+static void on_reports_answered(uint32_t code, const struct reply *reply, void *data)
 {
     struct sent_reports *s = data;
     struct executor *x = s->executor;
@@ -61,23 +61,23 @@ static void reports_done(uint32_t code, const struct reply *reply, void *data)
     if (code == 0 && !applied) {
         s->index = reply->index;
         LL_APPEND2(x->unapplied, s, next);
-        reports_look(x, s);
+        reconcile_reported_resources(x, s);
         return;
     }
     if (code != ERROR_CLUSTER_NODE_SHUTTING_DOWN)
-        reports_look(x, s);
+        reconcile_reported_resources(x, s);
     free(s);
 }
 
-/* Look at the resources whose reports this copy has applied by now. Do not look at all resources:
- * this runs after each command, and thousands may be starting. */
+/* Reconcile the resources whose reports this replica has applied by now, and no others: this runs
+ * after each command, and thousands of resources may be starting. */
 void executor_on_reports_applied(struct executor *x)
 {
     struct sent_reports *s;
 
     while ((s = x->unapplied) != NULL && cluster_index(executor_state(x)) >= s->index) {
         LL_DELETE2(x->unapplied, s, next);
-        reports_look(x, s);
+        reconcile_reported_resources(x, s);
         free(s);
     }
 }
@@ -100,13 +100,13 @@ void executor_send_reports(struct executor *x)
                           .report = {.node = x->self,
                                      .incarnation = x->incarnation,
                                      .reports = {reports, x->queued}}};
-    relay_change(x->relay, &cmd, REPORT_TIMEOUT_MS, reports_done, sent);
+    relay_change(x->relay, &cmd, REPORT_TIMEOUT_MS, on_reports_answered, sent);
     for (unsigned i = 0; i < x->queued; i++)
         free(x->queue[i].text);
     x->queued = 0;
 }
 
-static void on_later(void *data)
+static void on_pending_work_timer(void *data)
 {
     struct executor *x = data;
 
@@ -115,13 +115,13 @@ static void on_later(void *data)
     executor_send_reports(x);
 }
 
-/* A timer of 1 ms runs in the next turn of the loop. A timer of 0 ms would not do: if another timer
- * starts it, libuv before 1.48 runs it in the same turn. */
+/* A timer of 1 ms runs in the next loop iteration. A timer of 0 ms would not do: if another timer
+ * starts it, libuv before 1.48 runs it in the same iteration. */
 enum { NEXT_TURN_MS = 1 };
 
-/* Send reports and go on with looks at the end of this turn of the loop. The monitor reports each
- * resource separately, but reports all resources of a group within one turn. One command with all
- * these reports costs the nodes little more than a command with a single report. */
+/* Send reports and run queued reconcile passes at the end of this loop iteration. The monitor
+ * process reports each resource separately, but a whole group within one iteration. One command
+ * with all these reports costs the nodes little more than a command with a single report. */
 void executor_act_later(struct executor *x)
 {
     if (x->closing || loop_timer_is_pending(&x->later))
@@ -129,14 +129,14 @@ void executor_act_later(struct executor *x)
     if (executor_has_queued_passes(x)) {
         /* After a long command the timer would be due already. */
         uv_update_time(x->later.handle.loop);
-        loop_timer_start(&x->later, on_later, NEXT_TURN_MS, 0);
+        loop_timer_start(&x->later, on_pending_work_timer, NEXT_TURN_MS, 0);
     } else if (x->queued > 0) {
-        loop_timer_start(&x->later, on_later, 0, 0);
+        loop_timer_start(&x->later, on_pending_work_timer, 0, 0);
     }
 }
 
-/* Return whether an operation or a failover waits for such a report. */
-static bool is_outcome(enum report_event event)
+/* Return whether a pending group operation or a failover waits for a report of `event`. */
+static bool is_outcome_event(enum report_event event)
 {
     return event == REPORT_ONLINE || event == REPORT_OFFLINE || event == REPORT_FAILED ||
            event == REPORT_CANNOT_ONLINE_HERE || event == REPORT_CANNOT_ONLINE_ANYWHERE ||
@@ -146,7 +146,7 @@ static bool is_outcome(enum report_event event)
 
 bool report_is_failure(enum report_event event)
 {
-    return is_outcome(event) && event != REPORT_ONLINE && event != REPORT_OFFLINE &&
+    return is_outcome_event(event) && event != REPORT_ONLINE && event != REPORT_OFFLINE &&
            event != REPORT_STAYS_ONLINE;
 }
 
@@ -155,8 +155,8 @@ bool local_awaits_own_report(const struct executor *x, const struct local *l)
     return l->reported > cluster_index(executor_state(x));
 }
 
-static struct queued_report *enqueue(struct executor *x, struct local *l, enum report_event event,
-                                     uint64_t operation)
+static struct queued_report *enqueue_report(struct executor *x, struct local *l,
+                                            enum report_event event, uint64_t operation)
 {
     struct queued_report *q = &x->queue[x->queued++];
 
@@ -176,23 +176,23 @@ bool local_report(struct executor *x, struct local *l, enum report_event event, 
         return false;
     bool says_it_runs = event == REPORT_ONLINE || event == REPORT_STAYS_ONLINE;
 
-    if (is_outcome(event) && !says_it_runs && executor_awaits_copy(x, l->id))
+    if (is_outcome_event(event) && !says_it_runs && executor_awaits_copy(x, l->id))
         return false;
-    if (is_outcome(event))
+    if (is_outcome_event(event))
         local_set_owes_outcome(x, l, true);
     if (l->reporting > 0)
         return false;
     l->told = event;
-    /* The facts about a copy go into the command of its start, so that none is lost alone. If
-     * that start was interrupted, a refused stop is the first report that the copy runs. */
+    /* Report a copy's role and notify support in the same command as its start, so that neither is
+     * lost alone. After an interrupted start, a refused stop first shows that the copy runs. */
     bool has_facts = says_it_runs && (l->listens || l->promoted);
     if (x->queued + (has_facts ? 2 : 0) >= REPORTS_PER_COMMAND_MAX)
         executor_send_reports(x);
     if (has_facts && l->listens)
-        enqueue(x, l, REPORT_LISTENS, operation);
+        enqueue_report(x, l, REPORT_LISTENS, operation);
     if (has_facts && l->promoted)
-        enqueue(x, l, REPORT_FOUND_PROMOTED, operation);
-    struct queued_report *q = enqueue(x, l, event, operation);
+        enqueue_report(x, l, REPORT_FOUND_PROMOTED, operation);
+    struct queued_report *q = enqueue_report(x, l, event, operation);
     q->text = text != NULL && text[0] != '\0' ? xstrdup(text) : NULL;
     q->report.code = code;
     return true;

@@ -19,11 +19,11 @@
 
 enum { SCAN_MS = 10000, BARRIER_MS = 5000 };
 
-/* A log and the service that it belongs to: see resources/logs/name.h. */
+/* A log file (resources/logs/name.h) and the resource that writes to it. */
 struct service_log {
     char *file;
     char service[NAME_BYTES_MAX + 1];
-    uint64_t id; /* The resource's; 0: not known. */
+    uint64_t id;    /* Resource id; 0: not known. */
     bool is_orphan; /* Its resource is gone. */
     struct service_log *next;
 };
@@ -38,7 +38,7 @@ struct log_keeper {
     uint64_t bytes_max; /* Bytes. */
     bool closing;
     int lock;            /* The directory while its lock is held, or -1. */
-    struct service_log *logs; /* While `work` runs on a thread, only that thread may use it. */
+    struct service_log *logs; /* While `work` runs, only its thread may use this list. */
 };
 
 static void free_log_list(struct log_keeper *k)
@@ -69,8 +69,8 @@ static void read_resource_id(const struct log_keeper *k, struct service_log *o)
     free(path);
 }
 
-/* List the log that `link` stands for. `place` leads from the logs' directory to the link's. */
-static void list_log(struct log_keeper *k, const char *place, const char *link)
+/* Add the log that symlink `link` names. `place` is its directory, relative to `dir_path`. */
+static void add_log_to_list(struct log_keeper *k, const char *place, const char *link)
 {
     struct service_log *o = xcalloc(1, sizeof *o);
     char *path = xasprintf("%s/%s%s", k->dir_path, place, link);
@@ -86,7 +86,7 @@ static void list_log(struct log_keeper *k, const char *place, const char *link)
     free(path);
 }
 
-static void rotate_if_large(const struct log_keeper *k, const char *name)
+static void rotate_log_if_large(const struct log_keeper *k, const char *name)
 {
     char *path = xasprintf("%s/%s", k->dir_path, name);
     int error = log_rotate(path, k->bytes_max);
@@ -98,7 +98,7 @@ static void rotate_if_large(const struct log_keeper *k, const char *name)
     free(path);
 }
 
-/* A dummy records its instructions in the data directory. That file is removed like a log. */
+/* A Dummy resource writes its stop instructions to a file, which is removed like a log. */
 static void list_instruction_files(struct log_keeper *k)
 {
     char *path = xasprintf("%s/..", k->dir_path);
@@ -109,7 +109,7 @@ static void list_instruction_files(struct log_keeper *k)
         return;
     for (const struct dirent *entry; (entry = readdir(dir)) != NULL;)
         if (entry->d_name[0] == '.' && has_suffix(entry->d_name, ".instructions"))
-            list_log(k, "../", entry->d_name);
+            add_log_to_list(k, "../", entry->d_name);
     closedir(dir);
 }
 
@@ -123,16 +123,16 @@ static void scan_logs(uv_work_t *work)
         if (!has_suffix(entry->d_name, ".log"))
             continue;
         if (entry->d_name[0] == '.')
-            list_log(k, "", entry->d_name);
+            add_log_to_list(k, "", entry->d_name);
         else
-            rotate_if_large(k, entry->d_name);
+            rotate_log_if_large(k, entry->d_name);
     }
     if (dir_path != NULL)
         closedir(dir_path);
     list_instruction_files(k);
 }
 
-/* Take the lock under which services get their logs (resources/guardian/child_start.c). */
+/* Take the directory lock under which guardians open logs (resources/guardian/child_start.c). */
 static void lock_log_dir(uv_work_t *work)
 {
     struct log_keeper *k = (struct log_keeper *)work;
@@ -172,14 +172,14 @@ static void remove_orphans(uv_work_t *work)
 
 /* ---------------------------------------------------------------- on the loop */
 
-static void on_timer(uv_timer_t *timer);
+static void on_log_scan_timer(uv_timer_t *timer);
 
 static void schedule_scan(struct log_keeper *k)
 {
     unlock_log_dir(k);
     free_log_list(k);
     if (!k->closing)
-        uv_timer_start(&k->timer, on_timer, SCAN_MS, 0);
+        uv_timer_start(&k->timer, on_log_scan_timer, SCAN_MS, 0);
 }
 
 static bool find_orphans(struct log_keeper *k)
@@ -195,18 +195,18 @@ static bool find_orphans(struct log_keeper *k)
     return found;
 }
 
-static void on_removed(uv_work_t *work, int status)
+static void on_orphans_removed(uv_work_t *work, int status)
 {
     (void)status;
     schedule_scan((struct log_keeper *)work);
 }
 
-static void on_locked(uv_work_t *work, int status)
+static void on_log_dir_locked(uv_work_t *work, int status)
 {
     struct log_keeper *k = (struct log_keeper *)work;
 
     if (status != 0 || k->closing || k->lock < 0 || !find_orphans(k) ||
-        uv_queue_work(k->loop, &k->work, remove_orphans, on_removed) != 0)
+        uv_queue_work(k->loop, &k->work, remove_orphans, on_orphans_removed) != 0)
         schedule_scan(k);
 }
 
@@ -215,11 +215,11 @@ static void on_barrier_done(uint32_t code, void *data)
     struct log_keeper *k = data;
 
     if (code != 0 || k->closing || !find_orphans(k) ||
-        uv_queue_work(k->loop, &k->work, lock_log_dir, on_locked) != 0)
+        uv_queue_work(k->loop, &k->work, lock_log_dir, on_log_dir_locked) != 0)
         schedule_scan(k);
 }
 
-static void on_scanned(uv_work_t *work, int status)
+static void on_logs_scanned(uv_work_t *work, int status)
 {
     struct log_keeper *k = (struct log_keeper *)work;
 
@@ -229,11 +229,11 @@ static void on_scanned(uv_work_t *work, int status)
         schedule_scan(k);
 }
 
-static void on_timer(uv_timer_t *timer)
+static void on_log_scan_timer(uv_timer_t *timer)
 {
     struct log_keeper *k = timer->data;
 
-    if (uv_queue_work(k->loop, &k->work, scan_logs, on_scanned) != 0)
+    if (uv_queue_work(k->loop, &k->work, scan_logs, on_logs_scanned) != 0)
         schedule_scan(k);
 }
 

@@ -26,6 +26,6 @@ struct replica;
 struct log_keeper *log_keeper_open(uv_loop_t *loop, const struct config *config,
                                    struct replica *replica, struct relay *relay);
 void log_keeper_close(struct log_keeper *k);
-void log_keeper_free(struct log_keeper *k); /* Call it once the loop has run. */
+void log_keeper_free(struct log_keeper *k); /* Call after the event loop has exited. */
 
 #endif

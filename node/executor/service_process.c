@@ -18,12 +18,12 @@ pid_t executor_service_ancestor(const struct executor *x, uint64_t resource)
 
     if (l == NULL || !local_runs(l))
         return 0;
-    /* COMPAT(978ad1f4): an older monitor reports only the main process. */
+    /* COMPAT(978ad1f4): an older monitor process reports only the service's main pid. */
     return (pid_t)(l->guardian != 0 ? l->guardian : l->pid);
 }
 
-/* Return whether `pid` is `ancestor` or descends from it. `start_ticks` 0: of any age. */
-static bool descends_from(pid_t pid, pid_t ancestor, uint64_t start_ticks)
+/* Return whether `pid` is `ancestor` or its descendant. `start_ticks`: the ancestor's, or 0. */
+static bool process_descends_from(pid_t pid, pid_t ancestor, uint64_t start_ticks)
 {
     uint64_t child_ticks = UINT64_MAX;
     struct process_stat now;
@@ -59,7 +59,7 @@ static bool is_in_held_cgroup(pid_t pid, int holds)
     return is_held_by_resource;
 }
 
-static int open_holds(const struct service_question *q)
+static int open_holds_file(const struct service_question *q)
 {
     char *dir = realpath(q->dir, NULL);
     char *path = dir != NULL ? holds_path(dir, q->resource) : NULL;
@@ -72,14 +72,14 @@ static int open_holds(const struct service_question *q)
 
 static bool is_held_by_resource(const struct service_question *q)
 {
-    int holds = open_holds(q);
+    int holds = open_holds_file(q);
     struct hold hold;
 
     if (holds < 0)
         return false;
     bool found = is_in_held_cgroup(q->pid, holds);
     for (unsigned at = 0; !found && holds_next(holds, HOLD_PROCESS, &at, &hold);)
-        found = descends_from(q->pid, hold.process.pid, hold.process.start_ticks);
+        found = process_descends_from(q->pid, hold.process.pid, hold.process.start_ticks);
     close(holds);
     return found;
 }
@@ -88,9 +88,9 @@ bool service_has_process(const struct service_question *q)
 {
     struct process_stat after;
 
-    if (!descends_from(q->pid, q->ancestor, 0) && !is_held_by_resource(q))
+    if (!process_descends_from(q->pid, q->ancestor, 0) && !is_held_by_resource(q))
         return false;
-    /* Check the age last: a process that has had the id all along is the one that was examined. */
+    /* Check the start time last, to prove that the pid was not reused during the other checks. */
     return process_stat(q->pid, &after) &&
            after.start_ticks * 1000 / (uint64_t)sysconf(_SC_CLK_TCK) <= q->connected_ms;
 }

@@ -13,14 +13,14 @@ struct executor;
 struct service_question {
     pid_t pid;             /* In this process's PID namespace. */
     uint64_t connected_ms; /* By clock_slewed_ms(). A younger process has reused the id. */
-    const char *dir;       /* The monitor's directory. */
+    const char *dir;       /* Directory of the monitor process. */
     uint64_t resource;
     pid_t ancestor; /* Of executor_service_ancestor(). */
 };
 
 /* Get the process from which the processes of `resource` descend; 0: none. Loop thread. */
 pid_t executor_service_ancestor(const struct executor *x, uint64_t resource);
-/* Answer the question; false if in doubt. Reads /proc, and so may block. Any thread. */
+/* Return whether `q->pid` belongs to the resource; false if in doubt. May block. Any thread. */
 bool service_has_process(const struct service_question *q);
 
 #endif

@@ -49,8 +49,8 @@ uint32_t timeout_of(const struct type *t, const struct resource *r, const char *
     return ms;
 }
 
-/* Get how long a resource with a driver may take to stop. Its StopTimeout need not limit the whole
- * offline (a guest may be saved first), so the monitor's limit counts. Then it is terminated. */
+/* Get how long a resource with a driver may take to stop. StopTimeout may not cover the whole stop
+ * (a guest may be saved first), so add the pending timeout and the time to terminate it. */
 static uint64_t driver_stop_limit_ms(const struct type *t, const struct resource *r)
 {
     struct arena a = {0};

@@ -9,16 +9,16 @@
 
 struct stop_times {
     unsigned resources;  /* Number of resources that run or are pending. */
-    uint64_t longest_ms; /* The longest time that one of them may take to stop. */
-    uint64_t sum_ms;     /* The sum of all. UINT64_MAX in either: no limit. */
+    uint64_t longest_ms; /* The longest stop time of a single resource. */
+    uint64_t sum_ms;     /* Sum of the stop times. Both: UINT64_MAX means no limit. */
 };
 
 /* Get how long the resources of node `id` may take to stop. If `others` is set, get this for the
  * resources of all other nodes that are up instead. */
 struct stop_times stop_times_of(const struct cluster *c, uint32_t id, bool others);
 
-/* Get the private properties of `r` as the map that a type's functions read, as they will be after
- * `changes`. Either may be NULL. The map is in `a`, and borrows from both. */
+/* Get the private properties of `r` with `changes` applied, as a map for a type's functions. Either
+ * may be NULL. The map is allocated in the arena, and borrows from `r` and `changes`. */
 struct value properties_map(const struct property_list *changes, const struct resource *r,
                             struct arena *a);
 

@@ -13,8 +13,9 @@
 #include "node/executor/stop_timeouts.h"
 
 /* Return whether `g` needs the provider only for promotions whose copies can be suspended. The
- * monitor stops a promotion with its copy, and the rest of its group with it. */
-static bool needs_only_guarded_roles(const struct group *g, const struct group_dependency *d)
+ * monitor process stops a promotion with its copy, and then the rest of the promotion's group. */
+static bool needs_provider_only_for_fenced_promotions(const struct group *g,
+                                                      const struct group_dependency *d)
 {
     for (unsigned i = 0; i < g->resource_count; i++) {
         const struct resource *original = promotion_original(g->resources[i]);
@@ -25,7 +26,7 @@ static bool needs_only_guarded_roles(const struct group *g, const struct group_d
     return d->kind != GROUP_DEPENDENCY_SAME_NODE;
 }
 
-/* The monitor decides for each group alone, and nothing may run without its providers. */
+/* The monitor process decides per group, so a dependency on another local group rules this out. */
 bool group_runs_without_lease(const struct group *g)
 {
     const struct group *set = group_definition(g);
@@ -39,7 +40,7 @@ bool group_runs_without_lease(const struct group *g)
     return set->resource_count > 0;
 }
 
-const char *suspension_settings_obstacle(const struct cluster *c, const struct resource *r)
+const char *why_settings_forbid_suspension(const struct cluster *c, const struct resource *r)
 {
     struct arena a = {0};
 
@@ -49,12 +50,12 @@ const char *suspension_settings_obstacle(const struct cluster *c, const struct r
         return "its LeaseLossAction is stop";
     if (r->self_fencing != 0)
         return "it has SelfFencing";
-    /* The monitor decides for each group alone. It could resume a service whose file system, in
-     * another group, was unmounted meanwhile. */
+    /* The monitor process decides for each group alone. It could resume a service whose file
+     * system, in another group, was unmounted meanwhile. */
     const struct group *g = group_definition(r->group);
     for (unsigned i = 0; i < g->provider_count; i++)
         if (group_dependency_kind(&g->providers[i]) == GROUP_DEPENDENCY_SAME_NODE &&
-            !needs_only_guarded_roles(g, &g->providers[i]))
+            !needs_provider_only_for_fenced_promotions(g, &g->providers[i]))
             return "its group depends on another group on the same node";
     const struct value properties = properties_map(NULL, r, &a);
     const char *why =
@@ -82,7 +83,7 @@ const char *suspension_group_obstacle(const struct cluster *c, const struct grou
 
         if (any_runs && !is_active(r))
             continue;
-        why = suspension_settings_obstacle(c, r);
+        why = why_settings_forbid_suspension(c, r);
         if (why == NULL && is_active(r))
             why = r->state == RESOURCE_ONLINE ? r->unsuspendable : "it is starting or stopping";
         if (why != NULL)
@@ -93,18 +94,18 @@ const char *suspension_group_obstacle(const struct cluster *c, const struct grou
 
 /* ------------------------------------------------------------ to the monitor */
 
-static struct monitor_suspension suspension_terms(const struct executor *x,
-                                                  const struct resource *r)
+static struct monitor_suspension suspension_settings_of(const struct executor *x,
+                                                        const struct resource *r)
 {
     bool continues = r->continues && group_runs_without_lease(r->group);
-    bool may = !continues && suspension_settings_obstacle(executor_state(x), r) == NULL;
+    bool may = !continues && why_settings_forbid_suspension(executor_state(x), r) == NULL;
 
     return (struct monitor_suspension){r->group->id, may ? r->suspend_timeout_ms : 0,
                                        r->lease_loss_action == LEASE_LOSS_SUSPEND, continues,
                                        continues && r->in_force_count > 0};
 }
 
-/* Clusters on one machine may have equal names, but the ids of data directories are random. */
+/* Identify `r` across clusters: their names may be equal, but data directory ids are random. */
 static uint64_t resource_identity(const struct cluster *c, const struct resource *r)
 {
     for (const struct node *n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
@@ -117,13 +118,15 @@ void executor_add_suspension(const struct executor *x, struct local *l, const st
                              struct monitor_order *order)
 {
     l->suspension.is_orphan = false;
-    order->suspension = l->suspension.terms = suspension_terms(x, r);
+    order->suspension = l->suspension.terms = suspension_settings_of(x, r);
     order->identity = resource_identity(executor_state(x), r);
 }
 
-static void send_changed_terms(const struct executor *x, struct local *l, const struct resource *r)
+static void send_changed_suspension_settings(const struct executor *x, struct local *l,
+                                             const struct resource *r)
 {
-    const struct monitor_suspension now = suspension_terms(x, r), *sent = &l->suspension.terms;
+    const struct monitor_suspension now = suspension_settings_of(x, r),
+                                    *sent = &l->suspension.terms;
 
     if (now.group != sent->group || now.limit_ms != sent->limit_ms ||
         now.requested != sent->requested || now.continues != sent->continues ||
@@ -168,7 +171,7 @@ void executor_follow_suspension(struct executor *x, struct local *l, const struc
 {
     const char *why = l->suspension.obstacle;
 
-    send_changed_terms(x, l, r);
+    send_changed_suspension_settings(x, l, r);
     if (l->suspension.unreported_ms != 0)
         report_resumption(x, l, r);
     if (l->suspension.terms.limit_ms == 0 || l->state != MONITOR_ONLINE ||
@@ -180,9 +183,9 @@ void executor_follow_suspension(struct executor *x, struct local *l, const struc
         local_report(x, l, REPORT_UNSUSPENDABLE, 0, why, r->operation);
 }
 
-/* Return whether the cluster is starting `r`, or is about to. After a recovery, the numbers of the
- * runs may have gone back. */
-static bool awaits_start(const struct local *l, const struct resource *r)
+/* Return whether the cluster is starting `r`, or is about to. After a disaster recovery, the
+ * operation numbers may have gone back. */
+static bool resource_awaits_start(const struct local *l, const struct resource *r)
 {
     const struct group *g = r->group;
 
@@ -193,7 +196,7 @@ static bool awaits_start(const struct local *l, const struct resource *r)
             (g->operation.wait == CAUSE_WAITS_FOR_PROVIDER && group_providers_are_coming(g)));
 }
 
-/* A provider that has died without quorum starts again, and its dependents must follow. */
+/* A provider that died while there was no quorum starts again, so its dependents must restart. */
 static bool providers_are_online(const struct executor *x, const struct resource *r)
 {
     for (unsigned i = 0; i < r->provider_count; i++) {
@@ -210,7 +213,8 @@ bool executor_follow_orphan(struct executor *x, struct local *l, const struct re
     if (l == NULL || !l->suspension.is_orphan)
         return false;
     if (r != NULL && r->group->owner == x->self && l->state == MONITOR_ONLINE &&
-        suspension_terms(x, r).continues && awaits_start(l, r) && providers_are_online(x, r))
+        suspension_settings_of(x, r).continues && resource_awaits_start(l, r) &&
+        providers_are_online(x, r))
         return r->state == RESOURCE_OFFLINE;
     if (l->state != MONITOR_TERMINATING)
         monitor_terminate(x->monitor, l->id);

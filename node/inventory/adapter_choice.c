@@ -26,9 +26,9 @@ static bool is_link_local(const struct ip_address *a)
                        : a->bytes[0] == 0xfe && (a->bytes[1] & 0xc0) == 0x80;
 }
 
-/* A secondary IPv4 address counts: the primary one may be that of a resource. If it is not, it is
- * listed earlier, and is the one that is chosen. */
-static bool defines_a_subnet(const struct adapter_address *a)
+/* A secondary IPv4 address counts, since the primary one may be a floating IP. Any other primary
+ * address is listed earlier, and so is chosen first. */
+static bool address_defines_subnet(const struct adapter_address *a)
 {
     bool is_temporary = a->is_secondary && a->address.len == 16;
 
@@ -36,8 +36,8 @@ static bool defines_a_subnet(const struct adapter_address *a)
            a->address.prefix_length > 0 && a->address.prefix_length < 8 * a->address.len;
 }
 
-static const struct adapter *adapter_of(const struct adapter_survey *s,
-                                        const struct adapter_address *a)
+static const struct adapter *find_adapter_of_address(const struct adapter_survey *s,
+                                                     const struct adapter_address *a)
 {
     for (size_t i = 0; i < s->adapter_count; i++)
         if (s->adapters[i].index == a->adapter)
@@ -45,7 +45,7 @@ static const struct adapter *adapter_of(const struct adapter_survey *s,
     return NULL;
 }
 
-static void choice_add(struct interface_choice *choice, const struct interface_facts *f)
+static void add_chosen_interface(struct interface_choice *choice, const struct interface_facts *f)
 {
     if (!interface_facts_are_valid(f) ||
         interface_list_find(&(struct interface_list){choice->items, choice->count}, f) != NULL)
@@ -56,7 +56,8 @@ static void choice_add(struct interface_choice *choice, const struct interface_f
         choice->is_cut = true;
 }
 
-static struct interface_facts facts_of(const struct adapter *adapter, const struct ip_address *a)
+static struct interface_facts make_interface_facts(const struct adapter *adapter,
+                                                   const struct ip_address *a)
 {
     struct interface_facts f = {.address = *a, .has_link = adapter->has_link};
 
@@ -72,14 +73,15 @@ static void add_cluster_address(const struct adapter_survey *s, const struct ip_
 {
     for (size_t i = 0; i < s->address_count; i++) {
         const struct adapter_address *a = &s->addresses[i];
-        const struct adapter *adapter = ip_contains(&a->address, own) ? adapter_of(s, a) : NULL;
+        const struct adapter *adapter =
+            ip_contains(&a->address, own) ? find_adapter_of_address(s, a) : NULL;
 
         if (adapter == NULL || (!adapter->is_loopback && !ip_contains(own, &a->address)))
             continue;
-        struct interface_facts f = facts_of(adapter, own);
+        struct interface_facts f = make_interface_facts(adapter, own);
         f.address.prefix_length = a->address.prefix_length;
         f.carries_cluster = true;
-        choice_add(choice, &f);
+        add_chosen_interface(choice, &f);
     }
 }
 
@@ -88,13 +90,14 @@ static void add_addresses_of_family(const struct adapter_survey *s, uint8_t len,
 {
     for (size_t i = 0; i < s->address_count && !choice->is_cut; i++) {
         const struct adapter_address *a = &s->addresses[i];
-        const struct adapter *adapter =
-            a->address.len == len && defines_a_subnet(a) ? adapter_of(s, a) : NULL;
+        const struct adapter *adapter = a->address.len == len && address_defines_subnet(a)
+                                            ? find_adapter_of_address(s, a)
+                                            : NULL;
 
         if (adapter == NULL || adapter->is_loopback || is_guest_bridge(adapter))
             continue;
-        struct interface_facts f = facts_of(adapter, &a->address);
-        choice_add(choice, &f);
+        struct interface_facts f = make_interface_facts(adapter, &a->address);
+        add_chosen_interface(choice, &f);
     }
 }
 
@@ -120,7 +123,7 @@ void adapters_add_failed_interfaces(const struct adapter_survey *survey, const s
         f.has_link = false;
         for (size_t i = 0; i < survey->adapter_count; i++)
             if (!survey->adapters[i].has_link && strcmp(survey->adapters[i].name, f.adapter) == 0)
-                choice_add(choice, &f);
+                add_chosen_interface(choice, &f);
     }
 }
 

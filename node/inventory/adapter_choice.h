@@ -16,7 +16,7 @@ struct adapter {
 struct adapter_address {
     uint32_t adapter; /* Adapter index. */
     struct ip_address address;
-    bool is_brief;     /* The lifetime is so short that a resource may have added it. */
+    bool is_brief;     /* Has so short a lifetime that it may be a floating IP. */
     bool is_secondary; /* IPv4: not the first of its subnet. IPv6: temporary. */
 };
 
@@ -44,7 +44,7 @@ void adapters_choose(const struct adapter_survey *survey, struct interface_choic
  * failed: it is not gone. */
 void adapters_add_failed_interfaces(const struct adapter_survey *survey, const struct node *n,
                                     struct interface_choice *choice);
-/* Return whether the state has exactly these interfaces for `n`. */
+/* Return whether the replicated state lists exactly the chosen interfaces for node `n`. */
 bool interface_choice_matches_state(const struct interface_choice *choice, const struct node *n);
 
 #endif

@@ -16,15 +16,15 @@
 #include "resources/types/address/given.h"
 
 enum {
-    SETTLE_MS = 200,  /* Changes come in bunches: wait for the rest. */
-    APART_MS = 1000,  /* Between the starts of two scans. */
-    AGAIN_MS = 30000, /* After a scan that failed, or if the kernel does not report changes. */
-    NOTICES_MAX = 64, /* Read in one loop iteration. */
+    SETTLE_MS = 200,  /* Delay of a scan, since changes come in bursts. */
+    APART_MS = 1000,  /* Minimum time between the starts of two scans. */
+    AGAIN_MS = 30000, /* Rescan period after a failure, or without netlink notifications. */
+    NOTICES_MAX = 64, /* Netlink notifications read per loop iteration. */
     OWN_MAX = 8,
     FLAG_LOWER_UP = 0x10000, /* IFF_LOWER_UP, whose header conflicts with <net/if.h>. */
 };
 
-/* One scan. The worker thread has it until on_scanned(). */
+/* One scan of the adapters. The worker thread owns it until on_adapters_scanned(). */
 struct scan {
     uv_work_t work;
     struct address host;
@@ -38,7 +38,7 @@ struct scan {
 struct adapters {
     uv_loop_t *loop;
     struct address host;
-    int fd; /* Readable when something has changed; -1: there is none. */
+    int fd; /* Netlink socket for change notifications; -1: none. */
     uv_poll_t poll;
     uv_timer_t timer;
     struct scan *last;
@@ -74,7 +74,7 @@ static void parse_link(const struct nlmsghdr *m, void *data)
     bytes_append(data, &one, sizeof one);
 }
 
-static bool address_is_brief(const struct nlmsghdr *m)
+static bool address_has_short_lifetime(const struct nlmsghdr *m)
 {
     const struct ifa_cacheinfo *times =
         netlink_find(m, sizeof(struct ifaddrmsg), IFA_CACHEINFO, sizeof *times);
@@ -88,9 +88,9 @@ static void parse_address(const struct nlmsghdr *m, void *data)
     struct adapter_address one = {.adapter = fixed->ifa_index,
                                   .address.len = fixed->ifa_family == AF_INET ? 4 : 16,
                                   .address.prefix_length = fixed->ifa_prefixlen,
-                                  .is_brief = address_is_brief(m),
+                                  .is_brief = address_has_short_lifetime(m),
                                   .is_secondary = (fixed->ifa_flags & IFA_F_SECONDARY) != 0};
-    /* Where both are there, IFA_ADDRESS is the peer of a point-to-point link. */
+    /* If the message has both attributes, IFA_ADDRESS is the peer of a point-to-point link. */
     const uint8_t *bytes = netlink_find(m, sizeof *fixed, IFA_LOCAL, one.address.len);
 
     if (bytes == NULL)
@@ -105,7 +105,7 @@ static void parse_address(const struct nlmsghdr *m, void *data)
 static int netlink_dump_into(uint16_t type, size_t fixed_len,
                              void (*parse)(const struct nlmsghdr *, void *), struct bytes *out)
 {
-    const struct ifinfomsg zeros = {0}; /* As long as any fixed part. */
+    const struct ifinfomsg zeros = {0}; /* The largest netlink family header. */
     struct netlink_request request;
 
     netlink_init(&request, type, NLM_F_DUMP, &zeros, fixed_len);
@@ -164,17 +164,17 @@ static void scan_free(struct scan *l)
 
 /* ------------------------------------------------------------- scheduling */
 
-static void on_timer(uv_timer_t *timer);
+static void on_adapter_scan_timer(uv_timer_t *timer);
 
 static void schedule_scan(struct adapters *a)
 {
     uint64_t since_ms = uv_now(a->loop) - a->scanned_ms;
 
-    uv_timer_start(&a->timer, on_timer,
+    uv_timer_start(&a->timer, on_adapter_scan_timer,
                    since_ms + SETTLE_MS < APART_MS ? APART_MS - since_ms : SETTLE_MS, 0);
 }
 
-static void on_scanned(uv_work_t *work, int status)
+static void on_adapters_scanned(uv_work_t *work, int status)
 {
     struct scan *l = (struct scan *)work;
     struct adapters *a = work->data;
@@ -187,7 +187,7 @@ static void on_scanned(uv_work_t *work, int status)
     if (a->changed || l->error == EINTR) /* EINTR: something changed during the dump. */
         schedule_scan(a);
     else if (l->error != 0 || l->own_count == 0 || a->fd < 0)
-        uv_timer_start(&a->timer, on_timer, AGAIN_MS, 0);
+        uv_timer_start(&a->timer, on_adapter_scan_timer, AGAIN_MS, 0);
     if (l->error != 0) {
         if (l->error != EINTR && !a->warned)
             log_warn("networks", "cannot list the network adapters: %s", strerror(l->error));
@@ -200,7 +200,7 @@ static void on_scanned(uv_work_t *work, int status)
     a->scanned(a->data);
 }
 
-static void on_timer(uv_timer_t *timer)
+static void on_adapter_scan_timer(uv_timer_t *timer)
 {
     struct adapters *a = timer->data;
 
@@ -208,7 +208,7 @@ static void on_timer(uv_timer_t *timer)
         name_cache_refresh(a->host.host);
     a->awaits_name = a->last == NULL && name_cache_is_pending(a->host.host);
     if (a->awaits_name) {
-        uv_timer_start(timer, on_timer, NAME_CACHE_POLL_MS, 0);
+        uv_timer_start(timer, on_adapter_scan_timer, NAME_CACHE_POLL_MS, 0);
         return;
     }
     struct scan *l = xcalloc(1, sizeof *l);
@@ -220,14 +220,14 @@ static void on_timer(uv_timer_t *timer)
     }
     a->changed = false;
     a->scanned_ms = uv_now(a->loop);
-    a->scanning = uv_queue_work(a->loop, &l->work, scan_adapters, on_scanned) == 0;
+    a->scanning = uv_queue_work(a->loop, &l->work, scan_adapters, on_adapters_scanned) == 0;
     if (!a->scanning)
         scan_free(l);
 }
 
 /* Read some netlink notifications. Returns whether one calls for a scan. Each address resource
  * renews its address every second, which changes no interface. */
-static bool read_notices(int fd)
+static bool read_netlink_notifications(int fd)
 {
     union {
         struct nlmsghdr header;
@@ -241,19 +241,19 @@ static bool read_notices(int fd)
         if (len < 0) /* ENOBUFS: notices were lost. */
             return matter || errno == ENOBUFS;
         matter |= len < (ssize_t)sizeof m.header || m.header.nlmsg_len != (size_t)len ||
-                  m.header.nlmsg_type != RTM_NEWADDR || !address_is_brief(&m.header);
+                  m.header.nlmsg_type != RTM_NEWADDR || !address_has_short_lifetime(&m.header);
     }
     return matter;
 }
 
-static void on_notice(uv_poll_t *poll, int status, int events)
+static void on_netlink_readable(uv_poll_t *poll, int status, int events)
 {
     struct adapters *a = poll->data;
-    bool matter = read_notices(a->fd);
+    bool matter = read_netlink_notifications(a->fd);
 
     (void)events;
-    if (status != 0) /* libuv stops polling at an overflow, which is an error of the socket. */
-        uv_poll_start(poll, UV_READABLE, on_notice);
+    if (status != 0) /* libuv stops polling when the socket reports a receive buffer overflow. */
+        uv_poll_start(poll, UV_READABLE, on_netlink_readable);
     if (!matter || a->changed)
         return;
     a->changed = true;
@@ -261,7 +261,7 @@ static void on_notice(uv_poll_t *poll, int status, int events)
         schedule_scan(a);
 }
 
-static int notices_open(void)
+static int open_netlink_listener(void)
 {
     const struct sockaddr_nl groups = {.nl_family = AF_NETLINK,
                                        .nl_groups =
@@ -279,7 +279,8 @@ struct adapters *adapters_open(uv_loop_t *loop, const char *own_address,
 {
     struct adapters *a = xcalloc(1, sizeof *a);
 
-    *a = (struct adapters){.loop = loop, .fd = notices_open(), .scanned = scanned, .data = data};
+    *a = (struct adapters){
+        .loop = loop, .fd = open_netlink_listener(), .scanned = scanned, .data = data};
     address_parse(own_address, 0, &a->host); /* The configuration has checked it. */
     if (a->fd >= 0 && uv_poll_init(loop, &a->poll, a->fd) != 0) {
         close(a->fd);
@@ -287,10 +288,10 @@ struct adapters *adapters_open(uv_loop_t *loop, const char *own_address,
     }
     a->poll.data = a;
     if (a->fd >= 0)
-        uv_poll_start(&a->poll, UV_READABLE, on_notice);
+        uv_poll_start(&a->poll, UV_READABLE, on_netlink_readable);
     uv_timer_init(loop, &a->timer);
     a->timer.data = a;
-    uv_timer_start(&a->timer, on_timer, 0, 0);
+    uv_timer_start(&a->timer, on_adapter_scan_timer, 0, 0);
     return a;
 }
 

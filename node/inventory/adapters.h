@@ -22,7 +22,7 @@ struct adapter_scan_result {
 struct adapters *adapters_open(uv_loop_t *loop, const char *own_address,
                                void (*scanned)(void *data), void *data);
 void adapters_close(struct adapters *a);
-void adapters_free(struct adapters *a); /* Once the loop has run. */
+void adapters_free(struct adapters *a); /* Call after the event loop has exited. */
 /* Get the last scan's result, borrowed until the next `scanned`; NULL before the first scan. */
 const struct adapter_scan_result *adapters_last_scan(const struct adapters *a);
 

@@ -11,7 +11,7 @@ struct clock_offset {
     int64_t ahead_ms, error_ms;
 };
 
-/* Read an answer to peer.clock that has just arrived. `asked_ms` is by clock_boot_ms(). */
+/* Parse a reply to peer.clock that has just arrived. `asked_ms`: clock_boot_ms() at the call. */
 struct clock_offset clock_offset_read(const struct value *answer, uint64_t asked_ms);
 /* Return whether two clocks are certainly more than a second apart. */
 bool clock_offsets_differ(struct clock_offset a, struct clock_offset b);

@@ -13,13 +13,12 @@ enum { OUTPUT_BYTES_MAX = NODE_TYPES_MAX * (NAME_BYTES_MAX + 1) };
 struct driver_query {
     struct subprocess *process;
     struct bytes printed[STREAMS];
-    char why[300]; /* "": no fault so far. */
+    char why[300]; /* The first error; "": none so far. */
     int status;
     driver_answer done;
     void *data;
 };
 
-/* Make the driver's last line on standard error the reason, if it has printed one. */
 static void use_last_error_line(struct driver_query *q)
 {
     const struct bytes *b = &q->printed[ERRORS];
@@ -35,21 +34,21 @@ static void use_last_error_line(struct driver_query *q)
         q->why[len] = '\0';
 }
 
-static void set_first_fault(struct driver_query *q, const char *why)
+static void record_first_error(struct driver_query *q, const char *why)
 {
     if (q->why[0] == '\0')
         snprintf(q->why, sizeof q->why, "%s", why);
 }
 
-static void on_done(int end, void *data)
+static void on_driver_query_exit(int end, void *data)
 {
     struct driver_query *q = data;
 
     q->status = end;
     if (end == SUBPROCESS_TIMED_OUT)
-        set_first_fault(q, "the type's driver did not answer in time");
+        record_first_error(q, "the type's driver did not answer in time");
     else if (end != 0)
-        set_first_fault(q, "the type's driver has failed");
+        record_first_error(q, "the type's driver has failed");
     if (q->why[0] != '\0')
         use_last_error_line(q);
     q->done(&q->printed[OUTPUT], q->why[0] != '\0' ? q->why : NULL, q->data);
@@ -58,7 +57,7 @@ static void on_done(int end, void *data)
     free(q);
 }
 
-static void on_printed(bool is_error, const char *text, size_t len, void *data)
+static void on_driver_query_output(bool is_error, const char *text, size_t len, void *data)
 {
     struct driver_query *q = data;
     struct bytes *printed = &q->printed[is_error ? ERRORS : OUTPUT];
@@ -66,7 +65,7 @@ static void on_printed(bool is_error, const char *text, size_t len, void *data)
     bytes_append(printed, text, len);
     if (printed->len <= OUTPUT_BYTES_MAX)
         return;
-    set_first_fault(q, "the output of the type's driver is too long");
+    record_first_error(q, "the output of the type's driver is too long");
     subprocess_kill(q->process);
 }
 
@@ -78,8 +77,8 @@ struct driver_query *driver_query_start(uv_loop_t *loop, const char *program, co
     struct subprocess_plan plan = {
         .args = (char *[]){(char *)program, (char *)verb, (char *)name, NULL},
         .timeout_ms = limit_ms,
-        .printed = on_printed,
-        .done = on_done,
+        .printed = on_driver_query_output,
+        .done = on_driver_query_exit,
         .data = q};
 
     q->done = done;
@@ -97,6 +96,6 @@ int driver_query_status(const struct driver_query *q)
 
 void driver_query_abort(struct driver_query *q)
 {
-    set_first_fault(q, "the node is stopping");
+    record_first_error(q, "the node is stopping");
     subprocess_kill(q->process);
 }

@@ -19,7 +19,7 @@ typedef void (*driver_answer)(const struct bytes *output, const char *why, void 
 struct driver_query *driver_query_start(uv_loop_t *loop, const char *program, const char *verb,
                                         const char *name, unsigned limit_ms, driver_answer done,
                                         void *data);
-/* Get the driver's exit status; negative if it did not exit normally. Only during `done`. */
+/* Get the driver's exit status; negative if it did not exit normally. Call only from `done`. */
 int driver_query_status(const struct driver_query *q);
 /* Kill the driver now. `done` is still called, once the loop has run. */
 void driver_query_abort(struct driver_query *q);

@@ -18,13 +18,13 @@
 enum {
     SCAN_EVERY_MS = 3000,
     LIST_MS = 10000,
-    LIST_AGAIN_MS = 30000, /* After a list that failed, although no file has changed. */
+    LIST_AGAIN_MS = 30000, /* Retry delay after a driver's `list` has failed. */
     PROBE_MS = 10000,
-    /* A probe that failed is repeated although no file has changed, after pauses that double. */
+    /* A failed driver probe is retried even if no file has changed, after pauses that double. */
     PROBE_AGAIN_MS = 3000,
     PROBE_AGAIN_MS_MAX = 3600000,
     DESCRIBE_MS = 25000,
-    DESCRIBING_MAX = 4, /* Drivers that describe at the same time. */
+    DESCRIBING_MAX = 4, /* Limit of concurrent `describe` processes. */
     DIR_DEPTH = 3,
 };
 
@@ -33,7 +33,7 @@ enum { LOADER_FAILED = 127, LOADER_LACKS_VERSION = 1 };
 
 /* Whether the driver of a type can load its shared libraries. */
 struct probe {
-    uint64_t stamp; /* The driver's stamp when it was last probed. */
+    uint64_t stamp; /* Fingerprint of the driver file at the last probe. */
     bool cannot_load;
     uint64_t pause_ms, again_ms; /* 0 after a success. */
 };
@@ -42,8 +42,8 @@ struct probe {
 struct findings {
     struct arena arena;
     const char **programs; /* The driver of each type; NULL: it has none, or that is missing. */
-    uint64_t *stamps;      /* Of each driver: changes with its file and the installed libraries. */
-    uint64_t stamp;        /* Changes with the files that decide which types there are. */
+    uint64_t *stamps;      /* Per driver: fingerprint of its file and the libraries. */
+    uint64_t stamp;        /* Fingerprint of the files that decide which types exist. */
     const char **names;    /* Space for NODE_TYPES_MAX. */
     struct type_set set;
 };
@@ -51,7 +51,7 @@ struct findings {
 struct description_request {
     struct installed *installed;
     char *name;
-    struct driver_query *query; /* NULL: queued, or waits for an equal request. */
+    struct driver_query *query; /* NULL: the request is queued, or waits for an equal one. */
     driver_answer done;
     void *data;
     struct description_request *prev, *next;
@@ -63,7 +63,7 @@ struct installed {
     uv_work_t work;
     struct findings known, next;
     struct probe *probes;       /* One for each type. */
-    unsigned position;          /* Of the type that the scan has come to. */
+    unsigned position;          /* Index of the type that is being scanned. */
     struct driver_query *query; /* The probe or list under way, or NULL. */
     uint64_t scans, scans_requested;
     uint64_t failed_stamp, failed_ms;
@@ -76,7 +76,7 @@ struct installed {
 /* ------------------------------------------------------- in a thread of the pool */
 
 /* Get a number that changes with any file in directory `name` of `parent`, down to `depth`. */
-static uint64_t dir_stamp(int parent, const char *name, unsigned depth)
+static uint64_t fingerprint_directory(int parent, const char *name, unsigned depth)
 {
     int fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
@@ -93,15 +93,14 @@ static uint64_t dir_stamp(int parent, const char *name, unsigned depth)
             continue;
         uint64_t facts[] = {
             digest_bytes(e->d_name, strlen(e->d_name)), s.st_mode, s.st_uid, s.st_gid,
-            S_ISDIR(s.st_mode) && depth > 1 ? dir_stamp(fd, e->d_name, depth - 1) : 0};
+            S_ISDIR(s.st_mode) && depth > 1 ? fingerprint_directory(fd, e->d_name, depth - 1) : 0};
         stamp += digest_bytes(facts, sizeof facts);
     }
     closedir(dir);
     return stamp;
 }
 
-/* Get a number that changes when the file at `path` is replaced or written to. */
-static uint64_t file_stamp(const char *path)
+static uint64_t fingerprint_file(const char *path)
 {
     struct stat s;
 
@@ -115,7 +114,7 @@ static void stat_driver_files(uv_work_t *work)
 {
     struct findings *f = &((struct installed *)work->data)->next;
     /* Package managers run ldconfig whenever they install or remove a library. */
-    uint64_t libraries = file_stamp("/etc/ld.so.cache");
+    uint64_t libraries = fingerprint_file("/etc/ld.so.cache");
 
     f->stamps = arena_alloc(&f->arena, type_count() * sizeof *f->stamps);
     f->programs = arena_alloc(&f->arena, type_count() * sizeof *f->programs);
@@ -124,9 +123,9 @@ static void stat_driver_files(uv_work_t *work)
         const struct type *t = type_at(k);
 
         f->programs[k] = t->driver != NULL ? driver_program(t->driver, &f->arena) : NULL;
-        f->stamps[k] = f->programs[k] != NULL ? file_stamp(f->programs[k]) + libraries : 0;
+        f->stamps[k] = f->programs[k] != NULL ? fingerprint_file(f->programs[k]) + libraries : 0;
         if (f->programs[k] != NULL && t->members_dir != NULL)
-            f->stamp += dir_stamp(AT_FDCWD, t->members_dir(), DIR_DEPTH);
+            f->stamp += fingerprint_directory(AT_FDCWD, t->members_dir(), DIR_DEPTH);
     }
 }
 
@@ -154,7 +153,7 @@ static void scan_finish(struct installed *i)
     i->scanned(i->data);
 }
 
-static void add_name(struct findings *f, const char *name)
+static void add_type_name(struct findings *f, const char *name)
 {
     if (f->set.count < NODE_TYPES_MAX && name_is_valid(name))
         f->names[f->set.count++] = name;
@@ -165,7 +164,7 @@ static int compare_names(const void *a, const void *b)
     return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-static void publish_findings(struct installed *i)
+static void publish_scanned_types(struct installed *i)
 {
     struct findings *f = &i->next;
     unsigned count = 0;
@@ -182,8 +181,8 @@ static void publish_findings(struct installed *i)
     *f = (struct findings){0};
 }
 
-/* If a list fails, keep what was known: a node that forgot its agents would start none of them. */
-static void on_listed(const struct bytes *output, const char *why, void *data)
+/* If a driver's `list` fails, keep the known types: a node starts no agent that it forgot. */
+static void on_family_listed(const struct bytes *output, const char *why, void *data)
 {
     struct installed *i = data;
     const struct type *t = type_at(i->position++);
@@ -203,7 +202,7 @@ static void on_listed(const struct bytes *output, const char *why, void *data)
                                output->len);
     for (char *line = strtok_r(text, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest))
         if (type_name_after(t->family, line) != NULL)
-            add_name(&i->next, line);
+            add_type_name(&i->next, line);
     list_next_family(i);
 }
 
@@ -215,17 +214,18 @@ static void list_next_family(struct installed *i)
 
         if (t->driver != NULL && program == NULL)
             continue;
-        add_name(&i->next, t->name);
+        add_type_name(&i->next, t->name);
         if (t->family != NULL) {
-            i->query = driver_query_start(i->loop, program, "list", NULL, LIST_MS, on_listed, i);
+            i->query =
+                driver_query_start(i->loop, program, "list", NULL, LIST_MS, on_family_listed, i);
             return;
         }
     }
-    publish_findings(i);
+    publish_scanned_types(i);
     scan_finish(i);
 }
 
-static void list_if_changed(struct installed *i)
+static void list_types_if_files_changed(struct installed *i)
 {
     for (unsigned k = 0; k < type_count(); k++) {
         if (i->probes[k].cannot_load)
@@ -242,9 +242,9 @@ static void list_if_changed(struct installed *i)
     list_next_family(i);
 }
 
-/* A probe that timed out or could not be started changes nothing: load must not cost a node its
- * types. */
-static void on_probed(const struct bytes *output, const char *why, void *data)
+/* A driver probe that timed out or could not start changes nothing: high load must not make a node
+ * lose its resource types. */
+static void on_driver_probed(const struct bytes *output, const char *why, void *data)
 {
     struct installed *i = data;
     const struct type *t = type_at(i->position);
@@ -286,10 +286,11 @@ static void probe_next_driver(struct installed *i)
         if (program == NULL || (p->stamp == stamp && !is_due))
             continue;
         p->stamp = stamp;
-        i->query = driver_query_start(i->loop, program, "probe", NULL, PROBE_MS, on_probed, i);
+        i->query =
+            driver_query_start(i->loop, program, "probe", NULL, PROBE_MS, on_driver_probed, i);
         return;
     }
-    list_if_changed(i);
+    list_types_if_files_changed(i);
 }
 
 static void on_files_found(uv_work_t *work, int status)
@@ -334,10 +335,10 @@ const struct type_set *installed_types(const struct installed *i)
 
 /* ------------------------------------------------------------------- describing */
 
-static void describe_next(struct installed *i);
+static void start_next_describe(struct installed *i);
 
-/* Answer `w`, and all requests for the same name. */
-static void on_described(const struct bytes *output, const char *why, void *data)
+/* Answer the describe request `data`, and all other requests for the same type. */
+static void on_type_described(const struct bytes *output, const char *why, void *data)
 {
     struct description_request *w = data, *each, *next, *answered = NULL;
     struct installed *i = w->installed;
@@ -355,11 +356,10 @@ static void on_described(const struct bytes *output, const char *why, void *data
         free(each->name);
         free(each);
     }
-    describe_next(i);
+    start_next_describe(i);
 }
 
-/* Get the first request whose driver may be started now; NULL: there is none. */
-static struct description_request *next_request(const struct installed *i)
+static struct description_request *next_describe_request(const struct installed *i)
 {
     const char *running[DESCRIBING_MAX];
     unsigned count = 0;
@@ -387,19 +387,19 @@ static const char *family_driver(const struct installed *i, const char *name)
     return NULL;
 }
 
-static void describe_next(struct installed *i)
+static void start_next_describe(struct installed *i)
 {
-    struct description_request *w = next_request(i);
+    struct description_request *w = next_describe_request(i);
     const char *program = w != NULL ? family_driver(i, w->name) : NULL;
 
     if (w == NULL)
         return;
     if (i->closing || program == NULL)
-        on_described(NULL,
-                     i->closing ? "the node is stopping" : "the type's driver is not installed", w);
+        on_type_described(
+            NULL, i->closing ? "the node is stopping" : "the type's driver is not installed", w);
     else
-        w->query =
-            driver_query_start(i->loop, program, "describe", w->name, DESCRIBE_MS, on_described, w);
+        w->query = driver_query_start(i->loop, program, "describe", w->name, DESCRIBE_MS,
+                                      on_type_described, w);
 }
 
 void installed_describe(struct installed *i, const char *name, driver_answer done, void *data)
@@ -409,7 +409,7 @@ void installed_describe(struct installed *i, const char *name, driver_answer don
     *w = (struct description_request){
         .installed = i, .name = xstrdup(name), .done = done, .data = data};
     DL_APPEND(i->requests, w);
-    describe_next(i);
+    start_next_describe(i);
 }
 
 /* ---------------------------------------------------------- opening and closing */

@@ -18,12 +18,12 @@ struct installed;
 /* Begin to scan. `scanned` is called after each scan, never from inside these functions. */
 struct installed *installed_open(uv_loop_t *loop, void (*scanned)(void *data), void *data);
 void installed_close(struct installed *i);
-void installed_free(struct installed *i); /* Once the loop has run. */
+void installed_free(struct installed *i); /* Call after the event loop has exited. */
 
 /* Get the types, borrowed until the next scan finishes; NULL: they are not known. */
 const struct type_set *installed_types(const struct installed *i);
-/* Scan as soon as possible. Returns the number that installed_scan_count() has once a scan has
- * finished that began after this call. */
+/* Request a scan for installed types. Returns the value that installed_scan_count() will have once
+ * a scan that began after this call has finished. */
 uint64_t installed_request_scan(struct installed *i);
 uint64_t installed_scan_count(const struct installed *i);
 

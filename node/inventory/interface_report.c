@@ -15,9 +15,9 @@
 
 enum {
     REPORT_TIMEOUT_MS = 2000,
-    AGAIN_MS = 1000, /* Pause after a command that was not applied, or was refused. */
-    BURST = 10,      /* Reports without a pause, */
-    PACE_MS = 30000, /* of which one is earned back in this time. */
+    AGAIN_MS = 1000, /* Retry delay after a report was lost or refused. */
+    BURST = 10,      /* Reports allowed without a pause. */
+    PACE_MS = 30000, /* Time until one more report is allowed. */
 };
 
 struct interface_report {
@@ -27,17 +27,17 @@ struct interface_report {
     struct neighbour_watch *neighbours;
     const struct paths *paths; /* NULL: there never were several networks. */
     struct reach_findings reach;
-    bool reach_has_changed; /* The findings may differ from the state. */
+    bool reach_has_changed; /* `reach` may differ from the replicated state. */
     uint32_t self;
     uint64_t incarnation;
     bool reporting, closing;
-    bool was_cut, was_limited; /* Already logged; each is logged only once. */
-    uint64_t reported_index;   /* Index of the last command; this replica may not have it yet. */
+    bool was_cut, was_limited; /* Whether each warning has been logged. */
+    uint64_t reported_index;   /* Log index of the last report; maybe not applied here yet. */
     uint64_t again_ms;      /* Earliest time for the next command. */
-    uint64_t earned_ms;     /* When all reports so far are earned back. */
+    uint64_t earned_ms;     /* When the rate limit allows a full burst again. */
 };
 
-static void on_reported(uint32_t code, const struct reply *reply, void *data)
+static void on_interfaces_reported(uint32_t code, const struct reply *reply, void *data)
 {
     struct interface_report *r = data;
     uint64_t now_ms = clock_boot_ms();
@@ -51,7 +51,7 @@ static void on_reported(uint32_t code, const struct reply *reply, void *data)
         r->earned_ms = (r->earned_ms > now_ms ? r->earned_ms : now_ms) + PACE_MS;
 }
 
-static bool ends_isolation(const struct interface_list *list, const struct node *self)
+static bool report_clears_isolation(const struct interface_list *list, const struct node *self)
 {
     for (unsigned k = 0; k < self->interface_count; k++) {
         const struct interface_facts *known = &self->interfaces[k]->facts;
@@ -63,8 +63,8 @@ static bool ends_isolation(const struct interface_list *list, const struct node 
     return false;
 }
 
-/* The end of an isolation is exempt from the rate limit, or groups would leave a port that works
- * again. Each such report follows one that was limited. */
+/* A report that an interface is no longer isolated is exempt from the rate limit, or groups would
+ * leave a port that works again. Each such report follows one that was limited. */
 static bool is_rate_limited(struct interface_report *r, bool is_paced)
 {
     uint64_t now_ms = clock_boot_ms();
@@ -78,8 +78,8 @@ static bool is_rate_limited(struct interface_report *r, bool is_paced)
     return limited || now_ms < r->again_ms;
 }
 
-/* Notify the cluster if that is due. The daemon calls this all the time: no wait needs a timer. */
-static void report_if_due(struct interface_report *r)
+/* Report changed interfaces to the cluster. Called often enough that delays need no timer. */
+static void report_interfaces_if_due(struct interface_report *r)
 {
     const struct cluster *state = replica_cluster(r->replica);
     const struct node *self = cluster_node(state, r->self);
@@ -96,7 +96,7 @@ static void report_if_due(struct interface_report *r)
     for (unsigned i = 0; i < choice.count; i++) {
         struct interface_facts *facts = &choice.items[i];
         bool is_probed = cluster_settings(state)->networks.len > 0 ||
-                         neighbour_watch_probes_peers(r->neighbours, facts);
+                         neighbour_watch_is_probing_peers(r->neighbours, facts);
 
         reachability_fill_facts(&r->reach, self, is_probed, facts);
         neighbour_watch_fill_facts(r->neighbours, facts);
@@ -104,15 +104,15 @@ static void report_if_due(struct interface_report *r)
     r->reach_has_changed = false;
     const struct interface_list list = {choice.items, choice.count};
     if (interface_choice_matches_state(&choice, self) ||
-        is_rate_limited(r, !ends_isolation(&list, self)))
+        is_rate_limited(r, !report_clears_isolation(&list, self)))
         return;
     struct command cmd = {
         .kind = COMMAND_NODE_INTERFACES,
         .node_interfaces = {.node = r->self, .incarnation = r->incarnation, .list = list}};
-    r->reporting = relay_change(r->relay, &cmd, REPORT_TIMEOUT_MS, on_reported, r);
+    r->reporting = relay_change(r->relay, &cmd, REPORT_TIMEOUT_MS, on_interfaces_reported, r);
 }
 
-static void on_scanned(void *data)
+static void on_adapter_scan_done(void *data)
 {
     struct interface_report *r = data;
     bool is_cut = adapters_last_scan(r->adapters)->choice.is_cut;
@@ -121,18 +121,18 @@ static void on_scanned(void *data)
         log_warn("networks", "this node has more than %d interfaces: the others are not shown",
                  NODE_INTERFACES_MAX);
     r->was_cut |= is_cut;
-    report_if_due(r);
+    report_interfaces_if_due(r);
 }
 
-static enum path_verdict path_verdict_to(const struct net_interface *to, const void *data)
+static enum path_verdict path_state_to_interface(const struct net_interface *to, const void *data)
 {
     const struct interface_report *r = data;
     enum path_verdict verdict = r->paths != NULL ? paths_verdict(r->paths, to) : PATH_UNUSED;
 
-    return verdict != PATH_UNUSED ? verdict : neighbour_watch_verdict(r->neighbours, to);
+    return verdict != PATH_UNUSED ? verdict : neighbour_watch_path_state(r->neighbours, to);
 }
 
-static void on_probed(void *data)
+static void on_neighbours_probed(void *data)
 {
     struct interface_report *r = data;
     const struct cluster *state = replica_cluster(r->replica);
@@ -140,18 +140,18 @@ static void on_probed(void *data)
 
     if (self == NULL || r->incarnation == 0)
         return;
-    reachability_update(&r->reach, state, self, clock_boot_ms(), path_verdict_to, r);
+    reachability_update(&r->reach, state, self, clock_boot_ms(), path_state_to_interface, r);
     r->reach_has_changed = true;
-    report_if_due(r);
+    report_interfaces_if_due(r);
 }
 
 void interface_report_on_paths(struct interface_report *r, const struct paths *paths)
 {
     r->paths = paths;
-    on_probed(r);
+    on_neighbours_probed(r);
 }
 
-/* Isolation alone is not enough: the firewall that holds up the report may be its only cause. */
+/* An isolated interface alone is no outage: a firewall may block just the cluster's traffic. */
 bool interface_report_has_unreported_outage(const struct interface_report *r)
 {
     const struct cluster *state = replica_cluster(r->replica);
@@ -182,10 +182,10 @@ struct neighbour_watch *interface_report_neighbours(const struct interface_repor
 
 void interface_report_on_state(struct interface_report *r, uint64_t incarnation)
 {
-    if (incarnation != r->incarnation) /* A recovery may have set the index back. */
+    if (incarnation != r->incarnation) /* A disaster recovery may have lowered the index. */
         r->reported_index = 0;
     r->incarnation = incarnation;
-    report_if_due(r);
+    report_interfaces_if_due(r);
 }
 
 struct interface_report *interface_report_open(uv_loop_t *loop, struct replica *replica,
@@ -195,9 +195,9 @@ struct interface_report *interface_report_open(uv_loop_t *loop, struct replica *
     struct interface_report *r = xcalloc(1, sizeof *r);
 
     *r = (struct interface_report){.replica = replica, .relay = relay, .self = self};
-    r->adapters = adapters_open(loop, own_address, on_scanned, r);
+    r->adapters = adapters_open(loop, own_address, on_adapter_scan_done, r);
     r->neighbours = neighbour_watch_open(&(struct neighbour_watch_config){
-        loop, replica, r->adapters, &r->reach, self, on_probed, r});
+        loop, replica, r->adapters, &r->reach, self, on_neighbours_probed, r});
     return r;
 }
 

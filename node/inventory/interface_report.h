@@ -22,10 +22,10 @@ struct interface_report *interface_report_open(uv_loop_t *loop, struct replica *
                                                struct relay *relay, uint32_t self,
                                                const char *own_address);
 void interface_report_close(struct interface_report *r);
-void interface_report_free(struct interface_report *r); /* Once the loop has run. */
+void interface_report_free(struct interface_report *r); /* Call after the event loop has exited. */
 /* Call this when commands were applied. `incarnation` is 0 while the node has none. */
 void interface_report_on_state(struct interface_report *r, uint64_t incarnation);
-/* Call this once a second while there are several networks. */
+/* Pass in the state of the network paths, once a second while there are several networks. */
 void interface_report_on_paths(struct interface_report *r, const struct paths *paths);
 /* Return whether a floating IP runs here on an interface that receives no traffic, and the state
  * does not say so yet. Only this node can know that: see node/lease/lag_tracker.h. */

@@ -5,7 +5,7 @@
 #include "base/memory.h"
 #include "groupmgr/groupmgr.h"
 
-static uint64_t digest_of(const struct lack *lack)
+static uint64_t hash_node_and_resource(const struct lack *lack)
 {
     const uint64_t odd = UINT64_C(0x9e3779b97f4a7c15);
     uint64_t mixed = (lack->resource * odd + lack->node) * odd;
@@ -20,7 +20,7 @@ struct lack *lacks_add(struct lacks *l, uint32_t node, uint64_t resource, const 
         l->items = xrealloc(l->items, l->capacity * sizeof *l->items);
     }
     l->items[l->count] = (struct lack){.node = node, .resource = resource, .text = xstrdup(text)};
-    l->digest += digest_of(&l->items[l->count]);
+    l->digest += hash_node_and_resource(&l->items[l->count]);
     return &l->items[l->count++];
 }
 
@@ -30,7 +30,7 @@ void lacks_add_all(struct lacks *l, const struct lacks *from)
         lacks_add(l, from->items[i].node, from->items[i].resource, from->items[i].text);
 }
 
-static int compare_lacks(const void *first, const void *second)
+static int compare_by_node_and_resource(const void *first, const void *second)
 {
     const struct lack *a = first, *b = second;
 
@@ -42,7 +42,7 @@ static int compare_lacks(const void *first, const void *second)
 void lacks_sort(struct lacks *l)
 {
     if (l->count > 1)
-        qsort(l->items, l->count, sizeof *l->items, compare_lacks);
+        qsort(l->items, l->count, sizeof *l->items, compare_by_node_and_resource);
 }
 
 void lacks_drop_node(struct lacks *l, uint32_t node)
@@ -54,7 +54,7 @@ void lacks_drop_node(struct lacks *l, uint32_t node)
             l->items[kept++] = l->items[i];
             continue;
         }
-        l->digest -= digest_of(&l->items[i]);
+        l->digest -= hash_node_and_resource(&l->items[i]);
         free(l->items[i].text);
     }
     l->count = kept;
@@ -66,7 +66,7 @@ const struct lack *lacks_get(const struct lacks *l, uint32_t node, uint64_t reso
 
     if (l == NULL || l->count == 0)
         return NULL;
-    return bsearch(&key, l->items, l->count, sizeof key, compare_lacks);
+    return bsearch(&key, l->items, l->count, sizeof key, compare_by_node_and_resource);
 }
 
 const char *lacks_find(const struct lacks *l, uint32_t node, uint64_t resource)
@@ -84,7 +84,8 @@ void lacks_release(struct lacks *l)
     *l = (struct lacks){0};
 }
 
-static void add_refusals(struct lacks *l, const struct lacks *checked, const struct resource *r)
+static void add_refused_starts(struct lacks *l, const struct lacks *checked,
+                               const struct resource *r)
 {
     for (unsigned i = 0; i < r->refused_count; i++)
         if (checked == NULL || lacks_find(checked, r->refused[i], r->id) == NULL)
@@ -99,7 +100,7 @@ struct lacks lacks_with_refusals(const struct lacks *checked, const struct clust
     lacks_add_all(&all, checked);
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
         for (unsigned i = 0; i < g->resource_count; i++)
-            add_refusals(&all, checked, g->resources[i]);
+            add_refused_starts(&all, checked, g->resources[i]);
     lacks_sort(&all);
     return all;
 }

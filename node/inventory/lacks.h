@@ -1,4 +1,4 @@
-/* A list of "lacks": prerequisites that a node is missing to start a resource
+/* A list of missing prerequisites ("lacks"): what keeps which node from starting which resource
  * (node/inventory/standby.h). Pure; any thread. */
 #ifndef HOLDFAST_NODE_INVENTORY_LACKS_H
 #define HOLDFAST_NODE_INVENTORY_LACKS_H
@@ -7,8 +7,8 @@
 
 #include "base/disk_guard.h"
 
-/* The disk guard that a start would get. A list of predictions has the driver's reason as `text`
- * or, with DISK_GUARD_UNKNOWN, what the node lacks. */
+/* The disk protection that a start would get. In a list of predictions, `text` is the driver's
+ * reason or, with DISK_GUARD_UNKNOWN, the prerequisite that the node is missing. */
 struct guard_prediction {
     enum disk_fencing setting; /* The prediction holds only for this DiskFencing. */
     enum disk_guard guard;
@@ -29,19 +29,19 @@ struct lacks {
     uint64_t digest; /* Equal for lists that have the same pairs of node and resource. */
 };
 
-/* Add a copy of `text`. Call lacks_sort() after the last addition. */
+/* Add an entry with a copy of `text`. Call lacks_sort() after the last addition. */
 struct lack *lacks_add(struct lacks *l, uint32_t node, uint64_t resource, const char *text);
 void lacks_add_all(struct lacks *l, const struct lacks *from); /* `from` may be NULL. */
 void lacks_sort(struct lacks *l);                              /* By node, then by resource. */
 void lacks_drop_node(struct lacks *l, uint32_t node);
-/* Get what `node` lacks for `resource`; NULL: nothing is known. */
+/* Get the prerequisite of `resource` that `node` is missing; NULL: none is known. */
 const char *lacks_find(const struct lacks *l, uint32_t node, uint64_t resource);
 /* Like lacks_find(), for the whole item. `l` may be NULL. */
 const struct lack *lacks_get(const struct lacks *l, uint32_t node, uint64_t resource);
 void lacks_release(struct lacks *l);
 
 struct cluster;
-/* Make a sorted list of `checked`, which may be NULL, and of the refusals that `c` has recorded. */
+/* Merge the check results `checked` (or NULL) and all refused starts into a sorted list. */
 struct lacks lacks_with_refusals(const struct lacks *checked, const struct cluster *c);
 
 #endif

@@ -11,9 +11,9 @@
 
 enum {
     ASK_AGAIN_MS = 500,
-    FRESH_MS = 2000, /* While a neighbour's answer is younger, no other neighbour is asked. */
+    FRESH_MS = 2000, /* A reply this recent makes probing further neighbours needless. */
     OUTSIDERS_MAX = 8,
-    STATES_FIXED = NUD_PERMANENT | NUD_NOARP, /* The kernel never asks for such an entry. */
+    STATES_FIXED = NUD_PERMANENT | NUD_NOARP, /* The kernel never probes such an entry. */
     STATES_RESOLVED = NUD_REACHABLE | NUD_STALE | NUD_DELAY | NUD_PROBE,
 };
 
@@ -21,7 +21,7 @@ struct neighbour {
     struct ip_address address;
     char hardware[HARDWARE_BYTES_MAX + 1];
     uint16_t state;
-    uint64_t silent_ms; /* Since its last answer. */
+    uint64_t silent_ms; /* Time since the neighbour's last reply. */
 };
 
 /* What the kernel knows of one adapter, for one address family. */
@@ -29,10 +29,10 @@ struct table {
     int adapter;
     uint8_t family, address_len;
     struct ip_address gateway; /* `len` 0: none. */
-    unsigned gateway_order;    /* Of its route; the lowest counts. */
+    unsigned gateway_order;    /* Rank of the gateway's route; the lowest wins. */
     struct bytes neighbours;
     uint64_t packets;
-    bool is_tunnel; /* The kernel asks nobody, and has one IPv4 entry for all neighbours. */
+    bool is_tunnel; /* No ARP is sent, and one IPv4 entry stands for all neighbours. */
 };
 
 /* ------------------------------------------------------------------ reading */
@@ -55,8 +55,8 @@ static void parse_link(const struct nlmsghdr *m, void *data)
     t->is_tunnel = (fixed->ifi_flags & IFF_POINTOPOINT) != 0;
 }
 
-/* Take the widest route, and the main table's among equals. The kernel lists others before the
- * default route, and their routers may differ from node to node, or be gone. */
+/* Take the gateway of the widest route, preferring the main table. The kernel lists other routes
+ * before the default route, and their routers may differ from node to node, or be gone. */
 static void parse_route(const struct nlmsghdr *m, void *data)
 {
     const struct rtmsg *fixed = NLMSG_DATA(m);
@@ -91,7 +91,7 @@ static void parse_neighbour(const struct nlmsghdr *m, void *data)
     bytes_append(&t->neighbours, &one, sizeof one);
 }
 
-static bool table_read(struct table *t, bool with_gateway)
+static bool read_neighbour_table(struct table *t, bool with_gateway)
 {
     const struct ifinfomsg link = {.ifi_index = t->adapter};
     const struct ndmsg neighbours = {.ndm_family = t->family};
@@ -115,8 +115,9 @@ static bool addresses_equal(const struct ip_address *a, const struct ip_address 
     return memcmp(a->bytes, b->bytes, sizeof a->bytes) == 0;
 }
 
-/* Get the entry for `address`, or else one that has never answered. */
-static struct neighbour table_find(const struct table *t, const struct ip_address *address)
+/* Get the neighbour entry for `address`; if there is none, a blank entry that never replied. */
+static struct neighbour find_neighbour_entry(const struct table *t,
+                                             const struct ip_address *address)
 {
     const struct neighbour *all = (const void *)t->neighbours.data;
 
@@ -129,7 +130,7 @@ static struct neighbour table_find(const struct table *t, const struct ip_addres
 
 /* ------------------------------------------------------------------ probing */
 
-/* A resolved entry stays usable while it is probed, so no traffic is held up. */
+/* Make the kernel probe a neighbour. A resolved entry stays usable, so no traffic is delayed. */
 static void probe_neighbour(struct neighbour_probe *p, const struct table *t,
                             const struct neighbour *n)
 {
@@ -157,8 +158,8 @@ static bool is_outside_cluster(const struct neighbour_probe *p, const struct nei
     return (n->state & STATES_FIXED) == 0;
 }
 
-static void probe_outsider(struct neighbour_probe *p, const struct table *t,
-                           const struct neighbour *n, enum interface_hearing if_heard)
+static void probe_non_cluster_host(struct neighbour_probe *p, const struct table *t,
+                                   const struct neighbour *n, enum interface_hearing if_heard)
 {
     p->knows_outsider = true;
     if (n->silent_ms < p->outside_ms && p->heard < if_heard)
@@ -166,29 +167,29 @@ static void probe_outsider(struct neighbour_probe *p, const struct table *t,
     probe_neighbour(p, t, n);
 }
 
-static int compare_silence(const void *first, const void *second)
+static int compare_by_last_reply(const void *first, const void *second)
 {
     const struct neighbour *a = first, *b = second;
 
     return (a->silent_ms > b->silent_ms) - (a->silent_ms < b->silent_ms);
 }
 
-/* Ask the gateway, and the neighbours that have answered last. A ping to all machines would find
- * more of them, but a switch may answer that itself, on a port that forwards nothing. */
+/* Probe the gateway, and the neighbours that replied most recently. A broadcast ping would find
+ * more machines, but a switch may answer that itself, on a port that forwards nothing. */
 static void probe_outside_cluster(struct neighbour_probe *p, struct table *t)
 {
-    const struct neighbour gateway = table_find(t, &t->gateway);
+    const struct neighbour gateway = find_neighbour_entry(t, &t->gateway);
     struct neighbour *all = (void *)t->neighbours.data;
     size_t count = t->neighbours.len / sizeof *all;
 
     if (t->gateway.len != 0 && is_outside_cluster(p, &gateway))
-        probe_outsider(p, t, &gateway, HEARING_GATEWAY);
+        probe_non_cluster_host(p, t, &gateway, HEARING_GATEWAY);
     if (count > 1)
-        qsort(all, count, sizeof *all, compare_silence);
+        qsort(all, count, sizeof *all, compare_by_last_reply);
     for (size_t i = 0, asked = 0; i < count && asked < OUTSIDERS_MAX; i++) {
         if (!ip_contains(&p->own.address, &all[i].address) || !is_outside_cluster(p, &all[i]))
             continue;
-        probe_outsider(p, t, &all[i], HEARING_NEIGHBOUR);
+        probe_non_cluster_host(p, t, &all[i], HEARING_NEIGHBOUR);
         asked += all[i].silent_ms < FRESH_MS ? OUTSIDERS_MAX : 1;
     }
 }
@@ -199,10 +200,10 @@ void neighbour_probe_run(struct neighbour_probe *p)
                       .family = p->own.address.len == 4 ? AF_INET : AF_INET6,
                       .address_len = p->own.address.len};
 
-    p->has_failed = t.adapter == 0 || !table_read(&t, p->outside_ms != 0);
+    p->has_failed = t.adapter == 0 || !read_neighbour_table(&t, p->outside_ms != 0);
     p->packets = t.packets;
     for (unsigned i = 0; !p->has_failed && i < p->peer_count; i++) {
-        const struct neighbour peer = table_find(&t, &p->members[i].address);
+        const struct neighbour peer = find_neighbour_entry(&t, &p->members[i].address);
 
         p->peer_answers[i] = (peer.state & STATES_FIXED) != 0 || peer.silent_ms < PROBE_ANSWER_MS;
         probe_neighbour(p, &t, &peer);

@@ -10,21 +10,21 @@ enum { PROBE_PEERS_MAX = 7, PROBE_ANSWER_MS = 2500 };
 
 struct neighbour_probe {
     struct interface_facts own;
-    /* The other nodes' interfaces in this subnet. The first `peer_count` of them are asked. */
+    /* The other nodes' interfaces in this subnet. The first `peer_count` are probed. */
     struct interface_facts members[NODES_MAX];
     unsigned member_count, peer_count;
-    /* An answer of a machine outside the cluster counts if it is younger; 0: none is asked. */
+    /* Maximum age of a valid reply from a machine outside the cluster; 0: probe none. */
     uint32_t outside_ms;
 
     /* The results; all zero at first. */
     bool has_failed;
     bool peer_answers[PROBE_PEERS_MAX]; /* Within PROBE_ANSWER_MS. */
-    bool knows_outsider;                /* There is a machine outside the cluster to ask. */
+    bool knows_outsider;                /* A machine outside the cluster is known and probed. */
     enum interface_hearing heard;       /* HEARING_NEIGHBOUR or HEARING_GATEWAY, if one answers. */
     uint64_t packets;                   /* netlink_packets_received(). */
 };
 
-/* Read the answers to earlier probes, and ask again. This waits for no answer. */
+/* Read the replies to earlier ARP or NDP probes, and send new probes. Does not wait. */
 void neighbour_probe_run(struct neighbour_probe *p);
 
 #endif

@@ -13,25 +13,25 @@
 
 enum {
     ROUND_MS = 500,
-    SILENCE_MS = 2000, /* Probing for so long without an answer proves silence. */
-    HEARD_MS = 4000,   /* An answer or a packet counts for so long. */
-    CONTEST_MS = 3000, /* After neighbour_watch_rank(). */
+    SILENCE_MS = 2000, /* Probes unanswered for this long count as failed. */
+    HEARD_MS = 4000,   /* How long a reply or packet proves that the link works. */
+    CONTEST_MS = 3000, /* How long probes go on after neighbour_watch_rate_reachability(). */
     RANK_STEPS = NEIGHBOUR_RANK_MAX / HEARING_GATEWAY, /* For each enum interface_hearing. */
 };
 
-/* One interface, at its position in the adapters' choice. */
+/* Probe state of one interface, at the same index as in struct interface_choice. */
 struct watched_interface {
     struct interface_facts facts;
-    struct neighbour_probe *probe; /* Owned; the worker has it during a round. */
-    bool has_address;              /* A floating IP is on it, or may come. */
+    struct neighbour_probe *probe; /* Owned; the worker thread uses it during a probe round. */
+    bool has_address;              /* The interface has a floating IP, or may get one. */
     bool is_alone;                 /* The other nodes of its network are down or have no link. */
     bool reports;                  /* Its probe results are reported to the cluster. */
 
-    uint64_t peers_since_ms, outside_since_ms; /* 0: they are not being asked. */
+    uint64_t peers_since_ms, outside_since_ms; /* When probing began; 0: not probing. */
     struct ip_address peers[PROBE_PEERS_MAX];
     enum path_verdict verdicts[PROBE_PEERS_MAX];
     uint64_t packets;
-    uint64_t traffic_ms[2]; /* The last two rounds that found new packets. One could be chance. */
+    uint64_t traffic_ms[2];       /* The last two rounds with new packets; one could be chance. */
     enum interface_hearing heard; /* HEARING_UNKNOWN: not yet. */
     bool knows_outsider;
 };
@@ -40,9 +40,9 @@ struct neighbour_watch {
     struct neighbour_watch_config config;
     uv_timer_t timer;
     uv_work_t work;
-    bool is_due, closing; /* `is_due`: a round is planned or runs. */
+    bool is_due, closing; /* `is_due`: a probe round is scheduled or running. */
     uint64_t contested_until_ms;
-    bool lacks_interface; /* While contested: a floating IP has no interface here. */
+    bool lacks_interface; /* While nodes compete for the witness: a floating IP has no interface. */
     struct watched_interface interfaces[NODE_INTERFACES_MAX];
 };
 
@@ -56,9 +56,8 @@ static bool is_same_interface(const struct interface_facts *a, const struct inte
     return interface_list_find(&(struct interface_list){a, 1}, b) != NULL;
 }
 
-/* Find the state's interface with these facts; NULL: there is none. */
-static const struct net_interface *own_interface(const struct neighbour_watch *h,
-                                                 const struct interface_facts *facts)
+static const struct net_interface *find_own_interface(const struct neighbour_watch *h,
+                                                      const struct interface_facts *facts)
 {
     const struct node *self = own_node(h);
 
@@ -82,7 +81,8 @@ static bool is_alone_in_network(const struct net_interface *own)
     return has_others;
 }
 
-static bool reaches_no_node(const struct neighbour_watch *h, const struct net_interface *own)
+static bool interface_reaches_no_node(const struct neighbour_watch *h,
+                                      const struct net_interface *own)
 {
     for (unsigned k = 0; k < NODE_INTERFACES_MAX; k++)
         if (h->config.reach->items[k].interface == own->id && h->config.reach->items[k].is_isolated)
@@ -90,14 +90,14 @@ static bool reaches_no_node(const struct neighbour_watch *h, const struct net_in
     return own->facts.is_isolated || is_alone_in_network(own);
 }
 
-/* Return whether `own` needs probes if it has a floating IP. */
-static bool needs_probes(const struct neighbour_watch *h, const struct net_interface *own)
+/* Return whether interface `own` needs neighbour probes, provided it has a floating IP. */
+static bool interface_needs_probes(const struct neighbour_watch *h, const struct net_interface *own)
 {
     const struct cluster *c = replica_cluster(h->config.replica);
 
     return own != NULL && cluster_level(c) >= DEAD_PORT_LEVEL &&
            own->network->interface_count > 1 &&
-           (!interface_carries_cluster(c, own) || reaches_no_node(h, own));
+           (!interface_carries_cluster(c, own) || interface_reaches_no_node(h, own));
 }
 
 /* Return whether the address `r` has an interface on some node, but no watched one here. */
@@ -120,7 +120,7 @@ static bool is_unwatched_address(const struct neighbour_watch *h, const struct r
 
 /* An adapter may vanish, or its address from DHCP expire. A host that has quorum reports that, so
  * only the other node's interface still shows that the floating IP needs one. */
-static bool lacks_interface(const struct neighbour_watch *h)
+static bool floating_ip_has_no_interface(const struct neighbour_watch *h)
 {
     const struct cluster *c = replica_cluster(h->config.replica);
 
@@ -134,8 +134,9 @@ static bool lacks_interface(const struct neighbour_watch *h)
 
 /* ----------------------------------------------------------------- a round */
 
-/* List the other nodes' interfaces that are `usable`, or those that are not. */
-static void list_members(struct neighbour_probe *p, const struct net_interface *own, bool usable)
+/* Add the other nodes' interfaces to the probe: the usable ones, or else the unusable ones. */
+static void add_peer_interfaces(struct neighbour_probe *p, const struct net_interface *own,
+                                bool usable)
 {
     for (unsigned k = 0; k < own->network->interface_count && p->member_count < NODES_MAX; k++) {
         const struct net_interface *other = own->network->interfaces[k];
@@ -148,13 +149,13 @@ static void list_members(struct neighbour_probe *p, const struct net_interface *
 static void prepare_probe(const struct neighbour_watch *h, struct watched_interface *e,
                           bool asks_outside)
 {
-    const struct net_interface *own = own_interface(h, &e->facts);
-    bool is_needed = e->facts.has_link && e->has_address && needs_probes(h, own);
+    const struct net_interface *own = find_own_interface(h, &e->facts);
+    bool is_needed = e->facts.has_link && e->has_address && interface_needs_probes(h, own);
     bool asks_peers =
         is_needed && !interface_carries_cluster(replica_cluster(h->config.replica), own);
     uint64_t now_ms = clock_boot_ms();
 
-    e->reports = is_needed && reaches_no_node(h, own);
+    e->reports = is_needed && interface_reaches_no_node(h, own);
     e->is_alone = e->reports && is_alone_in_network(own);
     asks_outside = e->reports || (asks_outside && e->facts.has_link);
     if (!asks_peers || e->peers_since_ms == 0) {
@@ -174,9 +175,9 @@ static void prepare_probe(const struct neighbour_watch *h, struct watched_interf
     p->outside_ms = asks_outside ? (uint32_t)MIN(now_ms - e->outside_since_ms + 1, HEARD_MS) : 0;
     if (own == NULL)
         return;
-    list_members(p, own, true);
+    add_peer_interfaces(p, own, true);
     p->peer_count = asks_peers ? MIN(p->member_count, PROBE_PEERS_MAX) : 0;
-    list_members(p, own, false);
+    add_peer_interfaces(p, own, false);
 }
 
 static void record_probe_result(struct watched_interface *e, const struct neighbour_probe *p,
@@ -207,7 +208,7 @@ static void record_probe_result(struct watched_interface *e, const struct neighb
         e->heard = HEARING_NOTHING;
 }
 
-static void probe_all(uv_work_t *work)
+static void probe_all_interfaces(uv_work_t *work)
 {
     const struct neighbour_watch *h = work->data;
 
@@ -216,7 +217,7 @@ static void probe_all(uv_work_t *work)
             neighbour_probe_run(h->interfaces[k].probe);
 }
 
-static void on_probed(uv_work_t *work, int status)
+static void on_probe_round_done(uv_work_t *work, int status)
 {
     struct neighbour_watch *h = work->data;
 
@@ -234,20 +235,20 @@ static void on_probed(uv_work_t *work, int status)
     neighbour_watch_wake(h);
 }
 
-static bool is_contested(const struct neighbour_watch *h)
+static bool is_witness_contested(const struct neighbour_watch *h)
 {
     return clock_boot_ms() < h->contested_until_ms;
 }
 
-/* The adapters say which interfaces there are: the state is old while this node has no quorum. */
-static void on_timer(uv_timer_t *timer)
+/* Take the interfaces from the adapter scan: the replicated state is stale without quorum. */
+static void on_probe_round_timer(uv_timer_t *timer)
 {
     struct neighbour_watch *h = timer->data;
     const struct adapter_scan_result *news = adapters_last_scan(h->config.adapters);
     struct interface_choice choice = news->choice;
     bool any_address = false, has_work = false;
 
-    if (own_node(h) != NULL) /* Or else a node without a cable is rated by its other networks. */
+    if (own_node(h) != NULL) /* Otherwise an unplugged node is rated by its other networks. */
         adapters_add_failed_interfaces(&news->survey, own_node(h), &choice);
     for (unsigned k = 0; k < NODE_INTERFACES_MAX; k++) {
         struct watched_interface *e = &h->interfaces[k];
@@ -258,39 +259,42 @@ static void on_timer(uv_timer_t *timer)
         if (k >= choice.count)
             continue;
         e->facts = choice.items[k];
-        const struct net_interface *own = own_interface(h, &e->facts);
-        e->has_address = own != NULL && (is_contested(h) || needs_probes(h, own)) &&
+        const struct net_interface *own = find_own_interface(h, &e->facts);
+        e->has_address = own != NULL &&
+                         (is_witness_contested(h) || interface_needs_probes(h, own)) &&
                          interface_serves_clients(replica_cluster(h->config.replica), own);
         any_address |= e->has_address;
     }
-    h->lacks_interface = is_contested(h) && own_node(h) != NULL && lacks_interface(h);
+    h->lacks_interface =
+        is_witness_contested(h) && own_node(h) != NULL && floating_ip_has_no_interface(h);
     for (struct watched_interface *e = h->interfaces; e < h->interfaces + choice.count; e++) {
-        prepare_probe(h, e, is_contested(h) && (e->has_address || !any_address));
+        prepare_probe(h, e, is_witness_contested(h) && (e->has_address || !any_address));
         has_work |= e->probe != NULL;
     }
-    h->is_due = has_work && uv_queue_work(h->config.loop, &h->work, probe_all, on_probed) == 0;
+    h->is_due = has_work && uv_queue_work(h->config.loop, &h->work, probe_all_interfaces,
+                                          on_probe_round_done) == 0;
 }
 
 void neighbour_watch_wake(struct neighbour_watch *h)
 {
     const struct node *self = own_node(h);
-    bool has_work = is_contested(h);
+    bool has_work = is_witness_contested(h);
 
     if (h->is_due || h->closing || adapters_last_scan(h->config.adapters) == NULL)
         return;
     for (unsigned k = 0; self != NULL && k < self->interface_count; k++)
-        has_work = has_work || needs_probes(h, self->interfaces[k]);
+        has_work = has_work || interface_needs_probes(h, self->interfaces[k]);
     for (unsigned k = 0; k < NODE_INTERFACES_MAX; k++)
         has_work |= h->interfaces[k].peers_since_ms != 0 || h->interfaces[k].outside_since_ms != 0;
     h->is_due = has_work;
     if (has_work)
-        housekeeping_schedule(&h->timer, on_timer, ROUND_MS);
+        housekeeping_schedule(&h->timer, on_probe_round_timer, ROUND_MS);
 }
 
 /* ----------------------------------------------------------------- results */
 
-bool neighbour_watch_probes_peers(const struct neighbour_watch *h,
-                                  const struct interface_facts *own)
+bool neighbour_watch_is_probing_peers(const struct neighbour_watch *h,
+                                      const struct interface_facts *own)
 {
     for (const struct watched_interface *e = h->interfaces; e < h->interfaces + NODE_INTERFACES_MAX;
          e++)
@@ -299,8 +303,8 @@ bool neighbour_watch_probes_peers(const struct neighbour_watch *h,
     return false;
 }
 
-enum path_verdict neighbour_watch_verdict(const struct neighbour_watch *h,
-                                          const struct net_interface *to)
+enum path_verdict neighbour_watch_path_state(const struct neighbour_watch *h,
+                                             const struct net_interface *to)
 {
     for (const struct watched_interface *e = h->interfaces; e < h->interfaces + NODE_INTERFACES_MAX;
          e++)
@@ -310,7 +314,7 @@ enum path_verdict neighbour_watch_verdict(const struct neighbour_watch *h,
     return PATH_UNUSED;
 }
 
-/* Silence proves nothing for an interface that is alone, and has never had a neighbour. */
+/* Silence proves no fault on an interface that has neither live peers nor a known neighbour. */
 void neighbour_watch_fill_facts(const struct neighbour_watch *h, struct interface_facts *facts)
 {
     facts->hearing = HEARING_UNKNOWN;
@@ -322,14 +326,14 @@ void neighbour_watch_fill_facts(const struct neighbour_watch *h, struct interfac
             facts->hearing = e->heard;
 }
 
-/* The interfaces with floating IPs count by their mean, not their sum: a node without quorum still
- * counts those that the other one has taken offline since.
+/* Interfaces with floating IPs count by their mean, not their sum: a node without quorum still
+ * counts addresses that its peer has since taken offline.
  *
  * Without floating IPs nothing says where the clients are, and the best interface counts. A daemon
  * that has started without quorum does not know the groups, and traffic in its storage network must
  * not beat a host whose clients are quiet. So its worst interface counts, and it only beats a host
  * that receives nothing. */
-unsigned neighbour_watch_rank(struct neighbour_watch *h)
+unsigned neighbour_watch_rate_reachability(struct neighbour_watch *h)
 {
     unsigned sum = 0, count = h->lacks_interface, best = 0, worst = HEARING_TRAFFIC;
     bool has_cluster_address = false; /* A pulled cable may have removed the address. */

@@ -13,7 +13,7 @@
 #include "node/inventory/adapters.h"
 #include "node/paths/reachability.h"
 
-enum { NEIGHBOUR_RANK_MAX = 12 }; /* The witness's key can hold 15. */
+enum { NEIGHBOUR_RANK_MAX = 12 }; /* The witness's reservation key has space for up to 15. */
 
 struct neighbour_watch;
 struct replica;
@@ -30,20 +30,20 @@ struct neighbour_watch_config { /* All borrowed. */
 
 struct neighbour_watch *neighbour_watch_open(const struct neighbour_watch_config *config);
 void neighbour_watch_close(struct neighbour_watch *h);
-void neighbour_watch_free(struct neighbour_watch *h); /* Once the loop has run. */
-/* Call this when the state, the adapters or the findings may have changed. */
+void neighbour_watch_free(struct neighbour_watch *h); /* Call after the event loop has exited. */
+/* Schedule probes if needed. Call when the state, adapters or reachability may have changed. */
 void neighbour_watch_wake(struct neighbour_watch *h);
 
 /* Return whether the other nodes are probed over this interface. */
-bool neighbour_watch_probes_peers(const struct neighbour_watch *h,
-                                  const struct interface_facts *own);
+bool neighbour_watch_is_probing_peers(const struct neighbour_watch *h,
+                                      const struct interface_facts *own);
 /* Get whether an interface of another node answers; PATH_UNUSED if it is not probed here. */
-enum path_verdict neighbour_watch_verdict(const struct neighbour_watch *h,
-                                          const struct net_interface *to);
+enum path_verdict neighbour_watch_path_state(const struct neighbour_watch *h,
+                                             const struct net_interface *to);
 /* Set `hearing` in the facts that this node is to report, after reachability_fill_facts(). */
 void neighbour_watch_fill_facts(const struct neighbour_watch *h, struct interface_facts *facts);
-/* Rate how well clients can reach this node; 0: it has no link. The probes for that begin with the
- * first call, and end some seconds after the last one. */
-unsigned neighbour_watch_rank(struct neighbour_watch *h);
+/* Rate how well clients can reach this node; 0: it has no link. The neighbour probes for the rating
+ * begin with the first call, and end some seconds after the last call. */
+unsigned neighbour_watch_rate_reachability(struct neighbour_watch *h);
 
 #endif

@@ -26,9 +26,9 @@ enum {
 struct same_files_run {
     struct subprocess *process;
     struct bytes paths;
-    struct lacks hashes; /* The program's output replaces the spaces in their texts. */
+    struct lacks hashes; /* Their texts start as spaces, which hash output overwrites. */
     unsigned finished;
-    size_t filled; /* Characters of output in the next text. */
+    size_t filled; /* Characters received for the first unfinished resource. */
     same_files_done done;
     void *data;
 };
@@ -39,7 +39,8 @@ static void print_list_hash(const struct resource *r, unsigned files, char text[
              digest_bytes(r->same_files.text, r->same_files.len), (int)files * FILE_HASH_CHARS, "");
 }
 
-static void add_group(struct same_files_run *run, const struct group *g, const struct node *self)
+static void add_files_of_group(struct same_files_run *run, const struct group *g,
+                               const struct node *self)
 {
     char text[TEXT_CHARS_MAX + 1];
 
@@ -59,7 +60,7 @@ static void add_group(struct same_files_run *run, const struct group *g, const s
     }
 }
 
-static void on_printed(bool is_error, const char *text, size_t len, void *data)
+static void on_hash_output(bool is_error, const char *text, size_t len, void *data)
 {
     struct same_files_run *run = data;
 
@@ -74,14 +75,14 @@ static void on_printed(bool is_error, const char *text, size_t len, void *data)
     }
 }
 
-static void on_done(int end, void *data)
+static void on_hash_process_exit(int end, void *data)
 {
     struct same_files_run *run = data;
     struct lacks finished = run->hashes;
 
     finished.count = run->finished;
     if (end == SUBPROCESS_TIMED_OUT && run->finished < run->hashes.count) {
-        /* The file that hangs is named. Those after it stay unknown. */
+        /* Mark the file whose read hangs as unreadable. Later files stay unknown. */
         char *hash = finished.items[finished.count++].text + FILE_HASH_CHARS + run->filled;
 
         hash -= run->filled % FILE_HASH_CHARS;
@@ -103,7 +104,7 @@ struct same_files_run *same_files_start(const struct standby_config *config, sam
 
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
         if (self != NULL && !self->witness)
-            add_group(&planned, g, self);
+            add_files_of_group(&planned, g, self);
     if (planned.hashes.count == 0)
         return NULL;
     struct same_files_run *run = memcpy(xmalloc(sizeof *run), &planned, sizeof *run);
@@ -111,8 +112,8 @@ struct same_files_run *same_files_start(const struct standby_config *config, sam
     const struct subprocess_plan plan = {.args = (char *[]){program, (char[]){"hash-files"}, NULL},
                                          .input = &run->paths,
                                          .timeout_ms = TIMEOUT_MS,
-                                         .printed = on_printed,
-                                         .done = on_done,
+                                         .printed = on_hash_output,
+                                         .done = on_hash_process_exit,
                                          .data = run};
 
     subprocess_start(config->loop, &plan, &run->process);

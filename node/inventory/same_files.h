@@ -17,11 +17,11 @@ struct same_files_run *same_files_start(const struct standby_config *config, sam
                                         void *data);
 void same_files_kill(struct same_files_run *run);
 
-/* Write the pair `files` with the hashes of `node`, and return their number. */
+/* Write the map entry `files` with the file hashes of `node`. Returns the number of items. */
 unsigned same_files_write(const struct lacks *hashes, uint32_t node, struct sink *s);
 /* Add the hashes that `node` has sent in `map`, which is untrusted. */
 void same_files_read(struct lacks *hashes, uint32_t node, const struct value *map);
-/* Get the FILE_HASH_CHARS characters for the file at `position` of `r` on `node`; NULL: unknown. */
+/* Get the hash (FILE_HASH_CHARS long) of file number `position` of `r` on `node`; NULL: unknown. */
 const char *same_files_hash(const struct lacks *hashes, uint32_t node, const struct resource *r,
                             unsigned position);
 

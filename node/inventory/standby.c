@@ -20,7 +20,7 @@ enum {
     TICK_MS = 1000,
     VISITS_PER_TICK = 2000,
     RUNNING_MAX = 8,
-    /* The pause after a check, by its lane. */
+    /* The pause between two checks of a resource, for each enum lane. */
     ROUTINE_MS = 30000,
     LACKING_MS = 5000,
     FAILED_MS = 1000,
@@ -29,34 +29,34 @@ enum {
     EARLY_RETRIES_MAX = 2,
 };
 
-/* Checks have three lanes, so that many resources in one lane do not delay those of another. */
+/* Checks are scheduled in three classes ("lanes"), so that a busy class delays no other. */
 enum lane { LANE_ROUTINE, LANE_LACKING, LANE_FAILED, LANE_COUNT };
 
 /* A resource that this node may have to start. */
 struct checked_resource {
     uint64_t id;
     struct standby *standby;
-    uint64_t pass;       /* The last one that has visited it. */
+    uint64_t pass;       /* Number of the last pass that visited the resource. */
     uint64_t settings;   /* The group's `changed_index` at the last visit. */
-    uint64_t failure;    /* The last operation that has failed, or has followed a refusal. */
-    uint64_t checked_ms; /* When its last check began; 0: one is due. */
-    unsigned early_retries; /* Reports that may move the group, since it was last Online. */
+    uint64_t failure;    /* The last operation that failed, or followed a refused start. */
+    uint64_t checked_ms; /* When the last check began; 0: a check is due. */
+    unsigned early_retries; /* Retries requested since last Online that may move the group. */
     char *lack;          /* NULL: none. */
     struct standby_check *check; /* NULL: none runs. */
-    bool needed;                 /* false: it is checked only for its prediction. */
+    bool needed;                 /* false: checked only to predict the disk protection. */
     bool has_blocked_start;      /* A check has run while standby_blocks_manual_start() was true. */
-    struct disk_order disk;      /* The terms of its last check. */
+    struct disk_order disk;      /* The disk fencing settings at the last check. */
     struct guard_prediction prediction;
     char *reason; /* Of `prediction`; NULL: there is no prediction. */
     UT_hash_handle hh;
 };
 
-static bool runs_here(const struct standby *s, const struct resource *r)
+static bool is_running_here(const struct standby *s, const struct resource *r)
 {
     return standby_runs_on(r, s->config.self);
 }
 
-static bool is_refused_here(const struct standby *s, const struct resource *r)
+static bool was_start_refused_here(const struct standby *s, const struct resource *r)
 {
     for (unsigned i = 0; i < r->refused_count; i++)
         if (r->refused[i] == s->config.self)
@@ -66,8 +66,8 @@ static bool is_refused_here(const struct standby *s, const struct resource *r)
 
 /* -------------------------------------------------------------------- results */
 
-/* If the report is lost, a timed retry follows. */
-static void on_reported(uint32_t code, const struct reply *reply, void *data)
+/* Ignore the reply: if the report is lost, the cluster retries the start on its timer. */
+static void on_startable_reported(uint32_t code, const struct reply *reply, void *data)
 {
     (void)code;
     (void)reply;
@@ -79,16 +79,16 @@ static void report_startable(const struct standby *s, const struct resource *r)
     const struct node *self = cluster_node(replica_cluster(s->config.replica), s->config.self);
     const struct report report = {.resource = r->id, .event = REPORT_STARTABLE};
 
-    if (self == NULL || (r->state == RESOURCE_ONLINE && !is_refused_here(s, r)))
+    if (self == NULL || (r->state == RESOURCE_ONLINE && !was_start_refused_here(s, r)))
         return;
     const struct command cmd = {
         .kind = COMMAND_REPORT,
         .report = {.node = self->id, .incarnation = self->incarnation, .reports = {&report, 1}}};
-    relay_change(s->config.relay, &cmd, STARTABLE_TIMEOUT_MS, on_reported, NULL);
+    relay_change(s->config.relay, &cmd, STARTABLE_TIMEOUT_MS, on_startable_reported, NULL);
 }
 
-/* Another resource of the group may cause a check to fail, until the group leaves. If each node
- * then called the group back, its healthy resources would be moved forever. */
+/* Limit early retries: another resource of the group may make a check fail until the group leaves.
+ * If each node then called the group back, its healthy resources would move forever. */
 static bool may_request_retry(struct checked_resource *j, const struct resource *r)
 {
     const struct group *g = r->group;
@@ -97,19 +97,20 @@ static bool may_request_retry(struct checked_resource *j, const struct resource 
     return stays_here || g->resource_count == 1 || j->early_retries++ < EARLY_RETRIES_MAX;
 }
 
-/* Return whether a passed check disproves this node's refusal of `r`: a path to a disk can be back
- * before any check has missed it. Only while `r` runs elsewhere, so that no retry follows which the
- * next refusal would repeat. */
-static bool could_disprove_refusal(const struct standby *s, const struct resource *r)
+/* Return whether a passed check would clear this node's refusal to start `r`: a path to a disk can
+ * return before any check has seen it missing. Only while `r` runs elsewhere, so that retries and
+ * refusals cannot alternate forever. */
+static bool check_could_clear_refusal(const struct standby *s, const struct resource *r)
 {
-    return resource_has_disk(r) && r->state == RESOURCE_ONLINE && is_refused_here(s, r) &&
+    return resource_has_disk(r) && r->state == RESOURCE_ONLINE && was_start_refused_here(s, r) &&
            r->group->state != GROUP_FAILED;
 }
 
-/* `lack` is "" if there is none. */
-static void record_result(struct checked_resource *j, const struct resource *r, const char *lack)
+/* Record a check's result. `lack` is the missing prerequisite, or "". */
+static void record_standby_check_result(struct checked_resource *j, const struct resource *r,
+                                        const char *lack)
 {
-    if (lack[0] == '\0' && j->lack == NULL && could_disprove_refusal(j->standby, r))
+    if (lack[0] == '\0' && j->lack == NULL && check_could_clear_refusal(j->standby, r))
         report_startable(j->standby, r);
     if (strcmp(lack, j->lack != NULL ? j->lack : "") == 0)
         return;
@@ -131,7 +132,7 @@ static void record_result(struct checked_resource *j, const struct resource *r, 
             r->name);
 }
 
-static void record_prediction(struct checked_resource *j, const struct disk_report *disk)
+static void record_disk_prediction(struct checked_resource *j, const struct disk_report *disk)
 {
     const struct guard_prediction next = {j->disk.fencing, disk->guard, disk->flags};
 
@@ -142,7 +143,7 @@ static void record_prediction(struct checked_resource *j, const struct disk_repo
     j->reason = xstrdup(disk->why);
 }
 
-static void on_checked(const char *lack, const struct disk_report *disk, void *data)
+static void on_standby_check_done(const char *lack, const struct disk_report *disk, void *data)
 {
     struct checked_resource *j = data;
     struct standby *s = j->standby;
@@ -152,12 +153,12 @@ static void on_checked(const char *lack, const struct disk_report *disk, void *d
     if (s->closing || lack == NULL)
         return;
     const struct resource *r = cluster_resource(replica_cluster(s->config.replica), j->id);
-    if (r == NULL || runs_here(s, r))
+    if (r == NULL || is_running_here(s, r))
         return;
     if (j->disk.fencing != DISK_FENCING_NONE)
-        record_prediction(j, disk);
+        record_disk_prediction(j, disk);
     if (j->needed)
-        record_result(j, r, lack);
+        record_standby_check_result(j, r, lack);
 }
 
 static void publish_results(struct standby *s)
@@ -194,8 +195,7 @@ static struct checked_resource *checked_resource_get(struct standby *s, uint64_t
     return j;
 }
 
-/* Forget the resources that the pass has not visited, and begin the next pass. */
-static void finish_pass(struct standby *s)
+static void forget_unvisited_resources(struct standby *s)
 {
     struct checked_resource *j, *next;
 
@@ -213,49 +213,52 @@ static void finish_pass(struct standby *s)
     s->pass++;
 }
 
-static bool may_have_to_start(const struct standby *s, const struct resource *r)
+static bool node_may_have_to_start(const struct standby *s, const struct resource *r)
 {
     bool is_desired = r->persistent < 0 ? r->group->persistent_online : r->persistent > 0;
 
     return is_desired && standby_check_applies(r) &&
-           !(r->state == RESOURCE_ONLINE && runs_here(s, r));
+           !(r->state == RESOURCE_ONLINE && is_running_here(s, r));
 }
 
-/* A disk is still tracked while it is offline or runs here, so that its guard is always known. */
+/* Track a disk also while it is offline or runs here, so that its protection is always known. */
 static void update_disk_prediction(struct checked_resource *j, const struct resource *r)
 {
     struct standby *s = j->standby;
-    bool needed = may_have_to_start(s, r);
+    bool needed = node_may_have_to_start(s, r);
 
-    if (needed != j->needed || runs_here(s, r) || resource_must_reserve(r) != j->disk.must_reserve)
+    if (needed != j->needed || is_running_here(s, r) ||
+        resource_must_reserve(r) != j->disk.must_reserve)
         j->checked_ms = 0;
     if (!needed && j->lack != NULL) {
         free(j->lack);
         j->lack = NULL;
         s->changed = true;
     }
-    if (r->state == RESOURCE_ONLINE && runs_here(s, r) && r->disk.guard != DISK_GUARD_UNKNOWN) {
+    if (r->state == RESOURCE_ONLINE && is_running_here(s, r) &&
+        r->disk.guard != DISK_GUARD_UNKNOWN) {
         j->disk.fencing = r->disk.fencing;
-        record_prediction(j, &(struct disk_report){r->disk.guard, r->disk.flags,
-                                                   r->disk.reason != NULL ? r->disk.reason : ""});
+        record_disk_prediction(j,
+                               &(struct disk_report){r->disk.guard, r->disk.flags,
+                                                     r->disk.reason != NULL ? r->disk.reason : ""});
     }
 }
 
-/* Put `r` into its lane of `chosen`, if it is due and has waited longest. */
-static void visit_resource(struct standby *s, const struct resource *r,
-                           struct checked_resource *chosen[LANE_COUNT])
+/* Choose `r` as the next check of its lane, if `r` is due and has waited longest. */
+static void choose_resource_if_due(struct standby *s, const struct resource *r,
+                                   struct checked_resource *chosen[LANE_COUNT])
 {
     struct checked_resource *j = checked_resource_get(s, r->id);
-    bool has_failed = r->state == RESOURCE_FAILED || is_refused_here(s, r);
+    bool has_failed = r->state == RESOURCE_FAILED || was_start_refused_here(s, r);
     enum lane lane = has_failed ? LANE_FAILED : j->lack != NULL ? LANE_LACKING : LANE_ROUTINE;
     uint64_t pause_ms = j->lack == NULL ? ROUTINE_MS : has_failed ? FAILED_MS : LACKING_MS;
 
-    if (j->lack == NULL && could_disprove_refusal(s, r))
+    if (j->lack == NULL && check_could_clear_refusal(s, r))
         pause_ms = LACKING_MS;
     j->pass = s->pass;
     if (resource_has_disk(r))
         update_disk_prediction(j, r);
-    j->needed = may_have_to_start(s, r);
+    j->needed = node_may_have_to_start(s, r);
     if (r->state == RESOURCE_ONLINE)
         j->early_retries = 0;
     if (j->settings != r->group->changed_index || (has_failed && j->failure != r->operation) ||
@@ -264,15 +267,15 @@ static void visit_resource(struct standby *s, const struct resource *r,
     j->settings = r->group->changed_index;
     if (has_failed)
         j->failure = r->operation;
-    if (j->check != NULL || runs_here(s, r) ||
+    if (j->check != NULL || is_running_here(s, r) ||
         (j->checked_ms != 0 && uv_now(s->config.loop) < j->checked_ms + pause_ms))
         return;
     if (chosen[lane] == NULL || j->checked_ms < chosen[lane]->checked_ms)
         chosen[lane] = j;
 }
 
-static void visit_group(struct standby *s, const struct group *g,
-                        struct checked_resource *chosen[LANE_COUNT])
+static void choose_due_checks_in_group(struct standby *s, const struct group *g,
+                                       struct checked_resource *chosen[LANE_COUNT])
 {
     const struct cluster *c = replica_cluster(s->config.replica);
     const struct node *self = cluster_node(c, s->config.self);
@@ -280,9 +283,10 @@ static void visit_group(struct standby *s, const struct group *g,
     if (!group_is_allowed_on(g, self))
         return;
     for (unsigned i = 0; i < g->resource_count; i++)
-        if ((may_have_to_start(s, g->resources[i]) || disk_needs_prediction(c, g->resources[i])) &&
+        if ((node_may_have_to_start(s, g->resources[i]) ||
+             disk_needs_prediction(c, g->resources[i])) &&
             !resource_is_unused_on(g->resources[i], self))
-            visit_resource(s, g->resources[i], chosen);
+            choose_resource_if_due(s, g->resources[i], chosen);
 }
 
 static void start_check(struct checked_resource *j, const struct cluster *c)
@@ -297,22 +301,22 @@ static void start_check(struct checked_resource *j, const struct cluster *c)
     const char *lack = standby_check_settings(&s->config, r, &a);
     if (lack == NULL) {
         s->running++;
-        j->check = standby_check_start(&s->config, r, STANDBY_REGULAR, on_checked, j);
+        j->check = standby_check_start(&s->config, r, STANDBY_REGULAR, on_standby_check_done, j);
     } else if (j->needed) {
-        record_result(j, r, lack);
+        record_standby_check_result(j, r, lack);
     }
     arena_release(&a);
 }
 
-/* Continue the pass over the groups. If its next group was deleted, begin at the first. */
-static void continue_pass(struct standby *s, const struct cluster *c)
+/* Continue visiting the groups for due checks. If the next group was deleted, start over. */
+static void start_due_standby_checks(struct standby *s, const struct cluster *c)
 {
     const struct group *g = cluster_group(c, s->next_group);
     struct checked_resource *chosen[LANE_COUNT] = {0};
 
     g = g != NULL ? g : cluster_next_group(c, NULL);
     for (unsigned visits = 0; g != NULL && visits < VISITS_PER_TICK; g = cluster_next_group(c, g)) {
-        visit_group(s, g, chosen);
+        choose_due_checks_in_group(s, g, chosen);
         visits += 1 + g->resource_count;
     }
     s->next_group = g != NULL ? g->id : 0;
@@ -320,10 +324,10 @@ static void continue_pass(struct standby *s, const struct cluster *c)
         if (chosen[lane] != NULL && s->running < RUNNING_MAX)
             start_check(chosen[lane], c);
     if (g == NULL)
-        finish_pass(s);
+        forget_unvisited_resources(s);
 }
 
-static void on_hashed(const struct lacks *hashes, bool is_whole, void *data)
+static void on_same_files_hashed(const struct lacks *hashes, bool is_whole, void *data)
 {
     struct standby *s = data;
 
@@ -340,7 +344,7 @@ static void hash_files(struct standby *s)
     if (s->hashing != NULL || uv_now(s->config.loop) < s->hash_at_ms)
         return;
     s->hash_at_ms = uv_now(s->config.loop) + HASHES_MS;
-    s->hashing = same_files_start(&s->config, on_hashed, s);
+    s->hashing = same_files_start(&s->config, on_same_files_hashed, s);
     if (s->hashing == NULL)
         lacks_drop_node(&s->hashes, s->config.self);
 }
@@ -357,12 +361,12 @@ static void on_tick(uv_timer_t *timer)
     /* A snapshot from before `cluster release` would make checks restore the systemd drop-ins. */
     if (self->state != NODE_DOWN && !self->witness && !self->leaving &&
         replica_is_live(s->config.replica))
-        continue_pass(s, c);
+        start_due_standby_checks(s, c);
     hash_files(s);
     standby_compare_clock(s);
     if (s->changed)
         publish_results(s);
-    standby_exchange(s, s->changed);
+    standby_exchange_results(s, s->changed);
     s->changed = false;
 }
 
@@ -433,7 +437,7 @@ void standby_close(struct standby *s)
 void standby_free(struct standby *s)
 {
     s->pass++;
-    finish_pass(s);
+    forget_unvisited_resources(s);
     lacks_release(&s->lacks);
     lacks_release(&s->predictions);
     lacks_release(&s->hashes);

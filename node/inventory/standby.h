@@ -33,41 +33,41 @@ struct standby_config {
 
 struct standby *standby_open(const struct standby_config *config);
 void standby_close(struct standby *s);
-void standby_free(struct standby *s); /* Once the loop has run. */
+void standby_free(struct standby *s); /* Call after the event loop has exited. */
 
-/* Get what the nodes lack; an empty list if `s` is NULL. It may name nodes and resources that are
- * gone. Borrowed until the next loop iteration. */
+/* Get the missing prerequisites of all nodes; an empty list if `s` is NULL. The list may name nodes
+ * and resources that are gone. Borrowed until the next loop iteration. */
 const struct lacks *standby_lacks(const struct standby *s);
-/* Like standby_lacks(), for the guards that disks would get; NULL if `s` is NULL. */
+/* Like standby_lacks(), for the predicted protection of disks; NULL if `s` is NULL. */
 const struct lacks *standby_predictions(const struct standby *s);
 /* Like standby_lacks(), for the hashes of same_files.h. */
 const struct lacks *standby_hashes(const struct standby *s);
-/* Node `id` has sent peer.lacks. `s` may be NULL. */
+/* Store the check results that node `id` has sent in peer.lacks. `s` may be NULL. */
 void standby_on_lacks(struct standby *s, uint32_t id, const struct value *params);
 
-/* Pass on whether another check has found that this node `lacks` a prerequisite of `resource`. If
- * the last regular check disagrees, it is repeated soon. */
+/* Repeat the periodic check of `resource` soon, if its last result disagrees with `lacks`: whether
+ * another check has found a prerequisite missing on this node. */
 void standby_recheck_if_different(struct standby *s, uint64_t resource, bool lacks);
 
 struct standby_clock {
     uint32_t against; /* The node from whose wall clock this one differs; 0: none. */
     uint64_t apart_ms;
 };
-/* Get the result of the last regular comparison on `node`. `s` may be NULL. */
+/* Get the result of the last periodic clock comparison on `node`. `s` may be NULL. */
 struct standby_clock standby_clock_of(const struct standby *s, uint32_t node);
 void standby_compare_clock_soon(struct standby *s); /* Compare within a second. */
 
-/* Write the node-independent part of the input for a check of `r`, which may be a draft. */
+/* Write the node-independent input for a standby check of `r`, which need not exist yet. */
 void standby_write_question(const struct cluster *c, const struct resource *r, struct sink *s);
-/* Check `question` now. `done` is called once: at once if too many such checks are running. Its
- * arguments are as in a list of predictions, but without the setting. */
+/* Predict the disk protection for the input `question` now. `done` is called once: at once if too
+ * many such checks run. It gets an item as in a list of predictions, without the setting. */
 typedef void (*standby_predicted)(const struct guard_prediction *guard, const char *text,
                                   void *data);
 void standby_predict(struct standby *s, const struct value *question, standby_predicted done,
                      void *data);
 void standby_write_prediction(uint64_t resource, const struct guard_prediction *guard,
                               const char *text, struct sink *s);
-/* `item` may be anything, or NULL. *ret_text borrows from it. */
+/* Parse a disk protection prediction from `item` (untrusted, or NULL); *ret_text borrows. */
 struct guard_prediction standby_read_prediction(const struct value *item, const char **ret_text);
 
 #endif

@@ -1,8 +1,8 @@
-/* One standby check: writes the question (resources/driver/standby_question.h), and runs the
- * program that answers it. That is the type's driver, or the monitor's program for a process.
+/* One standby check: writes the input (resources/driver/standby_question.h), and runs the checking
+ * program. That is the type's driver, or holdfast-monitor for a plain process.
  *
- * The answer depends only on settings, not on what runs where. Otherwise a failover could look like
- * a repair, and cause the next one. */
+ * The result depends only on settings, not on what runs where. Otherwise a failover could look like
+ * a repair, and cause the next failover. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -44,8 +44,7 @@ struct standby_check {
 
 /* --------------------------------------------------------------- the question */
 
-/* Get the directory at which `r` mounts a file system; NULL if it mounts none. */
-static const char *mount_point(const struct resource *r)
+static const char *resource_mount_point(const struct resource *r)
 {
     if (!name_equal(r->type, "File System") && !name_equal(r->type, "ocf:heartbeat:Filesystem"))
         return NULL;
@@ -55,20 +54,20 @@ static const char *mount_point(const struct resource *r)
     return NULL;
 }
 
-static void write_mounts(const struct resource *r, struct sink *s)
+static void write_group_mount_points(const struct resource *r, struct sink *s)
 {
     const struct group *g = r->group;
 
     sink_kv_array_begin(s, "mounts");
     for (unsigned i = 0; i < g->resource_count; i++)
-        if (g->resources[i] != r && mount_point(g->resources[i]) != NULL)
-            sink_str(s, mount_point(g->resources[i]));
+        if (g->resources[i] != r && resource_mount_point(g->resources[i]) != NULL)
+            sink_str(s, resource_mount_point(g->resources[i]));
     sink_end(s);
 }
 
 static bool may_create_prerequisites(const struct resource *r)
 {
-    return mount_point(r) == NULL && !name_equal(r->type, "IP Address") &&
+    return resource_mount_point(r) == NULL && !name_equal(r->type, "IP Address") &&
            !name_equal(r->type, "ocf:heartbeat:IPaddr2") && !name_equal(r->type, "Dummy") &&
            !name_equal(r->type, "Physical Disk") && !name_equal(r->type, "Network Name");
 }
@@ -88,7 +87,7 @@ bool standby_depends_on_program(const struct resource *r)
     return false;
 }
 
-static bool reserves_disk(const struct resource *r)
+static bool is_reservable_disk(const struct resource *r)
 {
     enum disk_fencing fencing = DISK_FENCING_AUTO;
 
@@ -97,8 +96,7 @@ static bool reserves_disk(const struct resource *r)
            (fencing == DISK_FENCING_AUTO || fencing == DISK_FENCING_RESERVATION);
 }
 
-/* Write the Device of each disk that is to be reserved before `r` starts. */
-static void write_disks(const struct resource *r, struct sink *s)
+static void write_provider_disks(const struct resource *r, struct sink *s)
 {
     const struct resource *seen[PROVIDERS_SEEN_MAX] = {r};
     unsigned count = 1;
@@ -108,7 +106,7 @@ static void write_disks(const struct resource *r, struct sink *s)
             seen[count++] = seen[next]->providers[i];
     sink_kv_array_begin(s, "disks");
     for (unsigned i = 1; i < count; i++)
-        if (reserves_disk(seen[i]))
+        if (is_reservable_disk(seen[i]))
             sink_str(s, resource_private_text(seen[i], "Device"));
     sink_end(s);
 }
@@ -128,7 +126,7 @@ static bool note_secret_file(const struct secret_place *place, void *data)
     return files->count < SECRET_FILES_MAX;
 }
 
-/* A regular answer is shown to every reader, so its question has no secrets, only their files. */
+/* Every user may read a periodic check's result, so its input has only the paths of secrets. */
 static void write_properties(const struct cluster *c, const struct resource *r, bool with_secrets,
                              struct arena *a, struct sink *s)
 {
@@ -181,8 +179,8 @@ static void write_thorough_fields(const struct resource *r, uint32_t self, struc
     copy_terms_write(&copy, s);
 }
 
-static void write_question(const struct cluster *c, const struct resource *r,
-                           enum standby_depth depth, uint32_t self, struct sink *s)
+static void write_check_input(const struct cluster *c, const struct resource *r,
+                              enum standby_depth depth, uint32_t self, struct sink *s)
 {
     const struct disk_order disk = disk_next_order(c, r);
     bool is_thorough = depth == STANDBY_THOROUGH || depth == STANDBY_PROBE;
@@ -201,8 +199,8 @@ static void write_question(const struct cluster *c, const struct resource *r,
                  depth == STANDBY_REGULAR && standby_blocks_manual_start(r, self) &&
                      !cluster_is_released(c));
     disk_order_write(&disk, s);
-    write_mounts(r, s);
-    write_disks(r, s);
+    write_group_mount_points(r, s);
+    write_provider_disks(r, s);
     write_properties(c, r, is_thorough && strncmp(r->type, "ocf:", 4) == 0, &a, s);
     if (is_thorough)
         write_thorough_fields(r, self, &a, s);
@@ -212,11 +210,11 @@ static void write_question(const struct cluster *c, const struct resource *r,
 
 void standby_write_question(const struct cluster *c, const struct resource *r, struct sink *s)
 {
-    write_question(c, r, STANDBY_REGULAR, 0, s);
+    write_check_input(c, r, STANDBY_REGULAR, 0, s);
 }
 
-static void write_node_question(const struct config *file, const struct value *question,
-                                struct sink *s)
+static void write_input_with_node_settings(const struct config *file, const struct value *question,
+                                           struct sink *s)
 {
     sink_map_begin(s);
     sink_kv_str(s, "node", file->node);
@@ -232,7 +230,7 @@ static void write_node_question(const struct config *file, const struct value *q
 
 /* ---------------------------------------------------------------- the program */
 
-static void on_printed(bool is_error, const char *text, size_t len, void *data)
+static void on_check_output(bool is_error, const char *text, size_t len, void *data)
 {
     struct standby_check *k = data;
     size_t taken = len < OUTPUT_BYTES_MAX - k->len ? len : OUTPUT_BYTES_MAX - k->len;
@@ -243,7 +241,7 @@ static void on_printed(bool is_error, const char *text, size_t len, void *data)
     k->len += taken;
 }
 
-static void copy_line(char to[LACK_BYTES_MAX + 1], const char *from)
+static void copy_sanitized_line(char to[LACK_BYTES_MAX + 1], const char *from)
 {
     size_t len = strcspn(from, "\n");
 
@@ -251,17 +249,17 @@ static void copy_line(char to[LACK_BYTES_MAX + 1], const char *from)
     foreign_text_sanitize(to, LACK_BYTES_MAX + 1);
 }
 
-static void on_done(int end, void *data)
+static void on_check_exit(int end, void *data)
 {
     struct standby_check *k = data;
     char lack[LACK_BYTES_MAX + 1] = "", why[LACK_BYTES_MAX + 1] = "";
     struct disk_report disk = {0};
 
     if (end == 0)
-        copy_line(lack, standby_parse_guard(k->output, &disk));
-    if (lack[0] != '\0' && lack[strcspn(lack, " =")] != '=') /* A warning keeps the guard. */
+        copy_sanitized_line(lack, standby_parse_disk_prediction(k->output, &disk));
+    if (lack[0] != '\0' && lack[strcspn(lack, " =")] != '=') /* Not just a warning. */
         disk.guard = DISK_GUARD_UNKNOWN;
-    copy_line(why, disk.guard != DISK_GUARD_UNKNOWN ? disk.why : lack);
+    copy_sanitized_line(why, disk.guard != DISK_GUARD_UNKNOWN ? disk.why : lack);
     disk.why = why;
     k->done(end == 0 ? lack : NULL, &disk, k->data);
     bytes_release(&k->question);
@@ -305,7 +303,7 @@ struct standby_check *standby_check_start(const struct standby_config *config,
     struct arena a = {0};
     struct message m;
 
-    write_question(replica_cluster(config->replica), r, depth, config->self, message_begin(&m));
+    write_check_input(replica_cluster(config->replica), r, depth, config->self, message_begin(&m));
     const struct value *question = message_to_value(&m, &a);
     struct standby_check *k =
         standby_check_start_with_input(config, question != NULL ? question : &empty, done, data);
@@ -331,14 +329,14 @@ struct standby_check *standby_check_start_with_input(const struct standby_config
         .args = (char *[]){program, (char[]){"could-start"}, NULL},
         .input = &k->question,
         .timeout_ms = value_is_true(question, "probe") ? PROBE_MS_MAX : DRIVER_SILENCE_MS,
-        .printed = on_printed,
-        .done = on_done,
+        .printed = on_check_output,
+        .done = on_check_exit,
         .data = k};
 
     k->done = done;
     k->data = data;
     msgpack_sink_init(&m, &k->question);
-    write_node_question(config->file, question, &m.sink);
+    write_input_with_node_settings(config->file, question, &m.sink);
     subprocess_start(config->loop, &plan, &k->process);
     arena_release(&a);
     return k;

@@ -5,19 +5,19 @@
 #include "node/inventory/standby.h"
 
 struct standby_check;
-/* `lack` is "" if the resource could start, and NULL if the check has failed. Otherwise it names
- * what is missing, and is also the reason of `disk`, whose guard is unknown. */
+/* `lack` is "" if the resource could start, and NULL if the check itself failed. Otherwise it names
+ * the missing prerequisite, as does `disk->why`, and the disk protection is unknown. */
 typedef void (*standby_check_done)(const char *lack, const struct disk_report *disk, void *data);
-/* Return whether the type of `r` may lack anything on a node that has the type. */
+/* Return whether the type of `r` has prerequisites beyond being installed on the node. */
 bool standby_check_applies(const struct resource *r);
 /* Return whether `r` is online or pending on `node`. */
 bool standby_runs_on(const struct resource *r, uint32_t node);
-/* Return whether a regular check on `node` also keeps `r` from being started there manually. */
+/* Return whether a periodic standby check on `node` also blocks manual starts of `r` there. */
 bool standby_blocks_manual_start(const struct resource *r, uint32_t node);
-/* Get what this node lacks for `r` by its types and configuration, in `a`; NULL: nothing. */
+/* Get the type or node setting that `r` needs and this node lacks (in the arena); NULL: none. */
 const char *standby_check_settings(const struct standby_config *config, const struct resource *r,
                                    struct arena *a);
-/* Return whether `r` depends on a program, which may create what a check misses. */
+/* Return whether `r` depends on a program, which may create a prerequisite once it starts. */
 bool standby_depends_on_program(const struct resource *r);
 
 enum standby_depth {
@@ -25,8 +25,8 @@ enum standby_depth {
     /* The result may be a mere warning (resources/driver/standby_question.h), and is only for
      * callers with full access. */
     STANDBY_THOROUGH,
-    STANDBY_STRICT, /* A regular check that makes no allowance for standby_depends_on_program(). */
-    STANDBY_PROBE,  /* A thorough question for the driver's probe(), not for could_start(). */
+    STANDBY_STRICT, /* Like STANDBY_REGULAR, but ignores standby_depends_on_program(). */
+    STANDBY_PROBE,  /* Like STANDBY_THOROUGH, but calls the driver's probe(). */
 };
 /* Start a check of `r`. `done` is called once, later. */
 struct standby_check *standby_check_start(const struct standby_config *config,

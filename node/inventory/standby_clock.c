@@ -16,7 +16,8 @@ static void set_clock_result(struct standby *s, struct standby_clock clock)
     s->clock = clock;
 }
 
-static void on_answer(uint32_t code, const char *message, const struct value *result, void *data)
+static void on_peer_clock_reply(uint32_t code, const char *message, const struct value *result,
+                                void *data)
 {
     struct standby *s = data;
 
@@ -50,7 +51,7 @@ void standby_compare_clock(struct standby *s)
         return;
     s->clock_asked = first->id;
     s->clock_asked_ms = now_ms;
-    rpc_call(conn, "peer.clock", NULL, ANSWER_MS, on_answer, s);
+    rpc_call(conn, "peer.clock", NULL, ANSWER_MS, on_peer_clock_reply, s);
 }
 
 void standby_compare_clock_soon(struct standby *s)

@@ -72,7 +72,7 @@ static unsigned write_own_predictions(const struct standby *s, struct sink *out)
     return count;
 }
 
-/* Returns the number of this node's lacks, predictions, hashes and clock differences. */
+/* Write this node's standby check results. Returns their number, including a clock difference. */
 static unsigned write_own_results(const struct standby *s, struct sink *out)
 {
     unsigned count = 0;
@@ -110,7 +110,7 @@ static void notify_other_nodes(struct standby *s, uint64_t now_ms)
     message_release(&m);
 }
 
-void standby_exchange(struct standby *s, bool changed)
+void standby_exchange_results(struct standby *s, bool changed)
 {
     uint64_t now_ms = uv_now(s->config.loop);
 
@@ -126,7 +126,7 @@ void standby_exchange(struct standby *s, bool changed)
     }
 }
 
-/* Get the entry of node `id`; else a free one, or the oldest. */
+/* Get the entry for the results of node `id`; failing that a free entry, or the oldest. */
 static struct received *find_peer_entry(struct standby *s, uint32_t id)
 {
     struct received *oldest = s->received;

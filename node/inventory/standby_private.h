@@ -9,7 +9,7 @@
 
 enum {
     LACK_BYTES_MAX = 500,
-    LACKS_PER_NODE_MAX = 100, /* A node publishes no more; the next show when these are fixed. */
+    LACKS_PER_NODE_MAX = 100, /* Further missing prerequisites show once these are fixed. */
     PREDICTIONS_PER_NODE_MAX = 256,
     REQUESTS_MAX = 8,
 };
@@ -19,10 +19,10 @@ struct standby {
     uv_timer_t timer;
     bool closing;
     struct checked_resource *resources; /* By id. */
-    uint64_t next_group; /* Where the pass over the groups continues; 0: at the first. */
+    uint64_t next_group;                /* Id of the next group to visit; 0: the first. */
     uint64_t pass;
     unsigned running;
-    bool changed; /* The checks' results differ from `lacks`. */
+    bool changed; /* Check results have changed since they were published. */
     struct lacks lacks, predictions, hashes;
     struct same_files_run *hashing; /* NULL: none runs. */
     uint64_t hash_at_ms;
@@ -31,7 +31,7 @@ struct standby {
         standby_predicted done;
         void *data;
     } requested[REQUESTS_MAX];
-    uint64_t send_at_ms; /* 0: this node has nothing to repeat. */
+    uint64_t send_at_ms; /* When to send the results again; 0: there are none. */
     struct standby_clock clock;
     uint32_t clock_asked; /* The node whose time is awaited; 0: none. */
     uint64_t clock_asked_ms;
@@ -49,8 +49,8 @@ void standby_compare_clock(struct standby *s);
 
 /* standby_peers.c */
 
-/* Send this node's check results if they have `changed`, or are due to be repeated. Forget those
- * that their node has ceased to repeat. */
-void standby_exchange(struct standby *s, bool changed);
+/* Send this node's check results if they have `changed`, or are due to be repeated. Forget the
+ * results of other nodes that have stopped repeating them. */
+void standby_exchange_results(struct standby *s, bool changed);
 
 #endif

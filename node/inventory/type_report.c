@@ -13,7 +13,7 @@
 
 enum {
     REPORT_TIMEOUT_MS = 2000,
-    AGAIN_MS = 1000,  /* Pause after a command that was not applied, or was refused. */
+    AGAIN_MS = 1000,  /* Retry delay after a report was lost or refused. */
     FOLLOW_MS = 1000, /* Longest wait for another node to report its types first. */
 };
 
@@ -31,17 +31,17 @@ struct type_report {
     uint32_t self;
     uint64_t incarnation;
     bool reporting, closing;
-    uint64_t reported_index; /* Index of the last command; this replica may not have it yet. */
+    uint64_t reported_index; /* Log index of the last report; maybe not applied here yet. */
     uint64_t again_ms;   /* Earliest time for the next command. */
-    uint64_t follows_ms; /* When the wait for another node began; 0: it has not. */
+    uint64_t follows_ms; /* Start of the wait for another node's report; 0: none. */
     struct waiter *waiters;
-    struct type_set driverless; /* The types that every monitor runs. */
+    struct type_set driverless; /* The types that need no driver program. */
     bool has_old_monitor;
 };
 
 static void report_and_answer_waiters(struct type_report *c);
 
-static void on_reported(uint32_t code, const struct reply *reply, void *data)
+static void on_types_reported(uint32_t code, const struct reply *reply, void *data)
 {
     struct type_report *c = data;
 
@@ -68,12 +68,12 @@ static void report_types(struct type_report *c, const struct cluster *state,
         cmd.node_types.names = (struct name_list){0};
         cmd.node_types.same_as = own->digest;
     }
-    c->reporting = relay_change(c->relay, &cmd, REPORT_TIMEOUT_MS, on_reported, c);
+    c->reporting = relay_change(c->relay, &cmd, REPORT_TIMEOUT_MS, on_types_reported, c);
 }
 
 /* Return whether to let another node report first. When all nodes of a cluster come up at once, one
  * of them then puts the names into the log, and the others only refer to them. */
-static bool waits_for_other_node(struct type_report *c, const struct cluster *state)
+static bool should_let_other_node_report_first(struct type_report *c, const struct cluster *state)
 {
     const struct type_set *sets[NODES_MAX];
     const struct node *first = cluster_next_node(state, NULL);
@@ -88,17 +88,17 @@ static bool waits_for_other_node(struct type_report *c, const struct cluster *st
 }
 
 /* Get the types that this node can run; NULL: they are not known yet. */
-static const struct type_set *own_types(const struct type_report *c)
+static const struct type_set *types_runnable_here(const struct type_report *c)
 {
     return c->has_old_monitor ? &c->driverless : installed_types(c->installed);
 }
 
-/* Notify the cluster if that is due. Returns whether the cluster is being notified. */
-static bool report_if_due(struct type_report *c)
+/* Report changed types to the cluster. Returns whether a report is in flight. */
+static bool report_types_if_due(struct type_report *c)
 {
     const struct cluster *state = replica_cluster(c->replica);
     const struct node *self = cluster_node(state, c->self);
-    const struct type_set *own = own_types(c);
+    const struct type_set *own = types_runnable_here(c);
 
     if (c->closing || own == NULL || cluster_level(state) < TYPES_LEVEL || self == NULL ||
         self->witness || self->state == NODE_DOWN || self->incarnation != c->incarnation)
@@ -106,7 +106,7 @@ static bool report_if_due(struct type_report *c)
     if (c->reporting || cluster_index(state) < c->reported_index)
         return true;
     if ((self->types != NULL && self->types->digest == own->digest) ||
-        clock_boot_ms() < c->again_ms || waits_for_other_node(c, state))
+        clock_boot_ms() < c->again_ms || should_let_other_node_report_first(c, state))
         return false;
     report_types(c, state, own);
     return c->reporting;
@@ -114,7 +114,7 @@ static bool report_if_due(struct type_report *c)
 
 static void report_and_answer_waiters(struct type_report *c)
 {
-    if (report_if_due(c))
+    if (report_types_if_due(c))
         return;
     while (c->waiters != NULL &&
            (c->closing || c->waiters->scan <= installed_scan_count(c->installed))) {
@@ -126,14 +126,14 @@ static void report_and_answer_waiters(struct type_report *c)
     }
 }
 
-static void on_scanned(void *data)
+static void on_types_scanned(void *data)
 {
     report_and_answer_waiters(data);
 }
 
 void type_report_on_state(struct type_report *c, uint64_t incarnation)
 {
-    if (incarnation != c->incarnation) /* A recovery may have set the index back. */
+    if (incarnation != c->incarnation) /* A disaster recovery may have lowered the index. */
         c->reported_index = 0;
     c->incarnation = incarnation;
     report_and_answer_waiters(c);
@@ -188,7 +188,7 @@ struct type_report *type_report_open(uv_loop_t *loop, struct replica *replica, s
 
     *c = (struct type_report){.replica = replica, .relay = relay, .self = self};
     c->driverless = driverless_types();
-    c->installed = installed_open(loop, on_scanned, c);
+    c->installed = installed_open(loop, on_types_scanned, c);
     return c;
 }
 

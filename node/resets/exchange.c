@@ -15,8 +15,8 @@ enum {
     COMPARE_MS = 5000, /* A node may have lost its list, or have found an older one. */
 };
 
-/* Write the piece of `l` at `offset`. Returns its length. */
-static size_t write_piece(struct sink *out, const char *key, const struct list *l, uint64_t offset)
+static size_t write_list_chunk(struct sink *out, const char *key, const struct list *l,
+                               uint64_t offset)
 {
     size_t all = l->count * sizeof *l->items, from = (size_t)MIN(offset, all);
     size_t len = MIN(all - from, (size_t)PIECE_BYTES);
@@ -35,10 +35,11 @@ static void finish_transfer(struct holder *h)
     h->ip->transfers--;
 }
 
-static void on_answer(uint32_t code, const char *message, const struct value *result, void *data);
+static void on_chunk_reply(uint32_t code, const char *message, const struct value *result,
+                           void *data);
 
-/* Send the next piece of the changes; without changes, ask for the next piece of the list. */
-static void call_for_next_piece(struct holder *h)
+/* Send the next chunk of list changes; without changes, fetch a chunk of the peer's list. */
+static void transfer_next_chunk(struct holder *h)
 {
     struct rpc_conn *conn = peers_get(h->ip->resets->config.peers, h->node);
     struct message m;
@@ -52,14 +53,14 @@ static void call_for_next_piece(struct holder *h)
     sink_kv_uint(out, "resource", h->ip->resource);
     sink_kv_uint(out, "offset", h->changes != NULL ? h->sent : h->received.len);
     if (h->changes != NULL) {
-        write_piece(out, "changes", h->changes, h->sent);
+        write_list_chunk(out, "changes", h->changes, h->sent);
         sink_kv_uint(out, "digest", h->target->digest);
     }
-    message_call(conn, "peer.connections", &m, CALL_MS, on_answer, h);
+    message_call(conn, "peer.connections", &m, CALL_MS, on_chunk_reply, h);
 }
 
-/* Handle the answer to a piece. Like on_piece_read(), returns whether another call follows. */
-static bool on_piece_sent(struct holder *h, const struct value *result)
+/* Handle the reply to a sent chunk of changes. Returns whether another call is needed. */
+static bool on_change_chunk_sent(struct holder *h, const struct value *result)
 {
     h->sent += PIECE_BYTES;
     if (h->sent <= h->changes->count * sizeof(struct listed))
@@ -68,12 +69,12 @@ static bool on_piece_sent(struct holder *h, const struct value *result)
     if (value_number(result, "digest") != h->target->digest)
         return true;
     list_replace(&h->has, list_ref(h->target));
-    /* An empty list cannot be lost, and the next change reveals an older one. */
+    /* An empty list needs no periodic comparison: the next change reveals an outdated list. */
     h->due_ms = h->has->count > 0 ? uv_now(h->ip->resets->config.loop) + COMPARE_MS : UINT64_MAX;
     return false;
 }
 
-static bool on_piece_read(struct holder *h, const struct value *result)
+static bool on_list_chunk_received(struct holder *h, const struct value *result)
 {
     const uint8_t *piece;
     size_t len;
@@ -87,25 +88,28 @@ static bool on_piece_read(struct holder *h, const struct value *result)
     struct list *list = list_read(h->received.data, h->received.len, LISTED_MAX);
     if (list == NULL)
         return false;
-    list_replace(&h->has, list); /* If it has changed between the pieces, it is read once more. */
+    list_replace(&h->has, list); /* A list that changed between two chunks is read again. */
     if (floating_ip_merge_list(h->ip, list))
         resets_wake(h->ip->resets);
     return false;
 }
 
-static void on_answer(uint32_t code, const char *message, const struct value *result, void *data)
+static void on_chunk_reply(uint32_t code, const char *message, const struct value *result,
+                           void *data)
 {
     struct holder *h = data;
 
     (void)message;
-    if (code == 0 && (h->changes != NULL ? on_piece_sent(h, result) : on_piece_read(h, result)))
-        call_for_next_piece(h);
+    if (code == 0 &&
+        (h->changes != NULL ? on_change_chunk_sent(h, result) : on_list_chunk_received(h, result)))
+        transfer_next_chunk(h);
     else
         finish_transfer(h);
 }
 
-/* Get the entry of `node`, or one that no member has; NULL if all are in use. */
-static struct holder *find_holder(struct floating_ip *ip, const struct cluster *c, uint32_t node)
+/* Get the entry for the list copy on `node`, or reuse a free entry; NULL if all are in use. */
+static struct holder *find_peer_list_entry(struct floating_ip *ip, const struct cluster *c,
+                                           uint32_t node)
 {
     for (struct holder *h = ip->holders; h < ip->holders + NODES_MAX; h++)
         if (h->node == node)
@@ -128,11 +132,11 @@ void exchange_lists(struct floating_ip *ip)
 
     for (const struct node *n = NULL; r != NULL && (n = cluster_next_node(c, n)) != NULL;) {
         bool may_own = n->id != config->self && !n->witness && resource_possible_on(r, n->id);
-        struct holder *h = may_own ? find_holder(ip, c, n->id) : NULL;
+        struct holder *h = may_own ? find_peer_list_entry(ip, c, n->id) : NULL;
 
         if (h == NULL || h->target != NULL)
             continue;
-        if (h->has == NULL) /* The former owner has sent the same list to all. */
+        if (h->has == NULL) /* Assume that the previous owner sent the same list to all nodes. */
             h->has = list_ref(ip->list);
         if (n->state == NODE_DOWN || peers_get(config->peers, n->id) == NULL) {
             h->due_ms = 0;
@@ -141,7 +145,7 @@ void exchange_lists(struct floating_ip *ip)
             h->changes = list_combine(h->has, LIST_CHANGES, ip->list, CHANGES_MAX);
             h->sent = h->due_ms = 0;
             ip->transfers++;
-            call_for_next_piece(h);
+            transfer_next_chunk(h);
         }
     }
 }
@@ -149,8 +153,8 @@ void exchange_lists(struct floating_ip *ip)
 /* -------------------------------------------------------------- the other nodes */
 
 /* The digest reveals any change that was lost, repeated or reordered on the way. */
-static void receive_changes(struct floating_ip *ip, const struct value *params,
-                            const uint8_t *piece, size_t len)
+static void receive_list_changes(struct floating_ip *ip, const struct value *params,
+                                 const uint8_t *piece, size_t len)
 {
     if (value_number(params, "offset") == 0)
         bytes_clear(&ip->incoming);
@@ -174,7 +178,7 @@ void resets_serve(struct resets *s, struct rpc_request *rpc, const struct value 
     const uint8_t *piece;
     size_t len;
 
-    /* A former owner answers once its last sample is in the list. The caller tries again. */
+    /* A former owner of the IP replies once its last sample is listed. The caller retries. */
     if (ip == NULL || ip->is_here || ip->owes_sample || ip->is_sampled) {
         rpc_reply_error(rpc, ip == NULL ? ERROR_RESOURCE_NOT_FOUND : ERROR_BUSY, NULL);
         return;
@@ -182,10 +186,10 @@ void resets_serve(struct resets *s, struct rpc_request *rpc, const struct value 
     struct sink *out = message_begin_map(&m);
 
     if (value_get_bin(params, "changes", &piece, &len)) {
-        receive_changes(ip, params, piece, len);
+        receive_list_changes(ip, params, piece, len);
         sink_kv_uint(out, "digest", ip->list->digest);
     } else {
-        write_piece(out, "list", ip->list, value_number(params, "offset"));
+        write_list_chunk(out, "list", ip->list, value_number(params, "offset"));
     }
     message_reply(rpc, &m);
 }

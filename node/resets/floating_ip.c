@@ -51,7 +51,7 @@ void floating_ip_set_list(struct floating_ip *ip, struct list *list)
     list_replace(&ip->list, list);
 }
 
-static void restart_rounds(struct floating_ip *ip)
+static void restart_tickle_rounds(struct floating_ip *ip)
 {
     ip->round = 0;
     ip->rounds_left = ROUNDS;
@@ -68,7 +68,7 @@ void floating_ip_set_location(struct floating_ip *ip, bool is_here, uint64_t run
     ip->owes_sample = true;
     ip->was_present = false;
     list_replace(&ip->stale, list_ref(ip->list));
-    restart_rounds(ip);
+    restart_tickle_rounds(ip);
     for (struct holder *h = ip->holders; h < ip->holders + NODES_MAX; h++) {
         h->due_ms = 0;
         if (h->target == NULL)
@@ -84,7 +84,7 @@ bool floating_ip_merge_list(struct floating_ip *ip, const struct list *other)
     if (has_news) {
         list_replace(&ip->stale, list_combine(ip->stale, LIST_UNION, news, CONNECTIONS_MAX));
         floating_ip_set_list(ip, list_combine(ip->list, LIST_UNION, news, LISTED_MAX));
-        restart_rounds(ip);
+        restart_tickle_rounds(ip);
     }
     list_replace(&news, NULL);
     return has_news;
@@ -108,11 +108,11 @@ void floating_ip_begin_sample(struct floating_ip *ip, uint64_t now_ms)
     ip->owes_sample = false;
 }
 
-static void finish_round(struct floating_ip *ip, uint64_t now_ms)
+static void finish_tickle_round(struct floating_ip *ip, uint64_t now_ms)
 {
     if (ip->has_received && --ip->rounds_left == 0) {
         list_replace(&ip->stale, list_empty());
-        restart_rounds(ip);
+        restart_tickle_rounds(ip);
         return;
     }
     ip->has_received = false;
@@ -120,13 +120,13 @@ static void finish_round(struct floating_ip *ip, uint64_t now_ms)
     ip->round++;
 }
 
-/* A stale connection stays stale while it closes: the kernel may silently give up its FIN. */
+/* A closing connection stays stale: the kernel may silently give up sending its FIN. */
 void floating_ip_finish_sample(struct floating_ip *ip, uint64_t now_ms)
 {
     struct sample *s = &ip->sample;
     bool is_present = s->interface != 0 && ip->run != 0 && ip->run == ip->sampled_run;
     bool has_stayed = is_present && ip->was_present;
-    bool was_silent = ip->is_silent; /* New packets may have come after a connection's end. */
+    bool was_silent = ip->is_silent; /* Packets may postdate a connection's end. */
 
     if (has_stayed && (!s->has_counter || s->packets != ip->packets)) {
         ip->has_received = true;
@@ -141,9 +141,9 @@ void floating_ip_finish_sample(struct floating_ip *ip, uint64_t now_ms)
         ip->rounds_left = ROUNDS;
     list_replace(&ip->stale, stale);
     if (!is_present || stale->count == 0)
-        restart_rounds(ip);
+        restart_tickle_rounds(ip);
     else if (s->to_tickle != NULL && s->round == ip->round)
-        finish_round(ip, now_ms);
+        finish_tickle_round(ip, now_ms);
     ip->was_present = is_present;
     ip->packets = s->packets;
 

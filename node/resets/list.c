@@ -21,7 +21,7 @@ static struct list *list_alloc(size_t capacity)
     return l;
 }
 
-static struct list *list_seal(struct list *l)
+static struct list *finish_list_with_digest(struct list *l)
 {
     l->digest = digest_bytes(l->items, l->count * sizeof *l->items);
     return xrealloc(l, sizeof *l + l->count * sizeof *l->items);
@@ -29,7 +29,7 @@ static struct list *list_seal(struct list *l)
 
 struct list *list_empty(void)
 {
-    return list_seal(list_alloc(0));
+    return finish_list_with_digest(list_alloc(0));
 }
 
 /* The kernel may name a socket twice if its table changes during the walk. */
@@ -45,7 +45,7 @@ struct list *list_sort(struct bytes *items)
         if (i == 0 || compare_connections(&all[i - 1], &all[i]) != 0)
             l->items[l->count++] = all[i];
     bytes_release(items);
-    return list_seal(l);
+    return finish_list_with_digest(l);
 }
 
 struct list *list_read(const void *data, size_t len, size_t count_max)
@@ -62,7 +62,7 @@ struct list *list_read(const void *data, size_t len, size_t count_max)
     l->count = len / size;
     if (len > 0)
         memcpy(l->items, data, len);
-    return list_seal(l);
+    return finish_list_with_digest(l);
 }
 
 struct list *list_combine(const struct list *a, unsigned how, const struct list *b,
@@ -82,7 +82,7 @@ struct list *list_combine(const struct list *a, unsigned how, const struct list 
         i += order <= 0;
         k += order >= 0;
     }
-    return list_seal(l);
+    return finish_list_with_digest(l);
 }
 
 struct list *list_ref(struct list *l)

@@ -7,10 +7,10 @@
 
 #include "base/bytes.h"
 
-/* For an address, the limit of the sampled connections, and that of the stale ones. */
+/* CONNECTIONS_MAX limits both the sampled and the stale connections of one address. */
 enum { CONNECTIONS_MAX = 65536, LISTED_MAX = 2 * CONNECTIONS_MAX, CHANGES_MAX = 2 * LISTED_MAX };
 
-/* Nodes send and store these 20 bytes as they are. */
+/* One TCP connection. Nodes send and store these 20 bytes unconverted. */
 struct listed {
     struct in6_addr client; /* IPv4 is mapped. */
     in_port_t client_port, port;
@@ -27,9 +27,9 @@ struct list {
 enum { LIST_MINUS = 1, LIST_CHANGES = 3, LIST_UNION = 7 };
 
 struct list *list_empty(void);
-/* Make a list of `items`, which are in any order, and release them. */
+/* Make a sorted list without duplicates from the unsorted `items`, and release that buffer. */
 struct list *list_sort(struct bytes *items);
-/* Read untrusted bytes; NULL if they are not the items of a list, or more than `count_max`. */
+/* Parse a connection list from untrusted bytes; NULL if it is invalid or exceeds `count_max`. */
 struct list *list_read(const void *data, size_t len, size_t count_max);
 /* Combine two lists, and cut the result at `count_max`. LIST_CHANGES keeps what is in only one of
  * them, so it also applies such changes. */

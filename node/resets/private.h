@@ -14,7 +14,7 @@ struct holder {
     struct floating_ip *ip;
     uint32_t node;
     struct list *has; /* The list that the node had last, or probably has. */
-    uint64_t due_ms;  /* Of the next call, if nothing changes. */
+    uint64_t due_ms;  /* When to compare the lists again if nothing changes. */
 
     /* A transfer is under way while `target` is not NULL. */
     struct list *target, *changes;
@@ -29,26 +29,26 @@ struct floating_ip {
     struct list *list;       /* The stale connections, and those of the last sample. */
     struct list *stale;
 
-    bool is_defined;        /* The last review has found it in the state. */
+    bool is_defined;        /* The last sync found the address in the replicated state. */
     bool is_here;           /* The address runs, starts or stops on this node. */
     uint64_t run;           /* The resource's `operation` while it is Online here; else 0. */
     bool awaits_dependents; /* The address is Online here, and a dependent is stopping. */
     bool owes_sample;
-    bool is_sampled;      /* A thread has `sample`, */
-    uint64_t sampled_run; /* which began in this run. */
+    bool is_sampled;      /* A worker thread is using `sample`. */
+    uint64_t sampled_run; /* The value of `run` when `sample` began. */
     struct sample sample;
 
-    bool was_present;  /* At the last sample of this run, */
-    uint32_t packets;  /* and the counter then. */
-    uint64_t received_ms; /* When it last changed. */
+    bool was_present;     /* The address was up at the last sample of this run. */
+    uint32_t packets;     /* The interface's packet counter at the last sample. */
+    uint64_t received_ms; /* When the packet counter last changed. */
     bool is_silent;    /* At the last sample, clients may have been unable to reach the address. */
     bool has_received; /* Packets have arrived since the last round of tickles. */
     unsigned round, rounds_left;
-    uint64_t round_ms; /* When the next round is due. */
+    uint64_t round_ms; /* When the next round of tickle ACKs is due. */
 
     struct holder holders[NODES_MAX];
     unsigned transfers;
-    struct bytes incoming; /* The pieces of the owner's changes so far. */
+    struct bytes incoming; /* The chunks of list changes received from the owner so far. */
     UT_hash_handle hh;
 };
 
@@ -59,8 +59,8 @@ struct resets {
     bool closing;
 
     uv_work_t sampling;
-    struct sample *samples;      /* NULL unless a thread takes them. */
-    uint64_t cpu_ms, sampled_ms; /* The cost and the end of the last samples. */
+    struct sample *samples;      /* NULL unless a worker thread is sampling. */
+    uint64_t cpu_ms, sampled_ms; /* CPU time and end time of the last sampling. */
     uint64_t resumptions;        /* executor_resumptions() at the last sample. */
 
     uv_work_t storing;
@@ -79,14 +79,14 @@ void floating_ip_remove(struct floating_ip *ip);
 void floating_ip_set_list(struct floating_ip *ip, struct list *list); /* Takes the reference. */
 /* Record whether the address is on this node, according to the state. */
 void floating_ip_set_location(struct floating_ip *ip, bool is_here, uint64_t run);
-/* Add the entries that only `other` has as stale. Returns whether there are any. */
+/* Add the connections that only list `other` has, as stale. Returns whether there were any. */
 bool floating_ip_merge_list(struct floating_ip *ip, const struct list *other);
 /* Get when the next round of tickle ACKs is due; UINT64_MAX: there is none. */
 uint64_t floating_ip_next_round_ms(const struct floating_ip *ip);
 void floating_ip_begin_sample(struct floating_ip *ip, uint64_t now_ms);
 void floating_ip_finish_sample(struct floating_ip *ip, uint64_t now_ms);
 
-/* exchange.c: bring the copies of the other possible owners up to date. */
+/* exchange.c: update the connection list on the other possible owners of the address. */
 void exchange_lists(struct floating_ip *ip);
 
 /* store.c */

@@ -12,11 +12,11 @@ enum {
     RESETS_LEVEL = 5, /* COMPAT(level 4): nodes do not know peer.connections. */
     PERIOD_MS = 1000,
     REST_FACTOR = 100,    /* Samples take at most 1 % of a core, however many sockets exist. */
-    STOP_PERIOD_MS = 100, /* Period and factor while an address awaits its dependents. */
+    STOP_PERIOD_MS = 100, /* Faster sampling while dependents of an address are stopping. */
     STOP_REST_FACTOR = 10,
 };
 
-/* Get the value that `r` runs with, or would start with; NULL: it is not set. */
+/* Get the property `name` that `r` runs with, or would start with; NULL: it is not set. */
 static const struct property *property_in_force(const struct resource *r, const char *name)
 {
     for (unsigned i = 0; i < r->in_force_count + r->property_count; i++) {
@@ -29,8 +29,7 @@ static const struct property *property_in_force(const struct resource *r, const 
     return NULL;
 }
 
-/* Return whether `r` is an address whose connections are to be reset. */
-static bool read_address(const struct resource *r, struct in6_addr *ret)
+static bool get_address_to_track(const struct resource *r, struct in6_addr *ret)
 {
     if (strcmp(r->type, ADDRESS_TYPE) != 0)
         return false;
@@ -46,7 +45,7 @@ static bool read_address(const struct resource *r, struct in6_addr *ret)
     return true;
 }
 
-/* An address that is to stop stays Online until its dependents, also in other groups, have. */
+/* An IP address stays Online until its dependents, also those in other groups, have stopped. */
 static bool has_stopping_dependent(const struct resource *r)
 {
     for (unsigned i = 0; i < r->group->resource_count; i++) {
@@ -59,11 +58,11 @@ static bool has_stopping_dependent(const struct resource *r)
     return resource_stops_for_operation(r);
 }
 
-static void sync_resource(struct resets *s, const struct resource *r)
+static void sync_floating_ip(struct resets *s, const struct resource *r)
 {
     struct in6_addr address;
 
-    if (!read_address(r, &address))
+    if (!get_address_to_track(r, &address))
         return;
     struct floating_ip *ip = floating_ip_find(s, r->id);
     bool is_here = r->group->owner == s->config.self && r->state != RESOURCE_OFFLINE &&
@@ -77,7 +76,7 @@ static void sync_resource(struct resets *s, const struct resource *r)
     ip->awaits_dependents = ip->run != 0 && has_stopping_dependent(r);
 }
 
-/* Make the floating IPs agree with the state. Returns false while that says nothing about them. */
+/* Update the floating IPs from the replicated state. False if that is stale or below level 5. */
 static bool sync_with_state(struct resets *s)
 {
     const struct cluster *c = replica_cluster(s->config.replica);
@@ -89,7 +88,7 @@ static bool sync_with_state(struct resets *s)
         ip->is_defined = ip->awaits_dependents = false;
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
         for (unsigned i = 0; i < g->resource_count; i++)
-            sync_resource(s, g->resources[i]);
+            sync_floating_ip(s, g->resources[i]);
     for (ip = s->ips; ip != NULL; ip = next) {
         next = ip->hh.next;
         if (ip->is_defined)
@@ -102,7 +101,7 @@ static bool sync_with_state(struct resets *s)
     return true;
 }
 
-static void on_timer(uv_timer_t *timer);
+static void on_sample_timer(uv_timer_t *timer);
 
 static void schedule_timer(struct resets *s)
 {
@@ -115,7 +114,7 @@ static void schedule_timer(struct resets *s)
         if (ip->awaits_dependents)
             at_ms = MIN(at_ms, now_ms + STOP_PERIOD_MS);
     }
-    uv_timer_start(&s->timer, on_timer, at_ms > now_ms ? at_ms - now_ms : 0, 0);
+    uv_timer_start(&s->timer, on_sample_timer, at_ms > now_ms ? at_ms - now_ms : 0, 0);
 }
 
 static void replicate_and_store_lists(struct resets *s)
@@ -127,14 +126,14 @@ static void replicate_and_store_lists(struct resets *s)
     schedule_timer(s);
 }
 
-static void take_samples(uv_work_t *work)
+static void sample_connections_on_worker(uv_work_t *work)
 {
     struct resets *s = work->data;
 
     s->cpu_ms = samples_take(s->samples);
 }
 
-static void on_sampled(uv_work_t *work, int status)
+static void on_connections_sampled(uv_work_t *work, int status)
 {
     struct resets *s = work->data;
     uint64_t now_ms = uv_now(s->config.loop);
@@ -143,13 +142,13 @@ static void on_sampled(uv_work_t *work, int status)
     (void)status;
     s->samples = NULL;
     s->sampled_ms = now_ms;
-    /* A stop that began meanwhile may have reset connections without reaching the clients. */
+    /* An address that began to stop meanwhile may have sent resets that reached no client. */
     if (!s->closing)
         sync_with_state(s);
     for (struct floating_ip *ip = s->ips; ip != NULL; ip = ip->hh.next) {
         if (!ip->is_sampled)
             continue;
-        /* A whole suspension may fit between two samples. */
+        /* A resource may have been suspended and resumed between two samples. */
         if (resumptions != s->resumptions ||
             executor_is_suspended(s->config.executor, ip->resource))
             ip->was_present = false;
@@ -175,7 +174,7 @@ static bool is_sample_due(const struct resets *s, uint64_t now_ms)
     return false;
 }
 
-static void on_timer(uv_timer_t *timer)
+static void on_sample_timer(uv_timer_t *timer)
 {
     struct resets *s = timer->data;
     uint64_t now_ms = uv_now(s->config.loop);
@@ -191,14 +190,15 @@ static void on_timer(uv_timer_t *timer)
         ip->sample.next = s->samples;
         s->samples = &ip->sample;
     }
-    if (uv_queue_work(s->config.loop, &s->sampling, take_samples, on_sampled) != 0)
+    if (uv_queue_work(s->config.loop, &s->sampling, sample_connections_on_worker,
+                      on_connections_sampled) != 0)
         abort(); /* uv_queue_work() fails only without a function to call. */
 }
 
 void resets_wake(struct resets *s)
 {
     if (!s->closing && s->samples == NULL)
-        uv_timer_start(&s->timer, on_timer, 0, 0);
+        uv_timer_start(&s->timer, on_sample_timer, 0, 0);
 }
 
 void resets_on_command(struct resets *s)

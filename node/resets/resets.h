@@ -43,7 +43,7 @@ struct resets_config { /* All borrowed. */
 
 struct resets *resets_open(const struct resets_config *config);
 void resets_close(struct resets *s);
-void resets_free(struct resets *s); /* Once the loop has run. */
+void resets_free(struct resets *s); /* Call after the event loop has exited. */
 
 void resets_on_command(struct resets *s);
 /* Answer peer.connections. */

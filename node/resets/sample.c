@@ -47,7 +47,7 @@ static bool has_address(const struct ifaddrs *one, const struct in6_addr *sought
     return IN6_ARE_ADDR_EQUAL(&address, sought);
 }
 
-/* A dead switch port may still send its own multicasts. */
+/* Find the address's interface and count its unicasts: a dead switch port may still multicast. */
 static void find_interface(struct sample *s, const struct ifaddrs *all)
 {
     for (const struct ifaddrs *one = all; one != NULL && s->interface == 0; one = one->ifa_next)
@@ -83,7 +83,7 @@ uint64_t samples_take(struct sample *first)
     bool has_failed = tcp_sockets_walk(false, add_socket, first) != 0;
     struct ifaddrs *all = NULL;
 
-    /* After the walk: an address that is still there cannot have lost sockets by its removal. */
+    /* List addresses after the sockets: one that is still up has lost no sockets by its removal. */
     if (getifaddrs(&all) != 0)
         all = NULL;
     for (struct sample *s = first; s != NULL; s = s->next) {

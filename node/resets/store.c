@@ -46,7 +46,7 @@ void store_read(struct resets *s)
     (void)fclose(file);
 }
 
-/* On a full disk the copies of the other nodes must do. */
+/* Ignore write errors: if the disk is full, the other nodes still have the lists. */
 static void write_file(uv_work_t *work)
 {
     const struct resets *s = work->data;

@@ -12,7 +12,7 @@
 #include "node/resets/sample.h"
 
 enum {
-    BURST = 64, /* Then a pause of 1 ms: few packets can wait for a neighbour's ARP reply. */
+    BURST = 64, /* Packets between pauses of 1 ms: the queue for an ARP reply is short. */
     /* Packets for a dead neighbour stay in the buffer for seconds, and must not hold up others. */
     BUFFER_BYTES = 64 << 20,
     WINDOW = 1024,
@@ -32,7 +32,7 @@ static union socket_address socket_address(const struct sample *s, const struct 
         .v6 = {AF_INET6, .sin6_addr = *ip, .sin6_scope_id = s->interface}};
 }
 
-/* The two prefixes of mapped addresses add up to zero, so this fits IPv4, too. */
+/* The two prefixes of IPv4-mapped addresses sum to zero, so this checksum fits IPv4, too. */
 static uint16_t checksum(const struct sample *s, const struct listed *to, const struct tcphdr *tcp)
 {
     const struct {

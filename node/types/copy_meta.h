@@ -5,7 +5,7 @@
 #include "base/value.h"
 #include "groupmgr/promotion.h"
 
-/* Get the `meta` of struct copy_terms, in `a`. */
+/* Format the clone meta attributes (`meta` of struct copy_terms), allocated in the arena. */
 const char *copy_meta_text(struct copy_meta m, struct arena *a);
 
 #endif

@@ -8,7 +8,7 @@ enum { PROVIDERS_SEEN_MAX = 200 };
 /* The types that use storage, with the names of their properties. */
 static const struct storage_type {
     const char *type, *kind, *options;
-    const char *device; /* Required for a start. Agents may get theirs by Environment. */
+    const char *device; /* Property that a start requires. Agents may use Environment instead. */
     bool mounts;
 } storage_types[] = {
     {"File System", "Type", "Options", "Device", true},
@@ -58,7 +58,8 @@ bool disk_is_written(const struct resource *r, bool in_force)
                              property_text(r, t->options, in_force));
 }
 
-static bool depends_on(const struct resource *r, bool (*matches)(const struct resource *))
+static bool has_matching_provider(const struct resource *r,
+                                  bool (*matches)(const struct resource *))
 {
     const struct resource *seen[PROVIDERS_SEEN_MAX] = {r};
 
@@ -79,7 +80,7 @@ static bool is_disk(const struct resource *r)
 
 bool resource_depends_on_disk(const struct resource *r)
 {
-    return depends_on(r, is_disk);
+    return has_matching_provider(r, is_disk);
 }
 
 static bool promotes_drbd(const struct resource *r)
@@ -97,7 +98,8 @@ bool disk_is_left_to_drbd(const struct resource *r)
     if (resource_has_disk(r) && (fencing != DISK_FENCING_NONE ||
                                  (resource_uses_disk(r) && r->disk.fencing != DISK_FENCING_NONE)))
         return false;
-    return (r->id == 0 || r->group->fencing_resource != r->id) && depends_on(r, promotes_drbd);
+    return (r->id == 0 || r->group->fencing_resource != r->id) &&
+           has_matching_provider(r, promotes_drbd);
 }
 
 struct disk_order disk_next_order(const struct cluster *c, const struct resource *r)

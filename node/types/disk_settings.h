@@ -1,5 +1,5 @@
 /* What the settings of a resource say about its storage. Unlike groupmgr/disk_fencing.h, this also
- * covers agents and drafts (resource_draft.h). Pure. */
+ * covers OCF agents and resources that do not exist yet (resource_draft.h). Pure. */
 #ifndef HOLDFAST_NODE_TYPES_DISK_SETTINGS_H
 #define HOLDFAST_NODE_TYPES_DISK_SETTINGS_H
 
@@ -13,13 +13,13 @@ bool disk_type_mounts(const char *type);
 bool disk_is_written(const struct resource *r, bool in_force);
 /* Return whether `r` depends on a "Physical Disk", directly or not. */
 bool resource_depends_on_disk(const struct resource *r);
-/* Return whether `r` has no guard of its own, and depends on the promotion of a DRBD. The copies of
- * that DRBD warn if it does not fence. */
+/* Return whether `r` has no disk protection, and depends on the promotion of a DRBD resource. The
+ * copies of that DRBD resource warn if DRBD does not fence. */
 bool disk_is_left_to_drbd(const struct resource *r);
 
 /* Get the disk fencing settings for the next start of `r`. */
 struct disk_order disk_next_order(const struct cluster *c, const struct resource *r);
-/* Return whether the disk guard of the next start depends on the node. */
+/* Return whether the disk protection at the next start of `r` depends on the node. */
 bool disk_needs_prediction(const struct cluster *c, const struct resource *r);
 
 #endif

@@ -4,8 +4,7 @@
 
 #include "resources/schema/types.h"
 
-/* Return whether `name` is one of `names`, which have spaces between them. */
-static bool is_among(const char *name, const char *names)
+static bool is_name_in_list(const char *name, const char *names)
 {
     for (size_t len; *names != '\0'; names += len + (names[len] == ' ')) {
         len = strcspn(names, " ");
@@ -34,8 +33,8 @@ bool resource_reports_readiness(const struct resource *r)
     if (t == NULL || t->ready_property == NULL)
         return true;
     for (unsigned i = 0; i < r->property_count; i++)
-        if ((is_among(r->properties[i].name, "ReadyTcp ReadyHttp ReadyCommand") ||
-             is_among(r->properties[i].name, t->ready_property)) &&
+        if ((is_name_in_list(r->properties[i].name, "ReadyTcp ReadyHttp ReadyCommand") ||
+             is_name_in_list(r->properties[i].name, t->ready_property)) &&
             property_is_enabled(t, &r->properties[i]))
             return true;
     return false;

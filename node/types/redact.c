@@ -120,7 +120,7 @@ bool secrets_visit_resource(const struct cluster *c, const struct resource *r, s
     return continues;
 }
 
-/* A copy has other secrets than its original only while it runs with former settings. */
+/* A copy's secrets differ from its original's only while the copy runs with old settings. */
 static bool secrets_visit_group(const struct cluster *c, const struct group *g,
                                 secret_visitor visit, void *data)
 {
@@ -150,7 +150,7 @@ bool secrets_visit(const struct cluster *c, secret_visitor visit, void *data)
     return true;
 }
 
-static bool names_file(const struct secret_place *place, void *data)
+static bool secret_is_file_reference(const struct secret_place *place, void *data)
 {
     (void)data;
     return secret_path(place->value) != NULL;
@@ -158,5 +158,5 @@ static bool names_file(const struct secret_place *place, void *data)
 
 bool secrets_are_in(const struct cluster *c)
 {
-    return !secrets_visit(c, names_file, NULL);
+    return !secrets_visit(c, secret_is_file_reference, NULL);
 }

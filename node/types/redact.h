@@ -16,29 +16,29 @@ struct type;
  * family whose description the state lacks is checked by its family. */
 const struct type *secrets_type_of(const struct cluster *c, const struct resource *r,
                                    struct arena *a);
-/* Return whether the private property `name` is secret. It is unless `t` says otherwise. */
+/* Return whether the private property `name` is secret: true unless type `t` says otherwise. */
 bool property_is_secret(const struct type *t, const char *name);
 bool fence_value_is_secret(const char *name);
-/* Get `p` as callers see it; its text is in `a` or borrowed from `p`. */
+/* Get property `p` with its secrets masked. The text is in the arena, or borrowed from `p`. */
 struct property property_masked(const struct type *t, const struct property *p, struct arena *a);
-/* Get the mask for `value`, or `value` itself if it names a file. */
+/* Get the mask that replaces the secret `value`, or `value` itself if it names a file. */
 const char *value_masked(const char *value);
 
-/* One secret of the state. Everything is borrowed during the visit. */
+/* One secret in the replicated state. All pointers are valid only during the visit. */
 struct secret_place {
-    const struct resource *resource; /* NULL: it is of `device`. */
+    const struct resource *resource; /* NULL: the secret belongs to `device`. */
     const struct fence_device *device;
-    const char *name;  /* Of the property, or of the item of the property Secrets. */
+    const char *name;  /* Name of the property, or of an item of the property Secrets. */
     const char *value; /* As it is set. */
     bool is_former;    /* The value is no longer set, but the resource still runs with it. */
 };
 /* Called for each secret. Returns whether to continue. */
 typedef bool (*secret_visitor)(const struct secret_place *place, void *data);
-/* Visit the secrets of `r`, or those of the whole state. Return false if the visitor has. */
+/* Call `visit` for each secret of `r`, or of the cluster. Returns false if `visit` did. */
 bool secrets_visit_resource(const struct cluster *c, const struct resource *r, secret_visitor visit,
                             void *data);
 bool secrets_visit(const struct cluster *c, secret_visitor visit, void *data);
-/* Return whether the state has a secret itself, and not only the name of a file. */
+/* Return whether the replicated state contains a secret's value, not just its file name. */
 bool secrets_are_in(const struct cluster *c);
 
 #endif

@@ -31,8 +31,8 @@ const char *type_spelling(const struct cluster *c, const char *name)
     return found;
 }
 
-/* Add the properties of the family that `t` lacks: the node that has described it may run another
- * build. Returns false if `t` has one of another kind, which the family's code could not read. */
+/* Add the family's properties that type `t` lacks: the node that described `t` may run another
+ * build. Returns false if a property of `t` has another kind than the family's code expects. */
 static bool inherit_from_family(struct type *t, const struct type *family, struct arena *a)
 {
     struct type_property *all =

@@ -6,19 +6,19 @@
 
 struct type;
 
-/* The result of a search for a member: node/calls/type_search.h. */
+/* The result of searching for an agent type (node/calls/type_search.h). */
 struct type_found {
     const char *name;        /* As the nodes spell it; NULL: no node is known to have the type. */
     struct blob description; /* Empty if it is not available. */
     const char *why;         /* Why there is no description. */
 };
 
-/* Get `name` as it is spelled in `set`, or in any set of a node or any description that the state
- * keeps; NULL if it is not there. An exact match comes before one without case. */
+/* Get the type `name` as spelled in `set`, or in any node's types or stored description; NULL if it
+ * is not there. An exact match is preferred to a case-insensitive one. */
 const char *type_spelling_in(const struct type_set *set, const char *name);
 const char *type_spelling(const struct cluster *c, const char *name);
-/* Read the description of member `name` of its family into `a`. The result has at least the
- * family's properties, and takes no others than it lists. NULL if `description` is invalid. */
+/* Parse the description of agent type `name` into the arena. The type has at least its family's
+ * properties, and accepts only listed properties. NULL if `description` is invalid. */
 const struct type *member_read(const char *name, struct blob description, struct arena *a);
 /* Like member_read(), for the description that the state keeps. */
 const struct type *family_member_from_state(const struct cluster *c, const char *name,

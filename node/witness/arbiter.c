@@ -23,14 +23,14 @@
 enum {
     TICK_MS = 250,
     POLL_MS = 500,
-    CHALLENGE_MS_MIN = 2000, /* More than a tick in which both polls time out. */
-    CHECK_MS = 2000,         /* How often a node that does not have the disk reads it. */
-    LOADING_MS = 60000,      /* A witness answers no poll while it reads its log. */
-    STEADY_MS = 30000,       /* A witness that has run for this long is restarted at once. */
+    CHALLENGE_MS_MIN = 2000, /* Longer than a tick in which both polls time out. */
+    CHECK_MS = 2000,         /* How often a node that does not hold the witness disk reads it. */
+    LOADING_MS = 60000,      /* The witness daemon answers no poll while it loads its log. */
+    STEADY_MS = 30000,       /* A witness daemon that has run this long is restarted at once. */
     STOP_MS = 10000,
-    /* In challenge periods: */
+    /* The next two are multiples of the challenge time, `challenge_ms`. */
     DEFENCE_PERIODS = 5,  /* Enough for several elections. */
-    BACK_OFF_PERIODS = 3, /* Enough for the other node to win a challenge. */
+    BACK_OFF_PERIODS = 3, /* Pause in which the other node can win the disk. */
 };
 
 /* A daemon that is polled. */
@@ -38,7 +38,7 @@ struct polled {
     struct address socket;
     struct client *client;
     struct arena arena;
-    const struct value *answer; /* To the last poll; NULL: none. */
+    const struct value *answer; /* Reply to the last poll; NULL: none. */
     bool is_gone;               /* Nobody listens. */
 };
 
@@ -58,12 +58,12 @@ struct arbiter {
 
     pid_t child; /* The witness; 0: none. */
     uint64_t started_ms, defend_until_ms;
-    uint64_t answered_ms; /* 0: it has never answered. */
-    uint64_t kill_at_ms;  /* 0: it was not asked to stop. */
+    uint64_t answered_ms; /* Last reply of the witness daemon; 0: never. */
+    uint64_t kill_at_ms;  /* When to kill the witness daemon; 0: it was not asked to stop. */
     bool is_exiting, yields;
 };
 
-static void set_trouble(struct arbiter *a, const char *why)
+static void record_arbiter_error(struct arbiter *a, const char *why)
 {
     char text[sizeof a->trouble];
 
@@ -86,7 +86,7 @@ static void poll_daemon(struct polled *p, const char *uuid, const char *trouble,
         return;
     struct sink *s = message_begin_map(&m);
 
-    if (is_challenged) /* COMPAT(level 4): the daemon of a former release refuses these two. */
+    if (is_challenged) /* COMPAT(level 4): an older daemon rejects this key and the next. */
         sink_kv_bool(s, "challenged", true);
     if (may_yield)
         sink_kv_bool(s, "may_yield", true);
@@ -102,23 +102,23 @@ static void poll_daemon(struct polled *p, const char *uuid, const char *trouble,
     message_release(&m);
 }
 
-static bool daemon_flag(const struct arbiter *a, const char *what)
+static bool get_daemon_flag(const struct arbiter *a, const char *what)
 {
     return value_is_true(a->daemon.answer, what);
 }
 
 /* ------------------------------------------------------------- with the disk */
 
-static void back_off(struct arbiter *a)
+static void pause_competing_for_disk(struct arbiter *a)
 {
     a->back_off_until_ms = clock_boot_ms() + BACK_OFF_PERIODS * a->challenge_ms;
 }
 
-static void fail_and_back_off(struct arbiter *a, const char *why)
+static void record_error_and_pause(struct arbiter *a, const char *why)
 {
-    set_trouble(a, why);
+    record_arbiter_error(a, why);
     a->has_failed = true;
-    back_off(a);
+    pause_competing_for_disk(a);
 }
 
 static void start_witness(struct arbiter *a, uint32_t node)
@@ -129,7 +129,7 @@ static void start_witness(struct arbiter *a, uint32_t node)
         is_mounted ? voter_start(a->config, node, a->setting.port, a->volume.mount_fd, a->run) : -1;
 
     if (pid < 0) {
-        fail_and_back_off(a, is_mounted ? "it cannot start another process" : a->volume.why);
+        record_error_and_pause(a, is_mounted ? "it cannot start another process" : a->volume.why);
         volume_close(&a->volume);
         return;
     }
@@ -156,12 +156,12 @@ static bool reap_witness(struct arbiter *a)
         return false;
     a->child = 0;
     a->is_rejected = WIFEXITED(status) && WEXITSTATUS(status) == VOTER_EXIT_UNUSABLE;
-    bool has_lost = arbitration_hold(&a->arbitration, &a->volume, false) == ARBITRATION_LOST;
+    bool has_lost = arbitration_defend_disk(&a->arbitration, &a->volume, false) == ARBITRATION_LOST;
     volume_close(&a->volume);
     if (a->kill_at_ms != 0 || has_lost)
-        back_off(a);
+        pause_competing_for_disk(a);
     else if (clock_boot_ms() - a->started_ms < STEADY_MS)
-        fail_and_back_off(a, "the witness exits soon after its start; read the daemon's log");
+        record_error_and_pause(a, "the witness exits soon after its start; read the daemon's log");
     return true;
 }
 
@@ -175,14 +175,14 @@ static void supervise_witness(struct arbiter *a)
         a->defend_until_ms = now + DEFENCE_PERIODS * a->challenge_ms;
     if (a->witness.answer != NULL)
         a->answered_ms = now;
-    enum arbitration_result result = arbitration_hold(
+    enum arbitration_result result = arbitration_defend_disk(
         &a->arbitration, &a->volume, now < a->defend_until_ms && a->kill_at_ms == 0);
-    if (arbitration_yields(&a->arbitration) && !a->yields)
+    if (arbitration_is_yielding_disk(&a->arbitration) && !a->yields)
         log_warn("witness", "leaving the witness disk to the other node, which clients can reach "
                             "better: check this node's cable and switch port");
-    a->yields = arbitration_yields(&a->arbitration);
+    a->yields = arbitration_is_yielding_disk(&a->arbitration);
     if (result == ARBITRATION_FAILED) {
-        set_trouble(a, a->volume.why); /* The witness exits if its writes fail, too. */
+        record_arbiter_error(a, a->volume.why); /* The witness exits if its writes fail, too. */
     } else if (works && a->is_stored) {
         a->trouble[0] = '\0';
         a->has_failed = false;
@@ -193,15 +193,14 @@ static void supervise_witness(struct arbiter *a)
     } else if (a->kill_at_ms != 0 ? now >= a->kill_at_ms
                                   : a->answered_ms != 0 && now - a->answered_ms >= LOADING_MS) {
         stop_witness(a, SIGKILL, "it does not answer");
-    } else if (daemon_flag(a, "hand_over")) {
+    } else if (get_daemon_flag(a, "hand_over")) {
         stop_witness(a, SIGTERM, "the other node is to run it");
     }
 }
 
 /* ---------------------------------------------------------- without the disk */
 
-/* Check that the disk is there, and still has this cluster's witness. */
-static bool check_disk(struct arbiter *a)
+static bool check_witness_disk(struct arbiter *a)
 {
     if (clock_boot_ms() - a->checked_ms < CHECK_MS)
         return volume_is_open(&a->volume);
@@ -209,29 +208,29 @@ static bool check_disk(struct arbiter *a)
     if ((!volume_is_open(&a->volume) &&
          !volume_find(&a->volume, a->setting.disk, a->setting.uuid)) ||
         !volume_has_uuid(&a->volume, a->setting.uuid)) {
-        set_trouble(a, a->volume.why);
+        record_arbiter_error(a, a->volume.why);
         volume_close(&a->volume);
         return false;
     }
-    if (daemon_flag(a, "quorum") && !daemon_flag(a, "missing"))
+    if (get_daemon_flag(a, "quorum") && !get_daemon_flag(a, "missing"))
         a->has_failed = false;
     if (!a->has_failed && a->is_stored)
         a->trouble[0] = '\0';
     return true;
 }
 
-static bool wants_disk(const struct arbiter *a)
+static bool node_wants_witness_disk(const struct arbiter *a)
 {
     bool backs_off = clock_boot_ms() < a->back_off_until_ms;
 
-    if (!daemon_flag(a, "quorum"))
+    if (!get_daemon_flag(a, "quorum"))
         return !(backs_off && a->has_failed);
-    return daemon_flag(a, "missing") && !daemon_flag(a, "stopping") && !backs_off;
+    return get_daemon_flag(a, "missing") && !get_daemon_flag(a, "stopping") && !backs_off;
 }
 
-/* A daemon that has just started applies its log only once it has quorum, which may need the disk.
- * Until then, its data directory knows the level better. */
-static uint64_t known_level(const struct arbiter *a, uint32_t node)
+/* Get the functional level. A daemon that has just started applies its log only once it has quorum,
+ * which may need the witness disk. Until then, its data directory knows the level better. */
+static uint64_t known_functional_level(const struct arbiter *a, uint32_t node)
 {
     uint64_t level = value_number(a->daemon.answer, "level");
     struct peers_file_self self;
@@ -246,26 +245,26 @@ static void compete_for_disk(struct arbiter *a)
 {
     uint32_t node = (uint32_t)value_number(a->daemon.answer, "node");
 
-    if (!check_disk(a))
+    if (!check_witness_disk(a))
         return;
-    /* Neither fact suffices: a new witness is no member yet, and one that has moved is rejected. */
-    bool is_obsolete = a->is_rejected && daemon_flag(a, "no_member");
+    /* Both must hold: a new witness is no member yet, and a moved one's data is rejected, too. */
+    bool is_obsolete = a->is_rejected && get_daemon_flag(a, "no_member");
     if (is_obsolete) {
-        fail_and_back_off(
+        record_error_and_pause(
             a, "the witness is no longer a member, so it is not restarted. Run `holdfast cluster "
                "witness` with --disk DEVICE or --remove");
     }
-    if (is_obsolete || !wants_disk(a)) {
+    if (is_obsolete || !node_wants_witness_disk(a)) {
         arbitration_withdraw(&a->arbitration, &a->volume);
         return;
     }
-    a->arbitration.level = known_level(a, node);
+    a->arbitration.level = known_functional_level(a, node);
     enum arbitration_result result =
         arbitration_compete(&a->arbitration, &a->volume, node, a->challenge_ms);
     if (result == ARBITRATION_WON)
         start_witness(a, node);
     else if (result == ARBITRATION_FAILED)
-        fail_and_back_off(a, a->volume.why);
+        record_error_and_pause(a, a->volume.why);
 }
 
 /* ------------------------------------------------------------------ the process */
@@ -277,9 +276,9 @@ static void begin_exit(struct arbiter *a, int signum, const char *why)
         stop_witness(a, signum, why);
 }
 
-/* Keep the file equal to the state. An arbiter serves one witness: for another one, the daemon
- * starts another arbiter. */
-static void sync_setting(struct arbiter *a)
+/* Keep ARBITER_FILE equal to the replicated witness setting. An arbiter process serves one witness
+ * disk, and exits when the disk is replaced: the daemon then starts another arbiter. */
+static void sync_witness_setting(struct arbiter *a)
 {
     const char *dir = a->config->data_dir;
     char *stored = small_file_read(dir, ARBITER_FILE);
@@ -294,7 +293,8 @@ static void sync_setting(struct arbiter *a)
         a->is_stored = (stored != NULL && strcmp(stored, text) == 0) ||
                        small_file_write(dir, ARBITER_FILE, text) == 0;
         if (!a->is_stored)
-            set_trouble(a, "it cannot note the disk in its data directory; free some space there");
+            record_arbiter_error(
+                a, "it cannot note the disk in its data directory; free some space there");
         if (a->setting.uuid[0] == '\0')
             a->setting = next;
         else if (strcmp(a->setting.uuid, next.uuid) != 0)
@@ -312,7 +312,7 @@ static void poll_own_daemon(struct arbiter *a)
                 a->arbitration.is_challenging && volume_is_open(&a->volume),
                 a->child != 0 && arbitration_is_challenged(&a->arbitration),
                 a->child != 0 && arbitration_may_yield(&a->arbitration));
-    /* A node whose rank is not known neither yields nor makes the other one yield. */
+    /* Without a known reachability rank, neither give up the disk nor outrank its holder. */
     if (value_get(a->daemon.answer, "rank") != NULL)
         a->arbitration.rank = (unsigned)value_number(a->daemon.answer, "rank");
     else
@@ -321,14 +321,15 @@ static void poll_own_daemon(struct arbiter *a)
     if (a->daemon.is_gone && (a->child == 0 || clock_boot_ms() >= a->defend_until_ms ||
                               stop_marker_get(a->config->socket) != STOP_MARKER_NONE))
         begin_exit(a, SIGKILL, "the daemon has stopped");
-    if (daemon_flag(a, "spare") && !value_is_str(value_get(a->daemon.answer, "version"), version))
+    if (get_daemon_flag(a, "spare") &&
+        !value_is_str(value_get(a->daemon.answer, "version"), version))
         begin_exit(a, SIGTERM, "the daemon has another version now");
     if (a->daemon.answer != NULL)
-        sync_setting(a);
+        sync_witness_setting(a);
 }
 
-/* The witness inherits the lock, so the next arbiter waits for its exit, too. */
-static bool take_lock(const struct config *config, struct arena *arena)
+/* The witness daemon inherits the lock, so the next arbiter waits for that process, too. */
+static bool take_arbiter_lock(const struct config *config, struct arena *arena)
 {
     int fd = open(arena_printf(arena, "%s/witness.lock", config->data_dir),
                   O_RDWR | O_CREAT | O_CLOEXEC, 0600);
@@ -340,7 +341,7 @@ int arbiter_run(struct config *config, voter_main run)
 {
     struct arbiter a = {.config = config, .run = run, .volume = VOLUME_INIT};
     struct arena arena = {0};
-    bool is_alone = take_lock(config, &arena);
+    bool is_alone = take_arbiter_lock(config, &arena);
 
     a.challenge_ms = UINT64_C(2) * config->timing.election_ms;
     if (a.challenge_ms < CHALLENGE_MS_MIN)
@@ -365,7 +366,7 @@ int arbiter_run(struct config *config, voter_main run)
             compete_for_disk(&a);
         if (tick % (STOP_MS / TICK_MS) == 0)
             (void)log_reopen(); /* logrotate signals only the daemon. */
-        /* The daemon must learn of a challenger before that node's lease is over. */
+        /* Report a new challenger to the daemon at once, before the challenger's lease expires. */
         bool has_news = !was_challenged && arbitration_is_challenged(&a.arbitration);
         uv_sleep(a.is_exiting || has_news ? TICK_MS / 10 : TICK_MS);
     }

@@ -13,7 +13,7 @@
 
 #include "node/witness/voter.h"
 
-/* In the data directory: a copy of the setting, with which a node finds the disk without quorum. */
+/* File in the data directory with the witness setting, to find the disk without quorum. */
 #define ARBITER_FILE "witness"
 
 /* Run until the witness is removed or the daemon has stopped. Returns the exit status. */

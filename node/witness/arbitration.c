@@ -8,11 +8,11 @@
 #include "base/clock.h"
 #include "resources/disk/reservation.h"
 
-enum { DRAIN_MS = 250 }; /* For the former holder's writes, on a disk that cannot abort them. */
+enum { DRAIN_MS = 250 }; /* Wait for the old holder's writes, if the disk cannot abort them. */
 enum {
     CHALLENGED_MS = 1500, /* A challenger registers again within this time. */
-    /* The holder begins to probe only when it is challenged, and a switch that returns does so port
-     * by port. This also spares the services a takeover if a cable is out for a moment. */
+    /* How long a challenger must outrank the holder. The holder probes only once challenged, and a
+     * switch returns port by port. This also avoids a takeover if a cable is out for a moment. */
     OUTRANKED_MS = 3000,
     /* A challenger's rank rises as it learns of its link, and then of answers and traffic. */
     LINK_KNOWN_MS = 2000,
@@ -26,7 +26,7 @@ static unsigned own_rank(const struct arbitration *a)
     return a->rank < ARBITRATION_RANK_MAX ? a->rank : ARBITRATION_RANK_MAX;
 }
 
-static unsigned rank_of(uint64_t key)
+static unsigned rank_of_key(uint64_t key)
 {
     return key >> (32 + NODE_BITS) & ARBITRATION_RANK_MAX;
 }
@@ -36,9 +36,9 @@ static uint32_t node_bits(uint64_t node)
     return node & ((1U << NODE_BITS) - 1);
 }
 
-/* A key has the witness's tag, 4 bits of rank, 12 bits of the node's id, and 32 random bits.
- * COMPAT(level 4): former releases have the id in all 16 bits, and so the lowest rank. */
-static uint64_t new_key(uint32_t node, unsigned rank)
+/* A witness key has the witness tag, 4 bits of rank, 12 bits of node id, and 32 random bits.
+ * COMPAT(level 4): older releases have the id in all 16 bits, and so the lowest rank. */
+static uint64_t make_witness_key(uint32_t node, unsigned rank)
 {
     uint32_t random;
 
@@ -48,7 +48,7 @@ static uint64_t new_key(uint32_t node, unsigned rank)
                     (uint64_t)(rank << NODE_BITS | node_bits(node)) << 32 | random);
 }
 
-static bool is_of_same_node(uint64_t key, uint64_t other)
+static bool keys_are_of_same_node(uint64_t key, uint64_t other)
 {
     return node_bits(key >> 32) == node_bits(other >> 32);
 }
@@ -69,7 +69,7 @@ bool arbitration_read_holder(struct volume *v, uint64_t *ret)
 
 static bool begin_challenge(struct arbitration *a, struct volume *v, uint32_t node)
 {
-    a->key = new_key(node, own_rank(a));
+    a->key = make_witness_key(node, own_rank(a));
     a->is_challenging = volume_is_unused(v) && volume_check(v, disk_register(&v->disk, a->key)) &&
                         arbitration_read_holder(v, &a->rival);
     a->since_ms = clock_boot_ms();
@@ -85,11 +85,11 @@ static enum disk_result become_holder(const struct arbitration *a, struct disk *
     if (result == DISK_OK) /* After a preempt, this proves that this node holds the disk. */
         result = disk_reserve(d, a->key);
     /* This node held the disk already, but with the other type, or over another path. */
-    return result == DISK_CONFLICT && a->rival == a->key ? disk_renew(d, a->key) : result;
+    return result == DISK_CONFLICT && a->rival == a->key ? disk_preempt_own_key(d, a->key) : result;
 }
 
 /* A hypervisor's path that was down may still have an older key of the former holder. A conflict
- * means that a key is gone: the other one, or this node's, which arbitration_hold() then finds. */
+ * means that a key is gone: the victim's, or this node's, which the next holder check detects. */
 static enum disk_result remove_other_keys(const struct arbitration *a, struct disk *d)
 {
     struct disk_keys keys;
@@ -131,7 +131,7 @@ static enum arbitration_result take_disk(struct arbitration *a, struct volume *v
         return ARBITRATION_FAILED;
     if (v->disk.cannot_abort)
         uv_sleep(DRAIN_MS);
-    return arbitration_hold(a, v, false);
+    return arbitration_defend_disk(a, v, false);
 }
 
 enum arbitration_result arbitration_compete(struct arbitration *a, struct volume *v, uint32_t node,
@@ -143,20 +143,20 @@ enum arbitration_result arbitration_compete(struct arbitration *a, struct volume
     if (!arbitration_read_holder(v, &holder) || !volume_check(v, disk_read_keys(&v->disk, &keys)))
         return ARBITRATION_FAILED;
     bool is_still_valid = a->is_challenging && holder == a->rival &&
-                          disk_keys_have(&keys, a->key) && rank_of(a->key) <= own_rank(a);
+                          disk_keys_have(&keys, a->key) && rank_of_key(a->key) <= own_rank(a);
     if (!is_still_valid && !begin_challenge(a, v, node))
         return ARBITRATION_FAILED;
-    if (a->rival != 0 && !is_of_same_node(a->rival, a->key) &&
+    if (a->rival != 0 && !keys_are_of_same_node(a->rival, a->key) &&
         clock_boot_ms() - a->since_ms < wait_ms)
         return ARBITRATION_LOST;
     return take_disk(a, v);
 }
 
-/* This releases nothing: only take_disk() can make a challenger's key the holder. */
+/* Withdrawing never releases the disk: a challenger's key holds it only after take_disk(). */
 void arbitration_withdraw(struct arbitration *a, struct volume *v)
 {
     if (a->is_challenging)
-        (void)disk_unregister(&v->disk, a->key); /* A key that stays has no mount. */
+        (void)disk_unregister(&v->disk, a->key); /* Harmless if it fails: nothing is mounted. */
     a->is_challenging = false;
 }
 
@@ -165,7 +165,7 @@ bool arbitration_is_challenged(const struct arbitration *a)
     return a->challenged_ms != 0 && clock_boot_ms() - a->challenged_ms < CHALLENGED_MS;
 }
 
-bool arbitration_yields(const struct arbitration *a)
+bool arbitration_is_yielding_disk(const struct arbitration *a)
 {
     return arbitration_is_challenged(a) && a->outranked_ms != 0 &&
            clock_boot_ms() - a->outranked_ms >= OUTRANKED_MS;
@@ -179,7 +179,7 @@ bool arbitration_may_yield(const struct arbitration *a)
         return false;
     if (a->outranked_ms != 0)
         return clock_boot_ms() - a->outranked_ms < TAKEOVER_MS_MAX;
-    /* A node that has just lost the disk challenges at once, and its services are down. */
+    /* Do not yield to a node that has just lost the disk: its services are down already. */
     return a->contested_ms - a->taken_ms >= RANK_KNOWN_MS &&
            clock_boot_ms() - a->contested_ms < limit_ms;
 }
@@ -188,7 +188,7 @@ static void record_challenger(struct arbitration *a, uint64_t key)
 {
     if (!arbitration_is_challenged(a))
         a->contested_ms = clock_boot_ms();
-    a->challenger_rank = disk_key_tag(key) == DISK_TAG_WITNESS ? rank_of(key) : 0;
+    a->challenger_rank = disk_key_tag(key) == DISK_TAG_WITNESS ? rank_of_key(key) : 0;
     if (a->challenger_rank <= own_rank(a))
         a->outranked_ms = 0;
     else if (a->outranked_ms == 0 || !arbitration_is_challenged(a))
@@ -196,7 +196,8 @@ static void record_challenger(struct arbitration *a, uint64_t key)
     a->challenged_ms = clock_boot_ms();
 }
 
-enum arbitration_result arbitration_hold(struct arbitration *a, struct volume *v, bool defends)
+enum arbitration_result arbitration_defend_disk(struct arbitration *a, struct volume *v,
+                                                bool defends)
 {
     struct disk_holder holder;
     struct disk_keys keys = {0};
@@ -211,7 +212,8 @@ enum arbitration_result arbitration_hold(struct arbitration *a, struct volume *v
         if (keys.keys[i] == a->key)
             continue;
         record_challenger(a, keys.keys[i]);
-        if (!arbitration_yields(a)) /* The next call shows whether this came too late. */
+        if (!arbitration_is_yielding_disk(
+                a)) /* The next call detects a preempt that came too late. */
             (void)disk_preempt(&v->disk, a->key, keys.keys[i]);
     }
     return ARBITRATION_WON;

@@ -24,11 +24,11 @@ struct arbitration {
     uint64_t level; /* The cluster's functional level, set by the caller. */
     uint64_t key;
     bool is_challenging;
-    uint64_t rival, since_ms; /* The challenged key, and since when. */
-    unsigned rank;            /* This node's, set by the caller. Any higher one is the maximum. */
-    /* As the holder: when a challenger was last seen, and since when it has outranked this node. */
+    uint64_t rival, since_ms; /* The holder's key, and when the challenge began. */
+    unsigned rank; /* This node's reachability rank, set by the caller; capped at the maximum. */
+    /* As disk holder: when a challenger was last seen, and since when its rank is higher. */
     uint64_t challenged_ms, outranked_ms;
-    uint64_t taken_ms, contested_ms; /* When it took the disk, and first saw that challenger. */
+    uint64_t taken_ms, contested_ms; /* When the disk was taken, and the challenger first seen. */
     unsigned challenger_rank;
 };
 
@@ -38,21 +38,22 @@ enum arbitration_result {
     ARBITRATION_FAILED, /* Nothing is known; see the volume's `why`. */
 };
 
-/* Begin or continue a challenge of `wait_ms`. A disk that is free, or held by a former key of
- * `node`, is taken at once. One that a resource or another program holds is never taken. */
+/* Begin or continue to challenge the disk's holder, for `wait_ms`. A disk that is free, or held by
+ * an old key of `node`, is taken at once. One that a resource or program holds is never taken. */
 enum arbitration_result arbitration_compete(struct arbitration *a, struct volume *v, uint32_t node,
                                             uint64_t wait_ms);
 void arbitration_withdraw(struct arbitration *a, struct volume *v);
-/* Check that this node still holds the disk. If it `defends`, remove the challengers. */
-enum arbitration_result arbitration_hold(struct arbitration *a, struct volume *v, bool defends);
-/* Return whether the holder has seen a challenger lately. */
+/* Check that this node still holds the witness disk. If `defends`, remove challengers' keys. */
+enum arbitration_result arbitration_defend_disk(struct arbitration *a, struct volume *v,
+                                                bool defends);
+/* Return whether this node, holding the witness disk, has recently seen a challenger's key. */
 bool arbitration_is_challenged(const struct arbitration *a);
 /* Return whether the holder leaves the disk to a challenger of higher rank. */
-bool arbitration_yields(const struct arbitration *a);
-/* Return whether the challenger outranks the holder, or may yet turn out to. Either lasts for some
- * seconds only. */
+bool arbitration_is_yielding_disk(const struct arbitration *a);
+/* Return whether the challenger's rank is higher than the disk holder's, or may still rise above
+ * it. Either is true for some seconds only. */
 bool arbitration_may_yield(const struct arbitration *a);
-/* Read the holder's key, or 0. Fails if the holder is no witness. */
+/* Read the key that reserves the disk, or 0. Fails if that is not the key of a witness. */
 bool arbitration_read_holder(struct volume *v, uint64_t *ret);
 
 #endif

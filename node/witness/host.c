@@ -23,13 +23,13 @@
 enum {
     TICK_MS = 250,
     SPAWN_MS = 1000,
-    STALE_MS = 2000,      /* The arbiter's disk may hang, and no failover is to wait for that. */
+    STALE_MS = 2000,      /* Age limit of a poll: a hung arbiter must not delay a failover. */
     SILENT_MS = 10000,    /* An arbiter that does not poll for this long is reported. */
     MISPLACED_MS = 10000, /* Groups must have settled before the witness follows them. */
-    RETRY_MS = 600000,    /* After a move of the witness that has failed. */
+    RETRY_MS = 600000,    /* Retry delay after a failed move of the witness. */
 };
 
-static const struct cluster *state_of(const struct witness_host *h)
+static const struct cluster *host_cluster_state(const struct witness_host *h)
 {
     return replica_cluster(h->config.replica);
 }
@@ -44,10 +44,10 @@ static bool is_working_voter(const struct witness_host *h, const struct node *n)
            consensus_role_of(h->consensus, n->id, &role) && role == CONSENSUS_VOTER;
 }
 
-/* Find a node that keeps quorum with this one while the witness moves, and can run the witness. */
-static const struct node *find_partner(const struct witness_host *h)
+/* Find another node that can run the witness, and keeps quorum with this node during the move. */
+static const struct node *find_other_witness_candidate(const struct witness_host *h)
 {
-    for (const struct node *n = NULL; (n = cluster_next_node(state_of(h), n)) != NULL;)
+    for (const struct node *n = NULL; (n = cluster_next_node(host_cluster_state(h), n)) != NULL;)
         if (n->id != h->config.self && !n->witness && is_working_voter(h, n) &&
             self_report_trouble_of(h->config.reports, n) == NULL)
             return n;
@@ -56,10 +56,10 @@ static const struct node *find_partner(const struct witness_host *h)
 
 static const struct node *find_witness_host(const struct witness_host *h)
 {
-    return disk_witness_host(state_of(h), disk_witness_of(state_of(h)));
+    return disk_witness_host(host_cluster_state(h), disk_witness_of(host_cluster_state(h)));
 }
 
-static bool runs_groups(const struct cluster *c, const struct node *n)
+static bool node_runs_groups(const struct cluster *c, const struct node *n)
 {
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
         if (g->owner == n->id && g->state != GROUP_OFFLINE && g->state != GROUP_FAILED)
@@ -67,15 +67,17 @@ static bool runs_groups(const struct cluster *c, const struct node *n)
     return false;
 }
 
-/* At most one of two nodes finds the other one better, so the witness never flaps. */
-static bool is_better_host(const struct cluster *c, const struct node *n, const struct node *than)
+/* At most one of two nodes is the better witness host, so the witness never flaps. */
+static bool is_better_witness_host(const struct cluster *c, const struct node *n,
+                                   const struct node *than)
 {
-    return n->paused != than->paused ? than->paused : !runs_groups(c, than) && runs_groups(c, n);
+    return n->paused != than->paused ? than->paused
+                                     : !node_runs_groups(c, than) && node_runs_groups(c, n);
 }
 
-static bool decide_hand_over(struct witness_host *h)
+static bool decide_witness_hand_over(struct witness_host *h)
 {
-    const struct node *host = find_witness_host(h), *partner = find_partner(h);
+    const struct node *host = find_witness_host(h), *partner = find_other_witness_candidate(h);
     bool can = host != NULL && host->id == h->config.self && partner != NULL;
     uint64_t now = clock_boot_ms();
 
@@ -83,7 +85,7 @@ static bool decide_hand_over(struct witness_host *h)
         return can && !h->has_left;
     if (host != NULL && host->id != h->config.self)
         h->gave_ms = 0;
-    if (!can || !is_better_host(state_of(h), partner, host)) {
+    if (!can || !is_better_witness_host(host_cluster_state(h), partner, host)) {
         h->misplaced_ms = 0;
         return false;
     }
@@ -99,7 +101,8 @@ static bool decide_hand_over(struct witness_host *h)
 
 bool witness_host_leave(struct witness_host *h)
 {
-    const struct node *witness = disk_witness_of(state_of(h)), *host = find_witness_host(h);
+    const struct node *witness = disk_witness_of(host_cluster_state(h)),
+                      *host = find_witness_host(h);
     uint64_t limit_ms = WITNESS_MOVE_MS + UINT64_C(10) * h->config.config->timing.election_ms;
     uint64_t now = clock_boot_ms();
 
@@ -110,22 +113,23 @@ bool witness_host_leave(struct witness_host *h)
     /* A witness that has just gone down may be on its way to either node. */
     bool waits = host != NULL ? host->id == h->config.self || witness->leaving
                               : replica_now_ms(h->config.replica) - witness->since_ms < limit_ms;
-    h->has_left = !waits || find_partner(h) == NULL || now - h->stopping_ms >= limit_ms;
+    h->has_left =
+        !waits || find_other_witness_candidate(h) == NULL || now - h->stopping_ms >= limit_ms;
     return h->has_left;
 }
 
-/* The witness must lead when it has the longest log. But a leader's hanging disk delays renewals,
- * so the witness passes the leadership on. It keeps it while a node stops or is fenced, since that
- * node would pass it back. */
+/* The witness must become Raft leader if it has the longest log. But a leader whose disk hangs
+ * delays lease renewals, so the witness transfers the leadership. It does not while a node stops or
+ * is fenced, since that node would transfer the leadership back. */
 static void pass_leadership(struct witness_host *h, uint64_t now)
 {
     bool has_successor = false;
 
     if (!consensus_is_settled(h->consensus))
         h->passed_ms = now;
-    if (now - h->passed_ms < h->config.config->timing.lease_ms / 2) /* Before it chooses voters. */
+    if (now - h->passed_ms < h->config.config->timing.lease_ms / 2) /* Before voters are chosen. */
         return;
-    for (const struct node *n = NULL; (n = cluster_next_node(state_of(h), n)) != NULL;) {
+    for (const struct node *n = NULL; (n = cluster_next_node(host_cluster_state(h), n)) != NULL;) {
         if ((n->state != NODE_DOWN && n->leaving) || n->fencing.state == FENCING_UNDER_WAY)
             return;
         has_successor |=
@@ -139,26 +143,27 @@ static void pass_leadership(struct witness_host *h, uint64_t now)
 
 /* ------------------------------------------------------------------ the arbiter */
 
-/* Get the text of the setting; NULL while the replica may be an old one that is being replayed. */
-static const char *setting_text(const struct witness_host *h, char text[WITNESS_TEXT_BYTES])
+/* Get the witness disk setting as text; NULL while the replica may still be replaying its log. */
+static const char *format_witness_setting(const struct witness_host *h,
+                                          char text[WITNESS_TEXT_BYTES])
 {
     struct witness_setting s;
 
     if (!replica_is_live(h->config.replica))
         return NULL;
-    if (!witness_setting_of(state_of(h), &s))
+    if (!witness_setting_of(host_cluster_state(h), &s))
         return "";
     snprintf(text, WITNESS_TEXT_BYTES, WITNESS_FORMAT, s.disk, s.port, s.uuid);
     return text;
 }
 
-/* In the witness: return whether its host should keep the disk. An evicted host must not. */
+/* In the witness daemon: return whether its host should keep the disk. An evicted host must not. */
 static bool host_should_keep_disk(const struct witness_host *h)
 {
     const struct config *c = h->config.config;
 
     return consensus_writing_ms(h->consensus) < c->timing.lease_ms &&
-           !cluster_departed(state_of(h), c->witness_host, NULL);
+           !cluster_departed(host_cluster_state(h), c->witness_host, NULL);
 }
 
 bool witness_host_challenges(const struct witness_host *h)
@@ -174,9 +179,9 @@ bool witness_host_may_yield(const struct witness_host *h)
 void witness_host_poll(struct witness_host *h, struct rpc_request *r, const struct value *params,
                        bool quorum)
 {
-    const struct node *witness = disk_witness_of(state_of(h));
+    const struct node *witness = disk_witness_of(host_cluster_state(h));
     char text[WITNESS_TEXT_BYTES], version[VERSION_BYTES_MAX + 1];
-    const char *trouble = NULL, *uuid = "", *setting = setting_text(h, text);
+    const char *trouble = NULL, *uuid = "", *setting = format_witness_setting(h, text);
     bool is_sure = quorum && setting != NULL;
     struct message m;
     struct sink *s = message_begin_map(&m);
@@ -192,12 +197,12 @@ void witness_host_poll(struct witness_host *h, struct rpc_request *r, const stru
         quorum &= host_should_keep_disk(h);
     program_version(version);
     bool is_contested = h->challenges || value_is_true(params, "challenged");
-    unsigned rank = is_contested ? neighbour_watch_rank(h->config.neighbours) : 0;
+    unsigned rank = is_contested ? neighbour_watch_rate_reachability(h->config.neighbours) : 0;
     h->may_yield = value_is_true(params, "may_yield") && rank < NEIGHBOUR_RANK_MAX;
     if (is_contested)
         sink_kv_uint(s, "rank", rank);
     sink_kv_uint(s, "node", h->config.self);
-    sink_kv_uint(s, "level", cluster_level(state_of(h)));
+    sink_kv_uint(s, "level", cluster_level(host_cluster_state(h)));
     sink_kv_str(s, "version", version);
     sink_kv_bool(s, "quorum", quorum);
     sink_kv_bool(s, "stopping", h->stopping_ms != 0);
@@ -205,8 +210,8 @@ void witness_host_poll(struct witness_host *h, struct rpc_request *r, const stru
     sink_kv_bool(s, "missing",
                  is_sure && (find_witness_host(h) == NULL || witness->log != LOG_CURRENT));
     sink_kv_bool(s, "no_member", is_sure && witness == NULL);
-    sink_kv_bool(s, "spare", is_sure && find_partner(h) != NULL);
-    sink_kv_bool(s, "hand_over", is_sure && decide_hand_over(h));
+    sink_kv_bool(s, "spare", is_sure && find_other_witness_candidate(h) != NULL);
+    sink_kv_bool(s, "hand_over", is_sure && decide_witness_hand_over(h));
     message_reply(r, &m);
 }
 
@@ -225,7 +230,7 @@ static void on_child_exit(uv_process_t *child, int64_t status, int signum)
     uv_close((uv_handle_t *)child, on_child_closed);
 }
 
-/* The new process exits at once if an arbiter of a former daemon still runs. */
+/* The new arbiter process exits at once if the arbiter of a previous daemon still runs. */
 static void spawn_arbiter(struct witness_host *h)
 {
     const struct config *c = h->config.config;
@@ -259,7 +264,7 @@ static void spawn_arbiter(struct witness_host *h)
 static void supervise_arbiter(struct witness_host *h, uint64_t now)
 {
     char text[WITNESS_TEXT_BYTES];
-    const char *setting = setting_text(h, text);
+    const char *setting = format_witness_setting(h, text);
     bool is_removed = setting != NULL && setting[0] == '\0';
 
     if (is_removed && h->spawned_ms != 0)
@@ -282,11 +287,11 @@ static void supervise_arbiter(struct witness_host *h, uint64_t now)
 
 /* -------------------------------------------------------------------- lifecycle */
 
-static void on_timer(uv_timer_t *timer)
+static void on_witness_host_timer(uv_timer_t *timer)
 {
     struct witness_host *h = timer->data;
 
-    housekeeping_schedule(timer, on_timer, TICK_MS);
+    housekeeping_schedule(timer, on_witness_host_timer, TICK_MS);
     if (h->config.config->witness_host != 0)
         pass_leadership(h, clock_boot_ms());
     else if (!config_self(h->config.config)->witness)
@@ -310,7 +315,7 @@ void witness_host_start(struct witness_host *h, struct consensus *consensus)
 {
     h->consensus = consensus;
     h->polled_ms = clock_boot_ms();
-    uv_timer_start(&h->timer, on_timer, 0, 0);
+    uv_timer_start(&h->timer, on_witness_host_timer, 0, 0);
 }
 
 void witness_host_close(struct witness_host *h)

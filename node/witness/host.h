@@ -6,8 +6,8 @@
  *
  * `setting` is nil until this node's replica is current, and "" if the cluster has no witness disk.
  * `missing`: the witness does not work. `spare`: quorum does not depend on the witness. `rank` is
- * neighbour_watch_rank() while either node challenges the other. The arbiter also polls the
- * witness's own daemon, for its `quorum`.
+ * neighbour_watch_rate_reachability() while either node challenges the other. The arbiter also
+ * polls the witness's own daemon, for its `quorum`.
  *
  * The loss of the witness's host costs the other node its lease. So the witness leaves a node that
  * stops or is paused, and one that runs nothing while the other does. Loop thread. */
@@ -35,19 +35,19 @@ struct consensus;
 struct witness_host *witness_host_open(const struct witness_host_config *config);
 void witness_host_start(struct witness_host *h, struct consensus *consensus);
 void witness_host_close(struct witness_host *h);
-void witness_host_free(struct witness_host *h); /* Once the loop has run. */
+void witness_host_free(struct witness_host *h); /* Call after the event loop has exited. */
 
-/* This node is stopping. Returns false while it must wait for the witness to move away, which is
- * for a limited time. */
+/* Announce that this node is stopping. Returns false while the stop must wait, for a limited time,
+ * until the witness daemon has moved to the other node. */
 bool witness_host_leave(struct witness_host *h);
 
-/* Return whether this node is trying to take the disk from another one. That lasts for more than a
- * few seconds only if the other node is alive, and defends the disk. */
+/* Return whether this node is trying to take the witness disk from the other node. That lasts for
+ * more than a few seconds only if the other node is alive, and defends the disk. */
 bool witness_host_challenges(const struct witness_host *h);
 
-/* Return whether the disk may be about to go from this node to the other one. A leader declares no
- * node down meanwhile: the winner would read that from the witness's log, kill its suspended
- * services, and come up as after a cold start. A later declaration is always safe. */
+/* Return whether this node may be about to lose the witness disk to the other node. A leader
+ * declares no node down meanwhile: the winner would read that from the witness's log, kill its
+ * suspended services, and come up as after a cold start. A later declaration is always safe. */
 bool witness_host_may_yield(const struct witness_host *h);
 
 /* Answer witness.poll. */

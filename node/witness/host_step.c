@@ -1,4 +1,4 @@
-/* Runs a step of steps.h in a process of its own, since the disk may hang. */
+/* Runs one setup step of the witness disk (steps.h) in a child process, since the disk may hang. */
 #include "base/error.h"
 #include "base/text.h"
 #include "net/message.h"
@@ -8,8 +8,7 @@
 #include "node/witness/private.h"
 #include "resources/os/subprocess.h"
 
-/* Write the devices that resources name, as pairs of resource and device. */
-static void write_devices(const struct cluster *c, struct sink *s)
+static void write_resource_devices(const struct cluster *c, struct sink *s)
 {
     sink_kv_map_begin(s, "devices");
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
@@ -26,8 +25,8 @@ static void write_devices(const struct cluster *c, struct sink *s)
     sink_end(s);
 }
 
-/* A witness's UUID begins like the identity of a member's data directory. So the cluster recognizes
- * what an interrupted setup has left, and never takes another cluster's witness for it. */
+/* A witness's UUID begins like the id of a member's data directory. So the cluster recognizes the
+ * leftovers of its own interrupted setup, and never mistakes another cluster's witness for them. */
 static void write_uuid_prefixes(const struct cluster *c, struct sink *s)
 {
     const char *identities[NODES_MAX + 1];
@@ -44,7 +43,7 @@ static void write_uuid_prefixes(const struct cluster *c, struct sink *s)
         s->ops->str(s, identities[i], WITNESS_UUID_DIGITS / 2);
 }
 
-static void write_input(struct witness_host *h, const struct value *params)
+static void write_setup_step_input(struct witness_host *h, const struct value *params)
 {
     const struct cluster *c = replica_cluster(h->config.replica);
     struct witness_setting setting;
@@ -58,11 +57,11 @@ static void write_input(struct witness_host *h, const struct value *params)
     sink_kv_uint(&m.sink, "level", cluster_level(c));
     write_uuid_prefixes(c, &m.sink);
     sink_kv_str(&m.sink, "in_use", witness_setting_of(c, &setting) ? setting.disk : "");
-    write_devices(c, &m.sink);
+    write_resource_devices(c, &m.sink);
     sink_end(&m.sink);
 }
 
-static void on_printed(bool is_error, const char *text, size_t len, void *data)
+static void on_setup_step_output(bool is_error, const char *text, size_t len, void *data)
 {
     struct witness_host *h = data;
 
@@ -70,7 +69,7 @@ static void on_printed(bool is_error, const char *text, size_t len, void *data)
         bytes_append(&h->output, text, len);
 }
 
-static void on_done(int end, void *data)
+static void on_setup_step_exit(int end, void *data)
 {
     struct witness_host *h = data;
     const struct value *answer;
@@ -92,7 +91,7 @@ static void on_done(int end, void *data)
     h->step = NULL;
 }
 
-static void reply_status(const struct witness_host *h, struct rpc_request *r)
+static void reply_witness_status(const struct witness_host *h, struct rpc_request *r)
 {
     struct message m;
     struct sink *s = message_begin_map(&m);
@@ -108,18 +107,19 @@ void witness_host_step(struct witness_host *h, struct rpc_request *r, const stru
     const struct subprocess_plan plan = {.args = args,
                                          .input = &h->input,
                                          .timeout_ms = WITNESS_STEP_MS,
-                                         .printed = on_printed,
-                                         .done = on_done,
+                                         .printed = on_setup_step_output,
+                                         .done = on_setup_step_exit,
                                          .data = h};
 
     if (value_is_str(value_get(params, "step"), "status")) {
-        reply_status(h, r);
+        reply_witness_status(h, r);
     } else if (h->step != NULL) {
         rpc_reply_error(r, ERROR_INVALID_STATE,
                         "an earlier `cluster witness` still waits for a disk: try again later");
     } else {
         h->request = r;
-        write_input(h, params);
-        (void)subprocess_start(h->config.loop, &plan, &h->step); /* on_done() reports a failure. */
+        write_setup_step_input(h, params);
+        (void)subprocess_start(h->config.loop, &plan,
+                               &h->step); /* on_setup_step_exit() reports a failure. */
     }
 }

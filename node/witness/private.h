@@ -17,16 +17,16 @@ struct witness_host {
     uv_process_t arbiter;
     bool has_child;
     uint64_t spawned_ms;
-    uint64_t polled_ms;                 /* Or since when an arbiter is needed. */
+    uint64_t polled_ms; /* The arbiter's last poll, or since when an arbiter is needed. */
     bool challenges, may_yield;         /* As of the last poll. */
     bool has_file;                      /* The data directory names a witness disk. */
-    char uuid[WITNESS_UUID_DIGITS + 1]; /* The witness that the arbiter is ready to run, or "". */
+    char uuid[WITNESS_UUID_DIGITS + 1]; /* UUID of the witness that the arbiter can run, or "". */
 
-    uint64_t misplaced_ms; /* Since when the other node is the better host; 0: it is not. */
-    uint64_t gave_ms;      /* When the witness was last sent there; 0: that move has succeeded. */
-    uint64_t stopping_ms;  /* Since when this node stops; 0: it does not. */
+    uint64_t misplaced_ms; /* Since when the other node is the better witness host; 0: it is not. */
+    uint64_t gave_ms;      /* When the witness was last handed over; 0: that move has succeeded. */
+    uint64_t stopping_ms;  /* When this node began to stop; 0: it is not stopping. */
     bool has_left;         /* The stop no longer waits for the witness. */
-    uint64_t passed_ms;    /* In the witness: when it last passed the leadership on. */
+    uint64_t passed_ms;    /* In the witness daemon: time of its last leadership transfer. */
 
     struct subprocess *step; /* NULL: none runs. */
     struct rpc_request *request;

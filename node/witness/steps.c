@@ -33,7 +33,7 @@ struct step {
     bool forgets;
 };
 
-static const char *param(const struct step *s, const char *name)
+static const char *get_param(const struct step *s, const char *name)
 {
     const char *text = "";
 
@@ -48,24 +48,25 @@ static struct config config_of_witness(struct step *s)
 
 /* ---------------------------------------------------------------------- checks */
 
-/* Return whether the disk has a witness of this cluster, or the one that the caller names. */
-static bool has_own_witness(struct step *s)
+/* Return whether the disk has a witness of this cluster, or the one with the parameter `uuid`. */
+static bool disk_has_own_witness(struct step *s)
 {
     const struct value *prefixes = value_get_array(s->input, "prefixes");
 
     for (uint32_t i = 0; prefixes != NULL && i < prefixes->len; i++)
         if (volume_has_uuid(&s->volume, prefixes->items[i].str))
             return true;
-    return strlen(param(s, "uuid")) == WITNESS_UUID_DIGITS &&
-           volume_has_uuid(&s->volume, param(s, "uuid"));
+    return strlen(get_param(s, "uuid")) == WITNESS_UUID_DIGITS &&
+           volume_has_uuid(&s->volume, get_param(s, "uuid"));
 }
 
 static bool open_disk(struct step *s)
 {
     if (geteuid() != 0)
         return volume_fail(&s->volume, "holdfastd must run as root to reserve and mount a disk");
-    return param(s, "disk")[0] != '\0' ? volume_find(&s->volume, param(s, "disk"), param(s, "uuid"))
-                                       : volume_open(&s->volume, param(s, "device"));
+    return get_param(s, "disk")[0] != '\0'
+               ? volume_find(&s->volume, get_param(s, "disk"), get_param(s, "uuid"))
+               : volume_open(&s->volume, get_param(s, "device"));
 }
 
 static bool is_current_witness_disk(const struct step *s)
@@ -73,8 +74,7 @@ static bool is_current_witness_disk(const struct step *s)
     return value_is_str(value_get(s->input, "in_use"), s->volume.disk.id);
 }
 
-/* Return whether the Device of a resource is the disk, or lies on it. */
-static bool is_on_disk(struct step *s, const char *device)
+static bool device_is_on_witness_disk(struct step *s, const char *device)
 {
     static const char *const links[][2] = {{"LABEL=", "label"},
                                            {"UUID=", "uuid"},
@@ -102,14 +102,14 @@ static bool has_no_foreign_data(struct step *s)
     uint64_t holder;
 
     for (uint32_t i = 0; devices != NULL && i < devices->len; i++)
-        if (is_on_disk(s, devices->pairs[i].value.str))
+        if (device_is_on_witness_disk(s, devices->pairs[i].value.str))
             return volume_fail(v, "resource %s uses %s: the witness needs a disk of its own",
                                devices->pairs[i].key.str, v->disk.path);
     return arbitration_read_holder(v, &holder) &&
-           (value_is_true(s->params, "force") || has_own_witness(s) || volume_is_blank(v));
+           (value_is_true(s->params, "force") || disk_has_own_witness(s) || volume_is_blank(v));
 }
 
-static bool open_to_change(struct step *s)
+static bool open_disk_for_changes(struct step *s)
 {
     uint64_t until_ms = clock_boot_ms() + UNMOUNT_MS;
 
@@ -125,7 +125,7 @@ static bool open_to_change(struct step *s)
     return true;
 }
 
-static bool has_certificate(struct step *s)
+static bool check_witness_certificate(struct step *s)
 {
     const struct config c = config_of_witness(s);
     const struct tls_files files = {c.tls.key, c.tls.certificate, c.tls.authority};
@@ -163,7 +163,7 @@ static bool step_inspect(struct step *s)
                            s->config->path);
     if (config_self(s->config)->witness)
         return volume_fail(&s->volume, "this node is a witness itself");
-    return has_certificate(s) && open_disk(s) &&
+    return check_witness_certificate(s) && open_disk(s) &&
            (is_current_witness_disk(s) || volume_is_unused(&s->volume)) && has_no_foreign_data(s);
 }
 
@@ -176,7 +176,7 @@ static void on_accepted(struct rpc_conn *conn, void *data)
     _exit(0);
 }
 
-/* Report through `ready` whether the port is open, and wait for a connection. */
+/* Write to the pipe `ready` whether the port could be opened, and wait for a connection. */
 static void run_listener(const struct address *address, int ready)
 {
     static const struct rpc_handlers none;
@@ -209,7 +209,7 @@ static uint32_t start_listener(const struct address *address)
     return code;
 }
 
-static bool connects_to(const struct address *address)
+static bool can_connect_to(const struct address *address)
 {
     struct client *client = NULL;
     uint32_t code = client_open(address, DIAL_MS, &client, NULL);
@@ -226,7 +226,7 @@ static bool step_listen(struct step *s)
 
     /* The listener of a failed test exits with its first connection. */
     for (int i = 0; code == ERROR_ADDRESS_IN_USE && i < 10; i++) {
-        (void)connects_to(address);
+        (void)can_connect_to(address);
         uv_sleep(100);
         code = start_listener(address);
     }
@@ -240,11 +240,12 @@ static bool step_dial(struct step *s)
 {
     struct address to;
 
-    return (address_parse(param(s, "address"), 0, &to) == 0 && !to.is_unix && connects_to(&to)) ||
+    return (address_parse(get_param(s, "address"), 0, &to) == 0 && !to.is_unix &&
+            can_connect_to(&to)) ||
            volume_fail(&s->volume,
                        "this node cannot connect to %s. Open that TCP port between the "
                        "nodes, or choose another --port",
-                       param(s, "address"));
+                       get_param(s, "address"));
 }
 
 /* -------------------------------------------------------------------- the disk */
@@ -268,7 +269,7 @@ static bool reserve_disk(struct step *s)
 
 static bool step_take(struct step *s)
 {
-    return open_to_change(s) && reserve_disk(s) &&
+    return open_disk_for_changes(s) && reserve_disk(s) &&
            volume_check(&s->volume, disk_try_write(&s->volume.disk));
 }
 
@@ -276,7 +277,7 @@ static bool step_locked_out(struct step *s)
 {
     struct volume *v = &s->volume;
 
-    if (!open_to_change(s) || compete_for_disk(s, UINT64_MAX) == ARBITRATION_FAILED)
+    if (!open_disk_for_changes(s) || compete_for_disk(s, UINT64_MAX) == ARBITRATION_FAILED)
         return false;
     if (s->arbitration.level >= ARBITRATION_REGISTRANTS_LEVEL) /* A challenger could write. */
         arbitration_withdraw(&s->arbitration, v);
@@ -293,7 +294,7 @@ static bool step_locked_out(struct step *s)
 
 static bool has_valid_uuid(struct step *s)
 {
-    return strlen(param(s, "uuid")) == WITNESS_UUID_DIGITS ||
+    return strlen(get_param(s, "uuid")) == WITNESS_UUID_DIGITS ||
            volume_fail(&s->volume, "`uuid` must have %d digits", WITNESS_UUID_DIGITS);
 }
 
@@ -301,23 +302,23 @@ static bool step_format(struct step *s)
 {
     struct volume *v = &s->volume;
 
-    if (!has_valid_uuid(s) || !open_to_change(s) || !reserve_disk(s) || !volume_blank(v) ||
-        !volume_format(v, param(s, "uuid")) || !volume_mount(v))
+    if (!has_valid_uuid(s) || !open_disk_for_changes(s) || !reserve_disk(s) ||
+        !volume_erase_signatures(v) || !volume_format(v, get_param(s, "uuid")) || !volume_mount(v))
         return false;
     const char *dir = voter_data_dir(v->mount_fd, &s->arena);
-    return (mkdir(dir, 0700) == 0 && small_file_write(dir, "identity", param(s, "uuid")) == 0 &&
-            small_file_write(dir, TOKEN_FILE, param(s, "token")) == 0) ||
+    return (mkdir(dir, 0700) == 0 && small_file_write(dir, "identity", get_param(s, "uuid")) == 0 &&
+            small_file_write(dir, TOKEN_FILE, get_param(s, "token")) == 0) ||
            volume_fail(v, "cannot write to the new file system on %s", v->disk.path);
 }
 
 static bool step_read(struct step *s)
 {
-    return has_valid_uuid(s) && open_disk(s) && volume_has_uuid(&s->volume, param(s, "uuid"));
+    return has_valid_uuid(s) && open_disk(s) && volume_has_uuid(&s->volume, get_param(s, "uuid"));
 }
 
 static bool step_release(struct step *s)
 {
-    return open_to_change(s) && reserve_disk(s) &&
+    return open_disk_for_changes(s) && reserve_disk(s) &&
            volume_check(&s->volume, disk_clear(&s->volume.disk, s->arbitration.key));
 }
 
@@ -325,9 +326,9 @@ static bool step_wipe(struct step *s)
 {
     struct volume *v = &s->volume;
 
-    return has_valid_uuid(s) && open_to_change(s) && volume_has_uuid(v, param(s, "uuid")) &&
-           reserve_disk(s) && volume_blank(v) &&
-           volume_check(v, disk_clear(&v->disk, s->arbitration.key));
+    return has_valid_uuid(s) && open_disk_for_changes(s) &&
+           volume_has_uuid(v, get_param(s, "uuid")) && reserve_disk(s) &&
+           volume_erase_signatures(v) && volume_check(v, disk_clear(&v->disk, s->arbitration.key));
 }
 
 /* ----------------------------------------------------------------- the process */
@@ -343,7 +344,7 @@ static bool run_step(struct step *s)
         {"read", step_read},       {"release", step_release},       {"wipe", step_wipe}};
 
     for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++)
-        if (strcmp(steps[i].name, param(s, "step")) == 0)
+        if (strcmp(steps[i].name, get_param(s, "step")) == 0)
             return steps[i].run(s);
     return volume_fail(&s->volume, "there is no such step");
 }

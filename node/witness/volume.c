@@ -48,11 +48,11 @@ static off_t disk_size(const struct volume *v)
     return lseek(v->fd, 0, SEEK_END) / BLOCK_BYTES * BLOCK_BYTES;
 }
 
-static bool finish_open(struct volume *v)
+static bool validate_and_open_device(struct volume *v)
 {
     const char *path = v->disk.path;
 
-    /* On a map every registered node may write, and a challenger must register. */
+    /* On a multipath map every registered node may write, and a challenger must register. */
     if (v->disk.multipath)
         return volume_fail(v,
                            "%s is a multipath device, but a witness disk must have one path from "
@@ -74,7 +74,7 @@ static bool finish_open(struct volume *v)
 
 bool volume_open(struct volume *v, const char *path)
 {
-    return volume_check(v, disk_open(&v->disk, path)) && finish_open(v);
+    return volume_check(v, disk_open(&v->disk, path)) && validate_and_open_device(v);
 }
 
 /* tgt derives a WWID from the numbers of target and LUN, so the disks of two servers may share it.
@@ -84,7 +84,7 @@ bool volume_find(struct volume *v, const char *id, const char *uuid)
     unsigned count = 0;
 
     for (; disk_open_id(&v->disk, id, count) == DISK_OK; count++) {
-        if (uuid[0] != '\0' && finish_open(v) && volume_has_uuid(v, uuid))
+        if (uuid[0] != '\0' && validate_and_open_device(v) && volume_has_uuid(v, uuid))
             return true;
         volume_close(v);
     }
@@ -93,7 +93,7 @@ bool volume_find(struct volume *v, const char *id, const char *uuid)
                            "%u disks of this node have the WWID %s. Give each LUN its own, or "
                            "leave only one path to the witness disk",
                            count, id);
-    return volume_check(v, disk_open_id(&v->disk, id, 0)) && finish_open(v);
+    return volume_check(v, disk_open_id(&v->disk, id, 0)) && validate_and_open_device(v);
 }
 
 void volume_close(struct volume *v)
@@ -133,7 +133,7 @@ bool volume_has_uuid(struct volume *v, const char *digits)
                        v->disk.path);
 }
 
-/* Get the place of byte `at` of the first and the last MiB together. */
+/* Map `at`, an offset into the first and the last MiB joined, to an offset on the disk. */
 static off_t offset_in_end_regions(const struct volume *v, off_t at)
 {
     return at < MIB ? at : disk_size(v) - MIB + (at - MIB);
@@ -168,13 +168,13 @@ bool volume_is_unused(struct volume *v)
     return done;
 }
 
-/* The first sync of the device reports the refused writes of a former mount. */
+/* Consume the write errors of an earlier mount, which the device's next sync would report. */
 static void clear_write_errors(const struct volume *v)
 {
     (void)file_sync(v->disk.path);
 }
 
-bool volume_blank(struct volume *v)
+bool volume_erase_signatures(struct volume *v)
 {
     static const uint8_t zeros[BLOCK_BYTES];
 
@@ -229,7 +229,7 @@ bool volume_format(struct volume *v, const char *uuid)
 
 /* -------------------------------------------------------------------- mounting */
 
-static bool rescan(struct volume *v)
+static bool rescan_witness_disk(struct volume *v)
 {
     struct arena a = {0};
     struct stat s;
@@ -246,7 +246,7 @@ static bool rescan(struct volume *v)
 
 bool volume_mount(struct volume *v)
 {
-    if (!rescan(v) || !volume_is_unused(v))
+    if (!rescan_witness_disk(v) || !volume_is_unused(v))
         return false;
     clear_write_errors(v);
     /* The witness treats all that it reads as durable, even the former host's unsynced writes. */

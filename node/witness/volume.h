@@ -25,9 +25,9 @@ static inline bool volume_is_open(const struct volume *v)
     return v->fd >= 0;
 }
 
-/* Set `why`, and return false. */
+/* Format the error message into `v->why`, and return false. */
 bool volume_fail(struct volume *v, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/* Return whether a function of resources/disk has succeeded. */
+/* Return whether `result` is DISK_OK; otherwise copy the disk's error message to `v->why`. */
 bool volume_check(struct volume *v, enum disk_result result);
 
 /* Open the disk by its path, or by its WWID. Both refuse a disk that cannot be a witness. Of
@@ -45,11 +45,11 @@ bool volume_is_blank(struct volume *v);
 bool volume_is_unused(struct volume *v);
 
 /* These need the reservation. */
-bool volume_blank(struct volume *v);
+bool volume_erase_signatures(struct volume *v);
 bool volume_format(struct volume *v, const char *uuid);
 bool volume_mount(struct volume *v);
 
-/* Let the mount write nothing more, not even when it is unmounted: the disk may be open to all. */
+/* Shut the file system down, so that not even its unmount writes: the disk may be unreserved. */
 void volume_stop_writes(struct volume *v);
 
 #endif

@@ -20,7 +20,7 @@ char *voter_data_dir(int dir_fd, struct arena *a)
     return arena_printf(a, "/proc/self/fd/%d/witness", dir_fd);
 }
 
-/* A key belongs to one member, so under an external CA the witness needs files of its own. */
+/* A TLS key belongs to one member, so under an external CA the witness needs its own key files. */
 static char *witness_file_beside(const char *path, const char *suffix, struct arena *a)
 {
     return arena_printf(a, "%.*s/" WITNESS_NAME "%s", (int)(strrchr(path, '/') - path), path,
@@ -33,7 +33,7 @@ struct config voter_config(const struct config *host, uint32_t port, struct aren
     struct address address = host->listen;
     char text[300], *why = NULL;
 
-    /* The host's data directory has the other node's address, which this may need. */
+    /* Finding the advertised address may need the peer's, from the host's data directory. */
     if (advertise_address_find(&c, &why) != 0)
         log_warn("witness", "%s", why);
     free(why);

@@ -14,9 +14,9 @@ typedef int (*voter_main)(struct config *config);
 
 /* Get the path of the witness's socket on this node. */
 const char *voter_socket(const struct config *host, struct arena *a);
-/* Get the path of its data directory on the mount `dir_fd`. */
+/* Get the path of the witness daemon's data directory on the mount `dir_fd`. */
 char *voter_data_dir(int dir_fd, struct arena *a);
-/* Get the witness's configuration, without its data directory. It borrows from `host` and `a`. */
+/* Get the witness daemon's configuration, without data directory. Borrows from `host` and arena. */
 struct config voter_config(const struct config *host, uint32_t port, struct arena *a);
 /* Start the witness in the directory `dir_fd`, as a child that dies with this process. `node` is
  * the host's id. Returns as fork() does in the parent. */

@@ -64,7 +64,7 @@ const char **block_logical_volumes(dev_t device, struct arena *a)
             *next++ = block_directory(block_number(stacked[i], a), a);
             continue;
         }
-        /* Below other drivers, such as DRBD, a volume belongs to this node alone. */
+        /* Below other drivers, such as DRBD, a logical volume belongs to this node alone. */
         if (block_attribute(stacked[i], "dm/name", a)[0] == '\0')
             continue;
         for (const char **below = block_list(stacked[i], "slaves", a);
@@ -74,7 +74,7 @@ const char **block_logical_volumes(dev_t device, struct arena *a)
     return found;
 }
 
-/* LVM reserves "_rimage_" and "_mimage_" for the names of the legs. */
+/* LVM reserves "_rimage_" and "_mimage_" for the names of RAID and mirror legs. */
 bool block_is_on_lvm_raid(const char *directory, struct arena *a)
 {
     const char *name = block_attribute(directory, "dm/name", a);
@@ -101,7 +101,7 @@ static const char *canonical_path(const char *directory, struct arena *a)
     return realpath(directory, path) != NULL ? arena_printf(a, "%s", path) : directory;
 }
 
-static bool is_node_of(const char *path, dev_t device)
+static bool is_device_node_of(const char *path, dev_t device)
 {
     struct stat s;
 
@@ -115,13 +115,13 @@ const char *block_node(const char *directory, struct arena *a)
     const char *usual = arena_printf(a, "/dev%s", strrchr(canonical_path(directory, a), '/'));
     dev_t device = block_number(directory, a);
 
-    if (is_node_of(mapped, device))
+    if (is_device_node_of(mapped, device))
         return mapped;
-    if (is_node_of(usual, device))
+    if (is_device_node_of(usual, device))
         return usual;
     /* A container may have the device under another name, and another device under this name. */
     for (const char **node = block_list("", "dev", a); *node != NULL; node++)
-        if (is_node_of(*node, device))
+        if (is_device_node_of(*node, device))
             return *node;
     return arena_printf(a, "/dev/block/%u:%u", major(device), minor(device));
 }
@@ -133,7 +133,6 @@ bool block_is_partition(const char *directory, struct arena *a)
            block_is_mapping(directory, "part", a);
 }
 
-/* Append `directory` to a list with NULL after the last, unless it is there. */
 static void append_unique(const char ***list, const char *directory, struct arena *a)
 {
     size_t count = 0;
@@ -167,7 +166,7 @@ const char **block_list_above(const char *directory, struct arena *a)
     return all;
 }
 
-static void add_disks(const char ***disks, const char *directory, struct arena *a)
+static void add_underlying_disks(const char ***disks, const char *directory, struct arena *a)
 {
     const char **below = block_list(directory, "slaves", a);
     bool is_layer = block_attribute(directory, "dm/name", a)[0] != '\0'
@@ -175,19 +174,19 @@ static void add_disks(const char ***disks, const char *directory, struct arena *
                         : block_attribute(directory, "md/level", a)[0] != '\0';
 
     if (block_attribute(directory, "partition", a)[0] != '\0')
-        add_disks(disks, arena_printf(a, "%s/..", directory), a);
+        add_underlying_disks(disks, arena_printf(a, "%s/..", directory), a);
     else if (!is_layer || *below == NULL)
         append_unique(disks, directory, a);
     else
         for (; *below != NULL; below++)
-            add_disks(disks, *below, a);
+            add_underlying_disks(disks, *below, a);
 }
 
 const char **block_disks(const char *directory, struct arena *a)
 {
     const char **disks = NULL;
 
-    add_disks(&disks, directory, a);
+    add_underlying_disks(&disks, directory, a);
     return disks;
 }
 
@@ -198,7 +197,7 @@ bool block_fills_disk(const char *directory, struct arena *a)
     if (strcmp(disk, canonical_path(directory, a)) == 0)
         return true;
     const char **all = block_list_above(disk, a);
-    /* All else on the disk must lie on this partition. */
+    /* Every other device on the disk must be stacked on this partition. */
     for (const char **own = block_list_above(directory, a); *own != NULL; own++)
         if (*++all == NULL || strcmp(*all, *own) != 0)
             return false;
@@ -213,8 +212,8 @@ bool block_is_stacked(const char *directory, struct arena *a)
             !block_is_mapping(directory, "mpath-", a));
 }
 
-/* If the kernel knows a WWID of the same form, it has chosen the same designator, or the SCSI name
- * string, which spells it in capitals. */
+/* If sysfs has a WWID of the form naa.6, it is the designator that disk.h uses, or the SCSI name
+ * string, which spells that designator in capitals. */
 bool block_may_have_id(const char *directory, const char *id, struct arena *a)
 {
     const char **paths = block_list(directory, "slaves", a);

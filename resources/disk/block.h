@@ -1,5 +1,5 @@
 /* Reads what sysfs says about block devices, without any I/O on them. A device is named by its
- * directory in sysfs. Results live in `a`. */
+ * directory in sysfs. Results are allocated in the arena. */
 #ifndef HOLDFAST_RESOURCES_DISK_BLOCK_H
 #define HOLDFAST_RESOURCES_DISK_BLOCK_H
 
@@ -12,7 +12,7 @@ const char *block_directory(dev_t device, struct arena *a);
 const char *block_attribute(const char *directory, const char *name, struct arena *a);
 /* List the paths in the subdirectory `name`, such as "slaves" or "holders"; NULL after the last. */
 const char **block_list(const char *directory, const char *name, struct arena *a);
-/* Return whether device-mapper has the device with a UUID that begins so, such as "CRYPT-". */
+/* Return whether the device is a device-mapper one whose UUID begins with `prefix` ("CRYPT-"). */
 bool block_is_mapping(const char *directory, const char *prefix, struct arena *a);
 uint64_t block_sectors(const char *directory, struct arena *a); /* Of 512 bytes. */
 /* Return whether the kernel knows of a write cache. Otherwise it drops the device's flushes. */

@@ -66,8 +66,8 @@ static unsigned find_paths(struct disk *d)
     return count;
 }
 
-/* Send over one path after the other, until the command succeeds. Repeating a command is safe, as
- * each names the keys that it expects. A conflict may concern only one unregistered path. */
+/* Try each path until the command succeeds. Repeating a command is safe, as each names the keys
+ * that it expects. A reservation conflict may concern only one unregistered path. */
 static enum disk_result send_on_any_path(struct disk *d, struct disk_command command)
 {
     enum disk_result result = DISK_UNAVAILABLE;
@@ -84,7 +84,7 @@ static enum disk_result send_on_any_path(struct disk *d, struct disk_command com
     return conflict ? DISK_CONFLICT : result;
 }
 
-/* Some targets announce persistence, and then refuse it. */
+/* Some SCSI targets announce persistence through power loss (APTPL), and then refuse it. */
 static enum disk_result send_registration(struct disk *d, unsigned path,
                                           struct disk_command command)
 {
@@ -175,9 +175,9 @@ enum disk_result disk_preempt(struct disk *d, uint64_t key, uint64_t victim)
     return send_on_any_path(d, command);
 }
 
-/* The preempt unregisters all paths but one. On a map, the registration also tells multipathd that
- * the key is valid: version 0.14 gives up on a key whose count has fallen. */
-enum disk_result disk_renew(struct disk *d, uint64_t key)
+/* The preempt unregisters all paths but one. On a multipath map, the registration also tells
+ * multipathd that the key is valid: version 0.14 gives up on a key whose count has fallen. */
+enum disk_result disk_preempt_own_key(struct disk *d, uint64_t key)
 {
     enum disk_result result = disk_preempt(d, key, key);
 

@@ -14,7 +14,7 @@ enum { DISK_KEYS_MAX = 255 };
 
 struct disk_holder {
     unsigned type; /* 0: the disk is not reserved. */
-    uint64_t key;  /* 0 also under the types "all registrants", which only other programs use. */
+    uint64_t key;  /* The holder's key. 0 for "all registrants", which only other programs use. */
 };
 
 struct disk_keys {
@@ -33,7 +33,7 @@ enum disk_result disk_read_holder(struct disk *d, struct disk_holder *ret);
 enum disk_result disk_read_keys(struct disk *d, struct disk_keys *ret);
 bool disk_keys_have(const struct disk_keys *keys, uint64_t key);
 
-/* Register `key` for this node. It replaces the node's former key, also as the holder. */
+/* Register `key` for this node. It replaces the node's old key, even if that holds the disk. */
 enum disk_result disk_register(struct disk *d, uint64_t key);
 /* Change the key of each working path that has the key `from`; 0 stands for no registration.
  * DISK_CONFLICT: a path has another key. This is no way to test a key on a single path: if one of a
@@ -48,10 +48,9 @@ enum disk_result disk_reserve_again(struct disk *d, struct disk_holder holder);
 /* Remove the registrations of `victim`, and abort its commands unless `cannot_abort` gets set. This
  * node becomes the holder only if `victim` was: read the holder afterwards. */
 enum disk_result disk_preempt(struct disk *d, uint64_t key, uint64_t victim);
-/* Preempt this node's own key, and register it again. That changes the type in one step, and
- * removes the node's former sessions. Like any registration, it is only for a node that has no
- * mount. */
-enum disk_result disk_renew(struct disk *d, uint64_t key);
+/* Preempt this node's own key, and register it again. That changes the reservation type in one
+ * step, and removes the node's old sessions. Call it only while the disk is not mounted here. */
+enum disk_result disk_preempt_own_key(struct disk *d, uint64_t key);
 /* Ask each path whether it would accept a write, and write nothing. DISK_CONFLICT: one would not.
  * QEMU answers an empty write itself, so `flushes` adds a flush, which it passes on. */
 enum disk_result disk_probe_write(struct disk *d, bool flushes);

@@ -22,7 +22,7 @@ struct device {
     /* Open for reading, which is enough for root. Closing a writable descriptor would make udev
      * scan the disk, and briefly remove its partitions. */
     int fd;
-    const char **paths; /* Of a multipath map, in `arena`. They are open only during a command. */
+    const char **paths; /* Paths of a multipath map, in `arena`; open only during a command. */
     struct arena arena;
 };
 
@@ -40,7 +40,7 @@ enum disk_result disk_fail_ioctl(struct disk *d, const char *what, int error)
                      d->path, what, strerror(error));
 }
 
-static enum disk_result fail_open(struct disk *d, const char *path)
+static enum disk_result fail_with_open_error(struct disk *d, const char *path)
 {
     bool denied = errno == EPERM || errno == EACCES;
 
@@ -58,14 +58,15 @@ static unsigned find_paths(struct disk *d)
     if (!d->multipath)
         return 1;
     arena_release(&v->arena);
-    v->paths = multipath_working(block_directory(v->number, &v->arena), &v->arena);
+    v->paths = multipath_working_paths(block_directory(v->number, &v->arena), &v->arena);
     for (; v->paths[count] != NULL; count++)
         v->paths[count] = block_node(v->paths[count], &v->arena);
     return count;
 }
 
-/* Without a command, probe the disk. */
-static enum disk_result send_or_probe(struct disk *d, int fd, const struct disk_command *command)
+/* Send `command` by NVMe or SCSI; if it is NULL, read the disk's capabilities. */
+static enum disk_result send_command_or_probe(struct disk *d, int fd,
+                                              const struct disk_command *command)
 {
     if (d->nvme)
         return command != NULL ? nvme_send(d, fd, command) : nvme_probe(d, fd);
@@ -78,13 +79,13 @@ static enum disk_result send_on_path(struct disk *d, unsigned path,
     const struct device *v = d->data;
 
     if (!d->multipath)
-        return send_or_probe(d, v->fd, command);
+        return send_command_or_probe(d, v->fd, command);
     if (command != NULL && command->action == DISK_REGISTER)
         return multipath_register(d, command->other);
     int fd = open(v->paths[path], O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0)
-        return fail_open(d, v->paths[path]);
-    enum disk_result result = send_or_probe(d, fd, command);
+        return fail_with_open_error(d, v->paths[path]);
+    enum disk_result result = send_command_or_probe(d, fd, command);
     close(fd);
     return result;
 }
@@ -152,7 +153,7 @@ enum disk_result disk_open(struct disk *d, const char *path)
     *d = (struct disk){.transport = &transport};
     snprintf(d->path, sizeof d->path, "%s", path);
     if (stat(path, &s) != 0)
-        return fail_open(d, path);
+        return fail_with_open_error(d, path);
     if (!S_ISBLK(s.st_mode))
         return disk_fail(d, DISK_UNSUPPORTED, "%s is not a block device, and takes no reservations",
                          path);
@@ -165,7 +166,7 @@ enum disk_result disk_open(struct disk *d, const char *path)
     enum disk_result result = find_whole_disk(d, &v->number, &v->arena);
     if (result == DISK_OK) {
         v->fd = open(d->path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-        result = v->fd >= 0 ? probe_disk(d) : fail_open(d, d->path);
+        result = v->fd >= 0 ? probe_disk(d) : fail_with_open_error(d, d->path);
     }
     if (result != DISK_OK)
         disk_close(d);
@@ -222,7 +223,7 @@ static enum disk_result rewrite_first_block(struct disk *d, const char *path)
     int fd = open(path, O_RDWR | O_DIRECT | O_CLOEXEC), size = 0;
 
     if (fd < 0)
-        return fail_open(d, path);
+        return fail_with_open_error(d, path);
     errno = EIO; /* For a short transfer. */
     bool was_read = ioctl(fd, BLKSSZGET, &size) == 0 && size > 0 && size <= BLOCK_BYTES_MAX &&
                     pread(fd, block, (size_t)size, 0) == size;

@@ -12,13 +12,13 @@
 
 enum disk_result {
     DISK_OK,
-    /* This node cannot reserve the disk until its setup changes. Only this result justifies
-     * another guard. */
+    /* This node cannot reserve the disk until its setup changes. Only this result justifies falling
+     * back to another disk protection. */
     DISK_UNSUPPORTED,
     /* No usable answer now. It says nothing about the holder, and a command may have had effect. */
     DISK_UNAVAILABLE,
     DISK_INVALID,    /* The caller named a wrong device or key. */
-    DISK_CONFLICT,   /* The disk refuses this node: its key, or the key that it named, is gone. */
+    DISK_CONFLICT,   /* The disk refuses this node: its key, or the key to preempt, is gone. */
     DISK_SUPERSEDED, /* A later owner of the same group holds the disk. */
     DISK_FOREIGN,    /* Another group, cluster or program uses the disk. */
 };
@@ -32,13 +32,13 @@ struct disk {
     char id[DISK_ID_BYTES];
     bool by_partition; /* The caller named the disk's only partition. */
     bool multipath;    /* It is a map of dm-multipath. */
-    bool nvme;         /* Linux's NVMe target ignores it if the holder preempts another key. */
-    bool persists;     /* Reservations survive a restart of the target. Final after a take. */
+    bool nvme;         /* Linux's NVMe target ignores the holder's preempt of another key. */
+    bool persists;     /* Reservations survive a target restart. Final after disk_take(). */
     bool cannot_abort; /* A preempt had to leave the victim's outstanding commands running. */
-    bool offers_registrants; /* It takes the type "registrants only" of commands.h. */
-    bool is_exclusive;       /* A single path is to get "write exclusive" nevertheless. */
+    bool offers_registrants; /* The disk supports "registrants only" (commands.h). */
+    bool is_exclusive;       /* Reserve a single path as "write exclusive" even so. */
     char error[DISK_ERROR_BYTES];
-    const char *node; /* This node, for commands in `error`. The caller may set it after opening. */
+    const char *node; /* Node name for the advice in `error`. May be set after opening. */
 
     const struct disk_transport *transport; /* transport.h */
     void *data;                             /* The transport's. */
@@ -57,7 +57,7 @@ enum disk_result disk_open(struct disk *d, const char *path);
 /* Open a disk that has this WWID, after passing over `skip` such disks: the LUNs of two servers may
  * have the same. DISK_UNAVAILABLE: this node sees no more. */
 enum disk_result disk_open_id(struct disk *d, const char *id, unsigned skip);
-/* Leaves the reservation and the public fields. Harmless if `d` is zeroed or failed to open. */
+/* Close the disk, keeping its reservation and public fields. Safe if `d` is zeroed or not open. */
 void disk_close(struct disk *d);
 
 /* Check that this node has what disk_take() needs besides the disk: for a multipath map,

@@ -35,7 +35,7 @@ static const char *map_status(const char *directory, struct arena *a)
     return known ? (char *)io + io->data_start + sizeof(struct dm_target_spec) : "";
 }
 
-const char **multipath_working(const char *directory, struct arena *a)
+const char **multipath_working_paths(const char *directory, struct arena *a)
 {
     const char *status = map_status(directory, a);
     const char **paths = block_list(directory, "slaves", a), **next = paths;
@@ -60,7 +60,7 @@ static enum disk_result fail_missing_tools(struct disk *d)
                      d->path);
 }
 
-/* Get the reservation_key of the section that `at` lies in; NULL if none follows before `end`. */
+/* Get the reservation_key in the multipath.conf section at `at`; NULL if none precedes `end`. */
 static const char *find_reservation_key(const char *at, const char *end)
 {
     static const char name[] = "\treservation_key ";
@@ -72,8 +72,8 @@ static const char *find_reservation_key(const char *at, const char *end)
     return value + (*value == '"');
 }
 
-/* The section "defaults" must have the setting, as mpathpersist 0.9 ignores that of one map. But
- * multipathd heeds it, so a key that fence_mpath has left there would go to each returning path. */
+/* The section "defaults" must have reservation_key, as mpathpersist 0.9 ignores a map's own. But
+ * multipathd obeys that, so a key left there by fence_mpath would go to each returning path. */
 enum disk_result multipath_check_setup(struct disk *d, const char *directory, struct arena *a)
 {
     struct tool_output r = TOOL_RUN(a, "multipathd", "show", "config", "local");

@@ -14,7 +14,7 @@
 /* `directory` names a device as in block.h. */
 bool multipath_is_map(const char *directory, struct arena *a);
 /* List the directories of the map's working paths; NULL after the last. */
-const char **multipath_working(const char *directory, struct arena *a);
+const char **multipath_working_paths(const char *directory, struct arena *a);
 enum disk_result multipath_check_setup(struct disk *d, const char *directory, struct arena *a);
 enum disk_result multipath_register(struct disk *d, uint64_t key);
 

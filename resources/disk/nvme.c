@@ -23,7 +23,7 @@ enum {
 enum { PATH_ERRORS = 3 }; /* A type of status. */
 enum { RESCAP_AT = 31, CAN_PERSIST = 1, CAN_WRITE_EXCLUSIVE = 2 };
 
-/* Returns the status, or a negative errno. */
+/* Send an NVMe passthrough command. Returns the NVMe status, or a negative errno. */
 static int execute_command(int fd, struct nvme_passthru_cmd command, void *data, uint32_t len)
 {
     int namespace_id = ioctl(fd, NVME_IOCTL_ID);

@@ -1,17 +1,17 @@
-/* The parts of the transport to real disks. `fd` is one path of the disk `d`. */
+/* Declarations shared by the SCSI and NVMe transports. `fd` is one open path of the disk `d`. */
 #ifndef HOLDFAST_RESOURCES_DISK_PRIVATE_H
 #define HOLDFAST_RESOURCES_DISK_PRIVATE_H
 
 #include "resources/disk/transport.h"
 
-/* As for the kernel's own commands. After a timeout the kernel may reset the disk, which a shorter
- * one would provoke while an array fails over. */
+/* The same timeout as for the kernel's own commands. After a timeout the kernel may reset the disk,
+ * which a shorter timeout would provoke while an array fails over. */
 enum { DISK_TIMEOUT_MS = 30000 };
 
 /* Explain the errno of an ioctl that was to do `what`. */
 enum disk_result disk_fail_ioctl(struct disk *d, const char *what, int error);
 
-/* Set `id` and `persists`, and check that the disk takes the type that it needs. */
+/* Set `d->id` and `d->persists`, and check that the disk supports the needed reservation type. */
 enum disk_result scsi_probe(struct disk *d, int fd);
 enum disk_result scsi_send(struct disk *d, int fd, const struct disk_command *command);
 /* Like scsi_probe(), but leave `id`, which sysfs has. */

@@ -72,7 +72,7 @@ bool scsi_decode_id(const uint8_t *data, size_t len, char ret[DISK_ID_BYTES])
     size_t end = 4 + (size_t)big_endian(data + 2, 2);
     if (end > len)
         end = len;
-    /* Among equals the last one wins, as in the kernel. */
+    /* Among designators of equal rank the last one wins, as in the kernel. */
     for (size_t at = 4; at + 4 <= end && at + 4 + data[at + 3] <= end; at += 4u + data[at + 3])
         if (designator_rank(data + at) >= (best != NULL ? designator_rank(best) : 1))
             best = data + at;
@@ -101,7 +101,7 @@ bool nvme_decode_report(const uint8_t *data, size_t len, bool extended, struct d
 
         if (!disk_keys_add(keys, key))
             return false;
-        /* The types from 5 on are "all registrants", which have no single holder. */
+        /* NVMe reservation types from 5 on are "all registrants", which have no single holder. */
         if ((one[2] & 1) != 0 && holder->type > 0 && holder->type < 5)
             holder->key = key;
     }

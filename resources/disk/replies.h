@@ -13,7 +13,7 @@ struct scsi_sense {
 
 struct scsi_capabilities {
     bool persists;
-    unsigned types; /* Bit N: the disk takes type N, or does not say. */
+    unsigned types; /* Bit N: reservation type N is supported, or may be. */
 };
 
 bool scsi_decode_sense(const uint8_t *data, size_t len, struct scsi_sense *ret);

@@ -32,7 +32,7 @@ static enum path_result rescan_path(const char *path, struct arena *a)
     struct disk unread = {0};
 
     prctl(PR_SET_PDEATHSIG, SIGKILL);
-    closefrom(STDIN_FILENO); /* If this process hangs, it must not keep the caller's claims. */
+    closefrom(STDIN_FILENO); /* A hung child must not keep the caller's file locks. */
     int fd = open(block_node(path, a), O_RDONLY | O_NONBLOCK);
     if (fd >= 0 ? scsi_send(&unread, fd, &question) == DISK_UNAVAILABLE : errno == ENXIO)
         return PATH_SILENT;
@@ -40,8 +40,8 @@ static enum path_result rescan_path(const char *path, struct arena *a)
                                                                               : PATH_DENIED;
 }
 
-/* Each path gets a process, since one that has just died blocks for minutes. `*ret_path` is a path
- * with the best result, unless that is PATH_SILENT. */
+/* Rescan each path in a child process, since a path that has just died blocks for minutes.
+ * `*ret_path` is a path with the best result, unless that is PATH_SILENT. */
 static enum path_result rescan_paths(const char **paths, const char **ret_path, struct arena *a)
 {
     uint64_t end_ms = clock_boot_ms() + RESCAN_MS;
@@ -123,7 +123,7 @@ struct rescan rescan_disk(const char *directory, struct arena *a)
 {
     bool is_map = multipath_is_map(directory, a);
     const char *single[] = {directory, NULL}, *fresh = directory, *node = block_node(directory, a);
-    const char **paths = is_map ? multipath_working(directory, a) : single;
+    const char **paths = is_map ? multipath_working_paths(directory, a) : single;
     struct rescan r = {0};
 
     if (*paths != NULL && !rescan_applies(*paths, a))

@@ -15,13 +15,13 @@ enum { RESCAN_MS = 60000 };
 struct rescan {
     const char *fault;   /* Why the disk must not be used now, and the remedy; or NULL. */
     const char *warning; /* What is still outdated, and the remedy; or NULL. */
-    const char *dropped; /* The directory of a dead path that had to leave the map, or NULL. */
+    const char *dropped; /* Sysfs directory of a dead path removed from the map, or NULL. */
 };
 
 bool rescan_applies(const char *directory, struct arena *a);
 /* Waits RESCAN_MS at most for the paths, and TOOL_MS for each call of multipathd. */
 struct rescan rescan_disk(const char *directory, struct arena *a);
-/* Let all paths of a map send flushes if one does. Does no I/O, so it reaches dead paths, too. */
+/* If one path of a multipath map knows of a write cache, set it on all. No I/O: dead paths, too. */
 void rescan_align_caches(const char *directory, struct arena *a);
 
 #endif

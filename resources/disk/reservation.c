@@ -6,7 +6,7 @@
 #include "base/format/shell_quote.h"
 #include "resources/disk/transport.h"
 
-/* An attempt to take the disk is repeated only if another node or a path has interfered. */
+/* Limit of attempts to reserve the disk. Only another node or a changing path causes a retry. */
 enum { ROUNDS_MAX = 8 };
 
 static bool is_foreign_key(uint64_t other, uint64_t key)
@@ -19,7 +19,7 @@ static const char *node_name(const struct disk *d)
     return d->node != NULL ? d->node : "NODE";
 }
 
-static enum disk_result refuse_foreign(struct disk *d, const char *verb, uint64_t other)
+static enum disk_result refuse_foreign_key(struct disk *d, const char *verb, uint64_t other)
 {
     if (disk_key_tag(other) == DISK_TAG_WITNESS)
         return disk_fail(d, DISK_FOREIGN,
@@ -33,15 +33,16 @@ static enum disk_result refuse_foreign(struct disk *d, const char *verb, uint64_
                      d->path, verb, other, shell_path(d->path).text, shell_word(node_name(d)).text);
 }
 
-/* Read the holder, and refuse one that `key` must not preempt. */
-static enum disk_result read_holder(struct disk *d, uint64_t key, struct disk_holder *holder)
+/* Read the reservation holder; fail if it is a foreign key or a later owner than `key`. */
+static enum disk_result read_preemptible_holder(struct disk *d, uint64_t key,
+                                                struct disk_holder *holder)
 {
     enum disk_result result = disk_read_holder(d, holder);
 
     if (result != DISK_OK || holder->type == 0)
         return result;
     if (is_foreign_key(holder->key, key))
-        return refuse_foreign(d, "reserved", holder->key);
+        return refuse_foreign_key(d, "reserved", holder->key);
     if (holder->key > key)
         return disk_fail(d, DISK_SUPERSEDED,
                          "%s is reserved by a later owner of the group (token %" PRIu64
@@ -62,14 +63,14 @@ static enum disk_result check_may_take(struct disk *d, uint64_t key, struct disk
                          "the fencing token does not fit into a reservation key for %s. Set "
                          "DiskFencing=wait",
                          d->path);
-    enum disk_result result = read_holder(d, key, holder);
+    enum disk_result result = read_preemptible_holder(d, key, holder);
     if (result != DISK_OK || disk_type(d) != DISK_TYPE_REGISTRANTS)
         return result;
-    /* Our reservation would let a foreign registrant write, and we must not remove its key. */
+    /* Our reservation would let a foreign registered key write, and we must not remove it. */
     result = disk_read_keys(d, &keys);
     for (unsigned i = 0; result == DISK_OK && i < keys.count; i++) {
         if (is_foreign_key(keys.keys[i], key) && d->multipath)
-            return refuse_foreign(d, "registered", keys.keys[i]);
+            return refuse_foreign_key(d, "registered", keys.keys[i]);
         d->is_exclusive |= is_foreign_key(keys.keys[i], key);
     }
     return result;
@@ -103,7 +104,7 @@ static enum disk_result prove_registration(struct disk *d, struct disk_holder ho
                         : disk_reserve_again(d, holder);
 }
 
-/* Complete a take. DISK_CONFLICT: this node does not hold the disk yet. */
+/* Verify a new reservation, and remove older keys. DISK_CONFLICT: the disk is not held yet. */
 static enum disk_result confirm_reservation(struct disk *d, uint64_t key, struct disk_holder holder)
 {
     /* A target may keep "write exclusive", which is as safe, and works on a true single path. */
@@ -116,15 +117,15 @@ static enum disk_result confirm_reservation(struct disk *d, uint64_t key, struct
     return result == DISK_OK ? remove_former_owners(d, key, 0) : result;
 }
 
-/* Register, and try once to become the holder. `holder` is read again at the end. */
+/* Register `key`, and try once to get the reservation. `holder` is read again at the end. */
 static enum disk_result register_and_acquire(struct disk *d, uint64_t key,
                                              struct disk_holder *holder)
 {
     enum disk_result result = disk_register(d, key);
 
     if (result == DISK_OK)
-        result = read_holder(d, key, holder);
-    /* The keys that "write exclusive" keeps from writing must be gone before the type changes. */
+        result = read_preemptible_holder(d, key, holder);
+    /* Remove old keys before the change to "registrants only", which would let them write. */
     if (result == DISK_OK && holder->type == DISK_TYPE_EXCLUSIVE && disk_type(d) != holder->type)
         result = remove_former_owners(d, key, holder->key);
     if (result != DISK_OK)
@@ -134,11 +135,13 @@ static enum disk_result register_and_acquire(struct disk *d, uint64_t key,
         return DISK_OK;
     result = holder->type == 0 || holder->key == key ? disk_reserve(d, key) : DISK_CONFLICT;
     if (result == DISK_CONFLICT && holder->type != 0)
-        result = holder->key == key ? disk_renew(d, key) : disk_preempt(d, key, holder->key);
-    return result == DISK_OK || result == DISK_CONFLICT ? read_holder(d, key, holder) : result;
+        result =
+            holder->key == key ? disk_preempt_own_key(d, key) : disk_preempt(d, key, holder->key);
+    return result == DISK_OK || result == DISK_CONFLICT ? read_preemptible_holder(d, key, holder)
+                                                        : result;
 }
 
-/* A key that appears twice shows the paths of a hypervisor. */
+/* A key that is registered twice shows that a hypervisor has several paths to the disk. */
 static bool has_several_paths(struct disk *d)
 {
     struct disk_keys keys;
@@ -148,17 +151,18 @@ static bool has_several_paths(struct disk *d)
 
 /* LIO has one flag "registered" for each initiator name. Removing the key of an old session clears
  * it, so that a path is registered and yet cannot write. Only a new registration sets the flag. */
-static enum disk_result renew_lio_paths(struct disk *d, uint64_t key, struct disk_holder *holder)
+static enum disk_result reregister_lio_paths(struct disk *d, uint64_t key,
+                                             struct disk_holder *holder)
 {
     if (holder->type != DISK_TYPE_REGISTRANTS || !disk_is_of_lio(d) || !has_several_paths(d))
         return DISK_OK;
-    enum disk_result result = disk_renew(d, key);
+    enum disk_result result = disk_preempt_own_key(d, key);
     if (result == DISK_OK)
-        result = read_holder(d, key, holder);
+        result = read_preemptible_holder(d, key, holder);
     return result == DISK_OK ? confirm_reservation(d, key, *holder) : result;
 }
 
-/* Remove this node's registration, and keep the message. Only while another key holds the disk. */
+/* Unregister this node's key, preserving `d->error`. Only while another key holds the disk. */
 static void withdraw_registration(const struct disk *d, uint64_t key)
 {
     struct disk copy = *d;
@@ -176,14 +180,14 @@ enum disk_result disk_take(struct disk *d, uint64_t key, uint64_t *ret_former)
         return result;
     result = holder.type == disk_type(d) ? confirm_reservation(d, key, holder) : DISK_CONFLICT;
     for (unsigned round = 0; result == DISK_CONFLICT && round < ROUNDS_MAX; round++) {
-        /* If a successor has caused the conflict, do not register again. */
-        result = holder.key == key ? read_holder(d, key, &holder) : DISK_OK;
+        /* If a later owner of the group has caused the conflict, do not register again. */
+        result = holder.key == key ? read_preemptible_holder(d, key, &holder) : DISK_OK;
         if (result == DISK_OK)
             result = register_and_acquire(d, key, &holder);
         if (result == DISK_OK)
             result = confirm_reservation(d, key, holder);
         if (result == DISK_OK)
-            result = renew_lio_paths(d, key, &holder);
+            result = reregister_lio_paths(d, key, &holder);
     }
     if (result == DISK_SUPERSEDED || result == DISK_FOREIGN)
         withdraw_registration(d, key);
@@ -200,7 +204,7 @@ enum disk_result disk_take(struct disk *d, uint64_t key, uint64_t *ret_former)
 
 static enum disk_result check_holder(struct disk *d, uint64_t key, struct disk_holder *holder)
 {
-    enum disk_result result = read_holder(d, key, holder);
+    enum disk_result result = read_preemptible_holder(d, key, holder);
 
     if (result != DISK_OK)
         return result;
@@ -231,7 +235,7 @@ static bool may_write_by_other_path(struct disk *d, struct disk_holder holder)
            (!disk_is_of_lio(d) || has_several_paths(d)) && disk_probe_write(d, true) == DISK_OK;
 }
 
-enum disk_result disk_verify(struct disk *d, uint64_t key)
+enum disk_result disk_verify_registration(struct disk *d, uint64_t key)
 {
     struct disk_holder holder;
     enum disk_result result = check_holder(d, key, &holder);
@@ -250,7 +254,6 @@ enum disk_result disk_verify(struct disk *d, uint64_t key)
         d->path, d->multipath ? " on every path" : "");
 }
 
-/* Read the holder; DISK_CONFLICT unless it is `expected`. */
 static enum disk_result expect_holder(struct disk *d, uint64_t expected, struct disk_holder *holder)
 {
     enum disk_result result = disk_read_holder(d, holder);

@@ -37,16 +37,16 @@ static inline uint64_t disk_key_token(uint64_t key)
 
 /* Predict whether the keys on the disk allow disk_take(). Only reads. */
 enum disk_result disk_may_take(struct disk *d, uint64_t key);
-/* Take the disk; call disk_check_setup() first. If this node holds the disk with `key` already,
- * nothing is registered unless the type changes. The disk is reserved all the while.
- * `ret_former`, unless NULL, gets the key that held it before, or 0. After a
- * failure the node may be the holder, but must not use the disk. */
+/* Reserve the disk; call disk_check_setup() first. If this node holds it with `key` already,
+ * nothing is registered unless the reservation type changes. The disk stays reserved throughout.
+ * `ret_former`, unless NULL, gets the key that held it before, or 0. After a failure the node may
+ * be the holder, but must not use the disk. */
 enum disk_result disk_take(struct disk *d, uint64_t key, uint64_t *ret_former);
 /* Check that `key` holds the disk: the quick check. DISK_CONFLICT, DISK_SUPERSEDED and DISK_FOREIGN
  * mean that the disk is lost; other failures do not. Never registers. */
 enum disk_result disk_check(struct disk *d, uint64_t key);
 /* Like disk_check(), and prove that this node's working paths are registered. */
-enum disk_result disk_verify(struct disk *d, uint64_t key);
+enum disk_result disk_verify_registration(struct disk *d, uint64_t key);
 /* Remove the reservation and all keys, whoever owns them, provided that `holder` (0: no key) still
  * holds the disk. DISK_CONFLICT: a node has taken the disk since the caller read `holder`. */
 enum disk_result disk_release(struct disk *d, uint64_t holder);

@@ -30,10 +30,10 @@ struct request {
     const char *what;
     uint8_t cdb[10];
     void *data;
-    size_t len; /* Afterwards: how much was transferred. */
+    size_t len; /* Size of `data`; after the command, the bytes transferred. */
 };
 
-static bool is_transient(const sg_io_hdr_t *io, struct scsi_sense sense)
+static bool is_transient_scsi_error(const sg_io_hdr_t *io, struct scsi_sense sense)
 {
     if (sense.key == NOT_READY && sense.code == CODE_NOT_READY)
         return sense.qualifier == BECOMING_READY || sense.qualifier == CHANGING_ACCESS_STATE;
@@ -49,7 +49,7 @@ static enum disk_result explain_sense(struct disk *d, const struct request *r,
     enum disk_result result = DISK_UNAVAILABLE;
     const char *advice = "Check the storage and the kernel's log";
 
-    /* LIO has this answer for an unregistered path. On a map, commands.c makes sure. */
+    /* LIO's reply to an unregistered path. For multipath maps, commands.c verifies that instead. */
     if (sense.code == CODE_COMMUNICATION && r->cdb[0] == RESERVE_OUT && r->cdb[1] == DISK_RESERVE &&
         disk_is_of_lio(d) && !d->multipath)
         return disk_fail(d, DISK_CONFLICT, "%s no longer has this node's key", d->path);
@@ -145,7 +145,7 @@ static enum disk_result execute_command(struct disk *d, int fd, struct request *
         if (sense.key == UNIT_ATTENTION && attentions++ < ATTENTIONS_MAX)
             continue;
         /* A command that was slow to fail is not repeated: another path may do better. */
-        if (!is_transient(&io, sense) || io.duration > RETRIES_MAX * RETRY_MS ||
+        if (!is_transient_scsi_error(&io, sense) || io.duration > RETRIES_MAX * RETRY_MS ||
             retries++ >= RETRIES_MAX)
             return result_from_status(d, r, &io, sense);
         poll(NULL, 0, RETRY_MS);
@@ -215,7 +215,7 @@ enum disk_result scsi_probe(struct disk *d, int fd)
     struct scsi_capabilities capabilities = {.types = ~0u};
     enum disk_result result = execute_command(d, fd, &identify);
 
-    /* A disk may lack both commands, and yet take reservations. */
+    /* A disk may support neither the VPD page nor REPORT CAPABILITIES, and yet reservations. */
     if (result == DISK_OK)
         scsi_decode_id(page, identify.len, d->id);
     if (result != DISK_UNAVAILABLE)

@@ -30,7 +30,7 @@ static _Noreturn void exec_tool(const char *const *argv, int output, pid_t paren
     _exit(TOOL_NOT_FOUND);
 }
 
-/* Returns false if the output has not ended in time. */
+/* Read a tool's output until end of file. Returns false if `limit_ms` runs out first. */
 static bool read_output(int fd, unsigned limit_ms, struct bytes *output)
 {
     uint64_t end_ms = clock_boot_ms() + limit_ms, now_ms;

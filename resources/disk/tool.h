@@ -15,7 +15,7 @@ struct tool_output {
  * the caller. */
 struct tool_output tool_capture(const char *const *argv, unsigned limit_ms, struct arena *a);
 #define TOOL_RUN(a, ...) tool_capture((const char *const[]){__VA_ARGS__, NULL}, TOOL_MS, a)
-/* Get the end of the output as one short, printable line. */
+/* Get the end of the tool's output as one short, printable line. */
 const char *tool_output_line(struct tool_output r, struct arena *a);
 
 #endif

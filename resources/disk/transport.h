@@ -16,8 +16,8 @@ enum disk_action {
     DISK_REGISTER = 6, /* REGISTER AND IGNORE EXISTING KEY: to `other`, on ALL working paths. */
     DISK_READ_HOLDER,
     DISK_READ_KEYS,
-    DISK_EMPTY_WRITE, /* This and the rest are for SCSI only, and return nothing but their result.
-                       */
+    /* This and the following actions are SCSI only, and return no data. */
+    DISK_EMPTY_WRITE,
     DISK_FLUSH,
     DISK_READ_SIZE,
 };
@@ -33,7 +33,7 @@ struct disk_command {
 struct disk_transport {
     /* Find the paths that work now, and return their number. Called only for a multipath map. */
     unsigned (*find_paths)(struct disk *d);
-    /* Send a command over one of those paths. Registrations ask for persistence if `d->persists`.
+    /* Send a command over one working path. Registrations ask for persistence if `d->persists`.
      * Returns DISK_OK, DISK_CONFLICT, DISK_UNSUPPORTED or DISK_UNAVAILABLE. */
     enum disk_result (*send)(struct disk *d, unsigned path, const struct disk_command *command);
 };
@@ -45,7 +45,7 @@ enum disk_result disk_fail(struct disk *d, enum disk_result result, const char *
     __attribute__((format(printf, 3, 4)));
 /* Name an action for messages, such as "register a key". */
 const char *disk_action_name(enum disk_action action);
-/* Add a key unless it is there. Returns false if the list is full. */
+/* Add a reservation key to the list, unless it is there. Returns false if the list is full. */
 bool disk_keys_add(struct disk_keys *keys, uint64_t key);
 
 #endif

@@ -7,9 +7,9 @@
 
 #include "base/value.h"
 
-/* Claim the thing that `name` stands for, until this process exits. A driver claims in online() and
- * in find(), each name once. Returns false with EWOULDBLOCK if another driver has claimed the
- * thing, or with another errno. */
+/* Lock the object `name` (a mount, a disk) against other drivers, until this process exits. A
+ * driver claims in online() and in find(), each name once. Returns false with EWOULDBLOCK if
+ * another driver has claimed the object, or with another errno. */
 bool claim_take(const char *name);
 bool claim_is_taken(const char *name);
 

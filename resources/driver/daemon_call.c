@@ -20,7 +20,7 @@ struct exchange {
     uint64_t end_ms;
 };
 
-/* After a call on the socket has failed: pause, and return whether to repeat it. */
+/* After a socket call has failed: wait briefly, and return whether to repeat the call. */
 static bool wait_to_retry(const struct exchange *x, short events)
 {
     if ((errno != EAGAIN && errno != EINTR) || clock_boot_ms() >= x->end_ms ||

@@ -12,7 +12,7 @@ struct daemon_request {
     const char *socket, *method;
     const struct bytes *params; /* An encoded map. */
     uint32_t limit_ms;
-    bool (*gives_up)(void); /* Asked every few ms during the wait. May be NULL. */
+    bool (*gives_up)(void); /* Polled during the wait; true cancels the call. May be NULL. */
 };
 
 struct daemon_answer {
@@ -21,10 +21,10 @@ struct daemon_answer {
     const struct value *result; /* NULL unless `code` is 0. */
 };
 
-/* The answer lives in `a`. */
+/* Send the request and wait for the reply, which is allocated in the arena. */
 struct daemon_answer daemon_call(const struct daemon_request *r, struct arena *a);
-/* Get the result of a read from this node's replica, in `a`; NULL on any error. The call has the
- * parameter `key` with `text`, unless `key` is NULL. */
+/* Query this node's replica. The result is allocated in the arena; NULL on any error. The request
+ * has the parameter `key` with the value `text`, unless `key` is NULL. */
 const struct value *daemon_read(const char *method, const char *key, const char *text,
                                 uint32_t limit_ms, struct arena *a);
 

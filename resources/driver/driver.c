@@ -28,14 +28,14 @@
 enum { WATCHED_MAX = 4, UNDO_GROWTH = 4, UNDO_ENOUGH_MS = 60000 };
 enum { RESERVE_PARTS = 10, RESERVE_MS_MAX = 1000 }; /* See driver_stop_ms(). */
 
-/* A process is the driver of one resource, so these are the state of the process. */
+/* Each driver process serves one resource, so its state is in static variables. */
 static struct driver_message answer;
 static bool answer_is_for_log;
-static bool answer_deviates; /* The code of the answer is from driver_deviate(). */
-static struct pollfd watched[1 + WATCHED_MAX]; /* The first is the link to the monitor. */
+static bool answer_deviates;                   /* The reply's code was set by driver_deviate(). */
+static struct pollfd watched[1 + WATCHED_MAX]; /* [0]: socket to the monitor process. */
 static unsigned watched_count = 1;
 static uint64_t wake_ms; /* 0: none. */
-static bool serving;     /* False in clean_up(), where no monitor listens. */
+static bool serving;     /* False in clean_up(), where no monitor process listens. */
 static bool in_maintenance, wakes_for_maintenance;
 static struct driver_message notices[DRIVER_TOPICS]; /* As last sent; `news` 0: none was. */
 static struct disk_report prediction;                /* Of could_start(). */
@@ -124,9 +124,8 @@ void driver_report_embedded(bool failed, const char *text)
     free(redacted);
 }
 
-/* Send a report, unless `last` shows that it was sent already. `text` may be NULL. */
-static void send_if_changed(struct driver_message *last, enum driver_news news, uint32_t value,
-                            const char *text)
+static void send_report_if_changed(struct driver_message *last, enum driver_news news,
+                                   uint32_t value, const char *text)
 {
     struct driver_message m = {.news = news, .value = value};
     char *redacted = driver_secrets_redact(text != NULL ? text : "", false);
@@ -142,7 +141,7 @@ void driver_report_locked(const char *reason)
 {
     static struct driver_message last;
 
-    send_if_changed(&last, DRIVER_LOCKED, reason != NULL, reason);
+    send_report_if_changed(&last, DRIVER_LOCKED, reason != NULL, reason);
 }
 
 void driver_report_listening(void)
@@ -192,7 +191,7 @@ void driver_report_suspendable(enum suspend_rating rating, const char *why)
 {
     static struct driver_message last; /* Drivers repeat the report with each check. */
 
-    send_if_changed(&last, DRIVER_SUSPENDABLE, rating, why);
+    send_report_if_changed(&last, DRIVER_SUSPENDABLE, rating, why);
 }
 
 bool process_file_has(pid_t pid, const char *name, const char *text)
@@ -209,7 +208,7 @@ bool process_file_has(pid_t pid, const char *name, const char *text)
 
 struct suspendability shared_storage_rate(pid_t pid, struct arena *a)
 {
-    const char *point = mount_table_shared_storage(pid, a);
+    const char *point = mount_table_find_shared_storage(pid, a);
 
     if (point == NULL)
         return (struct suspendability){SUSPEND_BY_DEFAULT, NULL};
@@ -234,12 +233,12 @@ void driver_log(const char *format, ...)
     dprintf(2, "%s.%03ldZ holdfast: %s\n", when, now.tv_nsec / 1000000, text);
 }
 
-/* Send the outcome before it is logged: the log's disk may hang. A call that is repeated every few
- * seconds is not logged. */
-static void finish_call(struct driver *d, enum driver_news news, enum driver_outcome outcome,
-                        bool is_repeated)
+/* Send the call's outcome before logging it: the log's disk may hang. A call that is repeated every
+ * few seconds is not logged. */
+static void send_call_outcome(struct driver *d, enum driver_news news, enum driver_outcome outcome,
+                              bool is_repeated)
 {
-    /* A call that succeeds may have got over a failure, whose code must not count. */
+    /* A successful call may have recovered from an error, whose code must not be reported. */
     bool is_plain = outcome == DRIVER_DONE && !answer_deviates;
 
     send_to_monitor(news, outcome, is_plain ? 0 : answer.code, answer.text);
@@ -301,7 +300,7 @@ void driver_ask_monitor(enum driver_news request, struct driver_reply *ret)
         ssize_t n = recv(GUARDIAN_DRIVER_LINK, &got, sizeof got, 0);
 
         if (n == 0 || (n < 0 && errno != EINTR))
-            _exit(0); /* The monitor is gone, and the guardian kills everything. */
+            _exit(0); /* The monitor process has exited; the guardian kills everything. */
         if (got.call.verb == DRIVER_MAINTENANCE)
             set_maintenance(got.call.in_maintenance != 0);
     }
@@ -343,7 +342,7 @@ void driver_undo_timed_out(const struct driver *d, uint32_t stop_ms)
         holds_drop_one(d->holds, &old);
 }
 
-static uint32_t kill_reserve_ms(const struct driver *d)
+static uint32_t budget_reserved_for_kill_ms(const struct driver *d)
 {
     uint32_t part_ms = d->budget_ms / RESERVE_PARTS;
 
@@ -354,12 +353,13 @@ uint64_t driver_budget_deadline_ms(const struct driver *d)
 {
     uint64_t end_ms = holds_lease_expiry_ms(d->holds), due_ms = end_ms + d->budget_ms;
 
-    return end_ms != 0 && clock_boot_ms() + kill_reserve_ms(d) < due_ms ? due_ms : 0;
+    return end_ms != 0 && clock_boot_ms() + budget_reserved_for_kill_ms(d) < due_ms ? due_ms : 0;
 }
 
 uint32_t driver_stop_ms(const struct driver *d, uint32_t stop_ms)
 {
-    uint64_t from_ms = clock_boot_ms() + kill_reserve_ms(d), due_ms = driver_budget_deadline_ms(d);
+    uint64_t from_ms = clock_boot_ms() + budget_reserved_for_kill_ms(d),
+             due_ms = driver_budget_deadline_ms(d);
 
     return due_ms > from_ms && due_ms - from_ms < stop_ms ? (uint32_t)(due_ms - from_ms) : stop_ms;
 }
@@ -379,8 +379,8 @@ bool driver_ignores_locks(const struct driver *d)
     return d->ignores_locks || driver_must_stop(d);
 }
 
-/* The monitor sends nothing else during a call. The message stays in the socket until the call is
- * over. */
+/* During a call the monitor process sends only DRIVER_WITHDRAW, which stays in the socket until the
+ * call is over. */
 bool driver_stop_is_withdrawn(void)
 {
     struct driver_call message = {0};
@@ -392,7 +392,7 @@ bool driver_stop_is_withdrawn(void)
 uint32_t driver_time_left_ms(const struct driver *d)
 {
     uint64_t end_ms = holds_lease_expiry_ms(d->holds),
-             from_ms = clock_boot_ms() + kill_reserve_ms(d);
+             from_ms = clock_boot_ms() + budget_reserved_for_kill_ms(d);
     uint32_t share_ms = holds_stop_share_ms(d->budget_ms), after_ms = d->kill_after_ms;
 
     if (end_ms == 0)
@@ -439,8 +439,8 @@ static const char *text_or_null(const struct value *order, const char *key)
     return text;
 }
 
-/* The first order says what the resource is. */
-static bool apply_order(struct driver *d, const struct value *order, bool is_first)
+/* Copy the fields of a request into `d`. Only the first request identifies the resource. */
+static bool apply_monitor_request(struct driver *d, const struct value *order, bool is_first)
 {
     d->newest = value_get(order, "properties");
     d->copy = copy_terms_read(order);
@@ -471,8 +471,9 @@ static bool apply_order(struct driver *d, const struct value *order, bool is_fir
     return d->type != NULL && d->dir != NULL && disk_order_read(order, &d->disk);
 }
 
-/* Get the order at `offset` in the file of holds; NULL if it cannot be read. */
-static const struct value *decode_order(const struct driver *d, uint64_t offset, struct arena *a)
+/* Decode the monitor process's request at `offset` in the holds file; NULL if it is unreadable. */
+static const struct value *decode_monitor_request(const struct driver *d, uint64_t offset,
+                                                  struct arena *a)
 {
     struct bytes encoded = BYTES_INIT;
     const struct value *order;
@@ -483,11 +484,11 @@ static const struct value *decode_order(const struct driver *d, uint64_t offset,
     return read ? order : NULL;
 }
 
-static bool load_order(struct driver *d, uint64_t offset)
+static bool load_monitor_request(struct driver *d, uint64_t offset)
 {
-    const struct value *order = decode_order(d, offset, &d->arena);
+    const struct value *order = decode_monitor_request(d, offset, &d->arena);
 
-    return order != NULL && apply_order(d, order, offset == HOLDS_FIRST_ORDER);
+    return order != NULL && apply_monitor_request(d, order, offset == HOLDS_FIRST_ORDER);
 }
 
 /* ------------------------------------------------------------------- serving */
@@ -513,27 +514,27 @@ static enum driver_outcome release_resource(struct driver *d, const struct drive
     return driver_set_answer(DRIVER_DONE, 0, "released: the service was left running");
 }
 
-/* A resource that stays online goes on as its first order says: later calls must not see the
- * instruction and the destination of a stop that is over. */
+/* If the resource stays online, reload its start request: later calls must not see the instruction
+ * and the destination of the refused stop. */
 static enum driver_outcome stop_resource(struct driver *d, const struct driver_ops *ops,
                                          uint64_t order)
 {
     enum driver_outcome outcome;
 
-    if (!load_order(d, order))
+    if (!load_monitor_request(d, order))
         return driver_fail(ERROR_INVALID_DATA,
                            "the resource's driver cannot read the stop request");
-    bool releases = value_is_true(decode_order(d, order, &d->call), "releases");
+    bool releases = value_is_true(decode_monitor_request(d, order, &d->call), "releases");
     outcome = releases ? release_resource(d, ops) : ops->offline(d);
     if (outcome == DRIVER_STAYS_ONLINE)
-        load_order(d, HOLDS_FIRST_ORDER);
+        load_monitor_request(d, HOLDS_FIRST_ORDER);
     return outcome;
 }
 
 static enum driver_outcome run_copy_action(struct driver *d, const struct driver_ops *ops,
                                            enum copy_action action, uint64_t offset)
 {
-    const struct value *order = offset != 0 ? decode_order(d, offset, &d->call) : NULL;
+    const struct value *order = offset != 0 ? decode_monitor_request(d, offset, &d->call) : NULL;
     const struct copy_terms terms = copy_terms_read(order);
 
     if (ops->act == NULL)
@@ -576,12 +577,11 @@ static enum driver_outcome dispatch_call(struct driver *d, const struct driver_o
     }
 }
 
-/* Return whether the resource is online after `call` has returned `outcome`. */
 static bool is_online_after(const struct driver_call *call, enum driver_outcome outcome)
 {
     if (call->verb == DRIVER_OFFLINE)
         return outcome == DRIVER_STAYS_ONLINE;
-    /* The monitor decides about a failed check: in maintenance the resource stays online. */
+    /* The monitor process rules on a failed check: in maintenance the resource stays online. */
     if (call->verb == DRIVER_LOOKS_ALIVE || call->verb == DRIVER_IS_ALIVE)
         return outcome == DRIVER_DONE || outcome == DRIVER_FAILED || outcome == DRIVER_BROKEN;
     if (call->verb == DRIVER_PROMOTE || call->verb == DRIVER_NOTIFY)
@@ -595,7 +595,7 @@ static int serve_calls(struct driver *d, const struct driver_ops *ops)
     enum driver_outcome outcome;
     bool online = false;
 
-    /* Calls in the socket were meant for a former driver. */
+    /* Discard queued calls: they were meant for a previous driver process. */
     while (recv(GUARDIAN_DRIVER_LINK, &call, sizeof call, MSG_DONTWAIT) > 0)
         continue;
     watched[0] = (struct pollfd){.fd = GUARDIAN_DRIVER_LINK, .events = POLLIN};
@@ -608,17 +608,18 @@ static int serve_calls(struct driver *d, const struct driver_ops *ops)
             continue;
         answer = (struct driver_message){.number = answer.number};
         if (watched[0].revents != 0) {
-            /* COMPAT(level 3): an older monitor sends fewer members. */
+            /* COMPAT(level 3): an older monitor process sends a shorter struct. */
             call = (struct driver_call){0};
             if (recv(GUARDIAN_DRIVER_LINK, &call, sizeof call, 0) <= 0)
-                return 0; /* The monitor is gone, and the guardian kills everything. */
+                return 0; /* The monitor process has exited; the guardian kills everything. */
             set_maintenance(call.in_maintenance != 0);
             if (call.verb == DRIVER_WITHDRAW || call.verb == DRIVER_MAINTENANCE)
                 continue;
             answer.number = call.number;
             outcome = dispatch_call(d, ops, &call);
             online = is_online_after(&call, outcome);
-            finish_call(d, DRIVER_ANSWER, outcome, in_maintenance && call.verb == DRIVER_FIND);
+            send_call_outcome(d, DRIVER_ANSWER, outcome,
+                              in_maintenance && call.verb == DRIVER_FIND);
         } else if (wakes) {
             if (ms_until_wake() == 0)
                 wake_ms = 0;
@@ -627,12 +628,11 @@ static int serve_calls(struct driver *d, const struct driver_ops *ops)
             if (online)
                 arena_release(&d->call);
             else
-                finish_call(d, DRIVER_EVENT, outcome, false);
+                send_call_outcome(d, DRIVER_EVENT, outcome, false);
         }
     }
 }
 
-/* Get a number that the guardian has put into the environment of a control. */
 static uint32_t number_from_environment(const char *name)
 {
     const char *text = getenv(name);
@@ -652,7 +652,7 @@ static const struct driver_ops *select_ops(struct driver *d, const struct driver
     return variant != NULL ? variant : ops;
 }
 
-static int answer_probe(struct driver *d, const struct driver_ops *ops)
+static int run_probe_command(struct driver *d, const struct driver_ops *ops)
 {
     static const char *const words[] = {[PRESENCE_UNKNOWN] = "unknown",
                                         [PRESENCE_STOPPED] = "stopped",
@@ -662,7 +662,7 @@ static int answer_probe(struct driver *d, const struct driver_ops *ops)
     bool is_managed = value_is_true(d->question, "runs_here");
     enum presence found = PRESENCE_UNKNOWN;
     enum driver_outcome outcome;
-    /* What the probe's programs print must not get into the answer. */
+    /* The output of programs that the probe runs must not get into the reply to the daemon. */
     int to_daemon = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0);
 
     dup2(STDERR_FILENO, STDOUT_FILENO);
@@ -680,7 +680,7 @@ static int answer_probe(struct driver *d, const struct driver_ops *ops)
     return 0;
 }
 
-static int answer_could_start(struct driver *d, const struct driver_ops *ops)
+static int run_could_start_command(struct driver *d, const struct driver_ops *ops)
 {
     /* program_run() writes to this descriptor, so no disk that is opened later may get it. */
     if (dup3(open("/dev/null", O_RDONLY | O_CLOEXEC), GUARDIAN_DRIVER_HOLDS, O_CLOEXEC) < 0 &&
@@ -689,19 +689,19 @@ static int answer_could_start(struct driver *d, const struct driver_ops *ops)
     d->holds = -1;
     program_share_group();
     d->question = standby_read_question(&d->arena);
-    if (d->question == NULL || !apply_order(d, d->question, true))
+    if (d->question == NULL || !apply_monitor_request(d, d->question, true))
         return 2;
     ops = select_ops(d, ops);
     if (value_is_true(d->question, "probe"))
-        return answer_probe(d, ops);
+        return run_probe_command(d, ops);
     bool has_failed = ops->could_start != NULL && ops->could_start(d) != DRIVER_DONE;
-    const char *lack = standby_lacks_secret(d->question, &d->call); /* It outranks a doubt. */
+    const char *lack = standby_lacks_secret(d->question, &d->call); /* Outranks a warning. */
     if (lack == NULL && has_failed)
         lack = answer.text;
     lack = standby_add_check_problems(d->question, lack, &d->call);
-    /* COMPAT(level 3): a daemon that does not ask about the disk takes any output for a failure. */
+    /* COMPAT(level 3): a daemon that asks for no disk prediction takes any output for a failure. */
     if (prediction.guard != DISK_GUARD_UNKNOWN && value_get(d->question, "disk") != NULL)
-        standby_print_guard(&prediction);
+        standby_print_disk_prediction(&prediction);
     if (lack != NULL)
         puts(lack);
     return 0;
@@ -717,18 +717,18 @@ int driver_main(int argc, char **argv, const struct driver_ops *ops)
     if (argc == 2 && strcmp(argv[1], "probe") == 0)
         _exit(0);
     if (argc == 2 && strcmp(argv[1], "could-start") == 0)
-        return answer_could_start(&d, ops);
+        return run_could_start_command(&d, ops);
     if (!serves && !controls && (argc < 2 || strcmp(argv[1], "clean-up") != 0)) {
         if (ops->command != NULL && argc >= 2)
             return ops->command(argc, argv);
         fprintf(stderr, "%s: only holdfast-monitor runs this program\n", argv[0]);
         return 2;
     }
-    /* Programs that the driver runs must inherit neither descriptor. */
+    /* Programs that the driver runs must inherit neither the socket nor the holds file. */
     fcntl(GUARDIAN_DRIVER_LINK, F_SETFD, FD_CLOEXEC);
     fcntl(GUARDIAN_DRIVER_HOLDS, F_SETFD, FD_CLOEXEC);
     signal(SIGPIPE, SIG_IGN);
-    if (!load_order(&d, HOLDS_FIRST_ORDER)) {
+    if (!load_monitor_request(&d, HOLDS_FIRST_ORDER)) {
         fprintf(stderr, "%s: received no request from holdfast-monitor\n", argv[0]);
         return 2;
     }
@@ -740,7 +740,7 @@ int driver_main(int argc, char **argv, const struct driver_ops *ops)
     if (controls)
         return ops->control(&d, number_from_environment("HOLDFAST_CONTROL_FUNCTION"),
                             number_from_environment("HOLDFAST_TIMEOUT_MS"));
-    /* A guardian that is older than this program has left the kinds that it does not know. */
+    /* A guardian process older than this driver has not released the hold kinds unknown to it. */
     if (holds_release_all(d.holds, true) && ops->clean_up != NULL)
         ops->clean_up(&d);
     return 0;

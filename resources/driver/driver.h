@@ -17,9 +17,9 @@
  * all of it: holds_record_timely_stop().
  *
  * A resource is suspended without its driver: the guardian kills the driver, freezes all that it
- * has forked, and calls holds_suspend(). To resume, the guardian thaws the cgroups, and a new
- * driver gets resume(). Otherwise it releases the holds and runs clean_up(), without offline(), and
- * perhaps long after the group has started elsewhere.
+ * has forked, and calls suspend_held_objects(). To resume, the guardian thaws the cgroups, and a
+ * new driver gets resume(). Otherwise it releases the holds and runs clean_up(), without offline(),
+ * and perhaps long after the group has started elsewhere.
  *
  * In maintenance a failure stops nothing, so find(), check() and wake() must only report one. A new
  * driver then gets find() every few seconds, until that succeeds.
@@ -43,19 +43,19 @@ struct driver {
     const char *dir; /* The monitor's directory. */
     uint64_t id;
     uint64_t token;                 /* Fencing token of the group. */
-    uint64_t run, last_run;         /* As in struct handler_context; 0 from an old monitor. */
+    uint64_t run, last_run; /* As in struct handler_context; 0 from an old monitor process. */
     uint32_t budget_ms;             /* TerminateBudget. */
     uint32_t kill_after_ms;         /* Use driver_time_left_ms(). */
     bool must_stop;                 /* Use driver_must_stop(). */
     bool heeds_locks;               /* Use driver_heeds_locks(). */
     bool ignores_locks;             /* Use driver_ignores_locks(). */
-    bool is_inherited;              /* The instruction is that of a call for a provider group. */
+    bool is_inherited; /* The stop instruction was given for a group that this one depends on. */
     struct disk_order disk;         /* Obey this, not the property DiskFencing. */
-    struct copy_terms copy;         /* With the `lists` of the present call, if it has any. */
-    enum disk_guard guard;          /* As last reported in this run, also by a former driver. */
+    struct copy_terms copy;         /* Clone settings, with the current call's notify `lists`. */
+    enum disk_guard guard;          /* Disk protection last reported in this run, by any driver. */
     const struct value *properties; /* The properties that the resource came online with. */
     const struct value *newest;     /* The current properties in offline(); else `properties`. */
-    /* The instruction for this type in the call's property list, a number or a text; NULL: none. */
+    /* The API caller's start or stop instruction for this type: a number, a text or NULL. */
     const struct value *instruction;
     /* In offline(): the node that the group moves to, and its host; NULL if it does not move. */
     const char *destination, *destination_host;
@@ -66,25 +66,25 @@ struct driver {
     struct arena call;  /* Emptied after each call. */
 };
 
-/* What probe() finds of a service. */
+/* The state of a service, as the driver's probe() finds it. */
 enum presence {
     PRESENCE_UNKNOWN,
     PRESENCE_STOPPED,
     PRESENCE_RUNNING,
     PRESENCE_PROMOTED,
-    PRESENCE_STATELESS, /* The type leaves nothing on a node that could be found, or be doubled. */
+    PRESENCE_STATELESS, /* The type leaves nothing on a node to find, or to run twice. */
 };
 
 /* Each function returns DRIVER_DONE, or what driver_fail() or driver_set_answer() returns. After
  * DRIVER_FAILED, DRIVER_NOT_HERE, DRIVER_NOWHERE and DRIVER_ENDED the guardian kills everything. */
 struct driver_ops {
-    /* Bring the resource online. If it runs already, take it over or fail: never double it. */
+    /* Start the resource. If it runs already, take it over or fail: never start it twice. */
     enum driver_outcome (*online)(struct driver *d);
-    /* Go on managing a resource that a former driver has brought online. Starts nothing. Takes over
-     * and holds what an administrator has restarted or mounted again in maintenance. */
+    /* Go on managing a resource that a previous driver process has started. Starts nothing. Takes
+     * over and holds what an administrator has restarted or remounted in maintenance. */
     enum driver_outcome (*find)(struct driver *d);
-    /* Like find(), after a suspension: also put back what holds_suspend() has taken away. The node
-     * has its lease again, and no other node has run the resource. NULL: find() is called. */
+    /* Like find(), after a suspension: also put back what suspend_held_objects() has taken away.
+     * The node has its lease again, and no other node has run the resource. NULL: use find(). */
     enum driver_outcome (*resume)(struct driver *d);
     /* Stop gracefully, and drop the holds. The resource may be in any state. */
     enum driver_outcome (*offline)(struct driver *d);
@@ -96,8 +96,8 @@ struct driver_ops {
      * DRIVER_BROKEN and DRIVER_NOT_HERE fail the copy; DRIVER_ENDED: demote has stopped it. May be
      * NULL. */
     enum driver_outcome (*act)(struct driver *d, enum copy_action action);
-    /* Handle a descriptor of driver_watch(), or the time of driver_wake_in(). Comes only while the
-     * resource is online. May be NULL. */
+    /* Handle a readable descriptor of driver_watch(), or the timer of driver_wake_in(). Called only
+     * while the resource is online. May be NULL. */
     enum driver_outcome (*wake)(struct driver *d);
     /* Tidy up, in a new process, after the guardian has killed everything. With a HOLD_UNDO it is
      * repeated until it drops that hold. Without one it gets two seconds, and is left out when the
@@ -122,9 +122,9 @@ struct driver_ops {
      * the holds are dropped, and the guardian spares the service's processes. Otherwise the
      * resource stays online. NULL: the service cannot outlive its run. */
     enum driver_outcome (*release)(struct driver *d);
-    /* Serve a command line other than the monitor's; returns the exit status. May be NULL. */
+    /* Run a subcommand not meant for the monitor process; returns its status. May be NULL. */
     int (*command)(int argc, char **argv);
-    /* Get other functions that serve this resource in place of these; NULL: none. May be NULL. */
+    /* Get alternative driver_ops for this resource; NULL: use these. May itself be NULL. */
     const struct driver_ops *(*variant)(struct driver *d);
 };
 
@@ -132,13 +132,13 @@ int driver_main(int argc, char **argv, const struct driver_ops *ops);
 /* A release() for types that have nothing to undo. */
 enum driver_outcome driver_release_as_is(struct driver *d);
 
-/* Set code and text of the answer, and return `outcome`. The text is for operators: cause first,
- * then the remedy. */
+/* Set the error code and message of the driver's reply to the current call, and return `outcome`.
+ * The message is for operators: cause first, then the remedy. */
 enum driver_outcome driver_set_answer(enum driver_outcome outcome, uint32_t code,
                                       const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 #define driver_fail(code, ...) driver_set_answer(DRIVER_FAILED, code, __VA_ARGS__)
-/* Fail because a hold could not be taken. `error` is an errno, and is evaluated twice. */
+/* Fail because a cleanup record (hold) could not be written. The errno is evaluated twice. */
 #define driver_fail_to_hold(error) \
     driver_fail(error_from_errno(error), "cannot write cleanup record: %s", strerror(error))
 /* Finish online() or offline() with success, but not as requested: the resource runs but has lost
@@ -149,9 +149,8 @@ enum driver_outcome driver_set_answer(enum driver_outcome outcome, uint32_t code
 /* Finish check() after driver_fail(), if the failure is permanent: the service has exited, or the
  * disk is another node's. */
 enum driver_outcome driver_no_recheck(bool thorough);
-/* Have the text of the answer written to the resource's log, as that of a failure always is. */
+/* Log the reply's message in the resource's log even on success; failures are always logged. */
 void driver_log_answer(void);
-/* Append to the text of the answer. */
 void driver_append_answer(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* Report what the call waits for now, and that the next message may take `wait_ms` plus
@@ -167,7 +166,7 @@ void driver_report_embedded(bool failed, const char *text);
  * one must report it again, or its removal. The lock does not outlast the run. Repeats cost
  * nothing. */
 void driver_report_locked(const char *reason);
-/* In online() of a copy: ask for notifications. */
+/* In online() of a copy: ask for the notify actions about other copies. */
 void driver_report_listening(void);
 /* In online(): the service has been started, but may not work, so a caller that waits watches it a
  * little longer; a promotable copy skips its readiness check instead. In check(): the service is
@@ -180,20 +179,21 @@ void driver_report_unproved(void);
 void driver_report_notice(unsigned topic, enum notice_level level, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 void driver_drop_notice(unsigned topic);
-/* Report what guards the resource's disk; in could_start(), what would guard it. Report a guard
- * only once it is in force: the other nodes rely on it. `why` says why no better guard applies, or
- * is "". DISK_FLAG_VIRTUAL is added for the caller, and so is DISK_FLAG_SOFTDOG in a run. */
+/* Report the resource's disk protection; in could_start(), the one that a start would get. Report
+ * it only once it is in force: other nodes rely on it. `why` says why no better one applies, or is
+ * "". DISK_FLAG_VIRTUAL is added for the caller, as is DISK_FLAG_SOFTDOG in a run. */
 void driver_report_guard(struct driver *d, enum disk_guard guard, uint32_t flags, const char *why);
-/* In online(), before anything writes to the disk: have the monitor hold the node's watchdog until
- * this run has ended. In could_start(): only predict whether it would. With DISK_FENCING_AUTO that
- * needs a physical machine. Returns NULL on success, else a clause such as "n1 is a virtual
- * machine", which lives as long as the call. May be repeated. */
+/* In online(), before anything writes to the disk: have the monitor process arm the node's watchdog
+ * until this run ends. In could_start(): only predict whether it would. DISK_FENCING_AUTO requires
+ * a physical machine. Returns NULL on success, else a clause such as "n1 is a virtual machine",
+ * which lives as long as the call. May be repeated. */
 const char *driver_hold_watchdog(struct driver *d);
-/* Report whether holds_suspend() makes this run harmless to a successor. Until the first report it
- * is SUSPEND_NEVER, so report before online() returns. The report outlasts the driver, and may be
- * replaced at any time. `why` is a clause such as "its disk has no reservation", or NULL. */
+/* Report whether suspend_held_objects() makes this run harmless to a successor. Until the first
+ * report it is SUSPEND_NEVER, so report before online() returns. The report outlasts the driver,
+ * and may be replaced at any time. `why` is a clause such as "its disk has no reservation", or
+ * NULL. */
 void driver_report_suspendable(enum suspend_rating rating, const char *why);
-/* Rate the suspension of a service by the file systems that its process can write to. */
+/* Decide whether a service may be suspended, by the shared file systems that it can write to. */
 struct suspendability shared_storage_rate(pid_t pid, struct arena *a);
 /* Write a line, with the time, to the resource's log. */
 void driver_log(const char *format, ...) __attribute__((format(printf, 1, 2)));
@@ -201,12 +201,12 @@ void driver_log(const char *format, ...) __attribute__((format(printf, 1, 2)));
 /* Have wake() called while `fd` is readable; up to four descriptors. */
 void driver_watch(int fd);
 void driver_unwatch(int fd);
-/* Have wake() called once, in `ms`. Replaces an earlier time. */
+/* Have the driver's wake() called once, in `ms`. Replaces an earlier timer. */
 void driver_wake_in(uint32_t ms);
 
-/* Get the time for a stop in clean_up(): `stop_ms`, or more once driver_undo_timed_out() has said
- * that this is too little. A StopTimeout that is far too short cannot be corrected for a resource
- * that is stopping, and would keep it forever. Both need a HOLD_UNDO. */
+/* Get the stop timeout for clean_up(): `stop_ms`, or more after driver_undo_timed_out(). A
+ * StopTimeout that is far too short cannot be corrected while the resource is stopping, and would
+ * keep it stopping forever. Both functions need a HOLD_UNDO. */
 uint32_t driver_undo_ms(const struct driver *d, uint32_t stop_ms);
 void driver_undo_timed_out(const struct driver *d, uint32_t stop_ms);
 
@@ -220,18 +220,17 @@ bool driver_must_stop(const struct driver *d);
  * last reported. A driver that finds a newer one reports it, and answers DRIVER_STAYS_ONLINE with
  * ERROR_CLUSTER_RESOURCE_LOCKED_STATUS and the reason. */
 bool driver_heeds_locks(const struct driver *d);
-/* In offline(): return whether the driver may abort the work that locks the resource. The result
- * may become true during the call. COMPAT(level 4): neither this nor the above is true if the
- * monitor, the daemon or the functional level is too old to say. Then abort and refuse nothing. */
+/* In offline(): return whether the driver may abort the work that locks the resource. May become
+ * true during the call. COMPAT(level 4): this and driver_heeds_locks() are both false if the
+ * monitor process, daemon or functional level is too old. Then abort and refuse nothing. */
 bool driver_ignores_locks(const struct driver *d);
 /* In offline(): get the time until the resource is killed, less a little for the answer. UINT32_MAX
  * until the lease expires: only the resource's own timeouts count then. The lease may expire during
  * a long step, so ask again every 100 ms or so. */
 uint32_t driver_time_left_ms(const struct driver *d);
 
-/* In offline(): return whether the move that the stop is for was cancelled or undone. A driver that
- * can interrupt its stop should then answer DRIVER_STAYS_ONLINE. May become true during the call.
- */
+/* In offline(): return whether the group move that caused this stop was cancelled. A driver that
+ * can interrupt its stop should then return DRIVER_STAYS_ONLINE. May become true in the call. */
 bool driver_stop_is_withdrawn(void);
 
 /* Return whether the resource is in maintenance. wake() is called when that changes, if the driver
@@ -246,8 +245,8 @@ bool driver_may_be_provided(const struct driver *d, const char *path);
 /* Get when the TerminateBudget is used up, by clock_boot_ms(). 0: the lease has not expired, there
  * is no budget, or it is too late to keep it. */
 uint64_t driver_budget_deadline_ms(const struct driver *d);
-/* Get the time for a stop that begins now: `stop_ms`, or less if the budget runs out before that. A
- * little of the budget is kept for killing what a stop leaves that runs into its timeout. */
+/* Get the timeout for a stop that begins now: `stop_ms`, or less if the TerminateBudget runs out
+ * first. A little of the budget is kept for killing the processes left by a stop that times out. */
 uint32_t driver_stop_ms(const struct driver *d, uint32_t stop_ms);
 /* Return whether the lease has expired and it is too late to keep the budget: the group may run
  * elsewhere. A stop is then given DRIVER_HURRY_MS at most, so that it waits for nothing. It is not
@@ -255,7 +254,7 @@ uint32_t driver_stop_ms(const struct driver *d, uint32_t stop_ms);
  * does not even try to unmount in less than 2 s. */
 enum { DRIVER_HURRY_MS = 2000 };
 bool driver_is_overdue(const struct driver *d);
-/* Return whether the lease has expired, and the budget is over before `at_ms` (clock_boot_ms()). */
+/* Return whether the lease has expired, and the TerminateBudget ends before boot time `at_ms`. */
 bool driver_budget_ends_before(const struct driver *d, uint64_t at_ms);
 
 /* Return whether the file /proc/PID/`name` contains `text`. */

@@ -4,7 +4,7 @@
 
 #include "resources/driver/protocol.h"
 
-/* Send `request` to the monitor during a call, and wait for the reply. */
+/* Send `request` to the monitor process during a driver call, and wait for the reply. */
 void driver_ask_monitor(enum driver_news request, struct driver_reply *ret);
 
 #endif

@@ -39,7 +39,7 @@ static void exec_program(const struct program *p, pid_t parent)
     for (const char *const *entry = p->environment; entry != NULL && *entry != NULL; entry++)
         putenv((char *)(uintptr_t)*entry);
     if (p->user == NULL || exec_become_user(p->user)) {
-        /* A driver that replaces this one must not find the program still at work. */
+        /* A replacement driver process must not find this program still running. */
         prctl(PR_SET_PDEATHSIG, SIGKILL);
         if (getppid() == parent)
             execvp(p->argv[0], (char *const *)(uintptr_t)p->argv);
@@ -63,7 +63,6 @@ int program_exec(const struct program *p)
     return 127;
 }
 
-/* Return whether the child has exited by `end_ms`. */
 static bool wait_for_exit(pid_t child, uint64_t end_ms)
 {
     struct pollfd process = {.fd = pidfd_of(child), .events = POLLIN};
@@ -71,7 +70,7 @@ static bool wait_for_exit(pid_t child, uint64_t end_ms)
     uint64_t now_ms;
 
     while (!exited && (now_ms = clock_boot_ms()) < end_ms) {
-        /* Without the descriptor, poll every 10 ms. */
+        /* Without a pidfd, poll for the child's exit every 10 ms. */
         uint64_t step_ms = process.fd < 0 ? 10 : 3600000;
         siginfo_t info = {0};
 
@@ -84,7 +83,7 @@ static bool wait_for_exit(pid_t child, uint64_t end_ms)
     return exited;
 }
 
-/* Like wait_for_exit(), and announce the wait and heed the budget if `p` asks for that. */
+/* Like wait_for_exit(), but report progress and obey the TerminateBudget if `p` asks for that. */
 static bool wait_with_progress(const struct program *p, pid_t child, uint64_t end_ms,
                                bool *overtaken)
 {

@@ -19,24 +19,24 @@ struct program {
     const char *const *argv;        /* argv[0] is looked for in PATH; NULL after the last. */
     const char *const *environment; /* Added to the driver's own; NULL: nothing. */
     const char *user;               /* NULL: the driver's own. */
-    uint32_t limit_ms;              /* Then its process group is killed. */
+    uint32_t limit_ms;              /* Timeout, after which the process group is killed. */
     /* Not NULL: announced with driver_progress(), at the start and once a minute. So the default
      * PendingTimeout does not cut a longer `limit_ms` short. */
     const char *progress;
-    /* Not NULL: the program is killed as soon as `limit_ms` is seen to reach beyond this driver's
-     * TerminateBudget, so that the caller can run it again with the time that is left. */
+    /* Not NULL: kill the program as soon as `limit_ms` would exceed this driver's TerminateBudget,
+     * so that the caller can run it again with the time that is left. */
     const struct driver *within_budget;
 };
 
 struct program_result {
-    int error;      /* Not 0: the errno with which it could not be started. */
+    int error;      /* The errno if the program could not be started, else 0. */
     bool timed_out; /* The program was killed at its time limit. */
-    bool overtaken; /* With `timed_out`: it was killed earlier, for `within_budget`. */
+    bool overtaken; /* With `timed_out`: killed early because of `within_budget`. */
     int status;     /* The program's exit status; -1 if it has none. */
     int signal;     /* The signal that terminated it, or 0. */
-    /* After a failure: what script_flaw() has found, or NULL. */
+    /* After a failure: the defect of the script file that script_flaw() has found, or NULL. */
     const char *flaw;
-    /* The end of what was added to the resource's log while it ran. */
+    /* The last output that the resource's log received while the program ran. */
     char tail[PROGRAM_TAIL_BYTES];
 };
 
@@ -49,8 +49,8 @@ void program_share_group(void);
 /* Replace this process by the program, for control() of struct driver_ops. Only `argv`,
  * `environment` and `user` count. If that fails, log why and return an exit status. */
 int program_exec(const struct program *p);
-/* Get the size of the resource's log, and read the end of what was added since it had the size
- * `from`. `tail` stays as it is if nothing was. */
+/* Get the size of the resource's log, and read the last output after offset `from`. `tail` is
+ * unchanged if there is no such output. */
 off_t program_log_size(void);
 void program_read_log(off_t from, char tail[PROGRAM_TAIL_BYTES]);
 /* Get the last line of the tail that begins with `prefix`, without the prefix. "" as the prefix

@@ -27,12 +27,12 @@ enum driver_verb {
     DRIVER_OFFLINE,
     DRIVER_LOOKS_ALIVE,
     DRIVER_IS_ALIVE,
-    /* No call, and never answered: it follows a DRIVER_OFFLINE; see driver_stop_is_withdrawn(). */
+    /* Never answered. May follow a DRIVER_OFFLINE: see driver_stop_is_withdrawn(). */
     DRIVER_WITHDRAW,
-    DRIVER_MAINTENANCE, /* No call, and never answered: `in_maintenance` has changed. */
+    DRIVER_MAINTENANCE, /* A notification without reply: `in_maintenance` has changed. */
     DRIVER_REPLY,       /* No call: a struct driver_reply. */
     DRIVER_RESUME,      /* In place of DRIVER_FIND, after a suspension. */
-    DRIVER_PROMOTE,     /* The order of these three has only `copy`; offset 0: there is none. */
+    DRIVER_PROMOTE, /* Promote, demote, notify: the order has only `copy`; offset 0: no order. */
     DRIVER_DEMOTE,
     DRIVER_NOTIFY,
 };
@@ -50,13 +50,13 @@ enum driver_outcome {
     DRIVER_FAILED,
     DRIVER_NOT_HERE,     /* online(): it is useless to try again on this node. */
     DRIVER_NOWHERE,      /* online(): it is useless to try again on any node. */
-    DRIVER_STAYS_ONLINE, /* offline(): it could not be stopped as asked, and works on. */
+    DRIVER_STAYS_ONLINE, /* offline(): the stop failed or was refused; the resource runs on. */
     DRIVER_ENDED,        /* While online: the resource stopped on its own; no failure. */
     DRIVER_BROKEN,       /* A thorough check(): the failure is certain, so no recheck follows. */
 };
 
 enum driver_news {
-    DRIVER_READY = 1,   /* A new driver takes calls now; it has thrown away all earlier ones. */
+    DRIVER_READY = 1,   /* A new driver process accepts calls, and has discarded earlier ones. */
     DRIVER_ANSWER,      /* value: enum driver_outcome; code, text */
     DRIVER_EVENT,       /* An outcome as in DRIVER_ANSWER, but without a call. */
     DRIVER_PROGRESS,    /* value: how many ms may pass until the next message; text */
@@ -65,7 +65,7 @@ enum driver_news {
     DRIVER_LOCKED,      /* value: 1 locked, 0 unlocked; text: the reason */
     DRIVER_NOTICE,      /* value: topic; code: enum notice_level; text, or "" to drop the notice */
     DRIVER_GUARD,       /* value, code, text: the members of struct disk_report */
-    DRIVER_WATCHDOG,    /* Asks the monitor to hold the watchdog. DRIVER_REPLY follows. */
+    DRIVER_WATCHDOG,    /* Asks the monitor process to arm the watchdog. DRIVER_REPLY follows. */
     DRIVER_SUSPENDABLE, /* value, text: the members of struct suspendability */
     DRIVER_LISTENS,     /* The copy takes notifications. */
     DRIVER_UNPROVED,    /* See driver_report_unproved(). */
@@ -77,7 +77,7 @@ enum { DRIVER_TEXT_BYTES = 496, DRIVER_TOPICS = 4 };
 
 struct driver_message {
     uint32_t news;
-    uint32_t number; /* Of the call, or of the last one. */
+    uint32_t number; /* Number of the current call, or of the last one. */
     uint32_t value;
     uint32_t code;
     char text[DRIVER_TEXT_BYTES];
@@ -95,7 +95,7 @@ enum {
     DRIVER_SILENCE_MS = 10000,
     /* After this many drivers in a row have crashed or hung, the resource fails. */
     DRIVER_TRIES_MAX = 3,
-    /* If a driver sends more messages within a second and one call, the resource fails. */
+    /* A resource fails if its driver sends more messages than this in one second of one call. */
     DRIVER_MESSAGES_MAX = 1000,
 };
 

@@ -91,7 +91,7 @@ static int open_pid_file(const char *uri, const char *name)
     return fd;
 }
 
-/* Get the process that has locked the file; 0 if it cannot be seen, -1 if there is none. */
+/* Get the pid that holds the file's lock; 0 if in another PID namespace, -1 if there is none. */
 static pid_t lock_holder_pid(int fd)
 {
     struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
@@ -108,7 +108,7 @@ enum qemu_found qemu_find(const char *uri, const char *name, struct qemu *ret)
     struct hold hold;
 
     ret->fd = -1;
-    /* The second check of the lock proves that the id was not reused before it was opened. */
+    /* Checking the file lock again proves that the pid was not reused before it was opened. */
     if (hold_process_init(&hold, pid) && qemu_open(&hold, ret) && lock_holder_pid(file) != pid)
         qemu_close(ret);
     if (file >= 0)

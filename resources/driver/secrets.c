@@ -8,7 +8,7 @@
 #include "resources/logs/name.h"
 #include "resources/logs/secrets.h"
 
-/* A process is the driver of one resource, so these are the state of the process. */
+/* Each driver process serves one resource, so its secrets are in static variables. */
 static struct secrets secrets;
 static const char *directory;
 
@@ -29,7 +29,7 @@ void driver_secrets_reload(struct driver *d)
         export_credentials_dir(d, dir);
 }
 
-/* Name the file to the monitor first: it may be on a file system that hangs. */
+/* Report the secret file's path before reading it: its file system may hang. */
 static void report_secret_file(const char *value)
 {
     if (secret_path(value) != NULL)
@@ -70,10 +70,10 @@ enum driver_outcome driver_secrets_provide(struct driver *d, const struct type *
 {
     const char *dir = secret_files_dir(d->dir, d->id, &d->call);
 
-    if (secrets.first != NULL) /* A former driver has begun the start with these. */
+    if (secrets.first != NULL) /* A previous driver process has already read the secrets. */
         return DRIVER_DONE;
     bool done = driver_secrets_read(d, t) == NULL;
-    /* A full disk must not keep the resource from starting; it takes no output either. */
+    /* Ignore errors: a full disk must not prevent the start, and then no output is logged. */
     if (done)
         log_secrets_record(
             log_find(&d->call, arena_printf(&d->call, "%s/resources", d->dir), d->resource),

@@ -1,5 +1,4 @@
-/* Checks for the programs that the shell commands of a resource need: a part of
- * standby_question.h. */
+/* Standby checks (standby_question.h) for the programs that a resource's shell commands need. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -25,7 +24,7 @@ static const char *property_text(struct command_check *q, const char *name)
 }
 
 /* Get the service's PATH; NULL if it is not known. */
-static const char *search_path(struct command_check *q)
+static const char *service_search_path(struct command_check *q)
 {
     const char *path = getenv("PATH");
 
@@ -39,19 +38,19 @@ static const char *search_path(struct command_check *q)
     return path;
 }
 
-static const char *check_permission(struct command_check *q, const char *path)
+static const char *check_user_may_execute(struct command_check *q, const char *path)
 {
     const char *user = q->type->is_container ? "" : property_text(q, "User");
 
     return standby_lacks_permission(q->question, path, user, property_text(q, "Group"), q->a);
 }
 
-static const char *check_search_path(struct command_check *q, const char *name)
+static const char *check_program_is_in_path(struct command_check *q, const char *name)
 {
     static const char shell_words[] =
         " . : alias builtin case cd command eval exec exit export for if read return set source "
         "time trap type ulimit umask unset until wait while ";
-    const char *path = search_path(q), *denied = NULL;
+    const char *path = service_search_path(q), *denied = NULL;
 
     if (path == NULL || strstr(shell_words, arena_printf(q->a, " %s ", name)) != NULL)
         return NULL;
@@ -61,14 +60,14 @@ static const char *check_search_path(struct command_check *q, const char *name)
 
         if (directory[0] == '/' && standby_lacks_file(q->question, "", file, q->a) != NULL)
             continue;
-        denied = check_permission(q, file); /* The shell goes on to the next directory. */
+        denied = check_user_may_execute(q, file); /* The shell goes on to the next directory. */
         if (denied == NULL)
             return NULL;
     }
     return denied != NULL ? denied : arena_printf(q->a, "the program %s is not in PATH", name);
 }
 
-/* Only a single command that begins with a plain word shows which program it needs. */
+/* Check a command's program. That is known only for a single command with a plain first word. */
 static const char *check_command_line(struct command_check *q, const char *line)
 {
     line += strspn(line, " \t");
@@ -80,11 +79,11 @@ static const char *check_command_line(struct command_check *q, const char *line)
     if (word[0] == '\0' || word[0] == '-' || strpbrk(word, "\"'\\$`=<>&;|(){}[]*?~#!\n") != NULL)
         return NULL;
     if (strchr(word, '/') == NULL)
-        return check_search_path(q, word);
+        return check_program_is_in_path(q, word);
     if (word[0] != '/')
         word = arena_printf(q->a, "%s/%s", property_text(q, "CurrentDirectory"), word);
     const char *lack = standby_lacks_program(q->question, word, q->a);
-    return lack != NULL ? lack : check_permission(q, word);
+    return lack != NULL ? lack : check_user_may_execute(q, word);
 }
 
 const char *standby_lacks_command(const struct value *question, const char *property,

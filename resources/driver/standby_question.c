@@ -153,7 +153,7 @@ const char *standby_lacks_user(const char *user, struct arena *a)
     return arena_printf(a, "the user %s does not exist", user);
 }
 
-void standby_print_guard(const struct disk_report *report)
+void standby_print_disk_prediction(const struct disk_report *report)
 {
     char why[DISK_WHY_BYTES_MAX + 1];
 
@@ -162,7 +162,7 @@ void standby_print_guard(const struct disk_report *report)
     printf(GUARD_PREFIX "%u %u %s\n", (unsigned)report->guard, report->flags, why);
 }
 
-char *standby_parse_guard(char *answer, struct disk_report *ret)
+char *standby_parse_disk_prediction(char *answer, struct disk_report *ret)
 {
     *ret = (struct disk_report){.why = ""};
     if (strncmp(answer, GUARD_PREFIX, strlen(GUARD_PREFIX)) != 0)

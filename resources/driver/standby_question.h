@@ -26,40 +26,39 @@
 #include "base/disk_guard.h"
 #include "base/value.h"
 
-/* The answer to a thorough question may begin with one of these. It is then a warning (a "doubt"),
- * not a reason why the start would fail (a "lack"). */
+/* The result of a thorough standby check may begin with one of these prefixes. It is then only a
+ * warning, not a reason why the start would fail. */
 #define STANDBY_UNCHECKED "unchecked=" /* Something has not answered. */
-#define STANDBY_UNSURE "unsure="   /* A check has failed, perhaps only for want of a provider. */
+#define STANDBY_UNSURE "unsure="       /* A check failed, maybe as a provider is offline. */
 #define STANDBY_SKIPPED "skipped=" /* A check would have changed the node. */
 #define STANDBY_PULLS "pulls="     /* The start would depend on an image registry. */
 #define STANDBY_UNWATCHED "unwatched=" /* The start would work, but CheckCommand would not. */
 #define STANDBY_RISK "risk=" /* The start would work, but the setup is unsafe. Has the remedy. */
 #define STANDBY_CAVEAT "caveat=" /* Like a risk, but it may not apply. */
 
-/* Read the question from standard input into `a`; NULL if it is malformed. */
+/* Read the standby check's input from standard input into the arena; NULL if it is malformed. */
 const struct value *standby_read_question(struct arena *a);
-/* Return whether `path` is where only packages and administrators put programs. */
+/* Return whether `path` is in a system directory for programs, such as /usr/bin. */
 bool standby_is_system_program(const char *path);
 /* Return whether another resource may provide `path`, or the target of a symbolic link in it. NULL
  * stands for something without a path. */
 bool standby_may_be_provided(const struct value *question, const char *path);
 
-/* These functions describe what is missing on this node, in `a`; NULL if nothing is, or if only a
- * start can show it. `what` names the path for operators. An empty or relative path lacks
- * nothing. */
+/* These functions describe a prerequisite that this node is missing, in the arena; NULL if none is,
+ * or only a start can show it. `what` labels the path. An empty or relative path passes. */
 const char *standby_lacks_file(const struct value *question, const char *what, const char *path,
                                struct arena *a);
 const char *standby_lacks_program(const struct value *question, const char *path, struct arena *a);
-/* For a program that exists. An empty `user` or `group` stands for the default. */
+/* Check that `user` may run an existing program. An empty `user` or `group` means the default. */
 const char *standby_lacks_permission(const struct value *question, const char *path,
                                      const char *user, const char *group, struct arena *a);
 const char *standby_lacks_secret(const struct value *question, struct arena *a);
 const char *standby_lacks_user(const char *user, struct arena *a);
-/* For the shell command in a property. The question's type must be known. */
+/* Check the program of the shell command in `property`. The resource type must be known. */
 const char *standby_lacks_command(const struct value *question, const char *property,
                                   struct arena *a);
-/* Check ReadyCommand and CheckCommand, too. Returns the more serious of their problem and `lack`,
- * which may be a mere warning or NULL. */
+/* Check the programs of ReadyCommand and CheckCommand. Returns the more serious of that problem and
+ * `lack`, the earlier result, which may be a mere warning or NULL. */
 const char *standby_add_check_problems(const struct value *question, const char *lack,
                                        struct arena *a);
 
@@ -68,10 +67,10 @@ static inline bool standby_is_thorough(const struct value *question)
     return value_is_true(question, "thorough");
 }
 
-/* Print the line that predicts the guard. */
-void standby_print_guard(const struct disk_report *report);
-/* Split that line off `answer`, in place, and return the rest. `ret->why` borrows from `answer`.
- * Without such a line the guard is unknown. Does not block. */
-char *standby_parse_guard(char *answer, struct disk_report *ret);
+/* Print the line that predicts the disk protection. */
+void standby_print_disk_prediction(const struct disk_report *report);
+/* Split the disk protection line off `answer`, in place, and return the rest. `ret->why` borrows
+ * from `answer`. Without such a line the protection is unknown. Does not block. */
+char *standby_parse_disk_prediction(char *answer, struct disk_report *ret);
 
 #endif

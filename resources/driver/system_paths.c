@@ -10,7 +10,7 @@
 #include "resources/schema/filesystem_kinds.h"
 #include "resources/types/filesystem/given.h"
 
-static bool would_hide(const char *path, const char *needed)
+static bool mount_would_hide_path(const char *path, const char *needed)
 {
     char real[PATH_MAX];
 
@@ -25,9 +25,9 @@ bool machine_needs_path(const struct driver *d, const char *path)
         if (path_is_within(path, *one))
             return true;
     for (const char *const *one = given_system_directories; *one != NULL; one++)
-        if (would_hide(path, *one))
+        if (mount_would_hide_path(path, *one))
             return true;
-    return would_hide(path, "/proc/self/exe") || would_hide(path, d->dir) ||
+    return mount_would_hide_path(path, "/proc/self/exe") || mount_would_hide_path(path, d->dir) ||
            (realpath(d->dir, real) != NULL && path_is_within(path, real));
 }
 

@@ -1,4 +1,4 @@
-/* The threads of the driver. libvirt's calls block, and the main thread must answer the monitor. */
+/* Thread helpers for drivers: libvirt calls block, but the main thread must stay responsive. */
 #ifndef HOLDFAST_RESOURCES_DRIVER_THREADS_H
 #define HOLDFAST_RESOURCES_DRIVER_THREADS_H
 
@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Start a thread that nobody joins. The driver exits if that fails; the monitor replaces it. */
+/* Start a detached thread. If that fails, the driver exits and the monitor process replaces it. */
 void thread_start(void *(*run)(void *), void *argument);
 /* Wait for a signal on `cond`, with `mutex` locked, until `until_ms` of clock_boot_ms(). Returns
  * false, without waiting, once that time has come. */

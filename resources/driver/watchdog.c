@@ -1,4 +1,4 @@
-/* Gets the node's watchdog as the guard of a disk: driver_hold_watchdog(). */
+/* Uses the node's watchdog as disk protection: driver_hold_watchdog(). */
 #include <poll.h>
 
 #include "base/clock.h"
@@ -63,7 +63,7 @@ static const char *predict_watchdog(struct driver *d)
     return arena_printf(&d->call, "%s", list.why);
 }
 
-/* A late renewal or a slow disk must not cost the resource its guard for the whole run. */
+/* Retry, so that a late lease renewal or a slow disk does not leave the run without a watchdog. */
 static void request_watchdog(struct driver_reply *ret)
 {
     uint64_t until_ms = clock_boot_ms() + RETRIES_MS;

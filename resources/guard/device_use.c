@@ -12,14 +12,14 @@
 
 #include "resources/disk/block.h"
 
-static bool is_array(const char *directory, struct arena *a)
+static bool is_raid_or_pool_layer(const char *directory, struct arena *a)
 {
     const char *name = block_attribute(directory, "dm/name", a);
 
-    if (name[0] == '\0') /* md, DRBD and bcache are no mappings. */
+    if (name[0] == '\0') /* Not device-mapper: md, DRBD, bcache or a partition. */
         return !block_is_partition(directory, a);
     if (fnmatch("*[!-]-pvmove[0-9]*", name, 0) ==
-        0) /* The group's other disk may have loaded it. */
+        0) /* Maybe loaded via another disk of the group. */
         return false;
     /* LVM gives its inner layers a suffix, as in -tpool, -cow and -cdata. */
     return fnmatch("LVM-*-*", block_attribute(directory, "dm/uuid", a), 0) == 0 ||
@@ -29,7 +29,7 @@ static bool is_array(const char *directory, struct arena *a)
 const char *device_use_find_array(const char *directory, struct arena *a)
 {
     for (const char **one = block_list_above(directory, a) + 1; *one != NULL; one++)
-        if (is_array(*one, a))
+        if (is_raid_or_pool_layer(*one, a))
             return arena_printf(a, "%s is active%s", block_node(*one, a),
                                 block_is_mapping(*one, "LVM-", a)
                                     ? " (`vgchange --setautoactivation n` keeps the boot from that)"
@@ -37,7 +37,7 @@ const char *device_use_find_array(const char *directory, struct arena *a)
     return NULL;
 }
 
-/* Get the one of `stack` that `path` leads to. Asks no file server, which may hang. */
+/* Get the device in `stack` that `path` refers to. Contacts no file server, which may hang. */
 static const char *find_device_in_stack(const char *path, const char **stack, struct arena *a)
 {
     struct statx x;
@@ -49,8 +49,8 @@ static const char *find_device_in_stack(const char *path, const char **stack, st
     return *stack;
 }
 
-/* QEMU does not claim its disks. The permissions of a link in /proc are the mode of the open. */
-static const char *find_writer(const char **stack, struct arena *a)
+/* Search /proc, since QEMU does not use O_EXCL. An fd link's permissions show its open mode. */
+static const char *find_writing_process(const char **stack, struct arena *a)
 {
     const char *device;
     struct stat s;
@@ -74,8 +74,8 @@ static const char *find_loop_device(const char **stack, struct arena *a)
     return NULL;
 }
 
-/* A mapping claims the device below it, and thereby that device's whole disk. */
-static bool is_claimed_by_user(const char *directory, struct arena *a)
+/* A device-mapper device opens the device below it exclusively, and thereby the whole disk. */
+static bool is_opened_exclusively(const char *directory, struct arena *a)
 {
     for (const char **one = block_list_above(directory, a); *one != NULL; one++)
         if (*block_list(*one, "holders", a) != NULL)
@@ -95,12 +95,12 @@ const char *device_use_find(const char *directory, struct arena *a)
     const char *use = device_use_find_array(directory, a);
 
     for (const char **one = stack; use == NULL && *one != NULL; one++)
-        if (is_claimed_by_user(*one, a))
+        if (is_opened_exclusively(*one, a))
             use =
                 arena_printf(a, "%s is mounted, or in another exclusive use", block_node(*one, a));
     if (use == NULL)
         use = find_loop_device(stack, a);
-    return use != NULL ? use : find_writer(stack, a);
+    return use != NULL ? use : find_writing_process(stack, a);
 }
 
 int device_drop_cache(const char *node)
@@ -124,7 +124,7 @@ int device_drop_caches(const char *directory, struct arena *a)
     for (const char **one = block_list_above(directory, a); *one != NULL; one++) {
         int error = device_drop_cache(block_node(*one, a));
 
-        /* A device has a cache only while it is open, which needs a node. */
+        /* A device without a node in /dev cannot be open, and so has no cache. */
         if (first == 0 && error != ENOENT)
             first = error;
     }

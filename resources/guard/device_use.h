@@ -13,7 +13,7 @@ const char *device_use_find(const char *directory, struct arena *a);
 const char *device_use_find_array(const char *directory, struct arena *a);
 /* Write out and drop the cache of one device in /dev. Returns 0 or an errno. Blocks. */
 int device_drop_cache(const char *node);
-/* Do that for the device and all that lies on it. */
+/* Drop the page cache of the device, and of all partitions and volumes on it. */
 int device_drop_caches(const char *directory, struct arena *a);
 
 #endif

@@ -1,5 +1,5 @@
-/* The claims (resources/driver/claim.h) by which a running "Physical Disk" shows the other drivers
- * of its node what it guards. `directory` names a device as in resources/disk/block.h. */
+/* The locks (resources/driver/claim.h) by which a running "Physical Disk" shows the other drivers
+ * of its node which disk it protects. `directory` names a device as in resources/disk/block.h. */
 #ifndef HOLDFAST_RESOURCES_GUARD_DISK_CLAIM_H
 #define HOLDFAST_RESOURCES_GUARD_DISK_CLAIM_H
 
@@ -7,7 +7,7 @@
 
 #include "base/value.h"
 
-/* Get the device that a claim on `device` names: the whole disk for its only partition. */
+/* Get the device to claim for `device`: the whole disk, if `device` is its only partition. */
 dev_t disk_claim_device(dev_t device, struct arena *a);
 /* Claim the device (`key` is 0), or say that it is reserved with `key`. As claim_take(). */
 bool disk_claim_take(dev_t device, uint64_t key, struct arena *a);

@@ -20,7 +20,7 @@ static const struct tag {
     {"PARTUUID=*", "/dev/disk/by-partuuid/*", "PART_ENTRY_UUID", "ID_PART_ENTRY_UUID"},
 };
 
-/* The identifiers stored on a device; "" where it has nothing. */
+/* The label or UUID stored on a device; "" for each that is missing. */
 struct identity {
     const char *value; /* Of the tag. */
     const char *uuid;
@@ -60,8 +60,8 @@ static struct identity read_identity(const char *node, const struct tag *tag, st
     return found;
 }
 
-/* Return whether udev knows the device, and not by this value. Such a device is not read: an
- * unrelated disk that hangs must not hold up a failover. */
+/* Return whether udev knows the device, but not with this label or UUID. Such a device is not read:
+ * an unrelated disk that hangs must not hold up a failover. */
 static bool udev_rules_out(dev_t device, const struct tag *tag, const char *value, struct arena *a)
 {
     FILE *file =
@@ -97,9 +97,9 @@ static bool is_lvm_snapshot(const char *directory, struct arena *a)
     return false;
 }
 
-/* Return whether `other` is a disk that could be meant instead of `own`. A device with holders is a
- * part of another one, as with multipath, RAID and DRBD. */
-static bool is_other_disk(dev_t own, dev_t other, struct arena *a)
+/* Return whether `other` is a separate disk that could be confused with `own`. A device with
+ * holders is a part of another one, as with multipath, RAID and DRBD. */
+static bool is_separate_disk(dev_t own, dev_t other, struct arena *a)
 {
     const char *directory = block_directory(other, a), *name = worldwide_name(directory, a);
 
@@ -110,8 +110,8 @@ static bool is_other_disk(dev_t own, dev_t other, struct arena *a)
            (name[0] == '\0' || strcmp(name, worldwide_name(block_directory(own, a), a)) != 0);
 }
 
-static const char *find_duplicate(const char *name, dev_t number, const struct tag *tag,
-                                  struct arena *a)
+static const char *find_device_with_same_label(const char *name, dev_t number,
+                                               const struct tag *tag, struct arena *a)
 {
     const struct identity own = read_identity(name, tag, a);
     struct stat file;
@@ -121,7 +121,7 @@ static const char *find_duplicate(const char *name, dev_t number, const struct t
     for (const char **node = block_list("", "dev", a); *node != NULL; node++) {
         if (lstat(*node, &file) != 0 || !S_ISBLK(file.st_mode) ||
             udev_rules_out(file.st_rdev, tag, own.value, a) ||
-            !is_other_disk(number, file.st_rdev, a))
+            !is_separate_disk(number, file.st_rdev, a))
             continue;
         const struct identity other = read_identity(*node, tag, a);
         bool is_member = strcmp(own.uuid, other.uuid) == 0 && strcmp(own.member, other.member) != 0;
@@ -136,7 +136,8 @@ enum driver_outcome duplicate_labels_check(struct driver *d, const char *node, d
 {
     const char *device = driver_text(d, "Device");
     const struct tag *tag = find_tag(device);
-    const char *other = tag != NULL ? find_duplicate(node, number, tag, &d->call) : NULL;
+    const char *other =
+        tag != NULL ? find_device_with_same_label(node, number, tag, &d->call) : NULL;
 
     if (other == NULL)
         return DRIVER_DONE;

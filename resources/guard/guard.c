@@ -11,12 +11,12 @@
 #include "resources/guard/disk_claim.h"
 #include "resources/os/watchdog_list.h"
 
-static bool is_prediction(const struct driver *d)
+static bool is_standby_check(const struct driver *d)
 {
     return d->question != NULL;
 }
 
-static bool must_reserve(const struct driver *d)
+static bool must_reserve_disk(const struct driver *d)
 {
     return d->disk.must_reserve || d->disk.fencing == DISK_FENCING_RESERVATION ||
            d->guard == DISK_GUARD_RESERVATION;
@@ -24,13 +24,13 @@ static bool must_reserve(const struct driver *d)
 
 bool guard_wants_reservation(const struct driver *d)
 {
-    return d->disk.fencing == DISK_FENCING_AUTO || must_reserve(d);
+    return d->disk.fencing == DISK_FENCING_AUTO || must_reserve_disk(d);
 }
 
-/* A prediction has no token, and no tag before the group has its first disk. */
+/* A standby check has no fencing token, and no key tag until the group has its first disk. */
 static uint64_t reservation_key(const struct driver *d)
 {
-    return disk_key(is_prediction(d) && d->disk.key_tag == 0 ? 1 : d->disk.key_tag, d->token);
+    return disk_key(is_standby_check(d) && d->disk.key_tag == 0 ? 1 : d->disk.key_tag, d->token);
 }
 
 static uint32_t disk_flags(const struct disk *disk)
@@ -40,7 +40,8 @@ static uint32_t disk_flags(const struct disk *disk)
            (disk->multipath ? DISK_FLAG_MULTIPATH : 0U);
 }
 
-static enum driver_outcome refuse_start(const struct disk *disk, enum disk_result result)
+static enum driver_outcome refuse_start_for_disk_error(const struct disk *disk,
+                                                       enum disk_result result)
 {
     if (result == DISK_UNAVAILABLE || result == DISK_CONFLICT)
         return driver_fail(ERROR_IO_DEVICE, "%s", disk->error);
@@ -75,7 +76,7 @@ static bool is_dependency_disk(struct driver *d, const char *directory)
 static bool is_held_by_disk_resource(struct driver *d, const char *directory,
                                      struct disk_holder holder)
 {
-    if (is_prediction(d))
+    if (is_standby_check(d))
         return is_dependency_disk(d, directory);
     return disk_key_tag(holder.key) == d->disk.key_tag &&
            disk_claim_has_key(directory, holder.key, &d->call);
@@ -98,7 +99,7 @@ static enum disk_result open_and_read_holder(struct driver *d, const char *direc
 
 /* ------------------------------------------------------------------ planning */
 
-/* Plan for the open disk, which no other resource holds. */
+/* Decide whether this resource can reserve the open disk, which no other resource holds. */
 static enum disk_result plan_own_reservation(struct driver *d, struct guard *g,
                                              struct disk_holder holder)
 {
@@ -111,7 +112,7 @@ static enum disk_result plan_own_reservation(struct driver *d, struct guard *g,
                                               : result;
     }
     if (holder.key == reservation_key(d))
-        return disk_verify(&g->disk, holder.key);
+        return disk_verify_registration(&g->disk, holder.key);
     g->why = arena_printf(&d->call,
                           "%s was mounted already, and can be reserved only by a start that finds "
                           "it unmounted",
@@ -130,8 +131,8 @@ static enum disk_result plan_reservation(struct driver *d, struct guard *g)
         if (result != DISK_OK)
             return result;
         if (is_held_by_disk_resource(d, *one, holder))
-            result =
-                is_prediction(d) ? disk_check_setup(&g->disk) : disk_verify(&g->disk, holder.key);
+            result = is_standby_check(d) ? disk_check_setup(&g->disk)
+                                         : disk_verify_registration(&g->disk, holder.key);
         else if (block_fills_disk(directory, &d->call))
             result = plan_own_reservation(d, g, holder);
         else
@@ -149,8 +150,8 @@ static enum disk_result plan_reservation(struct driver *d, struct guard *g)
     return DISK_OK;
 }
 
-/* Refuse a reservation that nothing will move along with the group. Even if this node can write,
- * the next owner could not. With `none`, another program may manage reservations of its own. */
+/* Refuse a disk whose reservation would not move with the group: even if this node can write, the
+ * next owner could not. With DiskFencing=none, another program may manage reservations. */
 static enum driver_outcome check_unreserved(struct driver *d, struct guard *g)
 {
     struct disk_holder holder = {0};
@@ -167,7 +168,7 @@ static enum driver_outcome check_unreserved(struct driver *d, struct guard *g)
                                g->disk.path, g->why, shell_path(g->disk.path).text,
                                shell_word(d->node).text);
         if (d->disk.fencing != DISK_FENCING_NONE)
-            return refuse_start(&g->disk, DISK_FOREIGN);
+            return refuse_start_for_disk_error(&g->disk, DISK_FOREIGN);
         g->doubt = arena_printf(&d->call, "%s", g->disk.error);
     }
     return DRIVER_DONE;
@@ -187,19 +188,19 @@ enum driver_outcome guard_plan(struct driver *d, struct guard *g)
     if (result == DISK_UNSUPPORTED)
         g->why = arena_printf(&d->call, "%s", g->disk.error);
     else if (result != DISK_OK)
-        return refuse_start(&g->disk, result);
+        return refuse_start_for_disk_error(&g->disk, result);
     if (g->why == NULL)
         return DRIVER_DONE;
     g->takes_disk = false;
-    /* Another try on this node may find a "Physical Disk" online. */
-    if (must_reserve(d))
+    /* A retry on this node may succeed, once a "Physical Disk" provider is online. */
+    if (must_reserve_disk(d))
         return driver_fail(ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
                            "%s needs a reservation, but %s. To use another guard, %s", d->resource,
                            g->why,
                            d->disk.fencing == DISK_FENCING_RESERVATION
                                ? "set DiskFencing=auto"
                                : "run `holdfast disk release` for the disk");
-    /* COMPAT(level 3): an order without a tag is from a cluster that reserves no disks. */
+    /* COMPAT(level 3): a start without a key tag comes from a cluster that reserves no disks. */
     return g->device != 0 && d->disk.key_tag != 0 ? check_unreserved(d, g) : DRIVER_DONE;
 }
 
@@ -216,19 +217,19 @@ static bool shares_initiator_with_holder(struct disk *disk)
 
 static enum driver_outcome apply_reservation(struct driver *d, struct guard *g)
 {
-    if (g->takes_disk && !is_prediction(d)) {
+    if (g->takes_disk && !is_standby_check(d)) {
         driver_progress(INT32_MAX, "the reservation of %s", g->disk.path);
-        /* A take that fails may have had effect, so no other guard follows it. */
+        /* A failed disk_take() may have had effect, so do not fall back to another protection. */
         enum disk_result result = disk_take(&g->disk, reservation_key(d), NULL);
         if (result != DISK_OK)
-            return refuse_start(&g->disk, result);
+            return refuse_start_for_disk_error(&g->disk, result);
         g->flags = disk_flags(&g->disk);
     }
-    /* No guard is better, so the text is the WWID, by which the nodes' disks are compared. The
-     * disks below a volume have resources of their own. */
+    /* A reservation needs no reason, so the text carries the WWID, by which the nodes' disks are
+     * compared. The disks below a logical volume have resources of their own. */
     bool is_whole = block_fills_disk(block_directory(g->device, &d->call), &d->call);
     driver_report_guard(d, DISK_GUARD_RESERVATION, g->flags, is_whole ? g->disk.id : "");
-    if (g->takes_disk && is_prediction(d) && value_is_true(d->question, "runs_elsewhere") &&
+    if (g->takes_disk && is_standby_check(d) && value_is_true(d->question, "runs_elsewhere") &&
         shares_initiator_with_holder(&g->disk))
         return driver_fail(ERROR_NOT_SUPPORTED,
                            STANDBY_RISK "%s cannot tell this node from the owner, so a failover "

@@ -13,26 +13,26 @@
 #include "resources/disk/disk.h"
 #include "resources/driver/driver.h"
 
-/* The storage of one start. The caller sets the first group of members, and zeroes the rest. */
+/* The storage that one start must protect. The caller sets the first group of members only. */
 struct guard {
     const char *name;     /* The path of the block device, or any other source. */
     dev_t device;         /* 0: it is no block device. */
-    const char *obstacle; /* Why it must not be reserved, to follow `name`; NULL: it may be. */
+    const char *obstacle; /* Why `name` must not be reserved, as a clause; NULL: it may be. */
     bool is_mounted;
 
-    bool takes_disk; /* guard_apply() will reserve the disk: make sure that it is the right one. */
-    bool is_groups;  /* That disk is reserved for an owner of this group already. */
+    bool takes_disk;   /* The disk will be reserved: first make sure that it is the right one. */
+    bool is_groups;    /* The disk is already reserved by an owner of this group. */
     const char *doubt; /* Why writes may fail although the start goes on; NULL: no reason. */
 
-    const char *why; /* Why no reservation applies; NULL: one does. */
+    const char *why; /* Why no reservation is used; NULL: the disk is reserved. */
     uint32_t flags;
     struct disk disk;
 };
 
 bool guard_wants_reservation(const struct driver *d);
-/* Choose the guard, or refuse the start. Changes nothing. Call guard_release() in any case. */
+/* Choose the disk protection, or refuse the start. Changes nothing. Always call guard_release(). */
 enum driver_outcome guard_plan(struct driver *d, struct guard *g);
-/* Put the guard in force and report it. In could_start(), only report it. */
+/* Put the chosen disk protection in force and report it. In could_start(), only report it. */
 enum driver_outcome guard_apply(struct driver *d, struct guard *g);
 void guard_release(struct guard *g);
 

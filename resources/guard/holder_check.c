@@ -17,20 +17,20 @@
 #include "resources/guard/warnings.h"
 
 enum { ANSWER_MS = 1000 };
-enum { AGAIN_MS = 50, CONFIRM_MS = 120000 }; /* iSCSI waits as long for a target by default. */
+enum { AGAIN_MS = 50, CONFIRM_MS = 120000 }; /* The default timeout of iSCSI for a target. */
 
 struct finding {
-    char loss[DISK_ERROR_BYTES];       /* How a disk was lost, or "". */
-    char free_disk[DRIVER_TEXT_BYTES]; /* A disk below the volume that nobody holds, or "". */
+    char loss[DISK_ERROR_BYTES];       /* How a reservation was lost, or "". */
+    char free_disk[DRIVER_TEXT_BYTES]; /* An unreserved disk below the volume, or "". */
     bool is_complete;                  /* Each disk has answered. */
 };
 
-/* A process is the driver of one resource, so these are the state of the process. */
+/* Each driver process serves one resource, so its state is in static variables. */
 static pid_t child;
-static int answer = -1; /* The child's output: its `found`. */
+static int answer = -1; /* Pipe from the child, which writes its struct finding. */
 static struct finding found;
 
-static bool wait_for_claim(struct driver *d, const char *directory, uint64_t key)
+static bool wait_for_disk_resource_claim(struct driver *d, const char *directory, uint64_t key)
 {
     uint64_t end_ms = clock_boot_ms() + DRIVER_SILENCE_MS;
 
@@ -40,8 +40,8 @@ static bool wait_for_claim(struct driver *d, const char *directory, uint64_t key
     return true;
 }
 
-static enum disk_result check_disk(struct driver *d, const char *directory, bool thorough,
-                                   bool below_volume, struct disk *disk)
+static enum disk_result check_disk_reservation(struct driver *d, const char *directory,
+                                               bool thorough, bool below_volume, struct disk *disk)
 {
     uint64_t key = disk_key(d->disk.key_tag, d->token);
     struct disk_holder holder;
@@ -55,22 +55,22 @@ static enum disk_result check_disk(struct driver *d, const char *directory, bool
     if (disk->multipath) /* A path may have been added. */
         rescan_align_caches(directory, &d->call);
     disk->node = d->node;
-    /* A volume can grow to a new disk while it is in use. No other node starts it without taking
-     * that disk, and each disk that was reserved has a "Physical Disk" that notices its loss. */
+    /* A logical volume can grow onto a new disk while in use. No other node starts it without
+     * reserving that disk, and each reserved disk has a "Physical Disk" that notices a loss. */
     if (below_volume && holder.type == 0) {
         snprintf(found.free_disk, sizeof found.free_disk, "%s", block_node(directory, &d->call));
         return DISK_OK;
     }
-    /* The "Physical Disk" below may have an older key. Its claim is absent while its driver is
-     * being replaced. */
+    /* The "Physical Disk" provider may have an older key. Its claim is absent while its driver
+     * process is being replaced. */
     if (holder.key < key && disk_key_tag(holder.key) == d->disk.key_tag &&
-        wait_for_claim(d, directory, holder.key))
+        wait_for_disk_resource_claim(d, directory, holder.key))
         key = holder.key;
     if (!thorough && (disk->multipath || disk->nvme))
         return disk_check(disk, key);
     /* After a new login, the key may belong to the old session. On one SCSI path the proof is a
      * repeated RESERVE, which changes nothing, and which LIO and tgt answer from memory. */
-    enum disk_result result = disk_verify(disk, key);
+    enum disk_result result = disk_verify_registration(disk, key);
     return result == DISK_OK ? disk_probe_write(disk, thorough) : result;
 }
 
@@ -85,9 +85,9 @@ static _Noreturn void check_disks_and_exit(struct driver *d, dev_t device, bool 
     found.is_complete = true;
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     dup2(output, STDOUT_FILENO);
-    closefrom(STDERR_FILENO + 1); /* If it hangs, it must not keep the driver's claims. */
+    closefrom(STDERR_FILENO + 1); /* A hung child must not keep the driver's file locks. */
     for (const char **one = block_disks(top, &d->call); *one != NULL; one++) {
-        enum disk_result result = check_disk(d, *one, thorough, is_volume, &disk);
+        enum disk_result result = check_disk_reservation(d, *one, thorough, is_volume, &disk);
 
         disk_close(&disk);
         found.is_complete &= result == DISK_OK;
@@ -125,8 +125,8 @@ static void read_check_result(int wait_ms)
     waitpid(child, NULL, 0);
 }
 
-/* A "File System" has its own check of writes. With `none`, another program may reserve. */
-static bool needs_check(const struct driver *d, bool thorough)
+/* A "File System" checks writes itself. With DiskFencing=none, another program may reserve. */
+static bool needs_reservation_check(const struct driver *d, bool thorough)
 {
     return d->guard == DISK_GUARD_RESERVATION ||
            (thorough && d->disk.fencing != DISK_FENCING_NONE && d->type == type_find("disk"));
@@ -136,7 +136,7 @@ enum driver_outcome holder_check(struct driver *d, dev_t device, bool thorough)
 {
     read_check_result(0);
     warnings_drop_resolved();
-    if (needs_check(d, thorough) && answer < 0 && found.loss[0] == '\0') {
+    if (needs_reservation_check(d, thorough) && answer < 0 && found.loss[0] == '\0') {
         start_check_process(d, device, thorough);
         read_check_result(ANSWER_MS);
     }
@@ -158,7 +158,7 @@ enum driver_outcome holder_confirm(struct driver *d, dev_t device)
     if (d->guard != DISK_GUARD_RESERVATION)
         return DRIVER_DONE;
     driver_progress(CONFIRM_MS, "%s to confirm its reservation", driver_text(d, "Device"));
-    /* The process is new, so any answer is from after the suspension. */
+    /* This driver process is new, so any check result is from after the suspension. */
     while (!found.is_complete) {
         if (clock_boot_ms() >= end_ms)
             return driver_fail(ERROR_IO_DEVICE,

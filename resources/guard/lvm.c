@@ -10,7 +10,7 @@ enum { CHECK_MS = DRIVER_SILENCE_MS * 3 / 5 };
 
 struct tool_output lvm_run(struct driver *d, const char *const *argv)
 {
-    static uint64_t check_end_ms; /* A check has a process of its own. */
+    static uint64_t check_end_ms; /* Each standby check is a process of its own. */
     uint64_t now_ms = clock_boot_ms();
 
     if (d->question == NULL) {
@@ -24,7 +24,7 @@ struct tool_output lvm_run(struct driver *d, const char *const *argv)
     return tool_capture(argv, (unsigned)(check_end_ms - now_ms), &d->call);
 }
 
-/* Warnings come between the rows, and have no separator. LVM's names cannot have one either. */
+/* LVM's warnings come between the rows. Neither they nor LVM's names contain the separator "|". */
 struct lvm_report lvm_report(struct driver *d, const char *command, const char *fields,
                              bool foreign, const char *only)
 {

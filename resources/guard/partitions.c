@@ -29,7 +29,7 @@ static long long attribute_number(struct table *t, const char *directory, const 
     return strtoll(block_attribute(directory, name, &t->driver->call), NULL, 10);
 }
 
-/* Returns 0 or an errno. `entry` may be NULL for a deletion. */
+/* Add, resize or delete (`entry` may be NULL) a kernel partition. Returns 0 or an errno. */
 static int change_partition(struct table *t, int operation, int number, blkid_partition entry)
 {
     struct blkpg_partition p = {.pno = number};
@@ -46,8 +46,7 @@ static int change_partition(struct table *t, int operation, int number, blkid_pa
     return error;
 }
 
-/* Remove the partitions that were moved or deleted. */
-static enum driver_outcome remove_outdated(struct table *t)
+static enum driver_outcome remove_outdated_partitions(struct table *t)
 {
     struct arena *a = &t->driver->call;
 
@@ -69,8 +68,8 @@ static enum driver_outcome remove_outdated(struct table *t)
     return DRIVER_DONE;
 }
 
-/* A failure leaves a partition missing or too small, which its user then reports. */
-static void add_or_resize(struct table *t)
+/* Ignore errors: the resource that uses a missing or too small partition reports that itself. */
+static void add_or_resize_partitions(struct table *t)
 {
     for (int i = 0; i < blkid_partlist_numof_partitions(t->entries); i++) {
         blkid_partition entry = blkid_partlist_get_partition(t->entries, i);
@@ -92,7 +91,6 @@ static void wait_for_udev(struct driver *d, const char *disk)
     TOOL_RUN(&d->call, "udevadm", "settle", "--timeout=30");
 }
 
-/* Count the partitions of a map, and get the name of one. */
 static unsigned count_partitions(const char *map, const char **ret_name, struct arena *a)
 {
     unsigned count = 0;
@@ -106,10 +104,10 @@ static unsigned count_partitions(const char *map, const char **ret_name, struct 
     return count;
 }
 
-/* A map without partitions is left alone: multipath.conf may say so. kpartx would rename the
- * partitions unless it is given the delimiter that they have. It does not wait for udev, which may
- * be far behind, and it may collide with the kpartx that udev runs after a resize. */
-static enum driver_outcome refresh_map(struct driver *d, const char *map)
+/* A multipath map without partitions is left alone: multipath.conf may say so. kpartx would rename
+ * the partitions unless given their current delimiter. It does not wait for udev, which may be far
+ * behind, and it may collide with the kpartx that udev runs after a resize. */
+static enum driver_outcome refresh_multipath_partitions(struct driver *d, const char *map)
 {
     struct arena *a = &d->call;
     const char *name = block_attribute(map, "dm/name", a), *part = "";
@@ -141,10 +139,10 @@ enum driver_outcome partitions_refresh(struct driver *d, const char *disk)
     enum driver_outcome outcome = DRIVER_DONE;
 
     if (multipath_is_map(disk, &d->call))
-        return refresh_map(d, disk);
+        return refresh_multipath_partitions(d, disk);
     if (attribute_number(&t, disk, "ext_range") <= 1 ||
         strcmp(block_attribute(disk, "loop/partscan", &d->call), "0") == 0)
-        return DRIVER_DONE; /* The kernel keeps no partitions of it. */
+        return DRIVER_DONE; /* The kernel tracks no partitions of this disk. */
     blkid_probe probe = blkid_new_probe_from_filename(block_node(disk, &d->call));
     if (probe == NULL)
         return DRIVER_DONE;
@@ -154,8 +152,8 @@ enum driver_outcome partitions_refresh(struct driver *d, const char *disk)
                                        (char *[]){(char[]){"dos"}, (char[]){"gpt"}, NULL});
     t.entries = blkid_probe_get_partitions(probe);
     if (t.entries != NULL && blkid_partlist_get_table(t.entries) != NULL &&
-        (outcome = remove_outdated(&t)) == DRIVER_DONE)
-        add_or_resize(&t);
+        (outcome = remove_outdated_partitions(&t)) == DRIVER_DONE)
+        add_or_resize_partitions(&t);
     blkid_free_probe(probe);
     if (t.has_changed)
         wait_for_udev(d, disk);

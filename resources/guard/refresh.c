@@ -28,8 +28,8 @@ enum driver_outcome refresh_disks(struct driver *d, const char *directory)
     return DRIVER_DONE;
 }
 
-/* A mapping learns of a write cache only with a new table, and LVM loads none that is unchanged.
- * The table of LUKS2 names a key that only cryptsetup had, so it cannot be loaded again. */
+/* A device-mapper device learns of a write cache only with a new table, and LVM reloads no
+ * unchanged table. A LUKS2 table names a key that only cryptsetup had, so its reload fails. */
 static void reload_mapping(struct driver *d, const char *directory)
 {
     static const char script[] = "dmsetup table --showkeys \"$0\" | dmsetup load \"$0\" && "
@@ -55,7 +55,7 @@ static void reload_mapping(struct driver *d, const char *directory)
                          : ""));
 }
 
-static void restore_flushes(struct driver *d, const char *directory)
+static void reenable_cache_flushes(struct driver *d, const char *directory)
 {
     struct arena *a = &d->call;
     bool has_cache = false;
@@ -65,23 +65,23 @@ static void restore_flushes(struct driver *d, const char *directory)
         strcmp(block_attribute(directory, "ro", a), "1") == 0)
         return;
     for (const char **below = block_list(directory, "slaves", a); *below != NULL; below++) {
-        restore_flushes(d, *below);
+        reenable_cache_flushes(d, *below);
         has_cache |= block_has_write_cache(*below, a);
     }
     if (has_cache)
         reload_mapping(d, directory);
 }
 
-/* A "Physical Disk" below has refreshed its disk, which other resources may be using by now. */
+/* A "Physical Disk" provider has already refreshed its disk, which may be in use by now. */
 static bool is_refreshed_by_disk_resource(struct driver *d, const char *disk,
                                           enum refresh_scope scope)
 {
     return scope == REFRESH_BELOW && disk_claim_covers(block_node(disk, &d->call), &d->call);
 }
 
-/* The disks of a volume group start at the same time, and need no order. Each rescans before it
- * lists its volumes. So a volume that another one moves onto it is either listed, or loaded after
- * the rescan. */
+/* The disk resources of a volume group may start concurrently. Each rescans its disk before it
+ * lists the volumes there. So a volume that another disk's refresh maps onto this disk is either
+ * listed, or loaded after the rescan. */
 enum driver_outcome refresh_storage(struct driver *d, dev_t device, enum refresh_scope scope)
 {
     const char *directory = block_directory(device, &d->call);
@@ -94,10 +94,10 @@ enum driver_outcome refresh_storage(struct driver *d, dev_t device, enum refresh
             return outcome;
     if ((outcome = volumes_refresh(d, device, scope)) != DRIVER_DONE)
         return outcome;
-    restore_flushes(d, directory);
+    reenable_cache_flushes(d, directory);
     for (const char **one = block_list_above(directory, &d->call) + 1;
          scope == REFRESH_ABOVE && *one != NULL; one++)
-        restore_flushes(d, *one);
+        reenable_cache_flushes(d, *one);
     return DRIVER_DONE;
 }
 

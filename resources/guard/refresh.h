@@ -10,8 +10,8 @@
 #include "resources/driver/driver.h"
 
 enum refresh_scope {
-    REFRESH_BELOW, /* The device, and all that it lies on. */
-    REFRESH_ABOVE, /* Also all that lies on the device, and all volumes of its volume group. */
+    REFRESH_BELOW, /* The device, and all devices below it. */
+    REFRESH_ABOVE, /* Also all devices stacked on it, and all volumes of its volume group. */
 };
 
 enum driver_outcome refresh_storage(struct driver *d, dev_t device, enum refresh_scope scope);

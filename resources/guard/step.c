@@ -16,7 +16,7 @@
 #include "resources/guard/device_use.h"
 #include "resources/schema/disk_step.h"
 
-enum { USE_POLLS = 10, USE_POLL_MS = 100 }; /* udev claims a device for a moment. */
+enum { USE_POLLS = 10, USE_POLL_MS = 100 }; /* udev opens a device exclusively for a moment. */
 
 struct step {
     const struct value *order;
@@ -56,7 +56,7 @@ static enum disk_result open_disk(struct step *s)
                      disks[1] != NULL ? ", and then for each other disk below it," : "");
 }
 
-static const char *find_lasting_use(struct step *s)
+static const char *find_lasting_device_user(struct step *s)
 {
     const char *use = device_use_find(s->directory, &s->arena);
 
@@ -74,8 +74,8 @@ static enum disk_result read_holder_and_keys(struct step *s)
     return result == DISK_OK ? disk_read_keys(&s->disk, &s->keys) : result;
 }
 
-/* The claims last until the process exits. Those on the lower devices of a stack fail. */
-static enum disk_result claim_devices(struct step *s)
+/* The devices stay open with O_EXCL until the process exits. That fails for lower stacked ones. */
+static enum disk_result open_devices_exclusively(struct step *s)
 {
     struct disk *d = &s->disk;
 
@@ -85,7 +85,7 @@ static enum disk_result claim_devices(struct step *s)
         return disk_fail(d, DISK_INVALID, "%s. Stop that use first", s->use);
     for (const char **one = block_list_above(s->directory, &s->arena); *one != NULL; one++)
         (void)open(block_node(*one, &s->arena), O_RDONLY | O_EXCL | O_NONBLOCK | O_CLOEXEC);
-    /* Unwritten data of an earlier run must meet the disk while that still refuses this node. */
+    /* Flush an earlier run's dirty pages now, while the disk still refuses this node's writes. */
     device_drop_caches(s->directory, &s->arena);
     enum disk_result result = read_holder_and_keys(s);
     if (result != DISK_OK || s->action == DISK_STEP_RELEASE ||
@@ -98,7 +98,7 @@ static enum disk_result claim_devices(struct step *s)
                      d->path);
 }
 
-static enum disk_result take_and_write(struct step *s)
+static enum disk_result reserve_disk_and_write(struct step *s)
 {
     enum disk_result result = disk_take(&s->disk, value_number(s->order, "key"), NULL);
 
@@ -113,7 +113,7 @@ static enum disk_result take_and_write(struct step *s)
     return result;
 }
 
-static enum disk_result prove_locked_out(struct step *s)
+static enum disk_result verify_write_is_refused(struct step *s)
 {
     struct disk *d = &s->disk;
     enum disk_result result = disk_try_write(d);
@@ -149,16 +149,16 @@ static enum disk_result run_step(struct step *s)
         result = disk_check_setup(&s->disk);
     if (result != DISK_OK)
         return result;
-    s->use = find_lasting_use(s);
+    s->use = find_lasting_device_user(s);
     if (s->action == DISK_STEP_INSPECT || s->action == DISK_STEP_INSPECT_FOR_TAKE)
         return read_holder_and_keys(s);
-    if ((result = claim_devices(s)) != DISK_OK)
+    if ((result = open_devices_exclusively(s)) != DISK_OK)
         return result;
     switch (s->action) {
     case DISK_STEP_TAKE:
-        return take_and_write(s);
+        return reserve_disk_and_write(s);
     case DISK_STEP_LOCKED_OUT:
-        return prove_locked_out(s);
+        return verify_write_is_refused(s);
     case DISK_STEP_RELEASE:
         return release_and_verify(s);
     default:
@@ -180,7 +180,7 @@ static enum disk_place locate_device(struct step *s, const struct value *device)
     return DISK_PLACE_ELSEWHERE;
 }
 
-static void write_answer(struct step *s, enum disk_result result, struct sink *to)
+static void write_disk_step_result(struct step *s, enum disk_result result, struct sink *to)
 {
     const struct value *others = value_get_array(s->order, "others");
     enum disk_step_result failure = s->is_unsafe ? DISK_STEP_UNSAFE : DISK_STEP_FAILED;
@@ -218,7 +218,7 @@ int disk_step_main(int argc, char **argv)
     /* The daemon that would kill this process may have crashed. */
     alarm((unsigned)(value_number(s.order, "limit_ms") / 1000) + 1);
     s.action = value_number(s.order, "action");
-    write_answer(&s, run_step(&s), message_begin(&m));
+    write_disk_step_result(&s, run_step(&s), message_begin(&m));
     struct bytes answer = message_take(&m);
     bool is_sent = fwrite(answer.data, 1, answer.len, stdout) == answer.len && fflush(stdout) == 0;
     bytes_release(&answer);

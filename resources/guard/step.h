@@ -1,8 +1,8 @@
-/* Carries out a step of resources/schema/disk_step.h, in a process of its own.
+/* Runs one step of a disk test or release (resources/schema/disk_step.h) in its own process.
  *
- * Invariant: a step never acts beside a resource of its own node, which the disk could not tell
- * from it. It claims the devices, so that no resource starts, and then checks the holder's key,
- * which an earlier start would have raised. */
+ * Invariant: a step never runs beside a resource of the same node, since the disk could not tell
+ * the two apart. The step opens the devices exclusively, so that no resource starts, and then
+ * checks the holder's key, which an earlier start would have raised. */
 #ifndef HOLDFAST_RESOURCES_GUARD_STEP_H
 #define HOLDFAST_RESOURCES_GUARD_STEP_H
 

@@ -4,8 +4,8 @@
 
 #include "resources/driver/driver.h"
 
-/* Open the disks below `device` to all nodes, or another manager could not move the service. Does
- * nothing unless the guard is a reservation. */
+/* Remove the reservations of the disks below `device`, or another cluster manager could not move
+ * the service. Does nothing unless the disk protection is a reservation. */
 enum driver_outcome unreserve(struct driver *d, dev_t device);
 
 #endif

@@ -13,16 +13,16 @@
 #define PV_FIELDS "vg_uuid,pv_name,pv_size,dev_size"
 #define ADVICE "check this node's `lvmdevices`, `lvm systemid` and `pvs`"
 
-/* The UUID of a mapping is "LVM-", that of its group, and its own. Inner layers have a suffix. */
+/* A device-mapper UUID is "LVM-", the VG's UUID and the LV's UUID. Inner layers have a suffix. */
 enum { PREFIX_BYTES = 4, ID_BYTES = 32, UUID_BYTES = PREFIX_BYTES + 2 * ID_BYTES };
 enum { VG_UUID, LV_UUID, LV_PATH, LV_ATTRIBUTES };
 enum { PV_GROUP, PV_NAME, PV_SIZE, DEVICE_SIZE };
 
 struct volume {
     const char *directory, *uuid;
-    const char *path;    /* By which LVM knows it now; NULL: LVM does not know it. */
-    bool is_needed;      /* The resource's device lies on it. */
-    bool is_removed;     /* LVM knows its group, but not the volume. */
+    const char *path;    /* The volume's current path in LVM; NULL: LVM does not know it. */
+    bool is_needed;      /* The resource's device is on this volume. */
+    bool is_removed;     /* LVM knows the volume group, but not the volume. */
     bool has_namesake;   /* LVM has a plain volume with the mapping's name. */
     const char *error;   /* Why it cannot be refreshed, or NULL. */
 };
@@ -33,7 +33,7 @@ struct volumes {
     unsigned count, capacity;
 };
 
-static const char *mapped_path(const char *directory, struct arena *a)
+static const char *device_mapper_path(const char *directory, struct arena *a)
 {
     return arena_printf(a, "/dev/mapper/%s", block_attribute(directory, "dm/name", a));
 }
@@ -49,7 +49,7 @@ static bool uuid_matches(const char *printed, const char *bare)
     return at - bare == ID_BYTES;
 }
 
-/* A hidden part of another volume, such as the mirror of a pvmove, is refreshed with that. */
+/* A hidden part of a logical volume, such as a pvmove mirror, is refreshed with the volume. */
 static bool is_inner_volume(const char *directory, const char *uuid, struct arena *a)
 {
     const char *group = arena_printf(a, "%.*s", PREFIX_BYTES + ID_BYTES, uuid);
@@ -78,8 +78,8 @@ static void add_volume(struct volumes *all, const char *directory, bool is_neede
     if (all->count < all->capacity && is_unlisted_volume(all, directory))
         all->items[all->count++] =
             (struct volume){block_directory(block_number(directory, a), a),
-                            block_attribute(directory, "dm/uuid", a), mapped_path(directory, a),
-                            .is_needed = is_needed};
+                            block_attribute(directory, "dm/uuid", a),
+                            device_mapper_path(directory, a), .is_needed = is_needed};
 }
 
 /* After a pvmove to this physical volume, this node's mappings still lie on another disk, which the
@@ -108,7 +108,7 @@ static bool add_volume_group(struct volumes *all, const char *physical)
     return found.status != TOOL_NO_ANSWER;
 }
 
-/* Returns false if LVM does not answer. */
+/* Collect the active logical volumes within `scope`. Returns false if LVM does not answer. */
 static bool find_volumes(struct volumes *all, dev_t device, enum refresh_scope scope)
 {
     struct arena *a = &all->driver->call;
@@ -127,7 +127,7 @@ static bool find_volumes(struct volumes *all, dev_t device, enum refresh_scope s
     return true;
 }
 
-/* Names mislead: LVM would refresh a new volume of the same name, and leave the old mapping. */
+/* Match by UUID: by name, LVM would refresh a new volume of that name, not the old mapping. */
 static void match_volume_by_uuid(struct volume *v, const struct lvm_report *known)
 {
     const char *name = v->path;
@@ -149,7 +149,6 @@ static void match_volume_by_uuid(struct volume *v, const struct lvm_report *know
         v->error = v->is_removed ? "it was removed" : "LVM does not find it";
 }
 
-/* Refresh those of `count` volumes that LVM knows. In could_start(), only try that. */
 static struct tool_output run_lvchange_refresh(struct driver *d, const struct volume *items,
                                                unsigned count)
 {
@@ -187,7 +186,7 @@ static void rescan_grown_disks(const struct volumes *all)
 
 /* Refresh the volumes, and record the error of each. Returns TOOL_NOT_FOUND, TOOL_NO_ANSWER or
  * 0. */
-static int refresh_all(struct volumes *all, dev_t device, enum refresh_scope scope)
+static int refresh_all_volumes(struct volumes *all, dev_t device, enum refresh_scope scope)
 {
     struct driver *d = all->driver;
 
@@ -225,7 +224,7 @@ static enum driver_outcome refuse_stale_volume(struct driver *d, const struct vo
     return driver_set_answer(
         DRIVER_NOT_HERE, ERROR_IO_DEVICE,
         "this node's mapping of %s may be outdated, and cannot be refreshed (%s): %s",
-        mapped_path(v->directory, &d->call), v->error,
+        device_mapper_path(v->directory, &d->call), v->error,
         v->is_removed ? "close what lies on it, and remove it with `dmsetup remove`" : ADVICE);
 }
 
@@ -233,7 +232,7 @@ static enum driver_outcome refuse_stale_volume(struct driver *d, const struct vo
 static bool deactivate_volume(struct driver *d, const struct volume *v)
 {
     struct arena *a = &d->call;
-    const char *path = mapped_path(v->directory, a);
+    const char *path = device_mapper_path(v->directory, a);
 
     driver_progress(TOOL_MS, "the deactivation of %s", path);
     if (TOOL_RUN(a, "dmsetup", "remove", "--retry", strrchr(path, '/') + 1).status != 0)
@@ -253,7 +252,7 @@ static bool deactivate_volume(struct driver *d, const struct volume *v)
 enum driver_outcome volumes_refresh(struct driver *d, dev_t device, enum refresh_scope scope)
 {
     struct volumes all = {.driver = d};
-    int status = refresh_all(&all, device, scope);
+    int status = refresh_all_volumes(&all, device, scope);
 
     if (status == TOOL_NO_ANSWER)
         return driver_fail(ERROR_TIMEOUT,
@@ -276,7 +275,8 @@ enum driver_outcome volumes_predict_refresh(struct driver *d, dev_t device,
 {
     struct volumes all = {.driver = d};
 
-    if (refresh_all(&all, device, scope) == TOOL_NO_ANSWER && standby_is_thorough(d->question))
+    if (refresh_all_volumes(&all, device, scope) == TOOL_NO_ANSWER &&
+        standby_is_thorough(d->question))
         return driver_fail(ERROR_TIMEOUT, STANDBY_UNCHECKED "LVM has not answered in time");
     for (const struct volume *v = all.items; v < all.items + all.count; v++) {
         bool is_held = v->is_needed || *block_list(v->directory, "holders", &d->call) != NULL;

@@ -1,12 +1,12 @@
-/* Schedules the guardians' checks of whether their service harms the node (child_abuse.c). A
+/* Schedules the guardian processes' checks for log floods and fork bombs (child_abuse.c). A
  * guardian does not poll: a node has a thousand of them.
  *
- * Output: each guardian adds a watch on its log, for one write, to the monitor's inotify(7). The
- * monitor thus never touches the file.
+ * Output: each guardian adds a one-shot watch on its log to the monitor process's inotify(7). The
+ * monitor process thus never touches the file.
  *
- * Tasks: the controller pids is often not available (cgroup_limits.h). So the monitor follows the
- * number of all tasks of the machine. Whenever that has grown by much, each guardian counts its
- * own. A service that forks too much gets further than its limit, by what it forks meanwhile. */
+ * Tasks: the pids controller is often not available (cgroup_limits.h). So the monitor process
+ * follows the machine's task count. When that has grown much, each guardian counts its service's. A
+ * service that forks too much overshoots its limit by what it forks meanwhile. */
 #include <linux/sockios.h>
 #include <sys/inotify.h>
 #include <sys/ioctl.h>
@@ -19,27 +19,27 @@
 
 enum {
     TICK_MS = 50,
-    TASKS_SHARE = 4,     /* A service may have this fraction of the machine's task limit, */
-    TASKS_MAX_MIN = 512, /* but at least this many. */
-    COUNTS_TO_MAX = 8,   /* How often guardians count while a service grows to its limit. */
+    TASKS_SHARE = 4,     /* A service may use 1/TASKS_SHARE of the machine's task limit. */
+    TASKS_MAX_MIN = 512, /* The lowest default task limit of a service. */
+    COUNTS_TO_MAX = 8,   /* Number of task counts while a service grows to its limit. */
 };
 
-static uint64_t min_with_file(uint64_t least, const char *path)
+static uint64_t cap_at_limit_from_file(uint64_t least, const char *path)
 {
     uint64_t number;
 
     return file_read_number(path, &number) && number < least ? number : least;
 }
 
-static uint32_t find_tasks_max(void)
+static uint32_t compute_default_task_limit(void)
 {
     uint64_t least = UINT32_MAX;
     struct rlimit limit;
 
     if (getrlimit(RLIMIT_NPROC, &limit) == 0 && limit.rlim_cur < least)
         least = limit.rlim_cur;
-    least = min_with_file(least, "/proc/sys/kernel/pid_max");
-    least = min_with_file(least, "/proc/sys/kernel/threads-max");
+    least = cap_at_limit_from_file(least, "/proc/sys/kernel/pid_max");
+    least = cap_at_limit_from_file(least, "/proc/sys/kernel/threads-max");
     return least / TASKS_SHARE > TASKS_MAX_MIN ? (uint32_t)(least / TASKS_SHARE) : TASKS_MAX_MIN;
 }
 
@@ -51,9 +51,9 @@ static uint16_t count_machine_tasks(void)
     return info.procs;
 }
 
-/* Any order cancels a start, and a guardian that reads nothing must keep space for the order to
- * kill. */
-static bool can_take_check_order(const struct guardian *g)
+/* Any order cancels a guardian's pending start, and the socket of a guardian that reads nothing
+ * must keep space for the order to kill. */
+static bool guardian_accepts_check_order(const struct guardian *g)
 {
     int unread;
 
@@ -61,7 +61,7 @@ static bool can_take_check_order(const struct guardian *g)
            ioctl(g->fd, SIOCOUTQ, &unread) == 0 && unread == 0;
 }
 
-static void on_tick(void *data)
+static void on_task_count_timer(void *data)
 {
     struct guardians *gs = data;
     struct guardians_watch *w = &gs->watch;
@@ -77,11 +77,11 @@ static void on_tick(void *data)
         return;
     w->grown = 0;
     for (struct guardian *g = gs->first; g != NULL; g = g->next)
-        if (can_take_check_order(g))
+        if (guardian_accepts_check_order(g))
             guardian_send_order(g, GUARDIAN_COUNT_TASKS, 0);
 }
 
-static void notify_log_watcher(struct guardians *gs, int watch)
+static void request_log_rate_check(struct guardians *gs, int watch)
 {
     for (struct guardian *g = gs->first; g != NULL; g = g->next) {
         if (g->log_watch != watch || g->ended)
@@ -94,7 +94,7 @@ static void notify_log_watcher(struct guardians *gs, int watch)
         gs->watch.unclaimed = watch;
 }
 
-/* Each watch has one event, so the queue does not overflow. Events of files have no names. */
+/* Each inotify watch fires once, so the queue cannot overflow. Events of files have no names. */
 static void on_log_written(uv_poll_t *poll, int status, int events)
 {
     struct guardians *gs = poll->data;
@@ -104,11 +104,11 @@ static void on_log_written(uv_poll_t *poll, int status, int events)
     (void)events;
     for (unsigned i = 0; i < 64 && read(gs->watch.logs, &event, sizeof event) == sizeof event; i++)
         if ((event.mask & IN_MODIFY) != 0)
-            notify_log_watcher(gs, event.wd);
+            request_log_rate_check(gs, event.wd);
 }
 
-/* The kernel numbers watches upwards, so an unclaimed event may have been for this one. A needless
- * check does no harm. */
+/* The kernel numbers inotify watches upwards, so an earlier unmatched event may have been for this
+ * watch. A needless log check does no harm. */
 void guardian_set_log_watch(struct guardian *g, int watch)
 {
     g->log_watch = watch;
@@ -118,19 +118,20 @@ void guardian_set_log_watch(struct guardian *g, int watch)
 
 void guardians_watch_init(struct guardians *gs)
 {
-    gs->watch = (struct guardians_watch){.tasks_max = find_tasks_max(), .logs = -1, .mounts = -1};
+    gs->watch = (struct guardians_watch){
+        .tasks_max = compute_default_task_limit(), .logs = -1, .mounts = -1};
     loop_timer_init(&gs->watch.tick, gs->loop, gs);
     gs->open_handles++;
 }
 
-/* A user has few instances of inotify, so a monitor takes one only when it runs a process. */
+/* A user may have few inotify instances, so create one only when the first service starts. */
 void guardians_watch_begin(struct guardians *gs)
 {
     struct guardians_watch *w = &gs->watch;
 
     if (!loop_timer_is_pending(&w->tick)) {
         w->tasks = count_machine_tasks();
-        loop_timer_start(&w->tick, on_tick, TICK_MS, TICK_MS);
+        loop_timer_start(&w->tick, on_task_count_timer, TICK_MS, TICK_MS);
     }
     if (w->logs >= 0 || (w->logs = inotify_init1(IN_CLOEXEC | IN_NONBLOCK)) < 0)
         return;

@@ -7,7 +7,7 @@
 #include "resources/guardian/protocol.h"
 #include "resources/os/secret_values.h"
 
-/* How long killed processes may take to die before the guardian looks for them again. */
+/* How long killed processes may take to die before the guardian process searches for them again. */
 enum { KILL_ROUND_MS = 20, KILL_ROUND_MS_MAX = 500 };
 
 /* The service's messages by sd_notify(3). Times are of clock_boot_ms(); 0: none. */
@@ -17,7 +17,7 @@ struct child_notify {
     bool ready;
     char status[GUARDIAN_TEXT_BYTES];
     uint64_t extended_ms; /* End of a timeout extension that is not reported yet. */
-    uint64_t send_ms;     /* When to send updates to the monitor. */
+    uint64_t send_ms;     /* When to send the next summary to the monitor process. */
     uint64_t reported_ms;
     uint64_t stall_ms; /* When WATCHDOG=1 is overdue. */
 };
@@ -27,37 +27,37 @@ struct child_output {
     uint64_t size;    /* Of the log, at the last check. */
     uint64_t surplus; /* Bytes beyond the allowed rate. */
     uint64_t checked_ms;
-    uint64_t next_check_ms; /* When to check again; 0: when the monitor says so. */
+    uint64_t next_check_ms; /* Next log rate check; 0: when the monitor process asks. */
 };
 
 struct child_suspension {
-    uint32_t allowed_ms; /* The limit of the next suspension; 0: the service is killed instead. */
+    uint32_t allowed_ms; /* Time limit of the next suspension; 0: kill the service instead. */
     uint32_t limit_ms;   /* Of the present suspension; 0: there is none. */
     uint64_t next_check_ms; /* When to check the freeze or the thaw again; 0: never. */
     unsigned polls;
     uint64_t number, incarnation; /* Of the last order to suspend or resume. */
-    bool resumes;                 /* That was an order to resume, and is not answered yet. */
+    bool resumes;                 /* The last order was to resume, and is not answered yet. */
     int successor;                /* successor_listen() */
 };
 
 struct child {
     const struct guardian_plan *plan;
     const struct lease_end *deadline;  /* NULL: none. */
-    const struct pid_namespace *space; /* The namespace that the guardian runs in; NULL: none. */
+    const struct pid_namespace *space; /* The guardian's PID namespace; NULL: none. */
     int link, signals, log;
     int timer; /* -1: none. */
     uint64_t armed_ms;
     bool rests; /* The guardian relies on the shared lease timer: lease_end.h. */
-    int exec;   /* Pipe that reports whether the main process became the shell; -1: that is
-                 * known. */
+    /* Pipe that reports whether the main process's exec() worked; -1: read. */
+    int exec;
     pid_t main; /* 0 once it has exited. */
     pid_t main_group;
     /* The program for which the shell waited when it got the stop signal; 0: none. */
     pid_t behind_shell;
     pid_t beside[GUARDIAN_COMMAND_COUNT]; /* All but MAIN; 0: not running. */
     pid_t dropped[GUARDIAN_COMMAND_COUNT];    /* The last cancelled command of each kind. */
-    uint64_t numbers[GUARDIAN_COMMAND_COUNT]; /* Of the last request for a control or a check. */
-    const char *cgroup; /* Of version 2, with all processes of the service; NULL: none. */
+    uint64_t numbers[GUARDIAN_COMMAND_COUNT]; /* Number of the last request of each kind. */
+    const char *cgroup; /* The cgroup v2 with all processes of the service; NULL: none. */
     struct cgroup_limits limits;
     struct child_notify notify;
     struct child_output output;
@@ -65,21 +65,21 @@ struct child {
     struct secrets secrets; /* Redacted from the service's STATUS. */
     uint32_t tasks_max;
     bool remains;    /* A one-shot command has succeeded, and is not undone yet. */
-    bool stopping;   /* When the main process exits, the others may go on for a while. */
+    bool stopping;   /* A graceful stop runs: other processes may outlive the main one. */
     bool terminated; /* The stop signal was sent to the main process's group, or is due. */
     bool killing;
     bool releases;          /* guardian_release() */
     bool stop_ran;          /* STOP was started at least once. */
-    bool at_once;           /* There is no time to run STOP after the kill. */
-    uint32_t undo_limit_ms; /* The longest time that STOP may run after the kill. */
-    uint64_t undo_ms;       /* Not 0: everything was killed, and STOP may run until this time. */
+    bool at_once;           /* There is no time to run the stop command after the kill. */
+    uint32_t undo_limit_ms; /* Time limit of the stop command after the kill. */
+    uint64_t undo_ms;       /* Deadline of the stop command after the kill; 0: not begun. */
 };
 
 /* child.c */
 
 void child_send_event(const struct child *w, enum guardian_news news, int value, int detail);
 void child_send(const struct child *w, const struct guardian_message *m);
-/* Return whether the STOP that runs after a kill has finished or has had its time. */
+/* Return whether the stop command that cleans up after a kill has finished or timed out. */
 bool child_clean_up_is_over(const struct child *w);
 
 /* child_start.c */
@@ -89,23 +89,23 @@ int child_open_log(const struct guardian_plan *plan);
 void child_start_main(struct child *w);
 /* Remove the cgroups that child_start_main() has made. No process may be left. */
 void child_remove_cgroups(struct child *w);
-/* Read from the pipe whether the main process has become the shell, or why it could not. */
+/* Read from the pipe whether the main process's exec() has succeeded, or why it has failed. */
 void child_read_exec_result(struct child *w);
 void child_run_side_command(struct child *w, enum guardian_command command);
-/* Fork a process for `order`, which has the command and what is special to it. Returns the process
- * id, or -1 with errno. */
+/* Fork a process for the command in `order`, whose common fields this function fills in. Returns
+ * the process id, or -1 with errno. */
 pid_t child_spawn(const struct child *w, struct exec_order order);
 
 /* child_control.c */
 
-/* Read an order as recv() does, with the descriptors that come with it; -1: none. The caller closes
- * them. */
+/* Receive an order of the monitor process as recv() does, and any descriptors with it (-1: none).
+ * The caller closes the descriptors. */
 ssize_t child_receive(const struct child *w, struct guardian_request *ret, int ret_fds[2]);
 void child_run_control(struct child *w, const struct guardian_request *r, const int fds[2]);
 void child_run_check(struct child *w, const struct guardian_request *r, int fd);
 /* Report the exit of a command that ran beside the service. */
-void child_report_exit(const struct child *w, enum guardian_command command, int status);
-/* Kill a control or a check, if it runs. Its exit is not reported. */
+void child_report_command_exit(const struct child *w, enum guardian_command command, int status);
+/* Kill a control command or a health check, if it runs. Its exit is not reported. */
 void child_cancel_command(struct child *w, enum guardian_command command);
 
 /* child_kill.c */
@@ -113,7 +113,7 @@ void child_cancel_command(struct child *w, enum guardian_command command);
 /* Reap children that have exited. False once there are none: the guardian is the reaper of all
  * descendants, so then there are no descendants either. */
 bool child_reap(struct child *w);
-/* Send the stop signal, as soon as the main process can take it. */
+/* Send the stop signal, as soon as the service's main process has done its exec(). */
 void child_terminate(struct child *w);
 /* Kill the process group of a command, if it runs. */
 void child_kill_side_command(const struct child *w, enum guardian_command command);
@@ -124,23 +124,23 @@ void child_kill_known(const struct child *w);
 /* Kill all descendants. The walk over /proc, which costs far more, finds what child_kill_known()
  * does not. */
 void child_kill_everything(struct child *w);
-/* Kill only the driver and its checks, and let all other descendants go. */
+/* Kill only the driver and its checks, and leave the service's processes running. */
 void child_release(struct child *w);
 
 /* child_lease.c */
 
-/* Set the guardian's own lease timer, unless the shared one (the alarm) is enough. Returns the
- * alarm, which the caller must wait for, too; -1 if it rings already. A renewal moves the deadline
- * without a message, so the timer may fire for an outdated one. It uses CLOCK_BOOTTIME, and so
- * fires at once when a suspended machine wakes up. */
+/* Set the guardian's own lease timer, unless the timer that all guardians share is enough. Returns
+ * the shared timer, which the caller must poll, too; -1 if it has fired already. A lease renewal
+ * moves the deadline without a message, so the timer may fire for an outdated one. It uses
+ * CLOCK_BOOTTIME, and so fires at once when a suspended machine wakes up. */
 int child_watch_lease(struct child *w);
 bool child_deadline_has_passed(const struct child *w);
 /* Get when a copy that may be promoted must be killed, by clock_boot_ms(); UINT64_MAX: never. */
-uint64_t child_role_deadline(const struct child *w);
+uint64_t child_promoted_kill_deadline(const struct child *w);
 /* If the lease has expired, record when, for the driver: holds_record_lease_expiry(). */
 void child_record_lease_expiry(const struct child *w);
-/* True if the lease has expired before the service began, because the disk held up the guardian. A
- * budget is for stopping a service, not for starting one. */
+/* Return whether the lease has expired, as when a slow disk has delayed the service's start. The
+ * TerminateBudget is for stopping a service, not for starting one. */
 bool child_lease_has_expired(const struct child *w);
 
 /* child_suspension.c: each may set `killing`. */
@@ -151,7 +151,7 @@ static inline bool child_is_suspended(const struct child *w)
 }
 bool child_may_suspend(const struct child *w);
 void child_suspend(struct child *w);
-/* Kill a service that is suspended or was to be, without STOP. */
+/* Kill a service that is suspended or being suspended, without running its stop command. */
 void child_kill_suspended(struct child *w, const char *why);
 /* Handle an order to suspend or resume. */
 void child_on_suspension_order(struct child *w, const struct guardian_request *r);
@@ -160,7 +160,7 @@ void child_advance_suspension(struct child *w);
 
 /* child_holds.c */
 
-/* Release the holds of a driven resource whose processes are gone, and run its clean-up. */
+/* Release the holds of a driver whose processes are gone, and run the driver's clean-up. */
 void child_clean_up_driven(struct child *w);
 
 /* child_abuse.c: each may send GUARDIAN_EXCEEDED and set `killing`. */
@@ -169,15 +169,15 @@ void child_clean_up_driven(struct child *w);
 void child_watch_log(struct child *w);
 void child_check_log_rate(struct child *w);
 void child_check_task_count(struct child *w);
-/* Notify the monitor if the service has hit a limit of its cgroups. */
+/* Notify the monitor process if the service has hit a limit of its cgroups. */
 void child_report_limit_hits(const struct child *w);
 
 /* child_sd_notify.c */
 
 /* Open the socket for sd_notify(3); false with errno. */
 bool child_open_notify(struct child *w);
-/* Read a batch of the service's sd_notify(3) messages, and send the monitor a summary if one is
- * due; with `now`, without waiting for that. */
+/* Read a batch of the service's sd_notify(3) messages, and send the monitor process a summary if
+ * one is due; with `now`, send any pending summary at once. */
 void child_read_sd_notify(struct child *w, bool now);
 
 #endif

@@ -1,5 +1,5 @@
-/* Kills a service that harms its node: it floods its log, or forks too much. The monitor says
- * when to check (abuse_checks.c). */
+/* Kills a service that harms its node by flooding its log, or by forking too much. The monitor
+ * process tells the guardian when to check (abuse_checks.c). */
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -21,7 +21,7 @@ enum {
     CHECK_MS_UNWATCHED = 500,
 };
 
-static void kill_for_abuse(struct child *w, struct guardian_message *m)
+static void kill_service_over_limit(struct child *w, struct guardian_message *m)
 {
     m->news = GUARDIAN_EXCEEDED;
     w->killing = true;
@@ -29,7 +29,7 @@ static void kill_for_abuse(struct child *w, struct guardian_message *m)
     child_send(w, m);
 }
 
-/* Take the size from memory: the guardian must not wait for the log's disk. */
+/* Use the log's cached size: the guardian process must not wait for the log's disk. */
 static uint64_t log_size(const struct child *w)
 {
     struct statx s;
@@ -45,8 +45,8 @@ void child_watch_log(struct child *w)
     w->output.checked_ms = clock_boot_ms() - CHECK_MS;
 }
 
-/* Have the monitor woken by the next write, once; false if the log cannot be watched. */
-static bool watch_next_write(struct child *w)
+/* Have the next write to the log wake the monitor process; false if inotify fails. */
+static bool watch_next_log_write(struct child *w)
 {
     char path[32];
     int watch;
@@ -58,9 +58,9 @@ static bool watch_next_write(struct child *w)
     return watch >= 0;
 }
 
-/* Take from the surplus what the rate has allowed since the last check, and add what was written.
- * In this order, so that a long silence earns nothing. */
-static void update_output_surplus(struct child *w, uint64_t now_ms)
+/* Leaky bucket for log output: subtract what the rate has allowed since the last check, then add
+ * what was written. In this order, so that a long silence earns no credit. */
+static void update_excess_log_bytes(struct child *w, uint64_t now_ms)
 {
     struct child_output *o = &w->output;
     uint64_t per_ms = ((uint64_t)w->plan->output_mib_s << 20) / 1000, size = log_size(w);
@@ -85,8 +85,8 @@ void child_check_log_rate(struct child *w)
     if (is_soon || w->undo_ms != 0)
         o->next_check_ms = now_ms + CHECK_MS;
     else
-        o->next_check_ms = watch_next_write(w) ? 0 : now_ms + CHECK_MS_UNWATCHED;
-    update_output_surplus(w, now_ms);
+        o->next_check_ms = watch_next_log_write(w) ? 0 : now_ms + CHECK_MS_UNWATCHED;
+    update_excess_log_bytes(w, now_ms);
     if (o->surplus >> 20 >= w->plan->output_mib_s && o->next_check_ms != 0)
         o->next_check_ms = now_ms + CHECK_MS_SURPLUS;
     if (o->surplus >> 20 < burst_mib)
@@ -96,7 +96,7 @@ void child_check_log_rate(struct child *w)
              o->surplus >> 20, w->plan->output_mib_s,
              w->plan->driver == NULL ? " (OutputMax)" : "");
     o->surplus = 0;
-    kill_for_abuse(w, &m);
+    kill_service_over_limit(w, &m);
 }
 
 void child_check_task_count(struct child *w)
@@ -116,7 +116,7 @@ void child_check_task_count(struct child *w)
     snprintf(m.text, sizeof m.text,
              "the service forks too much: %zu processes and threads; the limit is %" PRIu32 "%s",
              count, w->tasks_max, w->plan->driver == NULL ? " (TasksMax)" : "");
-    kill_for_abuse(w, &m);
+    kill_service_over_limit(w, &m);
 }
 
 void child_report_limit_hits(const struct child *w)

@@ -1,4 +1,4 @@
-/* Runs and kills controls and checks, in the guardian. */
+/* Runs and kills control commands and health checks, inside the guardian process. */
 #include <string.h>
 #include <sys/socket.h>
 
@@ -20,15 +20,15 @@ ssize_t child_receive(const struct child *w, struct guardian_request *ret, int r
     return n;
 }
 
-/* The order may have waited in the socket while this process was frozen. Also, a service with a
- * budget outlives the lease, but only in order to stop. */
+/* The request may have waited in the socket while the guardian was frozen. Also, a service with a
+ * TerminateBudget outlives the lease, but only in order to stop. */
 static bool may_start_control(const struct child *w, const struct guardian_control *c)
 {
     return c->output >= 0 && clock_boot_ms() < c->until_ms && !child_lease_has_expired(w) &&
            !w->killing;
 }
 
-void child_report_exit(const struct child *w, enum guardian_command command, int status)
+void child_report_command_exit(const struct child *w, enum guardian_command command, int status)
 {
     if (command == GUARDIAN_STOP)
         child_send_event(w, GUARDIAN_RAN, status, (int)command);
@@ -52,7 +52,7 @@ void child_run_control(struct child *w, const struct guardian_request *r, const 
     if (pid > 0)
         w->beside[GUARDIAN_CONTROL] = pid;
     else
-        child_report_exit(w, GUARDIAN_CONTROL, GUARDIAN_NOT_RUN);
+        child_report_command_exit(w, GUARDIAN_CONTROL, GUARDIAN_NOT_RUN);
 }
 
 void child_run_check(struct child *w, const struct guardian_request *r, int fd)
@@ -67,11 +67,11 @@ void child_run_check(struct child *w, const struct guardian_request *r, int fd)
     if (pid > 0)
         w->beside[order.command] = pid;
     else
-        child_report_exit(w, order.command, 127 << 8);
+        child_report_command_exit(w, order.command, 127 << 8);
 }
 
-/* The process is forgotten at once: it runs no more code of its own, but may hang in the kernel,
- * and the next one must not wait for that. */
+/* Forget the killed command at once: it may hang in the kernel, though it runs no more code, and
+ * the next command must not wait for its exit. */
 void child_cancel_command(struct child *w, enum guardian_command command)
 {
     if (w->beside[command] == 0)

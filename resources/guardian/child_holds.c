@@ -1,4 +1,4 @@
-/* Releases a driven resource's holds (holds.h), after its guardian has killed its processes. */
+/* Releases a driver's holds (holds.h), after the guardian process has killed its processes. */
 #include <poll.h>
 #include <sys/param.h>
 #include <unistd.h>
@@ -9,11 +9,11 @@
 #include "resources/holds/mount.h"
 
 enum {
-    CLEAN_UP_MS = 2000, /* Time for a driver's clean-up that no hold asks for. */
+    CLEAN_UP_MS = 2000, /* Time limit of a driver's clean-up, unless a HOLD_UNDO sets one. */
     CLEAN_UP_POLL_MS = 50,
 };
 
-/* Release all that the driver holds, however long that takes. No driver may run. */
+/* Release all holds of the driver, however long that takes. No driver process may run. */
 static void release_holds(const struct child *w)
 {
     int fd = w->plan->driver->holds_fd;
@@ -27,8 +27,8 @@ static void release_holds(const struct child *w)
     }
 }
 
-/* Release a mount that the clean-up has come to hold, once its share of the budget is over. The
- * clean-up may be frozen, or wait for that very file system. */
+/* Force-unmount a file system that the driver's clean-up holds, once the clean-up's share of the
+ * TerminateBudget is over. The clean-up may be frozen, or wait for that very file system. */
 static void release_overdue_mount(const struct child *w)
 {
     int fd = w->plan->driver->holds_fd;
@@ -40,7 +40,7 @@ static void release_overdue_mount(const struct child *w)
         holds_release_all(fd, false);
 }
 
-/* Wait for the clean-up a little. Returns false if `due_ms` has come. */
+/* Wait briefly for the driver's clean-up process. Returns false if `due_ms` has come. */
 static bool wait_for_clean_up(uint64_t due_ms)
 {
     uint64_t now_ms = clock_boot_ms();
@@ -67,7 +67,7 @@ static void run_clean_up(struct child *w, uint32_t limit_ms)
     bool has_lease = holds_lease_expiry_ms(w->plan->driver->holds_fd) == 0;
     child_run_side_command(w, GUARDIAN_STOP);
     while (in_time && !w->killing && child_reap(w) && !child_clean_up_is_over(w)) {
-        in_time = wait_for_clean_up(has_lease ? child_role_deadline(w) : UINT64_MAX);
+        in_time = wait_for_clean_up(has_lease ? child_promoted_kill_deadline(w) : UINT64_MAX);
         child_record_lease_expiry(w);
         release_overdue_mount(w);
         child_check_log_rate(w);

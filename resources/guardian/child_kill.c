@@ -15,15 +15,15 @@
 #include "resources/os/cgroup.h"
 #include "resources/os/realtime.h"
 
-/* As long as processes keep dying, the guardian only waits. After this many such rounds it looks
- * for processes anyway: while a service keeps forking, its processes keep dying, too. */
+/* While killed processes keep dying, the guardian only waits. After this many such rounds it scans
+ * /proc anyway: while a service keeps forking, its processes keep dying, too. */
 enum { KILL_ROUNDS_BLIND = 8 };
 
 void child_kill_side_command(const struct child *w, enum guardian_command command)
 {
     if (w->beside[command] != 0) {
         kill(-w->beside[command], SIGKILL);
-        kill(w->beside[command], SIGKILL); /* The process may not have made its group yet. */
+        kill(w->beside[command], SIGKILL); /* It may not have made its process group yet. */
     }
 }
 
@@ -99,7 +99,7 @@ static void on_main_exited(struct child *w, int status)
     child_report_limit_hits(w);
     child_send_event(w, GUARDIAN_EXITED, status, 0);
     if (w->plan->driver != NULL)
-        return; /* The monitor decides whether another driver follows. */
+        return; /* The monitor process decides whether to restart the driver. */
     if (w->stopping && !w->killing)
         terminate_leftovers(w);
     else if (w->plan->one_shot && status == 0)
@@ -122,15 +122,14 @@ static void on_child_exited(struct child *w, pid_t pid, int status)
         if (w->beside[i] != pid)
             continue;
         w->beside[i] = 0;
-        child_report_exit(w, (enum guardian_command)i, status);
+        child_report_command_exit(w, (enum guardian_command)i, status);
         if (i == GUARDIAN_STOP && w->remains && status == 0)
             child_terminate(w);
         else if (i == GUARDIAN_STOP && w->remains)
-            w->killing = true; /* STOP gets a second try, with no process in its way. */
+            w->killing = true; /* Kill everything, then retry the stop command. */
     }
 }
 
-/* Return whether the main process's group must be killed when that process exits. */
 static bool group_dies_with_main(const struct child *w, const siginfo_t *end)
 {
     if (w->plan->one_shot && end->si_code == CLD_EXITED && end->si_status == 0)
@@ -151,7 +150,7 @@ bool child_reap(struct child *w)
         }
         if (info.si_pid == 0)
             return true;
-        /* Until the main process is reaped, no other group can have its number. */
+        /* Until the main process is reaped, its process group id cannot be reused. */
         if (info.si_pid == w->main && group_dies_with_main(w, &info))
             kill(-w->main_group, SIGKILL);
         if (info.si_pid == w->main && w->plan->driver != NULL)
@@ -175,7 +174,7 @@ void child_kill_known(const struct child *w)
 {
     if (w->main != 0) {
         kill(-w->main_group, SIGKILL);
-        kill(w->main, SIGKILL); /* The process may not have made its group yet. */
+        kill(w->main, SIGKILL); /* It may not have made its process group yet. */
         realtime_hasten(w->main);
     }
     for (unsigned i = 0; i < GUARDIAN_COMMAND_COUNT; i++)
@@ -206,8 +205,8 @@ void child_kill_everything(struct child *w)
         tree_kill(&tree, getpid(), NULL, 0);
         if (w->cgroup != NULL)
             cgroup_kill(w->cgroup);
-        /* The driver may have made a thing in its last system call, and another process may never
-         * die. */
+        /* The driver may have added an address or mount in its last system call. Release that now:
+         * another process may never die. */
         if (w->plan->driver != NULL)
             holds_release_all(w->plan->driver->holds_fd, false);
         wait_ms = wait_ms * 2 > KILL_ROUND_MS_MAX ? KILL_ROUND_MS_MAX : wait_ms * 2;
@@ -228,9 +227,9 @@ void child_release(struct child *w)
     tree_collect(&tree, getpid(), NULL, 0);
     for (size_t i = 0; i < tree.count; i++)
         if (tree.processes[i].parent == getpid())
-            released_record_daemon(tree.processes[i].pid);
+            record_released_daemon(tree.processes[i].pid);
     tree_release(&tree);
-    /* The next monitor would kill all that is left in the resource's cgroup. */
+    /* The next monitor process would kill all that is left in the resource's cgroup. */
     if (w->cgroup != NULL)
         cgroup_dissolve(w->cgroup);
 }

@@ -1,4 +1,4 @@
-/* Lets a guardian detect lease expiry, without help from its monitor (lease_end.h). */
+/* Lets a guardian process detect lease expiry without the monitor process (lease_end.h). */
 #include <sys/param.h>
 
 #include "base/clock.h"
@@ -7,30 +7,30 @@
 #include "resources/holds/holds.h"
 
 enum {
-    /* When the lease expires, the guardian acts this much later than the monitor, which can report
-     * more. This is well below the smallest guard_ms, so the guardian, too, acts before the lease
-     * expires for the other nodes. */
+    /* When the lease expires, the guardian acts this much later than the monitor process, which can
+     * report more. This is well below the smallest guard_ms, so the guardian, too, acts before the
+     * lease expires for the other nodes. */
     LEASE_GRACE_MS = 8,
     /* The guardian wakes up this long before the deadline, to check whether the deadline was moved
      * to an earlier time. That happens when more services run (lease.h). */
     LEASE_POLL_MS = 250,
-    RING_MS = 10, /* A guardian with its own timer fires the shared one this early. */
-    /* If the monitor has not begun to stop a driven resource or a one-shot command this long after
-     * the end of the lease, it is frozen. The guardian then acts, so that the budget is left for
-     * the clean-up. */
+    RING_MS = 10, /* A guardian with its own timer fires the shared timer this early. */
+    /* The monitor process counts as frozen if it has not begun to stop a driver's resource or a
+     * one-shot command this long after lease expiry. The guardian then acts, so that the
+     * TerminateBudget is left for the clean-up. */
     UNDO_GRACE_MS = 100,
-    STOP_POLL_MS = 50, /* How often the guardian polls a driver's stop while the alarm rings. */
+    STOP_POLL_MS = 50, /* Poll period for a driver's stop, once the shared timer has fired. */
 };
 
 /* Get when the lease expires; 0: it is not enforced for this service. */
-static uint64_t enforced_expiry_ms(const struct child *w)
+static uint64_t enforced_lease_expiry_ms(const struct child *w)
 {
     if (w->deadline == NULL || w->suspension.allowed_ms == GUARDIAN_CONTINUES)
         return 0;
     return atomic_load(&w->deadline->at_ms);
 }
 
-/* Get how long after the end of the lease the guardian leaves the service to the monitor. */
+/* Get how long after lease expiry the guardian leaves the service to the monitor process. */
 static uint32_t monitor_grace_ms(const struct child *w)
 {
     const struct guardian_driver *driver = w->plan->driver;
@@ -40,20 +40,20 @@ static uint32_t monitor_grace_ms(const struct child *w)
         return w->suspension.limit_ms;
     if ((driver != NULL || w->plan->one_shot) && !w->stopping)
         return budget_ms < UNDO_GRACE_MS ? budget_ms : UNDO_GRACE_MS;
-    /* A stop that knows its timeout may do its real work last, such as a forced kill. */
+    /* A stop that keeps its own timeout gets the whole budget: its forced kill may come last. */
     if (driver != NULL && w->main != 0 && holds_has_timely_stop(driver->holds_fd))
         return budget_ms;
-    /* Otherwise a stop that hangs would use up the budget, and the clean-up would come when the
-     * group runs elsewhere. */
+    /* Keep a part of the TerminateBudget for the clean-up. After a stop that hangs, the clean-up
+     * would otherwise come when the group runs elsewhere. */
     if (driver != NULL && holds_find(driver->holds_fd, HOLD_UNDO, NULL))
         return holds_stop_share_ms(budget_ms);
     return budget_ms;
 }
 
-uint64_t child_role_deadline(const struct child *w)
+uint64_t child_promoted_kill_deadline(const struct child *w)
 {
     const struct guardian_driver *driver = w->plan->driver;
-    uint64_t at_ms = enforced_expiry_ms(w);
+    uint64_t at_ms = enforced_lease_expiry_ms(w);
     struct hold hold;
 
     if (at_ms == 0 || driver == NULL || !driver->promotable ||
@@ -62,17 +62,17 @@ uint64_t child_role_deadline(const struct child *w)
     return at_ms + hold.role.budget_ms + LEASE_GRACE_MS;
 }
 
-/* Get when the guardian must kill or freeze everything without an order of the monitor; 0: never. A
- * service with a budget is not stopped gracefully then: that would be the task of the monitor,
- * which is frozen or not given the CPU. */
-static uint64_t guardian_deadline_ms(const struct child *w)
+/* Get when the guardian must kill or freeze the service without an order; 0: never. There is no
+ * graceful stop then, even with a TerminateBudget: that is the task of the monitor process, which
+ * is frozen or not given the CPU. */
+static uint64_t guardian_kill_deadline_ms(const struct child *w)
 {
-    uint64_t at_ms = enforced_expiry_ms(w);
+    uint64_t at_ms = enforced_lease_expiry_ms(w);
 
     if (at_ms == 0)
         return 0;
     at_ms += monitor_grace_ms(w) + LEASE_GRACE_MS;
-    return child_is_suspended(w) ? at_ms : MIN(at_ms, child_role_deadline(w));
+    return child_is_suspended(w) ? at_ms : MIN(at_ms, child_promoted_kill_deadline(w));
 }
 
 int child_watch_lease(struct child *w)
@@ -82,7 +82,7 @@ int child_watch_lease(struct child *w)
 
     if (w->timer < 0)
         return -1;
-    /* Read in this order: if the alarm has not fired, it covers the expiry that is read next. */
+    /* Read in this order: a shared timer that has not fired covers the expiry that is read next. */
     rings = lease_end_rings(w->deadline);
     end_ms = atomic_load(&w->deadline->at_ms);
     if (!rings && !w->rests && end_ms != 0 && clock_boot_ms() + RING_MS >= end_ms) {
@@ -90,15 +90,15 @@ int child_watch_lease(struct child *w)
         rings = true;
     }
     if (rings)
-        at_ms = guardian_deadline_ms(w);
+        at_ms = guardian_kill_deadline_ms(w);
     else if (!w->rests)
         at_ms = end_ms;
-    /* No timer would wake this guardian if a lease that is not enforced began to be. */
+    /* Poll while the lease is not enforced: no timer would fire if enforcement began. */
     if (rings && at_ms == 0)
         at_ms = clock_boot_ms() + LEASE_POLL_MS;
     if (rings && w->stopping && w->plan->driver != NULL && at_ms > clock_boot_ms() + STOP_POLL_MS)
         at_ms = clock_boot_ms() + STOP_POLL_MS;
-    /* A monitor that is frozen now may have ordered a promotion in the lease's last moment. */
+    /* A now frozen monitor process may have ordered a promotion in the lease's last moment. */
     if (rings && !w->stopping && !child_is_suspended(w) && w->plan->driver != NULL &&
         w->plan->driver->promotable)
         at_ms = MIN(at_ms, clock_boot_ms() + LEASE_GRACE_MS);
@@ -111,14 +111,14 @@ int child_watch_lease(struct child *w)
 
 bool child_deadline_has_passed(const struct child *w)
 {
-    uint64_t at_ms = guardian_deadline_ms(w);
+    uint64_t at_ms = guardian_kill_deadline_ms(w);
 
     return at_ms != 0 && clock_boot_ms() >= at_ms;
 }
 
 void child_record_lease_expiry(const struct child *w)
 {
-    uint64_t at_ms = enforced_expiry_ms(w);
+    uint64_t at_ms = enforced_lease_expiry_ms(w);
 
     if (w->plan->driver != NULL && at_ms != 0 && clock_boot_ms() >= at_ms + LEASE_GRACE_MS)
         holds_record_lease_expiry(w->plan->driver->holds_fd, at_ms);
@@ -126,7 +126,7 @@ void child_record_lease_expiry(const struct child *w)
 
 bool child_lease_has_expired(const struct child *w)
 {
-    uint64_t at_ms = enforced_expiry_ms(w);
+    uint64_t at_ms = enforced_lease_expiry_ms(w);
 
     return at_ms != 0 && clock_boot_ms() >= at_ms;
 }

@@ -1,5 +1,5 @@
 /* Receives a service's sd_notify(3) messages, and runs its software watchdog. A service may send
- * without pause, so the monitor gets only a summary, a few times a second at most. */
+ * without pause, so the monitor process gets only a summary, a few times a second at most. */
 #include <linux/sockios.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -18,14 +18,13 @@
 
 enum {
     REPORT_MS = 50,
-    MESSAGES_PER_BATCH = 64, /* Then the guardian checks the lease again. */
-    /* Send nothing while the monitor has left this much unread: the space is for the exit
-     * report. */
+    MESSAGES_PER_BATCH = 64, /* The guardian checks the lease between batches. */
+    /* Send no summary while this much is unread in the socket: keep space for the exit report. */
     UNREAD_BYTES_MAX = 16384,
     GENERATIONS_MAX = 32,
 };
 
-/* The kernel picks an abstract name: no disk is involved, and any user can reach it. */
+/* The kernel picks an abstract socket name: no disk is involved, and any user can reach it. */
 bool child_open_notify(struct child *w)
 {
     struct child_notify *n = &w->notify;
@@ -89,8 +88,8 @@ static void handle_notify_line(struct child *w, char *line, uint64_t now_ms)
     n->send_ms = n->reported_ms + REPORT_MS;
 }
 
-/* Returns false if no message was waiting. There is space for the credentials alone, so the kernel
- * closes descriptors that come along; that also answers BARRIER=1. */
+/* Read one sd_notify message; false if none was waiting. Only credentials fit into the control
+ * buffer, so the kernel closes passed descriptors; that also answers BARRIER=1. */
 static bool receive_notification(struct child *w)
 {
     char text[4096], *rest = text;
@@ -119,20 +118,20 @@ static bool receive_notification(struct child *w)
     return true;
 }
 
-static bool monitor_keeps_up(const struct child *w)
+static bool monitor_socket_has_space(const struct child *w)
 {
     int unread;
 
     return ioctl(w->link, SIOCOUTQ, &unread) != 0 || unread < UNREAD_BYTES_MAX;
 }
 
-static void send_summary(struct child *w, uint64_t now_ms)
+static void send_sd_notify_summary(struct child *w, uint64_t now_ms)
 {
     struct child_notify *n = &w->notify;
     struct guardian_message m = {.news = GUARDIAN_NOTIFIED, .value = n->ready};
 
     n->reported_ms = now_ms;
-    if (!monitor_keeps_up(w)) {
+    if (!monitor_socket_has_space(w)) {
         n->send_ms = now_ms + REPORT_MS;
         return;
     }
@@ -153,10 +152,10 @@ void child_read_sd_notify(struct child *w, bool now)
         continue;
     now_ms = clock_boot_ms();
     if (n->send_ms != 0 && (now || now_ms >= n->send_ms))
-        send_summary(w, now_ms);
+        send_sd_notify_summary(w, now_ms);
     if (n->stall_ms == 0 || now_ms < n->stall_ms)
         return;
     n->stall_ms = now_ms + w->plan->watchdog_ms;
-    if (monitor_keeps_up(w))
+    if (monitor_socket_has_space(w))
         child_send_event(w, GUARDIAN_STALLED, 0, 0);
 }

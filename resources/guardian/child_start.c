@@ -24,7 +24,7 @@ int child_open_log(const struct guardian_plan *plan)
     if (plan->log_dir != NULL) {
         mkdir(plan->log_dir, 0750); /* If this fails, opening the file reports it. */
         dir = open(plan->log_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-        flock(dir, LOCK_EX); /* Lets only one service at a time choose a name. */
+        flock(dir, LOCK_EX); /* Lets only one service at a time choose a log file name. */
         path = log_name(&a, plan->log_dir, plan->name);
         log_assign_owner(path, plan->id);
     }
@@ -58,7 +58,7 @@ pid_t child_spawn(const struct child *w, struct exec_order order)
     return pid;
 }
 
-/* Returns false, and notifies the monitor, if a limit cannot be set. */
+/* Create the service's cgroups. Returns false, and reports the error, if a limit cannot be set. */
 static bool make_cgroups(struct child *w)
 {
     const struct guardian_plan *plan = w->plan;
@@ -99,7 +99,7 @@ void child_start_main(struct child *w)
 {
     int report[2];
 
-    if (w->main_group == 0 && !make_cgroups(w)) { /* A later driver finds them made. */
+    if (w->main_group == 0 && !make_cgroups(w)) { /* A restarted driver reuses the cgroups. */
         w->killing = true;
         return;
     }

@@ -17,13 +17,13 @@
 #include "resources/holds/holds.h"
 
 enum {
-    /* How long a process may stay in its system call. It runs no code of its own meanwhile. */
+    /* How long a process may stay in a system call (running no user code) during a freeze. */
     CONFIRM_MS = 500,
     CONFIRM_POLL_MS = 10,
-    /* holds_seal() holds the kernel's lock of cgroups for a while, so other guardians freeze
-     * first. */
+    /* lock_frozen_held_cgroups() holds the kernel's lock of cgroups for a while, so other guardians
+     * freeze first. */
     POLLS_BEFORE_SEAL = 2,
-    WRAPPER_POLLS = 12, /* The pause doubles each time, so they cover 40 s. */
+    WRAPPER_POLLS = 12, /* The pause doubles after each poll: 40 s in all. */
 };
 
 bool child_may_suspend(const struct child *w)
@@ -42,8 +42,8 @@ void child_kill_suspended(struct child *w, const char *why)
     child_send(w, &m);
 }
 
-/* A process may have been killed before it entered the cgroup. */
-static bool was_killed(const struct child *w, pid_t pid)
+/* A killed check or driver may not have entered the cgroup yet, and needs no freezing. */
+static bool was_process_killed(const struct child *w, pid_t pid)
 {
     for (unsigned i = 0; i < GUARDIAN_COMMAND_COUNT; i++)
         if (w->dropped[i] == pid)
@@ -57,12 +57,13 @@ static bool has_processes_outside_cgroup(const struct child *w)
     struct tree tree = {0};
     bool found = false;
 
-    sched_yield(); /* The search is slow: let the other guardians freeze their services first. */
+    sched_yield(); /* Scanning /proc is slow: let other guardians freeze their services first. */
     tree_collect(&tree, getpid(), NULL, 0);
     for (size_t i = 0; i < tree.count && !found; i++) {
         pid_t pid = tree.processes[i].pid;
 
-        found = tree.processes[i].below && !was_killed(w, pid) && cgroup_lacks(w->cgroup, pid);
+        found =
+            tree.processes[i].below && !was_process_killed(w, pid) && cgroup_lacks(w->cgroup, pid);
     }
     tree_release(&tree);
     return found;
@@ -74,11 +75,11 @@ static void freeze_service(struct child *w)
     struct child_suspension *s = &w->suspension;
 
     if (w->plan->driver != NULL) {
-        result = freeze_worse(result, holds_suspend(w->plan->driver->holds_fd));
+        result = freeze_worse(result, suspend_held_objects(w->plan->driver->holds_fd));
         /* The driver's last system call may still add an address. */
         if (w->main != 0 || s->polls < POLLS_BEFORE_SEAL)
             result = freeze_worse(result, FREEZE_PENDING);
-        if (s->polls >= POLLS_BEFORE_SEAL && !holds_seal(w->plan->driver->holds_fd))
+        if (s->polls >= POLLS_BEFORE_SEAL && !lock_frozen_held_cgroups(w->plan->driver->holds_fd))
             result = FREEZE_FAILED;
     }
     if (result == FREEZE_FAILED)
@@ -94,7 +95,7 @@ static void freeze_service(struct child *w)
 static void signal_service(const struct child *w, int signal_number)
 {
     if (w->plan->driver != NULL)
-        holds_interrupt(w->plan->driver->holds_fd, signal_number);
+        signal_and_disconnect_holds(w->plan->driver->holds_fd, signal_number);
     else if (w->main != 0)
         kill(-w->main_group, signal_number);
 }
@@ -113,8 +114,8 @@ void child_suspend(struct child *w)
     s->resumes = false;
     if (w->plan->driver != NULL && w->main != 0)
         kill(w->main, SIGKILL);
-    /* The freezer waits for a lock of the whole kernel, which each starting service holds for many
-     * milliseconds. A signal waits for nothing, and bridges that time. */
+    /* The cgroup freezer waits for a kernel-wide lock, which each starting service holds for many
+     * milliseconds. SIGSTOP waits for nothing, and bridges that time. */
     signal_service(w, SIGSTOP);
     /* The suspension would falsify the timeouts of controls and checks. */
     for (unsigned i = GUARDIAN_CONTROL; i < GUARDIAN_COMMAND_COUNT; i++)
@@ -128,8 +129,8 @@ void child_suspend(struct child *w)
     report_suspension(w, GUARDIAN_SUSPENDED);
 }
 
-/* The monitor writes the incarnation before the time, so read them in the other order. */
-static bool has_lease(const struct child *w)
+/* The monitor process writes the incarnation before the expiry, so read them in reverse order. */
+static bool has_lease_to_resume(const struct child *w)
 {
     return !child_lease_has_expired(w) &&
            atomic_load(&w->deadline->incarnation) == w->suspension.incarnation;
@@ -137,7 +138,7 @@ static bool has_lease(const struct child *w)
 
 /* A wrapper such as runuser or nsenter stops itself when it finds that its child was stopped. It
  * gets to that only after the thaw, and would then miss the child's exit and every stop signal. */
-static void continue_wrappers(struct child *w)
+static void continue_stopped_wrapper_processes(struct child *w)
 {
     struct child_suspension *s = &w->suspension;
 
@@ -151,12 +152,12 @@ static void thaw_service(struct child *w)
     struct child_suspension *s = &w->suspension;
 
     s->resumes = false;
-    if (!has_lease(w)) {
+    if (!has_lease_to_resume(w)) {
         report_suspension(w, GUARDIAN_SUSPENDED);
         return;
     }
     if (!cgroup_thaw(w->cgroup) ||
-        (w->plan->driver != NULL && !holds_thaw(w->plan->driver->holds_fd))) {
+        (w->plan->driver != NULL && !thaw_held_cgroups(w->plan->driver->holds_fd))) {
         child_kill_suspended(w, "it could not be thawed");
         return;
     }
@@ -181,7 +182,7 @@ void child_advance_suspension(struct child *w)
     else if (is_due && child_is_suspended(w))
         freeze_service(w);
     else if (is_due)
-        continue_wrappers(w);
+        continue_stopped_wrapper_processes(w);
 }
 
 void child_on_suspension_order(struct child *w, const struct guardian_request *r)

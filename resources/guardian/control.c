@@ -1,4 +1,4 @@
-/* Has a guardian run a control or a check, and kill it. Runs in the monitor. */
+/* Asks a guardian to run or kill a control command or a health check. In the monitor process. */
 #include <assert.h>
 #include <linux/sockios.h>
 #include <stdio.h>
@@ -10,11 +10,10 @@
 
 #include "resources/guardian/private.h"
 
-/* A small part of the socket's buffer. The rest is kept for orders: one that does not fit is
- * lost, and it may be the order to stop. */
+/* Controls and checks may fill only this much of the socket's buffer. The rest is kept for other
+ * orders: one that does not fit is lost, and it may be the order to stop. */
 enum { UNREAD_BYTES_MAX = 16384 };
 
-/* Send an order with one or two descriptors. */
 static bool send_order_with_fds(const struct guardian *g, struct guardian_request *r,
                                 const int *fds, size_t size)
 {

@@ -1,4 +1,4 @@
-/* Receives the messages of guardians, in the monitor, and passes them on as events. */
+/* Receives the guardian processes' messages in the monitor process, and calls event handlers. */
 #include <errno.h>
 #include <sys/socket.h>
 
@@ -53,7 +53,7 @@ static void on_suspension_message(struct guardian *g, const struct guardian_mess
         g->events->suspension(news, m->text, g->data);
 }
 
-/* A probe that fails reports that itself, before the guardian reports its exit. */
+/* A failing TCP or HTTP probe reports its result itself, before the guardian reports its exit. */
 static void on_check_result(struct guardian *g, const struct guardian_message *m)
 {
     guardian_checked done = g->checks[m->item].done;
@@ -66,11 +66,11 @@ static void on_check_result(struct guardian *g, const struct guardian_message *m
 
 static void dispatch_message(struct guardian *g, const struct guardian_message *m)
 {
-    /* The first message says that the command has begun or never will: the start is over. */
+    /* A guardian's first message ends its start, so the next guardian may be forked. */
     pace_end(&g->all->pace, &g->turn);
     switch (m->news) {
     case GUARDIAN_STARTED:
-        guardian_assign_lease_duty(g);
+        guardian_assign_lease_timer(g);
         guardians_poll_mounts(g->all, true);
         if (g->events->started != NULL)
             g->events->started(m->value, g->data);

@@ -42,8 +42,8 @@ static _Noreturn void report_failure_and_exit(const struct exec_order *o,
     _exit(127);
 }
 
-static _Noreturn void fail_at_stage(const struct exec_order *o, enum guardian_stage stage,
-                                    unsigned item)
+static _Noreturn void report_errno_and_exit(const struct exec_order *o, enum guardian_stage stage,
+                                            unsigned item)
 {
     const struct guardian_message m = {
         .news = GUARDIAN_NOT_STARTED, .value = (int32_t)stage, .detail = errno, .item = item};
@@ -63,7 +63,7 @@ static void child_reset_signals(void)
     sigprocmask(SIG_SETMASK, &none, NULL);
 }
 
-/* Take away the capabilities that a monitor without root was given for locked memory and real-time
+/* Drop the capabilities that a monitor process without root has for locked memory and real-time
  * priority. Other ambient capabilities stay: an administrator meant the services to have them. */
 static void child_drop_capabilities(void)
 {
@@ -71,7 +71,7 @@ static void child_drop_capabilities(void)
     prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_LOWER, CAP_SYS_NICE, 0, 0);
 }
 
-/* Replace the whole environment. Comes before getpwnam(), which may read it. */
+/* Replace the whole environment. Call this before getpwnam(), which may read the environment. */
 static void child_set_environment(const char *const *environment)
 {
     clearenv();
@@ -113,7 +113,7 @@ static void child_run_driver(const struct exec_order *o)
         [GUARDIAN_MAIN] = "serve", [GUARDIAN_STOP] = "clean-up", [GUARDIAN_CONTROL] = "control"};
     const char *program = o->plan->commands[o->command];
     struct exec_order moved = *o;
-    /* Any of the three may have the number that another one is to get: move them away first. */
+    /* Move the three descriptors up first: each may have the number that another is to get. */
     int link = fcntl(o->plan->driver->link_fd, F_DUPFD_CLOEXEC, GUARDIAN_DRIVER_HOLDS + 1);
     int holds = fcntl(o->plan->driver->holds_fd, F_DUPFD_CLOEXEC, GUARDIAN_DRIVER_HOLDS + 1);
 
@@ -121,10 +121,10 @@ static void child_run_driver(const struct exec_order *o)
     dup2(link, GUARDIAN_DRIVER_LINK);
     dup2(holds, GUARDIAN_DRIVER_HOLDS);
     execl(program, program, verbs[o->command], o->plan->name, (char *)NULL);
-    fail_at_stage(&moved, STAGE_SHELL, 0);
+    report_errno_and_exit(&moved, STAGE_SHELL, 0);
 }
 
-/* If guardian and monitor are both killed, the kernel still kills at least this process. */
+/* If guardian and monitor process are both killed, the kernel still kills this child. */
 static void child_die_with_guardian(const struct exec_order *o)
 {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -151,8 +151,8 @@ static void child_run_probe(const struct exec_order *o, const char *text, bool i
     _exit(result);
 }
 
-/* Run the probes of a check, and get the plan for its command. Probes are no part of the service:
- * its limits must not make them fail. */
+/* Run the TCP and HTTP probes of a check, and get the settings for its command. Probes are no part
+ * of the service: the service's limits must not make them fail. */
 static const struct guardian_plan *child_run_probes(const struct exec_order *o)
 {
     static struct guardian_plan plan;
@@ -179,7 +179,7 @@ static const struct guardian_plan *child_run_probes(const struct exec_order *o)
     return &plan;
 }
 
-static void child_warn(const struct exec_order *o, const char *text)
+static void child_send_warning(const struct exec_order *o, const char *text)
 {
     struct guardian_message m = {.news = GUARDIAN_WARNS};
 
@@ -205,11 +205,10 @@ static void child_load_environment_files(const struct exec_order *o)
         if (!loaded && o->command == GUARDIAN_MAIN)
             report_failure_and_exit(o, &m);
         if (m.text[0] != '\0' && (!loaded || o->command == GUARDIAN_MAIN))
-            child_warn(o, m.text);
+            child_send_warning(o, m.text);
     }
 }
 
-/* Warn if `command` begins with the path of a script that cannot work. */
 static void child_check_script(const struct exec_order *o, const char *command)
 {
     char path[200], text[GUARDIAN_TEXT_BYTES];
@@ -225,11 +224,11 @@ static void child_check_script(const struct exec_order *o, const char *command)
     if (flaw == NULL)
         return;
     snprintf(text, sizeof text, "%s %s", path, flaw);
-    child_warn(o, text);
+    child_send_warning(o, text);
 }
 
 /* Return whether `command` redirects to `device` with a single ">". */
-static bool truncates_device(const char *command, const char *device)
+static bool command_truncates_device(const char *command, const char *device)
 {
     for (const char *at = strchr(command, '>'); at != NULL; at = strchr(at, '>')) {
         size_t arrows = strspn(at, ">");
@@ -241,7 +240,7 @@ static bool truncates_device(const char *command, const char *device)
     return false;
 }
 
-/* The start checks the scripts of all commands: the stop is too late to learn of StopCommand's. */
+/* Check the scripts of all commands at the start: at the stop it is too late to fix StopCommand. */
 static void child_check_scripts(const struct exec_order *o)
 {
     const struct guardian_plan *plan = o->plan;
@@ -253,16 +252,16 @@ static void child_check_scripts(const struct exec_order *o)
         if (command == NULL)
             continue;
         /* The standard output of CONTROL is a pipe. */
-        if (truncates_device(command, "/dev/stderr") ||
-            (i != GUARDIAN_CONTROL && truncates_device(command, "/dev/stdout")))
-            child_warn(o, "a command has >/dev/stdout or >/dev/stderr, which empties the "
-                          "resource's log; use >&1 or >&2");
+        if (command_truncates_device(command, "/dev/stderr") ||
+            (i != GUARDIAN_CONTROL && command_truncates_device(command, "/dev/stdout")))
+            child_send_warning(o, "a command has >/dev/stdout or >/dev/stderr, which empties the "
+                                  "resource's log; use >&1 or >&2");
         child_check_script(o, command);
     }
 }
 
-/* Only the main process reads the secrets, so all commands of a run find the same ones. A file that
- * hangs holds up this process alone. */
+/* Only the main process reads the secrets, so all commands of a run find the same ones. A secret
+ * file whose read hangs blocks only that process. */
 static void child_provide_secrets(const struct exec_order *o)
 {
     const struct guardian_plan *plan = o->plan;
@@ -280,7 +279,7 @@ static void child_provide_secrets(const struct exec_order *o)
         reader.gid = &group;
     if (secrets_read_credentials(&s, plan->secrets) &&
         credentials_write(plan->secrets_dir, &s, &reader)) {
-        /* A full disk must not keep the service from starting; it takes no output either. */
+        /* Ignore errors: a full disk must not prevent the start, and then no output is logged. */
         if (plan->log_dir != NULL)
             log_secrets_record(log_find(&s.arena, plan->log_dir, plan->name), &s);
         return;
@@ -290,7 +289,7 @@ static void child_provide_secrets(const struct exec_order *o)
     report_failure_and_exit(o, &m);
 }
 
-static void child_export_notify(const struct exec_order *o)
+static void child_export_notify_socket(const struct exec_order *o)
 {
     char usec[32];
 
@@ -308,10 +307,10 @@ static void child_apply_limits(const struct exec_order *o)
 {
     for (unsigned i = 0; i < LIMIT_COUNT; i++)
         if (!cgroup_limits_enter(o->limits, (enum cgroup_limit)i) && o->command != GUARDIAN_STOP)
-            fail_at_stage(o, STAGE_CGROUP, i);
+            report_errno_and_exit(o, STAGE_CGROUP, i);
     for (unsigned i = 0; i < o->plan->rlimit_count; i++)
         if (setrlimit(o->plan->rlimits[i].resource, &o->plan->rlimits[i].limit) != 0)
-            fail_at_stage(o, STAGE_RLIMIT, i);
+            report_errno_and_exit(o, STAGE_RLIMIT, i);
 }
 
 static void child_switch_user(const struct exec_order *o)
@@ -320,10 +319,10 @@ static void child_switch_user(const struct exec_order *o)
     gid_t group = 0;
 
     if (plan->group != NULL && (!exec_find_group(plan->group, &group) || setgid(group) != 0))
-        fail_at_stage(o, STAGE_GROUP, 0);
+        report_errno_and_exit(o, STAGE_GROUP, 0);
     if (plan->user != NULL &&
         !exec_become_user_and_group(plan->user, plan->group != NULL ? &group : NULL))
-        fail_at_stage(o, STAGE_USER, 0);
+        report_errno_and_exit(o, STAGE_USER, 0);
 }
 
 _Noreturn void exec_command(struct exec_order *o)
@@ -351,12 +350,12 @@ _Noreturn void exec_command(struct exec_order *o)
     if (o->control != NULL)
         child_set_up_control(o->control);
     child_provide_secrets(o);
-    child_export_notify(o);
+    child_export_notify_socket(o);
     child_apply_limits(o);
     child_switch_user(o);
     if (chdir(plan->directory) != 0)
-        fail_at_stage(o, STAGE_DIRECTORY, 0);
-    child_die_with_guardian(o); /* A change of user resets that setting. */
+        report_errno_and_exit(o, STAGE_DIRECTORY, 0);
+    child_die_with_guardian(o); /* A change of user resets PR_SET_PDEATHSIG. */
     close_range(3, ~0u, CLOSE_RANGE_CLOEXEC);
     child_reset_signals();
     child_drop_capabilities();
@@ -364,5 +363,5 @@ _Noreturn void exec_command(struct exec_order *o)
         child_run_driver(o);
     child_check_scripts(o);
     execl("/bin/sh", "sh", "-c", plan->commands[o->command], (char *)NULL);
-    fail_at_stage(o, STAGE_SHELL, 0);
+    report_errno_and_exit(o, STAGE_SHELL, 0);
 }

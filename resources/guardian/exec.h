@@ -12,10 +12,10 @@ struct exec_order {
     enum guardian_command command;
     const struct guardian_control *control; /* For CONTROL; otherwise NULL. */
     const struct guardian_request *check;   /* For a check; otherwise NULL. */
-    int check_fd;                           /* The file that has come with `check`. */
+    int check_fd;                           /* Descriptor of the file with the check's settings. */
     int log;            /* Becomes standard output and standard error. */
-    int report;         /* Pipe that gets the message of a failure; -1: write it to the log. */
-    int link;           /* Gets warnings, and the result of a probe that does not pass. */
+    int report;         /* Pipe for the message of a failure; -1: write that to the log. */
+    int link;           /* Socket to the monitor process, for warnings and failed probes. */
     const char *cgroup; /* NULL: none. */
     const struct cgroup_limits *limits;
     const char *notify_socket; /* NULL: none. */
@@ -26,7 +26,7 @@ struct exec_order {
 /* Call it right after the fork. Exits with 127 if the command cannot be run, and with 1 if
  * one of its probes fails. */
 _Noreturn void exec_command(struct exec_order *o);
-/* A check has this name until it runs its command, which has the variable. */
+/* The process name of a check until its exec(), and the variable that marks it afterwards. */
 #define EXEC_CHECK_NAME "hf-check"
 #define EXEC_CHECK_VARIABLE "HOLDFAST_CHECK=1"
 /* The variables that describe the user. Remove the inherited ones before a change of user. */
@@ -36,7 +36,7 @@ _Noreturn void exec_command(struct exec_order *o);
  * then open the log as /dev/stderr. Returns false with errno. Call it only after a fork: name
  * services may take long. */
 bool exec_become_user(const char *user);
-/* Like exec_become_user(); `group`, unless it is NULL, replaces the user's first one. */
+/* Like exec_become_user(); `group`, unless it is NULL, replaces the user's primary group. */
 bool exec_become_user_and_group(const char *user, const gid_t *group);
 /* Look up a group, after a fork; false with errno, ENOENT if there is none. */
 bool exec_find_group(const char *group, gid_t *ret);

@@ -1,4 +1,4 @@
-/* Changes user and group: the part of exec.h that drivers link, too. */
+/* Changes the user and group of a process. Drivers link this part of exec.h, too. */
 #include <endian.h>
 #include <errno.h>
 #include <grp.h>
@@ -72,7 +72,7 @@ bool exec_become_user_and_group(const char *user, const gid_t *group)
     }
     gid = group != NULL ? *group : account->pw_gid;
     grant_log_write_access(account->pw_uid);
-    /* Without root, a process can only stay the user that it is. */
+    /* Without root, a process cannot change its user. */
     bool is_already = account->pw_uid == geteuid() && geteuid() != 0;
     if (!is_already && (initgroups(account->pw_name, gid) != 0 || setgid(gid) != 0 ||
                         setuid(account->pw_uid) != 0))

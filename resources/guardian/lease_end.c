@@ -63,8 +63,8 @@ static void arm_shared_timers(const struct lease_end *d, uint64_t at_ms)
     timer_settime(d->waker, TIMER_ABSTIME, &at, NULL);
 }
 
-/* The monitor may be frozen between any two steps. Their order keeps the alarm no later than the
- * time that guardians read. */
+/* The monitor process may be frozen between any two steps. Their order ensures that the shared
+ * timer never fires later than the expiry time that guardians read. */
 void lease_end_set(struct lease_end *d, uint64_t at_ms)
 {
     uint64_t before_ms = atomic_load(&d->at_ms);
@@ -90,5 +90,5 @@ bool lease_end_rings(const struct lease_end *d)
 {
     struct pollfd alarm = {.fd = d->alarm, .events = POLLIN};
 
-    return poll(&alarm, 1, 0) != 0; /* After an error, the guardian had better stay awake. */
+    return poll(&alarm, 1, 0) != 0; /* An error counts as fired, so the guardian stays awake. */
 }

@@ -1,10 +1,10 @@
-/* Chooses the lookouts: guardians that watch the lease with their own timers (lease_end.h). */
+/* Chooses the few guardian processes ("lookouts") that have their own lease timer (lease_end.h). */
 #include "resources/guardian/private.h"
 
-/* One guardian with its own timer would do. More make up for one that is frozen or blocked. */
+/* One guardian with its own lease timer would do; spares cover for a frozen or blocked one. */
 enum { LOOKOUTS = 4 };
 
-void guardian_assign_lease_duty(struct guardian *g)
+void guardian_assign_lease_timer(struct guardian *g)
 {
     if (g->duty != DUTY_NOT_YET)
         return;
@@ -17,7 +17,7 @@ void guardian_assign_lease_duty(struct guardian *g)
     }
 }
 
-static void on_replace_lookouts(uv_timer_t *timer)
+static void on_reassign_lease_timers(uv_timer_t *timer)
 {
     struct guardians *gs = timer->data;
 
@@ -30,13 +30,13 @@ static void on_replace_lookouts(uv_timer_t *timer)
     }
 }
 
-/* Choose the replacement later, from the loop: when the lease expires, this is called for all
- * guardians in a row. */
+/* Choose another guardian for the timer later, from the loop: when the lease expires, this is
+ * called for all guardians in a row. */
 void guardian_clear_lease_duty(struct guardian *g)
 {
     if (g->duty == DUTY_LOOKS_OUT) {
         g->all->lookouts--;
-        uv_timer_start(&g->all->relief, on_replace_lookouts, 0, 0);
+        uv_timer_start(&g->all->relief, on_reassign_lease_timers, 0, 0);
     }
     g->duty = DUTY_OVER;
 }

@@ -18,8 +18,8 @@
 
 enum {
     ROUND_US = 2000,
-    /* After this many rounds, give up on a process that cannot die because it hangs in the kernel:
-     * a node without a monitor would be worse. */
+    /* After this many rounds of killing, give up on a process that hangs in the kernel: a node
+     * without a monitor process would be worse. */
     ROUNDS_MAX = 500,
 };
 
@@ -37,7 +37,7 @@ static void read_environment(const char *pid, struct bytes *ret)
 /* Return whether `dir` is the same directory for process `pid` as for this one. In a container the
  * same path leads to the directory of another node. A service may have changed its root to one that
  * lacks the path: in that case, use the nearest ancestor process that sees the path. */
-static bool sees_same_dir(pid_t pid, const char *dir)
+static bool process_sees_same_dir(pid_t pid, const char *dir)
 {
     struct stat own, other;
 
@@ -58,7 +58,7 @@ static bool sees_same_dir(pid_t pid, const char *dir)
 /* Kill all processes that have the variable in their environment and share the directory. Returns
  * how many. `variable` is its text between two 0 bytes: the first ends the previous variable, and
  * the second ends this variable. */
-static unsigned kill_with_variable(const char *variable, size_t len, const char *dir)
+static unsigned kill_processes_with_variable(const char *variable, size_t len, const char *dir)
 {
     struct bytes environment = BYTES_INIT;
     const struct dirent *entry;
@@ -70,8 +70,8 @@ static unsigned kill_with_variable(const char *variable, size_t len, const char 
             continue;
         read_environment(entry->d_name, &environment);
         if (memmem(environment.data, environment.len, variable, len) == NULL ||
-            !sees_same_dir(atoi(entry->d_name), dir) ||
-            released_includes_process(atoi(entry->d_name)))
+            !process_sees_same_dir(atoi(entry->d_name), dir) ||
+            is_released_daemon_process(atoi(entry->d_name)))
             continue;
         kill(atoi(entry->d_name), SIGKILL);
         count++;
@@ -89,10 +89,10 @@ unsigned orphans_kill(const char *dir)
     unsigned first, left;
 
     variable[0] = '\0';
-    first = left = kill_with_variable(variable, len, dir);
+    first = left = kill_processes_with_variable(variable, len, dir);
     for (unsigned i = 0; left > 0 && i < ROUNDS_MAX; i++) {
         usleep(ROUND_US);
-        left = kill_with_variable(variable, len, dir);
+        left = kill_processes_with_variable(variable, len, dir);
     }
     free(variable);
     return first;

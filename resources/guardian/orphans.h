@@ -8,11 +8,11 @@
 #ifndef HOLDFAST_RESOURCES_LEFTOVER_H
 #define HOLDFAST_RESOURCES_LEFTOVER_H
 
-/* Environment variable that holds the monitor's directory. */
+/* Environment variable that holds the directory of the monitor process. */
 #define ORPHANS_VARIABLE "HOLDFAST_FOLDER"
 
-/* Kill all processes whose variable names `dir`, an absolute path without symbolic links. Call it
- * only before this monitor starts anything. Returns how many there were. */
+/* Kill all processes whose ORPHANS_VARIABLE is `dir`, an absolute path without symbolic links. Call
+ * it only before this monitor process starts anything. Returns how many there were. */
 unsigned orphans_kill(const char *dir);
 
 #endif

@@ -44,8 +44,8 @@ enum {
     PID_MAX_DEFAULT = 32768, /* Assumed pid_max if it cannot be read. */
     PID_TRIES = 1000,
     SUBMOUNTS_MAX = 32,
-    /* When the monitor dies, guardians stop their services and clean up. PID 1 gives them this long
-     * before it kills all. */
+    /* When the monitor process dies, guardians stop their services and clean up. PID 1 of the
+     * namespace gives them this long before it kills all processes. */
     GUARDIANS_MS = 100,
     POLL_MS = 5,
 };
@@ -53,9 +53,9 @@ enum {
 enum {
     INIT_PIPE, /* Pipe whose other end only PID 1 has open: it closes when PID 1 exits. */
     PIDS,      /* The PID namespace of the services. */
-    OWN_PIDS,  /* The PID namespace of the monitor. */
+    OWN_PIDS,  /* The PID namespace of the monitor process. */
     MOUNTS,    /* The mount namespace of the services. */
-    PROC,      /* /proc of the monitor, which has the process ids outside. */
+    PROC,      /* The /proc of the monitor process, with the outer process ids. */
     FD_COUNT
 };
 
@@ -70,7 +70,7 @@ struct pid_namespace {
 /* --------------------------------------------------------------- process ids */
 
 /* Get this process's id outside the namespace. `proc` is the /proc of the outer namespace. */
-static pid_t pid_outside(int proc)
+static pid_t own_pid_outside_namespace(int proc)
 {
     char text[24];
     ssize_t n = readlinkat(proc, "self", text, sizeof text - 1);
@@ -81,7 +81,7 @@ static pid_t pid_outside(int proc)
     return atoi(text);
 }
 
-static bool is_taken_outside(int proc, pid_t pid)
+static bool is_pid_used_outside_namespace(int proc, pid_t pid)
 {
     char name[24];
 
@@ -114,14 +114,14 @@ static pid_t fork_with_pids(uint64_t flags, pid_t inside, pid_t outside)
 static pid_t fork_with_same_pid(int proc, unsigned numbers)
 {
     enum { PRIME = 7919 };
-    pid_t self = pid_outside(proc);
+    pid_t self = own_pid_outside_namespace(proc);
     unsigned range = numbers - RESERVED_PIDS;
 
     for (unsigned i = 0; self > 0 && i < PID_TRIES; i++) {
         pid_t number = (pid_t)(RESERVED_PIDS + ((unsigned)self + i) * PRIME % range), pid;
 
-        /* Looking is cheaper than a fork that fails. */
-        if (is_taken_outside(proc, number) || kill(number, 0) == 0)
+        /* Checking whether the pid is free is cheaper than a fork that fails. */
+        if (is_pid_used_outside_namespace(proc, number) || kill(number, 0) == 0)
             continue;
         pid = fork_with_pids(0, number, number);
         if (pid >= 0 || errno != EEXIST)
@@ -131,7 +131,6 @@ static pid_t fork_with_same_pid(int proc, unsigned numbers)
     return -1;
 }
 
-/* Get how many process ids the machine has. */
 static unsigned read_pid_max(void)
 {
     uint64_t count = 0;
@@ -210,8 +209,8 @@ static int mount_proc(void)
     for (unsigned i = 0; i < m.count; i++) {
         syscall(SYS_move_mount, m.below[i].fd, "", AT_FDCWD, m.below[i].path,
                 MOVE_MOUNT_F_EMPTY_PATH);
-        /* A clone is a peer of the machine's mount. The next one may go on top of it, and would
-         * then appear on the machine, too: each monitor would multiply those mounts. */
+        /* A cloned submount is a peer of the machine's mount. The next one may go on top of it, and
+         * would then appear on the machine, too: each restart would multiply those mounts. */
         mount(NULL, m.below[i].path, NULL, MS_SLAVE, NULL);
         close(m.below[i].fd);
     }
@@ -238,7 +237,7 @@ static int read_root_propagation(bool *ret_shared)
 
 /* --------------------------------------------------------------------- PID 1 */
 
-/* The step at which the start of PID 1 failed; the monitor logs it. */
+/* The step at which the start of PID 1 failed; the monitor process logs it. */
 enum stage { STAGE_READY, STAGE_CLONE, STAGE_PROC, STAGE_PIDS, STAGE_ROOT };
 
 struct init_report {
@@ -254,8 +253,8 @@ static void choose_pid_range(int proc, unsigned numbers)
     if (f == NULL)
         return;
     fprintf(f, "%u",
-            RESERVED_PIDS +
-                ((unsigned)pid_outside(proc) + numbers / 2) % (numbers - RESERVED_PIDS));
+            RESERVED_PIDS + ((unsigned)own_pid_outside_namespace(proc) + numbers / 2) %
+                                (numbers - RESERVED_PIDS));
     fclose(f);
 }
 
@@ -288,7 +287,7 @@ static void reap_all(void)
         continue;
 }
 
-static bool is_dead(const char *pid)
+static bool is_process_dead(const char *pid)
 {
     struct process_stat stat;
 
@@ -310,7 +309,7 @@ static bool has_other_processes(void)
         return true;
     while (!found && (entry = readdir(proc)) != NULL)
         found = isdigit((unsigned char)entry->d_name[0]) && strcmp(entry->d_name, "1") != 0 &&
-                !is_dead(entry->d_name);
+                !is_process_dead(entry->d_name);
     closedir(proc);
     return found;
 }
@@ -328,8 +327,8 @@ static _Noreturn void kill_all_and_exit(const sigset_t *signals)
     _exit(0);
 }
 
-/* Main function of PID 1. The lock's descriptor and INIT_PIPE stay open in it. The kernel sends
- * SIGTERM when the monitor dies. */
+/* Main function of the namespace's PID 1, which keeps the lock and INIT_PIPE open. The kernel sends
+ * it SIGTERM when the monitor process dies. */
 static _Noreturn void init_main(int report, int proc, unsigned numbers)
 {
     struct init_report result = {STAGE_READY, 0};
@@ -349,8 +348,8 @@ static _Noreturn void init_main(int report, int proc, unsigned numbers)
         result = test_namespace(proc, numbers);
     if (result.stage == STAGE_READY)
         choose_pid_range(proc, numbers);
-    /* The monitor waits for this message. If writing fails, the monitor has died, perhaps before
-     * PR_SET_PDEATHSIG took effect. */
+    /* The monitor process waits for this message. If writing fails, that process has died, perhaps
+     * before PR_SET_PDEATHSIG took effect. */
     if (write(report, &result, sizeof result) != sizeof result || result.stage != STAGE_READY)
         _exit(1);
     close(report);
@@ -365,7 +364,6 @@ static _Noreturn void init_main(int report, int proc, unsigned numbers)
 
 /* ------------------------------------------------------------------- opening */
 
-/* Write why PID 1 could not be started, with a remedy. Returns the error code. */
 static uint32_t describe_init_failure(const struct init_report *w, char *why, size_t size)
 {
     static const char root[] =
@@ -419,8 +417,8 @@ static int open_init_namespace(const struct pid_namespace *ns, const char *name)
     return openat(ns->fds[PROC], path, O_RDONLY | O_CLOEXEC);
 }
 
-/* Start PID 1. Blocks for a few milliseconds, which is harmless: the monitor serves no daemon yet,
- * or has lost all that it ran. */
+/* Start the namespace's PID 1. Blocks for a few milliseconds, which is harmless: the monitor
+ * process serves no daemon yet, or has lost all its services. */
 static struct init_report start_init(struct pid_namespace *ns, int lock_fd)
 {
     struct init_report result = {STAGE_CLONE, 0};
@@ -446,8 +444,8 @@ static struct init_report start_init(struct pid_namespace *ns, int lock_fd)
     return result;
 }
 
-/* Check whether this machine may have a namespace at all. Returns 0, or an error code with cause
- * and remedy in `why`. */
+/* Check whether this machine allows a PID namespace for services. Returns 0, or an error code with
+ * cause and remedy in `why`. */
 static uint32_t check_namespace_support(char *why, size_t size)
 {
     bool shared = false;
@@ -551,7 +549,7 @@ bool pid_namespace_is_dying(const struct pid_namespace *ns)
     return ns->init == 0 || read(ns->fds[INIT_PIPE], &byte, 1) == 0;
 }
 
-void pid_namespace_reaped(struct pid_namespace *ns)
+void pid_namespace_mark_init_reaped(struct pid_namespace *ns)
 {
     ns->init = 0;
 }

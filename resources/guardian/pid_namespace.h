@@ -48,7 +48,7 @@ pid_t pid_namespace_init_pid(const struct pid_namespace *ns);
 bool pid_namespace_is_dying(const struct pid_namespace *ns);
 /* Note that the caller's waitpid() returned PID 1: all processes are gone, and the namespace may
  * only be closed now. */
-void pid_namespace_reaped(struct pid_namespace *ns);
+void pid_namespace_mark_init_reaped(struct pid_namespace *ns);
 
 /* Put the next forks of this process into the namespace (`inside`), or where the process itself is.
  * Returns 0 or an errno. After an error, do not fork.

@@ -1,4 +1,4 @@
-/* The monitor's side of guardians. Private to the guardian*.c files that run in the monitor. */
+/* The monitor process's records of its guardian processes. Private to resources/guardian/. */
 #ifndef HOLDFAST_RESOURCES_GUARDIAN_PRIVATE_H
 #define HOLDFAST_RESOURCES_GUARDIAN_PRIVATE_H
 
@@ -11,7 +11,7 @@
 enum guardian_duty { DUTY_NOT_YET, DUTY_LOOKS_OUT, DUTY_RESTS, DUTY_OVER };
 
 struct guardian {
-    struct turn turn; /* Must be the first member. Held from the fork until the command runs. */
+    struct turn turn; /* Must be first. Start slot, held from fork until the command runs. */
     struct guardians *all;
     struct guardian *next;
     const struct guardian_events *events;
@@ -22,9 +22,9 @@ struct guardian {
     int fd;
     uv_poll_t poll;
     enum guardian_duty duty;
-    uint32_t control_number; /* Identifies the run of CONTROL whose exit counts. */
+    uint32_t control_number; /* Number of the current control; exits of others are ignored. */
     struct {
-        uint32_t number;       /* Likewise. */
+        uint32_t number;       /* Number of the current check. */
         guardian_checked done; /* NULL: no check runs. */
         void *data;
     } checks[GUARDIAN_COMMAND_COUNT];
@@ -40,13 +40,13 @@ struct guardian {
 struct guardians_watch {
     struct loop_timer tick;
     uint32_t tasks_max;
-    uint16_t tasks; /* Of the machine, at the last tick; only the lowest bits. */
-    unsigned grown; /* How far that number is above its lowest since the last count. */
+    uint16_t tasks; /* The machine's task count at the last tick, modulo 65536. */
+    unsigned grown; /* Rise of `tasks` above its minimum since guardians last counted. */
     int logs;       /* inotify(7); -1: not open. */
     uv_poll_t poll; /* Initialized if `logs` is open. */
-    int unclaimed;  /* The newest watch whose event came before a guardian had reported it. */
+    int unclaimed;  /* The newest inotify watch that fired before its guardian reported it. */
     int mounts;     /* The table of mounts; -1: not open. */
-    uint64_t mounts_ms; /* When it was last checked, by the loop's clock. */
+    uint64_t mounts_ms; /* When the mount table was last checked, by the loop's clock. */
     bool shares_storage;
 };
 
@@ -54,8 +54,8 @@ struct guardians {
     uv_loop_t *loop;
     int lock_fd;
     const struct lease_end *deadline; /* NULL: none. */
-    const char *dir;                  /* The monitor's directory, if services run in a PID
-                                       * namespace; else NULL. */
+    /* State directory, if services run in a PID namespace; else NULL. */
+    const char *dir;
     struct pid_namespace *space;      /* NULL: none; if `dir` is set, the next start opens one. */
     uv_signal_t child;
     uv_signal_t woken; /* SIGCONT: see the waker in lease_end.h. */
@@ -82,16 +82,16 @@ void guardian_send_order(struct guardian *g, enum guardian_order order, int comm
 
 /* lease_timers.c */
 
-/* Let a guardian whose service has started rely on the shared lease timer, if enough others have
- * their own. */
-void guardian_assign_lease_duty(struct guardian *g);
+/* Let a guardian whose service has started rely on the shared lease timer, if enough other
+ * guardians have a timer of their own. */
+void guardian_assign_lease_timer(struct guardian *g);
 /* Stop relying on the lease timer of a guardian that is stopping its service, or is dead. */
 void guardian_clear_lease_duty(struct guardian *g);
 
 /* abuse_checks.c */
 
 void guardians_watch_init(struct guardians *gs);
-/* Be ready to watch the guardian that is forked next. */
+/* Start the task count timer and inotify, before a guardian process is forked. */
 void guardians_watch_begin(struct guardians *gs);
 /* Calls `closed` for each handle that is counted in `open_handles`. */
 void guardians_watch_close(struct guardians *gs, uv_close_cb closed);
@@ -100,7 +100,7 @@ void guardian_set_log_watch(struct guardian *g, int watch);
 
 /* shared_storage.c */
 
-/* Update guardians_share_storage(); without `now` at most once a second. May call events. */
+/* Check for shared mounts; without `now` at most once a second. May call event handlers. */
 void guardians_poll_mounts(struct guardians *gs, bool now);
 
 /* reap.c */

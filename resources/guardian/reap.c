@@ -1,4 +1,4 @@
-/* Reaps guardians in the monitor, and kills the services of those that were killed. */
+/* Reaps guardian processes, and kills the service of any guardian that was killed. */
 #include <assert.h>
 #include <stdlib.h>
 #include <sys/wait.h>
@@ -45,7 +45,7 @@ static size_t list_protected_pids(struct guardians *gs, pid_t **ret)
     for (size_t i = 0; i < gs->tree.count; i++) {
         const struct tree_process *p = &gs->tree.processes[i];
 
-        if (p->parent == getpid() && released_includes_process(p->pid))
+        if (p->parent == getpid() && is_released_daemon_process(p->pid))
             (*ret)[count++] = p->pid;
     }
     return count;
@@ -67,12 +67,12 @@ static size_t kill_namespace_orphans(struct guardians *gs)
     if (gs->space == NULL || pid_namespace_init_pid(gs->space) == 0)
         return 0;
     if (pid_namespace_is_dying(gs->space))
-        return 1; /* The kernel kills them; reap_children() sees when all are gone. */
+        return 1; /* The kernel is killing the orphans; reap_children() sees when all are gone. */
     return tree_kill(&gs->tree, pid_namespace_init_pid(gs->space), NULL, 0);
 }
 
-/* Kill the orphans of dead guardians: all processes below the monitor that are not below
- * a living guardian. */
+/* Kill the orphans of dead guardians: all descendants of the monitor process that do not descend
+ * from a living guardian. */
 static void kill_orphans(struct guardians *gs)
 {
     struct guardian *g;
@@ -103,7 +103,7 @@ static void kill_orphans(struct guardians *gs)
 
 static void reap_children(struct guardians *gs);
 
-static void guardians_on_sweep(uv_timer_t *timer)
+static void on_orphan_kill_timer(uv_timer_t *timer)
 {
     struct guardians *gs = timer->data;
 
@@ -129,7 +129,7 @@ static void on_guardian_exited(struct guardian *g, int status)
     g->lost = true;
     if (g->events->lost != NULL)
         g->events->lost(g->data);
-    uv_timer_start(&g->all->sweep, guardians_on_sweep, 0, SWEEP_MS);
+    uv_timer_start(&g->all->sweep, on_orphan_kill_timer, 0, SWEEP_MS);
 }
 
 /* PID 1 of the namespace was killed. The guardians in it are lost, too, and are reaped one by one;
@@ -138,7 +138,7 @@ static void on_namespace_died(struct guardians *gs)
 {
     log_error("guardian",
               "PID 1 of the services' namespace was killed, which killed all services in it");
-    pid_namespace_reaped(gs->space);
+    pid_namespace_mark_init_reaped(gs->space);
 }
 
 /* Reap all children: guardians, orphans of dead guardians, and PID 1 of the namespace. */

@@ -1,4 +1,4 @@
-/* Tracks whether this node mounts storage that other nodes may write, too. Runs in the monitor. */
+/* Tracks, in the monitor process, whether this node mounts storage that other nodes may write. */
 #include <fcntl.h>
 #include <poll.h>
 #include <unistd.h>
@@ -6,7 +6,7 @@
 #include "resources/guardian/private.h"
 #include "resources/holds/mount_table.h"
 
-/* Where containers come and go, the table is long and changes all the time. */
+/* Rate limit: where containers come and go, the mount table is long and changes all the time. */
 enum { POLL_MS = 1000 };
 
 static bool mounts_have_changed(struct guardians_watch *w)
@@ -28,7 +28,7 @@ void guardians_poll_mounts(struct guardians *gs, bool now)
     w->mounts_ms = uv_now(gs->loop);
     if (!mounts_have_changed(w))
         return;
-    w->shares_storage = mount_table_shared_storage(getpid(), &a) != NULL;
+    w->shares_storage = mount_table_find_shared_storage(getpid(), &a) != NULL;
     arena_release(&a);
     for (struct guardian *g = gs->first; g != NULL && w->shares_storage != before; g = g->next)
         if (!g->ended && g->events->suspension != NULL)

@@ -1,4 +1,3 @@
-/* Error messages for the steps at which the start of a service can fail. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>

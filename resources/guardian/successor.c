@@ -13,7 +13,7 @@
 
 enum { WAIT_MS = 2000 }; /* The predecessor's guardian may be frozen, too. */
 
-static bool address_of(uint64_t identity, struct sockaddr_un *ret)
+static bool make_successor_socket_address(uint64_t identity, struct sockaddr_un *ret)
 {
     char *dir = identity != 0 ? holds_dir() : NULL;
 
@@ -27,7 +27,7 @@ static bool address_of(uint64_t identity, struct sockaddr_un *ret)
 
 static int open_socket(uint64_t identity, struct sockaddr_un *ret)
 {
-    return address_of(identity, ret)
+    return make_successor_socket_address(identity, ret)
                ? socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)
                : -1;
 }
@@ -52,7 +52,7 @@ void successor_close(uint64_t identity, int fd)
 
     if (fd < 0)
         return;
-    if (address_of(identity, &address))
+    if (make_successor_socket_address(identity, &address))
         unlink(address.sun_path);
     close(fd);
 }

@@ -1,4 +1,4 @@
-/* Lets a resource that starts have its suspended predecessor on the same machine killed. Nodes
+/* Lets a starting resource have its suspended earlier instance on the same machine killed. Nodes
  * share a machine in test clusters, where a frozen process would keep its ports and locks from its
  * successor. A start proves that the predecessor's node was declared down.
  *
@@ -9,11 +9,11 @@
 
 #include <stdint.h>
 
-/* Get a descriptor that becomes readable when a successor is about to start; -1: none. */
+/* Get a socket that becomes readable when another node's instance is about to start; -1: none. */
 int successor_listen(uint64_t identity);
-/* Close that descriptor, and so let a waiting successor start. */
+/* Close the socket of successor_listen(), which lets a waiting new instance start. */
 void successor_close(uint64_t identity, int fd);
-/* Notify a suspended predecessor, and wait a few seconds at most until it is gone. */
+/* Notify a suspended instance of the same resource, and wait a few seconds at most for its exit. */
 void successor_announce(uint64_t identity);
 
 #endif

@@ -13,7 +13,7 @@
 #include "base/memory.h"
 #include "resources/os/foreign_text.h"
 
-/* Each run has descriptors of its own: a process that an earlier control has left behind can
+/* Each control command has its own descriptors: a process left behind by an earlier command can
  * neither read the next input nor write into the next output. */
 struct control_run {
     uv_poll_t poll;
@@ -83,8 +83,8 @@ static void on_closed(uv_handle_t *handle)
     free(run);
 }
 
-/* The run stays in memory until the loop has run. */
-static void run_close(struct control_run *run)
+/* The struct control_run is freed only in a later loop iteration. */
+static void close_control_run(struct control_run *run)
 {
     run->command->run = NULL;
     uv_close((uv_handle_t *)&run->poll, on_closed);
@@ -94,10 +94,10 @@ void control_command_cancel(struct control_command *c, struct guardian *g)
 {
     if (g != NULL)
         guardian_kill_control(g);
-    run_close(c->run);
+    close_control_run(c->run);
 }
 
-/* Read what the pipe holds. Returns false if that is too much: the control is then answered. */
+/* Read the control command's output. If it is too long, reply with an error and return false. */
 static bool read_output(struct control_run *run)
 {
     static const struct control_answer too_long = {
@@ -124,7 +124,7 @@ static void on_readable(uv_poll_t *poll, int error, int events)
     read_output(poll->data);
 }
 
-/* The answer does not wait for the end of the pipe: a daemon may have inherited it. */
+/* The reply does not wait for end of file on the output pipe: a daemon may have inherited it. */
 void control_command_on_exit(struct control_command *c, int wait_status)
 {
     struct control_run *run = c->run;
@@ -134,12 +134,12 @@ void control_command_on_exit(struct control_command *c, int wait_status)
     if (run == NULL || !read_output(run))
         return;
     answer = control_command_answer(wait_status, &run->output, text);
-    run_close(run);
+    close_control_run(run);
     run->context->events->controlled(&answer, run->context->data);
 }
 
 /* Make a file in memory that holds the input: unlike a pipe, it needs no reader. -1 with errno. */
-static int open_input(const struct control *control)
+static int create_input_memfd(const struct control *control)
 {
     int fd = memfd_create("control", MFD_CLOEXEC | MFD_ALLOW_SEALING);
 
@@ -153,11 +153,11 @@ static int open_input(const struct control *control)
     return -1;
 }
 
-/* Give the control to the guardian. Returns the reading end of the output, or -1 with *ret. */
-static int send_to_guardian(struct guardian *g, const struct control *control,
-                            struct control_answer *ret)
+/* Send the control to the guardian process. Returns the output pipe, or -1 and an error in *ret. */
+static int send_control_to_guardian(struct guardian *g, const struct control *control,
+                                    struct control_answer *ret)
 {
-    int input = open_input(control), output[2];
+    int input = create_input_memfd(control), output[2];
 
     if (input < 0 || pipe2(output, O_CLOEXEC) != 0) {
         *ret = control_refusal(error_from_errno(errno),
@@ -183,7 +183,7 @@ bool control_command_start(struct control_command *c, const struct handler_conte
                            struct guardian *g, const struct control *control,
                            struct control_answer *ret)
 {
-    int fd = send_to_guardian(g, control, ret);
+    int fd = send_control_to_guardian(g, control, ret);
 
     if (fd < 0)
         return true;

@@ -12,7 +12,7 @@
 
 #include "resources/handler/handler.h"
 
-/* A handler embeds this, zeroed. */
+/* State of a running control command. A resource's handler embeds it, zeroed. */
 struct control_command {
     struct control_run *run; /* NULL: no control runs. */
 };
@@ -22,13 +22,13 @@ struct control_command {
 bool control_command_start(struct control_command *c, const struct handler_context *context,
                            struct guardian *g, const struct control *control,
                            struct control_answer *ret);
-/* Answer the control. Call this for the guardian's event controlled(). */
+/* Reply to the control request with its command's result. Call it on the event controlled(). */
 void control_command_on_exit(struct control_command *c, int wait_status);
-/* Kill the program; no answer follows. `g` is NULL if the guardian is gone. */
+/* Kill the control command; no reply follows. `g` is NULL if the guardian process is gone. */
 void control_command_cancel(struct control_command *c, struct guardian *g);
 
-/* Get the answer of a program that has exited with `wait_status`, and has written `output`, which
- * may hold anything. The answer borrows from `output` and `text`. */
+/* Build the reply for a control command that has exited with `wait_status` and printed `output`,
+ * which is untrusted. The reply borrows from `output` and `text`. */
 struct control_answer control_command_answer(int wait_status, const struct bytes *output,
                                              char text[CONTROL_TEXT_BYTES_MAX]);
 

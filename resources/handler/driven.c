@@ -17,10 +17,10 @@
 #include "resources/os/secret_files.h"
 
 enum {
-    /* Pause before another guardian tries to release what is still held; doubled each time. */
+    /* Pause before a new guardian process retries to release the holds; doubled each time. */
     RETRY_MS = 100,
     RETRY_MS_MAX = 10000,
-    RETRY_MS_SHORT = 1000, /* See retry_ms_max(). */
+    RETRY_MS_SHORT = 1000, /* See max_release_retry_ms(). */
     SLOW_STOP_MS = 2000,   /* A stop that takes this long reports what it waits for. */
 };
 
@@ -44,33 +44,34 @@ void driven_fail(struct handler *h, enum handler_status how, uint32_t code, cons
     driven_report_status(h, how, code, text);
 }
 
-static void on_fail_later(uv_timer_t *timer)
+static void on_failure_report_timer(uv_timer_t *timer)
 {
     struct handler *h = timer->data;
 
     driven_report_status(h, h->failure, h->code, h->text);
 }
 
-/* Like driven_fail(), from inside a call of the monitor. */
-static void fail_later(struct handler *h, enum handler_status how, uint32_t code, const char *text)
+/* Like driven_fail(), but report from the loop: for use inside a call from the monitor's core. */
+static void defer_failure_report(struct handler *h, enum handler_status how, uint32_t code,
+                                 const char *text)
 {
     h->state = DRIVEN_FAILED;
     h->failure = how;
     h->code = code;
     snprintf(h->text, sizeof h->text, "%s", text);
-    uv_timer_start(&h->timer, on_fail_later, 0, 0);
+    uv_timer_start(&h->timer, on_failure_report_timer, 0, 0);
 }
 
 /* ------------------------------------------------------------------ stopping */
 
 static const struct guardian_events driven_guardian_events;
 
-static void on_slow_stop(uv_timer_t *timer)
+static void report_slow_stop(uv_timer_t *timer)
 {
     struct handler *h = timer->data;
     char held[256], text[400];
 
-    holds_describe(h->driver.holds_fd, held, sizeof held);
+    describe_first_hold(h->driver.holds_fd, held, sizeof held);
     snprintf(text, sizeof text, "waiting for %s",
              held[0] != '\0' ? held : "a process that hangs in the kernel");
     h->context->events->note(text, h->context->data);
@@ -87,12 +88,12 @@ static void on_release_timer(uv_timer_t *timer)
     }
     h->plan.only_undo = true;
     h->guardian = guardian_start(h->context->guardians, &h->plan, &driven_guardian_events, h);
-    uv_timer_start(&h->timer, on_slow_stop, h->retry_ms < SLOW_STOP_MS ? SLOW_STOP_MS : 0, 0);
+    uv_timer_start(&h->timer, report_slow_stop, h->retry_ms < SLOW_STOP_MS ? SLOW_STOP_MS : 0, 0);
 }
 
 /* Get the longest pause between attempts to release the holds. The lease may expire during a pause,
- * which must not use up the budget. */
-static uint32_t retry_ms_max(const struct handler *h)
+ * which must not use up the TerminateBudget. */
+static uint32_t max_release_retry_ms(const struct handler *h)
 {
     uint32_t part_ms = h->plan.budget_ms / 4;
 
@@ -101,15 +102,14 @@ static uint32_t retry_ms_max(const struct handler *h)
     return part_ms > RETRY_MS_SHORT ? part_ms : RETRY_MS_SHORT;
 }
 
-/* Report OFFLINE if nothing is held any more; otherwise have another guardian release it. */
-static void schedule_release(struct handler *h)
+static void schedule_holds_release(struct handler *h)
 {
     bool held = h->driver.holds_fd >= 0 && !holds_are_empty(h->driver.holds_fd);
 
     uv_timer_start(&h->timer, on_release_timer, held ? h->retry_ms : 0, 0);
     h->retry_ms = h->retry_ms == 0 ? RETRY_MS : h->retry_ms * 2;
-    if (h->retry_ms > retry_ms_max(h))
-        h->retry_ms = retry_ms_max(h);
+    if (h->retry_ms > max_release_retry_ms(h))
+        h->retry_ms = max_release_retry_ms(h);
 }
 
 void driven_kill_all(struct handler *h, bool tidy, const char *text)
@@ -117,10 +117,10 @@ void driven_kill_all(struct handler *h, bool tidy, const char *text)
     h->state = DRIVEN_KILLING;
     snprintf(h->text, sizeof h->text, "%s", text);
     if (h->guardian == NULL) {
-        schedule_release(h);
+        schedule_holds_release(h);
         return;
     }
-    uv_timer_start(&h->timer, on_slow_stop, SLOW_STOP_MS, 0);
+    uv_timer_start(&h->timer, report_slow_stop, SLOW_STOP_MS, 0);
     if (tidy)
         guardian_kill(h->guardian);
     else
@@ -168,7 +168,7 @@ static void on_guardian_gone(void *data)
     guardian_free(h->guardian);
     h->guardian = NULL;
     if (h->state == DRIVEN_KILLING)
-        schedule_release(h);
+        schedule_holds_release(h);
     else
         driven_fail(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED,
                     "the resource was killed by its guardian process");
@@ -201,8 +201,8 @@ static struct handler *driven_open(const struct handler_context *context)
     return h;
 }
 
-/* Make the file of holds, with the first order in it, and the link. False with errno. */
-static bool create_holds_and_link(struct handler *h, const uint8_t *instructions, size_t len)
+/* Create the holds file with the start order in it, and the driver's socket. False with errno. */
+static bool create_holds_file_and_socket(struct handler *h, const uint8_t *instructions, size_t len)
 {
     char *path = holds_path(h->context->dir, h->context->id);
     int link[2];
@@ -215,7 +215,7 @@ static bool create_holds_and_link(struct handler *h, const uint8_t *instructions
     if (h->driver.holds_fd < 0)
         return false;
     h->order = HOLDS_FIRST_ORDER;
-    h->stop_order = driver_order_start(h->driver.holds_fd, h->context, instructions, len);
+    h->stop_order = driver_write_start_order(h->driver.holds_fd, h->context, instructions, len);
     if (h->stop_order == 0 || socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, link) != 0)
         return false;
     h->link = link[0];
@@ -233,26 +233,28 @@ static void driven_online(struct handler *h, const uint8_t *instructions, size_t
     const char *program = driver_program(c->type->driver, &h->arena);
 
     if (program == NULL) {
-        fail_later(h, HANDLER_CANNOT_ONLINE_HERE, ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND,
-                   arena_printf(&h->arena, "this node lacks the program lib/holdfast/drivers/%s",
-                                c->type->driver));
+        defer_failure_report(h, HANDLER_CANNOT_ONLINE_HERE, ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND,
+                             arena_printf(&h->arena,
+                                          "this node lacks the program lib/holdfast/drivers/%s",
+                                          c->type->driver));
         return;
     }
-    if (!create_holds_and_link(h, instructions, len)) {
+    if (!create_holds_file_and_socket(h, instructions, len)) {
         int error = errno;
 
-        fail_later(h, HANDLER_CANNOT_ONLINE_HERE, error_from_errno(error),
-                   arena_printf(&h->arena,
-                                "cannot write the resource's cleanup record in /run/holdfast-holds "
-                                "(without root: in /dev/shm): %s",
-                                strerror(error)));
+        defer_failure_report(
+            h, HANDLER_CANNOT_ONLINE_HERE, error_from_errno(error),
+            arena_printf(&h->arena,
+                         "cannot write the resource's cleanup record in /run/holdfast-holds "
+                         "(without root: in /dev/shm): %s",
+                         strerror(error)));
         return;
     }
     h->plan = (struct guardian_plan){
         .name = c->resource,
         .commands = {[GUARDIAN_MAIN] = program,
                      [GUARDIAN_STOP] = program,
-                     [GUARDIAN_CONTROL] = driven_takes_controls(c) ? program : NULL},
+                     [GUARDIAN_CONTROL] = driven_supports_controls(c) ? program : NULL},
         .directory = "/",
         .environment = environment_make(c, (const char *const[]){NULL}, &h->arena),
         .id = c->id,
@@ -285,7 +287,7 @@ static void driven_offline(struct handler *h, const uint8_t *instructions, size_
         driven_kill_all(h, true, "killed during its promote action");
         return;
     }
-    h->order_code = driver_order_stop(
+    h->order_code = driver_write_stop_order(
         h->driver.holds_fd, h->stop_order, h->context, instructions, len,
         h->next_instruction.type == VALUE_UINT ? &h->next_instruction : NULL, &h->order_lack);
     h->order = h->stop_order;
@@ -295,10 +297,10 @@ static void driven_offline(struct handler *h, const uint8_t *instructions, size_
     guardian_stop(h->guardian, false);
     if (h->call.verb != 0 || (h->maintenance_failure != NULL && h->ready))
         driven_replace_driver(h);
-    driven_call_next(h);
+    driven_send_next_call(h);
 }
 
-/* Return extra time only if StopTimeout is set, as a process does. */
+/* Allow a stop extra time only if StopTimeout is set, as for a plain process resource. */
 static uint64_t driven_stop_ms(const struct handler *h)
 {
     const struct handler_context *c = h->context;
@@ -309,7 +311,7 @@ static uint64_t driven_stop_ms(const struct handler *h)
     return type_get_dword(c->type, c->newest, "StopTimeout");
 }
 
-static const char *driven_waits_for(const struct handler *h, struct arena *a)
+static const char *driven_describe_current_wait(const struct handler *h, struct arena *a)
 {
     return h->text[0] != '\0' ? arena_printf(a, "waiting for %s", h->text) : NULL;
 }
@@ -329,13 +331,13 @@ static void driven_kill_at_once(struct handler *h)
 static void driven_looks_alive(struct handler *h)
 {
     h->check = DRIVER_LOOKS_ALIVE;
-    driven_call_next(h);
+    driven_send_next_call(h);
 }
 
 static void driven_is_alive(struct handler *h)
 {
     h->check = DRIVER_IS_ALIVE;
-    driven_call_next(h);
+    driven_send_next_call(h);
 }
 
 static void on_closed(uv_handle_t *handle)
@@ -367,7 +369,7 @@ static void driven_close(struct handler *h)
     uv_close((uv_handle_t *)&h->timer, on_closed);
 }
 
-static bool driven_is_unproved(const struct handler *h)
+static bool driven_readiness_is_unknown(const struct handler *h)
 {
     return h->unproved == h->call.number;
 }
@@ -384,13 +386,13 @@ const struct handler_ops driven_handler = {
     .offline = driven_offline,
     .withdraw = driven_cancel_stop,
     .stop_ms = driven_stop_ms,
-    .waits_for = driven_waits_for,
+    .waits_for = driven_describe_current_wait,
     .guardian = driven_guardian,
     .terminate = driven_terminate,
     .hurry = driven_kill_at_once,
     .looks_alive = driven_looks_alive,
     .is_alive = driven_is_alive,
-    .is_unproved = driven_is_unproved,
+    .is_unproved = driven_readiness_is_unknown,
     .control = driven_control,
     .cancel_control = driven_cancel_control,
     .act = driven_act,

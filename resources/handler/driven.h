@@ -11,8 +11,8 @@
 
 extern const struct handler_ops driven_handler;
 
-/* Release what the driven resources of a killed monitor of directory `dir` still hold, and return
- * only when nothing is left. Call it before this monitor starts anything. */
+/* Release the holds left by the drivers of a killed monitor process with directory `dir`, and
+ * return only when none is left. Call it before this monitor process starts anything. */
 void driven_release_leftovers(const char *dir, int lock_fd);
 
 #endif

@@ -17,7 +17,7 @@ static void arm_driver_timeout(struct handler *h, uint32_t wait_ms)
     uv_timer_start(&h->timer, on_driver_timeout, (uint64_t)wait_ms + DRIVER_SILENCE_MS, 0);
 }
 
-static enum driver_verb next_verb(const struct handler *h)
+static enum driver_verb next_driver_call_type(const struct handler *h)
 {
     if (h->state == DRIVEN_STARTING)
         return DRIVER_ONLINE;
@@ -39,17 +39,17 @@ void driven_cancel_stop(struct handler *h)
         send(h->link, &message, sizeof message, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
-void driven_call_next(struct handler *h)
+void driven_send_next_call(struct handler *h)
 {
-    if (driven_run_is_over(h) || !h->ready || h->call.verb != 0 || next_verb(h) == 0)
+    if (driven_run_is_over(h) || !h->ready || h->call.verb != 0 || next_driver_call_type(h) == 0)
         return;
-    h->call = (struct driver_call){next_verb(h), h->call.number + 1, h->order,
+    h->call = (struct driver_call){next_driver_call_type(h), h->call.number + 1, h->order,
                                    h->context->unwatched, h->guard};
     h->text[0] = '\0';
     h->message_count = 0;
-    /* If the call is lost, the driver is silent, and is replaced. */
+    /* If this message is lost, the driver times out and is replaced. */
     send(h->link, &h->call, sizeof h->call, MSG_DONTWAIT | MSG_NOSIGNAL);
-    driven_cancel_stop(h); /* The call may repeat that of a driver which has crashed. */
+    driven_cancel_stop(h); /* The stop may have been withdrawn under an earlier driver. */
     arm_driver_timeout(h, 0);
 }
 
@@ -64,7 +64,7 @@ void driven_discard_driver(struct handler *h)
 {
     struct driver_message unread;
 
-    /* The next driver repeats the call, so the last messages of this one do not count. */
+    /* The next driver repeats the call, so discard the old driver's unread messages. */
     for (unsigned i = 0; i < DRIVER_MESSAGES_MAX; i++)
         if (recv(h->link, &unread, sizeof unread, MSG_DONTWAIT) <= 0)
             break;
@@ -84,8 +84,8 @@ void driven_start_driver(struct handler *h)
     guardian_run(h->guardian, GUARDIAN_MAIN);
 }
 
-/* Count a driver that has crashed or hangs. Returns whether another one may try; if not, the
- * resource has failed. */
+/* Count a driver crash or hang. Returns whether a new driver process may try; if not, the resource
+ * has failed. */
 static bool may_restart_driver(struct handler *h, uint32_t code, const char *what)
 {
     char text[sizeof h->text + 128];
@@ -112,14 +112,13 @@ static void on_driver_timeout(uv_timer_t *timer)
     struct handler *h = timer->data;
     char byte;
 
-    /* After a freeze of the monitor, its timers run before it reads the answer. */
+    /* After the monitor process was frozen, its timers run before it reads the driver's reply. */
     if (!h->replacing && recv(h->link, &byte, 1, MSG_DONTWAIT | MSG_PEEK) > 0)
         arm_driver_timeout(h, 0);
     else if (may_restart_driver(h, ERROR_RESOURCE_CALL_TIMED_OUT, "hung"))
         driven_replace_driver(h);
 }
 
-/* Handle an outcome other than DRIVER_DONE. */
 static void on_failure_outcome(struct handler *h, const struct driver_message *m)
 {
     if (m->value == DRIVER_STAYS_ONLINE && h->state == DRIVEN_STOPPING) {
@@ -127,7 +126,7 @@ static void on_failure_outcome(struct handler *h, const struct driver_message *m
         if (!h->context->must_stop) { /* Otherwise offline() or terminate() follows at once. */
             h->next_instruction.type = VALUE_NIL;
             guardian_go_on(h->guardian);
-            driven_call_next(h);
+            driven_send_next_call(h);
         }
         driven_report_status(h, HANDLER_STAYS_ONLINE, m->code, m->text);
     } else if (driven_is_in_maintenance(h)) {
@@ -144,7 +143,7 @@ static void on_failure_outcome(struct handler *h, const struct driver_message *m
     }
 }
 
-static void on_stopped(struct handler *h, const struct driver_message *m)
+static void on_driver_stop_done(struct handler *h, const struct driver_message *m)
 {
     char text[sizeof h->text];
 
@@ -156,7 +155,7 @@ static void on_stopped(struct handler *h, const struct driver_message *m)
     driven_kill_all(h, false, text);
 }
 
-static void on_answer(struct handler *h, const struct driver_message *m)
+static void on_driver_reply(struct handler *h, const struct driver_message *m)
 {
     enum driver_verb verb = (enum driver_verb)h->call.verb;
     bool is_check = verb == DRIVER_LOOKS_ALIVE || verb == DRIVER_IS_ALIVE;
@@ -164,7 +163,7 @@ static void on_answer(struct handler *h, const struct driver_message *m)
     uv_timer_stop(&h->timer);
     h->call.verb = 0;
     h->text[0] = '\0';
-    if (verb != DRIVER_FIND) /* A driver that hangs in each check still finds its resource. */
+    if (verb != DRIVER_FIND) /* A successful find must not hide a driver that hangs in checks. */
         h->tries = 0;
     if (is_check && (m->value == DRIVER_DONE || m->value == DRIVER_FAILED ||
                      (m->value == DRIVER_BROKEN && driven_is_in_maintenance(h)))) {
@@ -175,13 +174,13 @@ static void on_answer(struct handler *h, const struct driver_message *m)
     } else if (m->value != DRIVER_DONE) {
         on_failure_outcome(h, m);
     } else if (verb == DRIVER_OFFLINE) {
-        on_stopped(h, m);
+        on_driver_stop_done(h, m);
     } else if (verb == DRIVER_RESUME) {
         h->has_resource = true;
         h->context->events->suspension(SUSPENSION_RESUMED, "", h->context->data);
     } else if (verb == DRIVER_FIND) {
         h->has_resource = true;
-        driven_call_next(h);
+        driven_send_next_call(h);
         driven_clear_maintenance_failure(h);
     } else {
         h->has_resource = true;
@@ -190,13 +189,13 @@ static void on_answer(struct handler *h, const struct driver_message *m)
     }
 }
 
-static void on_guard_report(struct handler *h, const struct driver_message *m)
+static void on_disk_protection_report(struct handler *h, const struct driver_message *m)
 {
     h->guard = m->value < DISK_GUARD_COUNT ? (enum disk_guard)m->value : DISK_GUARD_UNKNOWN;
     h->context->events->guard(&(struct disk_report){h->guard, m->code, m->text}, h->context->data);
 }
 
-/* If the reply is lost, the driver is silent, and is replaced. */
+/* If this reply is lost, the driver times out and is replaced. */
 static void on_watchdog_request(const struct handler *h)
 {
     struct driver_reply reply = {.verb = DRIVER_REPLY};
@@ -212,9 +211,9 @@ static void dispatch_message(struct handler *h, const struct driver_message *m)
 
     if (m->news == DRIVER_READY) {
         h->ready = true;
-        driven_call_next(h);
+        driven_send_next_call(h);
     } else if (m->news == DRIVER_ANSWER && is_about_call) {
-        on_answer(h, m);
+        on_driver_reply(h, m);
     } else if (m->news == DRIVER_EVENT && h->state == DRIVEN_ONLINE) {
         on_failure_outcome(h, m);
     } else if (m->news == DRIVER_PROGRESS && is_about_call) {
@@ -236,15 +235,15 @@ static void dispatch_message(struct handler *h, const struct driver_message *m)
     } else if (m->news == DRIVER_UNPROVED && is_about_call) {
         h->unproved = m->number;
     } else if (m->news == DRIVER_GUARD) {
-        on_guard_report(h, m);
+        on_disk_protection_report(h, m);
     } else if (m->news == DRIVER_WATCHDOG && is_about_call) {
         on_watchdog_request(h);
     }
 }
 
-/* Count a message. Returns whether the driver sends more than any work explains: the monitor has
- * real-time priority, and passes much of it on to the daemon. */
-static bool is_flooding(struct handler *h)
+/* Count a driver's message, and return whether the driver sends too many. The monitor process has
+ * real-time priority, and passes many of the messages on to the daemon. */
+static bool driver_exceeds_message_rate(struct handler *h)
 {
     uint64_t now_ms = uv_now(h->context->loop);
 
@@ -269,7 +268,7 @@ void driven_on_readable(uv_poll_t *poll, int error, int events)
     } else if (n <= 0) {
         driven_fail(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED,
                     "the resource's driver closed its connection to the monitor");
-    } else if (is_flooding(h)) {
+    } else if (driver_exceeds_message_rate(h)) {
         driven_fail(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED,
                     "the resource's driver floods the monitor with messages");
     } else if (n == sizeof m && !h->replacing && !h->frozen) {
@@ -288,7 +287,7 @@ void driven_on_started(pid_t pid, void *data)
     if (driven_run_is_over(h) || h->has_started)
         return;
     h->has_started = true;
-    h->context->events->pid(0, h->context->data); /* The report names the guardian, too. */
+    h->context->events->pid(0, h->context->data); /* Also reports the guardian's pid. */
 }
 
 void driven_on_exited(int wait_status, void *data)

@@ -4,7 +4,7 @@
 #include "base/error.h"
 #include "resources/handler/driven_private.h"
 
-bool driven_takes_controls(const struct handler_context *c)
+bool driven_supports_controls(const struct handler_context *c)
 {
     const char *name = c->type->control_property;
 
@@ -14,7 +14,7 @@ bool driven_takes_controls(const struct handler_context *c)
            type_get_dword(c->type, c->properties, name) != 0;
 }
 
-/* The monitor keeps the instruction, so that it outlives a driver that is replaced. */
+/* The monitor process stores the next stop's instruction, so that it survives a driver restart. */
 static struct control_answer set_next_instruction(struct handler *h, const struct control *control)
 {
     uint32_t instruction;

@@ -30,15 +30,15 @@ void driven_act(struct handler *h, enum copy_action action, const struct copy_te
 
     if (driven_run_is_over(h))
         return;
-    /* After a promotion by hand the agent has yet to record its new primary. */
+    /* After a manual promotion the agent has yet to record its new primary. */
     if (holds_find(fd, HOLD_ROLE, &hold) && hold.role.is_granted == 0)
         own.keeps_role = false;
     h->action = verbs[action];
-    /* Without its order the driver refuses the action, but still demotes. */
-    h->order = driver_order_act(fd, h->stop_order, &own) ? h->stop_order : 0;
+    /* If the order cannot be written, the driver refuses any action but a demote. */
+    h->order = driver_write_action_order(fd, h->stop_order, &own) ? h->stop_order : 0;
     if (action == COPY_PROMOTE && h->context->copy.promotable)
         holds_take_role(fd, terms->budget_ms, true);
-    driven_call_next(h);
+    driven_send_next_call(h);
 }
 
 void driven_on_action_done(struct handler *h, const struct driver_message *m)

@@ -1,5 +1,5 @@
-/* Releases what driven resources still hold after their monitor and their guardians were all
- * killed: driven_release_leftovers() of driven.h. */
+/* Releases the holds that are left after a monitor process and its guardians were all killed:
+ * driven_release_leftovers() of driven.h. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -24,9 +24,9 @@ struct leftover {
     unsigned *running;
 };
 
-/* Have the old processes killed before the clean-up: one of them may be in the middle of a start.
- * Those without the variable of resources/guardian/orphans.h are found only by their cgroup. */
-static void hold_cgroup(int holds, const char *cgroup)
+/* Have the old cgroup killed before the clean-up: a process may be in the middle of a start, and
+ * one without the variable of resources/guardian/orphans.h is found only by its cgroup. */
+static void add_leftover_cgroup_hold(int holds, const char *cgroup)
 {
     struct hold hold;
 
@@ -38,7 +38,6 @@ static void hold_cgroup(int holds, const char *cgroup)
     holds_take(holds, &hold);
 }
 
-/* Make the plan of a guardian that releases what the file at `path` names. */
 static void leftover_init(struct leftover *l, const char *path, const char *dir, struct arena *a)
 {
     struct handler_context *c = &l->context;
@@ -57,8 +56,8 @@ static void leftover_init(struct leftover *l, const char *path, const char *dir,
     if (holds_read_order(l->driver.holds_fd, HOLDS_FIRST_ORDER, &encoded))
         msgpack_read(encoded.data, encoded.len, a, &order);
     bytes_release(&encoded);
-    hold_cgroup(l->driver.holds_fd, value_text(order, "cgroup"));
-    /* The old monitor's lease is not known here, and nobody renews it meanwhile. */
+    add_leftover_cgroup_hold(l->driver.holds_fd, value_text(order, "cgroup"));
+    /* The old monitor process's lease is unknown and not renewed, so treat it as expired now. */
     holds_record_lease_expiry(l->driver.holds_fd, clock_boot_ms());
     *c = (struct handler_context){.dir = dir,
                                   .node = value_text(order, "node"),
@@ -83,7 +82,7 @@ static void leftover_init(struct leftover *l, const char *path, const char *dir,
     };
 }
 
-static void on_gone(void *data)
+static void on_cleanup_guardian_gone(void *data)
 {
     struct leftover *l = data;
 
@@ -91,17 +90,17 @@ static void on_gone(void *data)
     (*l->running)--;
 }
 
-/* Give each leftover that still holds something a guardian, and wait for these. Returns how many
- * there were. */
+/* Start a guardian process for each leftover holds file that is not empty, and wait for their exit.
+ * Returns how many there were. */
 static unsigned run_release_round(uv_loop_t *loop, struct guardians *guardians,
                                   struct leftover *all, size_t count, bool warn)
 {
-    static const struct guardian_events events = {.gone = on_gone};
+    static const struct guardian_events events = {.gone = on_cleanup_guardian_gone};
     unsigned running = 0, started;
     char held[256];
 
     for (struct leftover *l = all; l < all + count; l++) {
-        holds_describe(l->driver.holds_fd, held, sizeof held);
+        describe_first_hold(l->driver.holds_fd, held, sizeof held);
         if (held[0] == '\0')
             continue;
         if (warn)

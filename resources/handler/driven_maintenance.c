@@ -12,7 +12,7 @@
 
 enum {
     FIND_AGAIN_MS = 2000,
-    FORGOTTEN_MS = 4 * 3600 * 1000, /* The notice then becomes a warning. */
+    FORGOTTEN_MS = 4 * 3600 * 1000, /* After this long, a failure's notice becomes a warning. */
 };
 _Static_assert((int)DRIVER_TOPICS <= (int)HANDLER_TOPIC_AILMENT, "no driver has this topic");
 
@@ -67,10 +67,9 @@ void driven_on_maintenance_changed(struct handler *h)
     const struct driver_call message = {DRIVER_MAINTENANCE, h->call.number, h->order,
                                         h->context->unwatched, h->guard};
 
-    if (h->state != DRIVEN_ONLINE || !h->ready) /* The next driver's first call carries it. */
+    if (h->state != DRIVEN_ONLINE || !h->ready) /* The next driver's first call has the flag. */
         return;
-    if (h->maintenance_failure !=
-        NULL) /* An answer that is on its way may be from before the repair. */
+    if (h->maintenance_failure != NULL) /* A reply in flight may be from before the repair. */
         driven_replace_driver(h);
     else
         send(h->link, &message, sizeof message, MSG_DONTWAIT | MSG_NOSIGNAL);

@@ -11,7 +11,7 @@ enum driven_state {
     DRIVEN_STARTING,
     DRIVEN_ONLINE,
     DRIVEN_STOPPING,
-    DRIVEN_FAILED,  /* Reported; the monitor's terminate() follows. */
+    DRIVEN_FAILED,  /* The failure is reported; terminate() follows. */
     DRIVEN_KILLING, /* Guardians kill what is left; OFFLINE follows. */
 };
 
@@ -22,9 +22,9 @@ struct handler {
     struct guardian *guardian; /* NULL: none at the moment. */
     struct guardian_plan plan;
     struct guardian_driver driver; /* The descriptors in it are owned; -1: not open. */
-    int link;                      /* The monitor's end; -1: not open. */
+    int link; /* The monitor process's end of the driver's socket; -1: not open. */
     uv_poll_t poll;                /* Initialized if `link` is open. */
-    uv_timer_t timer;              /* The driver's timeout; a delayed report or guardian. */
+    uv_timer_t timer; /* For the driver's timeout, a delayed report or a release retry. */
     unsigned open_handles;
 
     bool ready;     /* The present driver takes calls. */
@@ -35,27 +35,27 @@ struct handler {
     bool frozen;    /* The guardian has killed the driver for a suspension, or is going to. */
     enum suspend_rating rating; /* As last reported. */
     char *rating_why;           /* Owned; may be NULL. */
-    enum disk_guard guard; /* As last reported, for the next driver. */
+    enum disk_guard guard;      /* Disk protection last reported, for the next driver. */
     uint32_t checkpoint;
     uint32_t unproved; /* Number of the last call with DRIVER_UNPROVED. */
-    unsigned message_count; /* Since `counted_since_ms`, or since the call if that is later. */
+    unsigned message_count; /* Driver messages since `counted_since_ms` or the last call. */
     uint64_t counted_since_ms;
     unsigned tries;          /* Drivers in a row that crashed or hung. */
     struct driver_call call; /* The call that the driver works on; verb 0: none. */
-    enum driver_verb check;  /* The check that the monitor waits for; 0: none. */
-    enum driver_verb action; /* Likewise, the action of a copy. */
-    uint64_t order;          /* Offset of the newest order. */
-    uint64_t stop_order;     /* Offset of the space for the order to stop. */
-    uint32_t order_code;     /* Not 0: the order to stop lacks something, */
-    const char *order_lack;  /* and this static text says what. */
+    enum driver_verb check;  /* The health check that is requested; 0: none. */
+    enum driver_verb action; /* The promote, demote or notify that is requested; 0: none. */
+    uint64_t order;          /* Offset of the newest order in the holds file. */
+    uint64_t stop_order;     /* Offset of the space reserved for the stop order. */
+    uint32_t order_code;     /* Error code if the stop order is incomplete, else 0. */
+    const char *order_lack;  /* Static text: what the stop order lacks. */
     struct control_command control;
-    struct value next_instruction; /* For the next offline, from a control; nil: none. */
+    struct value next_instruction; /* Instruction for the next stop, set by a control; nil: none. */
     uint64_t retry_ms;
     char *maintenance_failure; /* Owned; NULL: there is none, or it is resolved. */
     uint64_t failed_since_ms;
     enum handler_status failure; /* A failure that is reported from the loop, with `code`. */
     uint32_t code;
-    uint32_t end_code; /* Is reported with OFFLINE: the resource has not stopped as requested. */
+    uint32_t end_code; /* Error code for the OFFLINE report, if the stop was not as requested. */
     char text[DRIVER_TEXT_BYTES + 128]; /* The driver's present step, or its last answer. */
 };
 
@@ -64,16 +64,16 @@ struct handler {
 void driven_report_status(const struct handler *h, enum handler_status s, uint32_t code,
                           const char *text);
 bool driven_run_is_over(const struct handler *h);
-/* Report a failure once; later failures follow from it and are not reported. */
+/* Report the resource's first failure; later ones are its consequences, and are not reported. */
 void driven_fail(struct handler *h, enum handler_status how, uint32_t code, const char *text);
 /* Have the guardian kill everything. With `tidy`, the driver's clean_up() runs afterwards. */
 void driven_kill_all(struct handler *h, bool tidy, const char *text);
 
 /* driven_calls.c */
 
-/* Give the driver its next call, if it is idle and there is one. */
-void driven_call_next(struct handler *h);
-/* Notify the driver if the stop that it works on is withdrawn. */
+/* Send the driver its next call, if the driver is idle and a call is due. */
+void driven_send_next_call(struct handler *h);
+/* Notify the driver if its current stop has been withdrawn. */
 void driven_cancel_stop(struct handler *h);
 /* Kill the driver; driven_on_exited() starts the next one. */
 void driven_replace_driver(struct handler *h);
@@ -89,7 +89,7 @@ void driven_on_exited(int wait_status, void *data);
 
 /* driven_maintenance.c */
 
-/* Return whether a failure must leave the resource as it is. */
+/* Return whether the resource is online in maintenance, where a failure must stop nothing. */
 bool driven_is_in_maintenance(const struct handler *h);
 /* Record a failure in maintenance, and have a new driver look for the resource after a pause. */
 void driven_fail_in_maintenance(struct handler *h, const char *text);
@@ -118,7 +118,7 @@ void driven_on_action_done(struct handler *h, const struct driver_message *m);
 /* driven_controls.c */
 
 /* Return whether the resource has the property that lets its driver carry out controls. */
-bool driven_takes_controls(const struct handler_context *c);
+bool driven_supports_controls(const struct handler_context *c);
 bool driven_control(struct handler *h, const struct control *control, struct control_answer *ret);
 void driven_cancel_control(struct handler *h);
 void driven_on_control_done(int wait_status, void *data);

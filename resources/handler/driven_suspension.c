@@ -1,5 +1,5 @@
-/* Suspends a driven resource. Its guardian does the work, and kills the driver for it. So no call
- * of a driver spans a suspension, and none times out because of one. */
+/* Suspends a resource that has a driver. The guardian process freezes it, and kills the driver. So
+ * no call of a driver spans a suspension, and none times out because of one. */
 #include <stdlib.h>
 
 #include "base/memory.h"
@@ -9,7 +9,7 @@ struct suspendability driven_suspendability(const struct handler *h)
 {
     if (h->context->cgroup == NULL)
         return (struct suspendability){SUSPEND_NEVER, HANDLER_NO_FREEZER};
-    /* What the administrator has started may not be held yet. */
+    /* Processes that the administrator has started may not be recorded as holds yet. */
     if (h->context->unwatched || h->maintenance_failure != NULL)
         return (struct suspendability){SUSPEND_NEVER, "it is in maintenance"};
     return (struct suspendability){h->rating, h->rating_why};

@@ -5,12 +5,12 @@
 #include "resources/holds/holds.h"
 #include "resources/schema/disk_order.h"
 
-/* Bytes by which the order to stop may be longer than the first one. The destination needs a part
- * of it; the rest is for the instruction, and for properties that have grown. */
+/* Bytes by which the stop order may be longer than the start order: for the destination node, the
+ * stop instruction, and properties that have grown. */
 enum { STOP_MORE_BYTES = 4096 };
 
-/* Get the instruction for the resource's type; nil if there is none. Returns false if there is one
- * that cannot be read. */
+/* Find the API caller's start or stop instruction for this resource type in a property list; nil if
+ * there is none. Returns false if it cannot be read. */
 static bool find_instruction(const struct handler_context *c, const uint8_t *list, size_t len,
                              struct arena *a, struct value *ret)
 {
@@ -30,7 +30,7 @@ static bool find_instruction(const struct handler_context *c, const uint8_t *lis
     return ret->type != VALUE_NIL;
 }
 
-/* `properties` may be NULL, and `instruction` nil. The caller releases the result. */
+/* Encode a driver's order; the caller releases it. `properties` may be NULL, `instruction` nil. */
 static struct bytes encode_order(const struct handler_context *c, const struct value *properties,
                                  const struct value *instruction)
 {
@@ -69,8 +69,8 @@ static struct bytes encode_order(const struct handler_context *c, const struct v
     return message_take(&m);
 }
 
-uint64_t driver_order_start(int fd, const struct handler_context *c, const uint8_t *instructions,
-                            size_t len)
+uint64_t driver_write_start_order(int fd, const struct handler_context *c,
+                                  const uint8_t *instructions, size_t len)
 {
     struct arena a = {0};
     struct value instruction;
@@ -96,9 +96,9 @@ static bool write_stop_order(int fd, uint64_t offset, const struct handler_conte
     return written;
 }
 
-uint32_t driver_order_stop(int fd, uint64_t offset, const struct handler_context *c,
-                           const uint8_t *instructions, size_t len, const struct value *preset,
-                           const char **ret_why)
+uint32_t driver_write_stop_order(int fd, uint64_t offset, const struct handler_context *c,
+                                 const uint8_t *instructions, size_t len,
+                                 const struct value *preset, const char **ret_why)
 {
     struct arena a = {0};
     struct value instruction;
@@ -117,7 +117,7 @@ uint32_t driver_order_stop(int fd, uint64_t offset, const struct handler_context
                    "not the current ones, because /run is full";
         if (!write_stop_order(fd, offset, c, c->properties, &instruction)) {
             *ret_why = "the resource was stopped without its stop instruction: /run is full";
-            struct handler_context plain = *c; /* This one fits into the reserved space. */
+            struct handler_context plain = *c; /* A plain order fits into the reserved space. */
 
             plain.copy.lists = NULL;
             write_stop_order(fd, offset, &plain, c->properties, &(struct value){.type = VALUE_NIL});
@@ -127,7 +127,7 @@ uint32_t driver_order_stop(int fd, uint64_t offset, const struct handler_context
     return code;
 }
 
-bool driver_order_act(int fd, uint64_t offset, const struct copy_terms *terms)
+bool driver_write_action_order(int fd, uint64_t offset, const struct copy_terms *terms)
 {
     struct message order;
 

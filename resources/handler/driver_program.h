@@ -5,7 +5,7 @@
 
 #include "base/value.h"
 
-/* Get the path of driver `name`, in `a`; NULL if it is not installed. */
+/* Get the path of the driver program `name`, allocated in the arena; NULL if not installed. */
 const char *driver_program(const char *name, struct arena *a);
 
 #endif

@@ -9,7 +9,7 @@
 
 #define PATH_DEFAULT "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-/* Return whether a service inherits this variable of the monitor's environment. Only variables that
+/* Return whether a service inherits this variable from the monitor process. Only variables that
  * most programs need are passed on. Any other may hold a secret of the shell that started the
  * node. */
 static bool is_inherited_variable(const char *entry)
@@ -73,7 +73,7 @@ const char *environment_user(const struct handler_context *c, struct arena *a)
     return user[0] != '\0' ? user : NULL;
 }
 
-/* With a User, bare names come first: putenv() then removes the monitor's values. */
+/* With a User, bare variable names come first, so that putenv() removes the inherited values. */
 const char *const *environment_of_commands(const struct handler_context *c, struct arena *a)
 {
     static const char *const inherited[] = {EXEC_USER_VARIABLES};

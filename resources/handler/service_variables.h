@@ -4,12 +4,12 @@
 
 #include "resources/handler/handler.h"
 
-/* Get some of the monitor's variables, then `own` (NULL after the last), then Holdfast's, in `a`.
- * If a name is set twice, the last value is used. */
+/* Build an environment in the arena: some inherited variables, then `own` (NULL-terminated), then
+ * the HOLDFAST_ variables. If a name is set twice, the last value is used. */
 const char *const *environment_make(const struct handler_context *c, const char *const *own,
                                     struct arena *a);
-/* Get the user and the environment of the commands in the resource's properties, in `a`. The user
- * is NULL for the monitor's own. */
+/* Get the user and the environment for the commands in a resource's properties, in the arena. The
+ * user is NULL if it is that of the monitor process. */
 const char *environment_user(const struct handler_context *c, struct arena *a);
 const char *const *environment_of_commands(const struct handler_context *c, struct arena *a);
 

@@ -20,7 +20,7 @@
 #include "resources/holds/process.h"
 #include "resources/holds/route.h"
 
-/* A hold lies within one page, so a process that is killed writes all of it or nothing. */
+/* A hold record lies within one page, so a killed process writes all of it or nothing. */
 _Static_assert(sizeof(struct hold) == 1024, "other versions read the table");
 
 enum {
@@ -33,7 +33,7 @@ enum {
 /* --------------------------------------------------------------------- files */
 
 /* The directory must be private: a forged hold in it would get any process of this user killed. */
-static char *dir_name(void)
+static char *holds_directory_path(void)
 {
     return geteuid() == 0 ? xstrdup("/run/holdfast-holds")
                           : xasprintf("/dev/shm/holdfast-holds-%u", (unsigned)geteuid());
@@ -41,7 +41,7 @@ static char *dir_name(void)
 
 char *holds_dir(void)
 {
-    char *dir = dir_name();
+    char *dir = holds_directory_path();
 
     if ((mkdir(dir, 0700) == 0 || errno == EEXIST) && file_is_private_directory(dir))
         return dir;
@@ -49,9 +49,9 @@ char *holds_dir(void)
     return NULL;
 }
 
-/* Get the prefix of a monitor's file names. It depends on the boot id, since /run of a container
- * outlives a reboot. */
-static char *name_prefix(const char *dir)
+/* Get the name prefix of one monitor process's holds files. It depends on the boot id, since /run
+ * of a container outlives a reboot. */
+static char *holds_file_prefix(const char *dir)
 {
     char boot[BOOT_ID_BYTES], *both;
     uint64_t digest;
@@ -69,7 +69,7 @@ char *holds_path(const char *dir, uint64_t id)
 
     if (top == NULL)
         return NULL;
-    prefix = name_prefix(dir);
+    prefix = holds_file_prefix(dir);
     path = xasprintf("%s/%s%" PRIu64 ".holds", top, prefix, id);
     free(prefix);
     free(top);
@@ -94,7 +94,7 @@ int holds_create(const char *path)
 
 char **holds_list_leftovers(const char *dir)
 {
-    char *top = dir_name(), *prefix = name_prefix(dir);
+    char *top = holds_directory_path(), *prefix = holds_file_prefix(dir);
     DIR *list = file_is_private_directory(top) ? opendir(top) : NULL;
     struct bytes paths = BYTES_INIT;
     const struct dirent *entry;
@@ -120,7 +120,7 @@ char **holds_list_leftovers(const char *dir)
 
 /* --------------------------------------------------------------------- table */
 
-static void table_read(int fd, struct hold table[HOLDS_MAX])
+static void read_hold_table(int fd, struct hold table[HOLDS_MAX])
 {
     if (pread(fd, table, TABLE_BYTES, 0) != TABLE_BYTES)
         memset(table, 0, TABLE_BYTES); /* The file was never completed. */
@@ -128,16 +128,16 @@ static void table_read(int fd, struct hold table[HOLDS_MAX])
         table[i].path[HOLD_PATH_BYTES - 1] = '\0';
 }
 
-static bool slot_write(int fd, unsigned slot, const struct hold *hold)
+static bool write_hold_slot(int fd, unsigned slot, const struct hold *hold)
 {
     return pwrite(fd, hold, sizeof *hold, (off_t)(slot * sizeof *hold)) == sizeof *hold;
 }
 
-static void slot_clear(int fd, unsigned slot)
+static void clear_hold_slot(int fd, unsigned slot)
 {
     static const struct hold none;
 
-    slot_write(fd, slot, &none);
+    write_hold_slot(fd, slot, &none);
 }
 
 static bool hold_equal(const struct hold *a, const struct hold *b)
@@ -150,13 +150,13 @@ bool holds_take(int fd, const struct hold *hold)
 {
     struct hold table[HOLDS_MAX];
 
-    table_read(fd, table);
+    read_hold_table(fd, table);
     for (unsigned i = 0; i < HOLDS_MAX; i++)
         if (hold_equal(&table[i], hold))
             return true;
     for (unsigned i = 0; i < HOLDS_MAX; i++)
         if (table[i].kind == HOLD_NONE)
-            return slot_write(fd, i, hold);
+            return write_hold_slot(fd, i, hold);
     errno = ENOSPC;
     return false;
 }
@@ -170,7 +170,7 @@ bool holds_take_role(int fd, uint32_t budget_ms, bool is_granted)
     role.kind = HOLD_ROLE;
     role.role.budget_ms = budget_ms;
     role.role.is_granted = is_granted;
-    return holds_next(fd, HOLD_ROLE, &cursor, NULL) ? slot_write(fd, cursor - 1, &role)
+    return holds_next(fd, HOLD_ROLE, &cursor, NULL) ? write_hold_slot(fd, cursor - 1, &role)
                                                     : holds_take(fd, &role);
 }
 
@@ -178,20 +178,20 @@ void holds_drop(int fd, enum hold_kind kind)
 {
     struct hold table[HOLDS_MAX];
 
-    table_read(fd, table);
+    read_hold_table(fd, table);
     for (unsigned i = 0; i < HOLDS_MAX; i++)
         if (table[i].kind == kind)
-            slot_clear(fd, i);
+            clear_hold_slot(fd, i);
 }
 
 void holds_drop_one(int fd, const struct hold *hold)
 {
     struct hold table[HOLDS_MAX];
 
-    table_read(fd, table);
+    read_hold_table(fd, table);
     for (unsigned i = 0; i < HOLDS_MAX; i++)
         if (hold_equal(&table[i], hold))
-            slot_clear(fd, i);
+            clear_hold_slot(fd, i);
 }
 
 bool holds_find(int fd, enum hold_kind kind, struct hold *ret)
@@ -205,7 +205,7 @@ bool holds_next(int fd, enum hold_kind kind, unsigned *cursor, struct hold *ret)
 {
     struct hold table[HOLDS_MAX];
 
-    table_read(fd, table);
+    read_hold_table(fd, table);
     for (unsigned i = *cursor; i < HOLDS_MAX; i++) {
         if (table[i].kind != kind)
             continue;
@@ -223,7 +223,7 @@ static bool find_first_hold(int fd, struct hold *ret)
     struct hold table[HOLDS_MAX];
     const struct hold *first = NULL;
 
-    table_read(fd, table);
+    read_hold_table(fd, table);
     for (const struct hold *hold = table; hold < table + HOLDS_MAX; hold++)
         if (hold->kind != HOLD_NONE && (first == NULL || hold->kind < first->kind))
             first = hold;
@@ -239,8 +239,7 @@ bool holds_are_empty(int fd)
 
 /* ----------------------------------------------------------------- releasing */
 
-/* Try once to release the held object; return whether it is gone. */
-static bool hold_release(const struct hold *hold)
+static bool release_held_object(const struct hold *hold)
 {
     switch (hold->kind) {
     case HOLD_PERMIT:
@@ -259,23 +258,23 @@ static bool hold_release(const struct hold *hold)
 }
 
 /* Release the objects of all kinds before `until`, except those that need the driver. */
-static bool release_kinds_before(int fd, enum hold_kind until, bool drop)
+static bool release_holds_before_kind(int fd, enum hold_kind until, bool drop)
 {
     struct hold table[HOLDS_MAX];
     bool all = true;
 
-    table_read(fd, table);
+    read_hold_table(fd, table);
     for (unsigned kind = HOLD_NONE + 1; kind < until; kind++) {
         for (unsigned i = 0; i < HOLDS_MAX; i++) {
             if (table[i].kind != kind || kind == HOLD_UNDO || kind == HOLD_ROLE)
                 continue;
-            bool is_gone = hold_release(&table[i]);
+            bool is_gone = release_held_object(&table[i]);
 
             all &= is_gone;
             if (is_gone && drop && kind == HOLD_ADDRESS)
                 hold_routes_remove_file(&table[i]);
             if (is_gone && drop)
-                slot_clear(fd, i);
+                clear_hold_slot(fd, i);
         }
     }
     return all;
@@ -283,15 +282,15 @@ static bool release_kinds_before(int fd, enum hold_kind until, bool drop)
 
 bool holds_release_all(int fd, bool drop)
 {
-    return release_kinds_before(fd, HOLD_KIND_COUNT, drop);
+    return release_holds_before_kind(fd, HOLD_KIND_COUNT, drop);
 }
 
 void holds_release_nonblocking(int fd)
 {
-    release_kinds_before(fd, HOLD_MOUNT, false);
+    release_holds_before_kind(fd, HOLD_MOUNT, false);
 }
 
-void holds_describe(int fd, char *text, size_t size)
+void describe_first_hold(int fd, char *text, size_t size)
 {
     static const char *const names[HOLD_KIND_COUNT] = {
         [HOLD_PERMIT] = "the file ",
@@ -325,7 +324,8 @@ static bool is_in_held_cgroup(const struct hold table[HOLDS_MAX], pid_t pid)
     return false;
 }
 
-static enum freeze_result hold_suspend(const struct hold table[HOLDS_MAX], const struct hold *hold)
+static enum freeze_result suspend_held_object(const struct hold table[HOLDS_MAX],
+                                              const struct hold *hold)
 {
     switch (hold->kind) {
     case HOLD_PERMIT:
@@ -341,22 +341,22 @@ static enum freeze_result hold_suspend(const struct hold table[HOLDS_MAX], const
     }
 }
 
-enum freeze_result holds_suspend(int fd)
+enum freeze_result suspend_held_objects(int fd)
 {
     struct hold table[HOLDS_MAX];
     enum freeze_result all = FREEZE_DONE;
 
-    table_read(fd, table);
+    read_hold_table(fd, table);
     for (unsigned i = 0; i < HOLDS_MAX; i++)
-        all = freeze_worse(all, hold_suspend(table, &table[i]));
+        all = freeze_worse(all, suspend_held_object(table, &table[i]));
     return all;
 }
 
-void holds_interrupt(int fd, int signal_number)
+void signal_and_disconnect_holds(int fd, int signal_number)
 {
     struct hold table[HOLDS_MAX];
 
-    table_read(fd, table);
+    read_hold_table(fd, table);
     for (const struct hold *hold = table; hold < table + HOLDS_MAX; hold++) {
         int process = hold->kind == HOLD_PROCESS ? hold_process_open(hold) : -1;
 
@@ -369,7 +369,7 @@ void holds_interrupt(int fd, int signal_number)
     }
 }
 
-bool holds_seal(int fd)
+bool lock_frozen_held_cgroups(int fd)
 {
     struct hold hold;
 
@@ -379,7 +379,7 @@ bool holds_seal(int fd)
     return true;
 }
 
-bool holds_thaw(int fd)
+bool thaw_held_cgroups(int fd)
 {
     struct hold hold;
 
@@ -410,14 +410,14 @@ void holds_kill_program(int fd)
 
 /* --------------------------------------------------------------------- notes */
 
-static uint64_t note_read(int fd, off_t offset)
+static uint64_t read_holds_file_field(int fd, off_t offset)
 {
     uint64_t note;
 
     return pread(fd, &note, sizeof note, offset) == sizeof note ? note : 0;
 }
 
-static bool note_write(int fd, off_t offset, uint64_t note)
+static bool write_holds_file_field(int fd, off_t offset, uint64_t note)
 {
     return pwrite(fd, &note, sizeof note, offset) == sizeof note;
 }
@@ -425,22 +425,22 @@ static bool note_write(int fd, off_t offset, uint64_t note)
 void holds_record_lease_expiry(int fd, uint64_t at_ms)
 {
     if (holds_lease_expiry_ms(fd) == 0)
-        note_write(fd, NOTE_LEASE_END, at_ms);
+        write_holds_file_field(fd, NOTE_LEASE_END, at_ms);
 }
 
 uint64_t holds_lease_expiry_ms(int fd)
 {
-    return note_read(fd, NOTE_LEASE_END);
+    return read_holds_file_field(fd, NOTE_LEASE_END);
 }
 
 void holds_record_timely_stop(int fd, bool runs)
 {
-    note_write(fd, NOTE_TIMELY_STOP, runs);
+    write_holds_file_field(fd, NOTE_TIMELY_STOP, runs);
 }
 
 bool holds_has_timely_stop(int fd)
 {
-    return note_read(fd, NOTE_TIMELY_STOP) != 0;
+    return read_holds_file_field(fd, NOTE_TIMELY_STOP) != 0;
 }
 
 /* -------------------------------------------------------------------- orders */

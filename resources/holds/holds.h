@@ -30,7 +30,7 @@ enum { HOLDS_MAX = 8, HOLD_PATH_BYTES = 960 };
 /* Holds are released in this order. */
 enum hold_kind {
     HOLD_NONE,
-    HOLD_PERMIT,  /* A file without which another daemon cannot start the thing: it is removed. */
+    HOLD_PERMIT,  /* A file that another daemon needs to start the service: it is removed. */
     HOLD_PROCESS, /* A process that another daemon has started: it is killed. */
     HOLD_CGROUP,  /* All processes in a cgroup (version 2) and below it: they are killed. */
     HOLD_ADDRESS, /* An address of an interface: it is removed. */
@@ -39,7 +39,7 @@ enum hold_kind {
      * again, until that drops the hold. */
     HOLD_UNDO,
     /* The promoted role of a copy (resources/schema/copy.h). It comes with a HOLD_UNDO, and only
-     * the driver can drop it. After lease expiry the guardian goes by the role's budget. */
+     * the driver can drop it. After lease expiry the guardian enforces `role.budget_ms`. */
     HOLD_ROLE,
     HOLD_KIND_COUNT
 };
@@ -74,31 +74,31 @@ struct hold {
             uint32_t is_granted; /* The cluster has given this node the role. */
         } role;
         struct {
-            uint32_t forbids_suspension; /* The thing might start after holds_suspend(). */
+            uint32_t forbids_suspension; /* The service might start although suspended. */
         } permit;
         uint8_t reserved[56];
     };
     char path[HOLD_PATH_BYTES]; /* PERMIT, CGROUP and MOUNT. UNDO: for the driver's own use. */
 };
 
-/* Get the directory of the files, and make it if it is missing. To free. NULL with errno if it
- * cannot be made or belongs to another user. */
+/* Get the directory of the holds files, and create it if it is missing. The caller frees it. NULL
+ * with errno if it cannot be created or belongs to another user. */
 char *holds_dir(void);
-/* Get the path of the file for resource `id` of the monitor whose directory is `dir`. To free; NULL
- * with errno, as holds_dir(). */
+/* Build the path of the holds file for resource `id` of the monitor process with directory `dir`.
+ * The caller frees it; NULL with errno, as holds_dir(). */
 char *holds_path(const char *dir, uint64_t id);
-/* Make the file, with an empty table. Returns its descriptor, or -1 with errno. */
+/* Create a holds file with an empty table. Returns its descriptor, or -1 with errno. */
 int holds_create(const char *path);
-/* List the files that monitors of `dir` have left in this boot, NULL after the last. The caller
- * frees each path and the list. */
+/* List the holds files that earlier monitor processes of `dir` have left in this boot, NULL after
+ * the last. The caller frees each path and the list. */
 char **holds_list_leftovers(const char *dir);
 
-/* Add `hold`, unless an equal one is there. Zero the whole struct before filling it in. Returns
- * false with errno if the table is full or cannot be written. */
+/* Record `hold` in the file, unless an equal one is there. Zero the struct before filling it in.
+ * Returns false with errno if the table is full or cannot be written. */
 bool holds_take(int fd, const struct hold *hold);
-/* Take a HOLD_ROLE in place of an earlier one, without a gap. */
+/* Record a HOLD_ROLE, atomically replacing an earlier one. */
 bool holds_take_role(int fd, uint32_t budget_ms, bool is_granted);
-/* Remove all holds of a kind, because their things are gone. */
+/* Remove all hold records of a kind, because the objects that they name are gone. */
 void holds_drop(int fd, enum hold_kind kind);
 void holds_drop_one(int fd, const struct hold *hold);
 /* Get the first hold of a kind; false if there is none. `ret` may be NULL. */
@@ -108,24 +108,24 @@ bool holds_find(int fd, enum hold_kind kind, struct hold *ret);
 bool holds_next(int fd, enum hold_kind kind, unsigned *cursor, struct hold *ret);
 bool holds_are_empty(int fd);
 
-/* Try once to release all things of the kinds before HOLD_UNDO. Returns whether all are gone.
- * With `drop`, remove the holds of those that are gone: allowed only when no driver runs. Only the
+/* Try once to release all held objects of the kinds before HOLD_UNDO. Returns whether all are gone.
+ * With `drop`, remove the records of those that are: allowed only when no driver runs. Only the
  * release of a mount can block. */
 bool holds_release_all(int fd, bool drop);
-/* Try once to release the things whose release cannot block. Drops nothing. */
+/* Try once to release the held objects whose release cannot block. Removes no record. */
 void holds_release_nonblocking(int fd);
 /* Freeze each CGROUP that exists, and remove each ADDRESS. Each PROCESS must be in one of these
  * cgroups. PERMIT, MOUNT and UNDO stay as they are. Drops nothing, and never blocks. Call it again
  * while the result is FREEZE_PENDING. */
-enum freeze_result holds_suspend(int fd);
-/* Remove each ADDRESS, and signal each PROCESS. Unlike the freezer, this waits for no cgroup. */
-void holds_interrupt(int fd, int signal_number);
+enum freeze_result suspend_held_objects(int fd);
+/* Remove each held address, and signal each held process. Unlike freezing, this never waits. */
+void signal_and_disconnect_holds(int fd, int signal_number);
 /* Keep systemd from thawing the frozen cgroups; false if that fails. */
-bool holds_seal(int fd);
+bool lock_frozen_held_cgroups(int fd);
 /* Thaw the cgroups; false if that fails. The driver puts the addresses back. */
-bool holds_thaw(int fd);
+bool thaw_held_cgroups(int fd);
 /* Describe the first hold that is left, such as "process 4711", for a message; "" if none is. */
-void holds_describe(int fd, char *text, size_t size);
+void describe_first_hold(int fd, char *text, size_t size);
 
 /* Record the process group of the program that the driver waits for; 0: none. If the driver exits
  * meanwhile, its guardian calls holds_kill_program(), which kills that group. So the next driver
@@ -133,29 +133,29 @@ void holds_describe(int fd, char *text, size_t size);
 void holds_record_program(int fd, pid_t group);
 void holds_kill_program(int fd);
 
-/* Record when the lease has expired, by clock_boot_ms(): the TerminateBudget counts from then. The
- * first time recorded stays, also if the node gets a new lease. Monitor and guardian write it. */
+/* Record when the lease expired, by clock_boot_ms(): the TerminateBudget counts from then. The
+ * first time stays, even if the node gets a new lease. Monitor and guardian processes write it. */
 void holds_record_lease_expiry(int fd, uint64_t at_ms);
 uint64_t holds_lease_expiry_ms(int fd); /* 0: the lease has not expired. */
-/* Record whether the driver runs a stop that the driver itself keeps within the budget. The
- * guardian leaves the whole budget to such a stop. */
+/* Record whether the driver runs a stop that it keeps within the TerminateBudget itself. The
+ * guardian process leaves the whole budget to such a stop. */
 void holds_record_timely_stop(int fd, bool runs);
 bool holds_has_timely_stop(int fd);
-/* Get the part of a budget that the guardian leaves to any other stop, given a HOLD_UNDO. */
+/* Get the part of the TerminateBudget that a stop may use if a clean-up (HOLD_UNDO) must follow. */
 static inline uint32_t holds_stop_share_ms(uint32_t budget_ms)
 {
     return budget_ms - budget_ms / 4;
 }
 
-/* Append an order. Returns its offset, or 0 with errno. The first is at HOLDS_FIRST_ORDER. */
+/* Append a driver's order to the holds file. Returns its offset, or 0 with errno. */
 enum { HOLDS_FIRST_ORDER = HOLDS_MAX * sizeof(struct hold) + 2 * sizeof(uint64_t) };
 uint64_t holds_append_order(int fd, const struct bytes *order);
 /* Allocate space for an order of `len` bytes at the end, so that holds_write_order() succeeds there
  * when the file system is full. Returns its offset, or 0 with errno. */
 uint64_t holds_reserve_order(int fd, size_t len);
-/* Write an order over the last one, or into the reserved space. False with errno. */
+/* Write a driver's order over the last one, or into the reserved space. False with errno. */
 bool holds_write_order(int fd, uint64_t offset, const struct bytes *order);
-/* Append the order at `offset` to `ret`; false if there is none. */
+/* Append the driver's order at `offset` of the holds file to `ret`; false if there is none. */
 bool holds_read_order(int fd, uint64_t offset, struct bytes *ret);
 
 #endif

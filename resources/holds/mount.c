@@ -14,7 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* ext4, XFS and f2fs have the same request, each under a name of its own, and the same number for
+/* ext4, XFS and f2fs have the same shutdown ioctl, each under its own name, and the same flag for
  * writing neither data nor journal. */
 #define FILE_SYSTEM_SHUTDOWN _IOR('X', 125, uint32_t)
 enum { SHUTDOWN_WITHOUT_FLUSH = 2 };
@@ -41,11 +41,11 @@ struct mount_ns {
 struct mount_scan {
     struct arena arena;
     const struct hold *hold;
-    struct mount_table own;         /* Of this namespace, with roles. */
-    const struct mount_entry *made; /* In `own`; NULL: it is not mounted at its path. */
+    struct mount_table own;         /* This namespace's mounts, with roles. */
+    const struct mount_entry *made; /* The driver's mount in `own`; NULL: not mounted. */
     struct bytes namespaces;        /* Each a struct mount_ns. */
     struct bytes covered;           /* Each a struct mount_entry, of all namespaces. */
-    bool shares_superblock;         /* A mount that may not stem from `made` has its superblock. */
+    bool shares_superblock;         /* An unrelated mount may share the superblock of `made`. */
 };
 
 /* -------------------------------------------------------------------- device */
@@ -63,7 +63,7 @@ static uint64_t disk_sequence(const char *node)
     return sequence;
 }
 
-/* The path of the device follows that of the mount point. */
+/* hold->path stores the mount point, a NUL, and the path of the device. */
 bool hold_mount_init(struct hold *ret, const char *point, const char *node, uint32_t flags)
 {
     struct stat s = {0};
@@ -113,19 +113,19 @@ static bool is_detached_loop(const struct hold *hold)
 
 /* ---------------------------------------------------------------------- scan */
 
-static bool is_barrier(const struct mount_entry *m)
+static bool is_cover_tmpfs(const struct mount_entry *m)
 {
     return m != NULL && strcmp(m->source, BARRIER_SOURCE) == 0;
 }
 
-static size_t scan_add_table(struct mount_scan *s, struct mount_table *t)
+static size_t collect_held_mounts(struct mount_scan *s, struct mount_table *t)
 {
-    size_t count = mount_table_assign_roles(t, s->hold, s->made);
+    size_t count = mount_table_mark_held_mounts(t, s->hold, s->made);
 
     for (size_t i = 0; i < t->count; i++) {
         const struct mount_entry *m = &t->entries[i];
 
-        if (m->role != MOUNT_FOREIGN && !is_barrier(m))
+        if (m->role != MOUNT_FOREIGN && !is_cover_tmpfs(m))
             bytes_append(&s->covered, m, sizeof *m);
         else if (s->made != NULL && m->device == s->made->device && !m->unshared)
             s->shares_superblock = true;
@@ -133,7 +133,7 @@ static size_t scan_add_table(struct mount_scan *s, struct mount_table *t)
     return count;
 }
 
-/* Scan this namespace. If that fails, there is nothing to release. */
+/* Find the held mounts in this mount namespace. After a failure `s` needs no scan_release(). */
 static bool scan_init(struct mount_scan *s, const struct hold *hold)
 {
     *s = (struct mount_scan){.hold = hold};
@@ -142,7 +142,7 @@ static bool scan_init(struct mount_scan *s, const struct hold *hold)
         return false;
     }
     s->made = mount_table_find(&s->own, hold);
-    scan_add_table(s, &s->own);
+    collect_held_mounts(s, &s->own);
     return true;
 }
 
@@ -160,7 +160,7 @@ static struct mount_ns *namespace_at(const struct mount_scan *s, size_t position
                : NULL;
 }
 
-static bool has_namespace(const struct mount_scan *s, ino_t inode)
+static bool was_namespace_scanned(const struct mount_scan *s, ino_t inode)
 {
     for (size_t i = 0; namespace_at(s, i) != NULL; i++)
         if (namespace_at(s, i)->inode == inode)
@@ -168,7 +168,6 @@ static bool has_namespace(const struct mount_scan *s, ino_t inode)
     return false;
 }
 
-/* Scan all other mount namespaces that have a process. */
 static void scan_other_namespaces(struct mount_scan *s)
 {
     DIR *list = opendir("/proc");
@@ -183,12 +182,12 @@ static void scan_other_namespaces(struct mount_scan *s)
 
         snprintf(path, sizeof path, "/proc/%d/ns/mnt", (int)pid);
         if (pid <= 0 || stat(path, &other) != 0 || other.st_ino == own.st_ino ||
-            has_namespace(s, other.st_ino))
+            was_namespace_scanned(s, other.st_ino))
             continue;
         snprintf(path, sizeof path, "/proc/%d/mountinfo", (int)pid);
         if (!mount_table_read(AT_FDCWD, path, &s->arena, &t))
             continue;
-        struct mount_ns mount_ns = {other.st_ino, pid, scan_add_table(s, &t) > 0};
+        struct mount_ns mount_ns = {other.st_ino, pid, collect_held_mounts(s, &t) > 0};
         bytes_append(&s->namespaces, &mount_ns, sizeof mount_ns);
     }
     if (list != NULL)
@@ -228,9 +227,9 @@ static bool is_topmost_mount(const struct mount_entry *m)
            (x.stx_mask & STATX_MNT_ID) == 0 || (int)x.stx_mnt_id == m->id;
 }
 
-/* Return whether a covered mount with children may be a peer of one of the machine's own mounts, as
+/* Return whether a held mount with children may be a peer of one of the machine's own mounts, as
  * /dev is in a chroot. Unmounting its children would then unmount the machine's, too. */
-static bool has_foreign_peer(const struct mount_table *t)
+static bool held_mount_has_foreign_peer(const struct mount_table *t)
 {
     for (size_t i = 0; i < t->count; i++) {
         if (t->entries[i].role == MOUNT_FOREIGN || !has_child_mount(t, &t->entries[i]))
@@ -244,13 +243,13 @@ static bool has_foreign_peer(const struct mount_table *t)
 
 /* Unmount the covered mounts of the caller's namespace, children first. Returns whether all are
  * gone. */
-static bool unmount_covered(struct mount_table *t, int held_flags)
+static bool unmount_held_mounts(struct mount_table *t, int held_flags)
 {
-    const bool isolates = has_foreign_peer(t);
+    const bool isolates = held_mount_has_foreign_peer(t);
     bool progress = true, all = true;
 
-    /* Stop the propagation only if it would do harm. Nothing else reaches the copies below the root
-     * of a sandboxed unit, such as logind under systemd 252, and they keep the device claimed. */
+    /* Stop mount propagation only if it would do harm. Nothing else reaches the copies below the
+     * root of a sandboxed unit, such as logind under systemd 252, and they keep the device busy. */
     for (size_t i = 0; isolates && i < t->count; i++)
         if (t->entries[i].role != MOUNT_FOREIGN && has_child_mount(t, &t->entries[i]))
             mount(NULL, t->entries[i].point, NULL, MS_PRIVATE | MS_REC, NULL);
@@ -275,7 +274,7 @@ static bool unmount_covered(struct mount_table *t, int held_flags)
     return all;
 }
 
-static bool enter_and_unmount(struct mount_scan *s, const struct mount_ns *mount_ns)
+static bool enter_namespace_and_unmount(struct mount_scan *s, const struct mount_ns *mount_ns)
 {
     int self = open("/proc/self", O_PATH | O_CLOEXEC);
     int fd = open(arena_printf(&s->arena, "/proc/%d/ns/mnt", (int)mount_ns->member), O_RDONLY);
@@ -285,12 +284,12 @@ static bool enter_and_unmount(struct mount_scan *s, const struct mount_ns *mount
         return errno == ENOENT;
     if (setns(fd, CLONE_NEWNS) != 0 || !mount_table_read(self, "mountinfo", &s->arena, &t))
         return false;
-    mount_table_assign_roles(&t, s->hold, s->made);
-    return unmount_covered(&t, 0);
+    mount_table_mark_held_mounts(&t, s->hold, s->made);
+    return unmount_held_mounts(&t, 0);
 }
 
-/* Unmount the copies in another namespace. A child does it, with the caller's priority: the caller
- * could not be sure to get back into its own namespace. */
+/* Unmount the held mounts in another mount namespace. A child process with the caller's priority
+ * does it: the caller could not be sure to get back into its own namespace. */
 static bool unmount_in_namespace(struct mount_scan *s, const struct mount_ns *mount_ns)
 {
     int policy = sched_getscheduler(0), status = 1;
@@ -300,7 +299,7 @@ static bool unmount_in_namespace(struct mount_scan *s, const struct mount_ns *mo
     sched_getparam(0, &priority);
     child = _Fork();
     if (child == 0)
-        _exit(enter_and_unmount(s, mount_ns) ? 0 : 1);
+        _exit(enter_namespace_and_unmount(s, mount_ns) ? 0 : 1);
     if (child < 0)
         return false;
     sched_setscheduler(child, policy, &priority);
@@ -309,25 +308,25 @@ static bool unmount_in_namespace(struct mount_scan *s, const struct mount_ns *mo
     return status == 0;
 }
 
-static bool namespace_has_copy(struct mount_scan *s, const struct mount_ns *mount_ns)
+static bool namespace_has_held_mount(struct mount_scan *s, const struct mount_ns *mount_ns)
 {
     const char *path = arena_printf(&s->arena, "/proc/%d/mountinfo", (int)mount_ns->member);
     struct mount_table t;
 
     return mount_ns->has_copy && mount_table_read(AT_FDCWD, path, &s->arena, &t) &&
-           mount_table_assign_roles(&t, s->hold, s->made) > 0;
+           mount_table_mark_held_mounts(&t, s->hold, s->made) > 0;
 }
 
-/* Most copies go with the mount in this namespace, by propagation. A process in a chroot does not
- * show all mounts of its namespace, so enter every namespace while the device stays claimed. */
+/* Most copies in other namespaces are unmounted by propagation. A process in a chroot does not show
+ * all mounts of its namespace, so enter every namespace while the device stays busy. */
 static bool unmount_all(struct mount_scan *s, int held_flags)
 {
     bool all = true;
 
-    if (!unmount_covered(&s->own, held_flags))
+    if (!unmount_held_mounts(&s->own, held_flags))
         return false;
     for (size_t i = 0; namespace_at(s, i) != NULL; i++)
-        if (namespace_has_copy(s, namespace_at(s, i)))
+        if (namespace_has_held_mount(s, namespace_at(s, i)))
             all &= unmount_in_namespace(s, namespace_at(s, i));
     for (size_t i = 0; all && namespace_at(s, i) != NULL && hold_mount_is_claimed(s->hold); i++)
         unmount_in_namespace(s, namespace_at(s, i));
@@ -359,9 +358,9 @@ static int shut_down_file_system(const struct mount_scan *s)
 
 /* ------------------------------------------------------------------- barrier */
 
-/* Mount a barrier. Only a hold with a device gets one: on a bind mount it would propagate to the
- * source. */
-static bool barrier_add(const struct hold *hold)
+/* Cover the mount point with an empty tmpfs, to keep new users out. Only for a block device: on a
+ * bind mount the tmpfs would propagate to the source. */
+static bool mount_cover_tmpfs(const struct hold *hold)
 {
     struct mount_scan s;
 
@@ -373,12 +372,12 @@ static bool barrier_add(const struct hold *hold)
     return added;
 }
 
-/* Detach the barrier, if there is one, and return whether that was done. Driver and guardian may
- * both try, so use a descriptor: by the path, the second would detach the file system itself. */
-static bool barrier_remove(struct mount_scan *s)
+/* Detach the covering tmpfs, if any, and return whether that was done. Driver and guardian may both
+ * try, so use a descriptor: by the path, the second would detach the file system itself. */
+static bool remove_cover_tmpfs(struct mount_scan *s)
 {
     const struct mount_entry *top = mount_table_at(&s->own, s->hold->path);
-    int fd = is_barrier(top) ? open(top->point, O_PATH | O_CLOEXEC) : -1;
+    int fd = is_cover_tmpfs(top) ? open(top->point, O_PATH | O_CLOEXEC) : -1;
 
     if (fd < 0)
         return false;
@@ -441,14 +440,15 @@ bool hold_mount_evict(const struct hold *hold)
     if (first.count == 0)
         return false;
     struct mount_users users = kill_users_again(hold);
-    /* A barrier does not help against a user that hangs. */
-    if (users.count > 0 && users.one != first.one && barrier_add(hold)) {
+    /* Covering the mount point does not help against a process that hangs. */
+    if (users.count > 0 && users.one != first.one && mount_cover_tmpfs(hold)) {
         for (int i = 0; i < EVICT_ROUNDS && users.count > 0; i++)
             users = kill_users_again(hold);
         if (!scan_init(&s, hold))
             return false;
-        /* A scan between these two steps would give new users time to enter. */
-        if (barrier_remove(&s) && users.count == 0 && s.made != NULL && is_topmost_mount(s.made))
+        /* Scanning mounts between these two steps would give new users time to enter. */
+        if (remove_cover_tmpfs(&s) && users.count == 0 && s.made != NULL &&
+            is_topmost_mount(s.made))
             umount2(hold->path, UMOUNT_NOFOLLOW);
         scan_release(&s);
     }
@@ -464,7 +464,7 @@ bool hold_mount_force_unmount(const struct hold *hold)
         return true;
     if (!scan_init(&s, hold))
         return false;
-    if (barrier_remove(&s)) { /* A barrier hides the file system from the shutdown. */
+    if (remove_cover_tmpfs(&s)) { /* The covering tmpfs hides the file system from the shutdown. */
         scan_release(&s);
         if (!scan_init(&s, hold))
             return false;

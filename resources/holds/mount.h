@@ -20,7 +20,7 @@
 enum {
     /* The file system can be shut down, and recovers from that as from a power cut. */
     HOLD_MOUNT_SHUTS_DOWN = 1,
-    /* Calls that wait for its server may be aborted (MNT_FORCE), unless that hits other mounts. */
+    /* MNT_FORCE may abort calls that wait for the file server, unless that hits other mounts. */
     HOLD_MOUNT_NETWORK = 2,
     /* Another medium may get the device's number once it is released, as with a loop device. The
      * hold covers the device only while it has hold->mount.disk_sequence. */
@@ -35,13 +35,13 @@ const char *hold_mount_node(const struct hold *hold);
 /* Return whether the block device is mounted, or in another exclusive use such as fsck. */
 bool hold_mount_is_claimed(const struct hold *hold);
 
-/* Send `signal` (0: none) to the processes that use what the hold covers. */
+/* Send `signal` (0: none) to the processes that use the held file system. */
 struct mount_users hold_mount_signal_users(const struct hold *hold, int signal);
-/* Flush the cache while the file system is still mounted, where the guardian can shut it down if
- * the lease expires. An unmount would write it out of the guardian's reach. Blocks. */
+/* Flush the cache while the file system is still mounted, so that the guardian can shut it down if
+ * the lease expires. The guardian could not stop the writes of an unmount. Blocks. */
 void hold_mount_flush(const struct hold *hold);
-/* Try once to unmount all that the hold covers. Returns whether all is gone. Blocks while the file
- * system flushes its cache. */
+/* Try once to unmount all mounts of the held file system. Returns whether all are gone. Blocks
+ * while the file system flushes its cache. */
 bool hold_mount_unmount(const struct hold *hold);
 /* Try once to unmount although killed users are replaced at once, as by a supervisor. The mount
  * point of a device looks empty while they are killed. Does nothing if there are no users. Returns

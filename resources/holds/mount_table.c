@@ -112,7 +112,7 @@ bool path_is_within(const char *path, const char *dir)
     return strncmp(path, dir, len) == 0 && (path[len] == '\0' || path[len] == '/');
 }
 
-/* The superblock of a btrfs has a number of its own, not that of its device. */
+/* The superblock of a btrfs has an anonymous device number, not that of its block device. */
 static bool is_btrfs(const struct mount_entry *m)
 {
     return strcmp(m->type, "btrfs") == 0 && path_is_within(m->source, "/dev");
@@ -172,8 +172,8 @@ static bool is_covered_by_hold(const struct mount_entry *m, const struct hold *h
            (strcmp(m->point, made->point) == 0 && strcmp(m->root, made->root) == 0);
 }
 
-size_t mount_table_assign_roles(struct mount_table *t, const struct hold *hold,
-                                const struct mount_entry *made)
+size_t mount_table_mark_held_mounts(struct mount_table *t, const struct hold *hold,
+                                    const struct mount_entry *made)
 {
     size_t marked = 0, before = 0;
 
@@ -213,7 +213,7 @@ bool mount_is_shared_storage(const struct mount_entry *m)
            (filesystem_is_network(m->type, m->source) || list_has(others, m->type) || names_server);
 }
 
-const char *mount_table_shared_storage(pid_t pid, struct arena *a)
+const char *mount_table_find_shared_storage(pid_t pid, struct arena *a)
 {
     struct mount_table t;
 

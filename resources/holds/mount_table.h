@@ -9,7 +9,7 @@
 enum mount_role {
     MOUNT_FOREIGN,
     MOUNT_HELD,  /* The held file system, or a copy of its mount. */
-    MOUNT_ON_TOP /* Mounted on a held mount, or on another such one. */
+    MOUNT_ON_TOP /* Mounted on a held mount, directly or not. */
 };
 
 struct mount_entry {
@@ -19,7 +19,7 @@ struct mount_entry {
     const char *point;
     const char *type, *source;
     bool read_only;
-    bool unshared; /* NFS with nosharecache: only bind mounts of it have the same superblock. */
+    bool unshared; /* NFS with nosharecache: only its bind mounts share its superblock. */
     enum mount_role role;
 };
 
@@ -35,10 +35,10 @@ bool mount_table_read(int at, const char *path, struct arena *a, struct mount_ta
 const struct mount_entry *mount_table_at(const struct mount_table *t, const char *point);
 /* Find the mount that the driver has made for `hold`, in the table of the driver's namespace. */
 const struct mount_entry *mount_table_find(const struct mount_table *t, const struct hold *hold);
-/* Set the roles in the table of any namespace. `made` is from mount_table_find(), and may be NULL.
- * Returns how many mounts are not foreign. */
-size_t mount_table_assign_roles(struct mount_table *t, const struct hold *hold,
-                                const struct mount_entry *made);
+/* Mark which mounts in any namespace's table belong to `hold`. `made` is from mount_table_find(),
+ * and may be NULL. Returns how many mounts were marked. */
+size_t mount_table_mark_held_mounts(struct mount_table *t, const struct hold *hold,
+                                    const struct mount_entry *made);
 
 /* Return whether `m` is a mount of the block device `device`, which may be 0: none. */
 bool mount_is_of(const struct mount_entry *m, dev_t device);
@@ -50,8 +50,8 @@ bool path_is_within(const char *path, const char *dir);
 
 /* Return whether `m` is a writable mount of a network or cluster file system. */
 bool mount_is_shared_storage(const struct mount_entry *m);
-/* Get the mount point of such a mount that process `pid` sees; NULL: none. A kill flushes the
+/* Get a shared-storage mount point that process `pid` sees; NULL: none. A kill flushes the
  * process's files there and frees their locks, but a freeze does neither. */
-const char *mount_table_shared_storage(pid_t pid, struct arena *a);
+const char *mount_table_find_shared_storage(pid_t pid, struct arena *a);
 
 #endif

@@ -22,12 +22,12 @@
 #endif
 
 /* Paths in /proc only name candidates: the same path may lead elsewhere in another namespace, or to
- * a file that the mount hides. Invariant: the id of a file's mount decides, wherever the kernel
- * reports it. Otherwise a sandbox with a bind mount of /usr would make a user of every process. */
+ * a file that the mount hides. Invariant: a file's mount id decides, wherever the kernel reports
+ * it. Otherwise a sandbox with a bind mount of /usr would make every process a user. */
 struct search {
     const struct mount_table *mounts;
     dev_t device;
-    struct bytes sockets; /* The inodes, each a uint64_t, of sockets that are bound there. */
+    struct bytes sockets; /* Inodes (uint64_t) of the sockets bound on `mounts`. */
     pid_t pid;            /* The process that is being inspected. */
 };
 
@@ -78,7 +78,7 @@ static void find_bound_sockets(struct search *s)
         fclose(file);
 }
 
-static bool is_bound_on_mounts(const struct search *s, uint64_t inode)
+static bool socket_is_bound_on_mounts(const struct search *s, uint64_t inode)
 {
     for (size_t at = 0; at < s->sockets.len; at += sizeof inode)
         if (memcmp(s->sockets.data + at, &inode, sizeof inode) == 0)
@@ -86,8 +86,7 @@ static bool is_bound_on_mounts(const struct search *s, uint64_t inode)
     return false;
 }
 
-/* Return whether the socket with the descriptor `number` is known to be bound on another mount. */
-static bool is_bound_elsewhere(const struct search *s, const char *number)
+static bool socket_is_bound_on_other_mount(const struct search *s, const char *number)
 {
     int process = pidfd_of(s->pid);
     int copy = process < 0 ? -1 : pidfd_copy_fd(process, (int)strtol(number, NULL, 10));
@@ -105,7 +104,6 @@ static bool is_bound_elsewhere(const struct search *s, const char *number)
 
 /* --------------------------------------------------------------- one process */
 
-/* Return whether a link of /proc, such as "cwd", leads to one of the mounts. */
 static bool link_leads_to_mounts(const struct search *s, int at, const char *link)
 {
     struct statx x;
@@ -113,8 +111,8 @@ static bool link_leads_to_mounts(const struct search *s, int at, const char *lin
 
     if (known && s->device != 0 && makedev(x.stx_dev_major, x.stx_dev_minor) == s->device)
         return true;
-    if (known && S_ISSOCK(x.stx_mode) && is_bound_on_mounts(s, x.stx_ino))
-        return !is_bound_elsewhere(s, link);
+    if (known && S_ISSOCK(x.stx_mode) && socket_is_bound_on_mounts(s, x.stx_ino))
+        return !socket_is_bound_on_other_mount(s, link);
     int id = known && (x.stx_mask & STATX_MNT_ID) != 0 ? (int)x.stx_mnt_id : mount_id_at(at, link);
     return has_mount_id(s, id);
 }
@@ -159,7 +157,7 @@ static bool is_mapping_on_mounts(const struct search *s, int process, const char
         int id = mount_id_at(process, link);
         if (id >= 0)
             return has_mount_id(s, id);
-        /* In a user namespace that link is closed: ask what the process has at the mount point. */
+        /* In a user namespace map_files is unreadable: check the process's mount point instead. */
         snprintf(link, sizeof link, "root%s", m->point);
         if (mount_id_at(process, link) == m->id)
             return true;
@@ -181,7 +179,7 @@ static bool has_file_mapped(const struct search *s, int process)
     return found;
 }
 
-static bool uses_mounts(const struct search *s, int process)
+static bool process_uses_mounts(const struct search *s, int process)
 {
     return link_leads_to_mounts(s, process, "cwd") || link_leads_to_mounts(s, process, "root") ||
            link_leads_to_mounts(s, process, "exe") || has_file_open(s, process) ||
@@ -210,7 +208,7 @@ static bool has_base_name(const char *path, const char *name)
     return slash != NULL && strcmp(slash + 1, name) == 0;
 }
 
-/* Guardians and the first process of the services' namespace are forks of the monitor. */
+/* Guardians and the PID 1 of the services' namespace are forks of holdfast-monitor. */
 static bool is_init_or_holdfast(pid_t pid)
 {
     char program[PATH_MAX];
@@ -237,13 +235,13 @@ struct mount_users mount_users_signal(const struct mount_table *mounts, dev_t de
     find_bound_sockets(&s);
     while (list != NULL && (entry = readdir(list)) != NULL) {
         pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
-        /* The descriptor stays with this process, even if another one gets its id. */
+        /* A descriptor of /proc/PID refers to this process even if its pid is reused. */
         int process = pid > 0 ? openat(dirfd(list), entry->d_name, O_RDONLY | O_CLOEXEC) : -1;
 
         if (process < 0)
             continue;
         s.pid = pid;
-        bool uses = uses_mounts(&s, process);
+        bool uses = process_uses_mounts(&s, process);
         if (uses && is_init_or_holdfast(pid)) {
             users.spared = pid;
         } else if (uses) {
@@ -254,7 +252,7 @@ struct mount_users mount_users_signal(const struct mount_table *mounts, dev_t de
             users.count++;
         }
         close(process);
-        /* Other guardians have the same real-time priority, and their own services to stop. */
+        /* Yield: other guardians have the same real-time priority, and services to stop, too. */
         if (sched_getscheduler(0) != SCHED_OTHER)
             sched_yield();
     }

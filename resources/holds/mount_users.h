@@ -9,7 +9,7 @@
 struct mount_users {
     size_t count; /* Processes that may be terminated. */
     pid_t one;    /* A process that uses the file system; 0: none. */
-    pid_t spared; /* PID 1 or a process of Holdfast that is a user, too; 0: none. */
+    pid_t spared; /* PID 1 or a Holdfast process that uses it, too; 0: none. */
 };
 
 /* Send `signal` (0: none) to the users of `mounts`, which may be of several namespaces, and to

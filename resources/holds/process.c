@@ -11,7 +11,6 @@
 #include "base/os/process.h"
 #include "resources/os/cgroup.h"
 
-/* Get when the process began, in ticks since the boot; false with ESRCH if it is gone. */
 static bool start_ticks(pid_t pid, uint64_t *ret)
 {
     struct process_stat stat;
@@ -30,8 +29,7 @@ bool hold_process_init(struct hold *ret, pid_t pid)
     return pid > 1 && start_ticks(pid, &ret->process.start_ticks);
 }
 
-/* Open first and compare afterwards: the descriptor then stays with the process that was
- * compared. */
+/* Open the pidfd first and compare the start time afterwards, so that the pid cannot be reused. */
 int hold_process_open(const struct hold *hold)
 {
     int fd = pidfd_of(hold->process.pid), error = ESRCH;

@@ -21,7 +21,7 @@ static char *marker_file_path(pid_t pid)
     return path;
 }
 
-void released_record_daemon(pid_t pid)
+void record_released_daemon(pid_t pid)
 {
     char *path = marker_file_path(pid);
     int fd = path != NULL ? open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600) : -1;
@@ -31,7 +31,7 @@ void released_record_daemon(pid_t pid)
     free(path);
 }
 
-bool released_includes_process(pid_t pid)
+bool is_released_daemon_process(pid_t pid)
 {
     bool is_marked = false;
 

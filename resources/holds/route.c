@@ -39,7 +39,7 @@ void route_delete(const struct route *r)
     struct netlink_request request;
 
     route_request(r, RTM_DELROUTE, 0, &request);
-    (void)netlink_transact(&request, NULL, NULL); /* The kernel may have been faster. */
+    (void)netlink_transact(&request, NULL, NULL); /* The route may be gone already. */
 }
 
 /* The file's name has the network namespace, since nodes may share /run. It has the interface's

@@ -7,7 +7,7 @@
 #include "resources/holds/holds.h"
 #include "resources/os/netlink.h"
 
-/* Tags the routes that Holdfast has made. Each deletion names it, and so spares other routes. */
+/* The protocol number of Holdfast's routes. Each deletion names it, and so spares other routes. */
 enum { ROUTE_PROTOCOL = 72 };
 enum { ROUTES_MAX = 1024 };
 
@@ -27,12 +27,12 @@ struct route_list {
 };
 
 bool route_address_is_set(const uint8_t bytes[16]);
-/* Begin a request of `type`, such as RTM_NEWROUTE. One more number fits. */
+/* Begin a netlink request of `type`, such as RTM_NEWROUTE. One more numeric attribute fits. */
 void route_request(const struct route *r, uint16_t type, uint16_t flags,
                    struct netlink_request *ret);
 void route_delete(const struct route *r);
 
-/* Read the list of an address; it is empty if there is no file. */
+/* Read the list of routes of a held address; it is empty if there is no file. */
 void hold_routes_load(const struct hold *hold, struct route_list *ret);
 bool hold_routes_save(const struct hold *hold, const struct route_list *list); /* With errno. */
 /* Delete the listed routes that have ROUTE_PROTOCOL, the last first. The list stays. */

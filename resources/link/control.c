@@ -1,4 +1,4 @@
-/* Sends controls to the monitor. Unlike orders they have an answer, and are never queued. */
+/* Sends control requests to the monitor process. They get a reply, and are never queued. */
 #include <stdlib.h>
 
 #include "base/clock.h"
@@ -13,8 +13,8 @@ struct sent_control {
     void *data;
 };
 
-/* An error of the RPC is the monitor's refusal, except for a timeout or a lost connection. */
-static struct control_answer answer_for_error(uint32_t code, const char *message)
+/* An RPC error means that the control was not run, unless it is a timeout or a lost connection. */
+static struct control_answer control_reply_for_rpc_error(uint32_t code, const char *message)
 {
     if (code == ERROR_TIMEOUT)
         return (struct control_answer){.code = ERROR_RESOURCE_CALL_TIMED_OUT,
@@ -35,15 +35,14 @@ static void on_control_answer(uint32_t code, const char *message, const struct v
         .text = "the answer of the monitor on the owner node cannot be read"};
 
     if (code != 0)
-        answer = answer_for_error(code, message);
+        answer = control_reply_for_rpc_error(code, message);
     else
         control_answer_read(result, &answer);
     sent->done(&answer, sent->data);
     free(sent);
 }
 
-/* Check whether a control may be sent to the monitor. The answer's code is 0 if so. */
-static struct control_answer check_admission(const struct monitor *m)
+static struct control_answer check_monitor_accepts_control(const struct monitor *m)
 {
     const struct rpc_conn *conn = monitor_conn(m);
 
@@ -53,7 +52,7 @@ static struct control_answer check_admission(const struct monitor *m)
         return control_refusal(ERROR_CLUSTER_INCOMPATIBLE_VERSIONS,
                                "the monitor on the owner node is older than its holdfastd: drain "
                                "the node, and restart holdfastd");
-    /* Renewals of the lease take the same connection, and would wait behind the input. */
+    /* Lease renewals use the same connection, and would wait behind the control's input. */
     if (rpc_conn_waiting(conn) > MONITOR_CONTROL_BACKLOG_BYTES_MAX)
         return control_refusal(RPC_S_SERVER_TOO_BUSY,
                                "the monitor on the owner node is busy; try again");
@@ -63,7 +62,7 @@ static struct control_answer check_admission(const struct monitor *m)
 void monitor_control(struct monitor *m, uint64_t id, const struct control *control,
                      control_done done, void *data)
 {
-    const struct control_answer refusal = check_admission(m);
+    const struct control_answer refusal = check_monitor_accepts_control(m);
     uint64_t now_ms = clock_boot_ms();
     uint64_t left_ms = control->until_ms > now_ms ? control->until_ms - now_ms : 0;
     struct sent_control *sent;

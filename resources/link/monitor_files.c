@@ -14,7 +14,7 @@
 #include "base/memory.h"
 #include "base/os/init_marker.h"
 
-/* Retry the lock: daemons take it for an instant to see whether a monitor is alive. */
+/* Retry the lock: daemons take it for an instant to see whether a monitor process is alive. */
 enum { LOCK_TRIES = 20, LOCK_RETRY_US = 25000 };
 enum { CHECK_MS = 500, CONFLICTS_MAX = 4 };
 
@@ -23,7 +23,7 @@ enum { CHECK_MS = 500, CONFLICTS_MAX = 4 };
 /* Guardians must hold the lock, also that of a file which is made after they were started. So they
  * inherit a socket, and each locked descriptor is sent to that socket and never received. The
  * kernel keeps the descriptor, with its lock, until the last process has closed the socket. */
-static bool park_lock_fd(const struct monitor_files *f, int fd)
+static bool store_lock_fd_in_socket(const struct monitor_files *f, int fd)
 {
     union {
         char bytes[CMSG_SPACE(sizeof(int))];
@@ -41,14 +41,14 @@ static bool park_lock_fd(const struct monitor_files *f, int fd)
     return sendmsg(f->sender_fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL) == 1;
 }
 
-/* Each function that makes a file returns 0 or an errno. */
+/* Each make_ function here returns 0 or an errno. */
 static int make_lock_file(const struct monitor_files *f, const char *path)
 {
     int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 
     if (fd < 0)
         return errno;
-    int error = flock(fd, LOCK_EX | LOCK_NB) == 0 && park_lock_fd(f, fd) ? 0 : errno;
+    int error = flock(fd, LOCK_EX | LOCK_NB) == 0 && store_lock_fd_in_socket(f, fd) ? 0 : errno;
     close(fd);
     return error;
 }
@@ -91,7 +91,7 @@ static int make_pid_file(const struct monitor_files *f, const char *path)
     return error;
 }
 
-/* A marker that is out of date does no harm: it names a process that has exited. */
+/* A stale monitor.init link does no harm: it names a process that has exited. */
 static int make_init_marker(const struct monitor_files *f, const char *path)
 {
     char text[PATH_MAX] = "";
@@ -101,9 +101,8 @@ static int make_init_marker(const struct monitor_files *f, const char *path)
     return symlink(text, path) == 0 ? 0 : errno;
 }
 
-/* Make the file again if it has vanished. The daemon makes the directory. */
-static int recreate_if_missing(struct monitor_files *f, struct path_watch *w, const char *name,
-                               int (*make)(const struct monitor_files *f, const char *path))
+static int recreate_file_if_missing(struct monitor_files *f, struct path_watch *w, const char *name,
+                                    int (*make)(const struct monitor_files *f, const char *path))
 {
     if (!path_watch_has_vanished(w))
         return 0;
@@ -119,18 +118,18 @@ static int recreate_if_missing(struct monitor_files *f, struct path_watch *w, co
     return error;
 }
 
-static void on_timer(uv_timer_t *timer)
+static void on_file_check_timer(uv_timer_t *timer)
 {
     struct monitor_files *f = timer->data;
-    int error = recreate_if_missing(f, &f->lock, "monitor.lock", make_lock_file);
+    int error = recreate_file_if_missing(f, &f->lock, "monitor.lock", make_lock_file);
 
     f->conflicts = error == EWOULDBLOCK ? f->conflicts + 1 : 0;
     if (f->conflicts == CONFLICTS_MAX)
-        uv_timer_stop(timer); /* The directory belongs to another monitor now. */
+        uv_timer_stop(timer); /* Another monitor process owns the directory now. */
     if (error != 0)
         return;
-    recreate_if_missing(f, &f->init, "monitor.init", make_init_marker);
-    recreate_if_missing(f, &f->pid, "monitor.pid", make_pid_file);
+    recreate_file_if_missing(f, &f->init, "monitor.init", make_init_marker);
+    recreate_file_if_missing(f, &f->pid, "monitor.pid", make_pid_file);
 }
 
 void monitor_files_open(struct monitor_files *f, uv_loop_t *loop)
@@ -146,7 +145,7 @@ void monitor_files_open(struct monitor_files *f, uv_loop_t *loop)
     free(pid);
     uv_timer_init(loop, &f->timer);
     f->timer.data = f;
-    uv_timer_start(&f->timer, on_timer, CHECK_MS, CHECK_MS);
+    uv_timer_start(&f->timer, on_file_check_timer, CHECK_MS, CHECK_MS);
     uv_unref((uv_handle_t *)&f->timer);
 }
 

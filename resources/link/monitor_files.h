@@ -11,21 +11,21 @@
 
 #include "base/os/path_watch.h"
 
-struct monitor_files { /* Private, except: */
-    int lock_fd;       /* the directory is locked while any process has this descriptor. */
+struct monitor_files { /* All members but `lock_fd` are private. */
+    int lock_fd;       /* The directory is locked while any process has this descriptor. */
     int sender_fd;
     const char *dir;
     struct path_watch lock, pid, init;
-    unsigned conflicts; /* Checks in a row that have found a new lock file locked. */
+    unsigned conflicts; /* Consecutive checks that found a new lock file already locked. */
     uv_timer_t timer;
 };
 
 /* Lock `dir` (borrowed) until this process exits. Returns false with errno; EWOULDBLOCK: another
  * monitor still runs, or one of its services. */
 bool monitor_files_lock(struct monitor_files *f, const char *dir);
-/* Write the pid file, and keep all files from now on. That does not keep `loop` running. */
+/* Write the pid file, and from now on recreate files that vanish. Does not keep `loop` alive. */
 void monitor_files_open(struct monitor_files *f, uv_loop_t *loop);
-/* Remove the pid file. `f` must last until the loop has run. */
+/* Remove the pid file. `f` must stay valid until the event loop has exited. */
 void monitor_files_close(struct monitor_files *f);
 
 #endif

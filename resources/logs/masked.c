@@ -14,8 +14,8 @@
 enum {
     BLOCK_BYTES = 64 << 10,
     MARGIN_BYTES = SECRET_PIECE_BYTES_MAX,
-    /* Limit on what is masked or left out of a broken line. It covers a piece even if masks of
-     * shorter secrets have made that longer. */
+    /* Limit on the bytes masked or left out of a cut line. It covers a piece of a secret even if
+     * the masks of shorter secrets have made that piece longer. */
     BROKEN_BYTES_MAX = 4 * SECRET_PIECE_BYTES_MAX,
     SAMPLE_BYTES = 4096,
 };
@@ -38,7 +38,6 @@ static uint32_t read_file(int fd, uint64_t from, size_t most, struct bytes *out)
     return 0;
 }
 
-/* Count the bytes of the unfinished line at the end of `text`. */
 static size_t unfinished_line_len(const struct bytes *text)
 {
     size_t len = 0;
@@ -50,7 +49,7 @@ static size_t unfinished_line_len(const struct bytes *text)
 
 /* After a rotation, a writer without O_APPEND continues after a hole, perhaps with the rest of a
  * secret. Single zeros are no hole: programs separate names with them. */
-static void mask_after_holes(struct secret_marks *m)
+static void mask_text_after_sparse_holes(struct secret_marks *m)
 {
     for (size_t at = 2; at < m->len; at++) {
         if (m->text[at - 1] != '\0' || m->text[at - 2] != '\0')
@@ -61,7 +60,6 @@ static void mask_after_holes(struct secret_marks *m)
     }
 }
 
-/* Append the masked text of the block with the number `block`. */
 static uint32_t mask_block(const struct log_masked *f, uint64_t block, struct bytes *out)
 {
     uint64_t begin = block * BLOCK_BYTES;
@@ -79,7 +77,7 @@ static uint32_t mask_block(const struct log_masked *f, uint64_t block, struct by
          i++)
         m.marked[i] = true;
     if (f->begins_cut)
-        mask_after_holes(&m);
+        mask_text_after_sparse_holes(&m);
     if (f->ends_cut && m.len < end + MARGIN_BYTES)
         memset(m.marked + m.len - unfinished_line_len(&text), true, unfinished_line_len(&text));
     secret_strike_marked(&m, before, (size_t)MIN(end, m.len), out);
@@ -90,22 +88,22 @@ static uint32_t mask_block(const struct log_masked *f, uint64_t block, struct by
 
 /* ----------------------------------------------------------------- the index */
 
-static size_t indexed_count(const struct log_index *index)
+static size_t indexed_block_count(const struct log_index *index)
 {
     return index->ends.len / sizeof(uint64_t);
 }
 
-/* Get where `block` begins in the masked text; all blocks before it are in the index. */
+/* Get where `block` begins in the masked text. All earlier blocks must be in the index. */
 static uint64_t masked_block_start(const struct log_index *index, size_t block)
 {
     return block > 0 ? ((const uint64_t *)(const void *)index->ends.data)[block - 1] : 0;
 }
 
-/* A rotation keeps the inode and replaces its contents, so samples of the indexed part are hashed.
- * If they ever miss a rotation, positions are off, but secrets are masked all the same. */
-static uint64_t digest_of_indexed(const struct log_masked *f)
+/* A log rotation keeps the inode and replaces its contents, so hash samples of the indexed part. If
+ * that ever misses a rotation, positions are off, but secrets are masked all the same. */
+static uint64_t hash_indexed_content(const struct log_masked *f)
 {
-    uint64_t end = (uint64_t)indexed_count(f->index) * BLOCK_BYTES, digest;
+    uint64_t end = (uint64_t)indexed_block_count(f->index) * BLOCK_BYTES, digest;
     struct bytes all = BYTES_INIT;
 
     bytes_append(&all, &f->begins_cut, sizeof f->begins_cut);
@@ -120,23 +118,22 @@ static uint64_t digest_of_indexed(const struct log_masked *f)
 }
 
 /* A writer without O_APPEND leaves a hole of any size after a rotation. It holds no secret. */
-static bool is_hole(const struct log_masked *f, uint64_t begin)
+static bool block_is_sparse_hole(const struct log_masked *f, uint64_t begin)
 {
     return lseek(f->fd, (off_t)begin, SEEK_DATA) >= (off_t)(begin + BLOCK_BYTES);
 }
 
-/* Add to the index the blocks that no later write can change. */
 static uint32_t index_extend(const struct log_masked *f)
 {
     struct log_index *index = f->index;
     struct bytes text = BYTES_INIT;
     uint32_t code = 0;
 
-    if (index->digest != digest_of_indexed(f))
+    if (index->digest != hash_indexed_content(f))
         bytes_clear(&index->ends);
-    for (uint64_t block = indexed_count(index);
+    for (uint64_t block = indexed_block_count(index);
          code == 0 && (block + 1) * BLOCK_BYTES + MARGIN_BYTES <= f->file_size; block++) {
-        bool skips = is_hole(f, block * BLOCK_BYTES);
+        bool skips = block_is_sparse_hole(f, block * BLOCK_BYTES);
 
         bytes_clear(&text);
         code = skips ? 0 : mask_block(f, block, &text);
@@ -144,7 +141,7 @@ static uint32_t index_extend(const struct log_masked *f)
         if (code == 0)
             bytes_append(&index->ends, &end, sizeof end);
     }
-    index->digest = digest_of_indexed(f);
+    index->digest = hash_indexed_content(f);
     bytes_release(&text);
     return code;
 }
@@ -156,7 +153,6 @@ void log_index_release(struct log_index *index)
 
 /* ------------------------------------------------------------------- reading */
 
-/* Append the masked text from the beginning of `block`, until `text` has `len` bytes or more. */
 static uint32_t mask_blocks_from(const struct log_masked *f, uint64_t block, uint64_t len,
                                  struct bytes *text)
 {
@@ -167,7 +163,7 @@ static uint32_t mask_blocks_from(const struct log_masked *f, uint64_t block, uin
     return code;
 }
 
-uint32_t log_masked_measure(struct log_masked *f)
+uint32_t log_masked_compute_size(struct log_masked *f)
 {
     struct bytes text = BYTES_INIT;
 
@@ -175,7 +171,7 @@ uint32_t log_masked_measure(struct log_masked *f)
     if (f->secrets->prints.len == 0)
         return 0;
     uint32_t code = index_extend(f);
-    size_t block = indexed_count(f->index);
+    size_t block = indexed_block_count(f->index);
     if (code == 0)
         code = mask_blocks_from(f, block, UINT64_MAX, &text);
     f->left_out = f->grows ? unfinished_line_len(&text) : 0;
@@ -194,7 +190,7 @@ uint32_t log_masked_read(const struct log_masked *f, uint64_t from, size_t most,
     most = (size_t)MIN(most, f->size - from);
     if (f->secrets->prints.len == 0)
         return read_file(f->fd, from, most, out);
-    while (block < indexed_count(f->index) && masked_block_start(f->index, block + 1) <= from)
+    while (block < indexed_block_count(f->index) && masked_block_start(f->index, block + 1) <= from)
         block++;
     size_t skipped = (size_t)(from - masked_block_start(f->index, block));
     uint32_t code = mask_blocks_from(f, block, skipped + most, &text);

@@ -12,7 +12,7 @@
  * file, so a caller may keep the index for its next read. An index that no longer fits the file or
  * the secrets is recreated. A zeroed struct is empty. */
 struct log_index {
-    uint64_t digest;   /* Of the secrets and the file that were indexed. */
+    uint64_t digest;   /* Hash of the secrets and the file that were indexed. */
     struct bytes ends; /* Of uint64_t. */
 };
 
@@ -22,10 +22,10 @@ void log_index_release(struct log_index *index);
  * are borrowed. */
 struct log_masked {
     int fd;
-    uint64_t file_size; /* Taken before `secrets` were loaded: see secrets.h. */
+    uint64_t file_size; /* Taken before `secrets` were loaded (resources/logs/secrets.h). */
     const struct log_secrets *secrets;
     struct log_index *index;
-    /* A rotation may have cut a secret at that end of the file. The line there is masked. */
+    /* A rotation may have cut a secret at the file's start or end, so the line there is masked. */
     bool begins_cut, ends_cut;
     /* The writer may be in the middle of a secret. The end of an unfinished line is left out. */
     bool grows;
@@ -33,9 +33,9 @@ struct log_masked {
     size_t left_out; /* Bytes after `size`, because of `grows`. */
 };
 
-/* Set f->size. Both functions return 0 or an error code. */
-uint32_t log_masked_measure(struct log_masked *f);
-/* Append at most `most` bytes from position `from` to `out`. */
+/* Set f->size to the length of the masked text. Both functions return 0 or an error code. */
+uint32_t log_masked_compute_size(struct log_masked *f);
+/* Append at most `most` bytes of the masked log text, from position `from`, to `out`. */
 uint32_t log_masked_read(const struct log_masked *f, uint64_t from, size_t most, struct bytes *out);
 
 #endif

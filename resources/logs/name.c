@@ -47,8 +47,8 @@ static bool link_names_service(const char *link, const char *service)
     return name_equal(owner, service);
 }
 
-/* Claim the file for `service`. Returns false if it belongs to another service. A file belongs to
- * nobody if it is missing, or if it has no link because an older version made it. */
+/* Claim the log file for `service`. Returns false if it belongs to another service. A file is free
+ * if it is missing, or if it has no owner link because an older version made it. */
 static bool claim_log_file(const char *link, const char *path, const char *service)
 {
     bool taken = symlink(service, link) == 0;
@@ -58,7 +58,7 @@ static bool claim_log_file(const char *link, const char *path, const char *servi
     if (!taken && !link_names_service(link, service) &&
         (access(path, F_OK) == 0 || unlink(link) != 0 || symlink(service, link) != 0))
         return false;
-    /* Make the file at once: while it is missing another service may take it. */
+    /* Create the log file at once: while it is missing, another service may claim the name. */
     int fd = open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
     if (fd >= 0)
         close(fd);
@@ -72,8 +72,8 @@ static bool is_unique_file_name(const char *file, const char *service, const cha
     return strchr(file, '_') == NULL || strlen(service) + strlen(ending) > FILE_BYTES_MAX;
 }
 
-/* Make the link for a file that no other service can have. Code that looks for files of services
- * that are gone needs the link. */
+/* Create the owner link for a file name that is unique to the service. The search for logs of
+ * deleted resources needs the link. */
 static void write_owner_link(const char *link, const char *service)
 {
     while (symlink(service, link) != 0 && errno == EEXIST && !link_names_service(link, service) &&
@@ -82,7 +82,7 @@ static void write_owner_link(const char *link, const char *service)
 }
 
 struct log_paths {
-    const char *file, *path, *link; /* Names that another service may have, too. */
+    const char *file, *path, *link; /* Plain names, which another service may have, too. */
     const char *own, *own_link;     /* Names with a digest, for this service alone. */
 };
 

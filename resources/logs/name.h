@@ -10,8 +10,8 @@
 
 #include "base/value.h"
 
-/* Get the path of the service's log in `dir`, allocated from `a`. Only one process at a time may
- * call it. */
+/* Choose and claim the path of the service's log in `dir`; the result is allocated in the arena.
+ * Only one process at a time may call it. */
 const char *log_name(struct arena *a, const char *dir, const char *service);
 /* Like log_name(), for another file that the service has to itself, with `ending` in place of
  * ".log". */

@@ -13,7 +13,7 @@
  * be the rest of a secret. The rotated file cannot show that alone: administrators delete it. */
 #define LOG_CUT ".ct"
 
-/* Get the path of `.FILE` with `ending` beside the log at `path`; the caller frees it. */
+/* Build the path `.FILE` + `ending` beside the log file at `path`; the caller frees it. */
 char *log_sidecar_path(const char *path, const char *ending);
 bool log_has_sidecar(const char *path, const char *ending);
 /* Get the id of the resource that the log at `path` belongs to; 0: not known. */

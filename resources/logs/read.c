@@ -16,7 +16,7 @@
 
 /* An open log. A file that is missing has the descriptor -1, and is empty. */
 struct log {
-    struct log_masked file, rotated; /* The second is not measured until it is needed. */
+    struct log_masked file, rotated; /* The size of `rotated` is computed only when needed. */
     struct log_secrets secrets;
 };
 
@@ -33,7 +33,7 @@ static int open_file(const char *path, struct log_masked *f)
     return 0;
 }
 
-/* Call this after the sizes of the files have been taken: see secrets.h. */
+/* Call this after the sizes of the log files have been taken (resources/logs/secrets.h). */
 static int load_secrets(const struct log_source *s, const char *path, struct log *log)
 {
     struct secrets running = {0};
@@ -46,7 +46,7 @@ static int load_secrets(const struct log_source *s, const char *path, struct log
     return error;
 }
 
-/* Call close_log() whatever this returns. */
+/* Open a service's log and its rotated file. Call close_log() even after an error. */
 static uint32_t open_log(struct log_source *s, struct log *log)
 {
     struct arena a = {0};
@@ -67,7 +67,7 @@ static uint32_t open_log(struct log_source *s, struct log *log)
         error = load_secrets(s, path, log);
     }
     arena_release(&a);
-    return error != 0 ? error_from_errno(error) : log_masked_measure(&log->file);
+    return error != 0 ? error_from_errno(error) : log_masked_compute_size(&log->file);
 }
 
 static void close_log(struct log *log)
@@ -89,13 +89,13 @@ static void drop_first_line(struct bytes *text)
         bytes_consume(text, (size_t)(end - text->data) + 1);
 }
 
-/* Put the end of the rotated file before `text`: the log was emptied a short while ago. */
+/* Prepend the end of the rotated log file to `text`, which is short after a recent rotation. */
 static void prepend_rotated_tail(struct log_masked *rotated, struct bytes *text)
 {
     size_t space = LOG_TEXT_BYTES_MAX - text->len;
     struct bytes both = BYTES_INIT;
 
-    if (log_masked_measure(rotated) != 0)
+    if (log_masked_compute_size(rotated) != 0)
         return;
     uint64_t from = rotated->size > space ? rotated->size - space : 0;
     log_masked_read(rotated, from, space, &both);
@@ -138,7 +138,7 @@ uint32_t log_text_tail(struct log_source *s, unsigned lines, struct bytes *ret, 
         code = log_masked_read(&log.file, from, LOG_TEXT_BYTES_MAX, ret);
         *ret_end = from + ret->len;
         if (from > 0)
-            drop_first_line(ret); /* This is most likely only a part of a line. */
+            drop_first_line(ret); /* The first line is most likely incomplete. */
         else if (count_lines(ret) < lines && ret->len < LOG_TEXT_BYTES_MAX)
             prepend_rotated_tail(&log.rotated, ret);
         keep_last_lines(ret, lines);

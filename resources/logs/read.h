@@ -26,8 +26,8 @@ struct log_source {
     struct log_index index, rotated_index; /* The caller releases them. */
 };
 
-/* Read the last `lines` of the log; *ret_end is the length of the log. Text and positions are those
- * of masked.h. Returns 0, also if there is no log yet, or an error code. */
+/* Read the last `lines` of the log; *ret_end is the log's length. Text and positions are those
+ * after masking secrets (masked.h). Returns 0, also if there is no log yet, or an error code. */
 uint32_t log_text_tail(struct log_source *s, unsigned lines, struct bytes *ret, uint64_t *ret_end);
 /* Read the whole lines after position `from`, an earlier *ret_end. Read from the beginning if the
  * log was emptied since. A line longer than LOG_TEXT_BYTES_MAX comes in pieces of whole

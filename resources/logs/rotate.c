@@ -14,8 +14,8 @@
 /* Bytes held in memory at a time. */
 enum { PART_BYTES = 64 << 10 };
 
-/* Copy from `at` to the end of the file. Services may go on writing, so copy at most twice `most`
- * bytes. */
+/* Copy the log from offset `at` to its end. Services may go on writing, so copy at most twice
+ * `most` bytes. */
 static int copy_tail(int from, uint64_t at, uint64_t most, int to)
 {
     char *part = xmalloc(PART_BYTES);
@@ -51,7 +51,7 @@ static void record_truncation(const char *path)
 {
     char *link = log_sidecar_path(path, LOG_CUT);
 
-    /* After a failure, the rotated file still records the truncation. */
+    /* If the link cannot be made, the rotated file still shows that the log was truncated. */
     if (log_has_sidecar(path, LOG_FINGERPRINTS))
         (void)!symlink("cut", link);
     free(link);

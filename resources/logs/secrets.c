@@ -38,7 +38,7 @@ static void sip_rounds(uint64_t v[4], unsigned count)
     }
 }
 
-/* SipHash-2-4 of one word. The monitor and the drivers link no library for cryptography. */
+/* SipHash-2-4 of one word. The monitor process and the drivers link no crypto library. */
 static uint64_t siphash_word(const uint64_t key[2], uint64_t word)
 {
     const uint64_t blocks[] = {word, (uint64_t)sizeof word << 56};
@@ -120,7 +120,7 @@ struct collector {
     struct bytes missing; /* Fingerprints that `set` does not have. */
 };
 
-static void collect_if_missing(const char *piece, size_t len, void *data)
+static void collect_fingerprint_if_missing(const char *piece, size_t len, void *data)
 {
     struct collector *g = data;
     uint64_t hash = 0;
@@ -138,7 +138,7 @@ static struct bytes missing_fingerprints(const struct log_secrets *set, const st
     struct collector g = {.set = set};
 
     for (const struct secret *one = s->first; one != NULL; one = one->next)
-        secret_pieces(one->bytes, one->len, collect_if_missing, &g);
+        secret_pieces(one->bytes, one->len, collect_fingerprint_if_missing, &g);
     return g.missing;
 }
 
@@ -158,14 +158,14 @@ void log_secrets_release(struct log_secrets *set)
 
 /* ----------------------------------------------------------------- searching */
 
-/* The sets that have a piece of one length, chained by filter_bits(), which needs no salt. */
+/* A fingerprint set in a hash chain, by piece length and filter_bits(), which needs no salt. */
 struct holder {
     const struct log_secrets *set;
     const struct holder *next;
 };
 
-static void flag_pieces_of_sets(const struct holder *const *holders, size_t len,
-                                struct secret_marks *m)
+static void flag_secret_pieces_of_length(const struct holder *const *holders, size_t len,
+                                         struct secret_marks *m)
 {
     uint64_t hash = 0, leaving = 1;
 
@@ -206,13 +206,13 @@ void log_secrets_mark_all(const struct log_secrets *sets, size_t count, struct s
         }
     for (size_t len = SECRET_STRUCK_BYTES_MIN; len <= SECRET_PIECE_BYTES_MAX; len++)
         if (by_len[len] != NULL)
-            flag_pieces_of_sets(by_len[len], len, m);
+            flag_secret_pieces_of_length(by_len[len], len, m);
     arena_release(&a);
 }
 
 /* ------------------------------------------------------------------ the file */
 
-/* *ret_len is the length of the file without a part that a crash or a full disk has left. */
+/* *ret_len is the file's length without any partial record that a crash or a full disk has left. */
 static int read_fingerprint_file(int fd, struct log_secrets *set, size_t *ret_len)
 {
     struct bytes *all = &set->prints;
@@ -269,7 +269,7 @@ static int write_salt(int fd, struct log_secrets *set)
     return write_at(fd, set->salt, sizeof set->salt, 0);
 }
 
-/* The file is synced, since the log may outlive a power cut. Most starts add nothing. */
+/* Sync the fingerprints, since the log may outlive a power cut. Most starts add none. */
 static int append_missing_fingerprints(int fd, const struct log_secrets *set,
                                        const struct secrets *s, size_t at)
 {

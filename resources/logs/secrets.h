@@ -20,17 +20,17 @@ struct log_secrets {
     struct bytes prints; /* Of uint64_t: ascending, each once. */
 };
 
-/* Add the fingerprints of `s` to the file of the log at `path`. Returns 0 or an errno. Only one
- * process at a time may call it for a log. */
+/* Add the fingerprints of the secrets `s` to the fingerprint file of the log at `path`. Returns 0
+ * or an errno. Only one process at a time may call it for a log. */
 int log_secrets_record(const char *path, const struct secrets *s);
 
-/* Read the file of the log at `path` into `set`, which is empty. Returns 0, also if there is no
- * such file, or an errno. */
+/* Read the fingerprint file of the log at `path` into the empty `set`. Returns 0, also if there is
+ * no such file, or an errno. */
 int log_secrets_load(struct log_secrets *set, const char *path);
 void log_secrets_add(struct log_secrets *set, const struct secrets *s);
 void log_secrets_release(struct log_secrets *set);
-/* Do what secret_mark() does for each secret of `count` sets. It takes one pass for each length of
- * a piece, however many sets there are. */
+/* Flag the bytes of the text in `m` that match a secret's fingerprint in any of `count` sets. It
+ * takes one pass for each length of a piece, however many sets there are. */
 void log_secrets_mark_all(const struct log_secrets *sets, size_t count, struct secret_marks *m);
 
 #endif

@@ -1,4 +1,4 @@
-/* Receives the daemon's controls, and sends their answers. */
+/* Receives the daemon's control requests in the monitor process, and sends the replies. */
 #include "base/error.h"
 #include "net/message.h"
 #include "resources/link/monitor_protocol.h"

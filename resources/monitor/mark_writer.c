@@ -67,8 +67,8 @@ static _Noreturn void writer_main(const char *dir, int link, int lock_fd)
     serve_requests(dir, link);
 }
 
-/* Start the writing process. Returns whether it runs. Like the process of base/log/writer.h, the
- * writer is not a child of this process. */
+/* Start the marker file's writer process. Returns whether it runs. Like the process of
+ * base/log/writer.h, it is not a child of this process. */
 static bool start_detached_writer(const char *dir, int link, int lock_fd)
 {
     pid_t child = fork();
@@ -111,7 +111,6 @@ static void disconnect_writer(struct mark_writer *w)
     w->unanswered = 0;
 }
 
-/* Read the answers that are due, waiting up to `ms` for each. */
 static void read_answers(struct mark_writer *w, int ms)
 {
     struct pollfd answer = {.fd = w->link, .events = POLLIN};

@@ -33,7 +33,7 @@ struct mark_writer *mark_writer_open(const char *dir, int lock_fd);
  * as the disk does not answer, later calls return this at once. Any other code says what failed. */
 uint32_t mark_writer_put(struct mark_writer *w, bool set);
 const char *mark_writer_dir(const struct mark_writer *w);
-/* Free `w` without waiting for requests under way. NULL is fine. */
+/* Free the marker file writer without waiting for pending requests. `w` may be NULL. */
 void mark_writer_close(struct mark_writer *w);
 
 #endif

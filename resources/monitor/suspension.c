@@ -12,29 +12,28 @@ struct live_group {
     uint64_t id;
     struct entry *members;
     bool is_changed;
-    bool is_broken; /* A resource that had to resume first was killed. */
+    bool is_broken; /* A resource that had to resume before the others was killed. */
     struct live_group *next_changed;
     UT_hash_handle hh;
 };
 
-static bool is_of_this_incarnation(const struct host *h, const struct entry *e)
+static bool started_in_current_incarnation(const struct host *h, const struct entry *e)
 {
     return e->incarnation == lease_incarnation(h->lease);
 }
 
-/* Decide whether the group can be suspended, and pass that on to its resources. */
 static bool update_suspendability(const struct host *h, const struct live_group *g)
 {
     bool can = true;
 
     for (const struct entry *e = g->members; e != NULL && can; e = e->next)
-        can = unit_can_suspend(e->unit) && is_of_this_incarnation(h, e);
+        can = unit_can_suspend(e->unit) && started_in_current_incarnation(h, e);
     for (const struct entry *e = g->members; e != NULL; e = e->next)
         unit_allow_suspension(e->unit, can);
     return can;
 }
 
-static void kill_group(const struct host *h, const struct live_group *g)
+static void kill_suspended_group(const struct host *h, const struct live_group *g)
 {
     for (const struct entry *e = g->members; e != NULL; e = e->next)
         unit_kill_suspended(e->unit, lease_now_ms(h->lease),
@@ -48,7 +47,7 @@ static void resume_group(const struct host *h, const struct live_group *g)
     for (const struct entry *e = g->members; e != NULL; e = e->next)
         waits |= unit_resumes_first(e->unit) && unit_is_suspended(e->unit);
     for (const struct entry *e = g->members; e != NULL; e = e->next) {
-        if (!is_of_this_incarnation(h, e))
+        if (!started_in_current_incarnation(h, e))
             unit_kill_suspended(e->unit, lease_now_ms(h->lease), "the node was declared down");
         else if (!waits || unit_resumes_first(e->unit))
             unit_resume(e->unit);
@@ -68,7 +67,7 @@ static void reconcile_group(struct host *h, struct live_group *g)
     for (const struct entry *e = g->members; e != NULL; e = e->next)
         unit_report_suspension(e->unit);
     if (g->is_broken || (lease_is_over(h->lease) && !can))
-        kill_group(h, g);
+        kill_suspended_group(h, g);
     else if (!lease_is_over(h->lease))
         resume_group(h, g);
     g->is_broken = false;
@@ -83,7 +82,7 @@ static void reconcile_changed_groups(struct host *h)
     }
 }
 
-static void on_timer(void *data)
+static void on_suspension_timer(void *data)
 {
     struct host *h = data;
 
@@ -100,7 +99,7 @@ static void schedule_reconcile(struct host *h, struct live_group *g)
     g->is_changed = true;
     LL_PREPEND2(h->suspension.changed, g, next_changed);
     if (!loop_timer_is_pending(&h->suspension.timer))
-        loop_timer_start(&h->suspension.timer, on_timer, 0, 0);
+        loop_timer_start(&h->suspension.timer, on_suspension_timer, 0, 0);
 }
 
 static void add_to_group(struct host *h, struct entry *e, uint64_t id)

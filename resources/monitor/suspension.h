@@ -36,7 +36,7 @@ struct suspension { /* Embedded in the host; private. */
 
 void suspension_init(struct host *h);
 void suspension_close(struct host *h); /* Once no resource is live. */
-/* Call this after each change of a resource. It calls the resource only later, from the loop. */
+/* Call this after each change of a resource. Its group is reconciled later, from the loop. */
 void suspension_update_resource(struct host *h, struct entry *e);
 /* The lease has expired: suspend the groups that can be. Logs and reports only later. */
 void suspension_begin(struct host *h);

@@ -17,7 +17,7 @@ struct unit_control {
     struct control control;
     control_done done;
     void *data;
-    bool runs; /* The handler runs it. Only the first in the queue can run. */
+    bool runs; /* The handler is running this control, the first in the queue. */
     struct unit_control *next;
     uint8_t input[];
 };
@@ -72,7 +72,7 @@ void unit_next_control(struct unit *u)
     }
 }
 
-/* A check that has fallen due comes first, or a stream of controls would hide a failure. */
+/* Run a due health check before queued controls, or a stream of controls would hide a failure. */
 void unit_dispatch_waiting(struct unit *u)
 {
     unit_next_action(u);
@@ -107,8 +107,7 @@ void unit_abort_controls(struct unit *u)
         abort_control(u->controls, ERROR_RESOURCE_NOT_ONLINE, NULL);
 }
 
-/* Check whether the resource accepts another control. The answer's code is 0 if so. */
-static struct control_answer check_admission(const struct unit *u)
+static struct control_answer check_resource_accepts_control(const struct unit *u)
 {
     const struct unit_control *c;
     unsigned count;
@@ -128,7 +127,7 @@ static struct control_answer check_admission(const struct unit *u)
 
 void unit_control(struct unit *u, const struct control *control, control_done done, void *data)
 {
-    const struct control_answer refusal = check_admission(u);
+    const struct control_answer refusal = check_resource_accepts_control(u);
     uint64_t now_ms = clock_boot_ms();
     struct unit_control *c;
 

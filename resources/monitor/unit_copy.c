@@ -7,7 +7,7 @@
 #include "base/memory.h"
 #include "resources/monitor/unit_private.h"
 
-/* Agents set their scores in a check, so one follows soon after a change of roles. */
+/* OCF agents set promotion scores in their monitor action, so check soon after a role change. */
 enum { CHECK_SOON_MS = 1000 };
 
 bool unit_is_promoted(const struct unit *u)
@@ -34,14 +34,14 @@ void unit_update_role(struct unit *u)
     u->env->changed(u, u->env->data);
 }
 
-static bool can_start_action(const struct unit *u)
+static bool can_start_copy_action(const struct unit *u)
 {
     return u->state == MONITOR_ONLINE && u->copy.running == COPY_IDLE && !unit_is_suspended(u) &&
            !unit_runs_control(u) &&
            (u->check == CHECK_NONE || u->check == CHECK_PROBE || u->check_waits);
 }
 
-/* Get the number that the instructions of a promotion's stop have for the type of its copy. */
+/* Get the numeric instruction for the copy's type from a promotion's stop instructions; 0: none. */
 static uint32_t demote_instruction(const struct unit *copy, const struct bytes *list)
 {
     struct proplist_property found;
@@ -53,7 +53,7 @@ static uint32_t demote_instruction(const struct unit *copy, const struct bytes *
     return number;
 }
 
-static void change_role(struct unit *u)
+static void promote_or_demote_copy(struct unit *u)
 {
     struct unit_copy *c = &u->copy;
     struct copy_terms terms = {.keeps_role = unit_is_promoted(u)};
@@ -73,7 +73,7 @@ void unit_next_action(struct unit *u)
 {
     struct unit_copy *c = &u->copy;
 
-    if (!can_start_action(u) || (c->notified == c->notification && c->wanted == COPY_IDLE))
+    if (!can_start_copy_action(u) || (c->notified == c->notification && c->wanted == COPY_IDLE))
         return;
     if (u->check == CHECK_PROBE) { /* A probe that hangs must not delay a failover. */
         unit_kill_probe(u);
@@ -86,7 +86,7 @@ void unit_next_action(struct unit *u)
         c->notifying = c->notification;
         u->life->ops->act(u->handler, COPY_NOTIFY, &(struct copy_terms){.lists = c->lists});
     } else {
-        change_role(u);
+        promote_or_demote_copy(u);
     }
 }
 
@@ -120,7 +120,7 @@ void unit_on_action_done(uint32_t code, const char *text, void *data)
     } else if (action == COPY_PROMOTE) {
         promotion_on_promoted(c->promotion, code, text);
     }
-    u->env->changed(u, u->env->data); /* After any action, the copy can be suspended again. */
+    u->env->changed(u, u->env->data); /* After an action, the copy can be suspended again. */
     unit_update_role(u);
     promotion_wake(c->promotion);
     if (action != COPY_NOTIFY)

@@ -1,4 +1,4 @@
-/* Keeps the guard of a resource's disk.
+/* Tracks the disk protection of a resource.
  *
  * Invariant: DISK_GUARD_WATCHDOG is reported only for a run that holds the watchdog. A run holds it
  * from its request until it has ended, also in maintenance and while its driver is replaced. */

@@ -1,5 +1,5 @@
-/* Keeps the lock that a handler has taken, and refuses the stops that heed it. The cluster refuses
- * a call if it knows the lock. The check here covers a lock whose report was still on its way. */
+/* Tracks the lock that a resource has put on itself, and refuses the stops that must respect it.
+ * The cluster refuses an API call if it knows the lock. This check covers a report in flight. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

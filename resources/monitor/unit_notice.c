@@ -16,7 +16,7 @@ static void set_notice(struct unit_notice *n, bool warns, const char *text)
     *n = text[0] != '\0' ? (struct unit_notice){xstrdup(text), warns} : (struct unit_notice){0};
 }
 
-static void append_topics(const struct unit *u, bool warnings, char *text, size_t size)
+static void append_notice_texts(const struct unit *u, bool warnings, char *text, size_t size)
 {
     for (const struct unit_notice *n = u->topics; n < u->topics + HANDLER_TOPICS; n++) {
         size_t len = strlen(text);
@@ -26,17 +26,17 @@ static void append_topics(const struct unit *u, bool warnings, char *text, size_
     }
 }
 
-/* Warnings come first, because a long text is cut. */
-static void join_topics(struct unit *u)
+/* Join the notices into one text. Warnings come first, because a long text is truncated. */
+static void join_notice_texts(struct unit *u)
 {
     char text[MONITOR_NOTICE_BYTES_MAX + 1] = "";
 
     if (u->probe.is_awaited)
         snprintf(text, sizeof text, PROBE_AWAITED_NOTICE);
     size_t plain_len = strlen(text);
-    append_topics(u, true, text, sizeof text);
+    append_notice_texts(u, true, text, sizeof text);
     bool warns = text[plain_len] != '\0';
-    append_topics(u, false, text, sizeof text);
+    append_notice_texts(u, false, text, sizeof text);
     for (size_t len = strlen(text); !utf8_is_valid(text, len);)
         text[--len] = '\0';
     set_notice(&u->notice, warns, text);
@@ -55,7 +55,7 @@ void unit_on_notice(unsigned topic, bool warns, const char *text, void *data)
     else
         log_info("resource", "%s: notice cleared: %s", u->name, n->text);
     set_notice(n, warns, text);
-    join_topics(u);
+    join_notice_texts(u);
     u->env->changed(u, u->env->data);
 }
 
@@ -64,13 +64,13 @@ void unit_drop_notice(struct unit *u, unsigned topic)
     if (u->topics[topic].text == NULL)
         return;
     set_notice(&u->topics[topic], false, "");
-    join_topics(u);
+    join_notice_texts(u);
 }
 
 void unit_await_health(struct unit *u, bool awaits)
 {
     u->probe.is_awaited = awaits;
-    join_topics(u);
+    join_notice_texts(u);
 }
 
 void unit_drop_notices(struct unit *u)

@@ -8,7 +8,7 @@
 #include "base/text.h"
 #include "resources/monitor/unit_private.h"
 
-/* A termination that takes this long gets a general note, unless its handler has given one. */
+/* A termination this slow is reported with a generic reason, unless the handler has given one. */
 enum { SLOW_STOP_MS = 5000 };
 
 void unit_on_stop_obstacle(const char *text, void *data)

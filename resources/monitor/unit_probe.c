@@ -38,8 +38,8 @@ static const struct guardian_check *current_check(const struct unit *u)
     return awaits_readiness(u) ? &u->life->ready : &u->life->health;
 }
 
-/* Get the unit beside whose service the checks of `u` run. */
-static const struct unit *unit_with_guardian(const struct unit *u)
+/* Get the resource whose guardian runs the checks of `u`: its copy for a promotion, else `u`. */
+static const struct unit *unit_that_runs_checks(const struct unit *u)
 {
     const struct unit *copy =
         u->life->promotes != 0 ? u->env->find(u->life->promotes, u->env->data) : NULL;
@@ -57,7 +57,7 @@ static enum guardian_command check_command_slot(const struct unit *u)
     return u->life->promotes != 0 ? GUARDIAN_ROLE_CHECK : GUARDIAN_CHECK;
 }
 
-static bool is_unproved(const struct unit *u)
+static bool readiness_is_unknown(const struct unit *u)
 {
     return u->life->ops->is_unproved != NULL && u->life->ops->is_unproved(u->handler);
 }
@@ -71,15 +71,16 @@ static const char *explain_check(const struct unit *u, const char *command, stru
 
 /* ------------------------------------------------------------------- results */
 
-/* A rolling restart must learn whether a copy works before it stops the next one. So a copy is
- * checked at once, but fails no sooner than another resource would. */
+/* A rolling restart must learn whether a copy works before it stops the next one. So a copy's
+ * health is checked at once, but the copy fails no sooner than another resource would. */
 static void finish_readiness_wait(struct unit *u)
 {
     const struct life *l = u->life;
     char *text = u->probe.online_text;
     uint32_t code = u->probe.online_code;
 
-    if (code == 0 && !probe_is_set(&l->ready) && is_unproved(u) && !l->context.copy.promotable)
+    if (code == 0 && !probe_is_set(&l->ready) && readiness_is_unknown(u) &&
+        !l->context.copy.promotable)
         code = ERROR_IO_PENDING;
     u->probe.online_text = NULL;
     u->probe.took_ms = uv_now(u->env->loop) - u->probe.began_ms;
@@ -91,8 +92,8 @@ static void finish_readiness_wait(struct unit *u)
     free(text);
 }
 
-/* A restarted service gets as long as at its start. But the dependents of a plain copy could be
- * served by another one meanwhile, so its limit follows from the time that it has really needed. */
+/* A restarted service gets as long to become healthy as at its start. But another copy could serve
+ * a plain copy's dependents meanwhile, so a copy's limit derives from its actual start time. */
 void unit_on_restarted(struct unit *u)
 {
     const struct life *l = u->life;
@@ -111,7 +112,7 @@ static void clear_health_notice(struct unit *u)
     u->env->changed(u, u->env->data);
 }
 
-/* The notice leaves out the command line and the service's status: each new text is replicated. */
+/* The notice omits the command line and the service's status: each new text is replicated. */
 static void report_slow_start(struct unit *u, const char *remark, struct arena *a)
 {
     if (uv_now(u->env->loop) - u->probe.began_ms >= SLOW_START_MS)
@@ -121,7 +122,7 @@ static void report_slow_start(struct unit *u, const char *remark, struct arena *
                        u);
 }
 
-static void continue_without_result(struct unit *u)
+static void continue_without_check_result(struct unit *u)
 {
     if (awaits_readiness(u))
         loop_timer_start(&u->is_alive, unit_run_probe, u->life->ready_ms, 0);
@@ -139,11 +140,11 @@ static void report_check_cannot_run(struct unit *u, const char *why)
     unit_on_notice(HANDLER_TOPIC_UNCHECKED, true, text, u);
     free(text);
     clear_health_notice(u);
-    if (u->check == CHECK_PROBE || awaits_readiness(u)) /* The report may have had consequences. */
-        continue_without_result(u);
+    if (u->check == CHECK_PROBE || awaits_readiness(u)) /* The notice may have changed the state. */
+        continue_without_check_result(u);
 }
 
-static const char *describe_remedy(const struct unit *u, const char *remark, struct arena *a)
+static const char *describe_check_remedy(const struct unit *u, const char *remark, struct arena *a)
 {
     if (remark[0] != '\0')
         return arena_printf(a, "%s; correct the host name, or give an address", remark);
@@ -151,12 +152,12 @@ static const char *describe_remedy(const struct unit *u, const char *remark, str
                         "install the program of %s on this node, or correct the command; see "
                         "`holdfast resource logs %s`",
                         awaits_readiness(u) ? "ReadyCommand" : "CheckCommand",
-                        shell_operand(unit_with_guardian(u)->name).text);
+                        shell_operand(unit_that_runs_checks(u)->name).text);
 }
 
-/* The command line comes late in a text, since the cluster cuts long ones. */
-static const char *describe_failure(const struct unit *u, int status, const char *remark,
-                                    struct arena *a)
+/* Put the command line late in the failure message, since the cluster truncates long messages. */
+static const char *describe_check_failure(const struct unit *u, int status, const char *remark,
+                                          struct arena *a)
 {
     const char *command = current_check(u)->command;
     const char *more = explain_check(u, remark[0] == '\0' && WIFEXITED(status) ? command : NULL, a);
@@ -178,11 +179,11 @@ static const char *describe_failure(const struct unit *u, int status, const char
                              : arena_printf(a, "CheckCommand %s%s", end, more);
 }
 
-static void on_checked(int status, const char *remark, void *data)
+static void on_service_check_done(int status, const char *remark, void *data)
 {
     struct unit *u = data;
     struct arena a = {0};
-    const char *failure = status != 0 ? describe_failure(u, status, remark, &a) : NULL;
+    const char *failure = status != 0 ? describe_check_failure(u, status, remark, &a) : NULL;
     int exit_status = WIFEXITED(status) ? WEXITSTATUS(status) : 0;
 
     u->probe.runs = false;
@@ -191,7 +192,7 @@ static void on_checked(int status, const char *remark, void *data)
         u->check_failure = xstrdup(failure);
     }
     if (exit_status == SHELL_CANNOT_EXECUTE || exit_status == SHELL_NOT_FOUND) {
-        report_check_cannot_run(u, describe_remedy(u, remark, &a));
+        report_check_cannot_run(u, describe_check_remedy(u, remark, &a));
         arena_release(&a);
         return;
     }
@@ -208,7 +209,7 @@ static void on_checked(int status, const char *remark, void *data)
     } else if (awaits_readiness(u) && status == 0) {
         finish_readiness_wait(u);
     } else if (awaits_readiness(u)) {
-        continue_without_result(u);
+        continue_without_check_result(u);
     }
     arena_release(&a);
 }
@@ -218,20 +219,20 @@ static void on_checked(int status, const char *remark, void *data)
 void unit_run_probe(void *data)
 {
     struct unit *u = data;
-    const struct unit *host = unit_with_guardian(u);
+    const struct unit *host = unit_that_runs_checks(u);
     struct guardian *g = guardian_of(host);
 
-    /* A replica may get its data only once it is Online, and another one has been promoted. */
-    if (awaits_readiness(u) &&
-        (!probe_is_set(current_check(u)) || (u->life->context.copy.promotable && is_unproved(u))))
+    /* A database replica may get its data only once it is Online and another copy is promoted. */
+    if (awaits_readiness(u) && (!probe_is_set(current_check(u)) ||
+                                (u->life->context.copy.promotable && readiness_is_unknown(u))))
         finish_readiness_wait(u);
     else if (unit_is_suspended(host) || !probe_is_set(current_check(u)) ||
-             (!awaits_readiness(u) && (u->unwatched || host->unwatched || is_unproved(u))))
-        continue_without_result(u);
+             (!awaits_readiness(u) && (u->unwatched || host->unwatched || readiness_is_unknown(u))))
+        continue_without_check_result(u);
     else if (g == NULL)
         report_check_cannot_run(u, "the resource runs nothing to check; remove the check");
     else if (!guardian_check(g, check_command_slot(u), current_check(u), (pid_t)host->pid,
-                             on_checked, u))
+                             on_service_check_done, u))
         report_check_cannot_run(u, "the node is short of memory or descriptors; it is tried again");
     else
         u->probe.runs = true;
@@ -250,7 +251,7 @@ void unit_await_readiness(struct unit *u, uint32_t code, const char *text)
 
 void unit_kill_probe(struct unit *u)
 {
-    struct guardian *g = u->probe.runs ? guardian_of(unit_with_guardian(u)) : NULL;
+    struct guardian *g = u->probe.runs ? guardian_of(unit_that_runs_checks(u)) : NULL;
 
     if (g != NULL)
         guardian_kill_check(g, check_command_slot(u));

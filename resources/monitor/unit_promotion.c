@@ -13,12 +13,12 @@
 #include "base/memory.h"
 #include "resources/monitor/unit_private.h"
 
-/* A driver's clean-up has no link to the monitor, so the role of a stopping copy is polled. */
+/* A driver's clean-up process sends no reports, so the role of a stopping copy is polled. */
 enum { POLL_MS = 20 };
 
 struct handler {
     struct unit *unit;
-    struct unit *copy; /* NULL: it was not running, or its run is over. */
+    struct unit *copy; /* NULL: the copy was not running, or has stopped. */
     enum { PROMOTION_NEW, PROMOTION_ASKED, PROMOTION_GRANTED, PROMOTION_ONLINE } phase;
     bool stops;
     bool resumes;
@@ -57,9 +57,9 @@ static void detach_from_copy(struct handler *h)
 
 /* ----------------------------------------------------------------- deciding */
 
-static void on_timer(void *data);
+static void reconcile_promotion(void *data);
 
-/* The copy keeps its own budget for the clean-up. */
+/* Kill a copy that may still be promoted. Its own TerminateBudget still applies to the clean-up. */
 static void kill_copy(struct handler *h)
 {
     struct unit *copy = h->copy;
@@ -82,7 +82,7 @@ static bool is_changing_role(const struct unit *copy)
     return copy->copy.running == COPY_PROMOTE || copy->copy.running == COPY_DEMOTE;
 }
 
-static void continue_stop(struct handler *h)
+static void continue_demotion(struct handler *h)
 {
     struct unit *copy = h->copy;
 
@@ -96,10 +96,10 @@ static void continue_stop(struct handler *h)
     if ((h->gives_up || h->unit->expired) && !h->has_killed)
         kill_copy(h);
     unit_request_action(copy, COPY_DEMOTE);
-    loop_timer_start(&h->timer, on_timer, POLL_MS, 0);
+    loop_timer_start(&h->timer, reconcile_promotion, POLL_MS, 0);
 }
 
-static void on_timer(void *data)
+static void reconcile_promotion(void *data)
 {
     struct handler *h = data;
 
@@ -110,7 +110,7 @@ static void on_timer(void *data)
     if (h->copy != NULL)
         unit_update_role(h->copy);
     if (h->stops) {
-        continue_stop(h);
+        continue_demotion(h);
     } else if (h->code != 0 || h->copy == NULL) {
         report_status(h, HANDLER_FAILED, h->code, h->text);
     } else if (h->phase == PROMOTION_NEW) {
@@ -130,7 +130,7 @@ static void on_timer(void *data)
 void promotion_wake(struct unit *promotion)
 {
     if (promotion != NULL)
-        loop_timer_start(&promotion->handler->timer, on_timer, 0, 0);
+        loop_timer_start(&promotion->handler->timer, reconcile_promotion, 0, 0);
 }
 
 void promotion_on_promoted(struct unit *promotion, uint32_t code, const char *text)
@@ -229,7 +229,7 @@ static void promotion_resume(struct handler *h)
     promotion_wake(h->unit);
 }
 
-static const char *promotion_waits_for(const struct handler *h, struct arena *a)
+static const char *promotion_describe_wait(const struct handler *h, struct arena *a)
 {
     if (h->copy == NULL)
         return NULL;
@@ -256,7 +256,7 @@ const struct handler_ops promotion_handler = {
     .open = promotion_open,
     .online = promotion_online,
     .offline = promotion_offline,
-    .waits_for = promotion_waits_for,
+    .waits_for = promotion_describe_wait,
     .terminate = promotion_terminate,
     .hurry = promotion_kill_again,
     .suspend = promotion_suspend,

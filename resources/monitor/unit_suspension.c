@@ -38,7 +38,8 @@ const char *unit_suspension_obstacle(const struct unit *u)
         return l->unsuspendable;
     if (l->ops->suspendability == NULL)
         return NULL;
-    return suspendability_obstacle(l->ops->suspendability(u->handler), l->suspension.requested);
+    return why_rating_forbids_suspension(l->ops->suspendability(u->handler),
+                                         l->suspension.requested);
 }
 
 bool unit_is_suspended(const struct unit *u)
@@ -51,7 +52,7 @@ bool unit_stays_suspended(const struct unit *u)
     return unit_is_suspended(u) && u->suspension.allowed_ms != 0;
 }
 
-/* A caller that has sent instructions for the next stop expects them to be followed. */
+/* A resource with pending stop instructions is not suspended: the caller expects that stop. */
 bool unit_can_suspend(const struct unit *u)
 {
     if (unit_suspension_terms(u).limit_ms == 0)
@@ -71,8 +72,8 @@ bool unit_continues(const struct unit *u)
     return u->suspension.allowed_ms == GUARDIAN_CONTINUES && u->life->suspension.continues;
 }
 
-/* A run that continues does so to its end, so that it can stop gracefully without a lease, too. */
-static bool may_continue(const struct unit *u)
+/* A resource may run without a lease to its very end, so that it can stop gracefully, too. */
+static bool may_run_without_lease(const struct unit *u)
 {
     return unit_continues(u) || (u->life->suspension.continues && u->state == MONITOR_ONLINE &&
                                  u->suspension.phase == PHASE_RUNNING && !u->life->self_fencing);
@@ -80,9 +81,9 @@ static bool may_continue(const struct unit *u)
 
 void unit_allow_suspension(struct unit *u, bool allowed)
 {
-    uint32_t limit_ms = may_continue(u) ? GUARDIAN_CONTINUES
-                        : allowed       ? u->life->suspension.limit_ms
-                                        : 0;
+    uint32_t limit_ms = may_run_without_lease(u) ? GUARDIAN_CONTINUES
+                        : allowed                ? u->life->suspension.limit_ms
+                                                 : 0;
 
     if (limit_ms == u->suspension.allowed_ms)
         return;
@@ -121,7 +122,7 @@ void unit_suspend(struct unit *u, uint64_t late_ms)
     unit_stop_timers(u);
     unit_abort_controls(u);
     if (u->copy.promotion != NULL && u->copy.promotion->check == CHECK_PROBE) {
-        unit_reset_checks(u->copy.promotion); /* The freeze has killed its check, too. */
+        unit_reset_checks(u->copy.promotion); /* The freeze has killed that check, too. */
         unit_plan_checks(u->copy.promotion);
     }
 }
@@ -168,14 +169,14 @@ static void on_resumed(struct unit *u)
     unit_request_stop(u);
 }
 
-static char *not_resumed_message(const char *why)
+static char *format_not_resumed_message(const char *why)
 {
     return xasprintf("lease expired; the resource was not resumed: %s", why);
 }
 
 void unit_fail_suspended(struct unit *u, const char *why)
 {
-    char *text = not_resumed_message(why);
+    char *text = format_not_resumed_message(why);
 
     unit_end(u, MONITOR_FAILED, ERROR_CLUSTER_NODE_DOWN, text);
     free(text);
@@ -185,7 +186,7 @@ void unit_kill_suspended(struct unit *u, uint64_t now_ms, const char *why)
 {
     if (u->suspension.phase == PHASE_RUNNING || u->expired || u->hard_ms != 0)
         return;
-    char *text = unit_is_suspended(u) ? not_resumed_message(why) : xstrdup(u->end_text);
+    char *text = unit_is_suspended(u) ? format_not_resumed_message(why) : xstrdup(u->end_text);
 
     unit_expire(u, now_ms, ERROR_CLUSTER_NODE_DOWN, text);
     free(text);

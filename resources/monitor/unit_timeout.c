@@ -1,5 +1,5 @@
-/* Limits how long a resource may report no progress while it comes online, goes offline, or
- * answers an alive check. A resource that takes longer is terminated, and becomes Failed. */
+/* Limits how long a resource may report no progress during a start, a stop or a health check. A
+ * resource that takes longer is terminated, and becomes Failed. */
 #include <inttypes.h>
 
 #include "base/error.h"

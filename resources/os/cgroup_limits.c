@@ -33,7 +33,7 @@ static bool list_has_word(const char *list, const char *word)
     return false;
 }
 
-static bool enables_controller(const char *dir, const char *controller)
+static bool cgroup_enables_controller(const char *dir, const char *controller)
 {
     char text[256];
 
@@ -41,8 +41,8 @@ static bool enables_controller(const char *dir, const char *controller)
            list_has_word(text, controller);
 }
 
-/* Get this process's path in the hierarchy of version 1 that has the controller. To free. */
-static char *v1_own_path(const char *controller)
+/* Get this process's path in the cgroup v1 hierarchy of `controller`. The caller frees it. */
+static char *own_cgroup_v1_path(const char *controller)
 {
     FILE *f = fopen("/proc/self/cgroup", "re");
     char line[4096], *path = NULL;
@@ -58,9 +58,9 @@ static char *v1_own_path(const char *controller)
     return path;
 }
 
-static char *v1_own_dir(const char *controller)
+static char *own_cgroup_v1_directory(const char *controller)
 {
-    char *path = v1_own_path(controller), *home = NULL, buffer[4096];
+    char *path = own_cgroup_v1_path(controller), *home = NULL, buffer[4096];
     FILE *f = path != NULL ? setmntent("/proc/self/mounts", "re") : NULL;
     struct mntent entry;
 
@@ -83,17 +83,17 @@ char *cgroup_limits_parent_dir(const char *own, enum cgroup_limit limit)
     const char *controller = cgroup_limit_controller(limit);
     char *parent;
 
-    if (enables_controller(own, controller))
+    if (cgroup_enables_controller(own, controller))
         return xstrdup(own);
     parent = parent_of(own);
-    if (enables_controller(parent, controller))
+    if (cgroup_enables_controller(parent, controller))
         return parent;
     free(parent);
-    return v1_own_dir(controller);
+    return own_cgroup_v1_directory(controller);
 }
 
-/* Get the service's cgroup for a limit, to free; NULL if there can be none. */
-static char *service_dir(const char *cgroup, enum cgroup_limit limit)
+/* Get the service's cgroup directory for a limit; the caller frees it. NULL: there can be none. */
+static char *service_cgroup_directory(const char *cgroup, enum cgroup_limit limit)
 {
     char *own = parent_of(cgroup), *home = cgroup_limits_parent_dir(own, limit);
     char *dir = home != NULL ? xasprintf("%s%s", home, strrchr(cgroup, '/')) : NULL;
@@ -129,7 +129,7 @@ static bool write_limit(const char *dir, enum cgroup_limit limit, uint32_t value
 bool cgroup_limits_add(struct cgroup_limits *l, const char *cgroup, enum cgroup_limit limit,
                        uint32_t value)
 {
-    char *dir = cgroup != NULL ? service_dir(cgroup, limit) : NULL;
+    char *dir = cgroup != NULL ? service_cgroup_directory(cgroup, limit) : NULL;
 
     l->dirs[limit] = dir;
     errno = ENOTSUP;
@@ -182,7 +182,7 @@ bool cgroup_limits_remove(struct cgroup_limits *l)
 void cgroup_limits_remove_orphaned(const char *cgroup)
 {
     for (unsigned i = 0; i < LIMIT_COUNT; i++) {
-        char *dir = service_dir(cgroup, (enum cgroup_limit)i);
+        char *dir = service_cgroup_directory(cgroup, (enum cgroup_limit)i);
 
         if (dir != NULL)
             cgroup_remove(dir);

@@ -24,27 +24,27 @@ enum cgroup_limit {
 /* A zeroed struct limits nothing. */
 struct cgroup_limits {
     char *dirs[LIMIT_COUNT];    /* Owned; NULL: no such limit. */
-    const char *unified;        /* The cgroup of version 2 among these, if there is one. */
+    const char *unified;        /* The entry of `dirs` that is cgroup v2; NULL: none. */
 };
 
 const char *cgroup_limit_controller(enum cgroup_limit limit); /* "memory", "pids", "cpu" */
 
-/* Add a limit for the service whose cgroup of version 2 is, or would be, `cgroup`. Returns false
- * with errno; ENOTSUP if the controller is not available. */
+/* Add a limit for the service whose cgroup v2 path is, or would be, `cgroup`. Returns false with
+ * errno; ENOTSUP if the controller is not available. */
 bool cgroup_limits_add(struct cgroup_limits *l, const char *cgroup, enum cgroup_limit limit,
                        uint32_t value);
 /* Move the calling process into the cgroup of a limit, if there is such a limit. False with
  * errno. */
 bool cgroup_limits_enter(const struct cgroup_limits *l, enum cgroup_limit limit);
-/* Return whether the kernel has killed a process for memory, or refused a task. */
+/* Return whether the kernel has OOM-killed a process of the service, or refused it a task. */
 bool cgroup_limits_were_hit(const struct cgroup_limits *l, enum cgroup_limit limit);
 /* Take the limit off the CPU time: killed processes need that time to exit. */
 void cgroup_limits_lift_cpu(const struct cgroup_limits *l);
-/* Remove the cgroups, and free. Returns false, and keeps the rest, while something runs in one. */
+/* Remove and free the cgroups in `l`. Returns false, and frees nothing, while one is in use. */
 bool cgroup_limits_remove(struct cgroup_limits *l);
 
-/* Get the directory in which cgroups with that limit are made, for a monitor whose cgroup of
- * version 2 is `own`; NULL if there is none. The caller frees it. */
+/* Get the directory in which cgroups with `limit` are made, for a monitor process in the cgroup v2
+ * `own`; NULL if there is none. The caller frees it. */
 char *cgroup_limits_parent_dir(const char *own, enum cgroup_limit limit);
 /* Remove what cgroup_limits_add() has made for `cgroup`, after its guardian was killed. */
 void cgroup_limits_remove_orphaned(const char *cgroup);

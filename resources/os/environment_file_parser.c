@@ -13,9 +13,9 @@
 #define NO_BREAK_SPACE "\u00A0"
 
 struct parser {
-    char *at; /* In a copy of the text whose lines end with LF. */
+    char *at; /* Position in a copy of the text whose lines end with LF. */
     unsigned line;
-    char *value; /* As large as the text. */
+    char *value; /* Buffer for a value, as large as the whole text. */
     /* The remaining members describe the current line. */
     size_t len;          /* Of `value`. */
     size_t kept;         /* `len` without the unquoted spaces at its end. */
@@ -23,12 +23,12 @@ struct parser {
     const char *error;
 };
 
-static bool begins(const char *text, const char *start)
+static bool text_begins_with(const char *text, const char *start)
 {
     return strncmp(text, start, strlen(start)) == 0;
 }
 
-static bool is_among(char c, const char *set)
+static bool char_in_set(char c, const char *set)
 {
     return c != '\0' && strchr(set, c) != NULL;
 }
@@ -39,32 +39,32 @@ static bool is_line_end(char c)
 }
 
 /* Concatenated files have byte order marks in the middle, too. */
-static char *skip_invisible(char *at)
+static char *skip_invisible_characters(char *at)
 {
     for (;;) {
         at += strspn(at, BLANKS);
-        if (begins(at, BYTE_ORDER_MARK))
+        if (text_begins_with(at, BYTE_ORDER_MARK))
             at += strlen(BYTE_ORDER_MARK);
-        else if (begins(at, NO_BREAK_SPACE))
+        else if (text_begins_with(at, NO_BREAK_SPACE))
             at += strlen(NO_BREAK_SPACE);
         else
             return at;
     }
 }
 
-/* Get what follows the = of an assignment in `line`; NULL if the line is none. */
+/* Get what follows the = in `line`; NULL if the line is no assignment. */
 static char *find_value(char *line, char **ret_name)
 {
-    char *name = skip_invisible(line);
+    char *name = skip_invisible_characters(line);
 
-    if (begins(name, "export")) {
-        char *next = skip_invisible(name + strlen("export"));
+    if (text_begins_with(name, "export")) {
+        char *next = skip_invisible_characters(name + strlen("export"));
 
         if (next > name + strlen("export") && *next != '=')
             name = next;
     }
     size_t len = isdigit((unsigned char)*name) ? 0 : strspn(name, NAME_CHARS);
-    char *equals = skip_invisible(name + len);
+    char *equals = skip_invisible_characters(name + len);
 
     if (len == 0 || *equals != '=')
         return NULL;
@@ -72,19 +72,19 @@ static char *find_value(char *line, char **ret_name)
     return equals + 1;
 }
 
-/* Return whether a further line of a value looks like a variable of its own. Indented lines do not,
- * nor does the last line of a key in base64. */
+/* Return whether a continuation line of a value looks like a separate variable. Indented lines do
+ * not, nor does the last line of a key in base64. */
 static bool looks_like_variable(char *line)
 {
     char *name;
-    const char *value = is_among(*line, BLANKS) ? NULL : find_value(line, &name);
+    const char *value = char_in_set(*line, BLANKS) ? NULL : find_value(line, &name);
 
     return value != NULL && !is_line_end(*value) && *value != '=';
 }
 
 /* --------------------------------------------------------------------- values */
 
-static void warn(struct parser *p, const char *text)
+static void set_warning(struct parser *p, const char *text)
 {
     if (p->warning == NULL)
         p->warning = text;
@@ -96,7 +96,7 @@ static void append_character(struct parser *p, bool is_quoted)
 
     p->line += c == '\n';
     p->value[p->len++] = c;
-    if (is_quoted || !is_among(c, BLANKS))
+    if (is_quoted || !char_in_set(c, BLANKS))
         p->kept = p->len;
 }
 
@@ -112,15 +112,15 @@ static void parse_escape(struct parser *p)
     }
 }
 
-static void check_expansion(struct parser *p)
+static void warn_about_unexpanded_variable(struct parser *p)
 {
-    if (p->at[0] == '$' && is_among(p->at[1], "{(" CAPITALS))
-        warn(p, "$ is not expanded. Write the value out, or put it in single quotes");
+    if (p->at[0] == '$' && char_in_set(p->at[1], "{(" CAPITALS))
+        set_warning(p, "$ is not expanded. Write the value out, or put it in single quotes");
 }
 
 static bool is_end_of_value(char *at)
 {
-    const char *next = skip_invisible(at);
+    const char *next = skip_invisible_characters(at);
 
     return is_line_end(*next) || (*next == '#' && next > at);
 }
@@ -133,8 +133,8 @@ static void parse_quoted_part(struct parser *p)
     while (*p->at != quote && *p->at != '\0') {
         has_variable |= *p->at == '\n' && looks_like_variable(p->at + 1);
         if (quote == '"')
-            check_expansion(p);
-        if (quote == '"' && *p->at == '\\' && is_among(p->at[1], "\"\\$`\n"))
+            warn_about_unexpanded_variable(p);
+        if (quote == '"' && *p->at == '\\' && char_in_set(p->at[1], "\"\\$`\n"))
             parse_escape(p);
         else
             append_character(p, true);
@@ -146,8 +146,9 @@ static void parse_quoted_part(struct parser *p)
     }
     p->at++;
     if (has_variable)
-        warn(p, "the quotes enclose a line that looks like another variable. Close them earlier, "
-                "or indent that line");
+        set_warning(
+            p, "the quotes enclose a line that looks like another variable. Close them earlier, "
+               "or indent that line");
 }
 
 static void check_backslash(struct parser *p)
@@ -156,20 +157,21 @@ static void check_backslash(struct parser *p)
                                 "part of this value. Double the backslash, or indent the next line";
 
     if (isalnum((unsigned char)p->at[1]))
-        warn(p, "a backslash is dropped from the value. Put the value in single quotes to keep it");
+        set_warning(
+            p, "a backslash is dropped from the value. Put the value in single quotes to keep it");
     if (p->at[1] != '\n' || !looks_like_variable(p->at + 2))
         return;
     if (isalnum((unsigned char)p->at[-1])) /* A Windows path may end with a backslash. */
         p->error = joins;
     else
-        warn(p, joins);
+        set_warning(p, joins);
 }
 
 static void parse_unquoted_character(struct parser *p)
 {
-    check_expansion(p);
-    if (begins(p->at, NO_BREAK_SPACE))
-        warn(p, "the value has a no-break space. Remove it, or put the value in quotes");
+    warn_about_unexpanded_variable(p);
+    if (text_begins_with(p->at, NO_BREAK_SPACE))
+        set_warning(p, "the value has a no-break space. Remove it, or put the value in quotes");
     if (*p->at == '\\') {
         check_backslash(p);
         parse_escape(p);
@@ -181,15 +183,16 @@ static void parse_unquoted_character(struct parser *p)
 static void read_quoted_value(struct parser *p)
 {
     while (p->error == NULL && !is_end_of_value(p->at)) {
-        if (!is_among(*p->at, "\"'\\"))
-            warn(p, "the text after the closing quote is a part of the value. Put the whole value "
-                    "in quotes");
-        if (is_among(*p->at, "\"'"))
+        if (!char_in_set(*p->at, "\"'\\"))
+            set_warning(
+                p, "the text after the closing quote is a part of the value. Put the whole value "
+                   "in quotes");
+        if (char_in_set(*p->at, "\"'"))
             parse_quoted_part(p);
         else
             do
                 parse_unquoted_character(p);
-            while (is_among(p->at[-1], BLANKS) && is_among(*p->at, BLANKS));
+            while (char_in_set(p->at[-1], BLANKS) && char_in_set(*p->at, BLANKS));
     }
 }
 
@@ -197,14 +200,17 @@ static void read_plain_value(struct parser *p)
 {
     unsigned quotes = 0;
 
-    if (begins(p->at, "\u201C") || begins(p->at, "\u201E") || begins(p->at, "\u2018"))
-        warn(p, "the curly quotes are a part of the value. Use straight quotes");
+    if (text_begins_with(p->at, "\u201C") || text_begins_with(p->at, "\u201E") ||
+        text_begins_with(p->at, "\u2018"))
+        set_warning(p, "the curly quotes are a part of the value. Use straight quotes");
     while (p->error == NULL && !is_line_end(*p->at)) {
-        if (*p->at == '#' && is_among(p->at[-1], BLANKS))
-            warn(p, "the # and what follows are a part of the value. Put the value in quotes");
-        if (is_among(*p->at, "\"'") && ++quotes == 2)
-            warn(p, "the quotes are a part of the value, since it does not begin with one. Put the "
-                    "whole value in quotes");
+        if (*p->at == '#' && char_in_set(p->at[-1], BLANKS))
+            set_warning(p,
+                        "the # and what follows are a part of the value. Put the value in quotes");
+        if (char_in_set(*p->at, "\"'") && ++quotes == 2)
+            set_warning(
+                p, "the quotes are a part of the value, since it does not begin with one. Put the "
+                   "whole value in quotes");
         parse_unquoted_character(p);
     }
 }
@@ -219,15 +225,16 @@ static const char *read_line(struct parser *p)
     p->len = p->kept = 0;
     p->warning = NULL;
     if (value != NULL) {
-        p->at = skip_invisible(value);
-        if (is_among(*p->at, "\"'"))
+        p->at = skip_invisible_characters(value);
+        if (char_in_set(*p->at, "\"'"))
             read_quoted_value(p);
         else
             read_plain_value(p);
         p->value[p->kept] = '\0';
         name[strspn(name, NAME_CHARS)] = '\0';
-    } else if (strchr("#;\n", *skip_invisible(p->at)) == NULL) {
-        warn(p, "the line is not NAME=VALUE, and is skipped. Correct it, or put # before it");
+    } else if (strchr("#;\n", *skip_invisible_characters(p->at)) == NULL) {
+        set_warning(p,
+                    "the line is not NAME=VALUE, and is skipped. Correct it, or put # before it");
     }
     p->at = strchrnul(p->at, '\n');
     p->at += *p->at == '\n';
@@ -236,7 +243,7 @@ static const char *read_line(struct parser *p)
 }
 
 /* Copy `text`, with LF for each CR LF and each lone CR. The caller frees the copy. */
-static char *with_unix_line_ends(const char *text, size_t len)
+static char *copy_with_unix_line_ends(const char *text, size_t len)
 {
     char *copy = xcalloc(len + 1, 1), *to = copy;
 
@@ -267,7 +274,7 @@ bool environment_text_parse(const char *text, size_t len, const struct environme
 {
     if (!check_encoding(text, len, l))
         return false;
-    char *copy = with_unix_line_ends(text, len);
+    char *copy = copy_with_unix_line_ends(text, len);
     struct parser p = {.at = copy, .line = 1, .value = xmalloc(len + 1)};
 
     while (*p.at != '\0') {

@@ -14,8 +14,8 @@
 struct environment_listener {
     /* `name` and `value` are borrowed for the call. */
     void (*variable)(const char *name, const char *value, void *data);
-    /* A line is ambiguous, or is an error. `text` is static, and gives cause and remedy. It never
-     * quotes the file, which may hold secrets. */
+    /* Called for an ambiguous line or an error. `text` is static, and gives cause and remedy. It
+     * never quotes the file, which may hold secrets. */
     void (*problem)(unsigned line, const char *text, bool is_error, void *data);
     void *data;
 };

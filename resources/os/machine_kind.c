@@ -50,7 +50,7 @@ static bool file_contains_any(const char *root, const char *name, const char *co
     return false;
 }
 
-/* The kernel's first namespaces have fixed numbers. A kernel without one kind has no link. */
+/* The kernel's initial namespaces have fixed inode numbers. An unsupported kind has no link. */
 static bool is_in_other_namespace(const char *root, const char *link, const char *first)
 {
     char target[64] = "";
@@ -75,7 +75,7 @@ bool machine_is_container(const char *root)
            own.st_dev != first.st_dev || own.st_ino != first.st_ino;
 }
 
-/* SMBIOS, BIOS Information, the second extension byte of the characteristics. */
+/* Read the "virtual machine" bit in SMBIOS's BIOS Information (second extension byte). */
 static bool smbios_says_virtual(const char *root)
 {
     enum { LENGTH = 1, EXTENSION_2 = 0x13, IS_VIRTUAL = 1 << 4 };
@@ -87,7 +87,7 @@ static bool smbios_says_virtual(const char *root)
     return len > EXTENSION_2 && raw[LENGTH] > EXTENSION_2 && (raw[EXTENSION_2] & IS_VIRTUAL) != 0;
 }
 
-static bool shows_hypervisor(const char *root)
+static bool machine_shows_hypervisor(const char *root)
 {
     static const char *const traces[] = {
         "/sys/hypervisor/type",       "/sys/bus/virtio/devices/*",
@@ -120,7 +120,7 @@ enum machine_kind machine_kind(const char *root)
 {
     if (machine_is_container(root))
         return MACHINE_CONTAINER;
-    if (shows_hypervisor(root))
+    if (machine_shows_hypervisor(root))
         return MACHINE_VIRTUAL;
     return glob_matches(root, DMI "sys_vendor") || glob_matches(root, DEVICE_TREE "model")
                ? MACHINE_PHYSICAL

@@ -11,7 +11,7 @@
 enum machine_kind { MACHINE_UNKNOWN, MACHINE_PHYSICAL, MACHINE_VIRTUAL, MACHINE_CONTAINER };
 
 enum machine_kind machine_kind(const char *root);
-/* Return whether this process is in a container or a chroot. True if that cannot be found out. */
+/* Return whether this process is in a container or a chroot; true if that is unknown. */
 bool machine_is_container(const char *root);
 
 #endif

@@ -13,16 +13,16 @@ struct netlink_request {
     uint8_t payload[240];
 };
 
-/* Begin a request whose fixed part, such as a struct ifaddrmsg, is `fixed`. */
+/* Begin a netlink request whose family header, such as a struct ifaddrmsg, is `fixed`. */
 void netlink_init(struct netlink_request *r, uint16_t type, uint16_t flags, const void *fixed,
                   size_t len);
-/* Append an attribute, which must fit. Returns it, for netlink_end_nest(). */
+/* Append a netlink attribute, which must fit. Returns it, for netlink_end_nest(). */
 struct rtattr *netlink_add(struct netlink_request *r, uint16_t type, const void *data, size_t len);
-/* Make all attributes that were added after `nest` its content. */
+/* Close the nested attribute `nest`: it contains all attributes that were added after it. */
 void netlink_end_nest(struct netlink_request *r, struct rtattr *nest);
 
-/* Send the request, and call `on_message` (may be NULL) for each message of the answer. Returns 0
- * or an errno; EINTR if what a dump lists has changed meanwhile. */
+/* Send the netlink request, and call `on_message` (may be NULL) for each message of the reply.
+ * Returns 0 or an errno; EINTR if the kernel's data changed during a dump. */
 int netlink_transact(struct netlink_request *r,
                      void (*on_message)(const struct nlmsghdr *m, void *data), void *data);
 /* Like netlink_transact(), on the caller's socket, which may be of another netlink protocol. */

@@ -40,15 +40,15 @@ static int connect_to_address(const struct addrinfo *to, uint64_t end_ms)
     return -1;
 }
 
-/* An address that drops packets must leave time for the others, so each gets half of what is left.
- * Returns the socket, or -1 with the reason in *ret_why. */
+/* Each address gets half of the remaining time, so that one which drops packets leaves time for the
+ * others. Returns the socket, or -1 with the reason in *ret_why. */
 static int connect_to_any_address(const struct addrinfo *all, uint64_t end_ms, const char **ret_why)
 {
     int fd = -1, error = 0;
 
     for (const struct addrinfo *to = all; to != NULL && fd < 0; to = to->ai_next) {
         fd = connect_to_address(to, to->ai_next != NULL ? (clock_boot_ms() + end_ms) / 2 : end_ms);
-        if (error != ECONNREFUSED) /* A refusal says more than a family which the machine lacks. */
+        if (error != ECONNREFUSED) /* A refusal says more than an unsupported address family. */
             error = errno;
     }
     *ret_why = strerror(error);

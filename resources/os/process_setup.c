@@ -10,13 +10,13 @@
 
 #include "base/file.h"
 
-/* Almost the lowest oom_score_adj: at -1000 the monitor would never be killed, and a monitor that
- * takes all memory would bring down the machine. */
+/* Almost the lowest oom_score_adj: at -1000 the monitor process would never be killed, and would
+ * bring down the machine if it took all memory. */
 enum { OOM_SCORE_PROTECTED = -999 };
 
 static const char files_before_variable[] = "HOLDFAST_OPEN_FILES_BEFORE";
 
-static char *arguments; /* Memory of the arguments that the kernel shows; NULL: not known. */
+static char *arguments; /* The argv memory that /proc/PID/cmdline shows; NULL: not known. */
 static size_t arguments_len;
 static char oom_score_before[16];  /* Former oom_score_adj; "": not changed. */
 static struct rlimit files_before; /* Former limit of open files; 0: not changed. */

@@ -1,5 +1,5 @@
-/* Settings of the monitor's own process and of the small ones that it forks: open descriptors,
- * their limit, name, and how soon the kernel's out-of-memory killer kills them. One thread. */
+/* Settings of the monitor process and of the small processes that it forks: open descriptors, their
+ * limit, process name, and priority for the out-of-memory killer. One thread. */
 #ifndef HOLDFAST_RESOURCES_SELF_H
 #define HOLDFAST_RESOURCES_SELF_H
 
@@ -8,8 +8,7 @@
 /* Close all descriptors but 0 to 2 and those in `keep`, where -1 is ignored. */
 void self_close_fds_except(const int *keep, size_t count);
 
-/* Call it at the start of main(). The texts of `argv` are overwritten later, in forked
- * processes. */
+/* Record `argv` for self_rename(), which overwrites its strings. Call at the start of main(). */
 void self_remember_arguments(int argc, char **argv);
 /* Rename this process to `name`, at most 15 characters, and its command line to "`name`: `what`"
  * (`what` NULL: `name` alone), so that `pkill` with the monitor's name does not hit this
@@ -23,10 +22,10 @@ void self_protect_from_oom(void);
 void self_restore_oom_score(void);
 
 /* Let this process, and those that it forks, open as many files as the hard limit allows. The
- * monitor holds one for each service. */
+ * monitor process holds one descriptor for each service. */
 void self_raise_file_limit(void);
-/* Let the daemon open `count` files, or as many as the hard limit allows. The former limit goes to
- * the monitor in the environment, for the services. Call it before there are threads. */
+/* Let the daemon open `count` files, or as many as the hard limit allows. The old limit goes to the
+ * monitor process in the environment, for the services. Call it before there are threads. */
 void self_raise_file_limit_to(unsigned count);
 /* Undo self_raise_file_limit(), for a service: between fork() and exec(). Programs that use
  * select() need the usual low limit. */

@@ -19,7 +19,7 @@
 #define DIRECTORY "credentials"
 #define VALUES "values"
 
-/* The file VALUES has for each secret this head, its name with a NUL, and its bytes. */
+/* For each secret, the file VALUES has this header, the name with a NUL, and the bytes. */
 struct head {
     uint32_t name_size, len, is_credential;
 };
@@ -35,7 +35,7 @@ static bool is_memory_file_system(const char *path)
 }
 
 /* Check the result with file_is_private_directory() before use: anybody can write /dev/shm. */
-static const char *top_dir(struct arena *a)
+static const char *secrets_root_directory(struct arena *a)
 {
     if (geteuid() == 0 && (is_memory_file_system("/run") || !is_memory_file_system("/dev/shm")))
         return "/run/holdfast-secrets";
@@ -49,7 +49,7 @@ static const char *name_prefix(const char *dir, struct arena *a)
 
 const char *secret_files_dir(const char *dir, uint64_t id, struct arena *a)
 {
-    return arena_printf(a, "%s/%s%" PRIu64, top_dir(a), name_prefix(dir, a), id);
+    return arena_printf(a, "%s/%s%" PRIu64, secrets_root_directory(a), name_prefix(dir, a), id);
 }
 
 const char *credentials_directory(const char *dir, struct arena *a)
@@ -60,14 +60,14 @@ const char *credentials_directory(const char *dir, struct arena *a)
 /* ------------------------------------------------------------------- writing */
 
 struct owner {
-    uid_t uid; /* -1, as for chown(): the monitor's own. */
+    uid_t uid; /* -1, as for chown(): keep the creator's. */
     gid_t gid;
     mode_t mode;
 };
 
 static const struct owner monitor_alone = {(uid_t)-1, (gid_t)-1, 0400};
 
-/* A user that cannot be found gets nothing, and the start fails when it is to become that user. */
+/* An unknown user gets no access; the start then fails when it switches to that user. */
 static struct owner file_owner_for(const struct credentials_reader *r)
 {
     const struct passwd *account = r->user != NULL && geteuid() == 0 ? getpwnam(r->user) : NULL;
@@ -103,7 +103,7 @@ static bool make_dir(const char *path, mode_t mode, gid_t gid)
            chmod(path, mode) == 0;
 }
 
-/* Write the file under another name first: its presence says that the directory is complete. */
+/* Write the file VALUES by a rename: its presence says that the secrets directory is complete. */
 static bool write_values(const char *dir, const struct secrets *s, struct arena *a)
 {
     const char *draft = arena_printf(a, "%s/" VALUES ".new", dir);
@@ -129,7 +129,7 @@ static bool write_values(const char *dir, const struct secrets *s, struct arena 
 static bool write_secrets_dir(const char *dir, const struct secrets *s, const struct owner *o,
                               struct arena *a)
 {
-    const char *top = top_dir(a), *directory = credentials_directory(dir, a);
+    const char *top = secrets_root_directory(a), *directory = credentials_directory(dir, a);
 
     if ((mkdir(top, 0700) != 0 && errno != EEXIST) || !file_is_private_directory(top) ||
         chmod(top, 0711) != 0)
@@ -153,7 +153,7 @@ bool credentials_write(const char *dir, struct secrets *s, const struct credenti
 
     if (!written)
         snprintf(s->why, sizeof s->why, "the resource's secrets cannot be written to %s: %s",
-                 top_dir(&s->arena),
+                 secrets_root_directory(&s->arena),
                  error == EPERM
                      ? "the path is not a private directory of Holdfast's user; remove it"
                      : strerror(error));
@@ -186,8 +186,8 @@ bool credentials_reload(const char *dir, struct secrets *s)
 {
     const char *path = arena_printf(&s->arena, "%s/" VALUES, dir);
     struct bytes all = BYTES_INIT;
-    bool loaded =
-        file_is_private_directory(top_dir(&s->arena)) && file_load(path, 0, SIZE_MAX, &all);
+    bool loaded = file_is_private_directory(secrets_root_directory(&s->arena)) &&
+                  file_load(path, 0, SIZE_MAX, &all);
 
     if (all.data == NULL)
         return false;
@@ -199,7 +199,7 @@ bool credentials_reload(const char *dir, struct secrets *s)
 
 /* ------------------------------------------------------------------ removing */
 
-static void remove_with_files(const char *path)
+static void remove_directory_with_files(const char *path)
 {
     DIR *list = opendir(path);
     const struct dirent *entry;
@@ -216,11 +216,11 @@ void credentials_remove(const char *dir)
 {
     struct arena a = {0};
 
-    if (dir != NULL && file_is_private_directory(top_dir(&a))) {
+    if (dir != NULL && file_is_private_directory(secrets_root_directory(&a))) {
         unlink(
             arena_printf(&a, "%s/" VALUES, dir)); /* First: this file marks the rest as complete. */
-        remove_with_files(credentials_directory(dir, &a));
-        remove_with_files(dir);
+        remove_directory_with_files(credentials_directory(dir, &a));
+        remove_directory_with_files(dir);
     }
     arena_release(&a);
 }
@@ -228,7 +228,7 @@ void credentials_remove(const char *dir)
 void credentials_remove_all(const char *dir)
 {
     struct arena a = {0};
-    const char *top = top_dir(&a), *prefix = name_prefix(dir, &a);
+    const char *top = secrets_root_directory(&a), *prefix = name_prefix(dir, &a);
     DIR *list = file_is_private_directory(top) ? opendir(top) : NULL;
     const struct dirent *entry;
 

@@ -19,27 +19,27 @@
 
 #include "resources/os/secret_values.h"
 
-/* Get the directory of resource `id` of the monitor in `dir`, allocated in `a`. Creates nothing. */
+/* Build the path of the secrets directory of resource `id`, for the state directory `dir`. */
 const char *secret_files_dir(const char *dir, uint64_t id, struct arena *a);
-/* Get the $CREDENTIALS_DIRECTORY in `dir`, in `a`. */
+/* Build the path of the $CREDENTIALS_DIRECTORY below `dir`, allocated in the arena. */
 const char *credentials_directory(const char *dir, struct arena *a);
 
-/* The user that reads the files. */
+/* The user who must be able to read a resource's secret files. */
 struct credentials_reader {
-    const char *user; /* NULL: the monitor's own. */
+    const char *user; /* NULL: the user of the monitor process. */
     const gid_t *gid; /* NULL: the user's. */
-    /* The user is not known, and gets the directory as a mount. The files may be read by all, but
-     * only the monitor's user can get to them through `dir`. */
+    /* The reader is unknown, and gets the directory as a mount. The files are world-readable, but
+     * only the monitor process's user can reach them through `dir`. */
     bool through_mount;
 };
 
-/* Make the directory with `s` in it. May wait for name services. Returns false with errno and
- * s->why. */
+/* Create the secrets directory `dir` with the secrets `s` in it. May wait for name services.
+ * Returns false with errno and s->why. */
 bool credentials_write(const char *dir, struct secrets *s, const struct credentials_reader *r);
-/* Add to `s` what credentials_write() was given. Returns false if that has not been completed. */
+/* Add the secrets that credentials_write() stored in `dir` to `s`. False if it did not finish. */
 bool credentials_reload(const char *dir, struct secrets *s);
 void credentials_remove(const char *dir); /* NULL is fine. */
-/* Remove what earlier monitors of `dir` have left. */
+/* Remove the secrets directories that earlier monitor processes of `dir` have left. */
 void credentials_remove_all(const char *dir);
 
 #endif

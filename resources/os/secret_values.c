@@ -32,7 +32,7 @@ void secrets_add(struct secrets *s, const struct secret *secret)
     s->first = copy;
 }
 
-/* Returns 0 or an errno. A pipe or a device is refused: reading one may never finish. */
+/* Read a secret file. Returns 0 or an errno. Pipes and devices are refused: they may never end. */
 static int read_open_file(int fd, struct bytes *ret)
 {
     struct stat file;
@@ -58,8 +58,7 @@ static const char *describe_read_error(int error)
     }
 }
 
-/* Add a secret. `given` has the property's value, which may name a file to read. */
-static bool resolve_and_add(struct secrets *s, struct secret given)
+static bool read_and_add_secret(struct secrets *s, struct secret given)
 {
     const char *path = secret_path(given.bytes);
     struct bytes content = BYTES_INIT;
@@ -95,7 +94,7 @@ static bool resolve_and_add(struct secrets *s, struct secret given)
 
 bool secrets_read(struct secrets *s, const char *name, const char *value)
 {
-    return resolve_and_add(s, (struct secret){.name = name, .bytes = value});
+    return read_and_add_secret(s, (struct secret){.name = name, .bytes = value});
 }
 
 bool secrets_read_credentials(struct secrets *s, const char *const *items)
@@ -108,9 +107,9 @@ bool secrets_read_credentials(struct secrets *s, const char *const *items)
             errno = EINVAL;
             return false;
         }
-        if (!resolve_and_add(s, (struct secret){.name = arena_strndup(&s->arena, *items, len),
-                                                .bytes = *items + len + 1,
-                                                .is_credential = true}))
+        if (!read_and_add_secret(s, (struct secret){.name = arena_strndup(&s->arena, *items, len),
+                                                    .bytes = *items + len + 1,
+                                                    .is_credential = true}))
             return false;
     }
     return true;

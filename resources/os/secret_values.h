@@ -28,13 +28,13 @@ struct secrets {
 void secrets_release(struct secrets *s);
 /* Add a copy of `secret`. */
 void secrets_add(struct secrets *s, const struct secret *secret);
-/* Add the property `name` with `value`, as it is set. Blocks if that names a file. Returns false
- * with errno and `why`. */
+/* Add the secret property `name` with its configured `value`. Blocks if that names a file. Returns
+ * false with errno and `s->why`. */
 bool secrets_read(struct secrets *s, const char *name, const char *value);
 /* Like secrets_read(), for the items NAME=VALUE of the property Secrets; NULL after the last. */
 bool secrets_read_credentials(struct secrets *s, const char *const *items);
 
-/* Get the property `name` without the end of its last line, in `a`; NULL if it is not listed. */
+/* Get the secret property `name` without a final newline, in the arena; NULL if it is not there. */
 const char *secrets_text(const struct secrets *s, const char *name, struct arena *a);
 /* Get `text` with all secrets redacted (base/secret.h); the caller frees it. If the text is the end
  * of a longer one, pass `is_cut`: its first bytes are left out, since they may be part of a

@@ -8,7 +8,7 @@
 #include "base/memory.h"
 
 enum { INPUT, OUTPUT, ERRORS, STREAMS };
-enum { DRAIN_MS = 1000 }; /* For the program's last output to arrive after its exit. */
+enum { DRAIN_MS = 1000 }; /* Wait for the program's last output after its exit. */
 
 struct subprocess {
     struct subprocess_plan plan;
@@ -35,7 +35,6 @@ static void on_closed(uv_handle_t *handle)
     free(e);
 }
 
-/* Close once the program has been reaped and its output is read. */
 static void close_if_finished(struct subprocess *e)
 {
     if (e->closing || e->runs || e->open_streams > 0)

@@ -18,13 +18,13 @@ enum { SUBPROCESS_NOT_STARTED = -1, SUBPROCESS_SIGNALLED = -2, SUBPROCESS_TIMED_
 
 struct subprocess_plan {
     char **args;               /* The program's path first. Borrowed during subprocess_start(). */
-    char **environment;        /* Borrowed likewise. NULL: that of this process. */
+    char **environment;        /* Borrowed like `args`. NULL: inherit the environment. */
     const struct bytes *input; /* Borrowed until done(). NULL: none. */
     unsigned timeout_ms;
     /* Called for each piece of standard output, or of standard error. */
     void (*printed)(bool is_error, const char *text, size_t len, void *data);
-    /* Called exactly once, later, also if the program cannot be started. The subprocess is freed
-     * then. */
+    /* Called exactly once, later, with the exit status, also if the program cannot be started. The
+     * subprocess is freed then. */
     void (*done)(int end, void *data);
     void *data;
 };
@@ -33,7 +33,7 @@ struct subprocess;
 
 /* Start the program. Returns 0, or libuv's error if it cannot be run. *ret is set either way. */
 int subprocess_start(uv_loop_t *loop, const struct subprocess_plan *plan, struct subprocess **ret);
-/* Kill the program, and read no more of it. done() follows when it has been reaped. */
+/* Kill the program, and stop reading its output. done() follows when it has been reaped. */
 void subprocess_kill(struct subprocess *e);
 
 #endif

@@ -31,7 +31,7 @@ struct in6_addr tcp_address(const void *bytes, size_t len)
     return address;
 }
 
-/* On the side that has connected, the SYN counts as an acknowledged byte. */
+/* `is_unused` is false for outgoing connections: there the SYN counts as an acknowledged byte. */
 static void parse_tcp_info(const struct nlmsghdr *m, struct tcp_socket *s)
 {
     struct tcp_info info = {0};
@@ -98,8 +98,8 @@ int tcp_sockets_walk(bool in_detail, void (*visit)(const struct tcp_socket *s, v
     return error != 0 ? error : walk_family(AF_INET6, &w);
 }
 
-/* The kernel falls back to a listener if the connection has gone, but the cookie in `id` makes it
- * refuse any other socket than the listed one. */
+/* If the connection has gone, the kernel's lookup finds its listener. But the socket cookie in `id`
+ * makes SOCK_DESTROY refuse any other socket than the listed one. */
 int tcp_sockets_reset(const struct tcp_socket *all, size_t count, uint64_t end_ms)
 {
     int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_SOCK_DIAG), error = 0;

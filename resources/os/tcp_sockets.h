@@ -11,18 +11,18 @@
 
 struct tcp_socket {
     struct in6_addr local, peer; /* See tcp_address(). */
-    bool is_closing;             /* This side has closed it, and the FIN is not acknowledged. */
+    bool is_closing; /* This side has closed the connection; the FIN is not acknowledged. */
     struct inet_diag_msg kernel;
 
     /* The remaining members are set only with `in_detail`. */
     bool is_listener;
-    bool is_unused;    /* This side has accepted it, and neither side has sent a byte. */
+    bool is_unused;    /* An accepted connection on which neither side has sent a byte. */
     bool awaits_ack;   /* Packets are under way to the peer. */
     uint32_t quiet_ms; /* Since the peer's last ACK. */
     uint32_t rtt_ms;
 };
 
-/* Get an address of 4 or 16 bytes as IPv6. A socket of either family may have an IPv4 address. */
+/* Convert an IP address of 4 or 16 bytes to IPv6: a socket of either family may use IPv4. */
 struct in6_addr tcp_address(const void *bytes, size_t len);
 /* Call `visit` for each connection whose peer may be waiting for this side. Handshakes and
  * connections whose peer has got the FIN are left out, and so are listeners unless `in_detail`. */

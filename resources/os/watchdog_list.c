@@ -19,7 +19,7 @@ enum { IDENTITIES_BYTES = 512 };
 /* One watchdog in /sys/class/watchdog. */
 struct sysfs {
     const char *root;
-    unsigned number; /* NUMBERS: it is not there. */
+    unsigned number; /* WATCHDOG_NUMBERS: the watchdog is not in sysfs. */
     char value[64];
 };
 
@@ -70,8 +70,8 @@ static const char *find_watchdog_flaw(struct sysfs *s, const char *path, bool is
     return watchdog_options_flaw(strtoul(read_attribute(s, "options"), NULL, 0));
 }
 
-static void add_if_usable(struct watchdog_list *l, struct sysfs *s, const char *path,
-                          const char *flaw)
+static void add_watchdog_if_usable(struct watchdog_list *l, struct sysfs *s, const char *path,
+                                   const char *flaw)
 {
     if (flaw != NULL) {
         snprintf(l->why, sizeof l->why, "the watchdog %s %s", path, flaw);
@@ -113,10 +113,10 @@ static void list_configured_device(struct watchdog_list *l, const char *root, co
     const char *flaw = find_watchdog_flaw(&s, path, is_held);
     if (flaw == NULL && name != NULL && read_attribute(&s, "dev")[0] == '\0')
         flaw = find_ipmi_flaw(root);
-    add_if_usable(l, &s, path, flaw);
+    add_watchdog_if_usable(l, &s, path, flaw);
 }
 
-/* Returns whether the machine has any watchdog of this kind. */
+/* List the hardware watchdogs, or softdog if `soft`. Returns whether the machine has any such. */
 static bool list_hardware_or_softdog(struct watchdog_list *l, const char *root, bool soft,
                                      bool is_held)
 {
@@ -129,11 +129,12 @@ static bool list_hardware_or_softdog(struct watchdog_list *l, const char *root, 
         any = true;
         snprintf(path, sizeof path, "%s/dev/watchdog%u", root, s.number);
         /* Without CONFIG_WATCHDOG_SYSFS, the first unmount might reset the machine. */
-        add_if_usable(l, &s, path,
-                      read_attribute(&s, "nowayout")[0] == '\0'
-                          ? "does not show whether it can be disarmed; if it can, name it as "
-                            "[fencing] watchdog"
-                          : find_watchdog_flaw(&s, path, is_held));
+        add_watchdog_if_usable(
+            l, &s, path,
+            read_attribute(&s, "nowayout")[0] == '\0'
+                ? "does not show whether it can be disarmed; if it can, name it as "
+                  "[fencing] watchdog"
+                : find_watchdog_flaw(&s, path, is_held));
     }
     return any;
 }
@@ -157,8 +158,8 @@ void watchdog_list(const char *root, enum self_fence how, const char *device, bo
     }
 }
 
-/* softdog is left out, as it is loaded only on demand. */
-static void identify_hardware(const char *root, char ret[IDENTITIES_BYTES])
+/* Describe the hardware watchdogs. softdog is left out, as it is loaded only on demand. */
+static void identify_hardware_watchdogs(const char *root, char ret[IDENTITIES_BYTES])
 {
     snprintf(ret, IDENTITIES_BYTES, "hardware:");
     for (struct sysfs s = {.root = root}; s.number < WATCHDOG_NUMBERS; s.number++)
@@ -172,7 +173,7 @@ bool watchdog_record_test(const char *root, const char *dir, bool passed)
     char path[PATH_MAX], identities[IDENTITIES_BYTES];
 
     snprintf(path, sizeof path, TEST_FILE, dir);
-    identify_hardware(root, identities);
+    identify_hardware_watchdogs(root, identities);
     if (!passed)
         return unlink(path) == 0 || errno == ENOENT;
     return file_replace(path, identities, strlen(identities), (struct file_options){0});
@@ -183,11 +184,11 @@ bool watchdog_is_tested(const char *root, const char *dir)
     char path[PATH_MAX], identities[IDENTITIES_BYTES], tested[IDENTITIES_BYTES + 1];
 
     snprintf(path, sizeof path, TEST_FILE, dir);
-    identify_hardware(root, identities);
+    identify_hardware_watchdogs(root, identities);
     return file_read_line(path, tested, sizeof tested) && strcmp(tested, identities) == 0;
 }
 
-/* Each kind of sleep needs sleep.target. */
+/* systemd needs sleep.target for every kind of sleep, so masking it prevents them all. */
 bool watchdog_may_sleep(const char *root)
 {
     char path[PATH_MAX], text[PATH_MAX] = "";

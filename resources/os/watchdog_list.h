@@ -1,6 +1,5 @@
-/* Lists the watchdogs that a node's configuration allows as the guard of a disk. Opens none of
- * them, since that would start the countdown. Reads /sys below `root`, which is "" outside of
- * tests. */
+/* Lists the watchdogs that a node's configuration allows as disk protection. Opens none of them,
+ * since that would start the countdown. Reads /sys below `root`, which is "" outside of tests. */
 #ifndef HOLDFAST_RESOURCES_OS_WATCHDOG_LIST_H
 #define HOLDFAST_RESOURCES_OS_WATCHDOG_LIST_H
 
@@ -19,21 +18,21 @@ struct watchdog_list {
         bool is_softdog;
     } entries[WATCHDOGS_MAX]; /* Hardware comes first. */
     unsigned count;
-    bool has_hardware;  /* The machine has a watchdog besides softdog, fit or not. */
+    bool has_hardware;  /* The machine has a hardware watchdog, usable or not. */
     bool softdog_helps; /* The module softdog is not loaded, and would add an entry. */
     char why[WATCHDOG_PATH_BYTES + 128]; /* If there is no entry: a clause that says why. */
 };
 
-/* `device` is [fencing] watchdog, or NULL. With `is_held` the node's monitor holds a watchdog, so
- * one that is in use is listed, too. */
+/* List the usable watchdogs. `device` is [fencing] watchdog, or NULL. With `is_held` the monitor
+ * process has a watchdog open, so one that is in use is listed, too. */
 void watchdog_list(const char *root, enum self_fence how, const char *device, bool is_held,
                    struct watchdog_list *ret);
-/* Get why a watchdog with these WDIOF_* options cannot guard a disk; NULL if it can, or if they are
- * 0, which means unknown. */
+/* Get why a watchdog with these WDIOF_* options cannot protect a disk; NULL if it can, or if they
+ * are 0, which means unknown. */
 const char *watchdog_options_flaw(unsigned long options);
 
 /* Record in the data directory `dir` whether the watchdog has passed its test, and look that up. A
- * pass counts until the machine has other hardware watchdogs. Both block. False has set errno. */
+ * pass counts until the hardware watchdogs change. Both block. Recording fails with errno. */
 bool watchdog_record_test(const char *root, const char *dir, bool passed);
 bool watchdog_is_tested(const char *root, const char *dir);
 /* Return whether systemd may put this physical machine to sleep, which stops its watchdog. */

@@ -23,9 +23,9 @@
 #include <stdint.h>
 
 enum {
-    CONTROL_BYTES_MAX = 65536, /* Of the input, and of the output. */
+    CONTROL_BYTES_MAX = 65536, /* Size limit of the input, and of the output. */
     CONTROL_TEXT_BYTES_MAX = 400,
-    CONTROLS_PER_RESOURCE_MAX = 8, /* The one that runs, and those that wait. */
+    CONTROLS_PER_RESOURCE_MAX = 8, /* Counts the running control and the queued ones. */
     CONTROL_USER = 1 << 21,        /* Set in all codes that programs may send. */
     CONTROL_STATUS_UNKNOWN = 3,    /* Exit status of a program that does not know the code. */
 };
@@ -34,7 +34,7 @@ struct control {
     uint32_t code;
     const uint8_t *input;
     size_t len;
-    uint64_t until_ms; /* The control is given up at this time of clock_boot_ms(). */
+    uint64_t until_ms; /* The control's deadline, by clock_boot_ms(). */
 };
 
 struct control_answer {
@@ -42,19 +42,19 @@ struct control_answer {
     const char *text; /* Why it has failed; NULL or "": the error's default text. */
     const uint8_t *output;
     size_t len;
-    bool refused; /* No handler has seen the control, or will: it may be sent again. */
+    bool refused; /* No handler has seen the control, or will, so a retry is safe. */
 };
 
 /* The answer is borrowed during the call. */
 typedef void (*control_done)(const struct control_answer *answer, void *data);
 
-/* Get the function number of a code: bits 2 to 19. */
+/* Get the function number of a control code: bits 2 to 19. */
 static inline uint32_t control_function(uint32_t code)
 {
     return (code >> 2) & 0x3ffff;
 }
 
-/* Read an input that is one DWORD; false if it has another length. */
+/* Read a control's input as one DWORD; false if it has another length. */
 static inline bool control_read_dword(const struct control *c, uint32_t *ret)
 {
     if (c->len != 4)

@@ -15,15 +15,15 @@ extern const struct type promotion_type;
 
 enum copy_action { COPY_IDLE, COPY_PROMOTE, COPY_DEMOTE, COPY_NOTIFY };
 
-/* A line of `meta`, which sets `recovers` when the terms are read. COMPAT(978ad1f4): that release's
- * monitor would drop a member of its own, but passes `meta` on to the new driver. */
+/* A line of `meta` that sets `recovers` in copy_terms_read(). COMPAT(978ad1f4): that release's
+ * monitor process would drop a separate key, but passes `meta` on to the new driver. */
 #define COPY_META_RECOVERS "last_primary=true\n"
 
 /* The settings of a copy in an order. `meta` and `lists` are lines of NAME=VALUE, each with a
  * newline, that an agent gets under OCF_RESKEY_CRM_meta_. Each text may be NULL. */
 struct copy_terms {
     /* The first three members are fixed when the copy starts. */
-    const char *instance; /* The resource's name in its set; NULL: it is no copy. */
+    const char *instance; /* The resource's name in its set; NULL: the resource is no copy. */
     const char *meta;
     bool promotable;
 
@@ -31,11 +31,10 @@ struct copy_terms {
     bool keeps_role;    /* In a start or promote: take over a copy that is promoted already. */
     bool recovers;      /* In a start: recover a crashed primary, since it has had no successor. */
     uint32_t budget_ms; /* In a promote: the promotion's time to demote. */
-    uint32_t instruction; /* In a demote: the call's number for the copy's type; 0: none. */
+    uint32_t instruction; /* In a demote: the API caller's stop instruction; 0: none. */
 };
 
-/* Write and read the member `copy` of an order. A missing one is all 0. Texts borrow from `order`.
- */
+/* Write and read the entry `copy` of an order; all 0 if missing. Texts borrow from `order`. */
 void copy_terms_write(const struct copy_terms *terms, struct sink *s);
 struct copy_terms copy_terms_read(const struct value *order);
 

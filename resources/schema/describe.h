@@ -35,20 +35,20 @@
 #define CREDENTIALS CREDENTIALS_WITH()
 #define MS .measure = {.unit = UNIT_MS}
 
-/* The properties of health and readiness checks, which the monitor applies. Each type lists CHECKS.
- * The parts are for types that had some of them below level 5. */
+/* The properties of health and readiness checks, which the monitor process runs. Each type lists
+ * CHECKS. Its two parts are for types that had some of these properties below level 5. */
 #define CHECKS CHECK_PROBES(5, 5), CHECK_RETRIES(5)
 #define CHECK_PROBES(command_level_, probe_level_, ...)                                            \
     TEXT("CheckTcp", "", "healthy while this TCP port accepts connections: PORT or HOST:PORT",     \
-         .level = probe_level_, .fault = probe_tcp_fault, __VA_ARGS__),                            \
+         .level = probe_level_, .fault = validate_tcp_probe, __VA_ARGS__),                         \
         TEXT("CheckHttp", "", "healthy while this http:// URL answers with 200 to 399",            \
-             .level = probe_level_, .fault = probe_http_fault, __VA_ARGS__),                       \
+             .level = probe_level_, .fault = validate_http_probe, __VA_ARGS__),                    \
         TEXT("CheckCommand", "", "healthy while this command exits with 0",                        \
              .level = command_level_, .fault = given_shell_command_fault, __VA_ARGS__),            \
         TEXT("ReadyTcp", "", "online once this TCP port accepts connections: PORT or HOST:PORT",   \
-             .level = probe_level_, .fault = probe_tcp_fault, __VA_ARGS__),                        \
+             .level = probe_level_, .fault = validate_tcp_probe, __VA_ARGS__),                     \
         TEXT("ReadyHttp", "", "online once this http:// URL answers with 200 to 399",              \
-             .level = probe_level_, .fault = probe_http_fault, __VA_ARGS__),                       \
+             .level = probe_level_, .fault = validate_http_probe, __VA_ARGS__),                    \
         TEXT("ReadyCommand", "", "online once this command exits with 0", .level = command_level_, \
              .fault = given_shell_command_fault, __VA_ARGS__),                                     \
         NUMBER("ReadyInterval", 200, 3600000, "pause after a failed readiness check", MS,          \

@@ -22,7 +22,7 @@
 enum disk_step_action {
     DISK_STEP_INSPECT,          /* Read the state of the one disk below the device. */
     DISK_STEP_INSPECT_FOR_TAKE, /* Also check that this node could reserve the device. */
-    DISK_STEP_TAKE,             /* Take the disk, and prove that this node can write. */
+    DISK_STEP_TAKE,             /* Reserve the disk, and prove that this node can write. */
     DISK_STEP_LOCKED_OUT,       /* Prove that this node cannot write. */
     DISK_STEP_RELEASE,
 };

@@ -1,11 +1,11 @@
-/* Descriptions of types as trees: type_write() and type_read() of types.h. Drivers print such trees
- * for the types that they find, and nodes pass them on. Members are only ever added. */
+/* Encodes and decodes descriptions of resource types: type_write() and type_read() of types.h.
+ * Drivers print them for the types that they find, and nodes pass them on. Keys are only added. */
 #include "base/text.h"
 #include "resources/schema/types.h"
 
 enum { PROPERTIES_MAX = 256, WORDS_MAX = 64, TEXT_BYTES_MAX = 4096 };
 
-static void write_measure(const struct measure *m, struct sink *s)
+static void write_unit_and_value_names(const struct measure *m, struct sink *s)
 {
     sink_map(s, 2);
     sink_kv_uint(s, "unit", m->unit);
@@ -30,7 +30,7 @@ static void write_property(const struct type_property *p, struct sink *s)
         sink_kv_uint(s, "max", p->max);
         sink_kv_uint(s, "default_dword", p->default_dword);
         sink_str(s, "measure");
-        write_measure(&p->measure, s);
+        write_unit_and_value_names(&p->measure, s);
     }
     sink_end(s);
 }
@@ -47,7 +47,7 @@ void type_write(const struct type *t, struct sink *s)
     sink_kv_uint(s, "instruction_max", t->instruction_max);
     sink_kv_bool(s, "instruction_is_text", t->instruction_is_text);
     sink_str(s, "instruction");
-    write_measure(&t->instruction, s);
+    write_unit_and_value_names(&t->instruction, s);
     sink_kv_array(s, "properties", t->property_count);
     for (unsigned i = 0; i < t->property_count; i++)
         write_property(&t->properties[i], s);
@@ -64,7 +64,7 @@ static bool copy_valid_text(const struct value *v, const char *key, struct arena
     return true;
 }
 
-static bool read_measure(const struct value *v, struct arena *a, struct measure *ret)
+static bool read_unit_and_value_names(const struct value *v, struct arena *a, struct measure *ret)
 {
     const struct value *map = value_get_map(v, "words");
     struct measure_word *words;
@@ -102,7 +102,7 @@ static bool read_property(const struct value *v, struct arena *a, struct type_pr
     return p->kind != TYPE_DWORD ||
            (value_get_u32(v, "min", &p->min) && value_get_u32(v, "max", &p->max) &&
             value_get_u32(v, "default_dword", &p->default_dword) &&
-            read_measure(value_get_map(v, "measure"), a, &p->measure));
+            read_unit_and_value_names(value_get_map(v, "measure"), a, &p->measure));
 }
 
 bool type_read(const struct value *v, struct arena *a, struct type *ret)
@@ -118,14 +118,14 @@ bool type_read(const struct value *v, struct arena *a, struct type *ret)
         !value_get_u32(v, "is_alive_ms", &t.is_alive_ms) ||
         !value_get_u32(v, "ending_ms", &t.ending_ms) ||
         !value_get_u32(v, "instruction_max", &t.instruction_max) ||
-        !read_measure(value_get_map(v, "instruction"), a, &t.instruction))
+        !read_unit_and_value_names(value_get_map(v, "instruction"), a, &t.instruction))
         return false;
     properties = arena_alloc(a, (list->len + (size_t)1) * sizeof *properties);
     for (uint32_t i = 0; i < list->len; i++)
         if (!read_property(&list->items[i], a, &properties[i]))
             return false;
     t.properties = properties;
-    /* Properties are found by name, so a second one of a name would be read as the first. */
+    /* Reject duplicate property names: a lookup by name would find only the first. */
     for (; t.property_count < list->len; t.property_count++)
         if (type_find_property(&t, properties[t.property_count].name) != NULL)
             return false;

@@ -21,7 +21,7 @@ static bool is_printable_word(const char *text)
     return true;
 }
 
-/* Split HOST[:PORT] into `p`, whose port stays if none is given. */
+/* Parse HOST[:PORT] into `p`, keeping `p->port` if no port is given. */
 static bool parse_host_port(const char *host_port, struct arena *a, struct probe *p)
 {
     bool bracketed = host_port[0] == '[';
@@ -67,12 +67,12 @@ const char *probe_parse_http(const char *text, struct arena *a, struct probe *re
     return NULL;
 }
 
-const char *probe_tcp_fault(const char *text, struct arena *a)
+const char *validate_tcp_probe(const char *text, struct arena *a)
 {
     return probe_parse_tcp(text, a, &(struct probe){0});
 }
 
-const char *probe_http_fault(const char *text, struct arena *a)
+const char *validate_http_probe(const char *text, struct arena *a)
 {
     return probe_parse_http(text, a, &(struct probe){0});
 }

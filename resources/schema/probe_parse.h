@@ -14,13 +14,13 @@ struct probe {
     const char *request; /* NULL: a connection is enough. */
 };
 
-/* Read PORT, HOST:PORT or [IPV6]:PORT; the host of a bare port is "localhost". Returns NULL, or
- * what is wrong. `ret` lives in `a`, and borrows `text`. Pure. */
+/* Parse PORT, HOST:PORT or [IPV6]:PORT; the host of a bare port is "localhost". Returns NULL, or an
+ * error message. `ret` points into the arena and into `text`. Pure. */
 const char *probe_parse_tcp(const char *text, struct arena *a, struct probe *ret);
 /* Like probe_parse_tcp(), for http://HOST[:PORT][/PATH]. */
 const char *probe_parse_http(const char *text, struct arena *a, struct probe *ret);
 /* Validators for type_property.fault: get what is wrong with a probe, or NULL. */
-const char *probe_tcp_fault(const char *text, struct arena *a);
-const char *probe_http_fault(const char *text, struct arena *a);
+const char *validate_tcp_probe(const char *text, struct arena *a);
+const char *validate_http_probe(const char *text, struct arena *a);
 
 #endif

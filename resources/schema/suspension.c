@@ -21,7 +21,7 @@ struct suspendability type_suspends_without_budget(const struct type *t,
                                    "its TerminateBudget asks for a graceful stop"};
 }
 
-const char *suspendability_obstacle(struct suspendability s, bool requested)
+const char *why_rating_forbids_suspension(struct suspendability s, bool requested)
 {
     if (s.rating == SUSPEND_BY_DEFAULT || (s.rating == SUSPEND_ON_REQUEST && requested))
         return NULL;
@@ -35,5 +35,5 @@ const char *type_suspension_obstacle(const struct type *t, const struct value *p
 
     if (t != NULL && t->suspension != NULL)
         s = t->suspension(t, properties, budget_ms);
-    return suspendability_obstacle(s, requested);
+    return why_rating_forbids_suspension(s, requested);
 }

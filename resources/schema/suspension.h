@@ -29,10 +29,10 @@ struct suspendability type_always_suspends(const struct type *t, const struct va
 struct suspendability type_suspends_without_budget(const struct type *t,
                                                    const struct value *properties,
                                                    uint32_t budget_ms);
-/* Get `why` if the rating rules a suspension out, else NULL. `requested`: the resource has
- * LeaseLossAction=suspend. */
-const char *suspendability_obstacle(struct suspendability s, bool requested);
-/* Like suspendability_obstacle(), for the rating of type `t`, which may be NULL. Static text. */
+/* Get the reason `s.why` if the rating rules a suspension out, else NULL. `requested`: the resource
+ * has LeaseLossAction=suspend. */
+const char *why_rating_forbids_suspension(struct suspendability s, bool requested);
+/* Like why_rating_forbids_suspension(), for the rating of type `t` (may be NULL). Static text. */
 const char *type_suspension_obstacle(const struct type *t, const struct value *properties,
                                      uint32_t budget_ms, bool requested);
 

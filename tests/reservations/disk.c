@@ -14,7 +14,7 @@ static enum disk_result act(struct disk *d, const char *verb, uint64_t key)
         const char *verb;
         enum disk_result (*call)(struct disk *d, uint64_t key);
     } calls[] = {{"check", disk_check},
-                 {"verify", disk_verify},
+                 {"verify", disk_verify_registration},
                  {"release", disk_release},
                  {"register", disk_register},
                  {"unregister", disk_unregister}};

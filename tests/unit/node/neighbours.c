@@ -104,8 +104,8 @@ static void add_floating_ip(const char *group, const char *text)
 static unsigned next_rank(void)
 {
     for (rounds = 0; rounds < 2; uv_run(&loop, UV_RUN_ONCE))
-        (void)neighbour_watch_rank(watch);
-    return neighbour_watch_rank(watch);
+        (void)neighbour_watch_rate_reachability(watch);
+    return neighbour_watch_rate_reachability(watch);
 }
 
 Test(neighbours, a_pulled_cable_counts_although_the_network_manager_removes_the_address)
@@ -114,7 +114,7 @@ Test(neighbours, a_pulled_cable_counts_although_the_network_manager_removes_the_
     add_floating_ip("web", "10.0.0.80");
     cr_assert_gt(next_rank(), 0);
     sh("ip address flush dev eth0 && ip link set port0 down");
-    while (neighbour_watch_rank(watch) != 0)
+    while (neighbour_watch_rate_reachability(watch) != 0)
         uv_run(&loop, UV_RUN_ONCE);
     /* A second interface without a floating IP must not stand in for the first. */
     cr_assert_eq(adapters_last_scan(adapters)->choice.count, 1);

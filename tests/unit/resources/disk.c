@@ -63,7 +63,7 @@ Test(disk, a_take_does_without_persistence_abort_and_a_path_and_registers_once)
 
         cr_assert(disk_take(&d, 5, &former) == DISK_OK && former == 4 && p.holder.key == 5);
         cr_assert(!d.persists && d.cannot_abort);
-        cr_assert(disk_take(&d, 5, NULL) == DISK_OK && disk_verify(&d, 5) == DISK_OK);
+        cr_assert(disk_take(&d, 5, NULL) == DISK_OK && disk_verify_registration(&d, 5) == DISK_OK);
         cr_assert_eq(p.registrations, 1);
     }
 }
@@ -123,9 +123,10 @@ Test(disk, a_check_removes_former_owners_and_distinguishes_loss_from_silence)
     p.registrant = 6;
     cr_assert(disk_check(&d, 5) == DISK_OK && p.registrant == 6);
     p.is_silent = true;
-    cr_assert_eq(disk_verify(&d, 5), DISK_UNAVAILABLE);
+    cr_assert_eq(disk_verify_registration(&d, 5), DISK_UNAVAILABLE);
     p = (struct plain){0};
-    cr_assert(disk_verify(&d, 5) == DISK_CONFLICT && p.registrations == 0 && p.holder.type == 0);
+    cr_assert(disk_verify_registration(&d, 5) == DISK_CONFLICT && p.registrations == 0 &&
+              p.holder.type == 0);
 }
 
 Test(disk, a_truncated_reply_is_never_read_as_a_free_disk)

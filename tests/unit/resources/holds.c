@@ -82,7 +82,7 @@ Test(holds, stay_until_they_are_dropped_and_undo_is_left_to_the_driver)
     take(fd, HOLD_PERMIT, permit);
     cr_expect(holds_release_all(fd, false));
     cr_expect_neq(access(permit, F_OK), 0);
-    holds_describe(fd, text, sizeof text);
+    describe_first_hold(fd, text, sizeof text);
     cr_expect_not_null(strstr(text, permit));
     cr_expect(holds_release_all(fd, true));
     cr_expect_not(holds_find(fd, HOLD_PERMIT, NULL));
@@ -106,7 +106,7 @@ Test(holds, one_of_a_newer_driver_counts)
     take(fd, HOLD_KIND_COUNT + 5, "");
     cr_expect(holds_release_all(fd, true));
     cr_expect_not(holds_are_empty(fd));
-    holds_describe(fd, text, sizeof text);
+    describe_first_hold(fd, text, sizeof text);
     cr_expect_not_null(strstr(text, "newer version of the driver"));
 }
 

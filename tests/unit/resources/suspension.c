@@ -47,7 +47,7 @@ static void setup(void)
     if (own == NULL)
         cr_skip_test("no cgroup can be made here");
     free(own);
-    if (mount_table_shared_storage(getpid(), &a) != NULL)
+    if (mount_table_find_shared_storage(getpid(), &a) != NULL)
         cr_skip_test("this machine mounts a network file system");
     arena_release(&a);
     world_setup(&w);
