@@ -15,7 +15,7 @@ enum { ACCOUNT_BYTES_MAX = 1024 };
 static const DWORD ASKS_READ = GENERIC_READ | CLUSAPI_READ_ACCESS;
 static const DWORD ASKS_BOTH = GENERIC_WRITE | GENERIC_EXECUTE | GENERIC_ALL;
 
-uint32_t access_check(uint32_t desired)
+uint32_t validate_desired_access(uint32_t desired)
 {
     const DWORD reads = ASKS_READ | ASKS_BOTH | MAXIMUM_ALLOWED;
 
@@ -24,7 +24,7 @@ uint32_t access_check(uint32_t desired)
     return ERROR_SUCCESS;
 }
 
-/* Decide by `identity`, the answer to identity.get. */
+/* Decide a handle's access from `identity`, the reply to identity.get. */
 static uint32_t grant_by_identity(const struct value *identity, bool needs_change,
                                   DWORD *ret_granted)
 {
@@ -32,11 +32,11 @@ static uint32_t grant_by_identity(const struct value *identity, bool needs_chang
     const char *access;
 
     if (you == NULL || !value_get_str(you, "access", 16, &access))
-        return RPC_S_SERVER_UNAVAILABLE; /* The node was just started, and cannot know. */
+        return RPC_S_SERVER_UNAVAILABLE; /* A just started node knows no permissions yet. */
     /* A token may have the role `operate`, but each change of this API needs full access. */
     bool may_read = strcmp(access, "read") == 0 || strcmp(access, "operate") == 0;
-    /* An open cluster grants a reader what it asks for, and refuses each change. Programs that
-     * local users run on such clusters rely on OpenCluster() for reading. */
+    /* An unsecured cluster grants a read-only user any access, and refuses each change later.
+     * Programs that local users run on such clusters rely on OpenCluster() for reading. */
     if (strcmp(access, "full") == 0 ||
         (may_read && needs_change && !value_is_true(identity, "secured")))
         *ret_granted = CLUSAPI_ALL_ACCESS;
@@ -71,8 +71,8 @@ uint32_t access_grant(struct session *s, uint32_t desired, DWORD *ret_granted)
 
 /* -------------------------------------------------------------------- accounts */
 
-/* Get the name of the entry for `account`. S-1-22 is the authority of Unix accounts, as Samba
- * shows them to Windows. */
+/* Convert a Windows SID to the name of an access entry. S-1-22 is the SID authority under which
+ * Samba shows Unix accounts to Windows. */
 static const char *access_entry_name(const char *account, struct arena *a)
 {
     static const char user[] = "S-1-22-1-", group[] = "S-1-22-2-";

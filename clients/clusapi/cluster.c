@@ -14,7 +14,7 @@ HCLUSTER WINAPI OpenClusterEx(LPCWSTR lpszClusterName, DWORD DesiredAccess, DWOR
     void *handle = NULL;
     DWORD granted = 0;
 
-    uint32_t code = access_check(DesiredAccess);
+    uint32_t code = validate_desired_access(DesiredAccess);
     if (code == ERROR_SUCCESS)
         code = locate_cluster(lpszClusterName, &o.session);
     if (code == ERROR_SUCCESS)
@@ -65,7 +65,7 @@ DWORD WINAPI GetClusterInformation(HCLUSTER hCluster, LPWSTR lpszClusterName,
     if (o == NULL)
         return ERROR_INVALID_HANDLE;
     if (lpcchClusterName != NULL)
-        code = listing_cluster_name(o->session, &a, &name);
+        code = fetch_cluster_name(o->session, &a, &name);
     if (code == ERROR_SUCCESS && lpClusterInfo != NULL)
         code = version_fill(lpClusterInfo);
     if (code == ERROR_SUCCESS)

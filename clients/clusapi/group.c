@@ -198,7 +198,7 @@ static DWORD group_wait_moment(HGROUP group, DWORD code, CLUSTER_GROUP_STATE goa
         CLUSTER_GROUP_STATE state = group_progress(group);
 
         if (state == goal)
-            code = operation_confirm(group, HANDLE_GROUP);
+            code = operation_get_result_code(group, HANDLE_GROUP);
         if (state != ClusterGroupPending)
             break;
     }
@@ -351,8 +351,8 @@ static void deletion_plan(struct destruction *d, const struct value *resource, s
     if (resource == NULL || d->is_planned[resource - d->resources->items])
         return;
     d->is_planned[resource - d->resources->items] = true;
-    for (uint32_t i = 0; i < answer_count(providers); i++)
-        deletion_plan(d, tree_find_named(d->resources, answer_text_at(providers, i)), a);
+    for (uint32_t i = 0; i < array_length(providers); i++)
+        deletion_plan(d, tree_find_named(d->resources, reply_string_at(providers, i)), a);
     const struct object o = {.handled.kind = HANDLE_RESOURCE,
                              .session = d->group->session,
                              .name = arena_printf(a, "%s", value_text(resource, "name")),
@@ -371,7 +371,7 @@ static uint32_t destruction_plan(const struct object *group, struct arena *a,
         return code;
     struct destruction d = {.group = group, .resources = value_get(now, "resources")};
     const char *name = object_reference(group, a);
-    uint32_t resource_count = answer_count(d.resources);
+    uint32_t resource_count = array_length(d.resources);
 
     d.last_planned = FIRST_DELETION + resource_count;
     d.count = d.last_planned + 1;
@@ -396,12 +396,12 @@ static uint32_t destruction_rehearse(const struct destruction *d, unsigned first
     if (session_level(s) < OUTCOMES_LEVEL)
         return ERROR_SUCCESS;
     if (d->count - first <= STEPS_MAX)
-        return steps_dry_run(s, d->steps + first, d->count - first);
+        return dry_run_calls(s, d->steps + first, d->count - first);
     struct call *some = arena_alloc(a, STEPS_MAX * sizeof *some);
 
     memcpy(some, d->steps + first, STEPS_MAX * sizeof *some);
     some[STEPS_MAX - 1] = d->steps[d->count - 1];
-    uint32_t code = steps_dry_run(s, some, STEPS_MAX);
+    uint32_t code = dry_run_calls(s, some, STEPS_MAX);
     return code == ERROR_DIR_NOT_EMPTY ? ERROR_SUCCESS : code;
 }
 
@@ -417,7 +417,7 @@ static uint32_t group_stop(HGROUP group)
         return GetLastError();
     if (state == ClusterGroupOffline || state == ClusterGroupFailed)
         return ERROR_SUCCESS;
-    code = operation_confirm(group, HANDLE_GROUP);
+    code = operation_get_result_code(group, HANDLE_GROUP);
     return code != ERROR_SUCCESS && code != ERROR_IO_PENDING ? code : ERROR_INVALID_STATE;
 }
 
@@ -440,7 +440,8 @@ DWORD WINAPI DestroyClusterGroup(HGROUP hGroup)
     if (code == ERROR_SUCCESS)
         code = destruction_rehearse(&d, FIRST_DELETION, &a);
     if (code == ERROR_SUCCESS)
-        code = steps_send(group->session, d.steps + FIRST_DELETION, d.count - FIRST_DELETION, NULL);
+        code =
+            send_changes(group->session, d.steps + FIRST_DELETION, d.count - FIRST_DELETION, NULL);
     arena_release(&a);
     handled_release(group);
     return code;

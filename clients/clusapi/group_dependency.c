@@ -24,7 +24,7 @@ static struct call undepend_call(const struct object *o, const char *provider, s
         .method = "group.undepend", .name = object_reference(o, a), .on = provider};
 }
 
-/* [MS-CMRP] has a code of its own only for a cycle of resources. */
+/* The Windows protocol [MS-CMRP] allows ERROR_CIRCULAR_DEPENDENCY only for resources. */
 static uint32_t to_windows_code(uint32_t code)
 {
     return code == ERROR_CIRCULAR_DEPENDENCY ? ERROR_INVALID_PARAMETER : code;
@@ -34,7 +34,7 @@ static uint32_t to_windows_code(uint32_t code)
 static bool has_provider(const struct value *group, const char *name)
 {
     VALUE_EACH (provider, value_get(group, "providers"))
-        if (answer_is(provider, "name", name))
+        if (text_field_is(provider, "name", name))
             return true;
     return false;
 }
@@ -45,7 +45,7 @@ typedef uint32_t pair_fn(const struct object *o, const struct object *provider, 
 
 static bool set_is_empty(const struct value *set)
 {
-    return answer_count(value_get(set, "resources")) == 0;
+    return array_length(value_get(set, "resources")) == 0;
 }
 
 static uint32_t dependency_add(const struct object *o, const struct object *provider,
@@ -65,7 +65,7 @@ static uint32_t dependency_add(const struct object *o, const struct object *prov
                              set_is_empty(group) ? o->name : provider->name,
                              "the group set is empty: create a resource in it first");
     const struct call call = depend_call(o, object_reference(provider, a), a);
-    return steps_send(o->session, &call, 1, NULL);
+    return send_changes(o->session, &call, 1, NULL);
 }
 
 static uint32_t dependency_remove(const struct object *o, const struct object *provider,
@@ -78,7 +78,7 @@ static uint32_t dependency_remove(const struct object *o, const struct object *p
 
     if (object_is_missing(kind, code))
         return kind == HANDLE_GROUP_SET ? ERROR_GROUPSET_NOT_AVAILABLE : ERROR_GROUP_NOT_AVAILABLE;
-    return code == ERROR_SUCCESS ? steps_send(o->session, &call, 1, NULL) : code;
+    return code == ERROR_SUCCESS ? send_changes(o->session, &call, 1, NULL) : code;
 }
 
 static DWORD dependency_change(pair_fn *change, void *dependent, enum handle_kind kind, void *on,
@@ -157,13 +157,13 @@ static uint32_t parse_provider_names(const struct object *o, LPCWSTR text, struc
     return ERROR_SUCCESS;
 }
 
-/* Make `names` the start-only providers of `group`. The new ones come first, so that the group
- * cannot start too early meanwhile. */
+/* Make the groups `names` the start-only providers of `group`. New dependencies are added before
+ * old ones are removed, so that the group cannot start too early meanwhile. */
 static uint32_t providers_replace(const struct object *o, const struct value *group,
                                   const struct value *names, struct arena *a)
 {
     const struct value *former = value_get(group, "providers");
-    struct call *steps = arena_alloc(a, (names->len + answer_count(former) + 1) * sizeof *steps);
+    struct call *steps = arena_alloc(a, (names->len + array_length(former) + 1) * sizeof *steps);
     unsigned count = 0, done = 0;
 
     for (uint32_t i = 0; i < names->len; i++)
@@ -173,22 +173,22 @@ static uint32_t providers_replace(const struct object *o, const struct value *gr
     VALUE_EACH (provider, former) {
         const char *name = value_text(provider, "name");
 
-        if (answer_is(provider, "kind", "start-only") && !value_has_str(names, name))
+        if (text_field_is(provider, "kind", "start-only") && !value_has_str(names, name))
             steps[count++] = undepend_call(o, name, a);
     }
-    uint32_t code = count > 1 ? steps_dry_run(o->session, steps, count) : ERROR_SUCCESS;
+    uint32_t code = count > 1 ? dry_run_calls(o->session, steps, count) : ERROR_SUCCESS;
     if (code == ERROR_SUCCESS)
-        code = steps_send(o->session, steps, count, &done);
+        code = send_changes(o->session, steps, count, &done);
     /* If another client's change has come in between, undo the earlier steps. */
     while (code != ERROR_SUCCESS && done-- > 0) {
         const struct call undo = (done < added ? undepend_call : depend_call)(o, steps[done].on, a);
 
-        steps_send(o->session, &undo, 1, NULL);
+        send_changes(o->session, &undo, 1, NULL);
     }
     return code;
 }
 
-static DWORD expression_set(void *handle, enum handle_kind kind, LPCWSTR text)
+static DWORD set_group_dependency_expression(void *handle, enum handle_kind kind, LPCWSTR text)
 {
     const struct value *group = NULL;
     struct value names = TREE_ARRAY;
@@ -209,11 +209,11 @@ static DWORD expression_set(void *handle, enum handle_kind kind, LPCWSTR text)
 
 DWORD WINAPI SetGroupDependencyExpression(HGROUP hGroup, LPCWSTR lpszDependencyExpression)
 {
-    return expression_set(hGroup, HANDLE_GROUP, lpszDependencyExpression);
+    return set_group_dependency_expression(hGroup, HANDLE_GROUP, lpszDependencyExpression);
 }
 
 DWORD WINAPI SetClusterGroupSetDependencyExpression(HGROUPSET hGroupSet,
                                                     LPCWSTR lpszDependencyExpression)
 {
-    return expression_set(hGroupSet, HANDLE_GROUP_SET, lpszDependencyExpression);
+    return set_group_dependency_expression(hGroupSet, HANDLE_GROUP_SET, lpszDependencyExpression);
 }

@@ -1,5 +1,5 @@
-/* The functions of clusapi_left_out.h and resapi_left_out.h. A call may pass more arguments than
- * its function reads, so each of them is a name for one of two functions without parameters. This
+/* The unimplemented functions of clusapi_left_out.h and resapi_left_out.h. A call may pass more
+ * arguments than the callee reads, so each is an alias of one of two stubs without parameters. This
  * file therefore must not see their declarations. */
 #include "base/error.h"
 

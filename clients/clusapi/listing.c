@@ -55,13 +55,13 @@ static uint32_t networks_append(struct session *s, enum handle_kind kind, struct
         return session_lacks_level(s, NETWORKS_LEVEL, code) ? ERROR_SUCCESS : code;
     if (kind == HANDLE_NETWORK)
         array_append(a, items, networks);
-    for (uint32_t i = 0; kind == HANDLE_INTERFACE && i < answer_count(networks); i++)
+    for (uint32_t i = 0; kind == HANDLE_INTERFACE && i < array_length(networks); i++)
         array_append(a, items, value_get(&networks->items[i], "interfaces"));
     return ERROR_SUCCESS;
 }
 
-uint32_t listing_get(struct session *s, enum handle_kind kind, enum listing_detail detail,
-                     struct arena *a, const struct value **ret)
+uint32_t list_objects(struct session *s, enum handle_kind kind, enum listing_detail detail,
+                      struct arena *a, const struct value **ret)
 {
     struct value *items = array_new(a);
 
@@ -76,11 +76,11 @@ uint32_t listing_get(struct session *s, enum handle_kind kind, enum listing_deta
     return code;
 }
 
-uint32_t listing_possible_owners(struct session *s, const struct value *resource, struct arena *a,
-                                 const struct value **ret)
+uint32_t list_possible_owners(struct session *s, const struct value *resource, struct arena *a,
+                              const struct value **ret)
 {
     const struct value *possible = value_get_array(resource, "possible"), *nodes = NULL;
-    uint32_t code = listing_get(s, HANDLE_NODE, LISTING_ALL, a, &nodes);
+    uint32_t code = list_objects(s, HANDLE_NODE, LISTING_ALL, a, &nodes);
     struct value *items = array_new(a);
 
     VALUE_EACH (n, nodes)
@@ -91,7 +91,7 @@ uint32_t listing_possible_owners(struct session *s, const struct value *resource
     return code;
 }
 
-uint32_t listing_cluster_name(struct session *s, struct arena *a, const char **ret)
+uint32_t fetch_cluster_name(struct session *s, struct arena *a, const char **ret)
 {
     static const struct call call = {.method = "cluster.status", .stale = true};
     const struct value *status = NULL;
@@ -102,7 +102,7 @@ uint32_t listing_cluster_name(struct session *s, struct arena *a, const char **r
     return code;
 }
 
-FILETIME filetime_of_stamp(uint64_t stamp_ms)
+FILETIME filetime_from_unix_ms(uint64_t stamp_ms)
 {
     const uint64_t ms_from_1601_to_1970 = UINT64_C(11644473600000);
     uint64_t ticks = (stamp_ms + ms_from_1601_to_1970) * 10000;

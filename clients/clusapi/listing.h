@@ -5,7 +5,7 @@
 
 #include "clients/clusapi/object.h"
 
-/* How much a list shows of each group or resource: `detail` in docs/api/calls.md. */
+/* The level of detail in a list of groups or resources: `detail` in docs/api/calls.md. */
 enum listing_detail {
     LISTING_NAMES,
     LISTING_STATES,
@@ -15,17 +15,17 @@ enum listing_detail {
 
 /* Get all nodes, groups, resources, networks or interfaces, as an array. A cluster whose functional
  * level has no networks gives an empty array of them. */
-uint32_t listing_get(struct session *s, enum handle_kind kind, enum listing_detail detail,
-                     struct arena *a, const struct value **ret);
+uint32_t list_objects(struct session *s, enum handle_kind kind, enum listing_detail detail,
+                      struct arena *a, const struct value **ret);
 
-/* Get the nodes that may own `resource`, an answer of the cluster, as an array. */
-uint32_t listing_possible_owners(struct session *s, const struct value *resource, struct arena *a,
-                                 const struct value **ret);
+/* Get an array of the nodes that may own `resource`, a reply to resource.get. */
+uint32_t list_possible_owners(struct session *s, const struct value *resource, struct arena *a,
+                              const struct value **ret);
 
-/* Get the name of the cluster, as the called node has it. */
-uint32_t listing_cluster_name(struct session *s, struct arena *a, const char **ret);
+/* Get the cluster's name from the connected node's replica. */
+uint32_t fetch_cluster_name(struct session *s, struct arena *a, const char **ret);
 
 /* Convert a timestamp of the cluster, in ms since 1970. */
-FILETIME filetime_of_stamp(uint64_t stamp_ms);
+FILETIME filetime_from_unix_ms(uint64_t stamp_ms);
 
 #endif

@@ -10,7 +10,7 @@
 
 enum { WHERE_BYTES_MAX = 4000 };
 
-/* Convert a name; NULL becomes "". Windows programs may put two backslashes before a computer. */
+/* Convert a name to UTF-8, without the backslashes that may precede a host; NULL becomes "". */
 static uint32_t name_to_utf8(LPCWSTR name, struct arena *a, const char **ret)
 {
     *ret = "";
@@ -29,10 +29,10 @@ static bool is_this_machine(const char *where, struct arena *a)
            strcmp(where, ".") == 0;
 }
 
-/* Return whether `name` is that of the cluster of `s`, or of a node there: then *ret_node is the
- * node, and otherwise NULL. */
-static bool session_has_name(struct session *s, const char *name, struct arena *a,
-                             const struct value **ret_node)
+/* Return whether `name` is the name of the session's cluster or of one of its nodes. *ret_node gets
+ * that node, or NULL. */
+static bool name_matches_cluster_or_node(struct session *s, const char *name, struct arena *a,
+                                         const struct value **ret_node)
 {
     static const struct call call = {.method = "cluster.status", .stale = true};
     const struct value *status = NULL;
@@ -42,14 +42,14 @@ static bool session_has_name(struct session *s, const char *name, struct arena *
         return false;
     const struct value *nodes = value_get(status, "nodes");
     *ret_node = tree_find_named(nodes, name);
-    for (uint32_t i = 0; *ret_node == NULL && i < answer_count(nodes); i++)
+    for (uint32_t i = 0; *ret_node == NULL && i < array_length(nodes); i++)
         if (is_same_host(name, value_text(&nodes->items[i], "name")))
             *ret_node = &nodes->items[i];
     return *ret_node != NULL || is_same_host(name, value_text(status, "name"));
 }
 
-/* Look for `name` in the clusters that the user reaches without DNS: this machine's, and that of a
- * login with this name. */
+/* Look for `name` in the clusters that the user reaches without DNS: this machine's cluster, and
+ * the cluster of a saved login with this name. */
 static bool open_known_cluster(const char *name, struct arena *a, struct session **ret,
                                const struct value **ret_node)
 {
@@ -59,7 +59,7 @@ static bool open_known_cluster(const char *name, struct arena *a, struct session
         struct session *s = NULL;
 
         if (place_open_session(places[i], a, &s) == ERROR_SUCCESS &&
-            session_has_name(s, name, a, ret_node)) {
+            name_matches_cluster_or_node(s, name, a, ret_node)) {
             *ret = s;
             return true;
         }
@@ -75,8 +75,8 @@ uint32_t locate_cluster(LPCWSTR name, struct session **ret)
     struct arena a = {0};
     uint32_t code = name_to_utf8(name, &a, &where);
 
-    /* Try the name as a host first: another cluster may have a node with the same name as one of
-     * ours. */
+    /* Try the name as a host first: another cluster may have a node with the same name as a node of
+     * the local cluster. */
     if (code == ERROR_SUCCESS)
         code = place_open_session(where, &a, ret);
     if (code != ERROR_SUCCESS && is_bare_name(where) && place_may_be_alias(where, &a)) {

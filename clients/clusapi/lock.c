@@ -10,7 +10,7 @@
 
 #include <ClusAPI.h>
 
-enum { REASON_BYTES_MAX = 4096 }; /* The cluster has a lower limit, and says so. */
+enum { REASON_BYTES_MAX = 4096 }; /* The cluster enforces a lower limit. */
 
 /* Make `call` for the resource of the calling service. The service may lack even the read access
  * that a session needs, so the call goes straight to its node. */
@@ -43,8 +43,8 @@ static uint32_t call_for_handle(HRESOURCE handle, struct call call, struct arena
     return code;
 }
 
-static uint32_t lock_change(HRESOURCE handle, const char *method, const struct value *fields,
-                            ULONGLONG *ret_lock)
+static uint32_t send_lock_request(HRESOURCE handle, const char *method, const struct value *fields,
+                                  ULONGLONG *ret_lock)
 {
     const struct call call = {.method = method, .fields = fields};
     const struct value *answer = NULL;
@@ -67,17 +67,17 @@ DWORD WINAPI HoldfastLockResource(HRESOURCE hResource, LPCWSTR lpszReason, DWORD
     uint32_t code = ERROR_INVALID_PARAMETER;
 
     if (pLock != NULL && wide_to_utf8(lpszReason, REASON_BYTES_MAX, &a, &reason) == ERROR_SUCCESS)
-        code = lock_change(hResource, "resource.lock",
-                           TREE_OF(TREE_PAIR("reason", tree_text(reason)),
-                                   TREE_PAIR("for_ms", tree_uint(dwMilliseconds))),
-                           pLock);
+        code = send_lock_request(hResource, "resource.lock",
+                                 TREE_OF(TREE_PAIR("reason", tree_text(reason)),
+                                         TREE_PAIR("for_ms", tree_uint(dwMilliseconds))),
+                                 pLock);
     arena_release(&a);
     return code;
 }
 
 DWORD WINAPI HoldfastRenewResourceLock(HRESOURCE hResource, ULONGLONG Lock, DWORD dwMilliseconds)
 {
-    return lock_change(
+    return send_lock_request(
         hResource, "resource.lock",
         TREE_OF(TREE_PAIR("lock", tree_uint(Lock)), TREE_PAIR("for_ms", tree_uint(dwMilliseconds))),
         NULL);
@@ -85,25 +85,25 @@ DWORD WINAPI HoldfastRenewResourceLock(HRESOURCE hResource, ULONGLONG Lock, DWOR
 
 DWORD WINAPI HoldfastUnlockResource(HRESOURCE hResource, ULONGLONG Lock)
 {
-    return lock_change(hResource, "resource.unlock", TREE_OF(TREE_PAIR("lock", tree_uint(Lock))),
-                       NULL);
+    return send_lock_request(hResource, "resource.unlock",
+                             TREE_OF(TREE_PAIR("lock", tree_uint(Lock))), NULL);
 }
 
-static FILETIME filetime_field(const struct value *lock, const char *key)
+static FILETIME get_field_as_filetime(const struct value *lock, const char *key)
 {
     uint64_t stamp_ms = value_number(lock, key);
 
-    return stamp_ms != 0 ? filetime_of_stamp(stamp_ms) : (FILETIME){0};
+    return stamp_ms != 0 ? filetime_from_unix_ms(stamp_ms) : (FILETIME){0};
 }
 
 static void lock_copy_out(const struct value *lock, HOLDFAST_LOCK *ret)
 {
     ret->Id = value_number(lock, "id");
-    ret->Holder = answer_is(lock, "holder", "driver")    ? HoldfastLockHolderDriver
-                  : answer_is(lock, "holder", "service") ? HoldfastLockHolderService
-                                                         : HoldfastLockHolderOperator;
-    ret->Since = filetime_field(lock, "since_ms");
-    ret->Until = filetime_field(lock, "until_ms");
+    ret->Holder = text_field_is(lock, "holder", "driver")    ? HoldfastLockHolderDriver
+                  : text_field_is(lock, "holder", "service") ? HoldfastLockHolderService
+                                                             : HoldfastLockHolderOperator;
+    ret->Since = get_field_as_filetime(lock, "since_ms");
+    ret->Until = get_field_as_filetime(lock, "until_ms");
     wide_copy_out(value_text(lock, "resource"), ret->Resource, &(DWORD){ARRAYSIZE(ret->Resource)});
     wide_copy_out(value_text(value_get(lock, "by"), "name"), ret->User,
                   &(DWORD){ARRAYSIZE(ret->User)});

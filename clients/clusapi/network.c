@@ -40,7 +40,7 @@ DWORD WINAPI GetClusterNetworkId(HNETWORK hNetwork, LPWSTR lpszNetworkId, LPDWOR
                                       : ERROR_INVALID_PARAMETER;
 
     if (code == ERROR_SUCCESS)
-        code = wide_copy_out(answer_id(network, HANDLE_NETWORK, &a), lpszNetworkId, lpcchName);
+        code = wide_copy_out(format_id(network, HANDLE_NETWORK, &a), lpszNetworkId, lpcchName);
     arena_release(&a);
     return code;
 }

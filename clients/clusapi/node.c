@@ -71,7 +71,7 @@ DWORD WINAPI GetClusterNodeId(HNODE hNode, LPWSTR lpszNodeId, LPDWORD lpcchName)
         code =
             hNode == NULL ? node_read_local(&a, &node) : object_read(hNode, HANDLE_NODE, &a, &node);
     if (code == ERROR_SUCCESS)
-        code = wide_copy_out(answer_id(node, HANDLE_NODE, &a), lpszNodeId, lpcchName);
+        code = wide_copy_out(format_id(node, HANDLE_NODE, &a), lpszNodeId, lpcchName);
     arena_release(&a);
     return code;
 }

@@ -95,7 +95,7 @@ void *object_open(void *cluster, enum handle_kind kind, LPCWSTR name, DWORD desi
     DWORD granted = 0;
     struct arena a = {0};
 
-    uint32_t code = via != NULL ? access_check(desired) : ERROR_INVALID_HANDLE;
+    uint32_t code = via != NULL ? validate_desired_access(desired) : ERROR_INVALID_HANDLE;
     if (code == ERROR_SUCCESS)
         code = access_grant(via->session, desired, &granted);
     if (code == ERROR_SUCCESS)
@@ -229,8 +229,8 @@ static uint32_t node_look_up_id(struct session *s, const char *text, struct aren
     const struct value *nodes = NULL;
     uint32_t code = session_call(s, &(struct call){.method = "node.list"}, a, &nodes);
 
-    for (uint32_t i = 0; code == ERROR_SUCCESS && i < answer_count(nodes); i++) {
-        if (strcmp(answer_id(&nodes->items[i], HANDLE_NODE, a), text) == 0) {
+    for (uint32_t i = 0; code == ERROR_SUCCESS && i < array_length(nodes); i++) {
+        if (strcmp(format_id(&nodes->items[i], HANDLE_NODE, a), text) == 0) {
             *ret = &nodes->items[i];
             return ERROR_SUCCESS;
         }

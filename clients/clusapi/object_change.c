@@ -16,7 +16,7 @@ uint32_t object_send(const struct object *o, struct call *call)
     uint32_t code = session_call(o->session, call, &a, &answer);
     operation_set_last(code == ERROR_SUCCESS ? value_number(answer, "index") : 0);
     if (code == ERROR_SUCCESS)
-        code = answer_code(answer);
+        code = reply_result_code(answer);
     call->name = NULL;
     arena_release(&a);
     return code;
@@ -27,15 +27,15 @@ uint32_t object_dry_run(const struct object *o, struct call *call)
     struct arena a = {0};
 
     call->name = object_reference(o, &a);
-    uint32_t code = steps_dry_run(o->session, call, 1);
+    uint32_t code = dry_run_calls(o->session, call, 1);
     call->name = NULL;
     arena_release(&a);
     return code;
 }
 
-/* Get the text by which a call about `o` names the object of a second handle; NULL for NULL. */
-static uint32_t argument_reference(const struct object *o, void *handle, enum handle_kind kind,
-                                   struct arena *a, const char **ret)
+/* Get the name or ID by which an API call about `o` refers to a second handle's object, if any. */
+static uint32_t resolve_handle_argument(const struct object *o, void *handle, enum handle_kind kind,
+                                        struct arena *a, const char **ret)
 {
     struct object *second = NULL;
     uint32_t code = object_get_argument(o, handle, kind, &second);
@@ -56,11 +56,11 @@ uint32_t object_change(void *handle, enum handle_kind kind, struct change *chang
     operation_set_last(0);
     if (o == NULL)
         return ERROR_INVALID_HANDLE;
-    uint32_t code = argument_reference(o, change->node, HANDLE_NODE, &a, &call.node);
+    uint32_t code = resolve_handle_argument(o, change->node, HANDLE_NODE, &a, &call.node);
     if (code == ERROR_SUCCESS)
-        code = argument_reference(o, change->group, HANDLE_GROUP, &a, &call.group);
+        code = resolve_handle_argument(o, change->group, HANDLE_GROUP, &a, &call.group);
     if (code == ERROR_SUCCESS)
-        code = argument_reference(o, change->provider, HANDLE_RESOURCE, &a, &call.on);
+        code = resolve_handle_argument(o, change->provider, HANDLE_RESOURCE, &a, &call.on);
     if (code == ERROR_SUCCESS && !o->may_change)
         code = ERROR_ACCESS_DENIED;
     if (code == ERROR_SUCCESS)
@@ -87,7 +87,7 @@ uint32_t object_rename(void *handle, enum handle_kind kind, const char *method, 
         code = wide_to_utf8(name, NAME_BYTES_MAX, &a, &call.new_name);
     if (code == ERROR_SUCCESS)
         code = object_send(o, &call);
-    /* A cluster that renames takes ids, even if its level was lower when the session was opened. */
+    /* A cluster that supports renames also accepts IDs, even if the session saw a lower level. */
     if (code == ERROR_SUCCESS)
         session_note_level(o->session, GUID_LEVEL);
     handled_release(o);

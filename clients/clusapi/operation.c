@@ -25,10 +25,10 @@ static void outcome_copy_out(const struct value *answer, HOLDFAST_OUTCOME *ret)
 {
     DWORD count = ARRAYSIZE(ret->Message);
 
-    ret->Result = answer_is(answer, "outcome", "done")        ? HoldfastResultDone
-                  : answer_is(answer, "outcome", "cancelled") ? HoldfastResultCancelled
-                  : answer_is(answer, "outcome", "aborted")   ? HoldfastResultAborted
-                                                              : HoldfastResultFailed;
+    ret->Result = text_field_is(answer, "outcome", "done")        ? HoldfastResultDone
+                  : text_field_is(answer, "outcome", "cancelled") ? HoldfastResultCancelled
+                  : text_field_is(answer, "outcome", "aborted")   ? HoldfastResultAborted
+                                                                  : HoldfastResultFailed;
     ret->Code = (DWORD)value_number(answer, "code");
     wide_copy_out(value_text(answer, "message"), ret->Message, &count);
     reason_report(ret->Code, "the operation", value_text(answer, "message"));
@@ -57,7 +57,7 @@ static DWORD outcome_poll(struct session *s, uint64_t id, bool *ret_watched, HOL
     return code;
 }
 
-/* Wait for `ms`, and up to `watched_ms` longer while a service only has to stay Online. */
+/* Wait `ms` for an outcome, plus up to `watched_ms` while a started service must stay Online. */
 static DWORD outcome_await(void *handle, enum handle_kind kind, uint64_t id, DWORD ms,
                            DWORD watched_ms, HOLDFAST_OUTCOME *ret)
 {
@@ -91,7 +91,7 @@ DWORD operation_await(void *handle, enum handle_kind kind, DWORD ms, HOLDFAST_OU
     return outcome_await(handle, kind, last_operation, ms, WATCHED_MS_MAX, ret);
 }
 
-DWORD operation_confirm(void *handle, enum handle_kind kind)
+DWORD operation_get_result_code(void *handle, enum handle_kind kind)
 {
     HOLDFAST_OUTCOME outcome = {0};
     DWORD code = operation_await(handle, kind, CONFIRM_MS, &outcome);

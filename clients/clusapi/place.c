@@ -14,7 +14,7 @@ struct target {
     struct login_choice login;
 };
 
-static uint32_t login_target(const char *name, struct target *ret)
+static uint32_t resolve_saved_login(const char *name, struct target *ret)
 {
     char *why = NULL;
     uint32_t code = login_choose(name, &ret->login, &ret->addresses, &why);
@@ -24,21 +24,21 @@ static uint32_t login_target(const char *name, struct target *ret)
     return code;
 }
 
-/* Get the nodes that `where` lists. If it is "", get this machine's node, or those of the user's
- * only login. */
+/* Get the node addresses that `where` lists. For "", get this machine's node, or the nodes of the
+ * user's only saved login. */
 static uint32_t resolve_target(const char *where, struct arena *a, struct target *ret)
 {
     *ret = (struct target){0};
     if (where[0] == '\0')
         where = secure_getenv("HOLDFAST_SOCKET");
     if (where == NULL || where[0] == '\0') {
-        if (login_is_default(SOCKET_DEFAULT) && login_target(NULL, ret) == ERROR_SUCCESS)
+        if (login_is_default(SOCKET_DEFAULT) && resolve_saved_login(NULL, ret) == ERROR_SUCCESS)
             return ERROR_SUCCESS;
         where = SOCKET_DEFAULT;
     }
     if (where[0] == '/')
         where = arena_printf(a, "unix:%s", where);
-    return login_named_in(where) != NULL ? login_target(login_named_in(where), ret)
+    return login_named_in(where) != NULL ? resolve_saved_login(login_named_in(where), ret)
                                          : address_list_parse(where, PORT_DEFAULT, &ret->addresses);
 }
 
@@ -85,7 +85,7 @@ uint32_t place_node_state(const char *where, struct arena *a, DWORD *ret_state)
     return ERROR_SUCCESS;
 }
 
-/* Any name is tried as a host, so a failure says nothing about what the program has meant. */
+/* On Linux any name is tried as a host, so after a failure it may still be a cluster's name. */
 bool place_may_be_alias(const char *where, struct arena *a)
 {
     (void)where;

@@ -11,9 +11,8 @@
 uint32_t place_open_session(const char *where, struct arena *a, struct session **ret);
 /* Get the NODE_CLUSTER_STATE of the node at `where`. */
 uint32_t place_node_state(const char *where, struct arena *a, DWORD *ret_state);
-/* Return whether `where`, which has failed, may still be a name within another known cluster. */
+/* Return whether `where`, which could not be reached, may be a name in another known cluster. */
 bool place_may_be_alias(const char *where, struct arena *a);
-/* Get the name of this machine, in `a`. */
 const char *place_host_name(struct arena *a);
 /* Connect to the node that has started this process as a service, and get its resource's name.
  * Returns ERROR_INVALID_HANDLE if the process is no such service. Reports no reason. */

@@ -1,5 +1,5 @@
-/* The reasons of errors. The API has only codes, so HoldfastGetErrorMessage() gives the thread's
- * last message, and a developer who sets HOLDFAST_DEBUG_OUTPUT gets all on stderr. Any thread. */
+/* Error messages. The Windows API has only codes, so HoldfastGetErrorMessage() gives the thread's
+ * last message, and HOLDFAST_DEBUG_OUTPUT prints all messages on stderr. Any thread. */
 #ifndef HOLDFAST_CLIENTS_CLUSAPI_REASON_H
 #define HOLDFAST_CLIENTS_CLUSAPI_REASON_H
 
@@ -8,7 +8,7 @@
 /* Report why `about` has failed with `code`, and return `code`. Nothing is printed if `code` is 0,
  * or if `why` is NULL. */
 uint32_t reason_report(uint32_t code, const char *about, const char *why);
-/* Let the reason that this thread has reported last explain `code` instead. */
+/* Attach this thread's last error message to the error `code` instead. */
 void reason_change_code(uint32_t code);
 
 #endif

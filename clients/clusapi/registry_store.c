@@ -46,7 +46,7 @@ const char *key_path_of_type(const char *type, struct arena *a)
     return key_path_join(KEY_OF_TYPES, type, a);
 }
 
-enum handle_kind key_path_kind(const char *path, const char **ret_rest)
+enum handle_kind key_path_get_object_kind(const char *path, const char **ret_rest)
 {
     for (enum handle_kind kind = 0; kind < HANDLE_KIND_COUNT; kind++)
         if (parent_keys[kind] != NULL &&
@@ -75,7 +75,7 @@ void key_value_decode(const struct value *map, struct arena *a, struct key_value
 
     ret->type = (uint32_t)value_number(map, "type");
     value_get_bin(map, "data", &data, &len);
-    /* Other clients may have stored any bytes as a string. Those are handed on as they are. */
+    /* Other clients may store any bytes as a string; invalid UTF-16 is returned unconverted. */
     if (is_text(ret->type) &&
         proplist_text_convert(data, len, PROPLIST_UTF16, PROPLIST_WCHAR, &wide)) {
         data = wide.data;
@@ -130,7 +130,7 @@ struct key_value key_value_of_dword(const char *name, uint32_t number, struct ar
                               sizeof number};
 }
 
-/* The first row of a type is the syntax that a value of that type is shown with. */
+/* Maps registry types to property syntaxes. A value is shown with the first syntax of its type. */
 static const struct {
     uint32_t type, syntax;
 } forms[] = {
@@ -182,8 +182,8 @@ static uint32_t fetch_key(struct session *s, const char *key, bool with_data, st
 
     const struct value *values = value_get(answer, "values"), *keys = value_get(answer, "subkeys");
     *ret = (struct key_content){.written_ms = value_number(answer, "written_ms"),
-                                .value_count = answer_count(values),
-                                .subkey_count = answer_count(keys)};
+                                .value_count = array_length(values),
+                                .subkey_count = array_length(keys)};
     ret->values = arena_alloc(a, (ret->value_count + 1) * sizeof *ret->values);
     ret->subkeys = arena_alloc(a, (ret->subkey_count + 1) * sizeof *ret->subkeys);
     for (unsigned i = 0; i < ret->value_count; i++) {
@@ -229,13 +229,13 @@ uint32_t store_read(struct session *s, struct key_step *reads, unsigned count, s
     params_release(&more);
     if (code != ERROR_SUCCESS)
         return session_lacks_level(s, REGISTRY_LEVEL, code) ? ERROR_SUCCESS : code;
-    for (unsigned i = 0; i < count && i < answer_count(answer); i++)
+    for (unsigned i = 0; i < count && i < array_length(answer); i++)
         if (answer->items[i].type == VALUE_MAP)
             key_value_decode(&answer->items[i], a, &reads[i].value);
     return ERROR_SUCCESS;
 }
 
-/* Write a step; false if its text is not valid. */
+/* Encode one registry operation. Returns false if its string data is invalid. */
 static bool step_encode(const struct key_step *step, struct sink *s)
 {
     const struct key_value *v = &step->value;
@@ -260,7 +260,7 @@ static bool step_encode(const struct key_step *step, struct sink *s)
     return valid;
 }
 
-/* Add the steps to `more`. Returns the first whose text is not valid, or -1. */
+/* Encode registry operations into `more`. Returns the index of the first invalid one, or -1. */
 static int steps_encode(const struct key_step *steps, unsigned count, struct call_params *more)
 {
     struct sink *list = params_add(more, "steps");
@@ -276,7 +276,7 @@ uint32_t store_dry_run(struct session *s, const struct key_step *steps, unsigned
 {
     struct call_params more = {0};
     const struct call call = {.method = "registry.write", .more = &more};
-    uint32_t code = steps_encode(steps, count, &more) < 0 ? steps_dry_run(s, &call, 1)
+    uint32_t code = steps_encode(steps, count, &more) < 0 ? dry_run_calls(s, &call, 1)
                                                           : ERROR_INVALID_PARAMETER;
 
     params_release(&more);

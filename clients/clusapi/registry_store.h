@@ -34,7 +34,7 @@ struct key_content {
 struct key_step {
     const char *does;
     const char *key;
-    struct key_value value; /* `name` NULL: the step is about the key. */
+    struct key_value value; /* The value; a NULL `name` makes the step address the key. */
 };
 
 /* Join two paths; either may be "". */
@@ -44,20 +44,20 @@ const char *key_path_below(const char *path, const char *key);
 /* Get the path of an object's key, or of a resource type's. */
 const char *key_path_of(enum handle_kind kind, uint64_t id, struct arena *a);
 const char *key_path_of_type(const char *type, struct arena *a);
-/* If `path` is at or below the key that has all objects of a kind, get that kind and the rest of
- * the path. Otherwise return HANDLE_NONE. */
-enum handle_kind key_path_kind(const char *path, const char **ret_rest);
+/* If `path` is at or below a per-kind registry key such as Groups, get that kind of object and the
+ * rest of the path. Otherwise return HANDLE_NONE. */
+enum handle_kind key_path_get_object_kind(const char *path, const char **ret_rest);
 /* Get the name of the key that has all objects of `kind`, such as "Groups"; NULL: there is none. */
 const char *key_path_parent_key(enum handle_kind kind);
 
 /* Read a key. ERROR_FILE_NOT_FOUND if there is none, as in a cluster that has no registry yet. */
 uint32_t store_get(struct session *s, const char *key, struct arena *a, struct key_content *ret);
-/* Read a key without the data of its values. Their `len` is at least what the data has. */
+/* Read a registry key without its values' data. Each value's `len` is an upper bound. */
 uint32_t store_list(struct session *s, const char *key, struct arena *a, struct key_content *ret);
 /* Read, at one instant, the values that `key` and `value.name` of each step name. Fills in type and
  * data; `value.data` is NULL for a value that is missing. */
 uint32_t store_read(struct session *s, struct key_step *reads, unsigned count, struct arena *a);
-/* Apply all steps or none. *ret_failed (NULL is fine) is the step at fault, or -1. */
+/* Apply registry writes atomically. *ret_failed (may be NULL) is the failed step's index, or -1. */
 uint32_t store_write(struct session *s, const struct key_step *steps, unsigned count,
                      int *ret_failed);
 /* Return what store_write() would return, without changing anything. */
@@ -73,8 +73,8 @@ uint32_t key_value_dword(const struct key_value *v, uint32_t otherwise);
 /* Make a value of type REG_SZ, or REG_DWORD. */
 struct key_value key_value_of_text(const char *name, const char *text, struct arena *a);
 struct key_value key_value_of_dword(const char *name, uint32_t number, struct arena *a);
-/* Convert between values and properties. The data is borrowed. A value that is not what its type
- * says is added as a BINARY property; one without a name is left out. */
+/* Convert between registry values and properties; the data is borrowed. A value that does not match
+ * its type is added as a BINARY property; a value without a name is left out. */
 struct key_value key_value_of_property(const char *name, const struct proplist_value *property);
 void key_value_add_to_list(const struct key_value *v, struct proplist_builder *list);
 

@@ -38,7 +38,7 @@ static uint32_t type_note(const struct type *t, HRESOURCE handle)
     uint32_t code = object_get_for_change(handle, HANDLE_RESOURCE, &resource);
 
     if (code == ERROR_SUCCESS)
-        code = type_record_on_resource(t, resource);
+        code = store_type_name_on_resource(t, resource);
     handled_release(resource);
     if (code != ERROR_SUCCESS) {
         DeleteClusterResource(handle);
@@ -57,7 +57,7 @@ static uint32_t resource_create(const struct object *group, LPCWSTR name, const 
 
     uint32_t code = type_look_up_custom(group->session, type, a, &t);
     create.type = t.agent != NULL ? t.agent : type;
-    type_presets_add(&t, (flags & CLUSTER_RESOURCE_SEPARATE_MONITOR) != 0, &more);
+    add_type_defaults(&t, (flags & CLUSTER_RESOURCE_SEPARATE_MONITOR) != 0, &more);
     if (code == ERROR_SUCCESS)
         code = object_create(group, HANDLE_RESOURCE, name, &create, ret);
     params_release(&more);
@@ -132,7 +132,7 @@ static bool provider_has_failed(HRESOURCE handle)
     if (o != NULL && object_fetch(o, &a, &resource) == ERROR_SUCCESS)
         object_look_up(o->session, HANDLE_GROUP, value_text(resource, "group"), &a, &group);
     bool has_failed = value_number(resource, "state_code") == ClusterResourceOffline &&
-                      answer_count(value_get(resource, "providers")) > 0 &&
+                      array_length(value_get(resource, "providers")) > 0 &&
                       value_number(group, "state_code") == ClusterGroupFailed &&
                       !value_is_true(group, "recovers");
     arena_release(&a);
@@ -149,7 +149,7 @@ static DWORD resource_wait_moment(HRESOURCE resource, DWORD code, CLUSTER_RESOUR
          code == ERROR_IO_PENDING && short_wait_pause(&m);) {
         int state = object_read_state(resource, HANDLE_RESOURCE);
         if (state == (int)goal)
-            code = operation_confirm(resource, HANDLE_RESOURCE);
+            code = operation_get_result_code(resource, HANDLE_RESOURCE);
         else if (state == ClusterResourceOffline && provider_has_failed(resource))
             code = ERROR_CLUSTER_RESOURCE_PROVIDER_FAILED;
         if (state != ClusterResourceOnlinePending && state != ClusterResourceOfflinePending)

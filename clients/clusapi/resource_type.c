@@ -11,7 +11,7 @@
 
 static const char *const intervals[] = {"LooksAlivePollInterval", "IsAlivePollInterval"};
 
-static bool is_agent(const char *type)
+static bool is_ocf_type(const char *type)
 {
     return strncmp(type, OCF_PREFIX, strlen(OCF_PREFIX)) == 0;
 }
@@ -22,9 +22,8 @@ static uint32_t fetch_description(struct session *s, const char *name, struct ar
     return session_call(s, &(struct call){.method = "type.get", .name = name}, a, ret);
 }
 
-/* Give a type that a program has created the spelling of its key: the caller's may differ in
- * case. */
-static uint32_t use_key_spelling(struct session *s, struct arena *a, struct type *t)
+/* Spell a program-defined type's name as its registry key does: the caller's may differ in case. */
+static uint32_t adopt_stored_type_spelling(struct session *s, struct arena *a, struct type *t)
 {
     struct key_content all = {0};
     uint32_t code = store_list(s, key_path_of_type("", a), a, &all);
@@ -46,7 +45,7 @@ uint32_t type_look_up_custom(struct session *s, const char *name, struct arena *
     if (t->agent == NULL)
         t->key = (struct key_content){0};
     else
-        code = use_key_spelling(s, a, t);
+        code = adopt_stored_type_spelling(s, a, t);
     return code == ERROR_FILE_NOT_FOUND ? ERROR_SUCCESS : code;
 }
 
@@ -73,7 +72,7 @@ uint32_t type_names(struct session *s, struct arena *a, const char ***ret)
     if (code != ERROR_SUCCESS && code != ERROR_FILE_NOT_FOUND)
         return code;
     const char **names =
-        arena_alloc(a, (answer_count(types) + made.subkey_count + 1) * sizeof *names);
+        arena_alloc(a, (array_length(types) + made.subkey_count + 1) * sizeof *names);
     VALUE_EACH (item, types)
         names[count++] = value_text(item, "name");
     for (unsigned i = 0; i < made.subkey_count; i++) {
@@ -91,32 +90,32 @@ uint32_t type_names(struct session *s, struct arena *a, const char ***ret)
     return ERROR_SUCCESS;
 }
 
-uint32_t type_name_of(struct session *s, const struct value *resource, struct arena *a,
-                      const char **ret)
+uint32_t get_type_name(struct session *s, const struct value *resource, struct arena *a,
+                       const char **ret)
 {
     const char *type = value_text(resource, "type");
     struct key_step read = {.key = key_path_of(HANDLE_RESOURCE, value_number(resource, "id"), a),
                             .value.name = "Type"};
-    uint32_t code = is_agent(type) ? store_read(s, &read, 1, a) : ERROR_SUCCESS;
+    uint32_t code = is_ocf_type(type) ? store_read(s, &read, 1, a) : ERROR_SUCCESS;
 
     *ret = key_value_text(&read.value, type, a);
     return code;
 }
 
-uint32_t type_resources(struct session *s, const struct type *t, struct arena *a,
-                        const struct value **ret)
+uint32_t list_resources_of_type(struct session *s, const struct type *t, struct arena *a,
+                                const struct value **ret)
 {
     const struct value *all = NULL;
-    uint32_t code = listing_get(s, HANDLE_RESOURCE, LISTING_STATES, a, &all);
-    struct value *found = arena_alloc(a, (answer_count(all) + 1) * sizeof *found);
+    uint32_t code = list_objects(s, HANDLE_RESOURCE, LISTING_STATES, a, &all);
+    struct value *found = arena_alloc(a, (array_length(all) + 1) * sizeof *found);
     struct value *array = arena_alloc(a, sizeof *array);
 
     *array = (struct value){.type = VALUE_ARRAY, .items = found};
-    for (uint32_t i = 0; code == ERROR_SUCCESS && i < answer_count(all); i++) {
+    for (uint32_t i = 0; code == ERROR_SUCCESS && i < array_length(all); i++) {
         const char *name = "";
 
-        if (answer_is(&all->items[i], "type", t->agent != NULL ? t->agent : t->name))
-            code = type_name_of(s, &all->items[i], a, &name);
+        if (text_field_is(&all->items[i], "type", t->agent != NULL ? t->agent : t->name))
+            code = get_type_name(s, &all->items[i], a, &name);
         if (name_equal(name, t->name))
             found[array->len++] = all->items[i];
     }
@@ -124,14 +123,14 @@ uint32_t type_resources(struct session *s, const struct type *t, struct arena *a
     return code;
 }
 
-CLUSTER_RESOURCE_CLASS type_class(const char *name)
+CLUSTER_RESOURCE_CLASS get_resource_class(const char *name)
 {
     if (name_equal(name, "File System") || name_equal(name, "Physical Disk"))
         return CLUS_RESCLASS_STORAGE;
     return name_equal(name, "IP Address") ? CLUS_RESCLASS_NETWORK : CLUS_RESCLASS_UNKNOWN;
 }
 
-void type_presets_add(const struct type *t, bool separate_monitor, struct call_params *more)
+void add_type_defaults(const struct type *t, bool separate_monitor, struct call_params *more)
 {
     uint32_t ms[ARRAYSIZE(intervals)], count = separate_monitor;
 
@@ -150,7 +149,7 @@ void type_presets_add(const struct type *t, bool separate_monitor, struct call_p
             sink_kv_uint(s, intervals[i], ms[i]);
 }
 
-uint32_t type_record_on_resource(const struct type *t, const struct object *resource)
+uint32_t store_type_name_on_resource(const struct type *t, const struct object *resource)
 {
     struct arena a = {0};
     struct key_step step = {"set", key_path_of(HANDLE_RESOURCE, resource->id, &a),
@@ -169,7 +168,7 @@ static const char *agent_type_of_file(const char *file, struct arena *a)
     const char *directory = strstr(file, OCF_DIR);
 
     if (directory == NULL)
-        return is_agent(file) ? file : NULL;
+        return is_ocf_type(file) ? file : NULL;
     char *agent = arena_printf(a, OCF_PREFIX "%s", directory + strlen(OCF_DIR));
     char *slash = strchr(agent, '/');
     if (slash != NULL)
@@ -187,9 +186,9 @@ static uint32_t type_create(struct session *s, const char *name, const char *sho
         return ERROR_INVALID_NAME;
     if (agent == NULL)
         return ERROR_CALL_NOT_IMPLEMENTED;
-    /* Programs for releases without the built-in "Network Name" register an agent in its place. */
+    /* Programs for releases without a built-in "Network Name" type register an agent as that. */
     if (!name_equal(name, agent) && fetch_description(s, name, a, &description) == ERROR_SUCCESS &&
-        !answer_is(description, "name", "Network Name"))
+        !text_field_is(description, "name", "Network Name"))
         return ERROR_ALREADY_EXISTS;
     uint32_t code = fetch_description(s, agent, a, &description);
     if (code != ERROR_SUCCESS)
@@ -237,10 +236,10 @@ static uint32_t type_delete(struct session *s, const char *name, struct arena *a
     bool agent_is_gone = t.agent != NULL && (code == ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND ||
                                              code == ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED);
     if (code == ERROR_SUCCESS || agent_is_gone)
-        code = type_resources(s, &t, a, &resources);
+        code = list_resources_of_type(s, &t, a, &resources);
     if (code != ERROR_SUCCESS)
         return code;
-    if (answer_count(resources) > 0)
+    if (array_length(resources) > 0)
         return ERROR_DIR_NOT_EMPTY;
     if (t.agent == NULL)
         return ERROR_NOT_SUPPORTED;

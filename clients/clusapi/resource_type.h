@@ -11,29 +11,28 @@
 
 struct type {
     const char *name;
-    const char *agent;               /* The type as the cluster knows it; NULL: that is `name`. */
+    const char *agent; /* The OCF agent behind a program-defined type; NULL for other types. */
     const struct value *description; /* The answer to type.get. */
-    struct key_content key;          /* Empty unless `agent` is set. */
+    struct key_content key;          /* The type's registry key; empty unless `agent` is set. */
 };
 
 /* Returns 0, ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND, or an error of the call. */
 uint32_t type_look_up(struct session *s, const char *name, struct arena *a, struct type *ret);
-/* Fill in only `name`, `agent` and `key`. Any name is accepted. */
+/* Look up a program-defined type: fills only `name`, `agent` and `key`. Any name is accepted. */
 uint32_t type_look_up_custom(struct session *s, const char *name, struct arena *a, struct type *t);
 /* Get the names of all types, with NULL after the last one. */
 uint32_t type_names(struct session *s, struct arena *a, const char ***ret);
-/* Get the name of the type of `resource`, which is an answer of the cluster. */
-uint32_t type_name_of(struct session *s, const struct value *resource, struct arena *a,
-                      const char **ret);
-/* Get the resources of a type, as an array. */
-uint32_t type_resources(struct session *s, const struct type *t, struct arena *a,
-                        const struct value **ret);
-/* Get the class of a type, by the name that the cluster knows it by. */
-CLUSTER_RESOURCE_CLASS type_class(const char *name);
+/* Get the type name that programs see for `resource`, a reply of the cluster. */
+uint32_t get_type_name(struct session *s, const struct value *resource, struct arena *a,
+                       const char **ret);
+uint32_t list_resources_of_type(struct session *s, const struct type *t, struct arena *a,
+                                const struct value **ret);
+/* Get the Windows resource class of a type, given the cluster's name for the type. */
+CLUSTER_RESOURCE_CLASS get_resource_class(const char *name);
 
 /* For a new resource of the type `t`: add the properties that it begins with to `more`, and record
  * the name of a type with an `agent` once the resource exists. */
-void type_presets_add(const struct type *t, bool separate_monitor, struct call_params *more);
-uint32_t type_record_on_resource(const struct type *t, const struct object *resource);
+void add_type_defaults(const struct type *t, bool separate_monitor, struct call_params *more);
+uint32_t store_type_name_on_resource(const struct type *t, const struct object *resource);
 
 #endif

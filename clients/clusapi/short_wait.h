@@ -1,6 +1,6 @@
-/* A short wait: the time for which the functions without Ex wait for an operation to finish. Many
- * programs take any result but 0 for a failure, or go on as if the operation had finished. Any
- * thread. */
+/* The short time for which functions without Ex, such as OnlineClusterGroup, wait for their
+ * operation: many programs treat any nonzero result as a failure, or assume that the operation has
+ * finished. Any thread. */
 #ifndef HOLDFAST_CLIENTS_CLUSAPI_SHORT_WAIT_H
 #define HOLDFAST_CLIENTS_CLUSAPI_SHORT_WAIT_H
 

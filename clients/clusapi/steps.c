@@ -19,19 +19,19 @@ static uint32_t first_reply_error(const struct value *replies, const struct call
 {
     uint32_t code = ERROR_SUCCESS;
 
-    if (answer_count(replies) != count)
+    if (array_length(replies) != count)
         return RPC_S_CALL_FAILED;
     for (unsigned i = 0; i < count; i++) {
         const struct value *reply = &replies->items[i];
 
-        code = answer_code(reply);
+        code = reply_result_code(reply);
         if (code != ERROR_SUCCESS && code != ERROR_IO_PENDING)
             return reason_report(code, steps[i].method, reply_text(reply, a));
     }
     return code;
 }
 
-uint32_t steps_dry_run(struct session *s, const struct call *steps, unsigned count)
+uint32_t dry_run_calls(struct session *s, const struct call *steps, unsigned count)
 {
     const struct value *answer = NULL;
     struct call_params more = {0};
@@ -50,7 +50,8 @@ uint32_t steps_dry_run(struct session *s, const struct call *steps, unsigned cou
     return code;
 }
 
-uint32_t steps_send(struct session *s, const struct call *steps, unsigned count, unsigned *ret_done)
+uint32_t send_changes(struct session *s, const struct call *steps, unsigned count,
+                      unsigned *ret_done)
 {
     uint32_t code = ERROR_SUCCESS;
     unsigned done = 0;
@@ -63,7 +64,7 @@ uint32_t steps_send(struct session *s, const struct call *steps, unsigned count,
         call.changing = true;
         code = session_call(s, &call, &a, &answer);
         if (code == ERROR_SUCCESS)
-            code = answer_code(answer);
+            code = reply_result_code(answer);
         done += code == ERROR_SUCCESS;
         arena_release(&a);
     }

@@ -12,12 +12,12 @@ enum { STEPS_MAX = 1024 }; /* Of one dry run. */
 /* In a dry run, this step lets the starts and stops of the earlier steps finish. */
 #define STEP_WAIT ((struct call){.method = "wait"})
 
-/* Make 1 to STEPS_MAX calls, whose names are filled in, in a dry run. Returns the code of the first
- * call that gives neither 0 nor ERROR_IO_PENDING, or else that of the last call. */
-uint32_t steps_dry_run(struct session *s, const struct call *steps, unsigned count);
-/* Make the changing calls in order, up to the first that does not give 0, and return its code.
- * *ret_done (NULL is fine) is the number of calls before it. */
-uint32_t steps_send(struct session *s, const struct call *steps, unsigned count,
-                    unsigned *ret_done);
+/* Simulate 1 to STEPS_MAX API calls, whose object names must be set. Returns the first result that
+ * is neither 0 nor ERROR_IO_PENDING, or else the last call's result. */
+uint32_t dry_run_calls(struct session *s, const struct call *steps, unsigned count);
+/* Send the changes in order until one returns a nonzero code, and return that code. *ret_done (NULL
+ * is fine) is the number of calls that succeeded. */
+uint32_t send_changes(struct session *s, const struct call *steps, unsigned count,
+                      unsigned *ret_done);
 
 #endif

@@ -8,7 +8,7 @@
 
 enum { PAGE_ITEMS = 1000 };
 
-/* Get a call that reads the object `name`; `noun` NULL: a call without a name. */
+/* Build an API call that reads the object `name`, or no particular object if `noun` is NULL. */
 static struct remote_call make_read_call(struct remote *r, const char *method, const char *noun,
                                          const char *name, bool stale)
 {
@@ -33,15 +33,15 @@ static bool call_into(struct remote *r, struct remote_call *call, struct value *
     return true;
 }
 
-bool remote_get(struct remote *r, const char *noun, const char *name, struct arena *a,
-                const struct value **ret)
+bool remote_read_object(struct remote *r, const char *noun, const char *name, struct arena *a,
+                        const struct value **ret)
 {
     struct remote_call call = make_read_call(r, arena_printf(a, "%s.get", noun), noun, name, false);
 
     return r->call(r, &call, a, ret);
 }
 
-static bool read_method(struct remote *r, const char *method, struct value *ret)
+static bool call_read_method(struct remote *r, const char *method, struct value *ret)
 {
     struct remote_call call = make_read_call(r, method, NULL, NULL, false);
 
@@ -73,18 +73,18 @@ static bool read_names(struct remote *r, const char *method, const struct cluste
 
 static bool read_settings(struct remote *r, struct cluster_answers *all)
 {
-    return read_method(r, "cluster.get", &all->cluster) &&
-           read_method(r, "node.list", &all->nodes) &&
-           read_method(r, "fence.list", &all->fencing) &&
+    return call_read_method(r, "cluster.get", &all->cluster) &&
+           call_read_method(r, "node.list", &all->nodes) &&
+           call_read_method(r, "fence.list", &all->fencing) &&
            (value_number(&all->cluster, "level") < NETWORKS_LEVEL ||
-            read_method(r, "network.list", &all->networks));
+            call_read_method(r, "network.list", &all->networks));
 }
 
 static bool read_group(struct remote *r, const char *name, struct cluster_answers *all)
 {
     const struct value *group;
 
-    if (!remote_get(r, "group", name, r->arena, &group))
+    if (!remote_read_object(r, "group", name, r->arena, &group))
         return false;
     const char *set = value_text(group, "set");
     if (set[0] != '\0') {
@@ -97,7 +97,7 @@ static bool read_group(struct remote *r, const char *name, struct cluster_answer
     return true;
 }
 
-/* Read the groups that the sorted map `only` has; all if it is NULL. */
+/* Read the groups named in the sorted map `only`; all groups if `only` is NULL. */
 static bool read_groups(struct remote *r, const struct value *only, struct cluster_answers *all)
 {
     struct value groups;
@@ -122,12 +122,12 @@ static bool is_type_error(uint32_t code)
 
 static bool read_types(struct remote *r, const struct value *tree, struct cluster_answers *all)
 {
-    struct value names = definition_family_types(r->arena, tree, all);
-    struct value in_use = definition_family_types(r->arena, NULL, all);
+    struct value names = definition_list_agent_types(r->arena, tree, all);
+    struct value in_use = definition_list_agent_types(r->arena, NULL, all);
 
     for (uint32_t i = 0; i < names.len; i++) {
         const char *name = names.items[i].str;
-        /* For a type in use, only the description that the cluster goes by counts. */
+        /* For a resource type in use, only the description stored in the cluster counts. */
         struct remote_call call =
             make_read_call(r, "type.get", "type", name, value_has_str(&in_use, name));
         struct value type = TREE_NIL;
@@ -141,7 +141,7 @@ static bool read_types(struct remote *r, const struct value *tree, struct cluste
     return true;
 }
 
-uint64_t answers_index(const struct cluster_answers *answers)
+uint64_t get_settings_index(const struct cluster_answers *answers)
 {
     const struct value *c = &answers->cluster;
 
@@ -158,9 +158,9 @@ bool remote_export(struct remote *r, const char *const names[], unsigned count, 
     bool ok = count > 0 || (read_settings(r, &all) && read_groups(r, NULL, &all));
     struct cluster_answers before = {.cluster = all.cluster};
 
-    /* The index is read first, so that every change that the export lacks has a higher one. */
+    /* Read the log index first, so that every change that the export lacks has a higher index. */
     if (count > 0 && ret_index != NULL)
-        ok = read_method(r, "cluster.get", &before.cluster);
+        ok = call_read_method(r, "cluster.get", &before.cluster);
     for (unsigned i = 0; ok && i < count; i++) {
         if (tree_find(&seen, names[i]).type == VALUE_NIL)
             ok = read_group(r, names[i], &all);
@@ -170,7 +170,7 @@ bool remote_export(struct remote *r, const char *const names[], unsigned count, 
         return false;
     *ret = definition_export(r->arena, &all);
     if (ret_index != NULL)
-        *ret_index = answers_index(&before);
+        *ret_index = get_settings_index(&before);
     return true;
 }
 
@@ -179,18 +179,18 @@ bool remote_export_node(struct remote *r, const char *name, struct value *ret, u
     struct cluster_answers all = {0};
     const struct value *node;
 
-    if (!read_settings(r, &all) || !remote_get(r, "node", name, r->arena, &node))
+    if (!read_settings(r, &all) || !remote_read_object(r, "node", name, r->arena, &node))
         return false;
     const struct value whole = definition_export(r->arena, &all), nodes = tree_find(&whole, "node");
     struct value table = tree_find(&nodes, value_text(node, "name"));
     *ret = tree_map_of(r->arena, "node",
                        tree_map_of(r->arena, value_text(node, "name"),
                                    table.type == VALUE_MAP ? table : TREE_MAP));
-    *ret_index = answers_index(&all);
+    *ret_index = get_settings_index(&all);
     return true;
 }
 
-bool answers_for_plan(struct remote *r, const struct value *tree, struct cluster_answers *ret)
+bool read_cluster_for_plan(struct remote *r, const struct value *tree, struct cluster_answers *ret)
 {
     const struct value *groups = value_get_map(tree, "group");
     struct value named = TREE_MAP;

@@ -9,8 +9,8 @@
 #include "clients/definition/calls.h"
 
 /* Get the groups of the steps from batch `first` to batch `last`, as a sorted map. */
-static struct value groups_of_batches(struct arena *a, const struct plan *plan, unsigned first,
-                                      unsigned last)
+static struct value collect_groups_in_batches(struct arena *a, const struct plan *plan,
+                                              unsigned first, unsigned last)
 {
     struct value groups = TREE_MAP;
 
@@ -24,8 +24,8 @@ static struct value groups_of_batches(struct arena *a, const struct plan *plan, 
     return groups;
 }
 
-/* Find one of `groups` with an operation in progress. A queued one may wait for ever: it counts
- * only while another operation runs, which may be freeing capacity for it. */
+/* Find one of `groups` with an operation in progress. A queued operation may wait forever, so it
+ * counts only while another operation runs, which may be freeing capacity. */
 static bool find_busy_group(struct remote *r, const struct value *groups, struct arena *a,
                             const char **ret)
 {
@@ -59,7 +59,6 @@ bool remote_backoff(struct remote *r, const char *group, const char *cause, cons
     return true;
 }
 
-/* Wait until none of `groups` has an operation in progress. */
 static bool await_idle_groups(struct remote *r, const struct value *groups)
 {
     for (long pause_ms = POLL_MS_MIN;;) {
@@ -83,20 +82,20 @@ static bool await_next_batch(struct remote *r, const struct planned *p)
     unsigned batch = steps[p->steps_done].batch;
     struct step_failure failure = {0};
     struct arena a = {0};
-    struct value groups = groups_of_batches(&a, &p->plan, batch - 1, batch);
+    struct value groups = collect_groups_in_batches(&a, &p->plan, batch - 1, batch);
     bool ok = await_idle_groups(r, &groups);
 
     arena_release(&a);
     for (unsigned i = p->steps_done;
          ok && failure.code == 0 && i-- > 0 && steps[i].batch == batch - 1;)
         if (step_is_stop(&steps[i]))
-            ok = step_await(r, p, i, &failure);
+            ok = await_step(r, p, i, &failure);
     if (failure.code != 0)
         step_failure_report(r, &failure);
     return ok && failure.code == 0;
 }
 
-/* An earlier apply may have begun the stops that come before the starts of this one. */
+/* An earlier apply may have begun stops that must finish before this apply starts anything. */
 static bool await_earlier_stops(struct remote *r, const struct planned *p)
 {
     struct value groups = TREE_MAP;
@@ -108,10 +107,10 @@ static bool await_earlier_stops(struct remote *r, const struct planned *p)
             tree_put(r->arena, &groups, goal->group, tree_bool(true));
     }
     tree_sort(&groups);
-    return await_idle_groups(r, &groups) && (p->risk_running_twice || earlier_stops_check(r, p));
+    return await_idle_groups(r, &groups) && (p->risk_running_twice || check_earlier_stops(r, p));
 }
 
-static bool exists_already(uint32_t code)
+static bool error_is_already_exists(uint32_t code)
 {
     return code == ERROR_OBJECT_ALREADY_EXISTS;
 }
@@ -122,7 +121,7 @@ static bool execute_step(struct remote *r, struct planned *p, const struct step 
     struct remote_call call = {.method = step->method,
                                .params = TREE_MAP,
                                .changing = true,
-                               .tolerates = step_is_creation(step) ? exists_already : NULL,
+                               .tolerates = step_is_creation(step) ? error_is_already_exists : NULL,
                                .about = planned_object(&a, step->noun, step->name)};
     const struct value *answer;
     uint64_t expect = step_expected_index(p, step);
@@ -138,11 +137,11 @@ static bool execute_step(struct remote *r, struct planned *p, const struct step 
                   CREATED_MEANWHILE_REMEDY);
     if (ok) {
         p->indexes[p->steps_done] = value_number(answer, "index");
-        expectations_update(p, step, p->indexes[p->steps_done]);
-        disk_guards_warn(r, p, call.about, value_get_map(answer, "disk_guard"));
+        expected_versions_update(p, step, p->indexes[p->steps_done]);
+        warn_about_disk_protection(r, p, call.about, value_get_map(answer, "disk_guard"));
     }
     if (ok && value_get(answer, "warning") != NULL)
-        warn_answered(r, p, call.about, value_text(answer, "warning"));
+        warn_if_new(r, p, call.about, value_text(answer, "warning"));
     arena_release(&a);
     return ok;
 }
@@ -165,19 +164,19 @@ bool step_is_stop(const struct step *step)
            strcmp(step->method, "resource.offline") == 0;
 }
 
-const char *why_remedy(struct arena *a, const char *name)
+const char *format_why_command(struct arena *a, const char *name)
 {
     return arena_printf(a, "holdfast why %s", shell_operand(name).text);
 }
 
 /* The objects that have not reached their desired state after an apply. */
 struct mismatches {
-    struct value groups;                /* A map of their groups, in the order of the findings. */
+    struct value groups; /* The groups of these objects, in the order found. */
     struct step_failure first;
 };
 
-static void mismatches_add(struct remote *r, struct mismatches *m, const char *group,
-                           const struct step_failure *f)
+static void record_state_mismatch(struct remote *r, struct mismatches *m, const char *group,
+                                  const struct step_failure *f)
 {
     if (m->groups.len == 0)
         m->first = *f;
@@ -197,7 +196,7 @@ static void add_state_mismatch(struct remote *r, struct mismatches *m, const cha
                          state, desired),
         .remedy = arena_printf(r->arena, "%s", remedy)};
 
-    mismatches_add(r, m, group, &f);
+    record_state_mismatch(r, m, group, &f);
 }
 
 static void report_mismatches(struct remote *r, const struct mismatches *m)
@@ -215,27 +214,27 @@ static void report_mismatches(struct remote *r, const struct mismatches *m)
     bytes_release(&cause);
 }
 
-/* A provider in an `or` stays Offline on a node that cannot run it; that is no failure. */
+/* An alternative in an `or` dependency stays Offline on a node that cannot run it; no failure. */
 static bool is_unused_provider(const struct value *resource)
 {
     return value_text(resource, "unused")[0] != '\0';
 }
 
 /* Record a mismatch unless the object of a start or stop has the desired state now. */
-static bool check_state(struct remote *r, const struct step *step, struct mismatches *m)
+static bool check_state_after_step(struct remote *r, const struct step *step, struct mismatches *m)
 {
     const char *about = planned_object(r->arena, step->noun, step->name);
     const char *desired = step_is_start(step) ? "Online" : "Offline";
     const struct value *object;
     struct arena a = {0};
-    bool ok = remote_get(r, step->noun, step->name, &a, &object);
+    bool ok = remote_read_object(r, step->noun, step->name, &a, &object);
 
     /* A group without resources is always Offline. */
     const struct value *resources = ok ? value_get(object, "resources") : NULL;
     if (ok && !value_is_str(value_get(object, "state"), desired) && !is_unused_provider(object) &&
         (resources == NULL || resources->len > 0))
         add_state_mismatch(r, m, step->group, about, value_text(object, "state"), desired,
-                           why_remedy(&a, step->name));
+                           format_why_command(&a, step->name));
     arena_release(&a);
     return ok;
 }
@@ -248,7 +247,7 @@ static bool object_is_deleted(const struct plan *plan, const struct step *step)
     return false;
 }
 
-/* Find the first of `count` goals that `group`, an answer to group.get, does not meet. */
+/* Find the first resource in `group`, a reply to group.get, that is not in its desired state. */
 static const struct goal *find_unmet_goal(const struct goal goals[], unsigned count,
                                           const struct value *group, const char **ret_state)
 {
@@ -266,8 +265,8 @@ static const struct goal *find_unmet_goal(const struct goal goals[], unsigned co
     return NULL;
 }
 
-/* Wait for restarts and failovers of one group, and record a mismatch unless its `count` goals are
- * met. */
+/* Wait for restarts and failovers of one group, and record a mismatch unless its resources reach
+ * the desired states in `goals`. */
 static bool await_goals(struct remote *r, const struct goal goals[], unsigned count,
                         struct mismatches *m)
 {
@@ -278,13 +277,13 @@ static bool await_goals(struct remote *r, const struct goal goals[], unsigned co
         struct arena a = {0};
         const char *state = "";
 
-        ok = remote_get(r, "group", goals->group, &a, &group);
+        ok = remote_read_object(r, "group", goals->group, &a, &group);
         const struct goal *unmet = ok ? find_unmet_goal(goals, count, group, &state) : NULL;
         waits = unmet != NULL && tree_find(&m->groups, goals->group).type == VALUE_NIL &&
                 (value_is_true(group, "recovers") || strstr(state, "Pending"));
         if (waits) {
             ok = remote_backoff(r, goals->group, "the group has not reached its desired state yet",
-                                why_remedy(&a, goals->group), &pause_ms);
+                                format_why_command(&a, goals->group), &pause_ms);
         } else if (unmet != NULL) {
             bool is_left = unmet->shortfall == SHORTFALL_NOT_STARTED ||
                            unmet->shortfall == SHORTFALL_NOT_STOPPED;
@@ -292,19 +291,19 @@ static bool await_goals(struct remote *r, const struct goal goals[], unsigned co
                                   : unmet->is_online ? "Online"
                                                      : "Offline";
 
-            add_state_mismatch(r, m, unmet->group, planned_object(&a, "resource", unmet->name),
-                               state, desired,
-                               is_left ? shortfall_remedy(&a, unmet) : why_remedy(&a, unmet->name));
+            add_state_mismatch(
+                r, m, unmet->group, planned_object(&a, "resource", unmet->name), state, desired,
+                is_left ? advise_on_unmet_goal(&a, unmet) : format_why_command(&a, unmet->name));
         }
         arena_release(&a);
     }
     return ok;
 }
 
-/* Get the groups of the goals and of the operations, as a sorted map. */
-static struct value groups_to_await(struct arena *a, const struct plan *plan)
+/* Get the groups that the plan starts or stops, or gives a desired state, as a sorted map. */
+static struct value collect_groups_to_await(struct arena *a, const struct plan *plan)
 {
-    struct value groups = groups_of_batches(a, plan, 1, UINT32_MAX);
+    struct value groups = collect_groups_in_batches(a, plan, 1, UINT32_MAX);
 
     for (unsigned i = 0; i < plan->goal_count; i++)
         if (plan->goals[i].is_online || plan->goals[i].is_offline)
@@ -316,7 +315,7 @@ static struct value groups_to_await(struct arena *a, const struct plan *plan)
 bool planned_await(struct remote *r, const struct planned *p)
 {
     const struct plan *plan = &p->plan;
-    struct value groups = groups_to_await(r->arena, plan);
+    struct value groups = collect_groups_to_await(r->arena, plan);
     struct mismatches mismatches = {.groups = TREE_MAP};
     bool ok = await_idle_groups(r, &groups);
 
@@ -326,11 +325,11 @@ bool planned_await(struct remote *r, const struct planned *p)
 
         if (!step_is_start(step) && (!step_is_stop(step) || object_is_deleted(plan, step)))
             continue;
-        ok = step_await(r, p, i, &failure);
+        ok = await_step(r, p, i, &failure);
         if (failure.code != 0)
-            mismatches_add(r, &mismatches, step->group, &failure);
+            record_state_mismatch(r, &mismatches, step->group, &failure);
         else if (ok)
-            ok = check_state(r, step, &mismatches);
+            ok = check_state_after_step(r, step, &mismatches);
     }
     for (unsigned first = 0, next = 0; ok && first < plan->goal_count; first = next) {
         while (next < plan->goal_count && plan->goals[next].group == plan->goals[first].group)
@@ -342,7 +341,7 @@ bool planned_await(struct remote *r, const struct planned *p)
     return ok && mismatches.groups.len == 0;
 }
 
-struct value planned_operations(struct arena *a, const struct planned *p)
+struct value plan_list_operation_ids(struct arena *a, const struct planned *p)
 {
     const struct step *steps = p->plan.steps;
     struct value ids = TREE_ARRAY;

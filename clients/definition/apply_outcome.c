@@ -8,11 +8,11 @@
 void step_failure_report(struct remote *r, const struct step_failure *f)
 {
     r->outcome = f->outcome;
-    /* The message of an outcome names its object. */
+    /* An operation's outcome message already names the object. */
     r->refuse(r, f->outcome == NULL ? f->about : NULL, f->code, f->cause, f->remedy);
 }
 
-static void fail_unconfirmed(struct arena *a, const struct value *object, struct step_failure *f)
+static void fail_unfenced_stop(struct arena *a, const struct value *object, struct step_failure *f)
 {
     f->code = ERROR_CLUSTER_NODE_ISOLATED;
     f->cause = arena_printf(a, "declared offline, but may still run on %s, which is down",
@@ -47,7 +47,7 @@ static bool step_poll(struct remote *r, const struct planned *p, unsigned i, str
     *ret_stage = STAGE_DECIDED;
     if (stage == STAGE_DECIDED && value_number(outcome, "code") == 0)
         return true;
-    if (!remote_get(r, step->noun, step->name, a, &object))
+    if (!remote_read_object(r, step->noun, step->name, a, &object))
         return false;
     const struct value *resources = value_get_array(object, "resources");
     if (resources != NULL && resources->len == 0) /* An empty group may be defined online. */
@@ -59,7 +59,7 @@ static bool step_poll(struct remote *r, const struct planned *p, unsigned i, str
                                 value_text(object, "state"));
     } else if (step_is_stop(step) && value_is_true(object, "may_still_run")) {
         if (!p->risk_running_twice)
-            fail_unconfirmed(r->arena, object, f);
+            fail_unfenced_stop(r->arena, object, f);
     } else if (stage != STAGE_MISSING) {
         if (!value_is_true(outcome, "queued") || value_is_true(object, "recovers") ||
             value_is_str(value_get(outcome, "wait"), "waits-for-score"))
@@ -72,13 +72,13 @@ static bool step_poll(struct remote *r, const struct planned *p, unsigned i, str
     return true;
 }
 
-bool step_await(struct remote *r, const struct planned *p, unsigned i, struct step_failure *ret)
+bool await_step(struct remote *r, const struct planned *p, unsigned i, struct step_failure *ret)
 {
     const struct step *step = &p->plan.steps[i];
     bool extended = r->deadline_ms == 0;
 
     *ret = (struct step_failure){.about = planned_object(r->arena, step->noun, step->name),
-                                 .remedy = why_remedy(r->arena, step->name)};
+                                 .remedy = format_why_command(r->arena, step->name)};
     for (long pause_ms = POLL_MS_MIN;;) {
         enum outcome_stage stage;
         struct arena a = {0};
@@ -98,20 +98,20 @@ bool step_await(struct remote *r, const struct planned *p, unsigned i, struct st
     }
 }
 
-/* Fill in `f` if the resource of `goal` in `group` may still run on a lost node. */
+/* Set the failure `f` if the resource that `goal` names may still run on a lost node. */
 static void check_goal_stopped(struct arena *a, const struct goal *goal, const struct value *group,
                                struct step_failure *f)
 {
     VALUE_EACH (resource, value_get(group, "resources")) {
         if (name_equal(value_text(resource, "name"), goal->name) &&
             value_is_true(resource, "may_still_run")) {
-            fail_unconfirmed(a, group, f);
+            fail_unfenced_stop(a, group, f);
             f->about = planned_object(a, "resource", goal->name);
         }
     }
 }
 
-bool earlier_stops_check(struct remote *r, const struct planned *p)
+bool check_earlier_stops(struct remote *r, const struct planned *p)
 {
     const struct value *group = NULL;
     const char *read = NULL;
@@ -126,7 +126,7 @@ bool earlier_stops_check(struct remote *r, const struct planned *p)
             continue;
         if (goal->group != read) {
             arena_release(&a);
-            ok = remote_get(r, "group", goal->group, &a, &group);
+            ok = remote_read_object(r, "group", goal->group, &a, &group);
             read = goal->group;
         }
         if (ok)

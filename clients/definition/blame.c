@@ -1,13 +1,13 @@
-/* Finds the key of a definition that a refusal is about. */
+/* Finds the key in a definition file that made the cluster refuse a step. */
 #include <string.h>
 
 #include "base/error.h"
 #include "clients/definition/calls.h"
 #include "resources/schema/types.h"
 
-/* Get the first property with which the type finds a fault: alone, or with the required properties
- * and those before it. NULL if there is none, or if several required ones do not fit together. */
-static const char *faulty_property(struct arena *a, const struct type *t, const struct value *all)
+/* Find the first property that the resource type rejects: alone, or with the required properties
+ * and the earlier ones. NULL if there is none, or if several required ones conflict. */
+static const char *find_bad_property(struct arena *a, const struct type *t, const struct value *all)
 {
     struct value some = TREE_MAP;
     char lack[256];
@@ -34,7 +34,7 @@ static const char *faulty_property(struct arena *a, const struct type *t, const 
     return NULL;
 }
 
-const char *blamed_key(struct arena *a, const struct step *step, uint32_t code)
+const char *find_key_that_caused_error(struct arena *a, const struct step *step, uint32_t code)
 {
     const struct value *properties = value_get_map(&step->params, "properties");
     const struct type *t = step->type != NULL ? type_find(step->type) : NULL;
@@ -47,5 +47,5 @@ const char *blamed_key(struct arena *a, const struct step *step, uint32_t code)
         return NULL;
     if (properties->len == 1)
         return properties->pairs[0].key.str;
-    return t != NULL ? faulty_property(a, t, properties) : NULL;
+    return t != NULL ? find_bad_property(a, t, properties) : NULL;
 }

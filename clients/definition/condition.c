@@ -9,14 +9,14 @@
 #include "clients/definition/calls.h"
 #include "groupmgr/names.h"
 
-/* The `changed_index` that an object has, if only the steps taken so far have changed it, and the
- * highest `wanted_index` that a group may have. */
+/* An object's expected version: its `changed_index` if only this apply has changed it, and for a
+ * group the highest allowed `wanted_index` (the last start or stop). */
 struct expectation {
     const char *noun, *name;
     uint64_t index, wanted_index;
 };
 
-static int expectation_compare(const void *a, const void *b)
+static int compare_expected(const void *a, const void *b)
 {
     const struct expectation *left = a, *right = b;
     int order = strcmp(left->noun, right->noun);
@@ -25,29 +25,29 @@ static int expectation_compare(const void *a, const void *b)
 }
 
 /* Fence devices and networks count as settings of the cluster. */
-static struct expectation *expectation_find(const struct planned *p, const char *noun,
-                                            const char *name)
+static struct expectation *find_expected_version(const struct planned *p, const char *noun,
+                                                 const char *name)
 {
     bool of_cluster = strcmp(noun, "fence") == 0 || strcmp(noun, "network") == 0;
     struct expectation key = {.noun = of_cluster ? "cluster" : noun,
                               .name = of_cluster ? "" : name};
 
-    return bsearch(&key, p->expectations, p->expectation_count, sizeof key, expectation_compare);
+    return bsearch(&key, p->expectations, p->expectation_count, sizeof key, compare_expected);
 }
 
-static void expectation_add(struct arena *a, struct planned *p, struct expectation e)
+static void add_expected_version(struct arena *a, struct planned *p, struct expectation e)
 {
     p->expectations = tree_grow(a, p->expectations, p->expectation_count, sizeof e);
     p->expectations[p->expectation_count++] = e;
 }
 
-static void expect_all(struct arena *a, struct planned *p, const char *noun, struct value answers)
+static void add_versions(struct arena *a, struct planned *p, const char *noun, struct value answers)
 {
     for (uint32_t i = 0; i < answers.len; i++)
-        expectation_add(a, p,
-                        (struct expectation){noun, value_text(&answers.items[i], "name"),
-                                             value_number(&answers.items[i], "changed_index"),
-                                             value_number(&answers.items[i], "wanted_index")});
+        add_expected_version(a, p,
+                             (struct expectation){noun, value_text(&answers.items[i], "name"),
+                                                  value_number(&answers.items[i], "changed_index"),
+                                                  value_number(&answers.items[i], "wanted_index")});
 }
 
 static bool is_call(const struct step *step, const char *method)
@@ -55,33 +55,33 @@ static bool is_call(const struct step *step, const char *method)
     return strcmp(step->method, method) == 0;
 }
 
-void expectations_init(struct arena *a, struct planned *p, const struct cluster_answers *answers)
+void record_versions(struct arena *a, struct planned *p, const struct cluster_answers *answers)
 {
-    p->index = answers_index(answers);
+    p->index = get_settings_index(answers);
     if (p->index == 0)
         return;
-    expectation_add(
+    add_expected_version(
         a, p,
         (struct expectation){"cluster", "", value_number(&answers->cluster, "changed_index"), 0});
-    expect_all(a, p, "node", answers->nodes);
-    expect_all(a, p, "group", answers->groups);
+    add_versions(a, p, "node", answers->nodes);
+    add_versions(a, p, "group", answers->groups);
     for (uint32_t i = 0; i < answers->groups.len; i++)
-        expect_all(a, p, "resource", tree_array_at(&answers->groups.items[i], "resources"));
+        add_versions(a, p, "resource", tree_array_at(&answers->groups.items[i], "resources"));
     for (unsigned i = 0; i < p->plan.step_count; i++) {
         const struct step *step = &p->plan.steps[i];
 
         if (step_is_creation(step))
-            expectation_add(a, p, (struct expectation){step->noun, step->name, 0, 0});
+            add_expected_version(a, p, (struct expectation){step->noun, step->name, 0, 0});
     }
-    qsort(p->expectations, p->expectation_count, sizeof *p->expectations, expectation_compare);
+    qsort(p->expectations, p->expectation_count, sizeof *p->expectations, compare_expected);
 }
 
 /* ------------------------------------------------------- since a former plan */
 
-static bool refuse_changed(struct remote *r, const struct planned *p, const char *key,
-                           const char *what, uint64_t index)
+static bool report_concurrent_change(struct remote *r, const struct planned *p, const char *key,
+                                     const char *what, uint64_t index)
 {
-    r->refuse(r, planned_location(r->arena, p, key), ERROR_REVISION_MISMATCH,
+    r->refuse(r, format_location(r->arena, p, key), ERROR_REVISION_MISMATCH,
               arena_printf(r->arena,
                            "%s at index %" PRIu64 ", after the plan was made at index %" PRIu64,
                            what, index, p->approved_index),
@@ -92,16 +92,16 @@ static bool refuse_changed(struct remote *r, const struct planned *p, const char
 static bool check_object(struct remote *r, const struct planned *p, const char *key,
                          const char *noun, const char *name)
 {
-    const struct expectation *e = expectation_find(p, noun, name);
+    const struct expectation *e = find_expected_version(p, noun, name);
 
     return e == NULL || e->index <= p->approved_index ||
-           refuse_changed(
+           report_concurrent_change(
                r, p, key,
                arena_printf(r->arena, "%s was changed", planned_object(r->arena, e->noun, e->name)),
                e->index);
 }
 
-static bool check_tables(struct remote *r, const struct planned *p)
+static bool check_defined_objects_unchanged(struct remote *r, const struct planned *p)
 {
     const struct value *root = &p->toml.root;
     bool ok = true;
@@ -125,9 +125,9 @@ bool step_sets_desired_state(const struct step *step)
            value_get(&step->params, "persistent") != NULL;
 }
 
-/* Refuse a step that the approved plan may not have had, although no named setting has changed. */
-static bool check_steps(struct remote *r, const struct planned *p,
-                        const struct cluster_answers *answers)
+/* Refuse steps that may be new since the plan was approved: after a deletion, start or stop. */
+static bool check_steps_still_approved(struct remote *r, const struct planned *p,
+                                       const struct cluster_answers *answers)
 {
     uint64_t removed = value_number(&answers->cluster, "removed_index");
     struct value groups = TREE_MAP;
@@ -140,13 +140,14 @@ static bool check_steps(struct remote *r, const struct planned *p,
         const struct step *step = &p->plan.steps[i];
 
         if (is_call(step, "group.create") && removed > p->approved_index)
-            return refuse_changed(r, p, step->name, "a group was deleted or renamed", removed);
+            return report_concurrent_change(r, p, step->name, "a group was deleted or renamed",
+                                            removed);
         if (!step_sets_desired_state(step))
             continue;
         struct value group = tree_find_sorted(&groups, step->group);
         uint64_t index = value_number(&group, "wanted_index");
         if (index > p->approved_index)
-            return refuse_changed(
+            return report_concurrent_change(
                 r, p, step->group,
                 arena_printf(r->arena, "group %s was started or stopped", step->group), index);
     }
@@ -173,7 +174,7 @@ bool check_approved_index(struct remote *r, const struct planned *p,
                   "run `holdfast plan` again, against this cluster");
         return false;
     }
-    return check_tables(r, p) && check_steps(r, p, answers);
+    return check_defined_objects_unchanged(r, p) && check_steps_still_approved(r, p, answers);
 }
 
 /* ------------------------------------------------------------ between steps */
@@ -183,13 +184,13 @@ uint64_t step_expected_index(const struct planned *p, const struct step *step)
     if (p->index == 0 || step_is_start(step) || step_is_stop(step))
         return 0;
     if (is_call(step, "resource.create"))
-        return expectation_find(p, "group", step->group)->index;
-    return expectation_find(p, step->noun, step->name)->index;
+        return find_expected_version(p, "group", step->group)->index;
+    return find_expected_version(p, step->noun, step->name)->index;
 }
 
-/* A change that comes between this check and the step is not lost: the step sets no setting, and
- * the group was not yet as the step leaves it. The stop of a resource takes its dependents along,
- * so no resource of its group may have been changed. */
+/* A concurrent change between this check and the step is not lost: the step changes no setting, and
+ * the group was not yet in the step's target state. Stopping a resource also stops its dependents,
+ * so for a stop no resource of the group may have been changed. */
 bool check_step_precondition(struct remote *r, const struct planned *p, const struct step *step)
 {
     if (p->index == 0 || !step_sets_desired_state(step))
@@ -198,13 +199,13 @@ bool check_step_precondition(struct remote *r, const struct planned *p, const st
     const char *name = step_is_stop(step) ? step->group : step->name;
     const struct value *object;
     struct arena a = {0};
-    bool ok = remote_get(r, noun, name, &a, &object);
+    bool ok = remote_read_object(r, noun, name, &a, &object);
     const char *cause = NULL;
 
-    if (ok && value_number(object, "changed_index") > expectation_find(p, noun, name)->index)
+    if (ok && value_number(object, "changed_index") > find_expected_version(p, noun, name)->index)
         cause = "another client has changed this object since the plan was made";
     else if (ok && value_number(object, "wanted_index") >
-                       expectation_find(p, "group", step->group)->wanted_index)
+                       find_expected_version(p, "group", step->group)->wanted_index)
         cause = "the group has been started or stopped since the plan was made";
     if (cause != NULL)
         r->refuse(r, planned_object(&a, noun, name), ERROR_REVISION_MISMATCH, cause,
@@ -213,31 +214,32 @@ bool check_step_precondition(struct remote *r, const struct planned *p, const st
     return ok && cause == NULL;
 }
 
-/* Add the plan's epoch to `index`. After a recovery it is stale, so the next step is refused. */
-static uint64_t in_epoch_of_plan(const struct planned *p, uint64_t index)
+/* After a quorum recovery the plan's epoch is stale, so the cluster refuses the next step. */
+static uint64_t add_plan_epoch_to_index(const struct planned *p, uint64_t index)
 {
     return p->index >> TOKEN_INDEX_BITS << TOKEN_INDEX_BITS | index;
 }
 
 static void expect_index(struct planned *p, const char *noun, const char *name, uint64_t index)
 {
-    struct expectation *e = p->index != 0 ? expectation_find(p, noun, name) : NULL;
+    struct expectation *e = p->index != 0 ? find_expected_version(p, noun, name) : NULL;
 
     if (e != NULL)
-        e->index = in_epoch_of_plan(p, index);
+        e->index = add_plan_epoch_to_index(p, index);
 }
 
-void planned_note_change(struct planned *p, const struct step *about, uint64_t index)
+void plan_record_own_change(struct planned *p, const struct step *about, uint64_t index)
 {
     expect_index(p, about->noun, about->name, index);
     if (about->group != NULL)
         expect_index(p, "group", about->group, index);
 }
 
-void expectations_update(struct planned *p, const struct step *step, uint64_t index)
+void expected_versions_update(struct planned *p, const struct step *step, uint64_t index)
 {
     if (p->index != 0 && (step_sets_desired_state(step) || is_call(step, "group.create")))
-        expectation_find(p, "group", step->group)->wanted_index = in_epoch_of_plan(p, index);
+        find_expected_version(p, "group", step->group)->wanted_index =
+            add_plan_epoch_to_index(p, index);
     if (!step_is_start(step) && !step_is_stop(step))
-        planned_note_change(p, step, index);
+        plan_record_own_change(p, step, index);
 }

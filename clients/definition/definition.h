@@ -12,40 +12,40 @@
 
 #include "base/value.h"
 
-/* A cluster's objects, as the answers to calls of docs/api/calls.md. A nil counts as an empty
- * answer. */
+/* A cluster's objects, as replies to the API calls of docs/api/calls.md. Nil is an empty reply. */
 struct cluster_answers {
     struct value cluster;   /* cluster.get */
     struct value nodes;     /* node.list */
     struct value networks;  /* network.list */
     struct value fencing;   /* fence.list */
-    struct value groups;    /* An array: group.get of the groups to export, or of a tree's. */
+    struct value groups;    /* An array of group.get replies, for the groups to export or plan. */
     struct value resources; /* resource.list; names suffice. Only for a plan. */
-    struct value types;     /* A map: type.get for each name of definition_family_types(); nil for a
-                             * type that exists and cannot be described. */
-    uint32_t group_count;   /* Of the whole cluster. Only for a plan. */
+    /* A map from the types of definition_list_agent_types() to their type.get replies; nil if a
+     * type has no description. */
+    struct value types;
+    uint32_t group_count; /* The number of groups in the cluster; only for a plan. */
 };
 
-/* Get the names of the members of families (ocf:...) that `tree` or the groups of `answers` use,
- * as an array. `tree` may be NULL, or invalid. */
-struct value definition_family_types(struct arena *a, const struct value *tree,
-                                     const struct cluster_answers *answers);
+/* Get an array of the agent-based resource types (such as ocf:...) that the definition `tree` or
+ * the groups of `answers` use. `tree` may be NULL, or invalid. */
+struct value definition_list_agent_types(struct arena *a, const struct value *tree,
+                                         const struct cluster_answers *answers);
 
-/* Get the definition of all that is in `answers`. */
+/* Build the definition of all cluster objects in `answers`. */
 struct value definition_export(struct arena *a, const struct cluster_answers *answers);
 
 /* ------------------------------------------------------------------ plans */
 
 enum difference_kind { DIFFERENCE_NEW, DIFFERENCE_CHANGED, DIFFERENCE_DELETED, DIFFERENCE_KEPT };
 
-/* An object that differs from the definition. DIFFERENCE_KEPT: it would be deleted, if that were
- * allowed. */
+/* An object that differs from the definition. DIFFERENCE_KEPT: the object would be deleted, if
+ * deletions were allowed. */
 struct difference {
     enum difference_kind kind;
     const char *noun, *name; /* "resource", "db"; the cluster's name is "". */
-    const char *group;       /* Of a resource; otherwise NULL. */
-    /* An array of maps {name, from, to}, with values as a tree has them, and nil for none. Secrets
-     * are masked. */
+    const char *group;       /* A resource's group; NULL for other objects. */
+    /* The changed settings: an array of maps {name, from, to}, with values as in a definition file,
+     * and nil for an absent value. Secrets are masked. */
     struct value settings;
     bool runs; /* The object is a resource that runs now. */
 };
@@ -54,57 +54,57 @@ struct difference {
 struct step {
     const char *method;
     struct value params; /* May hold secrets. */
-    const char *noun;    /* Of the object that the call is about. */
-    const char *name;    /* Of that object; the tree's own pointer, if it has the object. */
-    const char *group;   /* The group concerned, or NULL. Equal groups have equal pointers. */
-    const char *family;  /* Like `group`, but equal for groups that dependencies connect. */
-    const char *type;    /* Of the resource that the call is about, or NULL. */
-    /* A step may run when the operations of all earlier batches have finished. From batch 1 on, its
-     * group must have no other operation in progress either. */
+    const char *noun;    /* The kind of object that the step changes. */
+    const char *name;    /* The object's name; points into the definition, if defined there. */
+    const char *group;   /* The object's group, or NULL. Equal groups have equal pointers. */
+    const char *family;  /* One name shared by all groups that dependencies connect. */
+    const char *type;    /* The resource's type; NULL for other objects. */
+    /* The step's batch number. A step may run when the operations of all earlier batches have
+     * finished; from batch 1 on, its group must also have no other operation in progress. */
     unsigned batch;
 };
 
 /* How a resource still differs from the definition after all steps. */
 enum shortfall {
     SHORTFALL_NONE,
-    SHORTFALL_NOT_STARTED,   /* Desired state is online, but it has failed or waits. */
+    SHORTFALL_NOT_STARTED,   /* Should be online, but has failed or is waiting. */
     SHORTFALL_NOT_STOPPED,   /* Desired state is offline, but it runs. */
     SHORTFALL_NOT_RESTARTED, /* The resource runs with former properties. */
 };
 
 /* The desired outcome for one resource of the definition. */
 struct goal {
-    const char *name, *group; /* Pointers as in struct step. */
-    bool is_online, is_offline; /* Both false: unspecified, or a provider is to be offline. */
+    const char *name, *group;   /* The pointers are comparable, as in struct step. */
+    bool is_online, is_offline; /* Both false: no desired state, or a provider is to be offline. */
     bool is_of_whole_group; /* All resources of its group are to be online. */
     bool is_held;           /* The cluster is stopped, so apply starts nothing. */
     bool needs_new_apply;   /* `cluster start` may not start the resource either. */
-    bool is_reverted;       /* The tree restores the properties that the resource runs with. */
-    const char *state;      /* The state that it has now; NULL: it is new. */
+    bool is_reverted;       /* The definition restores the properties in use. */
+    const char *state;      /* The resource's current state; NULL if it is new. */
     enum shortfall shortfall;
 };
 
 struct plan {
-    struct goal *goals; /* Ordered so that a group's goals are adjacent. */
+    struct goal *goals; /* The desired outcomes of resources, grouped by group. */
     unsigned goal_count;
     struct difference *differences;
     unsigned difference_count;
-    struct step *steps; /* In the order in which to take them. */
+    struct step *steps; /* The steps, in order of execution. */
     unsigned step_count;
-    struct value warnings; /* An array of texts: resources that were probably renamed. */
+    struct value warnings; /* An array of warnings about probably renamed resources. */
 };
 
-/* The first reason why a tree cannot be applied. It quotes no secret. */
+/* The first error that makes a definition invalid. Its texts contain no secret. */
 struct definition_fault {
-    const char *key; /* The tree's own pointer to the faulty key. */
+    const char *key; /* The faulty key, as a pointer into the definition. */
     const char *cause, *remedy;
 };
 
-/* Find how the cluster differs from the map `tree`, and the calls that fix that. Nothing is deleted
- * unless `deletes`. Returns false and fills `fault` if the tree is invalid for this cluster. The
- * cluster may still refuse a step, which whatif.run reports beforehand.
+/* Find how the cluster differs from the definition `tree`, and the API calls that fix that. Nothing
+ * is deleted unless `deletes`. Returns false and fills `fault` if the definition is invalid here.
+ * The cluster may still refuse a step, which the dry run (whatif.run) reports beforehand.
  *
- * If the steps are interrupted anywhere, a new plan has the rest. */
+ * If an apply is interrupted anywhere, a new plan has the remaining steps. */
 bool definition_plan(struct arena *a, const struct value *tree,
                      const struct cluster_answers *answers, bool deletes, struct plan *ret,
                      struct definition_fault *fault);

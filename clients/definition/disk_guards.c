@@ -1,4 +1,4 @@
-/* Predicts the guard of each shared disk that a plan creates. */
+/* Predicts the disk protection of each shared disk that a plan creates. */
 #include <string.h>
 
 #include "base/array.h"
@@ -7,7 +7,7 @@
 #include "clients/definition/calls.h"
 #include "groupmgr/claim.h"
 
-/* A slow node delays each question. The steps themselves report the disks that are left out. */
+/* A slow node delays each prediction. Disks beyond the time limit are reported during the apply. */
 enum { PREDICTION_MS_MAX = 5000, DESCRIBED_MAX = 64 };
 
 static const struct step *find_step(const struct plan *plan, const char *method, const char *name)
@@ -47,13 +47,13 @@ static void add_providers(struct arena *a, const struct plan *plan, const char *
     }
 }
 
-/* An older node lacks the call, and a reader may not make it. The plan is valid all the same. */
+/* An older node lacks this API call, and a read-only user may not make it; the plan stays valid. */
 static bool tolerates_all(uint32_t code)
 {
     return code != 0;
 }
 
-bool disk_guards_predict(struct remote *r, struct planned *p)
+bool predict_disk_protection(struct remote *r, struct planned *p)
 {
     uint64_t until_ms = clock_boot_ms() + PREDICTION_MS_MAX;
 
@@ -81,11 +81,11 @@ bool disk_guards_predict(struct remote *r, struct planned *p)
     return true;
 }
 
-void disk_guards_warn(struct remote *r, struct planned *p, const char *about,
-                      const struct value *guard)
+void warn_about_disk_protection(struct remote *r, struct planned *p, const char *about,
+                                const struct value *guard)
 {
     VALUE_EACH (one, value_get(guard, "cases"))
         if (value_is_str(value_get(one, "mark"), "warning") &&
             tree_find(&p->predicted, value_text(guard, "resource")).type == VALUE_NIL)
-            warn_answered(r, p, about, value_text(one, "text"));
+            warn_if_new(r, p, about, value_text(one, "text"));
 }

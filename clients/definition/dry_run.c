@@ -14,10 +14,10 @@
 #include "resources/schema/types.h"
 
 enum {
-    ITEMS_MAX = 1024, /* Of whatif.run: steps, and waits among them. */
+    ITEMS_MAX = 1024, /* The limits of one whatif.run call: all items, and waits. */
     WAITS_MAX = 64,
-    PART_STEPS = 512,       /* A part takes more groups while it has fewer steps than this. */
-    PART_BYTES = 512 << 10, /* Likewise in bytes, since requests have a size limit. */
+    PART_STEPS = 512,       /* A partial dry run takes more groups while it has fewer steps. */
+    PART_BYTES = 512 << 10, /* The same threshold in bytes, since requests have a size limit. */
     BUSY_PAUSE_MS = 100,    /* A node allows few dry runs at once; other callers retry. */
     BUSY_TRIES = 100,
 };
@@ -26,13 +26,13 @@ enum {
 struct part {
     const struct step *items[ITEMS_MAX];
     unsigned count;
-    uint32_t refused; /* By dry_run(). */
+    uint32_t refused; /* By run_dry_run_on_prefix(). */
 };
 
 /* -------------------------------------------------------------- one dry run */
 
-/* Get a step, or a wait, as whatif.run takes it. */
-static struct value whatif_item(struct arena *a, const struct step *step)
+/* Convert a plan's step to a step of whatif.run; NULL gives a wait step. */
+static struct value build_whatif_item(struct arena *a, const struct step *step)
 {
     struct value item = TREE_MAP;
 
@@ -42,7 +42,7 @@ static struct value whatif_item(struct arena *a, const struct step *step)
     return item;
 }
 
-/* A node refuses a whole dry run if it cannot make a command of one step. */
+/* A node refuses a whole dry run if it cannot convert one of the steps into a command. */
 static bool is_step_error(uint32_t code)
 {
     return code != 0 && !code_is_transient(code) && code != ERROR_ACCESS_DENIED &&
@@ -50,35 +50,35 @@ static bool is_step_error(uint32_t code)
            code != ERROR_OPERATION_ABORTED;
 }
 
-static bool is_busy(uint32_t code)
+static bool is_busy_error(uint32_t code)
 {
     return code == RPC_S_SERVER_TOO_BUSY;
 }
 
 static bool is_busy_or_step_error(uint32_t code)
 {
-    return is_busy(code) || is_step_error(code);
+    return is_busy_error(code) || is_step_error(code);
 }
 
-/* Simulate the first `count` items. If `about` is NULL, the refusal of a step is no failure to
- * report: its code is then in `part->refused`. */
-static bool dry_run(struct remote *r, struct part *part, unsigned count, const char *about,
-                    struct arena *a, const struct value **ret)
+/* Simulate the first `count` steps of `part`. If `about` is NULL, a refused step is not reported as
+ * a failure: its error code is left in `part->refused`. */
+static bool run_dry_run_on_prefix(struct remote *r, struct part *part, unsigned count,
+                                  const char *about, struct arena *a, const struct value **ret)
 {
     struct remote_call call = {.method = "whatif.run",
                                .params = TREE_MAP,
                                .about = about,
-                               .tolerates = about == NULL ? is_busy_or_step_error : is_busy};
+                               .tolerates = about == NULL ? is_busy_or_step_error : is_busy_error};
     struct value items = TREE_ARRAY;
 
     for (unsigned i = 0; i < count; i++)
-        tree_append(a, &items, whatif_item(a, part->items[i]));
+        tree_append(a, &items, build_whatif_item(a, part->items[i]));
     tree_put(a, &call.params, "steps", items);
     for (unsigned tries = 0; tries < BUSY_TRIES; tries++) {
         call.refused = 0;
         bool ok = r->call(r, &call, a, ret);
         part->refused = call.refused;
-        if (!is_busy(call.refused))
+        if (!is_busy_error(call.refused))
             return ok;
         sleep_ms(BUSY_PAUSE_MS);
     }
@@ -88,16 +88,15 @@ static bool dry_run(struct remote *r, struct part *part, unsigned count, const c
     return false;
 }
 
-static const char *step_location(struct remote *r, const struct planned *p, const struct step *step)
+static const char *locate_step(struct remote *r, const struct planned *p, const struct step *step)
 {
     if (step == NULL)
         return p->path;
-    return arena_printf(r->arena, "%s: %s", planned_location(r->arena, p, step->name),
+    return arena_printf(r->arena, "%s: %s", format_location(r->arena, p, step->name),
                         planned_object(r->arena, step->noun, step->name));
 }
 
-/* Report the step for which the whole dry run was refused: the last of the shortest prefix that is
- * refused. */
+/* Find by bisection the step that made the node refuse the whole dry run, and report that step. */
 static bool report_refused_step(struct remote *r, const struct planned *p, struct part *part,
                                 struct arena *a)
 {
@@ -108,7 +107,7 @@ static bool report_refused_step(struct remote *r, const struct planned *p, struc
     assert(refused > 0);
     while (refused - accepted > 1) {
         unsigned middle = (accepted + refused) / 2;
-        bool ok = dry_run(r, part, middle, NULL, a, &answer);
+        bool ok = run_dry_run_on_prefix(r, part, middle, NULL, a, &answer);
 
         if (!ok && part->refused == 0)
             return ok;
@@ -116,9 +115,9 @@ static bool report_refused_step(struct remote *r, const struct planned *p, struc
     }
     const struct step *step = part->items[refused - 1];
     if (step != NULL)
-        r->blame = (struct blame){.key = blamed_key(r->arena, step, code),
+        r->blame = (struct blame){.key = find_key_that_caused_error(r->arena, step, code),
                                   .line = toml_line(&p->toml, step->name)};
-    bool ok = dry_run(r, part, refused, step_location(r, p, step), a, &answer);
+    bool ok = run_dry_run_on_prefix(r, part, refused, locate_step(r, p, step), a, &answer);
     if (ok)
         r->refuse(r, p->path, ERROR_RETRY, "the cluster has changed during the dry run",
                   "try again");
@@ -126,7 +125,7 @@ static bool report_refused_step(struct remote *r, const struct planned *p, struc
 }
 
 /* Get the remedy for the refusal of `step`; NULL: the error's usual advice applies. */
-static const char *refusal_remedy(const struct step *step, uint32_t code)
+static const char *get_remedy_for_refused_step(const struct step *step, uint32_t code)
 {
     if (code == ERROR_OBJECT_ALREADY_EXISTS && step_is_creation(step))
         return CREATED_MEANWHILE_REMEDY;
@@ -140,8 +139,8 @@ static const char *refusal_remedy(const struct step *step, uint32_t code)
            "first";
 }
 
-static bool check_replies(struct remote *r, struct planned *p, const struct part *part,
-                          const struct value *answer)
+static bool check_dry_run_replies(struct remote *r, struct planned *p, const struct part *part,
+                                  const struct value *answer)
 {
     struct value replies = tree_array_at(answer, "replies");
     struct arena *a = r->arena;
@@ -153,7 +152,7 @@ static bool check_replies(struct remote *r, struct planned *p, const struct part
         uint32_t code = (uint32_t)value_number(reply, "code");
 
         if (step != NULL && value_get(reply, "warning") != NULL)
-            warn_predicted(a, p, step, value_text(reply, "warning"));
+            add_step_warning(a, p, step, value_text(reply, "warning"));
         if (step == NULL || code == 0 || code == ERROR_IO_PENDING ||
             code == ERROR_CLUSTER_GROUP_QUEUED)
             continue;
@@ -162,7 +161,7 @@ static bool check_replies(struct remote *r, struct planned *p, const struct part
             continue;
         }
         r->blame = (struct blame){
-            .key = blamed_key(a, step, code),
+            .key = find_key_that_caused_error(a, step, code),
             .line = toml_line(&p->toml, step->name),
             .cause =
                 code == ERROR_INVALID_PARAMETER && strchr(detail, ' ') != NULL ? detail : NULL};
@@ -170,15 +169,15 @@ static bool check_replies(struct remote *r, struct planned *p, const struct part
         if (why[0] == '\0')
             why = arena_printf(a, "%s%s%s", value_text(reply, "message"),
                                detail[0] != '\0' ? ": " : "", detail);
-        r->refuse(r, step_location(r, p, step), code,
+        r->refuse(r, locate_step(r, p, step), code,
                   arena_printf(a, "%s would be refused: %s", step->method, why),
-                  refusal_remedy(step, code));
+                  get_remedy_for_refused_step(step, code));
         return false;
     }
     return true;
 }
 
-static bool is_affected(const struct value *group)
+static bool group_is_affected_by_plan(const struct value *group)
 {
     if (value_is_true(group, "anyway"))
         return false;
@@ -187,7 +186,7 @@ static bool is_affected(const struct value *group)
            value_text(group, "wait")[0] != '\0';
 }
 
-/* Add the groups that the part deletes, as far as they run: the dry run's final state lacks them.
+/* Record the running groups that the steps delete, since the dry run's final state omits them.
  * `had` is the sorted map of the groups before the plan. */
 static void add_deletion_effects(struct remote *r, struct planned *p, const struct part *part,
                                  const struct value *had)
@@ -220,7 +219,7 @@ static void add_group_effects(struct remote *r, struct planned *p, const struct 
     VALUE_EACH (g, value_get(answer, "groups")) {
         struct value effect = TREE_MAP;
 
-        if (!is_affected(g) ||
+        if (!group_is_affected_by_plan(g) ||
             tree_find_sorted(&of_earlier_parts, value_text(g, "name")).type != VALUE_NIL)
             continue;
         for (size_t k = 0; k < COUNT(fields); k++) {
@@ -234,7 +233,7 @@ static void add_group_effects(struct remote *r, struct planned *p, const struct 
     tree_sort(&p->effects);
 }
 
-/* A node checks an address against the networks as they are, not as earlier steps leave them. */
+/* A dry run checks an IP address against the current networks, ignoring earlier network steps. */
 static bool is_false_network_refusal(const struct part *part, uint32_t code)
 {
     bool is_of_any =
@@ -255,15 +254,15 @@ static bool is_false_network_refusal(const struct part *part, uint32_t code)
 static bool simulate_part(struct remote *r, struct planned *p, struct part *part)
 {
     const struct value *answer;
-    struct arena a = {0}; /* An answer may have megabytes. */
-    bool ok = dry_run(r, part, part->count, NULL, &a, &answer);
+    struct arena a = {0}; /* A separate arena: the reply may have megabytes. */
+    bool ok = run_dry_run_on_prefix(r, part, part->count, NULL, &a, &answer);
 
     if (ok) {
         uint32_t first_warning = p->warnings.len;
 
-        ok = check_replies(r, p, part, answer);
+        ok = check_dry_run_replies(r, p, part, answer);
         add_group_effects(r, p, answer);
-        transitions_add(r->arena, p, answer);
+        record_predicted_transitions(r->arena, p, answer);
         warn_of_failing_starts(r->arena, p, answer, first_warning);
         record_stopped_resources(r->arena, p, answer);
     } else if (is_false_network_refusal(part, part->refused)) {
@@ -278,7 +277,7 @@ static bool simulate_part(struct remote *r, struct planned *p, struct part *part
 
 /* ------------------------------------------------------------------- parts */
 
-static int compare_by_family(const void *a, const void *b)
+static int compare_steps_by_connected_groups(const void *a, const void *b)
 {
     const char *left = (*(const struct step *const *)a)->family;
     const char *right = (*(const struct step *const *)b)->family;
@@ -286,10 +285,10 @@ static int compare_by_family(const void *a, const void *b)
     return strcmp(left != NULL ? left : "", right != NULL ? right : "");
 }
 
-static size_t step_bytes(const struct step *step)
+static size_t get_encoded_step_size(const struct step *step)
 {
     struct arena a = {0};
-    struct value item = whatif_item(&a, step);
+    struct value item = build_whatif_item(&a, step);
     struct message m;
 
     sink_value(message_begin(&m), &item);
@@ -299,8 +298,8 @@ static size_t step_bytes(const struct step *step)
     return len;
 }
 
-/* Get the number of its part for each step; that of a step without a group means nothing. */
-static unsigned *number_parts(struct arena *a, const struct plan *plan, unsigned *ret_count)
+/* Returns each step's part number, which is meaningless for a step without a group. */
+static unsigned *split_plan(struct arena *a, const struct plan *plan, unsigned *ret_count)
 {
     const struct step **order = arena_alloc(a, plan->step_count * sizeof(struct step *));
     unsigned *numbers = arena_alloc(a, plan->step_count * sizeof *numbers);
@@ -309,7 +308,7 @@ static unsigned *number_parts(struct arena *a, const struct plan *plan, unsigned
 
     for (unsigned i = 0; i < plan->step_count; i++)
         order[i] = &plan->steps[i];
-    qsort(order, plan->step_count, sizeof(struct step *), compare_by_family);
+    qsort(order, plan->step_count, sizeof(struct step *), compare_steps_by_connected_groups);
     for (unsigned i = 0; i < plan->step_count; i++) {
         if (i > 0 && (steps >= PART_STEPS || bytes >= PART_BYTES) &&
             order[i]->family != order[i - 1]->family) {
@@ -319,15 +318,15 @@ static unsigned *number_parts(struct arena *a, const struct plan *plan, unsigned
         }
         numbers[order[i] - plan->steps] = number;
         steps++;
-        bytes += step_bytes(order[i]);
+        bytes += get_encoded_step_size(order[i]);
     }
     *ret_count = number + 1;
     return numbers;
 }
 
-/* Returns false if not all steps of the part fit. */
-static bool fill_part(struct part *part, const struct plan *plan, const unsigned numbers[],
-                      unsigned number)
+/* Returns false if the part has more steps than one dry run accepts. */
+static bool collect_steps_of_part(struct part *part, const struct plan *plan,
+                                  const unsigned numbers[], unsigned number)
 {
     unsigned batch = 0, waits = 0;
 
@@ -348,7 +347,7 @@ static bool fill_part(struct part *part, const struct plan *plan, const unsigned
 }
 
 /* Validate the properties locally, for steps that no dry run has covered. */
-static bool check_values(struct remote *r, const struct planned *p)
+static bool validate_properties_locally(struct remote *r, const struct planned *p)
 {
     for (const struct step *s = p->plan.steps; s < p->plan.steps + p->plan.step_count; s++) {
         const struct type *t = s->type != NULL ? type_find(s->type) : NULL;
@@ -356,14 +355,14 @@ static bool check_values(struct remote *r, const struct planned *p)
             t != NULL ? type_values_fault(t, value_get(&s->params, "properties"), r->arena) : NULL;
 
         if (fault != NULL) {
-            r->refuse(r, step_location(r, p, s), ERROR_INVALID_PARAMETER, fault, NULL);
+            r->refuse(r, locate_step(r, p, s), ERROR_INVALID_PARAMETER, fault, NULL);
             return false;
         }
     }
     return true;
 }
 
-bool planned_dry_run(struct remote *r, struct planned *p, const struct cluster_answers *answers)
+bool simulate_plan(struct remote *r, struct planned *p, const struct cluster_answers *answers)
 {
     struct value had = TREE_MAP;
     bool ok = true;
@@ -380,9 +379,9 @@ bool planned_dry_run(struct remote *r, struct planned *p, const struct cluster_a
         tree_put(r->arena, &had, value_text(&answers->groups.items[i], "name"),
                  answers->groups.items[i]);
     tree_sort(&had);
-    const unsigned *numbers = number_parts(r->arena, &p->plan, &count);
+    const unsigned *numbers = split_plan(r->arena, &p->plan, &count);
     for (unsigned i = 0; ok && i < count; i++) {
-        p->is_rehearsed &= fill_part(&part, &p->plan, numbers, i);
+        p->is_rehearsed &= collect_steps_of_part(&part, &p->plan, numbers, i);
         ok = simulate_part(r, p, &part);
         add_deletion_effects(r, p, &part, &had);
     }
@@ -390,6 +389,7 @@ bool planned_dry_run(struct remote *r, struct planned *p, const struct cluster_a
     tree_sort(&p->deferred);
     tree_sort(&p->predicted_warnings);
     warn_of_implied_stops(r->arena, p);
-    transitions_finish(r->arena, p);
-    return ok && (p->is_rehearsed || check_values(r, p)) && warn_of_missing_agents(r, p);
+    deduplicate_transitions(r->arena, p);
+    return ok && (p->is_rehearsed || validate_properties_locally(r, p)) &&
+           warn_of_missing_agents(r, p);
 }

@@ -65,11 +65,11 @@ bool entry_key_is_reserved(enum entry_kind kind, const char *key)
     return false;
 }
 
-/* Property names have no case, so `needs` may also be the property Needs: "memory=4096". */
-static bool is_quantities(const struct value *v)
+/* The key `needs` lists groups, but may also be the capacity property Needs: "memory=4096". */
+static bool value_is_capacity_list(const struct value *v)
 {
     for (uint32_t i = 0; v->type == VALUE_ARRAY && i < v->len; i++)
-        if (!is_quantities(&v->items[i]))
+        if (!value_is_capacity_list(&v->items[i]))
             return false;
     if (v->type != VALUE_STR)
         return v->type == VALUE_ARRAY && v->len > 0;
@@ -77,16 +77,16 @@ static bool is_quantities(const struct value *v)
     return v->len == 0 || (equals != NULL && equals[strspn(equals, "= 0123456789,")] == '\0');
 }
 
-enum group_link entry_link_kind(const struct value_pair *p)
+enum group_link parse_link_kind(const struct value_pair *p)
 {
     enum group_link kind = 0;
 
     while (kind < LINK_KINDS && !value_is_str(&p->key, link_words[kind].key))
         kind++;
-    return kind == LINK_ANY_NODE && is_quantities(&p->value) ? LINK_KINDS : kind;
+    return kind == LINK_ANY_NODE && value_is_capacity_list(&p->value) ? LINK_KINDS : kind;
 }
 
-struct value entry_links(struct arena *a, const struct entry *group, enum group_link kind)
+struct value list_providers(struct arena *a, const struct entry *group, enum group_link kind)
 {
     struct value names = TREE_ARRAY;
 
@@ -97,7 +97,7 @@ struct value entry_links(struct arena *a, const struct entry *group, enum group_
     return names.len > 0 ? names : TREE_NIL;
 }
 
-struct value links_of_answer(struct arena *a, const struct value *group)
+struct value parse_group_dependencies(struct arena *a, const struct value *group)
 {
     struct value providers = tree_array_at(group, "providers"), links = TREE_MAP;
 
@@ -108,10 +108,10 @@ struct value links_of_answer(struct arena *a, const struct value *group)
     return links;
 }
 
-void entry_put_links(struct arena *a, const struct entry *group, struct value *table)
+void put_group_dependencies(struct arena *a, const struct entry *group, struct value *table)
 {
     for (enum group_link kind = 0; kind < LINK_KINDS; kind++) {
-        struct value names = entry_links(a, group, kind);
+        struct value names = list_providers(a, group, kind);
 
         if (names.len > 0)
             tree_put(a, table, link_words[kind].key, names);
@@ -144,7 +144,7 @@ const char *entry_type_alias(const struct entry *r)
     return r->type != NULL && !type_is_member(r->type_name) ? r->type->alias : r->type_name;
 }
 
-static void add_member(struct arena *a, struct value *names, const struct value *resource)
+static void add_agent_type_name(struct arena *a, struct value *names, const struct value *resource)
 {
     const char *type = value_text(resource, "type");
 
@@ -152,8 +152,8 @@ static void add_member(struct arena *a, struct value *names, const struct value 
         tree_append(a, names, tree_text(type));
 }
 
-struct value definition_family_types(struct arena *a, const struct value *tree,
-                                     const struct cluster_answers *answers)
+struct value definition_list_agent_types(struct arena *a, const struct value *tree,
+                                         const struct cluster_answers *answers)
 {
     const struct value *groups = value_get_map(tree, "group");
     struct value names = TREE_ARRAY;
@@ -162,15 +162,15 @@ struct value definition_family_types(struct arena *a, const struct value *tree,
         const struct value *resources = value_get_map(&groups->pairs[i].value, "resource");
 
         for (uint32_t k = 0; resources != NULL && k < resources->len; k++)
-            add_member(a, &names, &resources->pairs[k].value);
+            add_agent_type_name(a, &names, &resources->pairs[k].value);
     }
     VALUE_EACH (group, &answers->groups)
         VALUE_EACH (resource, value_get(group, "resources"))
-            add_member(a, &names, resource);
+            add_agent_type_name(a, &names, resource);
     return names;
 }
 
-bool definition_refuse(struct definition_fault *fault, const char *key, const char *cause,
+bool reject_definition(struct definition_fault *fault, const char *key, const char *cause,
                        const char *remedy)
 {
     *fault = (struct definition_fault){.key = key, .cause = cause, .remedy = remedy};

@@ -1,5 +1,5 @@
-/* The objects of a definition in a normal form, whether they come from a tree or from a cluster, so
- * that equal settings are equal values. Private to the files behind definition.h. */
+/* The objects of a definition file or of a cluster in one normal form, so that equal settings are
+ * equal values. Private to the files that implement definition.h. */
 #ifndef HOLDFAST_CLIENTS_DEFINITION_ENTRY_H
 #define HOLDFAST_CLIENTS_DEFINITION_ENTRY_H
 
@@ -21,7 +21,7 @@ extern const char *const entry_nouns[ENTRY_RESOURCE + 1];
 enum desired_state { DESIRED_AS_IS, DESIRED_OFFLINE, DESIRED_ONLINE, DESIRED_ABSENT };
 extern const char *const desired_names[DESIRED_ABSENT + 1]; /* NULL for DESIRED_AS_IS. */
 
-/* The kinds of dependencies between groups, with their words in a tree and in calls. */
+/* The kinds of dependencies between groups, with their names in definitions and in API calls. */
 enum group_link { LINK_ANY_NODE, LINK_SAME_NODE, LINK_START_ONLY, LINK_KINDS };
 extern const struct link_words {
     const char *key, *kind;
@@ -35,43 +35,43 @@ struct entries {
 struct entry {
     enum entry_kind kind;
     const char *name;
-    struct value properties; /* A map, without defaults and without TerminateBudget. */
-    struct value defaults;   /* A map of the properties that a tree sets to their defaults. */
-    enum desired_state state; /* A resource without one of its own has that of its group. */
-    struct value owners;      /* Preferred, or possible and sorted; nil: not given. */
-    struct value levels;     /* Of a node: a map from "1" to "9" to arrays of fence devices. */
-    const char *subnet;      /* Of a network; NULL: not given. */
+    struct value properties;  /* A map of the non-default properties, except TerminateBudget. */
+    struct value defaults;    /* A map of the properties that the file sets to their defaults. */
+    enum desired_state state; /* The desired state; a resource's default is its group's. */
+    struct value owners; /* A group's preferred or a resource's sorted possible owners; or nil. */
+    struct value levels; /* A node's fence levels: a map from "1" to "9" to device arrays. */
+    const char *subnet;  /* A network's subnet; NULL if not given. */
 
     /* Of a group. */
     struct entries resources;
     bool start_is_coming;    /* The cluster may be about to start its resources. */
-    struct entry **in_order; /* The resources, each after those that it needs. */
-    struct value links;      /* A map from its providers to their enum group_link. */
-    unsigned depth;          /* Length of the longest chain of its providers in the tree. */
-    struct entry *relative;  /* The same for all groups that dependencies connect. */
+    struct entry **in_order; /* The group's resources, each after its providers. */
+    struct value links;      /* A map from provider groups to their enum group_link. */
+    unsigned depth;          /* The length of the group's longest chain of provider groups. */
+    struct entry *relative;  /* One representative of all groups that dependencies connect. */
 
     /* Of a resource. */
     const char *type_name;
-    const struct type *type; /* NULL: unknown to this program. */
-    bool has_budget;         /* false: `budget_ms` is the default for its type and properties. */
+    const struct type *type; /* The resource's type; NULL if unknown to this program. */
+    bool has_budget;         /* TerminateBudget (`budget_ms`) differs from its derived default. */
     uint32_t budget_ms;
-    const char *needs, *needs_key; /* The expression, or ""; where it stands in the tree. */
+    const char *needs, *needs_key; /* The dependency expression or ""; and its key in the file. */
     struct entry **providers;
     unsigned provider_count;
-    const uint32_t *tokens; /* As in groupmgr/state/resources/expression.h. */
+    const uint32_t *tokens; /* The parsed expression: groupmgr/state/resources/expression.h. */
     unsigned token_count;
-    enum { UNSEEN, VISITING, ORDERED } visit;   /* For needs.c and group_needs.c. */
-    bool is_blocked;                            /* A provider should be offline. */
+    enum { UNSEEN, VISITING, ORDERED } visit; /* The mark of the topological sorts. */
+    bool is_blocked; /* A resource that this one depends on should be offline. */
     bool runs;
-    const char *present_state; /* As the cluster names it: "Failed". */
-    bool has_pending;          /* The resource runs with properties that have been changed since. */
-    /* The settings that it runs with; NULL unless `has_pending`, or if a secret hides them. */
+    const char *present_state; /* The resource's current state, such as "Failed". */
+    bool has_pending;          /* The resource's properties have changed since it started. */
+    /* The settings that the running resource uses; NULL unless `has_pending`, or if masked. */
     const struct entry *in_force;
     bool is_unstarted; /* The resource has not been started since its creation. */
-    bool is_unused;    /* The resource is an alternative that does not fit its group's node. */
+    bool is_unused;    /* The resource is an `or` alternative that cannot run on this owner. */
     bool awaits_cluster_start; /* `cluster stop` has taken the resource offline. */
-    bool is_held;              /* It is defined as online, but the cluster is stopped. */
-    bool lacks_start;          /* Never started, although its desired state is online. */
+    bool is_held;              /* The resource is defined as online, but the cluster is stopped. */
+    bool lacks_start;          /* The resource should be online, but was never started. */
     /* COMPAT(level 4): RetryPeriodOnFailure has that level's default, and is not in `properties`. A
      * file that named it would keep the hour after the upgrade. */
     bool has_former_retry;
@@ -81,30 +81,28 @@ struct definition {
     struct entries of[ENTRY_GROUP + 1];
 };
 
-/* Add an entry that has only defaults. The result is valid until the next one is added. */
+/* Add an object with default settings to `list`. The pointer is valid until the next addition. */
 struct entry *entries_add(struct arena *a, struct entries *list, enum entry_kind kind,
                           const char *name);
 void entries_sort(struct entries *list);
 struct entry *entries_find(const struct entries *list, const char *name); /* NULL: none. */
 
-/* Return whether `key` has a meaning of its own in the table of such an object. */
+/* Return whether `key` is a keyword, rather than a property, for objects of this kind. */
 bool entry_key_is_reserved(enum entry_kind kind, const char *key);
-/* Get the kind of dependency that a pair in the table of a group lists; LINK_KINDS: none. */
-enum group_link entry_link_kind(const struct value_pair *p);
-/* Get the sorted names of the providers of one kind; nil: none. */
-struct value entry_links(struct arena *a, const struct entry *group, enum group_link kind);
-/* Get `links` of an answer to group.get, which may be NULL. */
-struct value links_of_answer(struct arena *a, const struct value *group);
-/* Add the dependencies of `group` to its table. */
-void entry_put_links(struct arena *a, const struct entry *group, struct value *table);
-/* Get the type of that name; NULL if there is none. */
+/* Get the kind of group dependency that the key-value pair `p` declares; LINK_KINDS if none. */
+enum group_link parse_link_kind(const struct value_pair *p);
+/* Get the sorted names of the groups that `group` depends on in the way `kind`; nil if none. */
+struct value list_providers(struct arena *a, const struct entry *group, enum group_link kind);
+/* Get a map from provider group to dependency kind from a group.get reply, which may be NULL. */
+struct value parse_group_dependencies(struct arena *a, const struct value *group);
+void put_group_dependencies(struct arena *a, const struct entry *group, struct value *table);
 const struct type *entry_type_find(struct arena *a, const struct cluster_answers *answers,
                                    const char *name);
-/* Get the name of a resource's type as people write it: "process". */
+/* Get the short name of a resource's type, such as "process". */
 const char *entry_type_alias(const struct entry *r);
 
 /* Fill `fault`, and return false. */
-bool definition_refuse(struct definition_fault *fault, const char *key, const char *cause,
+bool reject_definition(struct definition_fault *fault, const char *key, const char *cause,
                        const char *remedy);
 
 /* ------------------------------------------------------- entry_property.c */
@@ -114,34 +112,34 @@ bool definition_refuse(struct definition_fault *fault, const char *key, const ch
 
 /* Get the description of the property `name` of `e`. False if `e` cannot have it. */
 bool entry_property_info(const struct entry *e, const char *name, struct property_info *ret);
-/* Set a property of `e`; a number may be given as a keyword or duration. Returns NULL, or what is
- * wrong with the value. */
+/* Set a property of the object `e`; a number may be given as a keyword or duration. Returns NULL,
+ * or an error text. */
 const char *entry_property_set(struct arena *a, struct entry *e, const struct property_info *info,
                                const struct value *given);
 /* Sort the properties of `e` and derive its TerminateBudget, once all are set. */
 void entry_properties_finish(struct entry *e);
-/* Get the value of a property as people write it, with secrets masked; `v` nil: the default. */
-struct value entry_property_display(struct arena *a, const struct entry *e, const char *name,
-                                    struct value v);
-/* Return whether the mask in this property stands for the present value. */
+/* Format a property's value for users, with secrets masked. A nil `v` means the default. */
+struct value entry_format_property(struct arena *a, const struct entry *e, const char *name,
+                                   struct value v);
+/* Return whether SECRET_MASK, as this property's value, means to keep the stored value. */
 bool entry_property_may_be_masked(const struct entry *e, const struct property_info *info);
 
 /* ---------------------------------------------------------------- needs.c */
 
-/* Read `needs` of all resources of `group`, and normalize it. Fills `providers`, `tokens`,
+/* Parse and normalize the dependencies of all resources of `group`. Fills `providers`, `tokens`,
  * `is_blocked` and `in_order`. */
-bool needs_resolve(struct arena *a, struct entry *group, struct definition_fault *fault);
-/* Set the desired state online for those providers in `group` that have no state in the tree, are
- * new or were never started, and are newly needed by a resource that keeps running. `present` is
- * the cluster's entry for the group. */
-void needs_start_new_providers(const struct entry *group, const struct entry *present);
-/* Get the expression for needing all of the array `names`; NULL if it is no such array. */
-const char *needs_from_names(struct arena *a, const struct value *names);
+bool resolve_needs(struct arena *a, struct entry *group, struct definition_fault *fault);
+/* Give the desired state online to each resource of `group` that has no state in the definition, is
+ * new or was never started, and is a new dependency of a resource that keeps running. `present` is
+ * the group as the cluster has it. */
+void mark_new_providers_online(const struct entry *group, const struct entry *present);
+/* Build the dependency expression that requires all `names`; NULL if that is no list of names. */
+const char *join_dependencies(struct arena *a, const struct value *names);
 
 /* ------------------------------------------- from_cluster.c, from_tree.c */
 
 struct definition definition_from_cluster(struct arena *a, const struct cluster_answers *answers);
-/* `present` is the definition of `answers`. */
+/* Parse the definition file's `tree`. `present` is the cluster's current definition. */
 bool definition_from_tree(struct arena *a, const struct value *tree,
                           const struct cluster_answers *answers, const struct definition *present,
                           struct definition *ret, struct definition_fault *fault);

@@ -1,4 +1,4 @@
-/* The properties of entries: their normal form, their defaults, and their display. */
+/* Normalizes, defaults and formats the properties of the objects in a definition. */
 #include <inttypes.h>
 
 #include "base/secret.h"
@@ -7,30 +7,30 @@
 #include "groupmgr/properties.h"
 #include "resources/schema/types.h"
 
-static bool has_family_member_type(const struct entry *e)
+static bool resource_has_agent_type(const struct entry *e)
 {
     return e->kind == ENTRY_RESOURCE && type_is_member(e->type_name);
 }
 
 bool entry_property_info(const struct entry *e, const char *name, struct property_info *ret)
 {
-    /* A common property comes before an agent's parameter of that name, as in the cluster. */
+    /* A common property takes precedence over an agent's parameter of the same name. */
     if (property_find(entry_nouns[e->kind], NULL, name, ret) ||
         (e->type != NULL && property_find("resource", e->type, name, ret))) {
         ret->own |= e->kind == ENTRY_FENCE;
-        /* The cluster itself changes DefaultOwner, and it holds an id of this very cluster. */
+        /* DefaultOwner is not definable: the cluster changes it, and it holds a local node ID. */
         return e->kind != ENTRY_GROUP || !name_equal(name, "DefaultOwner");
     }
     *ret = (struct property_info){.name = name, .kind = SETTING_SZ, .own = true, .secret = true};
     if (e->kind == ENTRY_FENCE)
         ret->secret = !name_equal(name, "agent") && !secret_may_show(name);
-    return e->kind == ENTRY_FENCE || has_family_member_type(e);
+    return e->kind == ENTRY_FENCE || resource_has_agent_type(e);
 }
 
-/* All parameters of a member are masked while the cluster has no description of it. */
+/* All parameters of an agent are masked while the cluster lacks the agent's metadata. */
 bool entry_property_may_be_masked(const struct entry *e, const struct property_info *info)
 {
-    return info->secret || (info->own && has_family_member_type(e));
+    return info->secret || (info->own && resource_has_agent_type(e));
 }
 
 /* ---------------------------------------------------------------- taking */
@@ -94,7 +94,7 @@ static const char *normalize_list(struct arena *a, const struct property_info *i
     return NULL;
 }
 
-/* Normalize `v`; the default becomes nil. */
+/* Normalize the property value `v`; a default value becomes nil. */
 static const char *normalize_value(struct arena *a, const struct entry *e,
                                    const struct property_info *info, struct value *v)
 {
@@ -129,8 +129,8 @@ const char *entry_property_set(struct arena *a, struct entry *e, const struct pr
     return NULL;
 }
 
-/* Get the budget that a node gives a new resource: see node/commands/build_budget.c. */
-static uint32_t default_budget_ms(const struct entry *e)
+/* Compute a new resource's TerminateBudget as a node does: see node/commands/build_budget.c. */
+static uint32_t default_terminate_budget_ms(const struct entry *e)
 {
     uint32_t most = common_property_by_name(OBJECT_RESOURCE, BUDGET_PROPERTY)->max;
     uint32_t ms = type_ending_ms(e->type, &e->properties);
@@ -147,14 +147,14 @@ void entry_properties_finish(struct entry *e)
     if (e->type == NULL)
         return;
     if (!e->has_budget)
-        e->budget_ms = default_budget_ms(e);
-    e->has_budget = e->budget_ms != default_budget_ms(e);
+        e->budget_ms = default_terminate_budget_ms(e);
+    e->has_budget = e->budget_ms != default_terminate_budget_ms(e);
 }
 
 /* --------------------------------------------------------------- showing */
 
-/* Get a word, or a time in the largest unit that divides it, or else the number. */
-static struct value display_number(struct arena *a, const struct measure *m, struct value v)
+/* Format a number as a keyword, or as a time in the largest unit that divides it, or plainly. */
+static struct value format_measure(struct arena *a, const struct measure *m, struct value v)
 {
     const char *word = v.type == VALUE_UINT ? measure_word_of(m, (uint32_t)v.uint) : NULL;
 
@@ -189,8 +189,8 @@ static struct value mask_secret(struct arena *a, const struct property_info *inf
     return list;
 }
 
-struct value entry_property_display(struct arena *a, const struct entry *e, const char *name,
-                                    struct value v)
+struct value entry_format_property(struct arena *a, const struct entry *e, const char *name,
+                                   struct value v)
 {
     struct property_info info;
 
@@ -201,5 +201,5 @@ struct value entry_property_display(struct arena *a, const struct entry *e, cons
         v = tree_number(info.preset);
     if (info.secret)
         return mask_secret(a, &info, v);
-    return v.type == VALUE_UINT || v.type == VALUE_INT ? display_number(a, &info.measure, v) : v;
+    return v.type == VALUE_UINT || v.type == VALUE_INT ? format_measure(a, &info.measure, v) : v;
 }

@@ -1,4 +1,4 @@
-/* Converts a node's answers into entries. */
+/* Converts the cluster's API replies into the normalized objects of entry.h. */
 #include <inttypes.h>
 
 #include "base/secret.h"
@@ -6,8 +6,8 @@
 #include "groupmgr/names.h"
 #include "groupmgr/state/level.h"
 
-/* A property that only a newer program knows is left out, and so is never changed. A value that
- * today's description of its type would refuse is kept as it is. */
+/* A property that this program does not know is left out, and so is never changed. A value that the
+ * type's current description would reject is kept unchanged. */
 static void read_properties(struct arena *a, struct entry *e, const struct value *map)
 {
     struct property_info info;
@@ -35,7 +35,7 @@ static struct entry *add_entry(struct arena *a, struct definition *d, enum entry
     return e;
 }
 
-/* Take a fence level, such as "2=pdu1:4,pdu2:4". */
+/* Parse a fence level, such as "2=pdu1:4,pdu2:4". */
 static void read_fence_level(struct arena *a, struct entry *node, const char *text)
 {
     struct value devices = TREE_ARRAY;
@@ -60,7 +60,7 @@ static void add_fencing(struct arena *a, struct definition *d, const struct valu
     }
 }
 
-static enum desired_state desired_state_in(const struct value *answer, enum desired_state inherited)
+static enum desired_state parse_persistent(const struct value *answer, enum desired_state inherited)
 {
     const struct value *persistent = value_get(answer, "persistent");
 
@@ -69,17 +69,17 @@ static enum desired_state desired_state_in(const struct value *answer, enum desi
     return value_is_str(persistent, "Offline") ? DESIRED_OFFLINE : inherited;
 }
 
-static bool has_mask(const struct value *v)
+static bool value_has_masked_secret(const struct value *v)
 {
     for (uint32_t i = 0; v->type == VALUE_ARRAY && i < v->len; i++)
-        if (has_mask(&v->items[i]))
+        if (value_has_masked_secret(&v->items[i]))
             return true;
     return v->type == VALUE_STR && strstr(v->str, SECRET_MASK) != NULL;
 }
 
-/* Get `in_force` of `r`, which has no properties yet. */
-static const struct entry *running_settings_of(struct arena *a, const struct entry *r,
-                                               const struct value *answer)
+/* Get the settings that the running resource `r` uses. `r` must have no properties yet. */
+static const struct entry *read_settings_in_use(struct arena *a, const struct entry *r,
+                                                const struct value *answer)
 {
     const struct value set = tree_find(answer, "properties");
     const struct value former = tree_find(answer, "pending_properties");
@@ -87,7 +87,7 @@ static const struct entry *running_settings_of(struct arena *a, const struct ent
     struct value all = TREE_MAP;
 
     for (uint32_t i = 0; former.type == VALUE_MAP && i < former.len; i++) {
-        if (has_mask(&former.pairs[i].value))
+        if (value_has_masked_secret(&former.pairs[i].value))
             return NULL;
         tree_put(a, &all, former.pairs[i].key.str, former.pairs[i].value);
     }
@@ -108,7 +108,7 @@ static void add_resource(struct arena *a, const struct cluster_answers *answers,
     r->type_name = value_text(answer, "type");
     r->type = entry_type_find(a, answers, r->type_name);
     r->needs = value_text(answer, "expression");
-    r->state = desired_state_in(answer, group->state);
+    r->state = parse_persistent(answer, group->state);
     r->runs = !value_is_str(state, "Offline") && !value_is_str(state, "Failed");
     r->present_state = value_text(answer, "state");
     r->has_pending = r->runs && tree_find(answer, "pending_properties").len > 0;
@@ -124,16 +124,16 @@ static void add_resource(struct arena *a, const struct cluster_answers *answers,
         tree_sort(&r->owners);
     }
     if (r->has_pending)
-        r->in_force = running_settings_of(a, r, answer);
+        r->in_force = read_settings_in_use(a, r, answer);
     const struct value *properties = value_get_map(answer, "properties");
     r->has_former_retry = value_number(&answers->cluster, "level") < BACKOFF_LEVEL &&
                           value_number(properties, RETRY_PROPERTY) == RETRY_PERIOD_MS_FORMER;
     read_properties(a, r, properties);
 }
 
-/* A resource that is created in an online group should be online, but nothing starts it. Count it
- * as offline: then a plan still has its start if an earlier apply was interrupted before it. */
-static void count_unstarted_as_offline(struct entry *group)
+/* A resource that is created in an online group should be online, but nothing starts it. Treat it
+ * as offline, so that a plan still starts it if an earlier apply was interrupted. */
+static void treat_unstarted_resources_as_offline(struct entry *group)
 {
     for (unsigned i = 0; i < group->resources.count; i++) {
         struct entry *r = &group->resources.items[i];
@@ -143,8 +143,7 @@ static void count_unstarted_as_offline(struct entry *group)
     }
 }
 
-/* Return whether the cluster may be about to start the group's resources. */
-static bool start_is_coming(const struct value *group)
+static bool group_is_about_to_start(const struct value *group)
 {
     const struct value *operation = value_get_map(group, "operation");
 
@@ -152,7 +151,7 @@ static bool start_is_coming(const struct value *group)
            value_is_true(group, "recovers");
 }
 
-static bool has_only_partial_members(const struct value *set)
+static bool set_has_only_partly_online_copies(const struct value *set)
 {
     return value_is_str(value_get(set, "state"), "PartialOnline") &&
            value_number(set, "copies_online") == 0;
@@ -166,20 +165,20 @@ static void add_group(struct arena *a, struct definition *d, const struct cluste
     struct value preferred = tree_array_at(answer, "preferred");
     struct definition_fault fault;
 
-    g->state = desired_state_in(answer, DESIRED_OFFLINE);
+    g->state = parse_persistent(answer, DESIRED_OFFLINE);
     g->owners = preferred.len > 0 ? preferred : TREE_NIL;
-    g->links = links_of_answer(a, answer);
+    g->links = parse_group_dependencies(a, answer);
     for (uint32_t i = 0; i < resources.len; i++)
         add_resource(a, answers, g, &resources.items[i]);
     entries_sort(&g->resources);
-    if (!needs_resolve(a, g, &fault)) /* No cluster has such dependencies: any order will do. */
+    if (!resolve_needs(a, g, &fault)) /* A cluster's dependencies are valid; else use any order. */
         for (unsigned i = 0; i < g->resources.count; i++)
             g->in_order[i] = &g->resources.items[i];
-    g->start_is_coming = start_is_coming(answer);
-    /* The resources of a set never start themselves. One lacks its start if only others run. */
+    g->start_is_coming = group_is_about_to_start(answer);
+    /* A group set's own resources never start; one misses its start only if the others run. */
     if (!g->start_is_coming &&
-        (value_get(answer, "members") == NULL || has_only_partial_members(answer)))
-        count_unstarted_as_offline(g);
+        (value_get(answer, "members") == NULL || set_has_only_partly_online_copies(answer)))
+        treat_unstarted_resources_as_offline(g);
 }
 
 struct definition definition_from_cluster(struct arena *a, const struct cluster_answers *answers)

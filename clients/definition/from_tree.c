@@ -1,4 +1,4 @@
-/* Validates the tree of a definition, and converts it into entries. */
+/* Validates a parsed definition file, and converts it into the objects of entry.h. */
 #include "base/array.h"
 #include "base/format/shell_quote.h"
 #include "base/format/spelling.h"
@@ -15,9 +15,9 @@ struct reading {
 };
 
 #define REFUSE(r, key, remedy, ...) \
-    definition_refuse((r)->fault, key, arena_printf((r)->arena, __VA_ARGS__), remedy)
+    reject_definition((r)->fault, key, arena_printf((r)->arena, __VA_ARGS__), remedy)
 
-static bool check_table(struct reading *r, const struct value_pair *p)
+static bool check_value_is_table(struct reading *r, const struct value_pair *p)
 {
     return p->value.type == VALUE_MAP ||
            REFUSE(r, p->key.str, "begin a table with a line such as [group.NAME]",
@@ -76,9 +76,9 @@ static bool read_property(struct reading *r, struct entry *e, const struct value
     for (const struct value_pair *earlier = table->pairs; earlier < p; earlier++)
         if (name_equal(earlier->key.str, p->key.str) &&
             !entry_key_is_reserved(e->kind, earlier->key.str) &&
-            (e->kind != ENTRY_GROUP || entry_link_kind(earlier) == LINK_KINDS))
+            (e->kind != ENTRY_GROUP || parse_link_kind(earlier) == LINK_KINDS))
             return REFUSE(r, p->key.str, "remove the duplicate", "%s is given twice", info.name);
-    /* COMPAT(level 4): the word is the default, so no call would carry it for a node to refuse. */
+    /* COMPAT(level 4): "auto" is the default, so it is never sent, and no node could refuse it. */
     if (e->kind == ENTRY_RESOURCE && name_equal(info.name, RETRY_PROPERTY) &&
         value_is_str(&p->value, "auto") &&
         value_number(&r->answers->cluster, "level") < BACKOFF_LEVEL)
@@ -93,7 +93,7 @@ static bool read_property(struct reading *r, struct entry *e, const struct value
 
 static bool read_parameters(struct reading *r, struct entry *e, const struct value_pair *p)
 {
-    bool ok = check_table(r, p);
+    bool ok = check_value_is_table(r, p);
 
     for (uint32_t i = 0; ok && i < p->value.len; i++)
         ok = read_property(r, e, &p->value, &p->value.pairs[i]);
@@ -102,7 +102,7 @@ static bool read_parameters(struct reading *r, struct entry *e, const struct val
 
 /* ---------------------------------------------------------- reserved keys */
 
-static bool read_state(struct reading *r, struct entry *e, const struct value_pair *p)
+static bool read_desired_state_key(struct reading *r, struct entry *e, const struct value_pair *p)
 {
     static const char *const allowed[] = {[ENTRY_FENCE] = "\"absent\"",
                                           [ENTRY_GROUP] = "\"online\", \"offline\" or \"absent\"",
@@ -120,7 +120,7 @@ static bool read_state(struct reading *r, struct entry *e, const struct value_pa
                   "state must be %s", allowed[e->kind]);
 }
 
-static bool check_names(struct reading *r, const struct value_pair *p)
+static bool check_value_is_name_list(struct reading *r, const struct value_pair *p)
 {
     bool ok = p->value.type == VALUE_ARRAY;
 
@@ -132,7 +132,7 @@ static bool check_names(struct reading *r, const struct value_pair *p)
 
 static bool read_owners(struct reading *r, struct entry *e, const struct value_pair *p)
 {
-    if (!check_names(r, p))
+    if (!check_value_is_name_list(r, p))
         return false;
     e->owners = p->value.len == 0 && e->kind == ENTRY_GROUP ? TREE_NIL : TREE_ARRAY;
     for (uint32_t i = 0; i < p->value.len; i++) {
@@ -150,7 +150,7 @@ static bool read_owners(struct reading *r, struct entry *e, const struct value_p
 
 static bool read_fence_levels(struct reading *r, struct entry *node, const struct value_pair *p)
 {
-    if (!check_table(r, p))
+    if (!check_value_is_table(r, p))
         return false;
     for (uint32_t i = 0; i < p->value.len; i++) {
         const struct value_pair *level = &p->value.pairs[i];
@@ -159,7 +159,7 @@ static bool read_fence_levels(struct reading *r, struct entry *node, const struc
         if (level->key.len != 1 || key[0] < '1' || key[0] > '0' + FENCE_LEVELS_MAX)
             return REFUSE(r, key, "write a level as in 1 = [\"DEVICE:OUTLET\"]",
                           "`%s` is not a fence level from 1 to %d", key, FENCE_LEVELS_MAX);
-        if (!check_names(r, level))
+        if (!check_value_is_name_list(r, level))
             return false;
         if (level->value.len > 0)
             tree_put(r->arena, &node->levels, key, level->value);
@@ -170,7 +170,7 @@ static bool read_fence_levels(struct reading *r, struct entry *node, const struc
 static bool read_dependencies(struct reading *r, struct entry *e, const struct value_pair *p)
 {
     e->needs_key = p->key.str;
-    e->needs = p->value.type == VALUE_STR ? p->value.str : needs_from_names(r->arena, &p->value);
+    e->needs = p->value.type == VALUE_STR ? p->value.str : join_dependencies(r->arena, &p->value);
     return e->needs != NULL ||
            REFUSE(r, p->key.str, "write the dependencies as in \"[disk] and [ip]\"",
                   "`needs` must be an expression, or a list of up to %d names", PROVIDERS_MAX);
@@ -178,7 +178,7 @@ static bool read_dependencies(struct reading *r, struct entry *e, const struct v
 
 static bool read_group_needs(struct reading *r, struct entry *group, const struct value_pair *p)
 {
-    if (!check_names(r, p))
+    if (!check_value_is_name_list(r, p))
         return false;
     if (group->links.len + p->value.len > PROVIDERS_MAX)
         return REFUSE(r, p->key.str, "remove dependencies",
@@ -190,7 +190,7 @@ static bool read_group_needs(struct reading *r, struct entry *group, const struc
             return REFUSE(r, p->key.str,
                           "keep one: needs-here includes needs, which includes starts-after",
                           "group %s depends on %s twice", group->name, name);
-        tree_put(r->arena, &group->links, name, tree_number(entry_link_kind(p)));
+        tree_put(r->arena, &group->links, name, tree_number(parse_link_kind(p)));
     }
     return true;
 }
@@ -247,12 +247,12 @@ static bool read_key(struct reading *r, struct entry *e, const struct value *tab
 {
     const char *key = p->key.str;
 
-    if (e->kind == ENTRY_GROUP && entry_link_kind(p) != LINK_KINDS)
+    if (e->kind == ENTRY_GROUP && parse_link_kind(p) != LINK_KINDS)
         return read_group_needs(r, e, p);
     if (!entry_key_is_reserved(e->kind, key))
         return read_property(r, e, table, p);
     if (strcmp(key, "state") == 0)
-        return read_state(r, e, p);
+        return read_desired_state_key(r, e, p);
     if (strcmp(key, "preferred") == 0 || strcmp(key, "possible") == 0)
         return read_owners(r, e, p);
     if (strcmp(key, "needs") == 0)
@@ -265,7 +265,7 @@ static bool read_key(struct reading *r, struct entry *e, const struct value *tab
         return read_subnet(r, e, p);
     if (strcmp(key, "resource") == 0)
         return read_entries(r, ENTRY_RESOURCE, p, &e->resources);
-    return true; /* The type was read first. */
+    return true; /* The remaining key, `type`, was read earlier. */
 }
 
 static bool finish_group(struct reading *r, struct entry *group)
@@ -276,14 +276,14 @@ static bool finish_group(struct reading *r, struct entry *group)
     for (unsigned i = 0; i < group->resources.count; i++)
         if (group->resources.items[i].state == DESIRED_AS_IS)
             group->resources.items[i].state = group->state;
-    return needs_resolve(r->arena, group, r->fault);
+    return resolve_needs(r->arena, group, r->fault);
 }
 
 static bool read_entry(struct reading *r, struct entry *e, const struct value_pair *p)
 {
     const struct value *table = &p->value;
 
-    if (!check_table(r, p) || (e->kind == ENTRY_RESOURCE && !read_type(r, e, table)))
+    if (!check_value_is_table(r, p) || (e->kind == ENTRY_RESOURCE && !read_type(r, e, table)))
         return false;
     for (uint32_t i = 0; i < table->len; i++)
         if (!read_key(r, e, table, &table->pairs[i]))
@@ -308,7 +308,7 @@ static bool check_unique(struct reading *r, struct entries *list, const char *re
 static bool read_entries(struct reading *r, enum entry_kind kind, const struct value_pair *p,
                          struct entries *list)
 {
-    if (!check_table(r, p))
+    if (!check_value_is_table(r, p))
         return false;
     for (uint32_t i = 0; i < p->value.len; i++) {
         const struct value_pair *named = &p->value.pairs[i];

@@ -6,12 +6,12 @@
 
 struct ordering {
     struct planner *p;
-    struct value groups_of_resources; /* A sorted map, for the tree. */
+    struct value groups_of_resources; /* A sorted map from defined resources to their groups. */
     struct entry **next;              /* In the result. */
     bool with_present;                /* Dependencies that the plan removes count, too. */
 };
 
-static struct entry *family_head(struct entry *g)
+static struct entry *find_connected_groups_root(struct entry *g)
 {
     while (g->relative != g)
         g = g->relative = g->relative->relative;
@@ -28,13 +28,13 @@ static bool visit_provider(struct ordering *o, struct entry *g, const char *name
         return true;
     if (!visit_group(o, provider, distance + 1))
         return false;
-    family_head(g)->relative = family_head(provider);
+    find_connected_groups_root(g)->relative = find_connected_groups_root(provider);
     if (g->depth <= provider->depth && provider->depth + 1 < GROUP_DEPTH_MAX)
         g->depth = provider->depth + 1;
     return true;
 }
 
-/* Follow the dependencies and promotions of `g` as `source` has them. */
+/* Visit the groups that `g` depends on, also through promotions, as `source` declares them. */
 static bool visit_providers(struct ordering *o, struct entry *g, const struct entry *source,
                             unsigned distance)
 {
@@ -62,13 +62,13 @@ static bool visit_group(struct ordering *o, struct entry *g, unsigned distance)
     if (g->visit == ORDERED)
         return true;
     if (g->visit == VISITING)
-        return definition_refuse(
+        return reject_definition(
             o->p->fault, g->name,
             arena_printf(o->p->arena, "group %s depends on itself, directly or indirectly",
                          g->name),
             "remove one dependency of the cycle; a promotion depends on the group of its copies");
     if (distance == GROUP_DEPTH_MAX)
-        return definition_refuse(o->p->fault, g->name,
+        return reject_definition(o->p->fault, g->name,
                                  arena_printf(o->p->arena, "%d groups depend on %s in a chain",
                                               GROUP_DEPTH_MAX, g->name),
                                  "shorten the dependency chain");
@@ -98,17 +98,17 @@ static bool sort_groups_topologically(struct ordering *o, struct entry **order)
         if (!visit_group(o, &groups->items[i], 0))
             return false;
     for (unsigned i = 0; i < groups->count; i++)
-        groups->items[i].relative = family_head(&groups->items[i]);
+        groups->items[i].relative = find_connected_groups_root(&groups->items[i]);
     return true;
 }
 
-static bool check_providers(const struct planner *p, const struct entry *g)
+static bool check_providers_not_absent(const struct planner *p, const struct entry *g)
 {
     for (uint32_t i = 0; g->state != DESIRED_ABSENT && i < g->links.len; i++) {
         const struct entry *provider = entries_find(p->groups, g->links.pairs[i].key.str);
 
         if (provider != NULL && provider->state == DESIRED_ABSENT)
-            return definition_refuse(
+            return reject_definition(
                 p->fault, g->name,
                 arena_printf(p->arena, "group %s depends on %s, which is declared absent", g->name,
                              provider->name),
@@ -125,7 +125,7 @@ struct entry **planner_order_groups(struct planner *p)
     for (unsigned i = 0; i < p->groups->count; i++) {
         const struct entry *g = &p->groups->items[i];
 
-        if (!check_providers(p, g))
+        if (!check_providers_not_absent(p, g))
             return NULL;
         for (unsigned k = 0; k < g->resources.count; k++)
             tree_put(p->arena, &o.groups_of_resources, g->resources.items[k].name,
@@ -134,13 +134,13 @@ struct entry **planner_order_groups(struct planner *p)
     tree_sort(&o.groups_of_resources);
     if (sort_groups_topologically(&o, order))
         return order;
-    o.with_present = false; /* The plan may turn a dependency around. */
+    o.with_present = false; /* Retry: the plan may reverse a dependency. */
     return sort_groups_topologically(&o, order) ? order : NULL;
 }
 
 /* ------------------------------------------------------------------ steps */
 
-static unsigned count_running(const struct entry *g)
+static unsigned count_running_resources(const struct entry *g)
 {
     unsigned count = 0;
 
@@ -149,8 +149,8 @@ static unsigned count_running(const struct entry *g)
     return count;
 }
 
-/* Return whether the tree has the group `name`, and it is not Online before the plan's starts. */
-static bool starts_later(const struct planner *p, const char *name)
+/* Return whether the group `name` is defined, and is not Online before the plan's starts. */
+static bool group_is_not_yet_online(const struct planner *p, const char *name)
 {
     const struct entry *want = entries_find(p->groups, name);
     const struct entry *have = entries_find(&p->present.of[ENTRY_GROUP], name);
@@ -165,20 +165,19 @@ static bool starts_later(const struct planner *p, const char *name)
     return false;
 }
 
-/* Return whether `g` has `link`, and of the same kind. */
-static bool has_link(const struct entry *g, const struct value_pair *link)
+static bool group_has_dependency(const struct entry *g, const struct value_pair *link)
 {
     struct value kind = tree_find(&g->links, link->key.str);
 
     return tree_equal(&kind, &link->value);
 }
 
-void planner_compare_links(struct planner *p, const struct entry *want, const struct entry *have,
-                           struct value *settings)
+void planner_compare_group_dependencies(struct planner *p, const struct entry *want,
+                                        const struct entry *have, struct value *settings)
 {
     for (enum group_link kind = 0; kind < LINK_KINDS; kind++) {
-        struct value from = entry_links(p->arena, have, kind),
-                     to = entry_links(p->arena, want, kind);
+        struct value from = list_providers(p->arena, have, kind),
+                     to = list_providers(p->arena, want, kind);
         bool differs = from.len != to.len;
 
         for (uint32_t i = 0; !differs && i < to.len; i++)
@@ -188,18 +187,18 @@ void planner_compare_links(struct planner *p, const struct entry *want, const st
     }
 }
 
-/* Dependencies are added first, since a waiting group starts as soon as all of them are met. */
+/* Add dependencies before removing any: a waiting group starts as soon as all are met. */
 void plan_group_dependencies(struct planner *p, const struct entry *want, const struct entry *have)
 {
-    bool runs = count_running(have) > 0,
+    bool runs = count_running_resources(have) > 0,
          stops = want->state == DESIRED_OFFLINE && have->state == DESIRED_ONLINE;
 
     for (uint32_t i = 0; i < want->links.len; i++) {
         const struct value_pair *link = &want->links.pairs[i];
         bool late = runs && link->value.uint != LINK_START_ONLY &&
-                    (stops || starts_later(p, link->key.str));
+                    (stops || group_is_not_yet_online(p, link->key.str));
 
-        if (has_link(have, link))
+        if (group_has_dependency(have, link))
             continue;
         struct value *params =
             planner_add_step(p, late ? PHASE_LATE_NEEDS : PHASE_SETTINGS, "group.depend", want);

@@ -1,4 +1,4 @@
-/* The dependencies between the resources of a group's entry. */
+/* Parses and orders the dependencies between the resources of a group in a definition. */
 #include "base/text.h"
 #include "clients/definition/entry.h"
 #include "groupmgr/state/resources/expression.h"
@@ -15,7 +15,7 @@ static const char *format_expression(struct arena *a, const struct expression *e
     return copy;
 }
 
-const char *needs_from_names(struct arena *a, const struct value *names)
+const char *join_dependencies(struct arena *a, const struct value *names)
 {
     const char *texts[PROVIDERS_MAX];
     struct expression e;
@@ -39,7 +39,7 @@ static bool find_providers(struct arena *a, const struct entry *group, struct en
     struct expression e;
 
     if (!expression_parse(r->needs, a, &e, names, &error))
-        return definition_refuse(
+        return reject_definition(
             fault, r->needs_key,
             arena_printf(a, "needs: %s, at character %zu", error.what, error.position),
             "write the dependencies as in \"[disk] and ([ip1] or [ip2])\", or as a list of names");
@@ -48,7 +48,7 @@ static bool find_providers(struct arena *a, const struct entry *group, struct en
     for (unsigned i = 0; i < e.count; i++) {
         r->providers[i] = entries_find(&group->resources, names[i]);
         if (r->providers[i] == NULL)
-            return definition_refuse(
+            return reject_definition(
                 fault, r->needs_key,
                 arena_printf(a,
                              "%s needs %s, which is not a resource of group %s in this definition",
@@ -66,7 +66,7 @@ static bool find_providers(struct arena *a, const struct entry *group, struct en
     return true;
 }
 
-static bool is_blocked(const struct entry *r)
+static bool resource_is_blocked_by_provider(const struct entry *r)
 {
     bool holds[PROVIDERS_MAX];
 
@@ -77,7 +77,7 @@ static bool is_blocked(const struct entry *r)
 
 struct ordering {
     struct arena *arena;
-    struct entry **next; /* In the group's `in_order`. */
+    struct entry **next; /* The next free slot in the group's `in_order`. */
     struct definition_fault *fault;
 };
 
@@ -86,12 +86,12 @@ static bool append_after_providers(struct ordering *o, struct entry *r, unsigned
     if (r->visit == ORDERED)
         return true;
     if (r->visit == VISITING)
-        return definition_refuse(
+        return reject_definition(
             o->fault, r->needs_key,
             arena_printf(o->arena, "%s depends on itself, directly or indirectly", r->name),
             "remove one dependency of the cycle");
     if (depth > DEPENDENCY_DEPTH_MAX)
-        return definition_refuse(o->fault, r->name,
+        return reject_definition(o->fault, r->name,
                                  arena_printf(o->arena,
                                               "more than %d resources depend on %s in a chain",
                                               DEPENDENCY_DEPTH_MAX, r->name),
@@ -101,12 +101,12 @@ static bool append_after_providers(struct ordering *o, struct entry *r, unsigned
         if (!append_after_providers(o, r->providers[i], depth + 1))
             return false;
     r->visit = ORDERED;
-    r->is_blocked = is_blocked(r);
+    r->is_blocked = resource_is_blocked_by_provider(r);
     *o->next++ = r;
     return true;
 }
 
-bool needs_resolve(struct arena *a, struct entry *group, struct definition_fault *fault)
+bool resolve_needs(struct arena *a, struct entry *group, struct definition_fault *fault)
 {
     const struct entries *all = &group->resources;
 
@@ -121,7 +121,7 @@ bool needs_resolve(struct arena *a, struct entry *group, struct definition_fault
     return true;
 }
 
-static void start_new_providers(const struct entry *r, const struct entries *present)
+static void mark_providers_of_resource_online(const struct entry *r, const struct entries *present)
 {
     bool holds[PROVIDERS_MAX], is_new[PROVIDERS_MAX];
 
@@ -140,7 +140,7 @@ static void start_new_providers(const struct entry *r, const struct entries *pre
             r->providers[i]->state = DESIRED_ONLINE;
 }
 
-void needs_start_new_providers(const struct entry *group, const struct entry *present)
+void mark_new_providers_online(const struct entry *group, const struct entry *present)
 {
     for (unsigned i = 0; i < group->resources.count; i++) {
         const struct entry *want = group->in_order[i];
@@ -148,6 +148,6 @@ void needs_start_new_providers(const struct entry *group, const struct entry *pr
 
         if (have != NULL && have->runs && want->state != DESIRED_OFFLINE && !want->is_blocked &&
             !name_equal(have->needs, want->needs))
-            start_new_providers(want, &present->resources);
+            mark_providers_of_resource_online(want, &present->resources);
     }
 }

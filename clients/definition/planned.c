@@ -1,4 +1,4 @@
-/* Makes the plan of a definition, and returns it as a tree. */
+/* Computes the plan for a definition, and builds the plan's report. */
 #include <stdio.h>
 #include <string.h>
 
@@ -6,7 +6,7 @@
 #include "base/text.h"
 #include "clients/definition/calls.h"
 
-const char *planned_location(struct arena *a, const struct planned *p, const char *key)
+const char *format_location(struct arena *a, const struct planned *p, const char *key)
 {
     unsigned line = toml_line(&p->toml, key);
 
@@ -43,7 +43,7 @@ bool planned_read(struct remote *r, struct planned *p, const char *text, size_t 
     return false;
 }
 
-static bool may_run_twice(const struct step *step)
+static bool step_accepts_risk_running_twice(const struct step *step)
 {
     static const char *const methods[] = {
         "group.delete",    "group.online",    "group.set",    "resource.create",
@@ -62,27 +62,27 @@ bool planned_make(struct remote *r, struct planned *p, bool deletes)
     struct definition_fault fault;
 
     if (p->toml.root.type != VALUE_MAP || p->toml.root.len == 0) {
-        /* Most likely the command that was to write the text has failed. */
+        /* Most likely the command that should have generated the definition has failed. */
         r->refuse(r, p->path, ERROR_INVALID_DATA, "the file defines nothing",
                   "`holdfast export` writes a definition that you can use as a starting point");
         return false;
     }
-    if (!answers_for_plan(r, &p->toml.root, &answers))
+    if (!read_cluster_for_plan(r, &p->toml.root, &answers))
         return false;
     if (!definition_plan(r->arena, &p->toml.root, &answers, deletes, &p->plan, &fault)) {
         r->blame = (struct blame){.key = fault.key, .line = toml_line(&p->toml, fault.key)};
-        r->refuse(r, planned_location(r->arena, p, fault.key), ERROR_INVALID_DATA, fault.cause,
+        r->refuse(r, format_location(r->arena, p, fault.key), ERROR_INVALID_DATA, fault.cause,
                   fault.remedy);
         return false;
     }
     for (unsigned i = 0; p->risk_running_twice && i < p->plan.step_count; i++)
-        if (may_run_twice(&p->plan.steps[i]))
+        if (step_accepts_risk_running_twice(&p->plan.steps[i]))
             tree_put(r->arena, &p->plan.steps[i].params, "risk_running_twice", tree_bool(true));
-    expectations_init(r->arena, p, &answers);
-    if (!check_approved_index(r, p, &answers) || !planned_dry_run(r, p, &answers))
+    record_versions(r->arena, p, &answers);
+    if (!check_approved_index(r, p, &answers) || !simulate_plan(r, p, &answers))
         return false;
-    shortfalls_update(r->arena, p);
-    return disk_guards_predict(r, p);
+    update_unmet_goals(r->arena, p);
+    return predict_disk_protection(r, p);
 }
 
 bool planned_defers(const struct planned *p, const struct difference *d)

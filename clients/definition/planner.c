@@ -2,11 +2,11 @@
 
 #include <stdlib.h>
 
-/* Until planner_finish(), a step's batch is its stage times this, plus its batch in the stage. */
+/* Until the steps are sorted, a step's batch is stage * PHASE_BATCHES + its batch in the stage. */
 enum { PHASE_BATCHES = 4 * RESOURCES_MAX };
 
-/* Dependents stop and are deleted before their providers, whose stop would make them busy. */
-static unsigned stage_of(const struct planner *p, enum phase phase)
+/* Dependent groups stop and are deleted first: a provider's stop would make them busy. */
+static unsigned compute_stage_number(const struct planner *p, enum phase phase)
 {
     unsigned first = phase * GROUP_DEPTH_MAX;
 
@@ -31,7 +31,7 @@ struct value *planner_add_step(struct planner *p, enum phase phase, const char *
                        .group = p->group,
                        .family = p->family,
                        .type = e->type_name,
-                       .batch = stage_of(p, phase) * PHASE_BATCHES + p->batches[phase]};
+                       .batch = compute_stage_number(p, phase) * PHASE_BATCHES + p->batches[phase]};
     if (e->kind != ENTRY_CLUSTER)
         tree_put(p->arena, &s->params, "name", tree_text(e->name));
     return &s->params;
@@ -57,7 +57,7 @@ static int step_compare(const void *a, const void *b)
     return left < right ? -1 : left > right;
 }
 
-void planner_finish(struct planner *p)
+void planner_sort_steps(struct planner *p)
 {
     size_t count = p->plan.step_count;
     const struct step **order = arena_alloc(p->arena, (count + 1) * sizeof(struct step *));
@@ -75,8 +75,8 @@ void planner_finish(struct planner *p)
     p->plan.steps = sorted;
 }
 
-bool planner_compare(struct planner *p, struct value *settings, const char *name, struct value from,
-                     struct value to)
+bool planner_record_if_changed(struct planner *p, struct value *settings, const char *name,
+                               struct value from, struct value to)
 {
     if (tree_equal(&from, &to))
         return false;

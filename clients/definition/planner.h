@@ -1,14 +1,14 @@
-/* A plan while it is made. Private to steps.c and its helpers. In all of them `want` is an entry of
- * the tree, and `have` is the cluster's entry for it. */
+/* The planner's working state. Private to steps.c and its helpers. In all of them `want` is an
+ * object as the definition declares it, and `have` is that object as the cluster has it. */
 #ifndef HOLDFAST_CLIENTS_DEFINITION_PLANNER_H
 #define HOLDFAST_CLIENTS_DEFINITION_PLANNER_H
 
 #include "clients/definition/entry.h"
 
-/* The order of steps, over all groups: what is stopped or deleted frees addresses, ports and
- * capacity for what is started. A resource that runs may only be made to need what runs already. So
- * such a dependency comes late, and so do the stops and deletions in its group: the resource may
- * still need what they remove. If it is itself stopped, its dependency comes after that. */
+/* The order of a plan's steps, over all groups: stops and deletions free addresses, ports and
+ * capacity for starts. A running resource may only gain a dependency on a running one. So such a
+ * dependency is added late, as are the stops and deletions in its group, whose targets the resource
+ * may still need. If the resource itself is stopped, its dependency changes afterwards. */
 enum phase {
     PHASE_SETTINGS,
     PHASE_STOP,
@@ -29,58 +29,57 @@ struct planner {
     struct definition present;
     const struct entries *networks;   /* The networks that the file defines. */
     const struct entries *groups;     /* The groups that the file names. */
-    struct value groups_of_resources; /* A sorted map, for the whole cluster. */
+    struct value groups_of_resources; /* A sorted map from all cluster resources to their groups. */
     struct plan plan;
     const char *group;           /* The group whose steps are being made, or NULL. */
     const char *family;          /* As in struct step. */
     unsigned depth;              /* Of that group. */
-    bool start_can_wait;         /* The cluster queues its start until its providers are Online. */
-    unsigned batches[PHASE_COUNT]; /* Operations that its steps begin in each phase. */
+    bool start_can_wait;         /* The cluster queues the group's start until its providers run. */
+    unsigned batches[PHASE_COUNT]; /* The number of the group's operations in each phase. */
 };
 
-/* Add a step about `e` with the parameter `name`, and return its parameters. They are valid until
- * the next step is added. */
+/* Add a step for the object `e`, and return the step's parameters, which already have `name`. They
+ * are valid until the next step is added. */
 struct value *planner_add_step(struct planner *p, enum phase phase, const char *method,
                                const struct entry *e);
 /* Add a step that begins an operation of the group, as planner_add_step() does. */
 struct value *planner_add_operation(struct planner *p, enum phase phase, const char *method,
                                     const struct entry *e);
-/* Sort the steps, and number their batches. */
-void planner_finish(struct planner *p);
+void planner_sort_steps(struct planner *p);
 
-/* Add {name, from, to} to the array `settings`. */
 void planner_add_change(struct planner *p, struct value *settings, const char *name,
                         struct value from, struct value to);
-/* Call planner_add_change() if the values differ, and return whether they do. */
-bool planner_compare(struct planner *p, struct value *settings, const char *name, struct value from,
-                     struct value to);
+/* Record a changed setting if `from` and `to` differ, and return whether they do. */
+bool planner_record_if_changed(struct planner *p, struct value *settings, const char *name,
+                               struct value from, struct value to);
 /* Add the object's difference to the plan, unless nothing is changed. */
 void planner_add_difference(struct planner *p, enum difference_kind kind, const struct entry *e,
                             struct value settings, bool runs);
 
 /* Get the `properties` that make `have` like `want`, and add their differences to `settings`.
  * `have` NULL: the object is new. (steps_properties.c) */
-bool planner_properties(struct planner *p, const struct entry *want, const struct entry *have,
-                        struct value *settings, struct value *ret);
+bool planner_diff_properties(struct planner *p, const struct entry *want, const struct entry *have,
+                             struct value *settings, struct value *ret);
 
 /* Defer the starts of the group `want`, because the cluster is stopped. (stopped_cluster.c) */
 void planner_defer_starts(struct planner *p, struct entry *want);
 /* Plan a group and its resources. (steps_group.c) */
-bool planner_group(struct planner *p, const struct entry *want);
+bool planner_plan_group(struct planner *p, const struct entry *want);
 
-/* Get the groups of the tree, each after its providers, and fill in their `depth` and `relative`.
- * NULL: the tree is invalid. (group_needs.c) */
+/* Get the defined groups, each after its providers, and fill in their `depth` and `relative`.
+ * Returns NULL if the definition is invalid. (group_needs.c) */
 struct entry **planner_order_groups(struct planner *p);
-/* Note and plan the changes of a group's dependencies on others. (group_needs.c) */
-void planner_compare_links(struct planner *p, const struct entry *want, const struct entry *have,
-                           struct value *settings);
+/* Record, and plan, the changes of a group's dependencies on other groups. (group_needs.c) */
+void planner_compare_group_dependencies(struct planner *p, const struct entry *want,
+                                        const struct entry *have, struct value *settings);
 void plan_group_dependencies(struct planner *p, const struct entry *want, const struct entry *have);
 
 /* Warn of each new resource of a group that resembles one which the definition drops.
  * (renames.c) */
-void renames_warn(struct planner *p, const struct entry *want, const struct entry *have);
-/* Get the remedy if the group `want` has `resource`, which is in `group` now. (renames.c) */
-const char *renames_remedy(const struct planner *p, const struct entry *want, const char *resource,
-                           const char *group);
+void warn_of_probable_renames(struct planner *p, const struct entry *want,
+                              const struct entry *have);
+/* Get advice for a definition that moves `resource` from `group` to `want`. (renames.c) */
+const char *advise_on_moved_resource(const struct planner *p, const struct entry *want,
+                                     const char *resource, const char *group);
 
 #endif

@@ -70,7 +70,7 @@ bool property_at(const char *noun, const struct type *type, unsigned position,
         p = fence_property(position);
         if (p != NULL)
             info_from_common_property(p, fence_meaning(p->name), ret);
-        /* `preset` is only the minimum: node/fencing/agents.h. */
+        /* FenceTimeout's `preset` is only a minimum: see node/fencing/agents.h. */
         if (p != NULL && name_equal(p->name, "FenceTimeout"))
             ret->preset_text = "the agent's own timeout, at least 20 s";
         return p != NULL;

@@ -1,5 +1,5 @@
-/* Properties as a client knows them. The facts come from the tables that the state machine and the
- * resource types use, and for the members of families from a node. Pure; any thread. */
+/* Describes properties to clients. The data comes from the tables of the state machine and the
+ * resource types, and for agent-based types from a node. No I/O; any thread. */
 #ifndef HOLDFAST_CLIENTS_DEFINITION_PROPERTY_H
 #define HOLDFAST_CLIENTS_DEFINITION_PROPERTY_H
 
@@ -13,14 +13,14 @@ struct type;
 struct property_info {
     const char *name;
     enum setting_kind kind;
-    bool own; /* Belongs to one resource type: absent until it is set. */
+    bool own; /* The property is specific to a resource type, and absent until set. */
     bool required;
     bool secret;
     bool assignments;        /* MULTI_SZ: each item is NAME=VALUE, and may have several lines. */
-    uint32_t min, max;       /* DWORD; numbers outside may be allowed if they have words. */
+    uint32_t min, max;       /* A DWORD's range; values with a keyword may lie outside it. */
     bool is_signed;          /* DWORD: may be negative, down to -max. */
     uint32_t preset;         /* DWORD. */
-    const char *preset_text; /* The default in words, unless it is a fixed number; "": none. */
+    const char *preset_text; /* A description of the default, unless it is a fixed number; or "". */
     struct measure measure;  /* DWORD. */
     const char *description;
 };
@@ -37,7 +37,7 @@ bool property_find(const char *noun, const struct type *type, const char *name,
 /* Call `take` with the name and the short name of each type. */
 void property_types(void (*take)(const char *name, void *data), void *data);
 
-/* Get the type that an answer to type.get describes, in `a`. Its strings are sanitized. */
+/* Build a resource type in the arena from a reply to type.get. Its strings are sanitized. */
 const struct type *type_of_answer(struct arena *a, const struct value *answer);
 
 #endif

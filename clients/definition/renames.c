@@ -5,9 +5,9 @@
 #include "clients/definition/planner.h"
 #include "clients/definition/toml.h"
 
-/* Get a text that is equal for resources that are alike: their type, and the properties that say
- * what they run. Those are the required ones, or all if `exact` or if none is required. */
-static const char *resource_signature(struct arena *a, const struct entry *r, bool exact)
+/* Get a string that is equal for similar resources: their type, and the properties that say what
+ * they run. Those are the required properties, or all if `exact` or if none is required. */
+static const char *build_resource_signature(struct arena *a, const struct entry *r, bool exact)
 {
     struct bytes text = BYTES_INIT;
     const char *copy;
@@ -27,13 +27,13 @@ static const char *resource_signature(struct arena *a, const struct entry *r, bo
     }
     copy = arena_strndup(a, (const char *)text.data, text.len);
     bytes_release(&text);
-    return has_any || exact ? copy : resource_signature(a, r, true);
+    return has_any || exact ? copy : build_resource_signature(a, r, true);
 }
 
-/* Get a sorted map from likeness to position, of the resources of `group` that `other` lacks and
- * that are not `paired`. */
-static struct value rename_candidates(struct arena *a, const struct entry *group,
-                                      const struct entry *other, const bool paired[], bool exact)
+/* Get a sorted map from signature to index, for the resources of `group` that the group `other`
+ * lacks and that are not yet `paired`. */
+static struct value list_unpaired(struct arena *a, const struct entry *group,
+                                  const struct entry *other, const bool paired[], bool exact)
 {
     struct value map = TREE_MAP;
 
@@ -41,14 +41,14 @@ static struct value rename_candidates(struct arena *a, const struct entry *group
         const struct entry *r = &group->resources.items[i];
 
         if (!paired[i] && entries_find(&other->resources, r->name) == NULL)
-            tree_put(a, &map, resource_signature(a, r, exact), tree_number(i));
+            tree_put(a, &map, build_resource_signature(a, r, exact), tree_number(i));
     }
     tree_sort(&map);
     return map;
 }
 
-static const char *rename_command(struct arena *a, const char *noun, const char *from,
-                                  const char *to)
+static const char *format_rename_command(struct arena *a, const char *noun, const char *from,
+                                         const char *to)
 {
     return arena_printf(a, "holdfast %s rename %s", noun, shell_operands(from, to).text);
 }
@@ -62,20 +62,20 @@ static void warn_of_rename(struct planner *p, const struct entry *from, const st
                                     to->name, from->name,
                                     p->deletes ? "deletes one resource and creates another"
                                                : "keeps both, so the service could run twice",
-                                    rename_command(a, "resource", from->name, to->name));
+                                    format_rename_command(a, "resource", from->name, to->name));
 
     tree_append(a, &p->plan.warnings, tree_text(text));
 }
 
-void renames_warn(struct planner *p, const struct entry *want, const struct entry *have)
+void warn_of_probable_renames(struct planner *p, const struct entry *want, const struct entry *have)
 {
     struct arena a = {0};
     bool *is_source = arena_alloc(&a, have->resources.count + 1);
     bool *is_target = arena_alloc(&a, want->resources.count + 1);
 
     for (int pass = 0; pass < 2; pass++) {
-        struct value gone = rename_candidates(&a, have, want, is_source, pass == 0);
-        struct value added = rename_candidates(&a, want, have, is_target, pass == 0);
+        struct value gone = list_unpaired(&a, have, want, is_source, pass == 0);
+        struct value added = list_unpaired(&a, want, have, is_target, pass == 0);
 
         for (uint32_t i = 0, k = 0; i < gone.len && k < added.len;) {
             int order = name_compare(gone.pairs[i].key.str, added.pairs[k].key.str);
@@ -92,9 +92,9 @@ void renames_warn(struct planner *p, const struct entry *want, const struct entr
     arena_release(&a);
 }
 
-/* Return whether the new group `want` takes the place of `group`: the tree does not keep that, and
- * gives `want` at least half of its resources. */
-static bool replaces_group(const struct planner *p, const struct entry *want, const char *group)
+/* Return whether the new group `want` looks like a rename of `group`: the definition drops `group`,
+ * and gives `want` at least half of its resources. */
+static bool is_group_rename(const struct planner *p, const struct entry *want, const char *group)
 {
     const struct entry *kept = entries_find(p->groups, group);
     unsigned count = 0, taken = 0;
@@ -110,8 +110,8 @@ static bool replaces_group(const struct planner *p, const struct entry *want, co
     return (kept == NULL || kept->state == DESIRED_ABSENT) && 2 * taken >= count;
 }
 
-const char *renames_remedy(const struct planner *p, const struct entry *want, const char *resource,
-                           const char *group)
+const char *advise_on_moved_resource(const struct planner *p, const struct entry *want,
+                                     const char *resource, const char *group)
 {
     struct arena *a = p->arena;
     const char *move = arena_printf(a, "holdfast resource move %s",
@@ -119,11 +119,11 @@ const char *renames_remedy(const struct planner *p, const struct entry *want, co
 
     if (entries_find(&p->present.of[ENTRY_GROUP], want->name) != NULL)
         return arena_printf(a, "give the resource another name, or first run `%s`", move);
-    if (replaces_group(p, want, group))
+    if (is_group_rename(p, want, group))
         return arena_printf(a,
                             "if you have renamed the group in the file, first run `%s`; otherwise "
                             "give the resource another name",
-                            rename_command(a, "group", group, want->name));
+                            format_rename_command(a, "group", group, want->name));
     return arena_printf(
         a, "give the resource another name, or first run `holdfast group create %s` and `%s`",
         shell_operand(want->name).text, move);

@@ -6,8 +6,8 @@
 #include "base/format/shell_quote.h"
 #include "clients/definition/calls.h"
 
-/* A node defers each change of a type's property, even a change back to the value in use. */
-static void drop_reverted_from_deferred(struct arena *a, struct planned *p)
+/* The cluster reports each property change as pending, even a change back to the value in use. */
+static void drop_reverted_pending_changes(struct arena *a, struct planned *p)
 {
     struct value reverted = TREE_MAP, deferred = TREE_MAP;
 
@@ -21,15 +21,15 @@ static void drop_reverted_from_deferred(struct arena *a, struct planned *p)
     p->deferred = deferred;
 }
 
-void shortfalls_update(struct arena *a, struct planned *p)
+void update_unmet_goals(struct arena *a, struct planned *p)
 {
-    drop_reverted_from_deferred(a, p);
+    drop_reverted_pending_changes(a, p);
     p->unstarted = TREE_MAP;
     for (unsigned i = 0; i < p->plan.goal_count; i++) {
         struct goal *goal = &p->plan.goals[i];
         struct value effect = tree_find_sorted(&p->effects, goal->group);
 
-        /* The start of another resource starts its providers, too. */
+        /* The resource may start anyway, as a dependency of another resource that is started. */
         if (goal->shortfall == SHORTFALL_NOT_STARTED &&
             value_is_str(value_get(&effect, "state"), "Online"))
             goal->shortfall = SHORTFALL_NONE;
@@ -44,7 +44,7 @@ void shortfalls_update(struct arena *a, struct planned *p)
     tree_sort(&p->unstarted);
 }
 
-static const char *remedy_command(struct arena *a, const struct goal *goal)
+static const char *format_remedy_command(struct arena *a, const struct goal *goal)
 {
     static const char *const verbs[] = {[SHORTFALL_NOT_STARTED] = "online",
                                         [SHORTFALL_NOT_STOPPED] = "offline",
@@ -58,17 +58,17 @@ static const char *remedy_command(struct arena *a, const struct goal *goal)
                         shell_operand(goal->name).text);
 }
 
-static const char *remedy_suffix(const struct goal *goal)
+static const char *get_reapply_hint(const struct goal *goal)
 {
     return goal->needs_new_apply ? "; then apply the definition again" : "";
 }
 
-const char *shortfall_remedy(struct arena *a, const struct goal *goal)
+const char *advise_on_unmet_goal(struct arena *a, const struct goal *goal)
 {
-    return arena_printf(a, "%s%s", remedy_command(a, goal), remedy_suffix(goal));
+    return arena_printf(a, "%s%s", format_remedy_command(a, goal), get_reapply_hint(goal));
 }
 
-static const char *shortfall_text(struct arena *a, const struct goal *goal)
+static const char *describe_unmet_goal(struct arena *a, const struct goal *goal)
 {
     const char *what =
         goal->shortfall == SHORTFALL_NOT_RESTARTED
@@ -78,7 +78,7 @@ static const char *shortfall_text(struct arena *a, const struct goal *goal)
 
     return arena_printf(a, "resource %s/%s %s%s: `%s`%s", goal->group, goal->name, what,
                         goal->is_held ? " while the cluster is stopped" : "",
-                        remedy_command(a, goal), remedy_suffix(goal));
+                        format_remedy_command(a, goal), get_reapply_hint(goal));
 }
 
 struct value planned_unmet(struct arena *a, const struct planned *p)
@@ -97,7 +97,7 @@ struct value planned_unmet(struct arena *a, const struct planned *p)
         tree_put(a, &item, "name", tree_text(goal->name));
         tree_put(a, &item, "group", tree_text(goal->group));
         tree_put(a, &item, "state", tree_text(goal->state));
-        tree_put(a, &item, "text", tree_text(shortfall_text(a, goal)));
+        tree_put(a, &item, "text", tree_text(describe_unmet_goal(a, goal)));
         tree_append(a, &unmet, item);
     }
     return unmet;

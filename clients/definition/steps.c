@@ -6,13 +6,13 @@
 #include "clients/common/answers.h"
 #include "clients/definition/planner.h"
 
-/* Plan the call `method`, if properties differ. */
+/* Add a step with the API call `method` if the object is new or its properties differ. */
 static bool plan_properties(struct planner *p, const char *method, const struct entry *want,
                             const struct entry *have, struct value *settings)
 {
     struct value properties;
 
-    if (!planner_properties(p, want, have, settings, &properties))
+    if (!planner_diff_properties(p, want, have, settings, &properties))
         return false;
     if (properties.len > 0 || have == NULL)
         tree_put(p->arena, planner_add_step(p, PHASE_SETTINGS, method, want), "properties",
@@ -30,7 +30,7 @@ static bool plan_cluster(struct planner *p, const struct entry *want)
     return ok;
 }
 
-static bool plan_fence(struct planner *p, const struct entry *want)
+static bool plan_fence_device(struct planner *p, const struct entry *want)
 {
     const struct entry *have = entries_find(&p->present.of[ENTRY_FENCE], want->name);
     struct value settings = TREE_ARRAY;
@@ -57,8 +57,8 @@ static void plan_fence_levels(struct planner *p, const struct entry *want, const
         const char key[] = {(char)('0' + level), '\0'};
         struct value to = tree_find(&want->levels, key);
 
-        if (!planner_compare(p, settings, arena_printf(p->arena, "fence.%s", key),
-                             tree_find(&have->levels, key), to))
+        if (!planner_record_if_changed(p, settings, arena_printf(p->arena, "fence.%s", key),
+                                       tree_find(&have->levels, key), to))
             continue;
         struct value *params = planner_add_step(p, PHASE_SETTINGS, "fence.level", want);
         tree_put(p->arena, params, "level", tree_number(level));
@@ -73,7 +73,7 @@ static bool plan_node(struct planner *p, const struct entry *want)
 
     if (have == NULL)
         return want->properties.len + want->levels.len == 0 ||
-               definition_refuse(p->fault, want->name,
+               reject_definition(p->fault, want->name,
                                  arena_printf(p->arena, "the cluster has no node %s", want->name),
                                  "let the node join first, or take it out of the definition");
     plan_fence_levels(p, want, have, &settings);
@@ -92,7 +92,7 @@ static const struct entry *network_find(const struct entries *present, const str
     return NULL;
 }
 
-/* Return whether the tree gives the name of `have` to another network. */
+/* Return whether the definition gives the name of the network `have` to another network. */
 static bool network_loses_name(const struct planner *p, const struct entry *have)
 {
     const struct entry *heir = entries_find(p->networks, have->name);
@@ -108,9 +108,8 @@ static void plan_network_rename(struct planner *p, const char *from, const char 
              tree_text(to));
 }
 
-/* Networks may exchange their names. One that loses its name is named after its subnet
- * meanwhile. */
-static void free_network_names(struct planner *p)
+/* Networks may swap names, so one that loses its name is temporarily named after its subnet. */
+static void plan_temporary_network_renames(struct planner *p)
 {
     for (unsigned i = 0; i < p->networks->count; i++) {
         const struct entry *have =
@@ -127,7 +126,7 @@ static bool plan_network(struct planner *p, const struct entry *want)
     struct value settings = TREE_ARRAY;
 
     if (have == NULL)
-        return definition_refuse(p->fault, want->name,
+        return reject_definition(p->fault, want->name,
                                  arena_printf(p->arena, "no node has an interface in network %s",
                                               want->subnet != NULL ? want->subnet : want->name),
                                  "give the network a subnet from `holdfast network list`, or "
@@ -141,7 +140,7 @@ static bool plan_network(struct planner *p, const struct entry *want)
     return ok;
 }
 
-static struct value groups_of_resources(struct arena *a, const struct value *resources)
+static struct value map_resources_to_groups(struct arena *a, const struct value *resources)
 {
     struct value map = TREE_MAP;
 
@@ -152,8 +151,8 @@ static struct value groups_of_resources(struct arena *a, const struct value *res
     return map;
 }
 
-/* Refuse a plan that adds too many objects to the `count` that exist. A dry run in parts would not
- * notice that. Deletions do not help, since they come after all creations. */
+/* Refuse a plan that adds too many objects to the `count` that exist; a dry run that is split into
+ * parts would not notice. Deletions do not help, since they come after all creations. */
 static bool check_limit(const struct planner *p, const char *noun, uint64_t count, unsigned max)
 {
     const char *first_beyond = NULL;
@@ -165,7 +164,7 @@ static bool check_limit(const struct planner *p, const char *noun, uint64_t coun
             first_beyond = d->name;
     }
     return first_beyond == NULL ||
-           definition_refuse(
+           reject_definition(
                p->fault, first_beyond,
                arena_printf(p->arena, "the cluster would have %" PRIu64 " %ss, and its limit is %u",
                             count, noun, max),
@@ -176,11 +175,11 @@ bool definition_plan(struct arena *a, const struct value *tree,
                      const struct cluster_answers *answers, bool deletes, struct plan *ret,
                      struct definition_fault *fault)
 {
-    /* Fence devices and levels are there before a property requires fencing. */
+    /* Plan fence devices and levels first, so they exist before a property requires fencing. */
     static const struct {
         enum entry_kind kind;
         bool (*plan)(struct planner *p, const struct entry *want);
-    } parts[] = {{ENTRY_FENCE, plan_fence},
+    } parts[] = {{ENTRY_FENCE, plan_fence_device},
                  {ENTRY_NODE, plan_node},
                  {ENTRY_CLUSTER, plan_cluster},
                  {ENTRY_NETWORK, plan_network}};
@@ -189,7 +188,7 @@ bool definition_plan(struct arena *a, const struct value *tree,
                         .fault = fault,
                         .plan.warnings = TREE_ARRAY,
                         .present = definition_from_cluster(a, answers),
-                        .groups_of_resources = groups_of_resources(a, &answers->resources)};
+                        .groups_of_resources = map_resources_to_groups(a, &answers->resources)};
     struct definition desired;
 
     if (!definition_from_tree(a, tree, answers, &p.present, &desired, fault))
@@ -199,16 +198,16 @@ bool definition_plan(struct arena *a, const struct value *tree,
     if (cluster_mode(&answers->cluster, "cluster-stopped") != NULL)
         for (unsigned i = 0; i < p.groups->count; i++)
             planner_defer_starts(&p, &p.groups->items[i]);
-    free_network_names(&p);
+    plan_temporary_network_renames(&p);
     for (size_t i = 0; i < COUNT(parts); i++)
         for (unsigned k = 0; k < desired.of[parts[i].kind].count; k++)
             if (!parts[i].plan(&p, &desired.of[parts[i].kind].items[k]))
                 return false;
     struct entry **groups = planner_order_groups(&p);
     for (unsigned i = 0; i < p.groups->count; i++)
-        if (groups == NULL || !planner_group(&p, groups[i]))
+        if (groups == NULL || !planner_plan_group(&p, groups[i]))
             return false;
-    planner_finish(&p);
+    planner_sort_steps(&p);
     if (!check_limit(&p, "group", answers->group_count, GROUPS_MAX) ||
         !check_limit(&p, "resource", answers->resources.len, RESOURCES_MAX))
         return false;

@@ -8,13 +8,13 @@ enum { FLAG_BEST_NODE = 8 }; /* CLUSAPI_RESOURCE_ONLINE_BEST_POSSIBLE_NODE */
 struct group_plan {
     struct planner *p;
     const struct entry *want;
-    const struct entry *have; /* For a new group: one as it is when it has been created. */
+    const struct entry *have; /* The existing group; for a new group, an empty placeholder. */
     bool changes_state;
     bool as_a_whole; /* One operation of the group changes the state of all resources. */
     bool has_late_needs, has_starts;
 };
 
-static const struct entry *present_resource(const struct group_plan *g, const struct entry *want)
+static const struct entry *find_existing(const struct group_plan *g, const struct entry *want)
 {
     return entries_find(&g->have->resources, want->name);
 }
@@ -27,7 +27,7 @@ static bool must_stop(const struct entry *want, const struct entry *have)
            (want->state == DESIRED_ONLINE && want->is_blocked && !have->is_blocked);
 }
 
-/* The start of a blocked resource would start a provider that should be offline. */
+/* Starting a resource whose provider should be offline would start that provider, too. */
 static bool must_start(const struct entry *want, const struct entry *have)
 {
     return want->state == DESIRED_ONLINE && !want->is_blocked &&
@@ -36,19 +36,19 @@ static bool must_start(const struct entry *want, const struct entry *have)
 
 /* --------------------------------------------------------------- settings */
 
-static bool check_resource(const struct group_plan *g, const struct entry *want,
-                           const struct entry *have)
+static bool check_group_and_type_unchanged(const struct group_plan *g, const struct entry *want,
+                                           const struct entry *have)
 {
     struct arena *a = g->p->arena;
     struct value group = tree_find_sorted(&g->p->groups_of_resources, want->name);
 
     if (have == NULL && group.type != VALUE_NIL)
-        return definition_refuse(
+        return reject_definition(
             g->p->fault, want->name,
             arena_printf(a, "resource %s is in group %s", want->name, group.str),
-            renames_remedy(g->p, g->want, want->name, group.str));
+            advise_on_moved_resource(g->p, g->want, want->name, group.str));
     if (have != NULL && !name_equal(have->type_name, want->type_name))
-        return definition_refuse(g->p->fault, want->name,
+        return reject_definition(g->p->fault, want->name,
                                  arena_printf(a, "resource %s has the type %s, which cannot change",
                                               want->name, have->type_name),
                                  "give the resource another name, to create a new resource");
@@ -59,7 +59,7 @@ static void plan_possible_owners(const struct group_plan *g, const struct entry 
 {
     struct planner *p = g->p;
     struct value nodes = want->owners.type != VALUE_NIL ? want->owners : TREE_ARRAY;
-    /* For a call an empty list means all nodes. So allow one node, and then remove it. */
+    /* To the API an empty list means all nodes. For no owners, allow one node, then remove it. */
     bool nowhere =
         want->owners.type != VALUE_NIL && nodes.len == 0 && p->present.of[ENTRY_NODE].count > 0;
 
@@ -73,12 +73,12 @@ static void plan_possible_owners(const struct group_plan *g, const struct entry 
 }
 
 /* A new provider in an `or` must be declared before its start, since the node may not suit it. */
-static bool providers_run(const struct group_plan *g, const struct entry *want)
+static bool dependencies_are_running(const struct group_plan *g, const struct entry *want)
 {
     bool runs[PROVIDERS_MAX];
 
     for (unsigned i = 0; i < want->provider_count; i++) {
-        const struct entry *provider = present_resource(g, want->providers[i]);
+        const struct entry *provider = find_existing(g, want->providers[i]);
 
         runs[i] = provider != NULL && provider->runs;
         if (runs[i] && must_stop(want->providers[i], provider) && want->tokens != NULL)
@@ -92,11 +92,11 @@ static struct value text_or_nil(const char *text)
     return text[0] != '\0' ? tree_text(text) : TREE_NIL;
 }
 
-/* A resource that waits for a provider starts as soon as its new dependency allows that. A group
- * that is starting takes no further dependencies, and the resource may be meant to stop. So it is
- * held back, if a later step sets its state. Returns false if it may start. */
-static bool keep_from_starting(const struct group_plan *g, const struct entry *want,
-                               const struct entry *have)
+/* A resource that waits for a provider starts as soon as its new dependency allows. But a starting
+ * group accepts no further dependencies, and the resource may be meant to stop. So set it offline
+ * first, if a later step sets its state. Returns false if the resource may start. */
+static bool prevent_premature_start(const struct group_plan *g, const struct entry *want,
+                                    const struct entry *have)
 {
     if (have == NULL || have->runs || have->state != DESIRED_ONLINE || !have->is_blocked)
         return true;
@@ -107,8 +107,8 @@ static bool keep_from_starting(const struct group_plan *g, const struct entry *w
     return true;
 }
 
-/* Providers are planned first, and after a late dependency those of all running resources are late.
- * So no cycle arises while dependencies are reversed. */
+/* Providers are planned first, and once one dependency change is postponed, those of all running
+ * resources are. So no cycle arises while dependencies are reversed. */
 static void plan_dependencies(struct group_plan *g, const struct entry *want,
                               const struct entry *have, struct value *settings)
 {
@@ -117,12 +117,12 @@ static void plan_dependencies(struct group_plan *g, const struct entry *want,
 
     if (name_equal(before, want->needs))
         return;
-    if (have != NULL && have->runs && (g->has_late_needs || !providers_run(g, want))) {
+    if (have != NULL && have->runs && (g->has_late_needs || !dependencies_are_running(g, want))) {
         phase = must_stop(want, have) ? PHASE_LATE_DELETE : PHASE_LATE_NEEDS;
         g->has_late_needs = true;
     }
     planner_add_change(g->p, settings, "needs", text_or_nil(before), text_or_nil(want->needs));
-    struct value *params = keep_from_starting(g, want, have)
+    struct value *params = prevent_premature_start(g, want, have)
                                ? planner_add_step(g->p, phase, "resource.dependencies", want)
                                : planner_add_operation(g->p, phase, "resource.dependencies", want);
     tree_put(g->p->arena, params, "expression", tree_text(want->needs));
@@ -130,8 +130,8 @@ static void plan_dependencies(struct group_plan *g, const struct entry *want,
 
 /* --------------------------------------------------------- desired states */
 
-/* A resource that is new, or was never started, has its group's desired state. The start of another
- * one may move the group, and a group that arrives starts all that should be online. */
+/* A new or never started resource inherits its group's desired state. Starting another resource may
+ * move the group, and a moved group starts all resources that should be online. */
 static bool must_stay_offline(const struct group_plan *g, const struct entry *want,
                               const struct entry *have)
 {
@@ -139,7 +139,6 @@ static bool must_stay_offline(const struct group_plan *g, const struct entry *wa
            (have == NULL || (have->is_unstarted && g->has_starts));
 }
 
-/* Get the desired state of a resource after the operations of plan_states(). */
 static enum desired_state state_after_operations(const struct group_plan *g,
                                                  const struct entry *want, const struct entry *have)
 {
@@ -152,9 +151,9 @@ static enum desired_state state_after_operations(const struct group_plan *g,
     return have != NULL ? have->state : g->have->state;
 }
 
-/* An operation of the whole group would also start or stop the resources that are an exception, if
- * only for a moment. So such a group is changed resource by resource. */
-static void plan_states(const struct group_plan *g)
+/* An operation on the whole group would briefly start or stop even those resources whose desired
+ * state differs from the group's. So such a group is changed resource by resource. */
+static void plan_starts_and_stops(const struct group_plan *g)
 {
     struct planner *p = g->p;
     bool online = g->want->state == DESIRED_ONLINE;
@@ -170,9 +169,9 @@ static void plan_states(const struct group_plan *g)
     for (unsigned i = 0; i < count; i++) {
         const struct entry *early = g->want->in_order[i], *late = g->want->in_order[count - 1 - i];
 
-        if (must_stop(late, present_resource(g, late)))
+        if (must_stop(late, find_existing(g, late)))
             planner_add_operation(p, stops, "resource.offline", late);
-        if (must_start(early, present_resource(g, early)))
+        if (must_start(early, find_existing(g, early)))
             tree_put(p->arena, planner_add_operation(p, PHASE_START, "resource.online", early),
                      "flags", tree_number(FLAG_BEST_NODE));
     }
@@ -183,13 +182,13 @@ static void plan_states(const struct group_plan *g)
         const struct entry *r = g->want->in_order[i];
 
         if (r->state != DESIRED_AS_IS &&
-            r->state != state_after_operations(g, r, present_resource(g, r)))
+            r->state != state_after_operations(g, r, find_existing(g, r)))
             tree_put(p->arena, planner_add_step(p, last, "resource.set", r), "persistent",
                      tree_bool(r->state == DESIRED_ONLINE));
     }
 }
 
-/* Note the state of a resource, unless the difference of its group says it. */
+/* Record a resource's change of desired state, unless its group's change implies it. */
 static void add_state_difference(const struct group_plan *g, const struct entry *want,
                                  const struct entry *have, struct value *settings)
 {
@@ -201,13 +200,12 @@ static void add_state_difference(const struct group_plan *g, const struct entry 
     if (have == NULL)
         planner_add_change(g->p, settings, "state", TREE_NIL, to);
     else
-        planner_compare(
+        planner_record_if_changed(
             g->p, settings, "state",
             tree_text(desired_names[must_start(want, have) ? DESIRED_OFFLINE : have->state]), to);
 }
 
-/* Return whether `want` sets the properties back to those that the resource runs with. */
-static bool is_reverted(const struct entry *want, const struct entry *have)
+static bool properties_revert_to_running(const struct entry *want, const struct entry *have)
 {
     const struct entry *running = have != NULL ? have->in_force : NULL;
 
@@ -224,8 +222,8 @@ static bool is_reverted(const struct entry *want, const struct entry *have)
     return true;
 }
 
-static enum shortfall shortfall_of(const struct group_plan *g, const struct goal *goal,
-                                   const struct entry *want, const struct entry *have)
+static enum shortfall classify_unmet_goal(const struct group_plan *g, const struct goal *goal,
+                                          const struct entry *want, const struct entry *have)
 {
     if (have == NULL || must_start(want, have) || must_stop(want, have))
         return SHORTFALL_NONE;
@@ -238,7 +236,7 @@ static enum shortfall shortfall_of(const struct group_plan *g, const struct goal
                                                                         : SHORTFALL_NONE;
 }
 
-static void plan_goals(const struct group_plan *g)
+static void record_desired_outcomes(const struct group_plan *g)
 {
     struct plan *plan = &g->p->plan;
     bool whole = g->want->state == DESIRED_ONLINE;
@@ -246,16 +244,16 @@ static void plan_goals(const struct group_plan *g)
     for (unsigned i = 0; i < g->want->resources.count; i++)
         whole &= g->want->resources.items[i].state == DESIRED_ONLINE;
     for (unsigned i = 0; i < g->want->resources.count; i++) {
-        const struct entry *want = g->want->in_order[i], *have = present_resource(g, want);
+        const struct entry *want = g->want->in_order[i], *have = find_existing(g, want);
         struct goal goal = {.name = want->name,
                             .group = g->want->name,
                             .is_online = want->state == DESIRED_ONLINE && !want->is_blocked,
                             .is_offline = want->state == DESIRED_OFFLINE,
                             .is_of_whole_group = whole,
-                            .is_reverted = is_reverted(want, have),
+                            .is_reverted = properties_revert_to_running(want, have),
                             .state = have != NULL ? have->present_state : NULL};
 
-        goal.shortfall = shortfall_of(g, &goal, want, have);
+        goal.shortfall = classify_unmet_goal(g, &goal, want, have);
         if (want->is_held)
             goal = (struct goal){.name = goal.name,
                                  .group = goal.group,
@@ -273,15 +271,15 @@ static void plan_goals(const struct group_plan *g)
 
 static bool plan_resource(struct group_plan *g, const struct entry *want)
 {
-    const struct entry *have = present_resource(g, want);
+    const struct entry *have = find_existing(g, want);
     struct value settings = TREE_ARRAY, properties;
     struct planner *p = g->p;
 
     if (have == NULL)
         planner_add_change(p, &settings, "type", TREE_NIL, tree_text(entry_type_alias(want)));
     add_state_difference(g, want, have, &settings);
-    if (!check_resource(g, want, have) ||
-        !planner_properties(p, want, have, &settings, &properties))
+    if (!check_group_and_type_unchanged(g, want, have) ||
+        !planner_diff_properties(p, want, have, &settings, &properties))
         return false;
     if (have == NULL) {
         struct value *params = planner_add_step(p, PHASE_SETTINGS, "resource.create", want);
@@ -296,8 +294,8 @@ static bool plan_resource(struct group_plan *g, const struct entry *want)
     if (must_stay_offline(g, want, have))
         tree_put(p->arena, planner_add_step(p, PHASE_SETTINGS, "resource.set", want), "persistent",
                  tree_bool(false));
-    if (planner_compare(p, &settings, "possible", have != NULL ? have->owners : TREE_NIL,
-                        want->owners))
+    if (planner_record_if_changed(p, &settings, "possible", have != NULL ? have->owners : TREE_NIL,
+                                  want->owners))
         plan_possible_owners(g, want);
     plan_dependencies(g, want, have, &settings);
     planner_add_difference(p, have != NULL ? DIFFERENCE_CHANGED : DIFFERENCE_NEW, want, settings,
@@ -305,7 +303,7 @@ static bool plan_resource(struct group_plan *g, const struct entry *want)
     return true;
 }
 
-/* Plan the deletion of the resources that the tree lacks: dependents before their providers. */
+/* Plan the deletion of the resources that the definition lacks, dependents first. */
 static void plan_deletions(const struct group_plan *g)
 {
     enum phase phase = g->has_late_needs ? PHASE_LATE_DELETE : PHASE_DELETE;
@@ -320,7 +318,7 @@ static void plan_deletions(const struct group_plan *g)
                                r->runs);
         if (!p->deletes)
             continue;
-        /* With late dependencies, it may have been started with its group. */
+        /* If the deletion is postponed, the resource may have been started with its group. */
         if (g->want->state != DESIRED_ABSENT && (r->runs || g->has_late_needs))
             planner_add_operation(p, phase, "resource.offline", r);
         planner_add_step(p, phase, "resource.delete", r);
@@ -352,9 +350,10 @@ static bool plan_settings(const struct group_plan *g, const struct entry *have)
         planner_add_change(p, &settings, "state",
                            have != NULL ? tree_text(desired_names[have->state]) : TREE_NIL,
                            tree_text(desired_names[want->state]));
-    bool prefers_others = planner_compare(p, &settings, "preferred", g->have->owners, want->owners);
-    planner_compare_links(p, want, g->have, &settings);
-    if (!planner_properties(p, want, have, &settings, &properties))
+    bool prefers_others =
+        planner_record_if_changed(p, &settings, "preferred", g->have->owners, want->owners);
+    planner_compare_group_dependencies(p, want, g->have, &settings);
+    if (!planner_diff_properties(p, want, have, &settings, &properties))
         return false;
     planner_add_difference(p, have != NULL ? DIFFERENCE_CHANGED : DIFFERENCE_NEW, want, settings,
                            false);
@@ -369,7 +368,7 @@ static bool plan_settings(const struct group_plan *g, const struct entry *have)
     return true;
 }
 
-bool planner_group(struct planner *p, const struct entry *want)
+bool planner_plan_group(struct planner *p, const struct entry *want)
 {
     static const struct entry new_group = {
         .kind = ENTRY_GROUP, .state = DESIRED_OFFLINE, .links.type = VALUE_MAP};
@@ -385,14 +384,14 @@ bool planner_group(struct planner *p, const struct entry *want)
             plan_group_deletion(&g);
         return true;
     }
-    needs_start_new_providers(want, g.have);
+    mark_new_providers_online(want, g.have);
     g.changes_state = want->state != DESIRED_AS_IS && want->state != g.have->state;
     g.as_a_whole = g.changes_state;
     for (unsigned i = 0; i < want->resources.count; i++) {
         const struct entry *r = &want->resources.items[i];
 
         g.as_a_whole &= r->state == want->state;
-        g.has_starts |= must_start(r, present_resource(&g, r));
+        g.has_starts |= must_start(r, find_existing(&g, r));
     }
     p->start_can_wait = g.as_a_whole;
     if (!plan_settings(&g, have))
@@ -401,10 +400,10 @@ bool planner_group(struct planner *p, const struct entry *want)
         if (!plan_resource(&g, want->in_order[i]))
             return false;
     if (have != NULL)
-        renames_warn(p, want, have);
+        warn_of_probable_renames(p, want, have);
     plan_group_dependencies(p, want, g.have);
     plan_deletions(&g);
-    plan_states(&g);
-    plan_goals(&g);
+    plan_starts_and_stops(&g);
+    record_desired_outcomes(&g);
     return true;
 }

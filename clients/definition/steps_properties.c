@@ -1,4 +1,4 @@
-/* Compares the properties of two entries. A mask in the tree keeps the secret that is there. */
+/* Compares defined and current properties. SECRET_MASK in a definition keeps the stored secret. */
 #include <inttypes.h>
 
 #include "base/secret.h"
@@ -13,7 +13,7 @@ struct comparison {
     struct value properties;
 };
 
-static struct value present_value(const struct comparison *c, const char *name)
+static struct value get_current_property_value(const struct comparison *c, const char *name)
 {
     if (c->have != NULL && c->have->has_former_retry && name_equal(name, RETRY_PROPERTY))
         return tree_number(RETRY_PERIOD_MS_FORMER);
@@ -22,9 +22,9 @@ static struct value present_value(const struct comparison *c, const char *name)
 
 /* ------------------------------------------------------------------ masks */
 
-static bool refuse_mask(const struct comparison *c, const char *name, size_t len)
+static bool reject_mask_without_secret(const struct comparison *c, const char *name, size_t len)
 {
-    return definition_refuse(
+    return reject_definition(
         c->planner->fault, c->want->name,
         arena_printf(c->planner->arena,
                      "%s %s: " SECRET_MASK
@@ -34,7 +34,7 @@ static bool refuse_mask(const struct comparison *c, const char *name, size_t len
 }
 
 /* Get the item of `list` that begins with the `len` bytes "NAME=" of `name`; NULL: none. */
-static const struct value *item_named(const struct value *list, const char *name, size_t len)
+static const struct value *find_item(const struct value *list, const char *name, size_t len)
 {
     for (uint32_t i = 0; list->type == VALUE_ARRAY && i < list->len; i++)
         if (strncmp(list->items[i].str, name, len) == 0)
@@ -52,18 +52,18 @@ static bool unmask_items(const struct comparison *c, const struct value *present
         size_t len = strcspn(text, "=");
 
         if (strcmp(text + len, "=" SECRET_MASK) == 0)
-            item = item_named(present, text, len + 1);
+            item = find_item(present, text, len + 1);
         if (item == NULL)
-            return refuse_mask(c, text, len);
+            return reject_mask_without_secret(c, text, len);
         tree_append(c->planner->arena, &list, *item);
     }
     *v = list;
     return true;
 }
 
-/* Replace each mask in `v` by the value that the cluster shows. That is a mask again, or a path. */
-static bool unmask(const struct comparison *c, const struct property_info *info,
-                   const struct value *present, struct value *v)
+/* Replace each secret mask in `v` by the value that the cluster shows: a mask, or a file path. */
+static bool resolve_secret_mask(const struct comparison *c, const struct property_info *info,
+                                const struct value *present, struct value *v)
 {
     if (!entry_property_may_be_masked(c->want, info) || tree_equal(present, v))
         return true;
@@ -74,15 +74,14 @@ static bool unmask(const struct comparison *c, const struct property_info *info,
         return true;
     }
     if (value_is_str(v, SECRET_MASK) || value_has_str(v, SECRET_MASK))
-        return refuse_mask(c, info->name, strlen(info->name));
+        return reject_mask_without_secret(c, info->name, strlen(info->name));
     return true;
 }
 
 /* ------------------------------------------------------------ differences */
 
-/* Convert the value of a property into a call's parameter. */
-static struct value value_for_call(struct arena *a, const struct property_info *info,
-                                   struct value v)
+static struct value encode_property(struct arena *a, const struct property_info *info,
+                                    struct value v)
 {
     if (v.type == VALUE_INT)
         return tree_text(arena_printf(a, "%" PRId64, v.integer));
@@ -99,27 +98,28 @@ static void add_difference(struct comparison *c, const char *name, struct value 
     struct arena *a = c->planner->arena;
 
     planner_add_change(c->planner, c->settings, name,
-                       c->have != NULL ? entry_property_display(a, c->want, name, from) : TREE_NIL,
-                       entry_property_display(a, c->want, name, to));
+                       c->have != NULL ? entry_format_property(a, c->want, name, from) : TREE_NIL,
+                       entry_format_property(a, c->want, name, to));
 }
 
 static bool compare_property(struct comparison *c, const char *name, struct value to)
 {
-    struct value from = present_value(c, name);
+    struct value from = get_current_property_value(c, name);
     struct property_info info;
 
     entry_property_info(c->want, name, &info);
-    if (!unmask(c, &info, &from, &to))
+    if (!resolve_secret_mask(c, &info, &from, &to))
         return false;
     if (tree_equal(&from, &to))
         return true;
     add_difference(c, name, from, to);
-    tree_put(c->planner->arena, &c->properties, name, value_for_call(c->planner->arena, &info, to));
+    tree_put(c->planner->arena, &c->properties, name,
+             encode_property(c->planner->arena, &info, to));
     return true;
 }
 
-/* A node derives TerminateBudget from other properties, unless the call names it. */
-static void compare_budget(struct comparison *c)
+/* A node derives TerminateBudget from other properties, unless the API call sets it. */
+static void compare_terminate_budget(struct comparison *c)
 {
     const struct entry *want = c->want, *have = c->have;
     bool differs = have != NULL ? want->budget_ms != have->budget_ms : want->has_budget;
@@ -143,8 +143,8 @@ static bool stays_if_omitted(const struct value_pair *present)
     return name_equal(present->key.str, "DiskFencing") && value_is_str(&present->value, "none");
 }
 
-bool planner_properties(struct planner *p, const struct entry *want, const struct entry *have,
-                        struct value *settings, struct value *ret)
+bool planner_diff_properties(struct planner *p, const struct entry *want, const struct entry *have,
+                             struct value *settings, struct value *ret)
 {
     struct comparison c = {p, want, have, settings, TREE_MAP};
 
@@ -159,7 +159,7 @@ bool planner_properties(struct planner *p, const struct entry *want, const struc
             (!stays_if_omitted(&have->properties.pairs[i]) || value_is_true(&want->defaults, name)))
             compare_property(&c, name, TREE_NIL);
     }
-    compare_budget(&c);
+    compare_terminate_budget(&c);
     *ret = c.properties;
     return true;
 }

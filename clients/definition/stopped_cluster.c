@@ -1,9 +1,9 @@
-/* A definition says what should run in a cluster that is not stopped. During a stop, its settings
- * are applied and its starts are held back: the nodes may be powered off at any moment. */
+/* Plans for a cluster that `cluster stop` has stopped: a definition's settings are applied, but its
+ * starts are deferred, because the nodes may be powered off at any moment. */
 #include "base/format/shell_quote.h"
 #include "clients/definition/planner.h"
 
-/* Return whether an operator has started the group during the stop. */
+/* Return whether an operator has started the group while the cluster is stopped. */
 static bool was_started_during_stop(const struct entry *have)
 {
     for (unsigned i = 0; have != NULL && i < have->resources.count; i++) {
@@ -15,8 +15,8 @@ static bool was_started_during_stop(const struct entry *have)
     return false;
 }
 
-/* Return whether `cluster start` will start `r`. NULL: a new one, which follows its `group`. */
-static bool starts_with_cluster(const struct entry *group, const struct entry *r)
+/* Return whether `cluster start` will start `r`. NULL is a new resource, which follows `group`. */
+static bool resource_starts_with_cluster(const struct entry *group, const struct entry *r)
 {
     if (r != NULL)
         return r->awaits_cluster_start;
@@ -29,7 +29,7 @@ static bool starts_with_cluster(const struct entry *group, const struct entry *r
 }
 
 /* The object's desired state is offline already, so no step can cancel its later start. */
-static void warn_of_start(struct planner *p, const char *noun, const char *name)
+static void warn_of_start_with_cluster(struct planner *p, const char *noun, const char *name)
 {
     tree_append(p->arena, &p->plan.warnings,
                 tree_text(arena_printf(p->arena,
@@ -52,16 +52,16 @@ void planner_defer_starts(struct planner *p, struct entry *want)
 
         if (r->state == DESIRED_ONLINE) {
             r->is_held = !r->is_blocked;
-            /* A new resource would inherit Online from a group that was stopped by resources. */
+            /* A new resource would inherit Online from a group stopped resource by resource. */
             r->state = now == NULL && is_desired ? DESIRED_OFFLINE : DESIRED_AS_IS;
-        } else if (r->state == DESIRED_OFFLINE && starts_with_cluster(have, now)) {
+        } else if (r->state == DESIRED_OFFLINE && resource_starts_with_cluster(have, now)) {
             would_start = true;
             if (want->state != DESIRED_OFFLINE)
-                warn_of_start(p, "resource", r->name);
+                warn_of_start_with_cluster(p, "resource", r->name);
         }
     }
     if (would_start && want->state == DESIRED_OFFLINE && !is_desired)
-        warn_of_start(p, "group", want->name);
+        warn_of_start_with_cluster(p, "group", want->name);
     if (want->state == DESIRED_ONLINE)
         want->state = DESIRED_AS_IS;
 }

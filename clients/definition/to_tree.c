@@ -1,4 +1,4 @@
-/* Exports a cluster's entries as the tree of a definition. */
+/* Exports a cluster's objects as a definition. */
 #include "clients/definition/entry.h"
 
 static void put_unless_empty(struct arena *a, struct value *table, const char *key, struct value v)
@@ -17,16 +17,16 @@ static void put_properties(struct arena *a, struct value *table, const struct en
         if (e->kind == ENTRY_GROUP && strcmp(name, "Copies") == 0)
             name = "copies";
         tree_put(a, entry_key_is_reserved(e->kind, name) ? &parameters : table, name,
-                 entry_property_display(a, e, name, e->properties.pairs[i].value));
+                 entry_format_property(a, e, name, e->properties.pairs[i].value));
     }
     if (e->has_budget)
         tree_put(a, table, BUDGET_PROPERTY,
-                 entry_property_display(a, e, BUDGET_PROPERTY, tree_number(e->budget_ms)));
+                 entry_format_property(a, e, BUDGET_PROPERTY, tree_number(e->budget_ms)));
     put_unless_empty(a, table, "parameters", parameters);
 }
 
-static struct value resource_table(struct arena *a, const struct entry *group,
-                                   const struct entry *r)
+static struct value export_resource_table(struct arena *a, const struct entry *group,
+                                          const struct entry *r)
 {
     struct value table = TREE_MAP;
 
@@ -40,32 +40,32 @@ static struct value resource_table(struct arena *a, const struct entry *group,
     return table;
 }
 
-static struct value table_of(struct arena *a, const struct entry *e)
+static struct value export_object_table(struct arena *a, const struct entry *e)
 {
     struct value table = TREE_MAP, resources = TREE_MAP;
 
     put_unless_empty(a, &table, "subnet", tree_text(e->subnet));
     put_unless_empty(a, &table, "state", tree_text(desired_names[e->state]));
     put_unless_empty(a, &table, "preferred", e->owners);
-    entry_put_links(a, e, &table);
+    put_group_dependencies(a, e, &table);
     put_properties(a, &table, e);
     put_unless_empty(a, &table, "fence", e->levels);
     for (unsigned i = 0; i < e->resources.count; i++) {
         const struct entry *r = &e->resources.items[i];
 
-        tree_put(a, &resources, r->name, resource_table(a, e, r));
+        tree_put(a, &resources, r->name, export_resource_table(a, e, r));
     }
     put_unless_empty(a, &table, "resource", resources);
     return table;
 }
 
-/* Networks come and go with the machines' interfaces: one that nobody has touched is no setting. */
+/* Networks are discovered from the nodes' interfaces, so an unmodified one is not exported. */
 static bool is_untouched_network(const struct entry *e)
 {
     return e->kind == ENTRY_NETWORK && e->properties.len == 0 && strcmp(e->name, e->subnet) == 0;
 }
 
-/* A stop of the cluster is no setting: its export must not take the groups offline later. */
+/* Applying an export of a stopped cluster must not take the groups offline later. */
 static void disregard_cluster_stop(struct entry *group)
 {
     unsigned awaiting = 0;
@@ -88,7 +88,7 @@ struct value definition_export(struct arena *a, const struct cluster_answers *an
     for (unsigned i = 0; i < d.of[ENTRY_GROUP].count; i++)
         disregard_cluster_stop(&d.of[ENTRY_GROUP].items[i]);
     if (d.of[ENTRY_CLUSTER].count > 0)
-        tree_put(a, &tree, "cluster", table_of(a, &d.of[ENTRY_CLUSTER].items[0]));
+        tree_put(a, &tree, "cluster", export_object_table(a, &d.of[ENTRY_CLUSTER].items[0]));
     for (enum entry_kind kind = ENTRY_FENCE; kind <= ENTRY_GROUP; kind++) {
         struct value tables = TREE_MAP;
 
@@ -96,7 +96,7 @@ struct value definition_export(struct arena *a, const struct cluster_answers *an
             const struct entry *e = &d.of[kind].items[i];
 
             if (!is_untouched_network(e))
-                tree_put(a, &tables, e->name, table_of(a, e));
+                tree_put(a, &tables, e->name, export_object_table(a, e));
         }
         put_unless_empty(a, &tree, entry_nouns[kind], tables);
     }

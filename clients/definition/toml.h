@@ -9,7 +9,7 @@
 #include "base/bytes.h"
 #include "base/value.h"
 
-enum { TOML_DEPTH_MAX = 16 }; /* Tables and arrays within each other. */
+enum { TOML_DEPTH_MAX = 16 }; /* The maximum nesting of tables and arrays. */
 
 struct toml_node;
 
@@ -24,18 +24,18 @@ struct toml_error {
     const char *cause, *remedy;
 };
 
-/* Read the `len` bytes of `text`. All results are in `a`. Returns false and fills `error` if the
- * text is refused. */
+/* Parse the `len` bytes of `text` as TOML; results are allocated in the arena. Returns false and
+ * fills `error` if the text is invalid. */
 bool toml_read(const char *text, size_t len, struct arena *a, struct toml *ret,
                struct toml_error *error);
-/* Get the line on which a key stands first. `key` is the tree's own pointer to it; for any other
- * the result is 0. */
+/* Get the line on which a key first appears. `key` must be the string pointer from the parsed tree;
+ * any other pointer gives 0. */
 unsigned toml_line(const struct toml *t, const char *key);
 
 /* Append the map `root` as a document. The tree has only maps with texts as keys, arrays, texts,
  * integers and booleans. */
 void toml_write(const struct value *root, struct bytes *out);
-/* Append one value as it stands after the "=", in one line. */
+/* Append one TOML value, on a single line, as written after the "=". */
 void toml_write_value(const struct value *v, struct bytes *out);
 
 #endif

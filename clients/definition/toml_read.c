@@ -1,5 +1,5 @@
-/* Reads the structure of TOML. A table may grow until the text ends, so the reader first links
- * nodes, and then makes values of them. */
+/* Parses the structure of TOML. A table may gain keys until the text ends, so the parser first
+ * builds linked nodes, and then converts them to values. */
 #include <search.h>
 #include <stdlib.h>
 
@@ -14,12 +14,12 @@ enum origin {
 };
 
 struct toml_node {
-    const char *key; /* NULL: the root, or an item of an array. */
+    const char *key; /* The key; NULL for the root, or an item of an array. */
     unsigned line, depth;
     enum origin origin;
-    struct value value; /* Of a map or array only `type` and `len`. */
+    struct value value; /* The value; a map or array has only `type` and `len` set. */
     struct toml_node *parent, *first, *last, *next;
-    const struct toml_node *older; /* The node with a key that was made before this one. */
+    const struct toml_node *older; /* The previously created node that has a key. */
 };
 
 struct reader {
@@ -45,14 +45,14 @@ static struct toml_node *node_find(struct reader *r, struct toml_node *parent, c
     return found != NULL ? *found : NULL;
 }
 
-/* Add an empty table to `parent`. Returns NULL after a refusal, like all that return a node. */
+/* Add an empty table to `parent`. Like all functions that return a node, gives NULL on error. */
 static struct toml_node *node_add(struct reader *r, struct toml_node *parent, const char *key,
                                   enum origin origin)
 {
     struct toml_node *n = arena_alloc(r->s.arena, sizeof *n);
 
     if (parent->depth == TOML_DEPTH_MAX) {
-        toml_refuse(&r->s, "tables and lists are nested too deeply", "look for a missing ] or }");
+        toml_fail(&r->s, "tables and lists are nested too deeply", "look for a missing ] or }");
         return NULL;
     }
     *n = (struct toml_node){.key = key,
@@ -73,7 +73,7 @@ static struct toml_node *node_add(struct reader *r, struct toml_node *parent, co
     return n;
 }
 
-static bool may_reopen(const struct toml_node *n, enum origin as)
+static bool table_may_be_reopened(const struct toml_node *n, enum origin as)
 {
     if (as == ORIGIN_VALUE || n->origin == ORIGIN_VALUE)
         return false;
@@ -81,17 +81,17 @@ static bool may_reopen(const struct toml_node *n, enum origin as)
            (as == ORIGIN_DOTTED && n->origin == ORIGIN_DOTTED);
 }
 
-static struct toml_node *node_open(struct reader *r, struct toml_node *parent, const char *key,
-                                   enum origin as)
+static struct toml_node *find_or_add_node(struct reader *r, struct toml_node *parent,
+                                          const char *key, enum origin as)
 {
     struct toml_node *n = node_find(r, parent, key);
 
     if (n == NULL)
         return node_add(r, parent, key, as);
-    if (!may_reopen(n, as)) {
-        toml_refuse(&r->s,
-                    arena_printf(r->s.arena, "`%s` is given twice, first in line %u", key, n->line),
-                    "remove the duplicate, or merge the two");
+    if (!table_may_be_reopened(n, as)) {
+        toml_fail(&r->s,
+                  arena_printf(r->s.arena, "`%s` is given twice, first in line %u", key, n->line),
+                  "remove the duplicate, or merge the two");
         return NULL;
     }
     if (as != ORIGIN_IMPLIED)
@@ -111,13 +111,13 @@ static struct toml_node *read_key(struct reader *r, struct toml_node *n, enum or
             return NULL;
         toml_skip_spaces(&r->s);
         if (toml_accept(&r->s, end))
-            return node_open(r, n, key, last);
+            return find_or_add_node(r, n, key, last);
         if (!toml_accept(&r->s, ".")) {
-            toml_refuse(&r->s, arena_printf(r->s.arena, "`%s` is expected after a name", end),
-                        "put a name in quotes if it has more than A-Z, a-z, 0-9, _ and -");
+            toml_fail(&r->s, arena_printf(r->s.arena, "`%s` is expected after a name", end),
+                      "put a name in quotes if it has more than A-Z, a-z, 0-9, _ and -");
             return NULL;
         }
-        n = node_open(r, n, key, way);
+        n = find_or_add_node(r, n, key, way);
     }
     return NULL;
 }
@@ -142,11 +142,11 @@ static bool read_array(struct reader *r, struct toml_node *array)
             return false;
         toml_skip_lines(&r->s);
         if (!toml_accept(&r->s, ",") && *r->s.at != ']')
-            return toml_refuse(&r->s,
-                               arena_printf(r->s.arena,
-                                            "the list that begins in line %u is not closed",
-                                            array->line),
-                               "put a comma between the items, and ] after the last");
+            return toml_fail(&r->s,
+                             arena_printf(r->s.arena,
+                                          "the list that begins in line %u is not closed",
+                                          array->line),
+                             "put a comma between the items, and ] after the last");
     }
     return true;
 }
@@ -162,8 +162,8 @@ static bool read_inline_table(struct reader *r, struct toml_node *table)
         toml_skip_spaces(&r->s);
     } while (toml_accept(&r->s, ","));
     return toml_accept(&r->s, "}") ||
-           toml_refuse(&r->s, "an inline table is not closed",
-                       "put a comma between the items, and } on the same line");
+           toml_fail(&r->s, "an inline table is not closed",
+                     "put a comma between the items, and } on the same line");
 }
 
 static bool read_value(struct reader *r, struct toml_node *n)
@@ -181,8 +181,8 @@ static bool read_lines(struct reader *r, struct toml_node *root)
 
     for (toml_skip_lines(&r->s); *r->s.at != '\0'; toml_skip_lines(&r->s)) {
         if (toml_accept(&r->s, "[["))
-            return toml_refuse(&r->s, "[[arrays of tables]] are not supported in a definition",
-                               "give each table a name, as in [group.NAME]");
+            return toml_fail(&r->s, "[[arrays of tables]] are not supported in a definition",
+                             "give each table a name, as in [group.NAME]");
         if (toml_accept(&r->s, "["))
             table = read_key(r, root, ORIGIN_IMPLIED, ORIGIN_HEADER, "]");
         else if (!read_pair(r, table))
@@ -191,8 +191,8 @@ static bool read_lines(struct reader *r, struct toml_node *root)
             return false;
         toml_skip_comment(&r->s);
         if (*r->s.at != '\n' && *r->s.at != '\0')
-            return toml_refuse(&r->s, "unexpected text at the end of the line",
-                               "write one setting per line, and \\\" for a quote within quotes");
+            return toml_fail(&r->s, "unexpected text at the end of the line",
+                             "write one setting per line, and \\\" for a quote within quotes");
     }
     return true;
 }

@@ -22,8 +22,8 @@ static const struct look_alike {
     {0x2018, 0x201F, "a curly quote", "use straight quotes, as in \"text\""},
 };
 
-/* If the reader has stopped at a look-alike, make that the cause of the error. */
-static void blame_look_alike(struct toml_scanner *s)
+/* If parsing stopped at a Unicode look-alike, such as a curly quote, report that character. */
+static void report_lookalike_character(struct toml_scanner *s)
 {
     uint32_t code = 0;
 
@@ -38,14 +38,14 @@ static void blame_look_alike(struct toml_scanner *s)
     }
 }
 
-bool toml_refuse(struct toml_scanner *s, const char *cause, const char *remedy)
+bool toml_fail(struct toml_scanner *s, const char *cause, const char *remedy)
 {
     *s->error = (struct toml_error){.line = s->line, .cause = cause, .remedy = remedy};
-    blame_look_alike(s);
+    report_lookalike_character(s);
     return false;
 }
 
-/* TOML allows control characters nowhere, and CR only before LF: so both are dealt with here. */
+/* TOML forbids control characters, and allows CR only before LF; both are checked up front. */
 bool toml_scanner_init(struct toml_scanner *s, const char *text, size_t len, struct arena *a,
                        struct toml_error *error)
 {
@@ -58,15 +58,15 @@ bool toml_scanner_init(struct toml_scanner *s, const char *text, size_t len, str
 
         size = utf8_decode(text + at, len - at, &code);
         if (size == 0 || code == 0)
-            return toml_refuse(s, "the text is not UTF-8", "save the file as UTF-8");
+            return toml_fail(s, "the text is not UTF-8", "save the file as UTF-8");
         if (code == '\r' && at + 1 < len && text[at + 1] == '\n')
             continue;
         if (code == '\r')
-            return toml_refuse(s, "the line ends with a carriage return alone",
-                               "save the file with the line endings of Unix or Windows");
+            return toml_fail(s, "the line ends with a carriage return alone",
+                             "save the file with the line endings of Unix or Windows");
         if ((code < ' ' && code != '\t' && code != '\n') || code == 0x7f)
-            return toml_refuse(s, arena_printf(a, "the line has the control character %u", code),
-                               "remove the character, or write it as \\u00XX in double quotes");
+            return toml_fail(s, arena_printf(a, "the line has the control character %u", code),
+                             "remove the character, or write it as \\u00XX in double quotes");
         s->line += code == '\n';
         memcpy(copy, text + at, size);
         copy += size;
@@ -110,7 +110,7 @@ void toml_skip_lines(struct toml_scanner *s)
 /* ---------------------------------------------------------------- strings */
 
 /* Get the value of a hexadecimal digit; 16 for any other character. */
-static unsigned digit_of(char c)
+static unsigned hex_digit_to_number(char c)
 {
     int lower = ascii_lower(c);
 
@@ -124,16 +124,15 @@ static bool scan_code_point(struct toml_scanner *s, unsigned digits, struct byte
     uint32_t code = 0;
     char encoded[4];
 
-    for (; digits > 0 && digit_of(*s->at) < 16; digits--)
-        code = code << 4 | digit_of(*s->at++);
+    for (; digits > 0 && hex_digit_to_number(*s->at) < 16; digits--)
+        code = code << 4 | hex_digit_to_number(*s->at++);
     if (digits > 0 || code == 0 || code > 0x10FFFF || (code >= 0xD800 && code <= 0xDFFF))
-        return toml_refuse(s, "the digits after \\u or \\U are not a valid Unicode code point",
-                           "write the character itself, or \\\\ for a backslash");
+        return toml_fail(s, "the digits after \\u or \\U are not a valid Unicode code point",
+                         "write the character itself, or \\\\ for a backslash");
     bytes_append(text, encoded, utf8_encode_one(code, encoded));
     return true;
 }
 
-/* Read what follows a backslash. */
 static bool scan_escape(struct toml_scanner *s, bool multiline, struct bytes *text)
 {
     static const char letters[] = "btnfr\"\\", meanings[] = "\b\t\n\f\r\"\\";
@@ -150,14 +149,14 @@ static bool scan_escape(struct toml_scanner *s, bool multiline, struct bytes *te
         return scan_code_point(s, 8, text);
     toml_skip_spaces(s);
     if (!multiline || *s->at != '\n')
-        return toml_refuse(s, "invalid escape sequence after a backslash",
-                           "write \\\\ for a backslash, or put the text in single quotes");
+        return toml_fail(s, "invalid escape sequence after a backslash",
+                         "write \\\\ for a backslash, or put the text in single quotes");
     while (toml_accept(s, "\n"))
         toml_skip_spaces(s);
     return true;
 }
 
-/* Read up to and with `end`, the quotes that the string began with. */
+/* Read a string's content and its closing quotes `end`. */
 static bool scan_to_closing_quotes(struct toml_scanner *s, const char *end, struct bytes *text)
 {
     bool multiline = end[1] != '\0';
@@ -168,7 +167,7 @@ static bool scan_to_closing_quotes(struct toml_scanner *s, const char *end, stru
     while (!toml_accept(s, end)) {
         if (*s->at == '\0' || (*s->at == '\n' && !multiline)) {
             s->line = first_line;
-            return toml_refuse(
+            return toml_fail(
                 s, "a quoted string is not closed",
                 arena_printf(s->arena, "close the string with %s, a straight quote", end));
         }
@@ -211,7 +210,7 @@ static const char *scan_opening_quotes(struct toml_scanner *s, bool multiline_to
     return NULL;
 }
 
-size_t toml_bare_len(const char *text)
+size_t toml_bare_key_length(const char *text)
 {
     size_t len = 0;
 
@@ -223,7 +222,7 @@ size_t toml_bare_len(const char *text)
 bool toml_scan_key(struct toml_scanner *s, const char **ret)
 {
     const char *quotes = scan_opening_quotes(s, false);
-    size_t len = quotes == NULL ? toml_bare_len(s->at) : 0;
+    size_t len = quotes == NULL ? toml_bare_key_length(s->at) : 0;
     struct value quoted;
 
     if (len > 0) {
@@ -232,8 +231,8 @@ bool toml_scan_key(struct toml_scanner *s, const char **ret)
         return true;
     }
     if (quotes == NULL)
-        return toml_refuse(s, "a name is expected",
-                           "put a name in quotes if it has more than A-Z, a-z, 0-9, _ and -");
+        return toml_fail(s, "a name is expected",
+                         "put a name in quotes if it has more than A-Z, a-z, 0-9, _ and -");
     if (!scan_string(s, quotes, &quoted))
         return false;
     *ret = quoted.str;
@@ -249,19 +248,19 @@ static bool scan_integer(struct toml_scanner *s, struct value *ret)
     uint64_t number = 0, most = (uint64_t)INT64_MAX + negative;
 
     s->at += base == 10 && (*s->at == '-' || *s->at == '+');
-    if (digit_of(*s->at) >= base)
-        return toml_refuse(s, "a value is expected", quote_remedy);
-    bool is_zero = base == 10 && toml_accept(s, "0"); /* No other number begins with 0. */
-    while (!is_zero && digit_of(*s->at) < base) {
-        unsigned digit = digit_of(*s->at++);
+    if (hex_digit_to_number(*s->at) >= base)
+        return toml_fail(s, "a value is expected", quote_remedy);
+    bool is_zero = base == 10 && toml_accept(s, "0"); /* Only zero may begin with the digit 0. */
+    while (!is_zero && hex_digit_to_number(*s->at) < base) {
+        unsigned digit = hex_digit_to_number(*s->at++);
 
         if (number > (most - digit) / base)
-            return toml_refuse(s, "the number is too large", quote_remedy);
+            return toml_fail(s, "the number is too large", quote_remedy);
         number = number * base + digit;
-        s->at += s->at[0] == '_' && digit_of(s->at[1]) < base;
+        s->at += s->at[0] == '_' && hex_digit_to_number(s->at[1]) < base;
     }
-    if (toml_bare_len(s->at) > 0 || *s->at == '.' || *s->at == ':')
-        return toml_refuse(s, "the value is not an integer", quote_remedy);
+    if (toml_bare_key_length(s->at) > 0 || *s->at == '.' || *s->at == ':')
+        return toml_fail(s, "the value is not an integer", quote_remedy);
     if (negative && number > 0)
         *ret = (struct value){.type = VALUE_INT, .integer = -(int64_t)(number - 1) - 1};
     else

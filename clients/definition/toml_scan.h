@@ -5,7 +5,7 @@
 #include "clients/definition/toml.h"
 
 struct toml_scanner {
-    const char *at; /* In a copy of the text that ends with its only NUL, and has no CR. */
+    const char *at; /* The position in a NUL-terminated copy of the text, without CRs. */
     unsigned line;
     struct arena *arena;
     struct toml_error *error;
@@ -14,23 +14,19 @@ struct toml_scanner {
 /* Each function that returns false has filled `error`, except for toml_accept(). */
 bool toml_scanner_init(struct toml_scanner *s, const char *text, size_t len, struct arena *a,
                        struct toml_error *error);
-/* Fill `error` for the present line. Returns false. */
-bool toml_refuse(struct toml_scanner *s, const char *cause, const char *remedy);
+/* Record a syntax error at the current line. Returns false. */
+bool toml_fail(struct toml_scanner *s, const char *cause, const char *remedy);
 
 /* Consume `word` if it comes next, and return whether it did. */
 bool toml_accept(struct toml_scanner *s, const char *word);
 void toml_skip_spaces(struct toml_scanner *s);
-/* Skip spaces and a comment, up to the end of the line. */
 void toml_skip_comment(struct toml_scanner *s);
-/* Skip spaces, comments and ends of lines. */
 void toml_skip_lines(struct toml_scanner *s);
 
-/* Read one part of a key, bare or in quotes. */
 bool toml_scan_key(struct toml_scanner *s, const char **ret);
-/* Read a string, an integer or a boolean. */
 bool toml_scan_scalar(struct toml_scanner *s, struct value *ret);
 
 /* Get the length of the longest beginning of `text` that is a key without quotes. */
-size_t toml_bare_len(const char *text);
+size_t toml_bare_key_length(const char *text);
 
 #endif

@@ -5,7 +5,7 @@
 #include "base/text.h"
 #include "clients/definition/toml_scan.h"
 
-enum { LINE_BYTES_MAX = 100 }; /* A longer list gets a line for each item. */
+enum { LINE_BYTES_MAX = 100 }; /* A longer list is written one item per line. */
 
 /* The keys that lead to a table, from the last to the first. */
 struct path {
@@ -18,8 +18,8 @@ static bool is_control(uint32_t code)
     return code < ' ' || (code >= 0x7f && code < 0xa0);
 }
 
-/* Return whether single quotes can hold the text, and spare it backslashes. */
-static bool suits_literal_string(const struct value *v)
+/* Return whether a single-quoted TOML string can hold the text, and would avoid escapes. */
+static bool text_suits_literal_string(const struct value *v)
 {
     for (uint32_t i = 0; i < v->len; i++)
         if (v->str[i] == '\'' || is_control((uint8_t)v->str[i]) || (uint8_t)v->str[i] == 0xc2)
@@ -27,11 +27,11 @@ static bool suits_literal_string(const struct value *v)
     return strpbrk(v->str, "\"\\") != NULL;
 }
 
-/* Bytes that are not UTF-8 are written as they are. Then the reader refuses the line, which is
- * better than a text that has silently become another one. */
+/* Invalid UTF-8 is written unchanged. The parser then rejects the line, which is better than
+ * silently altering the string. */
 static void write_string(const struct value *v, struct bytes *out)
 {
-    if (suits_literal_string(v)) {
+    if (text_suits_literal_string(v)) {
         bytes_printf(out, "'%s'", v->str);
         return;
     }
@@ -56,7 +56,7 @@ static void write_string(const struct value *v, struct bytes *out)
 
 static void write_key(const struct value *key, struct bytes *out)
 {
-    if (key->len > 0 && toml_bare_len(key->str) == key->len)
+    if (key->len > 0 && toml_bare_key_length(key->str) == key->len)
         bytes_append(out, key->str, key->len);
     else
         write_string(key, out);
@@ -122,8 +122,8 @@ static void write_path(const struct path *path, struct bytes *out)
     write_key(path->key, out);
 }
 
-/* A table that has only tables needs no header: theirs imply it. */
-static bool needs_header(const struct value *table)
+/* A table that contains only tables needs no header: the headers of its subtables imply it. */
+static bool table_needs_header(const struct value *table)
 {
     for (uint32_t i = 0; i < table->len; i++)
         if (table->pairs[i].value.type != VALUE_MAP)
@@ -133,7 +133,7 @@ static bool needs_header(const struct value *table)
 
 static void write_table(const struct value *table, const struct path *path, struct bytes *out)
 {
-    if (path != NULL && needs_header(table)) {
+    if (path != NULL && table_needs_header(table)) {
         bytes_printf(out, "%s[", out->len > 0 ? "\n" : "");
         write_path(path, out);
         bytes_printf(out, "]\n");

@@ -5,7 +5,7 @@
 #include "clients/definition/calls.h"
 
 /* Get "start" or "stop"; NULL if the event begins neither. */
-static const char *event_action(const struct value *event)
+static const char *classify_start_or_stop(const struct value *event)
 {
     const char *from = value_text(event, "from"), *to = value_text(event, "to");
 
@@ -17,7 +17,7 @@ static const char *event_action(const struct value *event)
 }
 
 /* Get a sorted map of the groups that change in the same way without the plan. */
-static struct value groups_changing_anyway(struct arena *a, const struct value *answer)
+static struct value find_groups_changing_without_plan(struct arena *a, const struct value *answer)
 {
     struct value groups = tree_array_at(answer, "groups"), map = TREE_MAP;
 
@@ -28,14 +28,14 @@ static struct value groups_changing_anyway(struct arena *a, const struct value *
     return map;
 }
 
-void transitions_add(struct arena *a, struct planned *p, const struct value *answer)
+void record_predicted_transitions(struct arena *a, struct planned *p, const struct value *answer)
 {
     static const char *const fields[] = {"name", "group", "node"};
-    struct value anyway = groups_changing_anyway(a, answer);
+    struct value anyway = find_groups_changing_without_plan(a, answer);
 
     p->lacks_transitions |= value_number(answer, "dropped") > 0;
     VALUE_EACH (e, value_get(answer, "changes")) {
-        const char *action = event_action(e);
+        const char *action = classify_start_or_stop(e);
 
         if (action == NULL || tree_find_sorted(&anyway, value_text(e, "group")).type != VALUE_NIL)
             continue;
@@ -53,9 +53,9 @@ static const char *transition_key(struct arena *a, const struct value *item)
                         value_text(item, "node"));
 }
 
-/* A start that fails is repeated, and each part of a long dry run has the effects of the steps that
- * are about no group. */
-void transitions_finish(struct arena *a, struct planned *p)
+/* Duplicates arise because a failed start is retried, and because each part of a split dry run
+ * repeats the steps that concern no group. */
+void deduplicate_transitions(struct arena *a, struct planned *p)
 {
     struct value all = p->transitions, positions = TREE_MAP;
     struct arena scratch = {0};
@@ -66,7 +66,7 @@ void transitions_finish(struct arena *a, struct planned *p)
     tree_sort(&positions);
     p->transitions = TREE_ARRAY;
     for (uint32_t i = 0; i < all.len; i++) {
-        /* Equal keys find the same position. */
+        /* All duplicates of a transition map to the same position. */
         uint64_t position =
             tree_find_sorted(&positions, transition_key(&scratch, &all.items[i])).uint;
 

@@ -1,12 +1,12 @@
-/* Reads the description of a type from a node's answer to type.get. A client has the built-in
- * types in its own tables, but only the nodes know the members of families. */
+/* Parses the description of a resource type from a node's reply to type.get. A client has the
+ * built-in types in its own tables, but only the nodes know the agent-based types. */
 #include <stdlib.h>
 
 #include "base/format/sanitize.h"
 #include "clients/definition/property.h"
 #include "resources/schema/types.h"
 
-static const char *sanitized_or(struct arena *a, const struct value *text, const char *otherwise)
+static const char *clean_string(struct arena *a, const struct value *text, const char *otherwise)
 {
     return text != NULL && text->type == VALUE_STR ? text_clean(a, text->str, text->len)
                                                    : otherwise;
@@ -15,7 +15,7 @@ static const char *sanitized_or(struct arena *a, const struct value *text, const
 static const char *text_field_or(struct arena *a, const struct value *v, const char *key,
                                  const char *otherwise)
 {
-    return sanitized_or(a, value_get(v, key), otherwise);
+    return clean_string(a, value_get(v, key), otherwise);
 }
 
 static struct measure read_measure(struct arena *a, const struct value *v)
@@ -33,7 +33,7 @@ static struct measure read_measure(struct arena *a, const struct value *v)
     for (uint32_t i = 0; i < map->len; i++) {
         const struct value *number = &map->pairs[i].value;
 
-        words[i].word = sanitized_or(a, &map->pairs[i].key, "-");
+        words[i].word = clean_string(a, &map->pairs[i].key, "-");
         words[i].number = number->type == VALUE_UINT ? (uint32_t)number->uint : 0;
     }
     return m;

@@ -1,6 +1,6 @@
-/* The warnings of a plan: those that its steps would be answered with, of starts that cannot
- * succeed, and of stops that the definition does not ask for. Each is reported once, before the
- * first step if it can be predicted. */
+/* Collects a plan's warnings: from the cluster's replies, about starts that cannot succeed, and
+ * about stops that the definition does not ask for. Each is reported once, before the first step if
+ * it can be predicted. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,19 +14,19 @@ static void add_warning(struct arena *a, struct planned *p, const char *about, c
     tree_append(a, &p->warnings, tree_text(arena_printf(a, "%s: %s", about, text)));
 }
 
-void warn_predicted(struct arena *a, struct planned *p, const struct step *step, const char *text)
+void add_step_warning(struct arena *a, struct planned *p, const struct step *step, const char *text)
 {
     const char *about = planned_object(a, step->noun, step->name);
     const char *line = arena_printf(a, "%s: %s", about, text);
 
-    /* Each part of a long dry run has the steps that are about no group. */
+    /* Each part of a split dry run repeats the steps that concern no group; warn only once. */
     if (step->group == NULL && tree_find(&p->predicted_warnings, line).type != VALUE_NIL)
         return;
     tree_put(a, &p->predicted_warnings, line, tree_bool(true));
     tree_append(a, &p->warnings, tree_text(line));
 }
 
-/* Return whether a warning from `first` on is about `about`, and has `text`. */
+/* Return whether a warning at index `first` or later names the object `about` and has `text`. */
 static bool has_warning(const struct planned *p, uint32_t first, const char *about,
                         const char *text)
 {
@@ -66,7 +66,7 @@ void record_stopped_resources(struct arena *a, struct planned *p, const struct v
 }
 
 /* Get a sorted map of the resources that are deleted, or that are defined as offline. */
-static struct value resources_meant_to_stop(struct arena *a, const struct plan *plan)
+static struct value collect_resources_meant_to_stop(struct arena *a, const struct plan *plan)
 {
     struct value meant = TREE_MAP;
 
@@ -82,7 +82,7 @@ static struct value resources_meant_to_stop(struct arena *a, const struct plan *
 
 void warn_of_implied_stops(struct arena *a, struct planned *p)
 {
-    struct value meant = resources_meant_to_stop(a, &p->plan);
+    struct value meant = collect_resources_meant_to_stop(a, &p->plan);
 
     tree_sort(&p->stopped);
     for (uint32_t i = 0; i < p->stopped.len; i++) {
@@ -112,7 +112,7 @@ static int compare_claimants(const void *a, const void *b)
     return order != 0 ? order : (left->step > right->step) - (left->step < right->step);
 }
 
-static struct claim claim_of_step(const struct step *step)
+static struct claim get_step_claim(const struct step *step)
 {
     const struct value *properties = value_get(&step->params, "properties");
     const char *property = step->type != NULL ? claim_property(step->type) : NULL;
@@ -127,22 +127,22 @@ void warn_of_claim_conflicts(struct arena *a, struct planned *p, const unsigned 
     struct claimant *all = arena_alloc(a, p->plan.step_count * sizeof *all), *end = all;
 
     for (unsigned i = 0; i < p->plan.step_count; i++) {
-        *end = (struct claimant){claim_of_step(&p->plan.steps[i]), &p->plan.steps[i], parts[i]};
+        *end = (struct claimant){get_step_claim(&p->plan.steps[i]), &p->plan.steps[i], parts[i]};
         end += end->claim.len > 0;
     }
     qsort(all, (size_t)(end - all), sizeof *all, compare_claimants);
     for (const struct claimant *c = all, *first = all; c < end; c++) {
         if (claim_compare(&first->claim, &c->claim) != 0)
             first = c;
-        /* A group lies in one part, and the dry run has warned of conflicts within a part. */
+        /* The dry run itself has warned of conflicts between steps that it simulated together. */
         if (first->part != c->part)
-            warn_predicted(a, p, c->step,
-                           claim_warning(a, &c->claim, first->step->name, first->step->group));
+            add_step_warning(a, p, c->step,
+                             claim_warning(a, &c->claim, first->step->name, first->step->group));
     }
 }
 
-/* A dry run executes no agent, since it needs only read access. The list has no paths, and a node
- * without any agent takes each name. */
+/* A dry run executes no fence agent, since it needs only read access. Agents given by path are not
+ * listed, and a node without any agent accepts every name. */
 bool warn_of_missing_agents(struct remote *r, struct planned *p)
 {
     const struct value *agents = NULL;
@@ -169,7 +169,7 @@ bool warn_of_missing_agents(struct remote *r, struct planned *p)
     return true;
 }
 
-void warn_answered(struct remote *r, struct planned *p, const char *about, const char *text)
+void warn_if_new(struct remote *r, struct planned *p, const char *about, const char *text)
 {
     const char *line = arena_printf(r->arena, "%s: %s", about, text);
 

@@ -11,17 +11,17 @@ enum { WEB_PORT_DEFAULT = 7443 };
 
 struct client_file {
     const char *path;
-    const char *cluster;       /* "" if the file does not say. */
-    struct address_list nodes; /* The first ones, if the file has more than a list holds. */
+    const char *cluster;       /* The cluster's name; "" if the file has none. */
+    struct address_list nodes; /* The node addresses; those beyond the list's size are dropped. */
     struct key_id *keys;
     size_t key_count;
-    bool trusts_system; /* A certificate that Windows trusts is as good as a listed key. */
+    bool trusts_system; /* Also accept any certificate that Windows trusts. */
     const char *token;
 };
 
-/* Read the file at `path` into `a`. It may be UTF-8, or UTF-16 with a byte order mark. Returns 0,
- * ERROR_INVALID_DATA if it is damaged, or why it cannot be read; then *ret_why is a sentence in
- * `a`, which quotes nothing of the file, and *ret has the lines before the damage. */
+/* Read the client file at `path`, in UTF-8 or in UTF-16 with a byte order mark. Returns 0,
+ * ERROR_INVALID_DATA if it is damaged, or a read error; then *ret_why is a message in the arena
+ * that quotes nothing of the file, and *ret has the settings before the damage. */
 uint32_t client_file_read(const char *path, struct arena *a, struct client_file *ret,
                           const char **ret_why);
 

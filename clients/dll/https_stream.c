@@ -15,7 +15,7 @@
 
 #include <windows.h>
 
-/* Notifications are not read while the inbox has more than this. */
+/* Notifications are not read while more than this many received bytes are queued. */
 enum { INBOX_BYTES_MAX = 4 << 20 };
 
 /* The beginnings of two frames of holdfast-web: a refusal that comes before it has read the id of
@@ -24,16 +24,16 @@ static const uint8_t EARLY_REFUSAL[] = {0x94, 1, 0};
 static const uint8_t ALIVE[] = {0x93, 2, 0xA5, 'a', 'l', 'i', 'v', 'e'};
 
 struct client_stream {
-    struct handled handled; /* One reference is the client's, and one each job's. */
+    struct handled handled; /* The client and each running request hold one reference. */
     struct server server;
     pthread_mutex_t mutex; /* Protects all that follows. */
     pthread_cond_t changed;
     struct bytes inbox; /* Whole frames. */
-    bool ended;         /* Nothing more comes into the inbox. */
-    char *refusal;      /* Owned: for https_take_refusal(); or NULL. */
+    bool ended;         /* No more frames will be received. */
+    char *refusal;      /* Why the server's certificate was rejected (owned); or NULL. */
 };
 
-/* One request, and its post. Only the thread of the pool uses it. */
+/* One RPC request and its HTTP POST. Only its worker thread uses this struct. */
 struct job {
     struct client_stream *stream;
     struct bytes request;
@@ -62,7 +62,7 @@ static bool stream_has_ended(struct client_stream *s)
     return ended;
 }
 
-static void inbox_put(struct client_stream *s, const struct bytes *frame)
+static void queue_received_frame(struct client_stream *s, const struct bytes *frame)
 {
     pthread_mutex_lock(&s->mutex);
     while (s->inbox.len > INBOX_BYTES_MAX && !s->ended)
@@ -94,12 +94,12 @@ static bool frame_read(struct job *j, struct bytes *frame)
     return true;
 }
 
-static bool frame_begins(const struct bytes *frame, const uint8_t *start, size_t len)
+static bool frame_has_prefix(const struct bytes *frame, const uint8_t *start, size_t len)
 {
     return frame->len >= len && memcmp(frame->data, start, len) == 0;
 }
 
-/* Write the first two items of the response to `j`. */
+/* Write the type and the ID, the first two items, of the RPC response to the request `j`. */
 static void response_begin(const struct job *j, struct msgpack_sink *m, struct bytes *out)
 {
     msgpack_sink_init(m, out);
@@ -131,7 +131,7 @@ static bool token_is_outdated(struct job *j, const struct bytes *frame)
 {
     const struct value *response;
     struct arena a = {0};
-    bool is_outdated = j->id > 1 && frame_begins(frame, EARLY_REFUSAL, sizeof EARLY_REFUSAL) &&
+    bool is_outdated = j->id > 1 && frame_has_prefix(frame, EARLY_REFUSAL, sizeof EARLY_REFUSAL) &&
                        msgpack_read(frame->data, frame->len, &a, &response) == ERROR_SUCCESS &&
                        value_number(&response->items[2], "code") == ERROR_ACCESS_DENIED;
 
@@ -144,7 +144,7 @@ static bool token_is_outdated(struct job *j, const struct bytes *frame)
 }
 
 /* Post the request, and write a response to `out`. Returns false if the post has failed. */
-static bool response_get(struct job *j, struct bytes *out)
+static bool post_request_and_read_response(struct job *j, struct bytes *out)
 {
     struct bytes frame = BYTES_INIT;
     struct msgpack_sink m;
@@ -155,7 +155,7 @@ static bool response_get(struct job *j, struct bytes *out)
     if (!answered) {
         write_failure_response(j, out);
         bytes_clear(&frame);
-    } else if (frame_begins(&frame, EARLY_REFUSAL, sizeof EARLY_REFUSAL)) {
+    } else if (frame_has_prefix(&frame, EARLY_REFUSAL, sizeof EARLY_REFUSAL)) {
         response_begin(j, &m, out);
         bytes_consume(&frame, sizeof EARLY_REFUSAL);
     }
@@ -166,23 +166,23 @@ static bool response_get(struct job *j, struct bytes *out)
 
 static void run_stream_job(struct job *j, struct bytes *frame)
 {
-    bool answered = response_get(j, frame);
+    bool answered = post_request_and_read_response(j, frame);
 
-    inbox_put(j->stream, frame);
+    queue_received_frame(j->stream, frame);
     while (answered && frame_read(j, frame))
-        if (!frame_begins(frame, ALIVE, sizeof ALIVE))
-            inbox_put(j->stream, frame);
+        if (!frame_has_prefix(frame, ALIVE, sizeof ALIVE))
+            queue_received_frame(j->stream, frame);
     client_stream_interrupt(j->stream);
     post_release(&j->post);
 }
 
 static void run_call_job(struct job *j, struct bytes *frame)
 {
-    /* WinHTTP uses a connection for the next call only if this post has read its end and left. */
-    if (response_get(j, frame))
+    /* WinHTTP reuses a connection only once the response is fully read and the POST closed. */
+    if (post_request_and_read_response(j, frame))
         post_read(&j->post, &j->in);
     post_release(&j->post);
-    inbox_put(j->stream, frame);
+    queue_received_frame(j->stream, frame);
 }
 
 static void job_free(struct job *j)
@@ -193,7 +193,7 @@ static void job_free(struct job *j)
     free(j);
 }
 
-static DWORD WINAPI job_run(void *data)
+static DWORD WINAPI request_worker_thread(void *data)
 {
     struct job *j = data;
     struct bytes frame = BYTES_INIT;
@@ -226,7 +226,7 @@ int client_stream_send(struct client_stream *s, const struct bytes *data, uint64
                       .post.server = &s->server};
     bytes_append(&j->request, data->data, data->len);
     arena_release(&a);
-    if (QueueUserWorkItem(job_run, j, WT_EXECUTELONGFUNCTION))
+    if (QueueUserWorkItem(request_worker_thread, j, WT_EXECUTELONGFUNCTION))
         return 0;
     job_free(j);
     return ENOMEM;
@@ -264,7 +264,7 @@ void client_stream_interrupt(struct client_stream *s)
 
 void client_stream_free(struct client_stream *s)
 {
-    DWORD last_error = GetLastError(); /* A function of the API may have set its result already. */
+    DWORD last_error = GetLastError(); /* A cluster API function may have set its error already. */
 
     client_stream_interrupt(s);
     handled_release(s);
@@ -287,7 +287,7 @@ uint32_t login_connect_with(struct login_choice *choice, const struct address *a
     struct client_stream *s = xmalloc(sizeof *s);
     const char *why = NULL;
 
-    (void)timeout_ms; /* The first call connects, within its own time. */
+    (void)timeout_ms; /* The first API call connects, within that call's timeout. */
     *s = (struct client_stream){.handled = {.free = stream_destroy, .references = 1},
                                 .mutex = PTHREAD_MUTEX_INITIALIZER,
                                 .changed = PTHREAD_COND_INITIALIZER};

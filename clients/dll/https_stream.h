@@ -16,9 +16,9 @@
 
 #include "base/value.h"
 
-/* Get why this thread has last refused a server's certificate, in `a`, and forget it. NULL if it
- * has refused none since the last call. To the session, such a server is only unavailable, so that
- * the other nodes are tried. */
+/* Get and clear the reason why this thread last rejected a server's certificate; NULL if it has
+ * rejected none since the last call. The session treats such a server as merely unavailable, so
+ * that the other nodes are tried. */
 const char *https_take_refusal(struct arena *a);
 
 #endif

@@ -21,7 +21,7 @@ DWORD WINAPI ResUtilCreateDirectoryTree(LPCWSTR pszPath)
 
     if (path == NULL)
         return GetLastError();
-    /* Only the last directory decides: the server and the share of a path cannot be created. */
+    /* Only the last directory's result counts: a UNC path's server and share cannot be created. */
     for (size_t i = 1; i < wcslen(pszPath); i++) {
         if (!is_slash(path[i]))
             continue;

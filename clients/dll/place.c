@@ -21,7 +21,7 @@ enum { PATH_UNITS = 1024, PATH_BYTES_MAX = sizeof(struct login_choice) - 1 };
 
 /* ------------------------------------------------------------ finding files */
 
-/* Convert what a function of Windows has written to `path`; NULL if it has failed. */
+/* Convert a path that a Windows function returned; NULL if `len` shows that the function failed. */
 static const char *path_to_utf8(const wchar_t *path, DWORD len, struct arena *a)
 {
     if (len == 0 || len >= PATH_UNITS)
@@ -29,8 +29,8 @@ static const char *path_to_utf8(const wchar_t *path, DWORD len, struct arena *a)
     return proplist_text_to_utf8(path, len * sizeof *path, PROPLIST_WCHAR, a);
 }
 
-/* Get the full path in a variable, since the program may change its directory later; or NULL. */
-static const char *path_in_variable(const wchar_t *name, struct arena *a)
+/* Get an environment variable as an absolute path, since the directory may change; or NULL. */
+static const char *get_full_path_from_env(const wchar_t *name, struct arena *a)
 {
     wchar_t value[PATH_UNITS], path[PATH_UNITS];
     DWORD len = GetEnvironmentVariableW(name, value, PATH_UNITS);
@@ -42,7 +42,7 @@ static const char *path_in_variable(const wchar_t *name, struct arena *a)
 
 /* Get the DLL's directory; or NULL. This also keeps the DLL loaded until the process exits: the
  * threads of posts and ports outlive their handles, so FreeLibrary() must not unload their code. */
-static const char *own_directory(struct arena *a)
+static const char *pin_dll_and_get_directory(struct arena *a)
 {
     static const wchar_t inside;
     const DWORD flags = GET_MODULE_HANDLE_EX_FLAG_FROM_ADDRESS | GET_MODULE_HANDLE_EX_FLAG_PIN;
@@ -75,16 +75,16 @@ static void files_add(struct value *paths, const char *directory, const char *pa
     FindClose(search);
 }
 
-/* Get the paths of the variable's file, and of the files that match `pattern`. */
-static struct value files_find(const char *pattern, struct arena *a)
+/* List the file that HOLDFAST_CLUSTER_FILE names, and the client files that match `pattern`. */
+static struct value find_client_files(const char *pattern, struct arena *a)
 {
-    const char *named = path_in_variable(L"" FILE_VARIABLE, a);
-    const char *user = path_in_variable(L"APPDATA", a);
+    const char *named = get_full_path_from_env(L"" FILE_VARIABLE, a);
+    const char *user = get_full_path_from_env(L"APPDATA", a);
     struct value paths = TREE_ARRAY;
 
     if (named != NULL)
         tree_append(a, &paths, tree_text(named));
-    files_add(&paths, own_directory(a), pattern, a);
+    files_add(&paths, pin_dll_and_get_directory(a), pattern, a);
     files_add(&paths, user != NULL ? arena_printf(a, "%s\\Holdfast", user) : NULL, pattern, a);
     return paths;
 }
@@ -92,24 +92,24 @@ static struct value files_find(const char *pattern, struct arena *a)
 /* ---------------------------------------------------------- choosing a file */
 
 struct target {
-    uint32_t code; /* Not 0: there is no usable file, and `why` says more. */
+    uint32_t code; /* An error code if there is no usable client file; `why` explains. */
     const char *why;
     struct client_file file;
     bool names_node; /* The program has named one of the file's nodes, which is now the first. */
 };
 
-static void target_read(const char *path, struct arena *a, struct target *ret)
+static void load_client_file(const char *path, struct arena *a, struct target *ret)
 {
     *ret = (struct target){0};
     ret->code = client_file_read(path, a, &ret->file, &ret->why);
 }
 
-static void target_default(struct arena *a, struct target *ret)
+static void read_default_client_file(struct arena *a, struct target *ret)
 {
-    struct value paths = files_find(FILE_DEFAULT, a);
+    struct value paths = find_client_files(FILE_DEFAULT, a);
 
     if (paths.len > 0)
-        target_read(paths.items[0].str, a, ret);
+        load_client_file(paths.items[0].str, a, ret);
     else
         *ret = (struct target){
             .code = ERROR_FILE_NOT_FOUND,
@@ -117,7 +117,7 @@ static void target_default(struct arena *a, struct target *ret)
                    "ClusAPI.dll or into %APPDATA%\\Holdfast, or set " FILE_VARIABLE " to its path"};
 }
 
-/* The ways in which a name can fit a file, the best first. */
+/* The ways in which a name can match a client file, the best first. */
 enum fit { FIT_CLUSTER, FIT_NODE, FIT_WITHOUT_DOMAIN, FITS };
 
 /* If `name` is HOST or HOST:PORT of one of `nodes`, make that node the first. */
@@ -141,7 +141,7 @@ static bool move_node_first(struct address_list *nodes, const char *name, enum f
     return false;
 }
 
-static bool target_fits(struct target *t, const char *name, enum fit fit)
+static bool client_file_matches_name(struct target *t, const char *name, enum fit fit)
 {
     if (fit == FIT_CLUSTER)
         return name_equal(name, t->file.cluster);
@@ -149,22 +149,22 @@ static bool target_fits(struct target *t, const char *name, enum fit fit)
     return t->names_node || (fit == FIT_WITHOUT_DOMAIN && is_same_host(name, t->file.cluster));
 }
 
-/* Find the file that fits `name` best, even if it is damaged. If there is none, return false with
- * *ret set to an error. */
-static bool target_find(const char *name, struct arena *a, struct target *ret)
+/* Find the client file that matches `name` best, even if it is damaged. If there is none, return
+ * false with *ret set to an error. */
+static bool find_client_file_for_name(const char *name, struct arena *a, struct target *ret)
 {
-    struct value paths = files_find("*.conf", a);
+    struct value paths = find_client_files("*.conf", a);
     struct target *all = arena_alloc(a, paths.len * sizeof *all);
     const char *damage = "";
 
     for (uint32_t i = 0; i < paths.len; i++) {
-        target_read(paths.items[i].str, a, &all[i]);
+        load_client_file(paths.items[i].str, a, &all[i]);
         if (all[i].code != ERROR_SUCCESS)
             damage = arena_printf(a, ". Also, %s", all[i].why);
     }
     for (enum fit fit = FIT_CLUSTER; fit < FITS; fit++)
         for (uint32_t i = 0; i < paths.len; i++)
-            if (target_fits(&all[i], name, fit)) {
+            if (client_file_matches_name(&all[i], name, fit)) {
                 *ret = all[i];
                 return true;
             }
@@ -179,7 +179,7 @@ static bool target_find(const char *name, struct arena *a, struct target *ret)
 
 bool place_may_be_alias(const char *where, struct arena *a)
 {
-    return !target_find(where, a, &(struct target){0});
+    return !find_client_file_for_name(where, a, &(struct target){0});
 }
 
 static uint32_t resolve_target(const char *where, struct arena *a, struct target *ret)
@@ -187,9 +187,9 @@ static uint32_t resolve_target(const char *where, struct arena *a, struct target
     if (strncmp(where, LOGIN_PREFIX, strlen(LOGIN_PREFIX)) == 0)
         where += strlen(LOGIN_PREFIX);
     if (where[0] == '\0')
-        target_default(a, ret);
+        read_default_client_file(a, ret);
     else
-        target_find(where, a, ret);
+        find_client_file_for_name(where, a, ret);
     reason_report(ret->code, "OpenCluster", ret->why);
     return ret->code;
 }

@@ -82,7 +82,7 @@ uint64_t clock_boot_ms(void)
     return GetTickCount64();
 }
 
-static uint64_t ms_of(const struct timespec *time)
+static uint64_t timespec_to_millis(const struct timespec *time)
 {
     return (uint64_t)time->tv_sec * 1000 + (uint64_t)time->tv_nsec / 1000000;
 }
@@ -99,18 +99,18 @@ int clock_gettime(int clock, struct timespec *ret)
 int nanosleep(const struct timespec *duration, struct timespec *ret_left)
 {
     (void)ret_left;
-    Sleep((DWORD)ms_of(duration));
+    Sleep((DWORD)timespec_to_millis(duration));
     return 0;
 }
 
 /* -------------------------------------------------------------------- locks */
 
-/* Windows cannot wait for such a lock with a time limit. */
+/* Poll, because Windows cannot wait for an SRW lock with a timeout. */
 int pthread_mutex_clocklock(pthread_mutex_t *mutex, int clock, const struct timespec *until)
 {
     (void)clock;
     for (; !TryAcquireSRWLockExclusive(mutex); Sleep(1))
-        if (clock_boot_ms() >= ms_of(until))
+        if (clock_boot_ms() >= timespec_to_millis(until))
             return ETIMEDOUT;
     return 0;
 }
@@ -127,9 +127,9 @@ int pthread_cond_clockwait(pthread_cond_t *cond, pthread_mutex_t *mutex, int clo
     uint64_t now_ms = clock_boot_ms();
 
     (void)clock;
-    if (now_ms >= ms_of(until))
+    if (now_ms >= timespec_to_millis(until))
         return ETIMEDOUT;
-    /* A wait that times out counts as a spurious wakeup: the caller's next round sees the clock. */
-    SleepConditionVariableSRW(cond, mutex, (DWORD)(ms_of(until) - now_ms), 0);
+    /* Report a timeout as a spurious wakeup: the caller's next call sees that the time is over. */
+    SleepConditionVariableSRW(cond, mutex, (DWORD)(timespec_to_millis(until) - now_ms), 0);
     return 0;
 }

@@ -17,7 +17,7 @@
 #define WINHTTP_OPTION_SERVER_CERT_CHAIN_BUILD_CACHE_ONLY 199
 #endif
 
-/* These limits only stop posts that nobody waits for any more: callers have earlier deadlines. */
+/* These timeouts only end HTTP requests that nobody waits for: callers have earlier deadlines. */
 enum { CONNECT_MS = 30000, TRANSFER_MS = 40000 };
 /* holdfast-web sends on a stream four times a second, so a stream that is silent has broken. */
 enum { STREAM_SILENCE_MS = 5000 };
@@ -28,7 +28,7 @@ static bool option_set(HINTERNET handle, DWORD option, DWORD value)
 }
 
 /* Server 2012 offers TLS 1.2 only when asked to, and refuses the flag of TLS 1.3. */
-static bool protocols_set(HINTERNET session)
+static bool enable_tls_versions(HINTERNET session)
 {
     const DWORD least = WINHTTP_FLAG_SECURE_PROTOCOL_TLS1_2;
 
@@ -57,12 +57,12 @@ uint32_t server_open(struct server *s, const char *path, const struct address *a
     s->host = wide_from_utf8(address->host, &s->arena);
     s->name = arena_printf(&s->arena, "%s", address_format(address, name, sizeof name));
     s->session = WinHttpOpen(L"Holdfast-ClusAPI", WINHTTP_ACCESS_TYPE_NO_PROXY, NULL, NULL, 0);
-    if (s->session != NULL && protocols_set(s->session) &&
+    if (s->session != NULL && enable_tls_versions(s->session) &&
         WinHttpSetTimeouts(s->session, CONNECT_MS, CONNECT_MS, TRANSFER_MS, TRANSFER_MS))
         s->connection = WinHttpConnect(s->session, url_host(address, &s->arena), address->port, 0);
     if (s->connection != NULL) {
-        /* WinHTTP's own verdict is not used, so it need not download issuers. Only recent versions
-         * of Windows have this option. */
+        /* WinHTTP's certificate validation is not used, so it need not download issuers. Only
+         * recent versions of Windows have this option. */
         option_set(s->session, WINHTTP_OPTION_SERVER_CERT_CHAIN_BUILD_CACHE_ONLY, TRUE);
         return ERROR_SUCCESS;
     }
@@ -113,7 +113,7 @@ static bool request_configure(HINTERNET request, bool is_stream)
     /* The server may ask for a client certificate, and there is none. */
     WinHttpSetOption(request, WINHTTP_OPTION_CLIENT_CERT_CONTEXT, WINHTTP_NO_CLIENT_CERT_CONTEXT,
                      0);
-    /* WinHTTP knows no pinned keys, so server_check() takes the place of its checks. */
+    /* WinHTTP cannot pin keys, so its checks are disabled, and each POST checks the key. */
     return option_set(request, WINHTTP_OPTION_SECURITY_FLAGS,
                       SECURITY_FLAG_IGNORE_UNKNOWN_CA | SECURITY_FLAG_IGNORE_CERT_CN_INVALID |
                           SECURITY_FLAG_IGNORE_CERT_DATE_INVALID |
@@ -123,7 +123,7 @@ static bool request_configure(HINTERNET request, bool is_stream)
                           WINHTTP_DISABLE_COOKIES);
 }
 
-static bool server_check(struct post *p)
+static bool verify_certificate_of_post(struct post *p)
 {
     const struct server *s = p->server;
     PCCERT_CONTEXT certificate = NULL;
@@ -164,11 +164,11 @@ bool post_begin(struct post *p, const struct bytes *frame)
     if (p->request == NULL || !request_configure(p->request, p->is_stream) ||
         !WinHttpSendRequest(p->request, headers, ARRAYSIZE(headers) - 1, NULL, 0, len, 0))
         return post_fail(p);
-    return server_check(p);
+    return verify_certificate_of_post(p);
 }
 
-/* Check that the answer is frames, and not the page of a proxy or of an older holdfast-web. */
-static bool answer_check(struct post *p)
+/* Check that the response is MessagePack, not a page from a proxy or an older holdfast-web. */
+static bool check_media_type(struct post *p)
 {
     wchar_t type[64];
     DWORD status = 0, size = sizeof type;
@@ -195,14 +195,15 @@ bool post_send(struct post *p, const struct bytes *frame)
         goes_on = WinHttpWriteData(p->request, body.data + at, (DWORD)body.len - at, &written) ||
                   post_fail(p);
     bytes_release(&body);
-    return goes_on && (WinHttpReceiveResponse(p->request, NULL) ? answer_check(p) : post_fail(p));
+    return goes_on &&
+           (WinHttpReceiveResponse(p->request, NULL) ? check_media_type(p) : post_fail(p));
 }
 
 bool post_read(struct post *p, struct bytes *in)
 {
     DWORD len = 0;
 
-    /* A read of more than is there would wait until its buffer is full. */
+    /* Read only the available bytes: a larger read would block until its buffer is full. */
     if (!WinHttpQueryDataAvailable(p->request, &len) ||
         (len > 0 && !WinHttpReadData(p->request, bytes_reserve(in, len), len, &len)))
         return post_fail(p);

@@ -13,7 +13,7 @@
 #include "base/bytes.h"
 #include "clients/dll/client_file.h"
 
-/* One holdfast-web. Constant while it is open, so that several threads can post to it. */
+/* A connection to one holdfast-web. It is immutable while open, so several threads can use it. */
 struct server {
     struct arena arena;
     struct client_file file;
@@ -28,8 +28,8 @@ uint32_t server_open(struct server *s, const char *path, const struct address *a
                      const char **ret_why);
 void server_close(struct server *s);
 
-/* A post. Set the first two members, and zero the rest. After a function has returned false, only
- * post_release() may be called. */
+/* One HTTP POST. Set the first two members, and zero the rest. After a function has returned false,
+ * only post_release() may be called. */
 struct post {
     const struct server *server;
     bool is_stream; /* The request is events.follow, whose answer goes on with notifications. */
@@ -39,7 +39,7 @@ struct post {
     char *why;        /* Owned: why a function has returned false. */
 };
 
-/* Connect, and check the server. Nothing secret is sent. */
+/* Connect, and verify the server's certificate. Nothing secret is sent. */
 bool post_begin(struct post *p, const struct bytes *frame);
 /* Send the token and the same `frame`, and wait until the answer begins. */
 bool post_send(struct post *p, const struct bytes *frame);

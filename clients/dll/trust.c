@@ -2,7 +2,7 @@
 
 #include <bcrypt.h>
 
-enum { RETRIEVAL_MS = 2000 }; /* For an issuer's certificate that the server has not sent. */
+enum { RETRIEVAL_MS = 2000 }; /* The timeout for downloading an issuer's certificate. */
 
 static bool public_key_id(PCCERT_CONTEXT certificate, struct key_id *ret)
 {
@@ -19,7 +19,7 @@ static bool public_key_id(PCCERT_CONTEXT certificate, struct key_id *ret)
 }
 
 /* Check the chain, the dates, the purpose and the name, as Windows does for any HTTPS server. */
-static bool system_trusts(const wchar_t *host, PCCERT_CONTEXT certificate)
+static bool windows_trusts_certificate(const wchar_t *host, PCCERT_CONTEXT certificate)
 {
     char *purpose = szOID_PKIX_KP_SERVER_AUTH;
     CERT_CHAIN_PARA parameters = {.cbSize = sizeof parameters,
@@ -51,5 +51,5 @@ bool trust_check(const struct client_file *file, const wchar_t *host, PCCERT_CON
     for (size_t i = 0; i < file->key_count; i++)
         if (key_id_equal(&file->keys[i], ret_key))
             return true;
-    return file->trusts_system && system_trusts(host, certificate);
+    return file->trusts_system && windows_trusts_certificate(host, certificate);
 }

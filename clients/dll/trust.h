@@ -8,8 +8,8 @@
 
 #include <wincrypt.h>
 
-/* Return whether `file` lets the server `host` show `certificate`. *ret_key is the certificate's
- * key in both cases. With a listed key, the issuer, the names and the dates do not matter. */
+/* Return whether the client file trusts `certificate` for the server `host`. *ret_key always gets
+ * the certificate's key. For a key that the file lists, issuer, names and dates are ignored. */
 bool trust_check(const struct client_file *file, const wchar_t *host, PCCERT_CONTEXT certificate,
                  struct key_id *ret_key);
 

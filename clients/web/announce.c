@@ -40,8 +40,8 @@ static bool is_stored(const struct value *values, const char *node, const struct
            len == answer->len && memcmp(data, answer->data, len) == 0;
 }
 
-/* A call that fails is made again in the next round. */
-static void publish_if_requested(const struct web *web, struct arena *a)
+/* A registry call that fails is retried at the next poll. */
+static void publish_server_info_if_requested(const struct web *web, struct arena *a)
 {
     const struct value *read =
         TREE_OF(TREE_PAIR("key", tree_text(WEB_SERVERS_KEY)), TREE_PAIR("stale", tree_bool(true)));
@@ -65,7 +65,7 @@ static void publish_if_requested(const struct web *web, struct arena *a)
     bytes_release(&answer);
 }
 
-void *announce_run(void *data)
+void *announce_thread_main(void *data)
 {
     const struct web *web = data;
     struct change now = {0};
@@ -77,7 +77,7 @@ void *announce_run(void *data)
         if (!now.quorum || clock_boot_ms() < next_ms)
             continue;
         next_ms = clock_boot_ms() + POLL_MS / 2;
-        publish_if_requested(web, &a);
+        publish_server_info_if_requested(web, &a);
         arena_release(&a);
     }
     return NULL;

@@ -2,7 +2,7 @@
 #ifndef HOLDFAST_CLIENTS_WEB_ANNOUNCE_H
 #define HOLDFAST_CLIENTS_WEB_ANNOUNCE_H
 
-/* The thread that publishes them. `data` is the struct web. It returns after changes_stop(). */
-void *announce_run(void *data);
+/* The thread that publishes address and key. `data` is the struct web. Ends at changes_stop(). */
+void *announce_thread_main(void *data);
 
 #endif

@@ -33,7 +33,7 @@ void assets_handle(struct exchange *x)
     }
     if (!http_require_get(x))
         return;
-    /* The browser asks each time, so that an upgrade never mixes old files with new ones. */
+    /* The browser revalidates each file, so an upgrade never mixes old files with new ones. */
     http_add_header(x, "Cache-Control", "no-cache");
     if (!http_answer_unchanged(x, a->etag))
         http_answer(x, 200, media_type_of(path), a->data, a->len);

@@ -11,7 +11,7 @@ struct asset {
     const unsigned char *data;
     size_t len;
 };
-extern const struct asset assets[]; /* Ends with a NULL path. */
+extern const struct asset assets[]; /* The array ends with an entry whose path is NULL. */
 
 /* Answer with the file at the request's path, index.html for "/"; or with 404. */
 void assets_handle(struct exchange *x);

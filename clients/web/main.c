@@ -35,8 +35,8 @@ static const char usage[] =
     " print the version\n  --help         print this text\n\nSIGHUP reloads the certificate. "
     "SIGTERM and SIGINT stop the program.\n";
 
-/* Block the signals, in this thread and all later ones. Returns a descriptor that reports them. */
-static int signals_open(void)
+/* Block SIGHUP, SIGINT and SIGTERM in this thread and all later ones. Returns a signalfd. */
+static int open_signal_fd(void)
 {
     sigset_t set;
 
@@ -64,11 +64,10 @@ static void finish_requests(struct connection_slots *slots)
     }
 }
 
-/* Serve until a signal says to stop. */
-static int serve(const struct web *web, struct http_listener *listener, int signals)
+static int serve_until_stopped(const struct web *web, struct http_listener *listener, int signals)
 {
     struct connection_slots *slots = connection_slots_new();
-    struct router router = {routes_is_health_check, routes_admit};
+    struct router router = {routes_is_health_check, routes_match_and_authorize};
     struct http_server *server = http_server_new(web, router, slots, web->certificate);
     struct signalfd_siginfo got;
 
@@ -78,7 +77,7 @@ static int serve(const struct web *web, struct http_listener *listener, int sign
     }
     for (;;) {
         http_listener_serve(listener, server, signals, SWEEP_MS);
-        connection_slots_sweep(slots);
+        connection_slots_close_timed_out(slots);
         if (read(signals, &got, sizeof got) != sizeof got)
             continue;
         if (got.ssi_signo != SIGHUP)
@@ -93,8 +92,7 @@ static int serve(const struct web *web, struct http_listener *listener, int sign
     return EXIT_SUCCESS;
 }
 
-/* Create the components that handlers use, serve, and free them. */
-static int run_components(struct web *web, struct http_listener *listener, int signals)
+static int start_components_and_serve(struct web *web, struct http_listener *listener, int signals)
 {
     pthread_t announcer;
 
@@ -105,12 +103,12 @@ static int run_components(struct web *web, struct http_listener *listener, int s
     web->changes = changes_new(web->link);
     web->alerts = alerts_new(web);
     web_login_start(web);
-    if (pthread_create(&announcer, NULL, announce_run, web) != 0) {
+    if (pthread_create(&announcer, NULL, announce_thread_main, web) != 0) {
         log_error("web", "cannot start a thread");
         log_exit(EXIT_FAILURE);
     }
 
-    int status = serve(web, listener, signals);
+    int status = serve_until_stopped(web, listener, signals);
 
     pthread_join(announcer, NULL);
     web_login_stop(web->login);
@@ -124,11 +122,11 @@ static int run_components(struct web *web, struct http_listener *listener, int s
 static int run_server(const struct web_config *config, const struct names *names)
 {
     struct web web = {.config = config, .names = names};
-    int signals = signals_open();
+    int signals = open_signal_fd();
     int status = EXIT_FAILURE;
 
-    /* glibc would give each thread a heap of its own, and raise the size from which it maps memory:
-     * either keeps freed memory from being used again. */
+    /* By default glibc gives each thread a separate heap, and raises the mmap threshold over time:
+     * both keep freed memory from being reused. */
     mallopt(M_ARENA_MAX, 1);
     mallopt(M_MMAP_THRESHOLD, MAPPED_FROM_BYTES);
     web.certificate = certificate_new(config, names);
@@ -137,7 +135,7 @@ static int run_server(const struct web_config *config, const struct names *names
     struct http_listener *listener = http_listener_new(config);
     if (listener == NULL)
         goto free_certificate;
-    status = run_components(&web, listener, signals);
+    status = start_components_and_serve(&web, listener, signals);
     http_listener_free(listener);
 free_certificate:
     certificate_free(web.certificate);
@@ -147,7 +145,7 @@ close_signals:
 }
 
 /* Warn if a check runs as root, with more permissions than the service has. */
-static void warn_of_root(void)
+static void warn_if_running_as_root(void)
 {
     if (geteuid() == 0)
         fputs("holdfast-web: root may read and run everything. To test as the service's user:\n "
@@ -169,7 +167,7 @@ static int check_config(const struct web_config *config, const struct names *nam
         certificate_free(certificate);
         if (!is_valid)
             return EXIT_FAILURE;
-        warn_of_root();
+        warn_if_running_as_root();
     }
     printf("https://%s/\n", address_format(&config->listen, listen, sizeof listen));
     return EXIT_SUCCESS;
@@ -182,13 +180,13 @@ static int test_alerts(const struct web_config *config, const struct names *name
 
     link_free(web.link);
     if (good)
-        warn_of_root();
+        warn_if_running_as_root();
     return good ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
 typedef int (*task)(const struct web_config *config, const struct names *names);
 
-/* `log_format` is that of the arguments, or NULL. */
+/* `log_format` is the format given on the command line, or NULL. */
 static int run_with_config(const char *path, task perform, const enum log_format *log_format)
 {
     struct web_config config;

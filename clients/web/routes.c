@@ -22,7 +22,7 @@ static const struct route routes[] = {
 };
 
 static const struct route rpc_route = {REST_PREFIX "/rpc", ROLE_READ, rpc_gateway_handle,
-                                       .admit_body = rpc_gateway_admit};
+                                       .admit_body = rpc_gateway_authenticate};
 
 static bool route_matches(const struct route *route, const char *path)
 {
@@ -37,10 +37,10 @@ bool routes_is_health_check(const struct exchange *x)
            (strcmp(x->method, "GET") == 0 || strcmp(x->method, "OPTIONS") == 0);
 }
 
-const struct route *routes_admit(struct exchange *x)
+const struct route *routes_match_and_authorize(struct exchange *x)
 {
-    /* The gateway accepts no cookie, certificate or anonymous role. So a page of another origin
-     * gains nothing by it, and clients may reach it under any host name. */
+    /* The RPC gateway accepts no cookie, certificate or anonymous role. So cross-origin requests
+     * gain nothing, and clients may reach the gateway under any host name. */
     x->is_rpc = route_matches(&rpc_route, x->path);
     if (x->is_rpc)
         return &rpc_route;
@@ -50,7 +50,7 @@ const struct route *routes_admit(struct exchange *x)
         if (!route_matches(&routes[i], x->path))
             continue;
         if (!routes[i].is_public)
-            login_identify(x);
+            login_authenticate_request(x);
         return login_require(x, routes[i].needed) ? &routes[i] : NULL;
     }
     http_problem(x, 400, ERROR_INVALID_PARAMETER, "the path must begin with a slash");

@@ -11,6 +11,6 @@ bool routes_is_health_check(const struct exchange *x);
 
 /* Check a request whose headers have come, before its body is read. Returns its route, or NULL if
  * the request has been answered. */
-const struct route *routes_admit(struct exchange *x);
+const struct route *routes_match_and_authorize(struct exchange *x);
 
 #endif

@@ -13,9 +13,9 @@
 #include "net/message.h"
 
 enum {
-    CALL_MS = 35000, /* The daemon gives a call up after 30 s. */
-    /* A blocking read of WinHTTP cannot be interrupted safely. A frame this often lets it return,
-     * so that a program can close its notification port. */
+    CALL_MS = 35000, /* The daemon times an API call out after 30 s. */
+    /* The interval of keepalive frames. A blocking read of WinHTTP cannot be interrupted safely; a
+     * frame lets the read return, so that a program can close its notification port. */
     ALIVE_MS = 250,
 };
 
@@ -23,14 +23,14 @@ enum frame_kind { FRAME_REQUEST, FRAME_RESPONSE, FRAME_NOTIFICATION };
 
 /* --------------------------------------------------------------- the request */
 
-void rpc_gateway_admit(struct exchange *x, const struct bytes *body)
+void rpc_gateway_authenticate(struct exchange *x, const struct bytes *body)
 {
     const struct value *token;
 
     if (strcmp(x->method, "POST") != 0) {
         http_add_header(x, "Allow", "POST");
         http_problem(x, 405, ERROR_NOT_SUPPORTED, "%s takes only POST", x->path);
-    } else if (!http_body_is(x, HTTP_MSGPACK)) {
+    } else if (!http_body_has_type(x, HTTP_MSGPACK)) {
         http_problem(x, 415, ERROR_INVALID_PARAMETER, "send Content-Type: " HTTP_MSGPACK);
     } else {
         bool has_token = body->len >= ROUTE_TOKEN_BYTES &&
@@ -42,7 +42,7 @@ void rpc_gateway_admit(struct exchange *x, const struct bytes *body)
     }
 }
 
-static bool is_request(const struct value *frame)
+static bool frame_is_rpc_request(const struct value *frame)
 {
     const struct value *items = frame->items;
 
@@ -62,7 +62,7 @@ static const struct value *read_request(struct exchange *x)
 
     if (msgpack_scan(&scan, data, len, len) == MSGPACK_SCAN_DONE &&
         scan.values <= JSON_READ_VALUES_MAX && msgpack_read(data, len, x->arena, &frame) == 0 &&
-        is_request(frame))
+        frame_is_rpc_request(frame))
         return frame->items;
     http_problem(x, 400, ERROR_INVALID_DATA,
                  "the token must be followed by one request [0, id, method, {parameters}] of at "
@@ -74,13 +74,13 @@ static const struct value *read_request(struct exchange *x)
 /* ------------------------------------------------------------- notifications */
 
 struct follower {
-    struct changes *changes; /* Reports when this process is to exit. */
+    struct changes *changes; /* Used only to learn that holdfast-web is stopping. */
     struct client *client;
-    struct bytes response; /* To events.follow; empty once it is sent. */
+    struct bytes response; /* The response to events.follow; empty once sent. */
     bool is_idle;          /* The last frame was `alive`. */
 };
 
-static bool follower_next(void *state, struct bytes *out)
+static bool wait_for_next_notification(void *state, struct bytes *out)
 {
     struct follower *f = state;
     const struct value *params = &TREE_MAP;
@@ -93,7 +93,7 @@ static bool follower_next(void *state, struct bytes *out)
         bytes_clear(&f->response);
         return true;
     }
-    /* Wine hands a chunk over only when the next has begun, so `alive` follows events at once. */
+    /* Wine delivers an HTTP chunk only when the next begins, so send a keepalive after events. */
     unsigned wait_ms = f->is_idle ? ALIVE_MS : 0;
     uint32_t code = client_wait_notification(f->client, wait_ms, &a, &method, &params);
     f->is_idle = code != 0;
@@ -115,13 +115,13 @@ static void follower_release(void *state)
     free(f);
 }
 
-/* Answer with `response` and then the notifications of `client`. Both are taken. */
+/* Stream `response` and then the notifications of `client`. Takes ownership of both. */
 static void stream_notifications(struct exchange *x, struct client *client, struct bytes response)
 {
     struct follower *f = xmalloc(sizeof *f);
 
     *f = (struct follower){.changes = x->web->changes, .client = client, .response = response};
-    http_stream(x, (struct http_source){follower_next, follower_release, f});
+    http_stream(x, (struct http_source){wait_for_next_notification, follower_release, f});
 }
 
 /* ------------------------------------------------------------------ the call */
@@ -134,7 +134,7 @@ static uint32_t call_daemon(struct exchange *x, const struct method *m, const st
 
     if (code != 0)
         return code;
-    /* The memory limit's "too busy" would report an applied change as not applied. */
+    /* Skip the memory limit for a change: a "too busy" error would hide that it was applied. */
     if (m->does == CHANGES)
         client_set_meter(*ret_client, NULL);
     return request_call(*ret_client, m->name, params, CALL_MS, x->arena, ret_result, ret_message);

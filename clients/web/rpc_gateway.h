@@ -12,8 +12,8 @@
 
 #include "clients/web/http/http.h"
 
-/* The functions of the route: see clients/web/http/server.h. */
-void rpc_gateway_admit(struct exchange *x, const struct bytes *body);
+/* The callbacks of the route /api/v1/rpc: see clients/web/http/server.h. */
+void rpc_gateway_authenticate(struct exchange *x, const struct bytes *body);
 void rpc_gateway_handle(struct exchange *x);
 
 #endif

@@ -1,4 +1,4 @@
-/* The control functions: from a code to its handler. */
+/* Dispatches the control codes of ClusterControl() and its relatives to their handlers. */
 #include "clients/clusapi/control/control.h"
 
 #include "base/text.h"
@@ -18,7 +18,7 @@ static const struct code {
     control_handler *serve;
     enum property_set set;
 } codes[] = {
-    {CLCTL_UNKNOWN, OF_ALL, control_nothing, 0},
+    {CLCTL_UNKNOWN, OF_ALL, control_return_empty, 0},
     {CLCTL_GET_CHARACTERISTICS, OF_NAMED | OF_TYPED, control_get_zero, 0},
     {CLCTL_GET_FLAGS, OF_NAMED | OF_TYPED, control_get_zero, 0},
     {CLCTL_GET_NAME, OF_NAMED, control_get_name, 0},
@@ -34,19 +34,19 @@ static const struct code {
     {CLCTL_GET_NETWORK, OF(NETINTERFACE), control_get_network, 0},
     {CLCTL_GET_RESOURCE_TYPE, OF(RESOURCE), control_get_type, 0},
     {CLCTL_GET_CLASS_INFO, OF_TYPED, control_get_class, 0},
-    /* No type needs another, or has a disk to offer: the value list is only its end mark. */
+    /* No resource type requires another or offers disks, so these lists are empty. */
     {CLCTL_GET_REQUIRED_DEPENDENCIES, OF_TYPED, control_get_zero, 0},
     {CLCTL_STORAGE_GET_AVAILABLE_DISKS, OF(RESOURCE_TYPE), control_get_zero, 0},
-    {CLCTL_GET_REGISTRY_CHECKPOINTS, OF_TYPED, control_nothing, 0},
-    {CLCTL_GET_CRYPTO_CHECKPOINTS, OF_TYPED, control_nothing, 0},
+    {CLCTL_GET_REGISTRY_CHECKPOINTS, OF_TYPED, control_return_empty, 0},
+    {CLCTL_GET_CRYPTO_CHECKPOINTS, OF_TYPED, control_return_empty, 0},
     {CLCTL_GET_FAILURE_INFO, OF(RESOURCE) | OF(GROUP), control_get_failure_info, 0},
     {CLCTL_GET_LAST_MOVE_TIME, OF(GROUP), control_get_last_move, 0},
     {CLCTL_GET_STATE_CHANGE_TIME, OF(RESOURCE), control_get_state_time, 0},
     {CLCTL_QUERY_DELETE, OF(RESOURCE) | OF(GROUP), control_query_delete, 0},
     {CLCTL_QUERY_MAINTENANCE_MODE, OF(RESOURCE), control_query_maintenance, 0},
     {CLCTL_SET_MAINTENANCE_MODE, OF(RESOURCE), control_set_maintenance, 0},
-    {CLCTL_CHECK_VOTER_DOWN, OF(CLUSTER), control_check_voter, 0},
-    {CLCTL_CHECK_VOTER_EVICT, OF(CLUSTER), control_check_voter, 0},
+    {CLCTL_CHECK_VOTER_DOWN, OF(CLUSTER), control_check_quorum_without_node, 0},
+    {CLCTL_CHECK_VOTER_EVICT, OF(CLUSTER), control_check_quorum_without_node, 0},
 
     {CLCTL_GET_RO_COMMON_PROPERTIES, OF_ALL, control_get_properties, PROPERTIES_READ_ONLY},
     {CLCTL_GET_COMMON_PROPERTIES, OF_ALL, control_get_properties, PROPERTIES_COMMON},
@@ -67,7 +67,7 @@ static const struct code {
      PROPERTIES_PRIVATE},
 };
 
-/* The arguments that all control functions have, and what the function says of its object. */
+/* The arguments common to all Cluster*Control() functions, and the kind of their object. */
 struct arguments {
     CLUSTER_CONTROL_OBJECT object;
     enum handle_kind kind;
@@ -83,7 +83,7 @@ struct arguments {
 };
 
 /* Send a program's own control code to the handler of a resource. */
-static uint32_t serve_user_code(struct control *c, const struct object *host)
+static uint32_t forward_user_control_code(struct control *c, const struct object *host)
 {
     const struct value *answer = NULL;
     struct arena *a = c->subject.arena;
@@ -109,7 +109,7 @@ static uint32_t serve_user_code(struct control *c, const struct object *host)
     return result;
 }
 
-static uint32_t fetch_subject(struct control *c, const struct arguments *args)
+static uint32_t fetch_control_target(struct control *c, const struct arguments *args)
 {
     struct subject *of = &c->subject;
     const char *type = NULL;
@@ -122,11 +122,11 @@ static uint32_t fetch_subject(struct control *c, const struct arguments *args)
     return code != ERROR_SUCCESS ? code : type_look_up(of->session, type, of->arena, &of->type);
 }
 
-static uint32_t dispatch_code(struct control *c, const struct arguments *args,
-                              const struct object *host)
+static uint32_t dispatch_control_code(struct control *c, const struct arguments *args,
+                                      const struct object *host)
 {
     const DWORD function = FUNCTION(args->code);
-    /* Windows numbers these two codes of groups as codes of sets. */
+    /* Windows encodes these two group control codes with the object type of group sets. */
     bool is_groups = args->code == CLUSCTL_GROUP_GET_PROVIDER_GROUPS ||
                      args->code == CLUSCTL_GROUP_GET_PROVIDER_GROUPSETS;
     DWORD object = is_groups ? CLUS_OBJECT_GROUP : CLUSCTL_GET_CONTROL_OBJECT(args->code);
@@ -144,11 +144,11 @@ static uint32_t dispatch_code(struct control *c, const struct arguments *args,
         return ERROR_INVALID_FUNCTION;
     if ((args->code & CLCTL_MODIFY_MASK) != 0 && !c->object->may_change)
         return ERROR_ACCESS_DENIED;
-    uint32_t code = fetch_subject(c, args);
+    uint32_t code = fetch_control_target(c, args);
     if (code != ERROR_SUCCESS)
         return code;
     if (row == NULL)
-        return serve_user_code(c, host);
+        return forward_user_control_code(c, host);
     c->set = row->set;
     return row->serve(c);
 }
@@ -171,7 +171,7 @@ static uint32_t run_control(const struct arguments *args)
     c.subject.session = c.object->session;
     uint32_t code = object_get_argument(c.object, args->host, HANDLE_NODE, &host);
     if (code == ERROR_SUCCESS)
-        code = dispatch_code(&c, args, host);
+        code = dispatch_control_code(&c, args, host);
     if (code == ERROR_SUCCESS)
         code = bytes_copy_out(c.out.data, c.out.len, args->out, args->out_size, args->ret_size);
     bytes_release(&c.out);

@@ -29,7 +29,7 @@ static uint32_t read_input_text(const struct control *c, const char **ret)
     return *ret != NULL ? ERROR_SUCCESS : ERROR_INVALID_NAME;
 }
 
-uint32_t control_nothing(struct control *c)
+uint32_t control_return_empty(struct control *c)
 {
     (void)c;
     return ERROR_SUCCESS;
@@ -91,7 +91,7 @@ uint32_t control_get_provider_sets(struct control *c)
 
 uint32_t control_get_id(struct control *c)
 {
-    return reply_text(c, answer_id(c->subject.answer, c->subject.kind, c->subject.arena));
+    return reply_text(c, format_id(c->subject.answer, c->subject.kind, c->subject.arena));
 }
 
 uint32_t control_get_node(struct control *c)
@@ -107,7 +107,7 @@ uint32_t control_get_network(struct control *c)
 uint32_t control_get_type(struct control *c)
 {
     const char *type = "";
-    uint32_t code = type_name_of(c->subject.session, c->subject.answer, c->subject.arena, &type);
+    uint32_t code = get_type_name(c->subject.session, c->subject.answer, c->subject.arena, &type);
 
     return code != ERROR_SUCCESS ? code : reply_text(c, type);
 }
@@ -115,8 +115,8 @@ uint32_t control_get_type(struct control *c)
 uint32_t control_get_class(struct control *c)
 {
     const struct subject *of = &c->subject;
-    CLUSTER_RESOURCE_CLASS class =
-        type_class(of->kind == HANDLE_RESOURCE ? value_text(of->answer, "type") : of->type.name);
+    CLUSTER_RESOURCE_CLASS class = get_resource_class(
+        of->kind == HANDLE_RESOURCE ? value_text(of->answer, "type") : of->type.name);
 
     reply_dword(c, class);
     return reply_dword(c, class != CLUS_RESCLASS_UNKNOWN ? (DWORD)CLUS_RESSUBCLASS_SHARED : 0);
@@ -134,8 +134,8 @@ static uint32_t read_cluster_time(const struct subject *of, uint64_t *ret_ms)
     return code;
 }
 
-/* Get how often a group may fail over in a period. */
-static uint32_t failovers_allowed(const struct subject *of, uint64_t *ret)
+/* Get how often a group may fail over within its FailoverPeriod. */
+static uint32_t get_failover_threshold(const struct subject *of, uint64_t *ret)
 {
     const struct value *nodes = NULL;
     uint64_t hosts = 0;
@@ -143,7 +143,7 @@ static uint32_t failovers_allowed(const struct subject *of, uint64_t *ret)
     *ret = value_number(value_get(of->answer, "properties"), "FailoverThreshold");
     if (*ret != MAXDWORD)
         return ERROR_SUCCESS;
-    uint32_t code = listing_get(of->session, HANDLE_NODE, LISTING_ALL, of->arena, &nodes);
+    uint32_t code = list_objects(of->session, HANDLE_NODE, LISTING_ALL, of->arena, &nodes);
     VALUE_EACH (node, nodes)
         hosts += !value_is_true(node, "witness");
     *ret = hosts > 0 ? hosts - 1 : 0;
@@ -164,7 +164,7 @@ uint32_t control_get_failure_info(struct control *c)
 
     uint32_t code = read_cluster_time(of, &now_ms);
     if (code == ERROR_SUCCESS && is_group)
-        code = failovers_allowed(of, &allowed);
+        code = get_failover_threshold(of, &allowed);
     if (used == 0 || until_ms <= now_ms) { /* No period is running. */
         used = 0;
         until_ms = now_ms;
@@ -180,7 +180,7 @@ uint32_t control_get_last_move(struct control *c)
     const struct value *why = value_get(value_get(of->answer, "placement"), "why"), *owner = NULL;
     uint64_t moved_ms = value_number(why, "stamp_ms"), now_ms = 0, up_ms = GetTickCount64();
     CLUSCTL_GROUP_GET_LAST_MOVE_TIME_OUTPUT move;
-    FILETIME when = filetime_of_stamp(moved_ms);
+    FILETIME when = filetime_from_unix_ms(moved_ms);
 
     uint32_t code = read_cluster_time(of, &now_ms);
     if (code == ERROR_SUCCESS)
@@ -197,7 +197,7 @@ uint32_t control_get_last_move(struct control *c)
 
 uint32_t control_get_state_time(struct control *c)
 {
-    FILETIME when = filetime_of_stamp(value_number(c->subject.answer, "since_ms"));
+    FILETIME when = filetime_from_unix_ms(value_number(c->subject.answer, "since_ms"));
 
     bytes_append(&c->out, &when, sizeof when);
     return ERROR_SUCCESS;
@@ -232,7 +232,7 @@ uint32_t control_set_maintenance(struct control *c)
 
 /* Report whether a majority of the voters is up without the node that the input names. An evicted
  * voter no longer counts among the voters. */
-uint32_t control_check_voter(struct control *c)
+uint32_t control_check_quorum_without_node(struct control *c)
 {
     const struct subject *of = &c->subject;
     const struct value *node = NULL, *nodes = NULL;
@@ -243,11 +243,11 @@ uint32_t control_check_voter(struct control *c)
     if (code == ERROR_SUCCESS)
         code = object_look_up(of->session, HANDLE_NODE, name, of->arena, &node);
     if (code == ERROR_SUCCESS)
-        code = listing_get(of->session, HANDLE_NODE, LISTING_ALL, of->arena, &nodes);
+        code = list_objects(of->session, HANDLE_NODE, LISTING_ALL, of->arena, &nodes);
     VALUE_EACH (n, nodes) {
         bool is_asked = value_number(n, "id") == value_number(node, "id");
 
-        if (!answer_is(n, "role", "voter") ||
+        if (!text_field_is(n, "role", "voter") ||
             (is_asked && c->code == CLUSCTL_CLUSTER_CHECK_VOTER_EVICT))
             continue;
         voters++;

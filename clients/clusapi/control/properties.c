@@ -1,4 +1,4 @@
-/* Reads the properties of properties.h. */
+/* Builds the Windows property lists of cluster objects; see properties.h. */
 #include "clients/clusapi/control/properties.h"
 
 #include <arpa/inet.h>
@@ -21,8 +21,8 @@ static void add_property(struct proplist_builder *list, const char *name, const 
         size_t count = 0;
 
         for (uint32_t i = 0; i < v->len; i++)
-            if (answer_text_at(v, i)[0] != '\0')
-                strings[count++] = answer_text_at(v, i);
+            if (reply_string_at(v, i)[0] != '\0')
+                strings[count++] = reply_string_at(v, i);
         proplist_add_multi_sz(list, name, strings, count);
     }
 }
@@ -35,16 +35,16 @@ static void add_text(struct proplist_builder *list, const char *name, const stru
 
 /* -------------------------------------------------------------- read-only */
 
-static uint32_t add_group_read_only(struct subject *of, struct proplist_builder *list)
+static uint32_t add_group_read_only_properties(struct subject *of, struct proplist_builder *list)
 {
     struct key_step read = {
         .key = key_path_of(HANDLE_GROUP, value_number(of->answer, "id"), of->arena),
         .value.name = "GroupType"};
     uint32_t type = ClusGroupTypeUnknown, code = store_read(of->session, &read, 1, of->arena);
 
-    /* Programs find guests by the type of their groups, which only CreateClusterGroupEx() sets. */
+    /* Programs find VMs by their group type, which only CreateClusterGroupEx() sets; infer it. */
     VALUE_EACH (resource, value_get(of->answer, "resources"))
-        if (answer_is(resource, "type", "Virtual Machine"))
+        if (text_field_is(resource, "type", "Virtual Machine"))
             type = ClusGroupTypeVirtualMachine;
     add_text(list, "Name", of->answer, "name");
     proplist_add_dword(list, "GroupType", key_value_dword(&read.value, type));
@@ -52,10 +52,10 @@ static uint32_t add_group_read_only(struct subject *of, struct proplist_builder 
     return code;
 }
 
-static uint32_t add_resource_read_only(struct subject *of, struct proplist_builder *list)
+static uint32_t add_resource_read_only_properties(struct subject *of, struct proplist_builder *list)
 {
     const char *type = "";
-    uint32_t code = type_name_of(of->session, of->answer, of->arena, &type);
+    uint32_t code = get_type_name(of->session, of->answer, of->arena, &type);
 
     add_text(list, "Name", of->answer, "name");
     proplist_add_sz(list, "Type", type);
@@ -65,7 +65,7 @@ static uint32_t add_resource_read_only(struct subject *of, struct proplist_build
     return code;
 }
 
-static uint32_t add_node_read_only(struct subject *of, struct proplist_builder *list)
+static uint32_t add_node_read_only_properties(struct subject *of, struct proplist_builder *list)
 {
     const DWORD version = CLUSTER_MAKE_VERSION(NT10_MAJOR_VERSION, 0);
     const char *target = value_text(of->answer, "drain_target");
@@ -83,14 +83,14 @@ static uint32_t add_node_read_only(struct subject *of, struct proplist_builder *
     proplist_add_dword(list, "NodeDrainStatus", (uint32_t)value_number(of->answer, "drain_code"));
     proplist_add_dword(list, "NodeDrainTarget",
                        node != NULL ? (uint32_t)value_number(node, "id") : MAXDWORD);
-    proplist_add_dword(list, "DynamicWeight", answer_is(of->answer, "role", "voter"));
+    proplist_add_dword(list, "DynamicWeight", text_field_is(of->answer, "role", "voter"));
     proplist_add_dword(list, "StatusInformation",
                        (uint32_t)value_number(of->answer, "status_code"));
     return code;
 }
 
-/* Append Address, and the lists of addresses of each family. Returns whether it is IPv4. */
-static bool addresses_add(const struct value *answer, struct proplist_builder *list)
+/* Append the properties Address, Ipv4Addresses and Ipv6Addresses. Returns true for IPv4. */
+static bool add_address_properties(const struct value *answer, struct proplist_builder *list)
 {
     const char *address = value_text(answer, "address");
     bool is_v4 = strchr(address, ':') == NULL;
@@ -101,14 +101,14 @@ static bool addresses_add(const struct value *answer, struct proplist_builder *l
     return is_v4;
 }
 
-static void add_network_read_only(struct subject *of, struct proplist_builder *list)
+static void add_network_read_only_properties(struct subject *of, struct proplist_builder *list)
 {
     unsigned bits = (unsigned)value_number(of->answer, "prefix_length");
     const char *length = arena_printf(of->arena, "%u", bits);
     char mask[INET_ADDRSTRLEN] = "";
 
     add_text(list, "Name", of->answer, "name");
-    bool is_v4 = addresses_add(of->answer, list) && bits <= 32;
+    bool is_v4 = add_address_properties(of->answer, list) && bits <= 32;
     if (is_v4)
         inet_ntop(AF_INET, &(uint32_t){htonl((uint32_t)(~UINT64_C(0) << (32 - bits)))}, mask,
                   sizeof mask);
@@ -123,20 +123,20 @@ static uint32_t add_read_only_properties(struct subject *of, struct proplist_bui
 {
     switch (of->kind) {
     case HANDLE_GROUP:
-        return add_group_read_only(of, list);
+        return add_group_read_only_properties(of, list);
     case HANDLE_RESOURCE:
-        return add_resource_read_only(of, list);
+        return add_resource_read_only_properties(of, list);
     case HANDLE_NODE:
-        return add_node_read_only(of, list);
+        return add_node_read_only_properties(of, list);
     case HANDLE_NETWORK:
-        add_network_read_only(of, list);
+        add_network_read_only_properties(of, list);
         break;
     case HANDLE_INTERFACE:
         add_text(list, "Name", of->answer, "name");
         add_text(list, "Node", of->answer, "node");
         add_text(list, "Network", of->answer, "network");
         add_text(list, "Adapter", of->answer, "adapter");
-        addresses_add(of->answer, list);
+        add_address_properties(of->answer, list);
         break;
     case HANDLE_CLUSTER:
         add_text(list, "ClusterName", of->answer, "name");
@@ -159,7 +159,7 @@ static uint32_t fetch_resource_type(struct subject *of)
     return session_call(of->session, &call, of->arena, &of->type.description);
 }
 
-static void add_type_common(struct subject *of, struct proplist_builder *list)
+static void add_type_common_properties(struct subject *of, struct proplist_builder *list)
 {
     static const char *const intervals[][2] = {{"LooksAlivePollInterval", "looks_alive_ms"},
                                                {"IsAlivePollInterval", "is_alive_ms"}};
@@ -184,7 +184,7 @@ static uint32_t add_common_properties(struct subject *of, struct proplist_builde
     uint32_t code = of->kind == HANDLE_RESOURCE ? fetch_resource_type(of) : ERROR_SUCCESS;
 
     if (of->kind == HANDLE_NONE)
-        add_type_common(of, list);
+        add_type_common_properties(of, list);
     for (uint32_t i = 0; code == ERROR_SUCCESS && all != NULL && i < all->len; i++) {
         const struct value *name = &all->pairs[i].key;
 
@@ -196,7 +196,7 @@ static uint32_t add_common_properties(struct subject *of, struct proplist_builde
     if (code == ERROR_SUCCESS && (of->kind == HANDLE_GROUP || of->kind == HANDLE_RESOURCE)) {
         const struct value *state_source = of->answer;
 
-        if (answer_is(state_source, "persistent", "inherited")) {
+        if (text_field_is(state_source, "persistent", "inherited")) {
             code = of->group != NULL
                        ? ERROR_SUCCESS
                        : object_look_up(of->session, HANDLE_GROUP,
@@ -223,8 +223,8 @@ static const struct value *setting_find(const struct value *settings, const char
 
 /* Append a property in the format that its type declares. The cluster keeps a value as it was
  * given, and a number or a list may have been given as a string. */
-static void add_declared(struct proplist_builder *list, const struct value *declared,
-                         const struct value *set, struct arena *a)
+static void add_declared_property(struct proplist_builder *list, const struct value *declared,
+                                  const struct value *set, struct arena *a)
 {
     const char *name = value_text(declared, "name"), *text = value_text(declared, "default");
 
@@ -234,16 +234,16 @@ static void add_declared(struct proplist_builder *list, const struct value *decl
         text = arena_printf(a, "%u", (unsigned)set->uint);
     if (set != NULL && set->type == VALUE_ARRAY)
         add_property(list, name, set, a);
-    else if (answer_is(declared, "type", "DWORD"))
+    else if (text_field_is(declared, "type", "DWORD"))
         proplist_add_dword(list, name,
                            (uint32_t)strtoull(text, NULL, strpbrk(text, "xX") != NULL ? 16 : 10));
-    else if (answer_is(declared, "type", "MULTI_SZ"))
+    else if (text_field_is(declared, "type", "MULTI_SZ"))
         proplist_add_multi_sz(list, name, &text, text[0] != '\0');
     else
         proplist_add_sz(list, name, text);
 }
 
-static uint32_t add_resource_private(struct subject *of, struct proplist_builder *list)
+static uint32_t add_resource_private_properties(struct subject *of, struct proplist_builder *list)
 {
     const struct value *settings = value_get_map(of->answer, "properties");
     uint32_t code = fetch_resource_type(of);
@@ -251,9 +251,9 @@ static uint32_t add_resource_private(struct subject *of, struct proplist_builder
     const struct value *common = value_get(of->type.description, "common");
 
     VALUE_EACH (property, declared)
-        add_declared(list, property, setting_find(settings, value_text(property, "name")),
-                     of->arena);
-    /* An agent that no node can describe takes any parameter. */
+        add_declared_property(list, property, setting_find(settings, value_text(property, "name")),
+                              of->arena);
+    /* Add undeclared parameters, too: an agent without metadata accepts any parameter. */
     for (uint32_t i = 0; code == ERROR_SUCCESS && settings != NULL && i < settings->len; i++) {
         const struct value *name = &settings->pairs[i].key;
 
@@ -282,7 +282,7 @@ uint32_t properties_get(struct subject *of, enum property_set set, struct propli
     if (set == PROPERTIES_COMMON)
         return add_common_properties(of, list);
     if (of->kind == HANDLE_RESOURCE)
-        return add_resource_private(of, list);
+        return add_resource_private_properties(of, list);
     uint32_t code = store_get(of->session, properties_key(of), of->arena, &stored);
     for (unsigned i = 0; i < stored.value_count; i++)
         key_value_add_to_list(&stored.values[i], list);
@@ -291,7 +291,7 @@ uint32_t properties_get(struct subject *of, enum property_set set, struct propli
 
 /* ------------------------------------------------------------------ lists */
 
-unsigned properties_pick(const struct proplist_builder *from, const char *const *names,
+unsigned pick_properties(const struct proplist_builder *from, const char *const *names,
                          struct proplist_builder *to)
 {
     struct proplist list = wide_list_of(from);
@@ -309,7 +309,7 @@ unsigned properties_pick(const struct proplist_builder *from, const char *const 
     return found;
 }
 
-void properties_names(const struct proplist_builder *list, struct bytes *out)
+void append_property_names(const struct proplist_builder *list, struct bytes *out)
 {
     struct proplist reader = wide_list_of(list);
     struct proplist_property p;
@@ -319,7 +319,7 @@ void properties_names(const struct proplist_builder *list, struct bytes *out)
     wide_append(out, "");
 }
 
-void properties_format_add(struct proplist_builder *formats, const char *name, WORD format)
+void add_property_format(struct proplist_builder *formats, const char *name, WORD format)
 {
     const struct proplist_value value = {PROPLIST_WORD, sizeof format, (const uint8_t *)&format,
                                          PROPLIST_WCHAR};

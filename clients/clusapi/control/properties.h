@@ -10,33 +10,33 @@
 
 enum property_set { PROPERTIES_READ_ONLY, PROPERTIES_COMMON, PROPERTIES_PRIVATE };
 
-/* An object with properties. All borrowed. */
+/* A cluster object or resource type whose properties are accessed. All pointers are borrowed. */
 struct subject {
     struct session *session;
     enum handle_kind kind;      /* HANDLE_NONE: a resource type. */
-    const struct value *answer; /* The object, as its `get` call shows it. */
-    /* The type itself; or the type of a resource, once properties_get() has looked it up. */
+    const struct value *answer; /* The object, as the cluster's reply to NOUN.get. */
+    /* The resource type itself, or a resource's type once properties_get() has looked it up. */
     struct type type;
-    const struct value *group; /* The group of a resource, likewise. */
+    const struct value *group; /* A resource's group, once looked up. */
     struct arena *arena;
 };
 
 /* Append the properties of one set to `list`, whose layout is PROPLIST_WCHAR. */
 uint32_t properties_get(struct subject *of, enum property_set set, struct proplist_builder *list);
-/* Set the properties of `list`, all or none; with `only_check`, report what that would return. A
- * property that has its value already is not set again. */
+/* Set the properties of `list` atomically; with `only_check`, only validate them. A property that
+ * already has the given value is not set again. */
 uint32_t properties_set(struct subject *of, enum property_set set, struct proplist list,
                         bool only_check);
 
 /* Append the properties of `from` that `names` has to `to`. `names` ends with NULL. Returns how
  * many of the names were found. */
-unsigned properties_pick(const struct proplist_builder *from, const char *const *names,
+unsigned pick_properties(const struct proplist_builder *from, const char *const *names,
                          struct proplist_builder *to);
 /* Append the names of the properties of `list` to `out`, as a MULTI_SZ. */
-void properties_names(const struct proplist_builder *list, struct bytes *out);
-/* Append to a list of formats: its properties are WORDs, CLUSPROP_FORMAT_... */
-void properties_format_add(struct proplist_builder *formats, const char *name, WORD format);
-/* Get the path of the key that has the subject's private properties. */
+void append_property_names(const struct proplist_builder *list, struct bytes *out);
+/* Append a property's format, a CLUSPROP_FORMAT_... WORD, to the list `formats`. */
+void add_property_format(struct proplist_builder *formats, const char *name, WORD format);
+/* Get the path of the registry key that holds the object's private properties. */
 const char *properties_key(const struct subject *of);
 
 #endif

@@ -1,4 +1,4 @@
-/* Sets the properties of properties.h. */
+/* Sets the properties of cluster objects from Windows property lists; see properties.h. */
 #include "base/text.h"
 #include "clients/clusapi/answer.h"
 #include "clients/clusapi/control/properties.h"
@@ -14,11 +14,11 @@ static const char *const set_calls[HANDLE_KIND_COUNT] = {
     [HANDLE_NETWORK] = "network.set",
 };
 
-/* The properties of a caller's list that differ from what the subject has. */
+/* The properties in a caller's list that differ from the object's current values. */
 struct differences {
     struct key_value *values;
     unsigned count;
-    /* The list's other properties, which have their values already. They stand after these. */
+    /* The number of unchanged properties, which follow the changed ones in `values`. */
     unsigned equal_count;
 };
 
@@ -29,18 +29,18 @@ static bool is_compatible_type(uint32_t a, uint32_t b)
 
 /* Return whether `v` is a property that only Windows has, with the value that turns it off.
  * Installers set these along with the others. */
-static bool is_without_effect(const struct key_value *v, struct arena *a)
+static bool is_disabled_windows_only_property(const struct key_value *v, struct arena *a)
 {
     if (name_equal(v->name, "UseNetworkName") || name_equal(v->name, "InteractWithDesktop"))
         return key_value_dword(v, 1) == 0;
     return name_equal(v->name, "StartupParameters") && key_value_text(v, "-", a)[0] == '\0';
 }
 
-/* Compare `list` with `present`. A common property must be there, with the same format. Whether a
- * private property is right is for the cluster to say. */
-static uint32_t differences_find(const struct subject *of, enum property_set set,
-                                 struct proplist list, const struct proplist_builder *present,
-                                 struct differences *ret)
+/* Compare the caller's `list` with the current properties. A common property must exist, with the
+ * same format. Private properties are validated by the cluster. */
+static uint32_t diff_properties(const struct subject *of, enum property_set set,
+                                struct proplist list, const struct proplist_builder *present,
+                                struct differences *ret)
 {
     struct arena *a = of->arena;
     struct proplist have = wide_list_of(present);
@@ -57,7 +57,7 @@ static uint32_t differences_find(const struct subject *of, enum property_set set
             return reason_report(ERROR_INVALID_PARAMETER, v.name,
                                  known ? "the value has the wrong format for the property"
                                        : "no such writable common property");
-        if (!known && of->kind == HANDLE_RESOURCE && is_without_effect(&v, a))
+        if (!known && of->kind == HANDLE_RESOURCE && is_disabled_windows_only_property(&v, a))
             continue;
         if (fits && had.value.len == v.len && memcmp(had.value.data, v.data, v.len) == 0) {
             ret->values[ret->count + ret->equal_count++] = v;
@@ -69,7 +69,7 @@ static uint32_t differences_find(const struct subject *of, enum property_set set
     return ERROR_SUCCESS;
 }
 
-/* Write a value as the cluster takes properties; false if it has no such form. */
+/* Encode a property for an API call. Returns false for a format that the cluster lacks. */
 static bool property_encode(const struct key_value *v, struct sink *s, struct arena *a)
 {
     const struct proplist_value multi = {PROPLIST_MULTI_SZ, (uint32_t)v->len, v->data,
@@ -91,9 +91,9 @@ static bool property_encode(const struct key_value *v, struct sink *s, struct ar
     return v->type != REG_BINARY && v->type != REG_QWORD;
 }
 
-/* Add `d` to `more`, as the parameters of a `set` call. */
-static uint32_t settings_encode(struct subject *of, enum property_set set, struct differences d,
-                                struct call_params *more)
+/* Add the changed properties `d` to `more`, as the parameters of a NOUN.set call. */
+static uint32_t encode_set_parameters(struct subject *of, enum property_set set,
+                                      struct differences d, struct call_params *more)
 {
     const struct value *common = value_get(of->type.description, "common");
 
@@ -112,16 +112,16 @@ static uint32_t settings_encode(struct subject *of, enum property_set set, struc
         if (!property_encode(&d.values[i], s, of->arena))
             return reason_report(ERROR_INVALID_PARAMETER, d.values[i].name,
                                  "give a DWORD, a string or a list of strings");
-        /* The cluster has one list for both sets, and would set the common property. */
-        for (uint32_t j = 0; set == PROPERTIES_PRIVATE && j < answer_count(common); j++)
-            if (name_equal(answer_text_at(common, j), d.values[i].name))
+        /* Refuse a private property with a common one's name: the cluster would set the latter. */
+        for (uint32_t j = 0; set == PROPERTIES_PRIVATE && j < array_length(common); j++)
+            if (name_equal(reply_string_at(common, j), d.values[i].name))
                 return reason_report(ERROR_INVALID_PARAMETER, d.values[i].name,
                                      "this is a common property");
     }
     return ERROR_SUCCESS;
 }
 
-static struct object subject_as_object(const struct subject *of)
+static struct object make_object_reference(const struct subject *of)
 {
     return (struct object){.handled.kind = of->kind,
                            .session = of->session,
@@ -132,27 +132,27 @@ static struct object subject_as_object(const struct subject *of)
                            .id = value_number(of->answer, "id")};
 }
 
-/* The properties that are left out as equal must still be so when the others are set. So the call
- * expects `changed_index`, which is 0 below functional level 3. */
-static uint32_t set_on_object(struct subject *of, enum property_set set, struct differences d,
-                              uint64_t changed_index, bool only_check)
+/* Properties omitted as unchanged must still be unchanged when the others are set. So the API call
+ * is conditional on `changed_index`, which is 0 below functional level 3. */
+static uint32_t set_object_properties(struct subject *of, enum property_set set,
+                                      struct differences d, uint64_t changed_index, bool only_check)
 {
-    const struct object o = subject_as_object(of);
+    const struct object o = make_object_reference(of);
     struct call_params more = {0};
     struct call call = {.method = set_calls[of->kind], .more = &more};
 
     if (!only_check && d.equal_count > 0 && changed_index != 0)
         sink_uint(params_add(&more, "expect"), changed_index);
-    uint32_t code = settings_encode(of, set, d, &more);
+    uint32_t code = encode_set_parameters(of, set, d, &more);
     if (code == ERROR_SUCCESS)
         code = only_check ? object_dry_run(&o, &call) : object_send(&o, &call);
     params_release(&more);
     return only_check && code == ERROR_RESOURCE_PROPERTIES_STORED ? ERROR_SUCCESS : code;
 }
 
-/* Write `d` to the registry. A value without bytes deletes its property. The equal ones are
- * written, too: another caller may have changed them since they were read. */
-static uint32_t set_in_registry(struct subject *of, const char *key, struct differences d)
+/* An empty value deletes its property. Unchanged properties are written, too: another client may
+ * have changed them since they were read. */
+static uint32_t save_in_registry(struct subject *of, const char *key, struct differences d)
 {
     unsigned count = d.count + d.equal_count;
     struct key_step *steps = arena_alloc(of->arena, count * sizeof *steps);
@@ -173,25 +173,25 @@ static uint32_t try_set_properties(struct subject *of, enum property_set set, st
     proplist_builder_init(&present, PROPLIST_WCHAR);
     uint32_t code = properties_get(of, set, &present);
     if (code == ERROR_SUCCESS)
-        code = differences_find(of, set, list, &present, &d);
+        code = diff_properties(of, set, list, &present, &d);
     proplist_builder_release(&present);
     if (code != ERROR_SUCCESS || d.count == 0)
         return code;
 
     if (set == PROPERTIES_PRIVATE && of->kind != HANDLE_RESOURCE)
-        return only_check ? ERROR_SUCCESS : set_in_registry(of, properties_key(of), d);
+        return only_check ? ERROR_SUCCESS : save_in_registry(of, properties_key(of), d);
     if (of->kind != HANDLE_NONE)
-        return set_on_object(of, set, d, changed_index, only_check);
+        return set_object_properties(of, set, d, changed_index, only_check);
     if (of->type.agent == NULL)
         return ERROR_RESOURCE_PROPERTY_UNCHANGEABLE;
     return only_check ? ERROR_SUCCESS
-                      : set_in_registry(of, key_path_of_type(of->type.name, of->arena), d);
+                      : save_in_registry(of, key_path_of_type(of->type.name, of->arena), d);
 }
 
-/* Read the object again. A network's settings count as the cluster's, whose index is read first. */
-static uint32_t subject_refresh(struct subject *of, uint64_t *ret_changed_index)
+/* Network settings are versioned with the cluster's, so read the cluster's index first. */
+static uint32_t reread_target_object(struct subject *of, uint64_t *ret_changed_index)
 {
-    const struct object o = subject_as_object(of);
+    const struct object o = make_object_reference(of);
     const struct value *cluster = NULL;
     uint32_t code = of->kind == HANDLE_NETWORK
                         ? object_look_up(of->session, HANDLE_CLUSTER, NULL, of->arena, &cluster)
@@ -211,7 +211,7 @@ uint32_t properties_set(struct subject *of, enum property_set set, struct propli
     uint32_t code = ERROR_REVISION_MISMATCH;
 
     for (unsigned i = 0; code == ERROR_REVISION_MISMATCH && i < TRIES_MAX; i++) {
-        code = i > 0 || of->kind == HANDLE_NETWORK ? subject_refresh(of, &changed_index)
+        code = i > 0 || of->kind == HANDLE_NETWORK ? reread_target_object(of, &changed_index)
                                                    : ERROR_SUCCESS;
         if (code == ERROR_SUCCESS)
             code = try_set_properties(of, set, list, changed_index, only_check);

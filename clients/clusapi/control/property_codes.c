@@ -3,7 +3,7 @@
 #include "clients/clusapi/control/control.h"
 #include "clients/clusapi/wide.h"
 
-static void reply_list(struct control *c, struct proplist_builder *list)
+static void reply_with_property_list(struct control *c, struct proplist_builder *list)
 {
     bytes_append(&c->out, list->bytes.data, list->bytes.len);
     proplist_builder_release(list);
@@ -15,7 +15,7 @@ uint32_t control_get_properties(struct control *c)
 
     proplist_builder_init(&list, PROPLIST_WCHAR);
     uint32_t code = properties_get(&c->subject, c->set, &list);
-    reply_list(c, &list);
+    reply_with_property_list(c, &list);
     return code;
 }
 
@@ -25,7 +25,7 @@ uint32_t control_enum_properties(struct control *c)
 
     proplist_builder_init(&list, PROPLIST_WCHAR);
     uint32_t code = properties_get(&c->subject, c->set, &list);
-    properties_names(&list, &c->out);
+    append_property_names(&list, &c->out);
     proplist_builder_release(&list);
     return code;
 }
@@ -41,10 +41,9 @@ uint32_t control_get_formats(struct control *c)
     if (code == ERROR_SUCCESS && c->set == PROPERTIES_COMMON)
         code = properties_get(&c->subject, PROPERTIES_READ_ONLY, &list);
     for (struct proplist reader = wide_list_of(&list); proplist_next(&reader, &p);)
-        properties_format_add(&formats, proplist_name(&p, c->subject.arena),
-                              LOWORD(p.value.syntax));
+        add_property_format(&formats, proplist_name(&p, c->subject.arena), LOWORD(p.value.syntax));
     proplist_builder_release(&list);
-    reply_list(c, &formats);
+    reply_with_property_list(c, &formats);
     return code;
 }
 
@@ -57,15 +56,15 @@ uint32_t control_get_resource_formats(struct control *c)
 
     proplist_builder_init(&formats, PROPLIST_WCHAR);
     VALUE_EACH (p, declared)
-        properties_format_add(&formats, value_text(p, "name"),
-                              answer_is(p, "type", "DWORD")      ? CLUSPROP_FORMAT_DWORD
-                              : answer_is(p, "type", "MULTI_SZ") ? CLUSPROP_FORMAT_MULTI_SZ
-                                                                 : CLUSPROP_FORMAT_SZ);
-    reply_list(c, &formats);
+        add_property_format(&formats, value_text(p, "name"),
+                            text_field_is(p, "type", "DWORD")      ? CLUSPROP_FORMAT_DWORD
+                            : text_field_is(p, "type", "MULTI_SZ") ? CLUSPROP_FORMAT_MULTI_SZ
+                                                                   : CLUSPROP_FORMAT_SZ);
+    reply_with_property_list(c, &formats);
     return ERROR_SUCCESS;
 }
 
-static uint32_t set_from_input(struct control *c, bool only_check)
+static uint32_t set_properties_from_input(struct control *c, bool only_check)
 {
     struct proplist list;
     uint32_t code = c->in_size > 0 ? wide_list_open(c->in, c->in_size, &list) : ERROR_INVALID_DATA;
@@ -75,10 +74,10 @@ static uint32_t set_from_input(struct control *c, bool only_check)
 
 uint32_t control_set_properties(struct control *c)
 {
-    return set_from_input(c, false);
+    return set_properties_from_input(c, false);
 }
 
 uint32_t control_validate_properties(struct control *c)
 {
-    return set_from_input(c, true);
+    return set_properties_from_input(c, true);
 }

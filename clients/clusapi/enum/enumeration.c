@@ -1,4 +1,4 @@
-/* Makes enumerations, and hands their items out. */
+/* Creates the enumerations of the Windows cluster API, and returns their items. */
 #include "clients/clusapi/enum/enumeration.h"
 
 #include "base/memory.h"
@@ -47,7 +47,7 @@ struct item *enumeration_add(struct enumeration *e, DWORD type, const char *id, 
 struct item *enumeration_add_object(struct enumeration *e, DWORD type, enum handle_kind kind,
                                     const struct value *object)
 {
-    return enumeration_add(e, type, answer_id(object, kind, &e->arena), value_text(object, "name"));
+    return enumeration_add(e, type, format_id(object, kind, &e->arena), value_text(object, "name"));
 }
 
 void enumeration_add_all(struct enumeration *e, DWORD type, enum handle_kind kind,
@@ -104,14 +104,14 @@ static DWORD get_item_name(void *handle, enum handle_kind kind, DWORD index, DWO
     return code;
 }
 
-/* A structure of the Ex functions being put together, followed by what its members point to. */
+/* The output of a Cluster*EnumEx() call: a structure, followed by the data that it points to. */
 struct packing {
     struct bytes bytes;
     uintptr_t buffer; /* The caller's. */
 };
 
 /* Append bytes, and get the address that they will have in the caller's buffer. */
-static void *span_pack(struct packing *p, struct span span, DWORD *ret_size)
+static void *pack_bytes_for_caller(struct packing *p, struct span span, DWORD *ret_size)
 {
     uintptr_t at = p->buffer + p->bytes.len;
 
@@ -120,51 +120,51 @@ static void *span_pack(struct packing *p, struct span span, DWORD *ret_size)
     return span.len > 0 ? (void *)at : NULL; /* NOLINT(performance-no-int-to-ptr): see above. */
 }
 
-static WCHAR *text_pack(struct packing *p, const char *text, DWORD *ret_size)
+static WCHAR *pack_text_for_caller(struct packing *p, const char *text, DWORD *ret_size)
 {
     struct bytes wide = BYTES_INIT;
 
     wide_append(&wide, text);
-    WCHAR *at = span_pack(p, (struct span){wide.data, wide.len}, ret_size);
+    WCHAR *at = pack_bytes_for_caller(p, (struct span){wide.data, wide.len}, ret_size);
     bytes_release(&wide);
     return at;
 }
 
-static void basic_item_pack(struct packing *p, const struct item *item)
+static void pack_basic_enum_item(struct packing *p, const struct item *item)
 {
     CLUSTER_ENUM_ITEM to = {.dwVersion = CLUSTER_ENUM_ITEM_VERSION, .dwType = item->type};
 
     bytes_append(&p->bytes, &to, sizeof to);
-    to.lpszId = text_pack(p, item->id, &to.cbId);
-    to.lpszName = text_pack(p, item->name, &to.cbName);
+    to.lpszId = pack_text_for_caller(p, item->id, &to.cbId);
+    to.lpszName = pack_text_for_caller(p, item->name, &to.cbName);
     memcpy(p->bytes.data, &to, sizeof to);
 }
 
-static void group_pack(struct packing *p, const struct item *item)
+static void pack_group_enum_item(struct packing *p, const struct item *item)
 {
     CLUSTER_GROUP_ENUM_ITEM to = {.dwVersion = CLUSTER_GROUP_ENUM_ITEM_VERSION,
                                   .state = (CLUSTER_GROUP_STATE)item->state};
 
     bytes_append(&p->bytes, &to, sizeof to);
-    to.lpszId = text_pack(p, item->id, &to.cbId);
-    to.lpszName = text_pack(p, item->name, &to.cbName);
-    to.lpszOwnerNode = text_pack(p, item->owner, &to.cbOwnerNode);
-    to.pProperties = span_pack(p, item->properties, &to.cbProperties);
-    to.pRoProperties = span_pack(p, item->read_only, &to.cbRoProperties);
+    to.lpszId = pack_text_for_caller(p, item->id, &to.cbId);
+    to.lpszName = pack_text_for_caller(p, item->name, &to.cbName);
+    to.lpszOwnerNode = pack_text_for_caller(p, item->owner, &to.cbOwnerNode);
+    to.pProperties = pack_bytes_for_caller(p, item->properties, &to.cbProperties);
+    to.pRoProperties = pack_bytes_for_caller(p, item->read_only, &to.cbRoProperties);
     memcpy(p->bytes.data, &to, sizeof to);
 }
 
-static void resource_pack(struct packing *p, const struct item *item)
+static void pack_resource(struct packing *p, const struct item *item)
 {
     CLUSTER_RESOURCE_ENUM_ITEM to = {.dwVersion = CLUSTER_RESOURCE_ENUM_ITEM_VERSION};
 
     bytes_append(&p->bytes, &to, sizeof to);
-    to.lpszId = text_pack(p, item->id, &to.cbId);
-    to.lpszName = text_pack(p, item->name, &to.cbName);
-    to.lpszOwnerGroupName = text_pack(p, item->owner, &to.cbOwnerGroupName);
-    to.lpszOwnerGroupId = text_pack(p, item->owner_id, &to.cbOwnerGroupId);
-    to.pProperties = span_pack(p, item->properties, &to.cbProperties);
-    to.pRoProperties = span_pack(p, item->read_only, &to.cbRoProperties);
+    to.lpszId = pack_text_for_caller(p, item->id, &to.cbId);
+    to.lpszName = pack_text_for_caller(p, item->name, &to.cbName);
+    to.lpszOwnerGroupName = pack_text_for_caller(p, item->owner, &to.cbOwnerGroupName);
+    to.lpszOwnerGroupId = pack_text_for_caller(p, item->owner_id, &to.cbOwnerGroupId);
+    to.pProperties = pack_bytes_for_caller(p, item->properties, &to.cbProperties);
+    to.pRoProperties = pack_bytes_for_caller(p, item->read_only, &to.cbRoProperties);
     memcpy(p->bytes.data, &to, sizeof to);
 }
 
@@ -231,13 +231,13 @@ NAME_FAMILY(ClusterResourceTypeEnum, ClusterResourceTypeGetEnumCount, ClusterRes
 NAME_FAMILY(ClusterNetworkEnum, ClusterNetworkGetEnumCount, ClusterNetworkCloseEnum, HNETWORKENUM,
             HANDLE_NETWORK_ENUM)
 ITEM_FAMILY(ClusterEnumEx, ClusterGetEnumCountEx, ClusterCloseEnumEx, HCLUSENUMEX,
-            HANDLE_CLUSTER_ENUM_EX, PCLUSTER_ENUM_ITEM, basic_item_pack)
+            HANDLE_CLUSTER_ENUM_EX, PCLUSTER_ENUM_ITEM, pack_basic_enum_item)
 ITEM_FAMILY(ClusterNodeEnumEx, ClusterNodeGetEnumCountEx, ClusterNodeCloseEnumEx, HNODEENUMEX,
-            HANDLE_NODE_ENUM_EX, PCLUSTER_ENUM_ITEM, basic_item_pack)
+            HANDLE_NODE_ENUM_EX, PCLUSTER_ENUM_ITEM, pack_basic_enum_item)
 ITEM_FAMILY(ClusterGroupEnumEx, ClusterGroupGetEnumCountEx, ClusterGroupCloseEnumEx, HGROUPENUMEX,
-            HANDLE_GROUP_ENUM_EX, PCLUSTER_GROUP_ENUM_ITEM, group_pack)
+            HANDLE_GROUP_ENUM_EX, PCLUSTER_GROUP_ENUM_ITEM, pack_group_enum_item)
 ITEM_FAMILY(ClusterResourceEnumEx, ClusterResourceGetEnumCountEx, ClusterResourceCloseEnumEx,
-            HRESENUMEX, HANDLE_RESOURCE_ENUM_EX, PCLUSTER_RESOURCE_ENUM_ITEM, resource_pack)
+            HRESENUMEX, HANDLE_RESOURCE_ENUM_EX, PCLUSTER_RESOURCE_ENUM_ITEM, pack_resource)
 
 DWORD WINAPI ClusterGroupSetGetEnumCount(HGROUPSETENUM hGroupSetEnum)
 {

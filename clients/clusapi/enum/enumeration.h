@@ -1,5 +1,5 @@
-/* An enumeration: items that were read when it was opened. Constant once it has a handle, so any
- * thread may read it. */
+/* An enumeration: a list of items, read when it was opened. It is immutable once it has a handle,
+ * so any thread may read it. */
 #ifndef HOLDFAST_CLIENTS_CLUSAPI_ENUM_ENUMERATION_H
 #define HOLDFAST_CLIENTS_CLUSAPI_ENUM_ENUMERATION_H
 
@@ -14,7 +14,7 @@ struct span {
 struct item {
     DWORD type; /* One bit of the dwType that the enumeration was opened with. */
     const char *id, *name;
-    /* Only in the enumerations of all groups and of all resources. */
+    /* These members are set only by ClusterGroupOpenEnumEx() and ClusterResourceOpenEnumEx(). */
     int state;
     const char *owner, *owner_id; /* The node of a group; the group of a resource. */
     struct span properties, read_only;
@@ -22,17 +22,16 @@ struct item {
 
 struct enumeration {
     struct handled handled;
-    struct arena arena; /* Has all that the items point to. */
+    struct arena arena; /* Holds all strings and bytes that the items point to. */
     struct bytes items; /* struct item[] */
 };
 
-/* The parameters of an enumeration. */
 struct enumeration_request {
     void *handle;
     enum handle_kind kind; /* Of `handle`. */
     DWORD types, valid_types;
     const void *more; /* For `fill`. */
-    /* Add the items. `o` is what `handle` stands for; `a` lives until `fill` returns. */
+    /* Adds the enumeration's items. `o` is the object of `handle`; `a` is a temporary arena. */
     uint32_t (*fill)(struct enumeration *e, const struct object *o,
                      const struct enumeration_request *r, struct arena *a);
 };

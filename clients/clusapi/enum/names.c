@@ -9,8 +9,8 @@
 
 static void add_names(struct enumeration *e, DWORD type, const struct value *names)
 {
-    for (uint32_t i = 0; i < answer_count(names); i++)
-        enumeration_add(e, type, "", answer_text_at(names, i));
+    for (uint32_t i = 0; i < array_length(names); i++)
+        enumeration_add(e, type, "", reply_string_at(names, i));
 }
 
 /* Add the objects of `kind` as items of `type`; none if `type` is 0. */
@@ -18,7 +18,7 @@ static uint32_t add_all_of_kind(struct enumeration *e, const struct object *o, D
                                 enum handle_kind kind, struct arena *a)
 {
     const struct value *objects = NULL;
-    uint32_t code = type != 0 ? listing_get(o->session, kind, LISTING_NAMES, a, &objects) : 0;
+    uint32_t code = type != 0 ? list_objects(o->session, kind, LISTING_NAMES, a, &objects) : 0;
 
     VALUE_EACH (item, objects)
         if (type != (DWORD)CLUSTER_ENUM_INTERNAL_NETWORK || value_is_true(item, "carries_cluster"))
@@ -99,9 +99,9 @@ HGROUPENUM WINAPI ClusterGroupOpenEnum(HGROUP hGroup, DWORD dwType)
                                                    CLUSTER_GROUP_ENUM_ALL, NULL, list_group_items});
 }
 
-/* The status has the sets among its groups, and every version of the cluster answers it. */
-static uint32_t list_sets(struct enumeration *e, const struct object *o,
-                          const struct enumeration_request *r, struct arena *a)
+/* Use cluster.status: it lists group sets among the groups, and every version supports it. */
+static uint32_t list_group_sets(struct enumeration *e, const struct object *o,
+                                const struct enumeration_request *r, struct arena *a)
 {
     const struct value *status = NULL;
     uint32_t code =
@@ -117,11 +117,11 @@ HGROUPSETENUM WINAPI ClusterGroupSetOpenEnum(HCLUSTER hCluster)
 {
     return enumeration_open(
         HANDLE_GROUP_SET_ENUM,
-        &(struct enumeration_request){hCluster, HANDLE_CLUSTER, 1, 1, NULL, list_sets});
+        &(struct enumeration_request){hCluster, HANDLE_CLUSTER, 1, 1, NULL, list_group_sets});
 }
 
-static uint32_t dependents_add(struct enumeration *e, const struct object *o,
-                               const struct value *resource, struct arena *a)
+static uint32_t add_dependent_resources(struct enumeration *e, const struct object *o,
+                                        const struct value *resource, struct arena *a)
 {
     const struct value *group = NULL;
     uint32_t code =
@@ -142,9 +142,9 @@ static uint32_t list_resource_items(struct enumeration *e, const struct object *
     if ((r->types & CLUSTER_RESOURCE_ENUM_DEPENDS) != 0)
         add_names(e, CLUSTER_RESOURCE_ENUM_DEPENDS, value_get(resource, "providers"));
     if (code == ERROR_SUCCESS && (r->types & CLUSTER_RESOURCE_ENUM_PROVIDES) != 0)
-        code = dependents_add(e, o, resource, a);
+        code = add_dependent_resources(e, o, resource, a);
     if (code == ERROR_SUCCESS && (r->types & CLUSTER_RESOURCE_ENUM_NODES) != 0)
-        code = listing_possible_owners(o->session, resource, a, &owners);
+        code = list_possible_owners(o->session, resource, a, &owners);
     enumeration_add_all(e, CLUSTER_RESOURCE_ENUM_NODES, HANDLE_NODE, owners);
     return code;
 }
@@ -170,7 +170,7 @@ static uint32_t list_type_items(struct enumeration *e, const struct object *o,
     if (code == ERROR_SUCCESS && (r->types & CLUSTER_RESOURCE_TYPE_ENUM_NODES) != 0)
         add_names(e, CLUSTER_RESOURCE_TYPE_ENUM_NODES, value_get(t.description, "nodes"));
     if (code == ERROR_SUCCESS && (r->types & CLUSTER_RESOURCE_TYPE_ENUM_RESOURCES) != 0)
-        code = type_resources(o->session, &t, a, &resources);
+        code = list_resources_of_type(o->session, &t, a, &resources);
     enumeration_add_all(e, CLUSTER_RESOURCE_TYPE_ENUM_RESOURCES, HANDLE_RESOURCE, resources);
     return code;
 }
@@ -199,9 +199,9 @@ static uint32_t list_node_items(struct enumeration *e, const struct object *o,
         enumeration_add_all(e, CLUSTER_NODE_ENUM_NETINTERFACES, HANDLE_INTERFACE,
                             value_get(node, "interfaces"));
     if (code == ERROR_SUCCESS && r->types != CLUSTER_NODE_ENUM_NETINTERFACES)
-        code = listing_get(o->session, HANDLE_GROUP, LISTING_STATES, a, &groups);
+        code = list_objects(o->session, HANDLE_GROUP, LISTING_STATES, a, &groups);
     VALUE_EACH (g, groups) {
-        if ((r->types & CLUSTER_NODE_ENUM_GROUPS) != 0 && answer_is(g, "owner", name))
+        if ((r->types & CLUSTER_NODE_ENUM_GROUPS) != 0 && text_field_is(g, "owner", name))
             enumeration_add_object(e, CLUSTER_NODE_ENUM_GROUPS, HANDLE_GROUP, g);
         if ((r->types & CLUSTER_NODE_ENUM_PREFERRED_GROUPS) != 0 &&
             value_has_str(value_get(g, "preferred"), name))
@@ -246,9 +246,9 @@ HNETWORKENUM WINAPI ClusterNetworkOpenEnum(HNETWORK hNetwork, DWORD dwType)
                                                           list_interfaces});
 }
 
-/* Get the name of the object that `wide` names; NULL for NULL. */
-static uint32_t name_resolve(const struct object *o, enum handle_kind kind, LPCWSTR wide,
-                             struct arena *a, const char **ret)
+/* Resolve the name or ID `wide` to the object's name. A NULL `wide` leaves *ret unchanged. */
+static uint32_t resolve_object_name(const struct object *o, enum handle_kind kind, LPCWSTR wide,
+                                    struct arena *a, const char **ret)
 {
     const struct value *object = NULL;
     const char *name = NULL;
@@ -269,14 +269,14 @@ static uint32_t list_matching_interfaces(struct enumeration *e, const struct obj
     const char *node = NULL, *network = NULL;
     const struct value *all = NULL;
 
-    uint32_t code = name_resolve(o, HANDLE_NODE, names[0], a, &node);
+    uint32_t code = resolve_object_name(o, HANDLE_NODE, names[0], a, &node);
     if (code == ERROR_SUCCESS)
-        code = name_resolve(o, HANDLE_NETWORK, names[1], a, &network);
+        code = resolve_object_name(o, HANDLE_NETWORK, names[1], a, &network);
     if (code == ERROR_SUCCESS)
-        code = listing_get(o->session, HANDLE_INTERFACE, LISTING_NAMES, a, &all);
+        code = list_objects(o->session, HANDLE_INTERFACE, LISTING_NAMES, a, &all);
     VALUE_EACH (item, all)
-        if ((node == NULL || answer_is(item, "node", node)) &&
-            (network == NULL || answer_is(item, "network", network)))
+        if ((node == NULL || text_field_is(item, "node", node)) &&
+            (network == NULL || text_field_is(item, "network", network)))
             enumeration_add_object(e, r->types, HANDLE_INTERFACE, item);
     return code;
 }

@@ -10,11 +10,11 @@ struct query {
     enum property_set set;
     LPCWSTR multi_sz;
     DWORD size;
-    const char **names; /* NULL follows the last one. */
+    const char **names; /* The property names, ending with NULL. */
     unsigned count;
 };
 
-static uint32_t query_parse(struct query *w, struct arena *a)
+static uint32_t parse_requested_properties(struct query *w, struct arena *a)
 {
     size_t len = w->multi_sz != NULL ? w->size / sizeof(WCHAR) : 0;
 
@@ -41,7 +41,7 @@ static uint32_t query_run(const struct query *w, struct subject *of, struct enum
     proplist_builder_init(&picked, PROPLIST_WCHAR);
     bool wants_all = strcmp(w->names[0], "*") == 0;
     uint32_t code = properties_get(of, w->set, wants_all ? &picked : &all);
-    if (code == ERROR_SUCCESS && !wants_all && properties_pick(&all, w->names, &picked) < w->count)
+    if (code == ERROR_SUCCESS && !wants_all && pick_properties(&all, w->names, &picked) < w->count)
         code = ERROR_INVALID_PARAMETER;
     *ret = (struct span){
         memcpy(arena_alloc(&e->arena, picked.bytes.len), picked.bytes.data, picked.bytes.len),
@@ -58,14 +58,14 @@ static uint32_t item_add(struct enumeration *e, struct subject *of, const struct
     item->state = (int)value_number(of->answer, "state_code");
     item->owner = arena_printf(&e->arena, "%s",
                                value_text(of->answer, of->group != NULL ? "group" : "owner"));
-    item->owner_id = answer_id(of->group, HANDLE_GROUP, &e->arena);
+    item->owner_id = format_id(of->group, HANDLE_GROUP, &e->arena);
     uint32_t code = query_run(&queries[0], of, e, &item->properties);
     return code != ERROR_SUCCESS ? code : query_run(&queries[1], of, e, &item->read_only);
 }
 
-/* Add a group that is in the list of groups. Only group.get has its properties. */
-static uint32_t group_add(struct enumeration *e, struct session *s, const struct value *listed,
-                          const struct query queries[2])
+/* The list of groups lacks their properties, so group.get is called if any are requested. */
+static uint32_t add_group_item(struct enumeration *e, struct session *s, const struct value *listed,
+                               const struct query queries[2])
 {
     struct arena a = {0};
     struct subject of = {.session = s, .kind = HANDLE_GROUP, .answer = listed, .arena = &a};
@@ -82,22 +82,22 @@ static uint32_t group_add(struct enumeration *e, struct session *s, const struct
 static uint32_t resources_add(struct enumeration *e, struct session *s, const struct value *groups,
                               const struct query queries[2], struct arena *a)
 {
-    /* The first resource's type serves for all: it only says which properties are common. */
+    /* One resource's type suffices for all: it is used only to list the common properties. */
     struct subject of = {.session = s, .kind = HANDLE_RESOURCE, .arena = a};
     const struct value *all = NULL;
-    uint32_t code = listing_get(s, HANDLE_RESOURCE,
-                                queries[0].count > 0 ? LISTING_ALL : LISTING_STATES, a, &all);
+    uint32_t code = list_objects(s, HANDLE_RESOURCE,
+                                 queries[0].count > 0 ? LISTING_ALL : LISTING_STATES, a, &all);
     uint32_t at = 0;
 
-    for (uint32_t i = 0; code == ERROR_SUCCESS && i < answer_count(all); i++) {
+    for (uint32_t i = 0; code == ERROR_SUCCESS && i < array_length(all); i++) {
         const char *group = value_text(&all->items[i], "group");
         uint32_t from = at;
 
-        /* Both lists are in the order of the groups. */
-        while (at < answer_count(groups) && !answer_is(&groups->items[at], "name", group))
+        /* The resource list is in the same group order as the group list. */
+        while (at < array_length(groups) && !text_field_is(&groups->items[at], "name", group))
             at++;
         of.answer = &all->items[i];
-        if (at < answer_count(groups)) {
+        if (at < array_length(groups)) {
             of.group = &groups->items[at];
         } else { /* The group was made or renamed after its list was read. */
             at = from;
@@ -118,20 +118,20 @@ static uint32_t list_items(struct enumeration *e, const struct object *o,
     const struct value *groups = NULL;
 
     memcpy(queries, r->more, sizeof queries);
-    uint32_t code = query_parse(&queries[0], a);
+    uint32_t code = parse_requested_properties(&queries[0], a);
     if (code == ERROR_SUCCESS)
-        code = query_parse(&queries[1], a);
+        code = parse_requested_properties(&queries[1], a);
     if (code == ERROR_SUCCESS)
-        code = listing_get(o->session, HANDLE_GROUP, LISTING_STATES, a, &groups);
+        code = list_objects(o->session, HANDLE_GROUP, LISTING_STATES, a, &groups);
     if (code == ERROR_SUCCESS && r->types == CLUSTER_ENUM_RESOURCE)
         return resources_add(e, o->session, groups, queries, a);
-    for (uint32_t i = 0; code == ERROR_SUCCESS && i < answer_count(groups); i++)
-        code = group_add(e, o->session, &groups->items[i], queries);
+    for (uint32_t i = 0; code == ERROR_SUCCESS && i < array_length(groups); i++)
+        code = add_group_item(e, o->session, &groups->items[i], queries);
     return code;
 }
 
-static void *with_properties_open(HCLUSTER cluster, DWORD type, LPCWSTR common, DWORD common_size,
-                                  LPCWSTR read_only, DWORD read_only_size, DWORD flags)
+static void *open_property_enum(HCLUSTER cluster, DWORD type, LPCWSTR common, DWORD common_size,
+                                LPCWSTR read_only, DWORD read_only_size, DWORD flags)
 {
     const struct query queries[] = {
         {.set = PROPERTIES_COMMON, .multi_sz = common, .size = common_size},
@@ -148,14 +148,14 @@ HGROUPENUMEX WINAPI ClusterGroupOpenEnumEx(HCLUSTER hCluster, LPCWSTR lpszProper
                                            DWORD cbProperties, LPCWSTR lpszRoProperties,
                                            DWORD cbRoProperties, DWORD dwFlags)
 {
-    return with_properties_open(hCluster, CLUSTER_ENUM_GROUP, lpszProperties, cbProperties,
-                                lpszRoProperties, cbRoProperties, dwFlags);
+    return open_property_enum(hCluster, CLUSTER_ENUM_GROUP, lpszProperties, cbProperties,
+                              lpszRoProperties, cbRoProperties, dwFlags);
 }
 
 HRESENUMEX WINAPI ClusterResourceOpenEnumEx(HCLUSTER hCluster, LPCWSTR lpszProperties,
                                             DWORD cbProperties, LPCWSTR lpszRoProperties,
                                             DWORD cbRoProperties, DWORD dwFlags)
 {
-    return with_properties_open(hCluster, CLUSTER_ENUM_RESOURCE, lpszProperties, cbProperties,
-                                lpszRoProperties, cbRoProperties, dwFlags);
+    return open_property_enum(hCluster, CLUSTER_ENUM_RESOURCE, lpszProperties, cbProperties,
+                              lpszRoProperties, cbRoProperties, dwFlags);
 }

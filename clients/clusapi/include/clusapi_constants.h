@@ -15,8 +15,8 @@
 
 /* -------------------------------------------------- flags of the Ex functions */
 
-/* The second and third name of 0x1 are from the text of Microsoft's documentation; no header of
- * Windows has them. */
+/* The second and third names for the flag 0x1 come from Microsoft's documentation; no Windows
+ * header has them. */
 #define CLUSAPI_GROUP_OFFLINE_IGNORE_RESOURCE_STATUS 0x00000001
 #define CLUSAPI_GROUP_OFFLINE_IGNORE_RESOURCE_LOCKED_STATUS 0x00000001
 #define CLUSAPI_OFFLINE_GROUP_IGNORE_RESOURCE_LOCKED_STATUS 0x00000001
@@ -37,7 +37,7 @@
 #define CLUSAPI_RESOURCE_OFFLINE_IGNORE_RESOURCE_LOCKED_STATUS 0x00000001
 #define CLUSAPI_RESOURCE_OFFLINE_FORCE_WITH_TERMINATION 0x00000002
 #define CLUSAPI_RESOURCE_OFFLINE_DO_NOT_UPDATE_PERSISTENT_STATE 0x00000004
-/* A caller may add a reason to the flags. It has no effect. */
+/* A caller may pass one of these reasons for taking a resource offline. They have no effect. */
 #define CLUSAPI_RESOURCE_OFFLINE_REASON_NONE 0x00000000
 #define CLUSAPI_RESOURCE_OFFLINE_REASON_UNKNOWN 0x00000001
 #define CLUSAPI_RESOURCE_OFFLINE_REASON_MOVING 0x00000002

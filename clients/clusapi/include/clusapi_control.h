@@ -98,7 +98,7 @@ typedef struct RESOURCE_FAILURE_INFO {
 } RESOURCE_FAILURE_INFO, *PRESOURCE_FAILURE_INFO;
 
 typedef struct _CLUSCTL_GROUP_GET_LAST_MOVE_TIME_OUTPUT {
-    ULONGLONG GetTickCount64; /* On the caller's machine; 0 if that has booted since. */
+    ULONGLONG GetTickCount64; /* The caller's uptime at the move; 0 if it has booted since. */
     SYSTEMTIME GetSystemTime;
     DWORD NodeId;
 } CLUSCTL_GROUP_GET_LAST_MOVE_TIME_OUTPUT, *PCLUSCTL_GROUP_GET_LAST_MOVE_TIME_OUTPUT;

@@ -3,7 +3,7 @@
 #ifndef HOLDFAST_CLUSAPI_CONTROL_CODES_H
 #define HOLDFAST_CLUSAPI_CONTROL_CODES_H
 
-/* Codes without their kind of object. */
+/* Control codes without the bits for the kind of object. */
 typedef enum CLCTL_CODES {
     CLCTL_UNKNOWN = 0x00000000,
     CLCTL_GET_CHARACTERISTICS = 0x00000005,

@@ -99,7 +99,7 @@ DWORD WINAPI ClusterNetworkEnum(HNETWORKENUM hNetworkEnum, DWORD dwIndex, LPDWOR
 DWORD WINAPI ClusterNetworkCloseEnum(HNETWORKENUM hNetworkEnum);
 
 #if CLUSAPI_VERSION >= CLUSAPI_VERSION_SERVER2008R2
-/* Like the functions without Ex, but with ids. pOptions must be NULL. */
+/* These enumerations are like those without Ex, but also return IDs. pOptions must be NULL. */
 HCLUSENUMEX WINAPI ClusterOpenEnumEx(HCLUSTER hCluster, DWORD dwType, PVOID pOptions);
 DWORD WINAPI ClusterGetEnumCountEx(HCLUSENUMEX hClusterEnum);
 DWORD WINAPI ClusterEnumEx(HCLUSENUMEX hClusterEnum, DWORD dwIndex, PCLUSTER_ENUM_ITEM pItem,

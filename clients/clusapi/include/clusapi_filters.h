@@ -37,7 +37,7 @@ typedef enum CLUSTER_CHANGE {
     CLUSTER_CHANGE_CLUSTER_STATE = 0x20000000,
     CLUSTER_CHANGE_CLUSTER_PROPERTY = 0x40000000,
 } CLUSTER_CHANGE;
-/* These two do not fit into an int, which C requires of an enumeration's members. */
+/* These two filters are macros, because C requires an enumerator to fit into an int. */
 #define CLUSTER_CHANGE_HANDLE_CLOSE 0x80000000U
 #define CLUSTER_CHANGE_ALL 0xFFFFFFFFU
 

@@ -25,7 +25,7 @@ typedef struct _CREATE_CLUSTER_CONFIG {
     BOOLEAN fEmptyCluster;
 } CREATE_CLUSTER_CONFIG, *PCREATE_CLUSTER_CONFIG;
 
-/* No callback is ever called, so the phases have no names. */
+/* Setup callbacks are never called, so no constants are defined for the phases. */
 typedef int CLUSTER_SETUP_PHASE, CLUSTER_SETUP_PHASE_TYPE, CLUSTER_SETUP_PHASE_SEVERITY,
     CLUSTER_UPGRADE_PHASE;
 typedef BOOL(WINAPI *PCLUSTER_SETUP_PROGRESS_CALLBACK)(PVOID, CLUSTER_SETUP_PHASE,

@@ -6,11 +6,11 @@
 /* For PauseClusterNodeEx: the drain waits until the locks on the node are gone. */
 #define HOLDFAST_NODE_PAUSE_WAIT_FOR_LOCKS 0x00010000
 
-/* A service passes this to lock, renew and unlock its own resource. It needs no permissions. */
+/* A service passes this handle to lock, renew and unlock its own resource, without permissions. */
 #define HOLDFAST_OWN_RESOURCE ((HRESOURCE)(LONG_PTR)-2)
 
 typedef enum HOLDFAST_LOCK_HOLDER {
-    HoldfastLockHolderDriver = 1, /* The resource's type, as for a guest during a backup. */
+    HoldfastLockHolderDriver = 1, /* The resource type's driver, as during a VM's backup. */
     HoldfastLockHolderService,
     HoldfastLockHolderOperator
 } HOLDFAST_LOCK_HOLDER;

@@ -39,7 +39,7 @@ DWORD WINAPI GetClusterNotify(HCHANGE hChange, DWORD_PTR *lpdwNotifyKey, LPDWORD
 BOOL WINAPI CloseClusterNotifyPort(HCHANGE hChange);
 
 #if CLUSAPI_VERSION >= CLUSAPI_VERSION_WINDOWS8
-/* Ports of the second version work in the same way, and report ids and new values, too. */
+/* Version 2 notification ports work like version 1, and also report IDs and new values. */
 HCHANGE WINAPI CreateClusterNotifyPortV2(HCHANGE hChange, HCLUSTER hCluster,
                                          NOTIFY_FILTER_AND_TYPE *Filters, DWORD dwFilterCount,
                                          DWORD_PTR dwNotifyKey);

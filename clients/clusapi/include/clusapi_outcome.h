@@ -7,7 +7,7 @@ typedef enum HOLDFAST_RESULT {
     HoldfastResultDone = 1,
     HoldfastResultFailed,
     HoldfastResultCancelled,
-    HoldfastResultAborted /* The owner was lost, or another operation took its place. */
+    HoldfastResultAborted /* The owner node was lost, or a later operation replaced this one. */
 } HOLDFAST_RESULT;
 
 typedef struct HOLDFAST_OUTCOME {

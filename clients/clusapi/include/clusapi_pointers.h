@@ -6,7 +6,7 @@
 /* NOLINTNEXTLINE(bugprone-macro-parentheses): the macro is a declaration. */
 #define HOLDFAST_POINTER(function, name) typedef __typeof__(function) *name
 
-/* GetClusterNotify has an overload in C++, so its name does not show its type. */
+/* GetClusterNotify is overloaded in C++, so __typeof__ cannot derive its pointer type. */
 typedef DWORD(WINAPI *PCLUSAPI_GET_CLUSTER_NOTIFY)(HCHANGE, DWORD_PTR *, LPDWORD, LPWSTR, LPDWORD,
                                                    DWORD);
 

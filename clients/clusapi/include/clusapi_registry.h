@@ -63,7 +63,7 @@ LONG WINAPI ClusterRegQueryValue(HKEY hKey, LPCWSTR lpszValueName, LPDWORD lpdwV
 DWORD WINAPI ClusterRegEnumValue(HKEY hKey, DWORD dwIndex, LPWSTR lpszValueName,
                                  LPDWORD lpcchValueName, LPDWORD lpdwType, LPBYTE lpData,
                                  LPDWORD lpcbData);
-/* Wait until the called node has all changes. Every read of this library does that anyway. */
+/* Wait until the connected node has applied all changes. Every read does that anyway. */
 LONG WINAPI ClusterRegSyncDatabase(HCLUSTER hCluster, DWORD flags);
 
 /* A batch is applied whole or not at all. Names of keys are relative to hKey. Values belong to the

@@ -1,5 +1,5 @@
-/* The values that Windows' disk resources answer with. No type here answers with them: they exist
- * so that programs which parse value lists compile. Included by clusapi_proplist.h. */
+/* The structures that Windows disk resources return. No Holdfast resource type returns them: they
+ * exist so that programs which parse value lists compile. Included by clusapi_proplist.h. */
 #ifndef HOLDFAST_CLUSAPI_STORAGE_H
 #define HOLDFAST_CLUSAPI_STORAGE_H
 

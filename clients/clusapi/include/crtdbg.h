@@ -1,4 +1,4 @@
-/* The assertions of Microsoft's <crtdbg.h>. As there, they are checked only with _DEBUG. */
+/* The assertions of Microsoft's <crtdbg.h>. As on Windows, they are active only with _DEBUG. */
 #ifndef HOLDFAST_CRTDBG_H
 #define HOLDFAST_CRTDBG_H
 

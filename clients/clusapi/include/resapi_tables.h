@@ -25,7 +25,7 @@ typedef struct RESUTIL_FILETIME_DATA {
 #define RESUTIL_PROPITEM_READ_ONLY 0x1
 #define RESUTIL_PROPITEM_REQUIRED 0x2
 #define RESUTIL_PROPITEM_SIGNED 0x4
-#define RESUTIL_PROPITEM_IN_MEMORY 0x8 /* Never read from the registry, or written to it. */
+#define RESUTIL_PROPITEM_IN_MEMORY 0x8 /* The property is never stored in the registry. */
 
 typedef struct RESUTIL_PROPERTY_ITEM {
     LPWSTR Name;
@@ -34,7 +34,7 @@ typedef struct RESUTIL_PROPERTY_ITEM {
     __extension__ union {
         DWORD_PTR DefaultPtr;
         DWORD Default;
-        LPVOID lpDefault; /* Of a BINARY or a MULTI_SZ, Minimum is the size. */
+        LPVOID lpDefault; /* For a BINARY or MULTI_SZ default, Minimum is the size. */
         PRESUTIL_LARGEINT_DATA LargeIntData;
         PRESUTIL_ULARGEINT_DATA ULargeIntData;
         PRESUTIL_FILETIME_DATA FileTimeData;
@@ -67,13 +67,13 @@ DWORD WINAPI ResUtilVerifyPrivatePropertyList(const PVOID pInPropertyList,
                                               DWORD cbInPropertyListSize);
 DWORD WINAPI ResUtilDupParameterBlock(LPBYTE pOutParams, const LPBYTE pInParams,
                                       const PRESUTIL_PROPERTY_ITEM pPropertyTable);
-/* Free what pOutParams points to, except what pInParams (NULL is fine) points to as well. */
+/* Free the values in the parameter block pOutParams, except those shared with pInParams, if any. */
 VOID WINAPI ResUtilFreeParameterBlock(LPBYTE pOutParams, const LPBYTE pInParams,
                                       const PRESUTIL_PROPERTY_ITEM pPropertyTable);
 
 /* ------------------------------------------------------ reading from a key */
 
-/* Get the table's properties; the values of the key that the table lacks; both; or all values. */
+/* These get the table's properties; the key's values not in the table; both; or all values. */
 DWORD WINAPI ResUtilGetProperties(HKEY hkeyClusterKey, const PRESUTIL_PROPERTY_ITEM pPropertyTable,
                                   PVOID pOutPropertyList, DWORD cbOutPropertyListSize,
                                   LPDWORD pcbBytesReturned, LPDWORD pcbRequired);
@@ -91,7 +91,7 @@ DWORD WINAPI ResUtilGetPrivateProperties(HKEY hkeyClusterKey, PVOID pOutProperty
 DWORD WINAPI ResUtilEnumPrivateProperties(HKEY hkeyClusterKey, LPWSTR pszOutProperties,
                                           DWORD cbOutPropertiesSize, LPDWORD pcbBytesReturned,
                                           LPDWORD pcbRequired);
-/* Add one property's size to a total, and 1 to a count; or write it and step behind it. */
+/* These add one property's size to a total and count it; or write it and advance the pointer. */
 DWORD WINAPI ResUtilGetPropertySize(HKEY hkeyClusterKey,
                                     const PRESUTIL_PROPERTY_ITEM pPropertyTableItem,
                                     LPDWORD pcbOutPropertyListSize, LPDWORD pnPropertyCount);

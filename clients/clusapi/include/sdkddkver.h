@@ -1,4 +1,4 @@
-/* The numbers of the versions of Windows. They select nothing here; CLUSAPI_VERSION does. */
+/* The Windows version numbers. They have no effect here; CLUSAPI_VERSION selects the API. */
 #ifndef HOLDFAST_SDKDDKVER_H
 #define HOLDFAST_SDKDDKVER_H
 

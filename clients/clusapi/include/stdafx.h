@@ -1,6 +1,5 @@
-/* The header that Visual Studio generates for a console program, for a source that comes without
- * it. A program's own wins: beside the source, or in any directory that is searched after this
- * one. */
+/* A substitute for the stdafx.h that Visual Studio generates for a console program. A program's own
+ * stdafx.h takes precedence: beside the source, or in any later include directory. */
 #pragma GCC system_header /* #include_next is an extension. */
 #if __has_include_next(<stdafx.h>)
 #include_next <stdafx.h>

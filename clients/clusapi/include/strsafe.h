@@ -16,7 +16,7 @@
 #define STRSAFE_E_INSUFFICIENT_BUFFER ((HRESULT)0x8007007A)
 #define STRSAFE_E_INVALID_PARAMETER ((HRESULT)0x80070057)
 
-/* Flags of the Ex functions. Their low byte is what the two FILL flags fill with. */
+/* Flags of the Ex functions. The low byte is the fill value for the two FILL flags. */
 #define STRSAFE_IGNORE_NULLS 0x0100     /* A NULL source is an empty text. */
 #define STRSAFE_FILL_BEHIND_NULL 0x0200 /* On success, fill the rest of the buffer. */
 #define STRSAFE_FILL_ON_FAILURE 0x0400  /* On failure, fill the buffer and end it with a NUL. */

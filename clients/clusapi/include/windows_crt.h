@@ -37,7 +37,7 @@ char *strtok_s(char *text, const char *separators, char **context);
 errno_t mbstowcs_s(size_t *converted, wchar_t *to, size_t size, const char *from, size_t count);
 errno_t wcstombs_s(size_t *converted, char *to, size_t size, const wchar_t *from, size_t count);
 
-/* The wide functions know the case of all letters in any locale; the narrow ones that of ASCII. */
+/* The wide comparisons fold the case of all letters in any locale; the narrow ones only ASCII. */
 int _wcsicmp(const wchar_t *a, const wchar_t *b);
 int _wcsnicmp(const wchar_t *a, const wchar_t *b, size_t count);
 int _stricmp(const char *a, const char *b);
@@ -53,7 +53,7 @@ wchar_t *_wcsupr(wchar_t *text);
 errno_t _wcslwr_s(wchar_t *text, size_t size);
 errno_t _wcsupr_s(wchar_t *text, size_t size);
 
-wchar_t *_wcsdup(const wchar_t *text); /* NULL gives NULL. The caller frees it. */
+wchar_t *_wcsdup(const wchar_t *text); /* The caller frees the copy. NULL gives NULL. */
 char *_strdup(const char *text);
 
 /* A number beyond the type's range gives its limit. */
@@ -63,12 +63,12 @@ long long _wtoi64(const wchar_t *text);
 long long _atoi64(const char *text);
 long long _wcstoi64(const wchar_t *text, wchar_t **end, int radix);
 unsigned long long _wcstoui64(const wchar_t *text, wchar_t **end, int radix);
-/* The radix is 2 to 36; only 10 has a sign. */
+/* The radix is 2 to 36; only radix 10 prints a minus sign. */
 errno_t _itow_s(int value, wchar_t *to, size_t size, int radix);
 errno_t _ultow_s(ULONG value, wchar_t *to, size_t size, int radix);
 errno_t _itoa_s(int value, char *to, size_t size, int radix);
 
-/* Paths are those of Linux. */
+/* These functions take Linux paths. */
 errno_t fopen_s(FILE **file, const char *path, const char *mode);
 FILE *_wfopen(const wchar_t *path, const wchar_t *mode);
 errno_t _wfopen_s(FILE **file, const wchar_t *path, const wchar_t *mode);

@@ -18,8 +18,8 @@
 
 #include "windows_crt.h"
 
-/* The kinds of the arguments after a format: two bits for each of the first 32, the
- * first argument in the lowest bits. */
+/* The type classes of printf arguments: two bits for each of the first 32 arguments after the
+ * format, the first in the lowest bits. */
 typedef unsigned long long holdfast_kinds;
 enum {
     HOLDFAST_KIND_OTHER,  /* %ld takes 64 bits. */
@@ -27,7 +27,7 @@ enum {
     HOLDFAST_KIND_NARROW, /* A pointer to char. */
     HOLDFAST_KIND_WIDE    /* A pointer to wchar_t, which in C is also int. */
 };
-/* The kinds of a va_list with the meaning of Windows: %ld takes 32 bits. */
+/* The argument classes assumed for a va_list under Windows rules: %ld takes 32 bits. */
 #define HOLDFAST_KINDS_WINDOWS 0x5555555555555555ULL
 
 HOLDFAST_EXPORTS_BEGIN
@@ -82,7 +82,7 @@ int WINAPI wvsprintfA(LPSTR to, LPCSTR format, va_list arguments);
 int sscanf_s(const char *text, const char *format, ...);
 int swscanf_s(const wchar_t *text, const wchar_t *format, ...);
 
-/* The standard's functions, for windows_stdio.h. */
+/* Replacements for the standard printf functions, used by windows_stdio.h. */
 int holdfast_kinds_fprintf(holdfast_kinds kinds, FILE *stream, const char *format, ...);
 int holdfast_kinds_snprintf(holdfast_kinds kinds, char *to, size_t size, const char *format, ...);
 int holdfast_kinds_fwprintf(holdfast_kinds kinds, FILE *stream, const wchar_t *format, ...);
@@ -107,7 +107,7 @@ HOLDFAST_ARRAY_FORM(vsprintf_s, char, const char *)
 HOLDFAST_ARRAY_FORM(swprintf_s, wchar_t, const wchar_t *)
 HOLDFAST_ARRAY_FORM(vswprintf_s, wchar_t, const wchar_t *)
 
-/* The functions that take a count after the size. */
+/* C++ array overloads for the functions that take a count after the buffer size. */
 #define HOLDFAST_COUNTED_ARRAY_FORM(name, unit)                                      \
     extern "C++" template <size_t size, typename... Rest>                            \
     inline int name(unit(&to)[size], size_t count, const unit *format, Rest... rest) \

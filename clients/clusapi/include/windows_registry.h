@@ -1,5 +1,5 @@
-/* The constants of the registry, for the cluster's: the ClusterReg functions of ClusAPI.h, and
- * those of windows_hive.h. Part of windows.h. */
+/* Registry constants, for the ClusterReg functions of ClusAPI.h and the functions of
+ * windows_hive.h. Part of windows.h. */
 #ifndef HOLDFAST_WINDOWS_REGISTRY_H
 #define HOLDFAST_WINDOWS_REGISTRY_H
 
@@ -19,7 +19,7 @@
 #define REG_QWORD 11
 #define REG_QWORD_LITTLE_ENDIAN 11
 
-/* Access to keys. <linux/input.h> has a KEY_ for each key of a keyboard, but none of these. */
+/* Access rights for registry keys. The KEY_ names of <linux/input.h> do not clash with these. */
 #define KEY_QUERY_VALUE 0x0001
 #define KEY_SET_VALUE 0x0002
 #define KEY_CREATE_SUB_KEY 0x0004
@@ -33,7 +33,7 @@
 #define KEY_EXECUTE 0x20019
 #define KEY_ALL_ACCESS 0xF003F
 
-/* Options of a new key, and whether it was new. */
+/* Options for creating a registry key, and whether the key was created or existed. */
 #define REG_OPTION_NON_VOLATILE 0
 #define REG_OPTION_VOLATILE 1
 #define REG_CREATED_NEW_KEY 1

@@ -14,8 +14,8 @@
 #include "windows_printf.h"
 
 #ifdef __cplusplus
-/* These undefine macros with the names of their functions, so they must come first. <string> calls
- * vsnprintf() and vswprintf() with the C library's formats. */
+/* These C++ headers undefine macros named like their functions, so they must come first. <string>
+ * calls vsnprintf() and vswprintf() with the C library's formats. */
 extern "C++" {
 #include <cstdio>
 #include <cwchar>
@@ -66,7 +66,7 @@ extern "C++" {
 #define HOLDFAST_KINDS_32(format, a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, ...) \
     (HOLDFAST_KINDS_16(a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, 0) |            \
      HOLDFAST_KINDS_16(__VA_ARGS__) << 32)
-/* The kinds of the arguments after the first. Zeroes fill the places of those that are missing. */
+/* Classify the types of the arguments after the format. Zeroes stand in for missing arguments. */
 #define HOLDFAST_KINDS(...) HOLDFAST_KINDS_32(__VA_ARGS__, \
     0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0)
 /* clang-format on */
@@ -113,8 +113,8 @@ template <typename First, typename... Rest> struct kinds<First, Rest...> {
     static constexpr holdfast_kinds value = kind<First>() | kinds<Rest...>::value << 2;
 };
 
-/* The buffer of std::wcout and std::wcerr. Their own would take the stream for wide functions
- * alone, or cut each character to a byte if another function came first. */
+/* A stream buffer for std::wcout and std::wcerr. The default one would make the stream wide-only,
+ * or truncate each character to a byte if a narrow function came first. */
 class wide_buffer : public std::wstreambuf
 {
   public:

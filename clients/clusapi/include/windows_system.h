@@ -16,7 +16,7 @@
 #define HEAP_ZERO_MEMORY 0x08U
 #define HEAP_REALLOC_IN_PLACE_ONLY 0x10U
 
-/* 15 on Windows. Programs size their buffers by it, and a host name of Linux has up to 64 bytes. */
+/* The limit is 15 on Windows. Programs size buffers by it, and Linux host names have up to 64. */
 #ifndef MAX_COMPUTERNAME_LENGTH
 #define MAX_COMPUTERNAME_LENGTH 64
 #endif
@@ -40,7 +40,7 @@ HOLDFAST_EXPORTS_BEGIN
 /* All memory comes from malloc(). A block that cannot be resized stays as it is. Without
  * LMEM_MOVEABLE a block keeps its address, so it can hardly grow. Added bytes are zero. */
 HLOCAL WINAPI LocalReAlloc(HLOCAL hMem, SIZE_T uBytes, UINT uFlags);
-SIZE_T WINAPI LocalSize(HLOCAL hMem); /* At least what was asked for. */
+SIZE_T WINAPI LocalSize(HLOCAL hMem); /* At least the size that was allocated. */
 HGLOBAL WINAPI GlobalAlloc(UINT uFlags, SIZE_T dwBytes);
 HGLOBAL WINAPI GlobalReAlloc(HGLOBAL hMem, SIZE_T dwBytes, UINT uFlags);
 HGLOBAL WINAPI GlobalFree(HGLOBAL hMem);
@@ -124,7 +124,7 @@ FARPROC WINAPI GetProcAddress(HMODULE hModule, LPCSTR lpProcName);
 DWORD WINAPI GetCurrentProcessId(void);
 DECLSPEC_NORETURN void WINAPI ExitProcess(UINT uExitCode);
 
-/* Write to stderr if HOLDFAST_DEBUG_OUTPUT is set: Windows, too, shows these only on request. */
+/* Write to stderr if HOLDFAST_DEBUG_OUTPUT is set; Windows also hides debug output by default. */
 void WINAPI OutputDebugStringW(LPCWSTR lpOutputString);
 void WINAPI OutputDebugStringA(LPCSTR lpOutputString);
 #define OutputDebugString OutputDebugStringW

@@ -1,7 +1,7 @@
-/* Threads, what they wait for, and what they lock. Part of windows.h.
+/* Threads, waitable objects and locks. Part of windows.h.
  *
  * Any thread. On failure a function returns FALSE or NULL, and GetLastError() gives the reason.
- * Objects belong to one process: one with a name gives ERROR_NOT_SUPPORTED, and security attributes
+ * Objects belong to one process: a named object gives ERROR_NOT_SUPPORTED, and security attributes
  * are ignored. */
 #ifndef HOLDFAST_WINDOWS_THREADS_H
 #define HOLDFAST_WINDOWS_THREADS_H
@@ -67,7 +67,7 @@ HANDLE WINAPI CreateMutexA(LPSECURITY_ATTRIBUTES lpMutexAttributes, BOOL bInitia
 BOOL WINAPI ReleaseMutex(HANDLE hMutex);
 #define CreateMutex CreateMutexW
 
-/* A wait takes one from the count. ERROR_TOO_MANY_POSTS if a release would exceed the maximum. */
+/* A wait decrements a semaphore. ERROR_TOO_MANY_POSTS if a release would exceed the maximum. */
 HANDLE WINAPI CreateSemaphoreW(LPSECURITY_ATTRIBUTES lpSemaphoreAttributes, LONG lInitialCount,
                                LONG lMaximumCount, LPCWSTR lpName);
 HANDLE WINAPI CreateSemaphoreA(LPSECURITY_ATTRIBUTES lpSemaphoreAttributes, LONG lInitialCount,
@@ -80,7 +80,7 @@ BOOL WINAPI ReleaseSemaphore(HANDLE hSemaphore, LONG lReleaseCount, LPLONG lpPre
 HANDLE WINAPI CreateThread(LPSECURITY_ATTRIBUTES lpThreadAttributes, SIZE_T dwStackSize,
                            LPTHREAD_START_ROUTINE lpStartAddress, LPVOID lpParameter,
                            DWORD dwCreationFlags, LPDWORD lpThreadId);
-/* Let a thread run that was made with CREATE_SUSPENDED. Returns 1, 0 if it ran, or (DWORD)-1. */
+/* Start a thread created with CREATE_SUSPENDED. Returns 1; 0 if already running; or (DWORD)-1. */
 DWORD WINAPI ResumeThread(HANDLE hThread);
 DECLSPEC_NORETURN void WINAPI ExitThread(DWORD dwExitCode);
 BOOL WINAPI GetExitCodeThread(HANDLE hThread, LPDWORD lpExitCode); /* STILL_ACTIVE while it runs. */
@@ -95,7 +95,7 @@ DWORD WINAPI WaitForSingleObject(HANDLE hHandle, DWORD dwMilliseconds);
 DWORD WINAPI WaitForMultipleObjects(DWORD nCount, const HANDLE *lpHandles, BOOL bWaitAll,
                                     DWORD dwMilliseconds);
 
-/* Close the handle of one of the objects above. A thread goes on running, and a wait waiting. */
+/* Close the handle of an event, mutex, semaphore or thread. Threads and waits are unaffected. */
 BOOL WINAPI CloseHandle(HANDLE hObject);
 
 HOLDFAST_EXPORTS_END

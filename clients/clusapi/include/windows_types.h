@@ -246,7 +246,7 @@ typedef struct _SECURITY_DESCRIPTOR_RELATIVE {
 #define RtlMoveMemory MoveMemory
 #define RtlFillMemory FillMemory
 
-/* These two enclose the declarations of what the library exports. */
+/* These two macros enclose the declarations of the library's exported functions. */
 /* clang-format off */
 #ifdef __cplusplus
 #define HOLDFAST_EXPORTS_BEGIN _Pragma("GCC visibility push(default)") extern "C" {

@@ -20,7 +20,7 @@ typedef struct WSAData {
     WORD wVersion, wHighVersion;
 } WSADATA, *LPWSADATA;
 
-/* Sockets need no preparation here. */
+/* Linux sockets need no initialization, so WSAStartup only reports a version. */
 static inline int WSAStartup(WORD wVersionRequested, LPWSADATA lpWSAData)
 {
     lpWSAData->wVersion = wVersionRequested;

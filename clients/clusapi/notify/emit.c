@@ -1,4 +1,4 @@
-/* Reports single changes of objects, with the buffers that Microsoft's protocol gives them. */
+/* Sends notifications about single changes of objects, with the data that Windows specifies. */
 #include "clients/clusapi/answer.h"
 #include "clients/clusapi/notify/emitter.h"
 #include "clients/clusapi/notify/filter.h"
@@ -10,14 +10,14 @@ static const char *parent_id(struct emitter *t, const struct mirrored *o)
     return o->parent != 0 ? object_id_text(mirror_parent_kind(o->kind), o->parent, &t->arena) : "";
 }
 
-static struct mirrored *parent_of(const struct emitter *t, const struct mirrored *o)
+static struct mirrored *find_parent_object(const struct emitter *t, const struct mirrored *o)
 {
     return mirror_find(&t->mirror, mirror_parent_kind(o->kind), o->parent);
 }
 
-struct notice notice_of(struct emitter *t, const struct mirrored *o, uint64_t flag)
+struct notice new_notice(struct emitter *t, const struct mirrored *o, uint64_t flag)
 {
-    return (struct notice){.topic = {filter_type_of(o->kind), o->id, o->name},
+    return (struct notice){.topic = {to_object_type(o->kind), o->id, o->name},
                            .flag = flag,
                            .id = object_id_text(o->kind, o->id, &t->arena),
                            .name = o->name,
@@ -25,7 +25,7 @@ struct notice notice_of(struct emitter *t, const struct mirrored *o, uint64_t fl
                            .type_name = o->type};
 }
 
-struct notice notice_of_cluster(struct emitter *t, uint64_t flag)
+struct notice new_cluster_notice(struct emitter *t, uint64_t flag)
 {
     const char *name = session_cluster_name(t->session, &t->arena);
 
@@ -33,9 +33,9 @@ struct notice notice_of_cluster(struct emitter *t, uint64_t flag)
         .topic = {CLUSTER_OBJECT_TYPE_CLUSTER, 0, name}, .flag = flag, .id = name, .name = name};
 }
 
-struct notice notice_of_state(struct emitter *t, const struct mirrored *o)
+struct notice new_state_notice(struct emitter *t, const struct mirrored *o)
 {
-    struct notice n = notice_of(t, o, filter_flags(filter_type_of(o->kind))->state);
+    struct notice n = new_notice(t, o, filter_flags(to_object_type(o->kind))->state);
 
     n.buffer = &o->state;
     n.buffer_len = sizeof o->state;
@@ -46,7 +46,7 @@ void emit(struct emitter *t, struct notice n, const void *buffer, size_t len)
 {
     n.buffer = buffer;
     n.buffer_len = len;
-    queue_offer(t->queue, t->source, &n);
+    queue_deliver_to_registrations(t->queue, t->source, &n);
 }
 
 void emit_text(struct emitter *t, struct notice n, const char *text)
@@ -70,7 +70,7 @@ void emit_ids(struct emitter *t, struct notice n, enum handle_kind kind, const s
 
 /* ------------------------------------------------------------- properties */
 
-const struct value *emitter_fetch(struct emitter *t, const struct mirrored *o)
+const struct value *emitter_fetch_object(struct emitter *t, const struct mirrored *o)
 {
     const struct object object = {.handled.kind = o != NULL ? o->kind : HANDLE_CLUSTER,
                                   .session = t->session,
@@ -87,7 +87,7 @@ static void properties_fetch(struct emitter *t, const struct mirrored *o, const 
 {
     struct subject of = {.session = t->session,
                          .kind = o != NULL ? o->kind : HANDLE_CLUSTER,
-                         .answer = emitter_fetch(t, o),
+                         .answer = emitter_fetch_object(t, o),
                          .arena = &t->arena};
     struct proplist_builder all;
 
@@ -97,24 +97,24 @@ static void properties_fetch(struct emitter *t, const struct mirrored *o, const 
     properties_get(&of, PROPERTIES_COMMON, names != NULL ? &all : list);
     properties_get(&of, PROPERTIES_READ_ONLY, names != NULL ? &all : list);
     if (names != NULL)
-        properties_pick(&all, names, list);
+        pick_properties(&all, names, list);
     proplist_builder_release(&all);
 }
 
-void emit_common(struct emitter *t, const struct mirrored *o, const char *const *names)
+void emit_common_properties(struct emitter *t, const struct mirrored *o, const char *const *names)
 {
-    struct notice n = o != NULL ? notice_of(t, o, 0) : notice_of_cluster(t, 0);
+    struct notice n = o != NULL ? new_notice(t, o, 0) : new_cluster_notice(t, 0);
     struct proplist_builder list;
 
     n.flag = filter_flags(n.topic.type)->common;
     proplist_builder_init(&list, PROPLIST_WCHAR);
-    if (queue_wants_buffer(t->queue, t->source, &n))
+    if (queue_needs_notification_data(t->queue, t->source, &n))
         properties_fetch(t, o, names, &list);
     emit(t, n, list.bytes.data, list.bytes.len);
     proplist_builder_release(&list);
 }
 
-void emit_name(struct emitter *t, struct mirrored *o, const char *name)
+void emit_rename(struct emitter *t, struct mirrored *o, const char *name)
 {
     struct proplist_builder list;
 
@@ -123,17 +123,17 @@ void emit_name(struct emitter *t, struct mirrored *o, const char *name)
     mirror_rename(&t->mirror, o, name);
     proplist_builder_init(&list, PROPLIST_WCHAR);
     proplist_add_sz(&list, o->kind == HANDLE_NODE ? "NodeName" : "Name", name);
-    emit(t, notice_of(t, o, filter_flags(filter_type_of(o->kind))->common), list.bytes.data,
+    emit(t, new_notice(t, o, filter_flags(to_object_type(o->kind))->common), list.bytes.data,
          list.bytes.len);
     proplist_builder_release(&list);
 }
 
 /* -------------------------------------------------------------- lifecycle */
 
-static void emit_membership(struct emitter *t)
+static void emit_membership_change(struct emitter *t)
 {
     struct bytes info = BYTES_INIT;
-    DWORD head[] = {TRUE, 0}; /* HasQuorum: only a majority makes events. UpnodesSize. */
+    DWORD head[] = {TRUE, 0}; /* HasQuorum (events imply quorum), and UpnodesSize. */
 
     bytes_append(&info, head, sizeof head);
     for (const struct mirrored *n = t->mirror.by_id[HANDLE_NODE]; n != NULL; n = n->by_id.next)
@@ -141,18 +141,18 @@ static void emit_membership(struct emitter *t)
             bytes_append(&info, &(BYTE){(BYTE)n->id}, 1);
     head[1] = (DWORD)(info.len - sizeof head);
     memcpy(info.data, head, sizeof head);
-    emit(t, notice_of_cluster(t, CLUSTER_CHANGE_CLUSTER_MEMBERSHIP_V2), info.data, info.len);
+    emit(t, new_cluster_notice(t, CLUSTER_CHANGE_CLUSTER_MEMBERSHIP_V2), info.data, info.len);
     bytes_release(&info);
 }
 
-/* Get the type of a new group, if the port reports it. */
+/* Get the type of a new group, if a registration of the notification port needs it. */
 static DWORD group_type(struct emitter *t, const struct mirrored *group, const struct notice *n)
 {
     struct proplist_builder list;
     uint32_t type = ClusGroupTypeUnknown;
 
     proplist_builder_init(&list, PROPLIST_WCHAR);
-    if (queue_wants_buffer(t->queue, t->source, n))
+    if (queue_needs_notification_data(t->queue, t->source, n))
         properties_fetch(t, group, (const char *[]){"GroupType", NULL}, &list);
     struct proplist found = wide_list_of(&list);
     proplist_find_dword(&found, "GroupType", &type);
@@ -160,11 +160,11 @@ static DWORD group_type(struct emitter *t, const struct mirrored *group, const s
     return type;
 }
 
-void emit_added(struct emitter *t, const struct mirrored *o)
+void emit_object_added(struct emitter *t, const struct mirrored *o)
 {
-    const struct type_flags *flags = filter_flags(filter_type_of(o->kind));
-    const struct mirrored *parent = parent_of(t, o);
-    struct notice n = notice_of(t, o, flags->added);
+    const struct type_flags *flags = filter_flags(to_object_type(o->kind));
+    const struct mirrored *parent = find_parent_object(t, o);
+    struct notice n = new_notice(t, o, flags->added);
 
     n.topic = (struct topic){flags->added_to, o->parent, parent != NULL ? parent->name : ""};
     if (o->kind == HANDLE_RESOURCE) {
@@ -176,46 +176,45 @@ void emit_added(struct emitter *t, const struct mirrored *o)
     }
 }
 
-void emit_deleted(struct emitter *t, struct mirrored *o)
+void emit_object_deleted(struct emitter *t, struct mirrored *o)
 {
-    struct notice n = notice_of(t, o, filter_flags(filter_type_of(o->kind))->deleted);
+    struct notice n = new_notice(t, o, filter_flags(to_object_type(o->kind))->deleted);
 
     if (o->kind == HANDLE_RESOURCE) {
         emit_text(t, n, parent_id(t, o));
-        emit_providers(t, o, &(struct bytes)BYTES_INIT);
+        emit_providers_change(t, o, &(struct bytes)BYTES_INIT);
     } else {
         emit(t, n, &o->state, sizeof o->state);
     }
     mirror_remove(&t->mirror, o);
 }
 
-void emit_state(struct emitter *t, struct mirrored *o, int state)
+void emit_state_change(struct emitter *t, struct mirrored *o, int state)
 {
     bool was_down = o->state == ClusterNodeDown;
 
     o->state = state;
-    struct notice n = notice_of_state(t, o);
-    queue_offer(t->queue, t->source, &n);
+    struct notice n = new_state_notice(t, o);
+    queue_deliver_to_registrations(t->queue, t->source, &n);
     if (o->kind == HANDLE_RESOURCE && (state & ClusterResourcePending) == 0) {
         n.flag = CLUSTER_CHANGE_RESOURCE_TERMINAL_STATE_V2;
-        queue_offer(t->queue, t->source, &n);
+        queue_deliver_to_registrations(t->queue, t->source, &n);
     }
     if (o->kind == HANDLE_NODE && was_down != (state == ClusterNodeDown))
-        emit_membership(t);
+        emit_membership_change(t);
 }
 
 /* -------------------------------------------------------------- relations */
 
-/* Notify the parent of `o` that it has gained or lost `o`. */
-static void emit_to_parent(struct emitter *t, const struct mirrored *o, uint64_t flag)
+static void emit_child_gained_or_lost(struct emitter *t, const struct mirrored *o, uint64_t flag)
 {
-    const struct mirrored *parent = parent_of(t, o);
+    const struct mirrored *parent = find_parent_object(t, o);
 
     if (parent != NULL)
-        emit_text(t, notice_of(t, parent, flag), object_id_text(o->kind, o->id, &t->arena));
+        emit_text(t, new_notice(t, parent, flag), object_id_text(o->kind, o->id, &t->arena));
 }
 
-void emit_parent(struct emitter *t, struct mirrored *o, uint64_t parent)
+void emit_parent_change(struct emitter *t, struct mirrored *o, uint64_t parent)
 {
     bool is_group = o->kind == HANDLE_GROUP;
 
@@ -223,17 +222,17 @@ void emit_parent(struct emitter *t, struct mirrored *o, uint64_t parent)
         o->parent = parent != 0 ? parent : o->parent;
         return;
     }
-    emit_to_parent(t, o,
-                   is_group ? (uint64_t)CLUSTER_CHANGE_NODE_GROUP_LOST_V2
-                            : CLUSTER_CHANGE_GROUP_RESOURCE_LOST_V2);
+    emit_child_gained_or_lost(t, o,
+                              is_group ? (uint64_t)CLUSTER_CHANGE_NODE_GROUP_LOST_V2
+                                       : CLUSTER_CHANGE_GROUP_RESOURCE_LOST_V2);
     o->parent = parent;
-    emit_to_parent(t, o,
-                   is_group ? (uint64_t)CLUSTER_CHANGE_NODE_GROUP_GAINED_V2
-                            : CLUSTER_CHANGE_GROUP_RESOURCE_GAINED_V2);
+    emit_child_gained_or_lost(t, o,
+                              is_group ? (uint64_t)CLUSTER_CHANGE_NODE_GROUP_GAINED_V2
+                                       : CLUSTER_CHANGE_GROUP_RESOURCE_GAINED_V2);
     emit_text(t,
-              notice_of(t, o,
-                        is_group ? (uint64_t)CLUSTER_CHANGE_GROUP_OWNER_NODE_V2
-                                 : CLUSTER_CHANGE_RESOURCE_OWNER_GROUP_V2),
+              new_notice(t, o,
+                         is_group ? (uint64_t)CLUSTER_CHANGE_GROUP_OWNER_NODE_V2
+                                  : CLUSTER_CHANGE_RESOURCE_OWNER_GROUP_V2),
               parent_id(t, o));
 }
 
@@ -245,21 +244,21 @@ static void emit_dependents(struct emitter *t, const struct bytes *ids, const st
         const struct mirrored *provider = mirror_find(&t->mirror, HANDLE_RESOURCE, id);
         struct bytes dependents = BYTES_INIT;
 
-        if (provider == NULL || ids_have(other, id))
+        if (provider == NULL || id_list_contains(other, id))
             continue;
-        struct notice n = notice_of(t, provider, CLUSTER_CHANGE_RESOURCE_DEPENDENTS_V2);
-        if (!queue_wants_buffer(t->queue, t->source, &n))
+        struct notice n = new_notice(t, provider, CLUSTER_CHANGE_RESOURCE_DEPENDENTS_V2);
+        if (!queue_needs_notification_data(t->queue, t->source, &n))
             continue;
         for (const struct mirrored *r = t->mirror.by_id[HANDLE_RESOURCE]; r != NULL;
              r = r->by_id.next)
-            if (ids_have(&r->providers, id))
+            if (id_list_contains(&r->providers, id))
                 bytes_append(&dependents, &r->id, sizeof r->id);
         emit_ids(t, n, HANDLE_RESOURCE, &dependents);
         bytes_release(&dependents);
     }
 }
 
-void emit_providers(struct emitter *t, struct mirrored *o, struct bytes *providers)
+void emit_providers_change(struct emitter *t, struct mirrored *o, struct bytes *providers)
 {
     struct bytes former = o->providers;
 

@@ -1,5 +1,5 @@
-/* Reports the states that have no events: those of originals, of resources that may still run on a
- * lost node, and in older clusters of sets. */
+/* Reports the states that have no cluster events: those of a group set's resources, of resources
+ * that may still run on a lost node, and in older clusters of group sets. */
 #include "clients/clusapi/answer.h"
 #include "clients/clusapi/notify/emitter.h"
 
@@ -19,34 +19,34 @@ static int combined_copy_state(const struct mirrored *original)
 
 /* COMPAT(level 4): only the cluster knows how many members a set expects, so its state is read.
  * Pending comes from the members' events, since it may be over by the time of the read. */
-static int state_of_set(struct emitter *t, const struct mirrored *set)
+static int get_group_set_state(struct emitter *t, const struct mirrored *set)
 {
     for (const struct mirrored *member = set->copies; member != NULL; member = member->next_copy)
         if (member->state == ClusterGroupPending)
             return ClusterGroupPending;
-    const struct value *now = emitter_fetch(t, set);
+    const struct value *now = emitter_fetch_object(t, set);
 
     return now != NULL ? (int)value_number(now, "state_code") : set->state;
 }
 
-static bool sets_have_events(const struct emitter *t)
+static bool cluster_reports_group_set_events(const struct emitter *t)
 {
     return t->level >= SET_OPERATION_LEVEL;
 }
 
 void emit_derived_state(struct emitter *t, struct mirrored *o)
 {
-    if (o == NULL || (o->kind == HANDLE_GROUP && sets_have_events(t)))
+    if (o == NULL || (o->kind == HANDLE_GROUP && cluster_reports_group_set_events(t)))
         return;
-    int state = o->kind == HANDLE_GROUP ? state_of_set(t, o) : combined_copy_state(o);
+    int state = o->kind == HANDLE_GROUP ? get_group_set_state(t, o) : combined_copy_state(o);
 
     if (state != o->state)
-        emit_state(t, o, state);
+        emit_state_change(t, o, state);
 }
 
-void emit_states_of_sets(struct emitter *t)
+void emit_group_set_states(struct emitter *t)
 {
-    if (sets_have_events(t))
+    if (cluster_reports_group_set_events(t))
         return;
     for (struct mirrored *o = t->mirror.by_id[HANDLE_GROUP]; o != NULL; o = o->by_id.next)
         if (o->copies != NULL)
@@ -58,17 +58,17 @@ void emit_states_of_sets(struct emitter *t)
 static void emit_resource_state(struct emitter *t, struct mirrored *o, int state)
 {
     if (o->state != state)
-        emit_state(t, o, state);
+        emit_state_change(t, o, state);
     emit_derived_state(t, o->definition);
 }
 
-void emit_unconfirmed(struct emitter *t, struct mirrored *o)
+void emit_unconfirmed_stop(struct emitter *t, struct mirrored *o)
 {
-    mirror_set_unconfirmed(&t->mirror, o);
+    mirror_mark_stop_unconfirmed(&t->mirror, o);
     emit_resource_state(t, o, ClusterResourceOfflinePending);
 }
 
-void emit_confirmed(struct emitter *t, struct mirrored *o)
+void emit_confirmed_stop(struct emitter *t, struct mirrored *o)
 {
     if (o == NULL || !o->is_unconfirmed)
         return;
@@ -76,28 +76,28 @@ void emit_confirmed(struct emitter *t, struct mirrored *o)
     emit_resource_state(t, o, ClusterResourceOffline);
 }
 
-static void emit_unconfirmed_of_group(struct emitter *t, const struct mirrored *group)
+static void emit_unconfirmed_stops_in_group(struct emitter *t, const struct mirrored *group)
 {
-    VALUE_EACH (now, value_get(emitter_fetch(t, group), "resources")) {
+    VALUE_EACH (now, value_get(emitter_fetch_object(t, group), "resources")) {
         struct mirrored *o = mirror_find(&t->mirror, HANDLE_RESOURCE, value_number(now, "id"));
 
-        if (o != NULL && o->state == ClusterResourceOffline && answer_is_unconfirmed(now))
-            emit_unconfirmed(t, o);
+        if (o != NULL && o->state == ClusterResourceOffline && resource_stop_is_unconfirmed(now))
+            emit_unconfirmed_stop(t, o);
     }
 }
 
-void emit_confirmations(struct emitter *t, struct mirrored *group, const struct value *event)
+void update_unconfirmed_stops(struct emitter *t, struct mirrored *group, const struct value *event)
 {
     const struct mirrored *owner = mirror_find(&t->mirror, HANDLE_NODE, group->parent);
     struct bytes *ids = &group->unconfirmed;
 
     if (value_number(event, "to_code") != ClusterGroupPending) {
         for (size_t i = 0; i < ids->len / sizeof(uint64_t); i++)
-            emit_confirmed(t, mirror_find(&t->mirror, HANDLE_RESOURCE,
-                                          ((const uint64_t *)(const void *)ids->data)[i]));
+            emit_confirmed_stop(t, mirror_find(&t->mirror, HANDLE_RESOURCE,
+                                               ((const uint64_t *)(const void *)ids->data)[i]));
         bytes_release(ids);
     } else if (owner != NULL && owner->state == ClusterNodeDown &&
-               answer_is(event, "cause", "requested-offline")) {
-        emit_unconfirmed_of_group(t, group);
+               text_field_is(event, "cause", "requested-offline")) {
+        emit_unconfirmed_stops_in_group(t, group);
     }
 }

@@ -15,13 +15,13 @@ static enum handle_kind event_object_kind(const struct value *event)
     };
 
     for (enum handle_kind kind = 0; kind < HANDLE_KIND_COUNT; kind++)
-        if (names[kind] != NULL && answer_is(event, "object", names[kind]))
+        if (names[kind] != NULL && text_field_is(event, "object", names[kind]))
             return kind;
     return HANDLE_NONE;
 }
 
-/* Return whether the text under `key` begins with one of the words of `prefixes`. */
-static bool begins_with_any(const struct value *event, const char *key, const char *prefixes)
+/* Return whether the event's field `key` begins with one of the space-separated `prefixes`. */
+static bool field_has_prefix(const struct value *event, const char *key, const char *prefixes)
 {
     const char *text = value_text(event, key);
 
@@ -45,24 +45,24 @@ static uint64_t event_parent_id(const struct emitter *t, enum handle_kind kind,
 
 /* --------------------------------------------------------------- settings */
 
-static void emit_owners(struct emitter *t, const struct mirrored *o)
+static void emit_owner_list_change(struct emitter *t, const struct mirrored *o)
 {
     struct notice n =
-        notice_of(t, o,
-                  o->kind == HANDLE_GROUP ? (uint64_t)CLUSTER_CHANGE_GROUP_PREFERRED_OWNERS_V2
-                                          : CLUSTER_CHANGE_RESOURCE_POSSIBLE_OWNERS_V2);
+        new_notice(t, o,
+                   o->kind == HANDLE_GROUP ? (uint64_t)CLUSTER_CHANGE_GROUP_PREFERRED_OWNERS_V2
+                                           : CLUSTER_CHANGE_RESOURCE_POSSIBLE_OWNERS_V2);
     const struct value *now =
-        queue_wants_buffer(t->queue, t->source, &n) ? emitter_fetch(t, o) : NULL;
+        queue_needs_notification_data(t->queue, t->source, &n) ? emitter_fetch_object(t, o) : NULL;
     const struct value *preferred = value_get(now, "preferred"), *possible = NULL;
     struct bytes ids = BYTES_INIT;
 
     if (now != NULL && o->kind == HANDLE_RESOURCE)
-        listing_possible_owners(t->session, now, &t->arena, &possible);
+        list_possible_owners(t->session, now, &t->arena, &possible);
     for (uint32_t i = 0; possible != NULL && i < possible->len; i++)
         bytes_append(&ids, &(uint64_t){value_number(&possible->items[i], "id")}, sizeof(uint64_t));
-    for (uint32_t i = 0; i < answer_count(preferred); i++) {
+    for (uint32_t i = 0; i < array_length(preferred); i++) {
         const struct mirrored *node =
-            mirror_find_name(&t->mirror, HANDLE_NODE, answer_text_at(preferred, i));
+            mirror_find_name(&t->mirror, HANDLE_NODE, reply_string_at(preferred, i));
 
         if (node != NULL)
             bytes_append(&ids, &node->id, sizeof node->id);
@@ -71,20 +71,20 @@ static void emit_owners(struct emitter *t, const struct mirrored *o)
     bytes_release(&ids);
 }
 
-static void emit_dependencies(struct emitter *t, struct mirrored *o)
+static void emit_dependency_change(struct emitter *t, struct mirrored *o)
 {
-    const struct value *now = emitter_fetch(t, o);
+    const struct value *now = emitter_fetch_object(t, o);
     struct bytes providers = BYTES_INIT;
 
-    emit_text(t, notice_of(t, o, CLUSTER_CHANGE_RESOURCE_DEPENDENCIES_V2),
+    emit_text(t, new_notice(t, o, CLUSTER_CHANGE_RESOURCE_DEPENDENCIES_V2),
               value_text(now, "expression"));
-    mirror_resource_ids(&t->mirror, value_get(now, "providers"), &providers);
+    lookup_resource_ids(&t->mirror, value_get(now, "providers"), &providers);
     if (now != NULL)
-        emit_providers(t, o, &providers);
+        emit_providers_change(t, o, &providers);
 }
 
 /* Get the names of the common properties of resources; NULL if the cluster does not answer. */
-static const struct value *fetch_common_names(struct emitter *t)
+static const struct value *fetch_common_property_names(struct emitter *t)
 {
     static const struct call call = {.method = "type.get", .name = "dummy"};
     const struct value *type = NULL;
@@ -95,18 +95,18 @@ static const struct value *fetch_common_names(struct emitter *t)
 
 static bool is_private_property(const struct value *common, const char *name)
 {
-    for (uint32_t i = 0; i < answer_count(common); i++)
-        if (name_equal(answer_text_at(common, i), name))
+    for (uint32_t i = 0; i < array_length(common); i++)
+        if (name_equal(reply_string_at(common, i), name))
             return false;
     return common != NULL && !name_equal(name, "PersistentState");
 }
 
-/* Report what a `set` command has set. `text` lists that, unless the list was too long or the
- * functional level is too low: then all that it may have set is reported. */
-static void emit_settings(struct emitter *t, const struct mirrored *o, const char *text)
+/* Report the settings that a `set` command changed. `text` lists them, unless the list was too long
+ * or the functional level is too low: then every setting that may have changed is reported. */
+static void emit_changed_settings(struct emitter *t, const struct mirrored *o, const char *text)
 {
     enum handle_kind kind = o != NULL ? o->kind : HANDLE_CLUSTER;
-    const struct value *common = kind == HANDLE_RESOURCE ? fetch_common_names(t) : NULL;
+    const struct value *common = kind == HANDLE_RESOURCE ? fetch_common_property_names(t) : NULL;
     const char **names = arena_alloc(&t->arena, (strlen(text) + 1) * sizeof *names);
     const struct reason reason = reason_of_event("configured", "", text);
     bool is_whole = session_level(t->session) >= GUID_LEVEL && !reason_is(&reason, "many-settings");
@@ -126,67 +126,67 @@ static void emit_settings(struct emitter *t, const struct mirrored *o, const cha
             names[count++] = item;
     }
     if (!is_whole || count > 0 || text[0] == '\0')
-        emit_common(t, o, count > 0 ? names : NULL);
+        emit_common_properties(t, o, count > 0 ? names : NULL);
     if (has_private && o != NULL)
-        emit(t, notice_of(t, o, CLUSTER_CHANGE_RESOURCE_PRIVATE_PROPERTY_V2), NULL, 0);
+        emit(t, new_notice(t, o, CLUSTER_CHANGE_RESOURCE_PRIVATE_PROPERTY_V2), NULL, 0);
     if (has_owners && o != NULL)
-        emit_owners(t, o);
+        emit_owner_list_change(t, o);
 }
 
-static void emit_configured(struct emitter *t, struct mirrored *o, const struct value *event)
+static void emit_config_change(struct emitter *t, struct mirrored *o, const struct value *event)
 {
     const char *command = value_text(event, "command");
 
     if (strstr(command, "-set") != NULL)
-        emit_settings(t, o, value_text(event, "text"));
+        emit_changed_settings(t, o, value_text(event, "text"));
     else if (strstr(command, "depend") != NULL)
-        emit_dependencies(t, o);
+        emit_dependency_change(t, o);
     else if (strstr(command, "-owner") != NULL)
-        emit_owners(t, o);
+        emit_owner_list_change(t, o);
     else if (o->kind != HANDLE_GROUP && o->kind != HANDLE_RESOURCE)
-        emit_common(t, o, NULL);
+        emit_common_properties(t, o, NULL);
 }
 
 /* ----------------------------------------------------------------- events */
 
-static void refresh_level(struct emitter *t)
+static void refresh_functional_level(struct emitter *t)
 {
-    session_note_level(t->session, (uint32_t)value_number(emitter_fetch(t, NULL), "level"));
+    session_note_level(t->session, (uint32_t)value_number(emitter_fetch_object(t, NULL), "level"));
     t->level = session_level(t->session);
 }
 
 static void emit_cluster_event(struct emitter *t, const struct value *event)
 {
-    if (answer_is(event, "cause", "level-raised")) {
-        refresh_level(t);
-        emit(t, notice_of_cluster(t, CLUSTER_CHANGE_CLUSTER_UPGRADED_V2),
+    if (text_field_is(event, "cause", "level-raised")) {
+        refresh_functional_level(t);
+        emit(t, new_cluster_notice(t, CLUSTER_CHANGE_CLUSTER_UPGRADED_V2),
              &(DWORD){CLUSTER_MAKE_VERSION(NT10_MAJOR_VERSION, 0)}, sizeof(DWORD));
-    } else if (answer_is(event, "command", "cluster-set")) {
-        emit_settings(t, NULL, value_text(event, "text"));
-    } else if (answer_is(event, "command", "cluster-init")) {
-        struct notice n = notice_of_cluster(t, CLUSTER_CHANGE_CLUSTER_RENAME_V2);
+    } else if (text_field_is(event, "command", "cluster-set")) {
+        emit_changed_settings(t, NULL, value_text(event, "text"));
+    } else if (text_field_is(event, "command", "cluster-init")) {
+        struct notice n = new_cluster_notice(t, CLUSTER_CHANGE_CLUSTER_RENAME_V2);
 
         n.name = value_text(event, "name");
         emit(t, n, NULL, 0);
     }
 }
 
-static bool is_move(const struct value *event)
+static bool is_move_event(const struct value *event)
 {
-    return answer_is(event, "command", "resource-move");
+    return text_field_is(event, "command", "resource-move");
 }
 
-/* Return whether the object of `event`, which the mirror lacks, belongs into it. */
+/* Return whether the event's object, which the local object cache lacks, must be added to it. */
 static bool is_new_object(const struct emitter *t, enum handle_kind kind, const struct value *event)
 {
     const struct mirrored *namesake = mirror_find_name(&t->mirror, kind, value_text(event, "name"));
 
-    /* A resource that changes its group while the mirror is read may be on none of the pages. */
-    if (kind == HANDLE_RESOURCE && is_move(event))
+    /* A resource that changes its group while the cache is loaded may be missed by all pages. */
+    if (kind == HANDLE_RESOURCE && is_move_event(event))
         return event_parent_id(t, kind, event) != 0;
-    /* Ids rise. If the mirror has a later object of that name, this one is gone already. */
+    /* IDs only rise: if the cache has a newer object of that name, the event's object is gone. */
     return (namesake == NULL || namesake->id < value_number(event, "id")) &&
-           begins_with_any(event, "cause", kind == HANDLE_NODE ? "joined node-up" : "created");
+           field_has_prefix(event, "cause", kind == HANDLE_NODE ? "joined node-up" : "created");
 }
 
 static struct mirrored *emit_new_object(struct emitter *t, enum handle_kind kind,
@@ -195,8 +195,8 @@ static struct mirrored *emit_new_object(struct emitter *t, enum handle_kind kind
     struct mirrored *replaced =
         kind == HANDLE_NODE ? mirror_find_name(&t->mirror, kind, value_text(event, "name")) : NULL;
 
-    if (replaced != NULL) /* See is_deleted(). */
-        emit_deleted(t, replaced);
+    if (replaced != NULL) /* See is_delete_event(). */
+        emit_object_deleted(t, replaced);
     struct mirrored *o =
         mirror_add(&t->mirror, kind, value_number(event, "id"), value_text(event, "name"));
     const char *type = NULL;
@@ -204,55 +204,55 @@ static struct mirrored *emit_new_object(struct emitter *t, enum handle_kind kind
     o->parent = event_parent_id(t, kind, event);
     o->state = (int)value_number(event, "from_code");
     if (kind == HANDLE_RESOURCE)
-        type_name_of(t->session, event, &t->arena, &type);
+        get_type_name(t->session, event, &t->arena, &type);
     o->type = xstrdup(type);
-    emit_added(t, o);
-    if (kind == HANDLE_RESOURCE && o->parent == 0) /* Deleted before the event was sent. */
+    emit_object_added(t, o);
+    if (kind == HANDLE_RESOURCE && o->parent == 0) /* The resource was deleted meanwhile. */
         queue_report_loss(t->queue, t->source, LOSS_OF_DETAILS);
     return o;
 }
 
-/* Report the group of the resource `o`. An event has the group that the resource was in when the
- * event was sent. So a move that is reported late may seem to lead to its current group. */
+/* Report a change of the group of the resource `o`. An event names the resource's group at the time
+ * of sending, so a move that is reported late may seem to lead to the current group. */
 static void emit_resource_group(struct emitter *t, struct mirrored *o, const struct value *event)
 {
     uint64_t group = event_parent_id(t, o->kind, event);
 
-    if (o->parent == 0) /* The group was created or renamed while the mirror was read. */
+    if (o->parent == 0) /* The group was created or renamed while the cache was loaded. */
         o->parent = group;
-    if (!is_move(event) || value_number(event, "from_code") != value_number(event, "to_code"))
+    if (!is_move_event(event) || value_number(event, "from_code") != value_number(event, "to_code"))
         return;
     if (group != 0 && group != o->parent)
-        emit_parent(t, o, group);
+        emit_parent_change(t, o, group);
     else
-        emit_text(t, notice_of(t, o, CLUSTER_CHANGE_RESOURCE_OWNER_GROUP_V2),
-                  notice_of(t, o, 0).parent_id);
+        emit_text(t, new_notice(t, o, CLUSTER_CHANGE_RESOURCE_OWNER_GROUP_V2),
+                  new_notice(t, o, 0).parent_id);
 }
 
-/* Report the states that have changed with that of `node`, and that have no events: the cluster
- * records those of only a few of a node's interfaces (docs/reference/networks.md). */
-static void emit_unrecorded_links(struct emitter *t, const struct mirrored *node)
+/* Report the network and interface states that changed with the state of `node`: the cluster sends
+ * events for only a few of a node's interfaces (docs/reference/networks.md). */
+static void emit_unreported_network_states(struct emitter *t, const struct mirrored *node)
 {
     enum { RECORDED = 4 };
     unsigned count = 0;
 
-    /* The interfaces of a replaced node have its former id until they have an event. */
+    /* The interfaces of a replaced node keep the old node ID until they have an event. */
     for (const struct mirrored *o = t->mirror.by_id[HANDLE_INTERFACE]; o != NULL; o = o->by_id.next)
         count += o->parent == node->id || mirror_find(&t->mirror, HANDLE_NODE, o->parent) == NULL;
     for (enum handle_kind kind = HANDLE_NETWORK; count > RECORDED && kind <= HANDLE_INTERFACE;
          kind++) {
         const struct value *all = NULL;
 
-        if (listing_get(t->session, kind, LISTING_STATES, &t->arena, &all) != ERROR_SUCCESS)
+        if (list_objects(t->session, kind, LISTING_STATES, &t->arena, &all) != ERROR_SUCCESS)
             queue_report_loss(t->queue, t->source, LOSS_OF_EVENTS);
         VALUE_EACH (item, all) {
             struct mirrored *o = mirror_find(&t->mirror, kind, value_number(item, "id"));
             int state = (int)value_number(item, "state_code");
 
-            if (o != NULL && answer_is(item, "node", node->name))
+            if (o != NULL && text_field_is(item, "node", node->name))
                 o->parent = node->id;
             if (o != NULL && o->state != state)
-                emit_state(t, o, state);
+                emit_state_change(t, o, state);
         }
     }
 }
@@ -262,36 +262,35 @@ static void emit_state_event(struct emitter *t, struct mirrored *o, const struct
     int state = (int)value_number(event, "to_code");
 
     if ((o->kind == HANDLE_NETWORK || o->kind == HANDLE_INTERFACE) && o->state == state)
-        return; /* emit_unrecorded_links() has reported it. */
+        return; /* Already reported with the node's state change. */
     if (o->copies != NULL && o->state == state)
-        return; /* emit_derived_state() has reported it. */
+        return; /* emit_derived_state() has reported this state. */
     if (o->kind == HANDLE_RESOURCE && value_is_true(event, "may_still_run")) {
-        emit_unconfirmed(t, o);
+        emit_unconfirmed_stop(t, o);
         return;
     }
-    emit_confirmed(t, o);
-    emit_state(t, o, state);
+    emit_confirmed_stop(t, o);
+    emit_state_change(t, o, state);
     emit_derived_state(t, o->definition);
     if (o->kind == HANDLE_NODE)
-        emit_unrecorded_links(t, o);
+        emit_unreported_network_states(t, o);
 }
 
 /* A node that is evicted to be replaced stays a member until it comes back with another id. */
-static bool is_deleted(struct emitter *t, const struct mirrored *o, const struct value *event)
+static bool is_delete_event(struct emitter *t, const struct mirrored *o, const struct value *event)
 {
-    if (o->kind == HANDLE_NODE && answer_is(event, "cause", "evicted"))
-        return value_number(emitter_fetch(t, o), "id") != o->id;
-    return answer_is(event, "cause", "deleted");
+    if (o->kind == HANDLE_NODE && text_field_is(event, "cause", "evicted"))
+        return value_number(emitter_fetch_object(t, o), "id") != o->id;
+    return text_field_is(event, "cause", "deleted");
 }
 
-/* Return whether the event changes what the read-only properties say about the object's status. */
-static bool changes_status(enum handle_kind kind, const struct value *event)
+static bool event_changes_status_properties(enum handle_kind kind, const struct value *event)
 {
     if (kind == HANDLE_NODE)
-        return begins_with_any(event, "cause", "drain resumed quarantine isolated");
+        return field_has_prefix(event, "cause", "drain resumed quarantine isolated");
     if (kind == HANDLE_GROUP)
-        return begins_with_any(event, "cause", "waits-for cancelled preempted");
-    return begins_with_any(event, "cause", "locked unlocked lock-expired embedded-");
+        return field_has_prefix(event, "cause", "waits-for cancelled preempted");
+    return field_has_prefix(event, "cause", "locked unlocked lock-expired embedded-");
 }
 
 void emit_event(struct emitter *t, const struct value *event)
@@ -306,32 +305,32 @@ void emit_event(struct emitter *t, const struct value *event)
     struct mirrored *o = mirror_find(&t->mirror, kind, value_number(event, "id"));
     if (o == NULL && is_new_object(t, kind, event))
         o = emit_new_object(t, kind, event);
-    if (o == NULL) /* The mirror is newer than the event: the object was deleted later. */
+    if (o == NULL) /* The cache is newer than the event: the object was deleted later. */
         return;
-    emit_name(t, o, value_text(event, "name"));
+    emit_rename(t, o, value_text(event, "name"));
     if (kind == HANDLE_RESOURCE)
         emit_resource_group(t, o, event);
     else
-        emit_parent(t, o, event_parent_id(t, kind, event));
+        emit_parent_change(t, o, event_parent_id(t, kind, event));
     if (kind == HANDLE_GROUP)
-        emit_confirmations(t, o, event);
+        update_unconfirmed_stops(t, o, event);
     if (value_number(event, "from_code") != value_number(event, "to_code"))
         emit_state_event(t, o, event);
-    else if (answer_is(event, "cause", "configured"))
-        emit_configured(t, o, event);
-    if (changes_status(kind, event))
-        emit_common(t, o, status);
-    if (changes_status(kind, event) && o->definition != NULL)
-        emit_common(t, o->definition, status);
-    /* The number of members that a set expects depends on its settings, and on the nodes. */
+    else if (text_field_is(event, "cause", "configured"))
+        emit_config_change(t, o, event);
+    if (event_changes_status_properties(kind, event))
+        emit_common_properties(t, o, status);
+    if (event_changes_status_properties(kind, event) && o->definition != NULL)
+        emit_common_properties(t, o->definition, status);
+    /* The number of copies that a group set expects depends on its settings and on the nodes. */
     if (kind == HANDLE_NODE)
-        emit_states_of_sets(t);
-    else if (kind == HANDLE_GROUP && answer_is(event, "cause", "configured"))
+        emit_group_set_states(t);
+    else if (kind == HANDLE_GROUP && text_field_is(event, "cause", "configured"))
         emit_derived_state(t, o->copies != NULL ? o : o->definition);
-    if (is_deleted(t, o, event)) {
+    if (is_delete_event(t, o, event)) {
         struct mirrored *definition = o->definition;
 
-        emit_deleted(t, o);
+        emit_object_deleted(t, o);
         emit_derived_state(t, definition);
     }
 }
@@ -348,16 +347,16 @@ static void emit_deletions(struct emitter *t, const struct mirror *now,
     for (struct mirrored *o = t->mirror.by_id[*kind], *next; o != NULL; o = next) {
         next = o->by_id.next;
         if (mirror_find(now, *kind, o->id) == NULL)
-            emit_deleted(t, o);
+            emit_object_deleted(t, o);
     }
 }
 
 void emit_differences(struct emitter *t, struct mirror *now)
 {
     if (t->level < SET_OPERATION_LEVEL)
-        refresh_level(t);
-    /* Deletions come first: a new object may have the name of a deleted one, and a port of the
-     * first version reports only names. */
+        refresh_functional_level(t);
+    /* Report deletions first: a new object may reuse the name of a deleted one, and a version 1
+     * notification port reports only names. */
     emit_deletions(t, now, mirror_kinds);
     for (const enum handle_kind *kind = mirror_kinds; *kind != HANDLE_NONE; kind++) {
         for (struct mirrored *n = now->by_id[*kind]; n != NULL; n = n->by_id.next) {
@@ -368,16 +367,16 @@ void emit_differences(struct emitter *t, struct mirror *now)
                 o->parent = n->parent;
                 o->state = n->state;
                 o->type = xstrdup(n->type);
-                emit_added(t, o);
+                emit_object_added(t, o);
             }
-            emit_name(t, o, n->name);
-            emit_parent(t, o, n->parent);
-            emit_providers(t, o, &n->providers);
+            emit_rename(t, o, n->name);
+            emit_parent_change(t, o, n->parent);
+            emit_providers_change(t, o, &n->providers);
             o->is_unconfirmed = false;
             if (n->is_unconfirmed)
-                mirror_set_unconfirmed(&t->mirror, o);
+                mirror_mark_stop_unconfirmed(&t->mirror, o);
             if (o->state != n->state)
-                emit_state(t, o, n->state);
+                emit_state_change(t, o, n->state);
         }
     }
 }

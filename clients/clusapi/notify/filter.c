@@ -29,7 +29,7 @@ static const struct type_flags flags[TYPE(SHARED_VOLUME) + 1] = {
     [TYPE(SHARED_VOLUME)] = {.all = V2(SHARED_VOLUME_ALL)},
 };
 
-/* The bit with which a port of the first version reports each V2 flag. */
+/* Maps each version 2 notification flag to the bit that a version 1 port reports. */
 static const struct {
     CLUSTER_OBJECT_TYPE type;
     DWORD bit;
@@ -75,7 +75,7 @@ const struct type_flags *filter_flags(CLUSTER_OBJECT_TYPE type)
     return &flags[type];
 }
 
-CLUSTER_OBJECT_TYPE filter_type_of(enum handle_kind kind)
+CLUSTER_OBJECT_TYPE to_object_type(enum handle_kind kind)
 {
     static const CLUSTER_OBJECT_TYPE types[HANDLE_KIND_COUNT] = {
         [HANDLE_CLUSTER] = TYPE(CLUSTER), [HANDLE_GROUP] = TYPE(GROUP),
@@ -100,7 +100,7 @@ static uint64_t to_port_flags(enum port_version version, DWORD type, uint64_t v2
     return bits;
 }
 
-uint64_t filter_valid(enum port_version version, DWORD type)
+uint64_t filter_get_valid_flags(enum port_version version, DWORD type)
 {
     if (type >= ARRAYSIZE(flags))
         return 0;
@@ -110,9 +110,8 @@ uint64_t filter_valid(enum port_version version, DWORD type)
            (version == PORT_V1 ? V1(HANDLE_CLOSE) : 0);
 }
 
-/* Return whether `r` covers the object that `n` is about. */
-static bool covers_object(enum port_version version, const struct registration *r,
-                          const struct notice *n)
+static bool registration_covers_object(enum port_version version, const struct registration *r,
+                                       const struct notice *n)
 {
     const struct topic *asked = &r->topic, *changed = &n->topic;
 
@@ -129,7 +128,7 @@ static bool covers_object(enum port_version version, const struct registration *
     }
     if (r->covers_all || n->flag == PORT_BATCHES)
         return true;
-    /* A node that was reinstalled has another id, and is still the same node. */
+    /* A reinstalled node has a new ID but is still the same node, so also compare names. */
     if (changed->type == TYPE(NODE) || changed->type == TYPE(RESOURCE_TYPE))
         return name_equal(asked->name, changed->name) ||
                (asked->id != 0 && asked->id == changed->id);
@@ -141,14 +140,14 @@ uint64_t filter_match(enum port_version version, const struct registration *r,
 {
     uint64_t flag = r->filter & to_port_flags(version, n->topic.type, n->flag);
 
-    return flag != 0 && covers_object(version, r, n) ? flag : 0;
+    return flag != 0 && registration_covers_object(version, r, n) ? flag : 0;
 }
 
-uint64_t filter_close_flag(enum port_version version, const struct registration *r)
+uint64_t filter_get_handle_close_flag(enum port_version version, const struct registration *r)
 {
     if (version == PORT_V1)
         return r->filter & V1(HANDLE_CLOSE);
-    /* A registration for all objects of a type was made with the cluster's handle, not theirs. */
+    /* A registration for all objects of a type holds no object's handle, so reports no close. */
     return r->covers_all && r->topic.type != TYPE(CLUSTER) ? 0
                                                            : r->filter & flags[r->topic.type].close;
 }

@@ -35,9 +35,9 @@ struct mirrored *mirror_find_name(const struct mirror *m, enum handle_kind kind,
     return o;
 }
 
-/* Link a member or copy, NAME@NODE, to the set or original NAME. A link that has failed because of
- * a rename during the load is made when that rename is reported. */
-static void link_to_definition(struct mirror *m, struct mirrored *o)
+/* Link a per-node copy, NAME@NODE, to the group set or resource NAME that it is a copy of. If a
+ * concurrent rename prevents the link, it is made when that rename is reported. */
+static void link_copy_to_original(struct mirror *m, struct mirrored *o)
 {
     if (o->definition != NULL || o->id < COPY_ID_MIN ||
         (o->kind != HANDLE_GROUP && o->kind != HANDLE_RESOURCE))
@@ -48,14 +48,14 @@ static void link_to_definition(struct mirror *m, struct mirrored *o)
         LL_APPEND2(o->definition->copies, o, next_copy);
 }
 
-static void name_set(struct mirror *m, struct mirrored *o, const char *name)
+static void set_cached_name(struct mirror *m, struct mirrored *o, const char *name)
 {
     o->name = xstrdup(name);
-    link_to_definition(m, o);
+    link_copy_to_original(m, o);
     HASH_ADD_KEYPTR(by_name, m->by_name[o->kind], o->name, (unsigned)strlen(o->name), o);
 }
 
-static void name_clear(struct mirror *m, struct mirrored *o)
+static void clear_cached_name(struct mirror *m, struct mirrored *o)
 {
     HASH_DELETE(by_name, m->by_name[o->kind], o);
     free(o->name);
@@ -68,14 +68,14 @@ struct mirrored *mirror_add(struct mirror *m, enum handle_kind kind, uint64_t id
     o->kind = kind;
     o->id = id;
     HASH_ADD(by_id, m->by_id[kind], id, sizeof o->id, o);
-    name_set(m, o, name);
+    set_cached_name(m, o, name);
     return o;
 }
 
 void mirror_rename(struct mirror *m, struct mirrored *o, const char *name)
 {
-    name_clear(m, o);
-    name_set(m, o, name);
+    clear_cached_name(m, o);
+    set_cached_name(m, o, name);
 }
 
 void mirror_remove(struct mirror *m, struct mirrored *o)
@@ -85,25 +85,25 @@ void mirror_remove(struct mirror *m, struct mirrored *o)
     for (struct mirrored *copy = o->copies; copy != NULL; copy = copy->next_copy)
         copy->definition = NULL;
     HASH_DELETE(by_id, m->by_id[o->kind], o);
-    name_clear(m, o);
+    clear_cached_name(m, o);
     free(o->type);
     bytes_release(&o->providers);
     bytes_release(&o->unconfirmed);
     free(o);
 }
 
-void mirror_set_unconfirmed(struct mirror *m, struct mirrored *resource)
+void mirror_mark_stop_unconfirmed(struct mirror *m, struct mirrored *resource)
 {
     struct mirrored *group = mirror_find(m, HANDLE_GROUP, resource->parent);
 
     resource->is_unconfirmed = true;
-    if (group != NULL && !ids_have(&group->unconfirmed, resource->id))
+    if (group != NULL && !id_list_contains(&group->unconfirmed, resource->id))
         bytes_append(&group->unconfirmed, &resource->id, sizeof resource->id);
 }
 
-bool answer_is_unconfirmed(const struct value *resource)
+bool resource_stop_is_unconfirmed(const struct value *resource)
 {
-    /* An original has no owner, and its state follows from its copies. */
+    /* A group set's own resource has no owner node; its state follows from its copies. */
     return value_is_true(resource, "may_still_run") && value_text(resource, "owner")[0] != '\0' &&
            value_number(resource, "state_code") == ClusterResourceOfflinePending;
 }
@@ -117,17 +117,17 @@ void mirror_release(struct mirror *m)
         }
 }
 
-void mirror_resource_ids(const struct mirror *m, const struct value *names, struct bytes *ids)
+void lookup_resource_ids(const struct mirror *m, const struct value *names, struct bytes *ids)
 {
-    for (uint32_t i = 0; i < answer_count(names); i++) {
-        const struct mirrored *r = mirror_find_name(m, HANDLE_RESOURCE, answer_text_at(names, i));
+    for (uint32_t i = 0; i < array_length(names); i++) {
+        const struct mirrored *r = mirror_find_name(m, HANDLE_RESOURCE, reply_string_at(names, i));
 
         if (r != NULL)
             bytes_append(ids, &r->id, sizeof r->id);
     }
 }
 
-bool ids_have(const struct bytes *ids, uint64_t id)
+bool id_list_contains(const struct bytes *ids, uint64_t id)
 {
     for (size_t at = 0; at < ids->len; at += sizeof id)
         if (memcmp(ids->data + at, &id, sizeof id) == 0)
@@ -152,12 +152,12 @@ static uint32_t add_listed_object(struct mirror *m, struct session *s, enum hand
         return ERROR_SUCCESS;
     struct mirrored *o =
         mirror_add(m, kind, value_number(listed, "id"), value_text(listed, "name"));
-    uint32_t code = kind == HANDLE_RESOURCE ? type_name_of(s, listed, a, &type) : ERROR_SUCCESS;
+    uint32_t code = kind == HANDLE_RESOURCE ? get_type_name(s, listed, a, &type) : ERROR_SUCCESS;
     o->state = (int)value_number(listed, "state_code");
     o->parent = parent != NULL ? parent->id : 0;
     o->type = xstrdup(type);
-    if (kind == HANDLE_RESOURCE && answer_is_unconfirmed(listed))
-        mirror_set_unconfirmed(m, o);
+    if (kind == HANDLE_RESOURCE && resource_stop_is_unconfirmed(listed))
+        mirror_mark_stop_unconfirmed(m, o);
     return code;
 }
 
@@ -169,11 +169,11 @@ uint32_t mirror_load(struct mirror *m, struct session *s)
         const struct value *all = NULL;
         struct arena a = {0};
 
-        code = listing_get(s, *kind, LISTING_STATES_WITH_SETS, &a, &all);
-        for (uint32_t i = 0; code == ERROR_SUCCESS && i < answer_count(all); i++)
+        code = list_objects(s, *kind, LISTING_STATES_WITH_SETS, &a, &all);
+        for (uint32_t i = 0; code == ERROR_SUCCESS && i < array_length(all); i++)
             code = add_listed_object(m, s, *kind, &all->items[i], &a);
-        for (uint32_t i = 0; code == 0 && *kind == HANDLE_RESOURCE && i < answer_count(all); i++)
-            mirror_resource_ids(
+        for (uint32_t i = 0; code == 0 && *kind == HANDLE_RESOURCE && i < array_length(all); i++)
+            lookup_resource_ids(
                 m, value_get(&all->items[i], "providers"),
                 &mirror_find(m, *kind, value_number(&all->items[i], "id"))->providers);
         arena_release(&a);

@@ -1,5 +1,5 @@
-/* A watch's cache of the cluster's objects. An event reports only the new state of one object.
- * Notifications also report its former owner, its group and its type, even when it is deleted. One
+/* A cache of the cluster's objects for notifications. An event reports only an object's new state,
+ * but a notification also reports its former owner, group and type, even after a deletion. One
  * thread at a time. */
 #ifndef HOLDFAST_CLIENTS_CLUSAPI_NOTIFY_MIRROR_H
 #define HOLDFAST_CLIENTS_CLUSAPI_NOTIFY_MIRROR_H
@@ -16,22 +16,21 @@ struct mirrored {
     char *name;
     int state;
     uint64_t parent; /* Id of a group's owner, a resource's group, an interface's node; or 0. */
-    char *type;      /* Of a resource; else NULL. */
-    struct bytes providers; /* Of a resource: ids, uint64_t[]. */
-    bool is_unconfirmed;    /* A resource that is OfflinePending because it may still run. */
-    struct bytes unconfirmed;            /* Of a group: the ids of such resources, uint64_t[]. */
-    struct mirrored *definition;         /* The set of a member, the original of a copy; or NULL. */
-    struct mirrored *copies, *next_copy; /* The members of a set, the copies of an original. */
+    char *type;      /* A resource's type name; NULL for other objects. */
+    struct bytes providers;   /* The IDs of a resource's dependencies, as uint64_t[]. */
+    bool is_unconfirmed;      /* The resource is OfflinePending: it may still run on a lost node. */
+    struct bytes unconfirmed; /* A group's resources with `is_unconfirmed`: IDs, as uint64_t[]. */
+    struct mirrored *definition; /* The group set or resource that this is a copy of; or NULL. */
+    struct mirrored *copies, *next_copy; /* The list of this object's per-node copies. */
     UT_hash_handle by_id, by_name;
 };
 
-/* A zeroed struct is an empty mirror. Objects of a kind are in the order in which they were added.
- */
+/* The object cache; a zeroed struct is empty. Objects of a kind are kept in insertion order. */
 struct mirror {
     struct mirrored *by_id[HANDLE_KIND_COUNT], *by_name[HANDLE_KIND_COUNT];
 };
 
-/* The kinds that are mirrored; each comes after the kind of its parent. HANDLE_NONE ends them. */
+/* The kinds of cached objects, each after its parent's kind. HANDLE_NONE ends the list. */
 extern const enum handle_kind mirror_kinds[];
 enum handle_kind mirror_parent_kind(enum handle_kind kind);
 
@@ -39,19 +38,18 @@ enum handle_kind mirror_parent_kind(enum handle_kind kind);
 uint32_t mirror_load(struct mirror *m, struct session *s);
 void mirror_release(struct mirror *m);
 
-/* Look-ups; NULL if there is no such object. */
+/* Find a cached object by ID or by name; NULL if there is none. */
 struct mirrored *mirror_find(const struct mirror *m, enum handle_kind kind, uint64_t id);
 struct mirrored *mirror_find_name(const struct mirror *m, enum handle_kind kind, const char *name);
 struct mirrored *mirror_add(struct mirror *m, enum handle_kind kind, uint64_t id, const char *name);
 void mirror_rename(struct mirror *m, struct mirrored *o, const char *name);
 void mirror_remove(struct mirror *m, struct mirrored *o);
-void mirror_set_unconfirmed(struct mirror *m, struct mirrored *resource);
-/* Return whether the cluster's answer shows a resource in that state. */
-bool answer_is_unconfirmed(const struct value *resource);
+void mirror_mark_stop_unconfirmed(struct mirror *m, struct mirrored *resource);
+/* Return whether a reply shows a resource as OfflinePending because it may still be running. */
+bool resource_stop_is_unconfirmed(const struct value *resource);
 
 /* Append the ids of the resources that the array `names` has to `ids`. */
-void mirror_resource_ids(const struct mirror *m, const struct value *names, struct bytes *ids);
-/* Return whether `ids`, uint64_t[], has `id`. */
-bool ids_have(const struct bytes *ids, uint64_t id);
+void lookup_resource_ids(const struct mirror *m, const struct value *names, struct bytes *ids);
+bool id_list_contains(const struct bytes *ids, uint64_t id);
 
 #endif

@@ -19,10 +19,10 @@ static HCHANGE port_create(HCHANGE port, enum port_version version, HCLUSTER clu
         return handle_or_error(ERROR_INVALID_HANDLE, NULL);
     if (filters == NULL && count > 0)
         return handle_or_error(ERROR_INVALID_PARAMETER, NULL);
-    /* A port that exists must not keep the filters that come before a wrong one. */
+    /* Validate all filters first, so that a bad one leaves an existing port unchanged. */
     for (DWORD i = 0; version == PORT_V2 && i < count; i++)
-        if (((uint64_t)filters[i].FilterFlags & ~filter_valid(version, filters[i].dwObjectType)) !=
-            0)
+        if (((uint64_t)filters[i].FilterFlags &
+             ~filter_get_valid_flags(version, filters[i].dwObjectType)) != 0)
             return handle_or_error(ERROR_INVALID_PARAMETER, NULL);
     if (is_new)
         port = port_open(version);
@@ -53,10 +53,10 @@ struct outputs {
     struct {
         WCHAR *buffer;
         DWORD *length;
-    } texts[4]; /* Id, name, id of the parent, type. */
+    } texts[4]; /* The object's ID, name, parent's ID and type. */
 };
 
-/* Fill in everything, even if one part does not fit, so that one call returns all sizes. */
+/* Fill in all outputs even if one buffer is too small, so that one call returns all sizes. */
 static uint32_t fill_outputs(const struct notification *n, void *data)
 {
     const struct outputs *w = data;
@@ -80,8 +80,8 @@ static uint32_t fill_outputs(const struct notification *n, void *data)
     return code;
 }
 
-/* Return whether the caller asks for sizes, and for nothing that has a size. */
-static bool wants_only_sizes(const struct outputs *w)
+/* Return whether the caller passes size pointers, but no buffers. */
+static bool caller_wants_only_sizes(const struct outputs *w)
 {
     bool has_size = w->buffer_size != NULL, has_buffer = w->buffer != NULL;
 
@@ -93,7 +93,7 @@ static bool wants_only_sizes(const struct outputs *w)
 }
 
 /* Fill in the sizes, and keep the notification for the call that will bring the buffers. */
-static uint32_t fill_sizes(const struct notification *n, void *data)
+static uint32_t report_notification_sizes(const struct notification *n, void *data)
 {
     fill_outputs(n, data);
     return ERROR_MORE_DATA;
@@ -121,7 +121,7 @@ DWORD WINAPI GetClusterNotify(HCHANGE hChange, DWORD_PTR *lpdwNotifyKey, LPDWORD
     struct outputs w = {
         .key = lpdwNotifyKey, .filter = lpdwFilterType, .texts[1] = {lpszName, lpcchName}};
 
-    return port_take(hChange, PORT_V1, dwMilliseconds, fill_outputs, &w);
+    return port_read(hChange, PORT_V1, dwMilliseconds, fill_outputs, &w);
 }
 
 /* ---------------------------------------------------------- second version */
@@ -176,8 +176,8 @@ DWORD WINAPI GetClusterNotifyV2(HCHANGE hChange, DWORD_PTR *lpdwNotifyKey,
                                   {lpszParentId, lpcchParentId},
                                   {lpszType, lpcchType}}};
 
-    return port_take(hChange, PORT_V2, dwMilliseconds,
-                     wants_only_sizes(&w) ? fill_sizes : fill_outputs, &w);
+    return port_read(hChange, PORT_V2, dwMilliseconds,
+                     caller_wants_only_sizes(&w) ? report_notification_sizes : fill_outputs, &w);
 }
 
 DWORD WINAPI GetNotifyEventHandle(HCHANGE hChange, LPHANDLE lphTargetEvent)

@@ -8,7 +8,7 @@
 #include "clients/clusapi/notify/watch.h"
 #include "clients/clusapi/session.h"
 
-/* Time for which closing a handle waits, so that a port reports it after the caller's changes. */
+/* How long closing a handle waits for pending changes, so that a port reports those first. */
 enum { CLOSING_MS = 1000 };
 
 struct watched {
@@ -20,12 +20,12 @@ struct port {
     struct handled handled;
     enum port_version version;
     struct queue *queue;   /* A reference. */
-    pthread_mutex_t mutex; /* Protects `watches`, and is held while one is opened. */
+    pthread_mutex_t mutex; /* Protects `watches`; held while a watch is opened. */
     struct watched *watches;
     struct port *next;
 };
 
-/* The open ports. Closing any handle must find them. */
+/* The list of open notification ports, which must learn of every handle that is closed. */
 static struct {
     pthread_mutex_t mutex;
     struct port *first;
@@ -90,7 +90,6 @@ static struct port *port_get(void *handle, enum port_version version)
     return NULL;
 }
 
-/* Get the port's watch of the cluster of `s`, and open one if there is none. */
 static uint32_t get_or_open_watch(struct port *p, struct session *s, struct watch **ret)
 {
     uint32_t code = ERROR_SUCCESS;
@@ -113,8 +112,8 @@ static uint32_t get_or_open_watch(struct port *p, struct session *s, struct watc
 
 static uint32_t object_register(struct port *p, const struct object *o, struct registration *r)
 {
-    CLUSTER_OBJECT_TYPE own_type = filter_type_of(o->handled.kind);
-    uint64_t valid = filter_valid(p->version, r->topic.type) |
+    CLUSTER_OBJECT_TYPE own_type = to_object_type(o->handled.kind);
+    uint64_t valid = filter_get_valid_flags(p->version, r->topic.type) |
                      (p->version == PORT_OF_BATCHES ? PORT_BATCHES : 0);
     const struct value *now;
     struct watch *watch = NULL;
@@ -134,7 +133,7 @@ static uint32_t object_register(struct port *p, const struct object *o, struct r
         r->id = session_cluster_name(o->session, &a);
     } else if (o->id != 0) {
         r->id = object_id_text(o->handled.kind, o->id, &a);
-        code = object_fetch(o, &a, &now); /* An object that is gone would never be reported. */
+        code = object_fetch(o, &a, &now); /* Fail early if the object is already gone. */
     }
     if (code == ERROR_SUCCESS)
         code = get_or_open_watch(p, o->session, &watch);
@@ -148,18 +147,18 @@ uint32_t port_register(void *port, enum port_version version, void *handle, DWOR
                        const char *type_name, uint64_t filter, DWORD_PTR key)
 {
     enum handle_kind kind = handle_kind_of(handle);
-    struct object *o = filter_type_of(kind) != 0 ? handle_get(handle, kind) : NULL;
+    struct object *o = to_object_type(kind) != 0 ? handle_get(handle, kind) : NULL;
     struct port *p = port_get(port, version);
     struct registration r = {
         .handle = handle,
-        .topic = {.type = version == PORT_V1 ? filter_type_of(kind) : (CLUSTER_OBJECT_TYPE)type,
+        .topic = {.type = version == PORT_V1 ? to_object_type(kind) : (CLUSTER_OBJECT_TYPE)type,
                   .name = type_name},
         .filter = filter,
         .key = key,
         .id = ""};
     uint32_t code = p != NULL && o != NULL ? object_register(p, o, &r) : ERROR_INVALID_HANDLE;
 
-    /* Another thread may have closed the handle before the registration was there. */
+    /* Another thread may have closed the handle before the registration was added. */
     if (code == ERROR_SUCCESS && handle_kind_of(handle) == HANDLE_NONE)
         queue_forget_handle(p->queue, handle);
     handled_release(p);
@@ -167,7 +166,7 @@ uint32_t port_register(void *port, enum port_version version, void *handle, DWOR
     return code;
 }
 
-uint32_t port_take(void *port, enum port_version version, DWORD wait_ms, notification_reader *read,
+uint32_t port_read(void *port, enum port_version version, DWORD wait_ms, notification_reader *read,
                    void *data)
 {
     struct port *p = port_get(port, version);
@@ -201,7 +200,7 @@ void ports_forget_handle(const void *handle)
         struct watch *watch = queue_find_close_watcher(p->queue, handle);
 
         if (watch != NULL)
-            watch_catch_up(watch, CLOSING_MS);
+            watch_wait_until_caught_up(watch, CLOSING_MS);
         queue_forget_handle(p->queue, handle);
         handled_release(p);
     }

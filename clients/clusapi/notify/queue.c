@@ -7,7 +7,7 @@
 #include "clients/clusapi/notify/filter.h"
 #include "clients/clusapi/registry_store.h"
 
-/* The loss of a node of the largest cluster makes a few hundred thousand notifications. */
+/* Losing a node of the largest cluster queues a few hundred thousand notifications. */
 enum { QUEUE_BYTES_MAX = 128 << 20 };
 
 struct registered {
@@ -23,7 +23,7 @@ struct queued {
 };
 
 struct event {
-    HANDLE handle; /* The program closes it; on Windows the queue does. */
+    HANDLE handle; /* The program closes this event; on Windows the queue does. */
     struct event *next;
 };
 
@@ -35,13 +35,13 @@ struct queue {
     struct registered *registrations;
     struct queued *waiting;
     size_t bytes;
-    struct queued *overflow; /* The notification that later ones are dropped; or NULL. */
+    struct queued *overflow; /* The queued overflow notification; or NULL. */
     bool closed;
     struct event *events;
 };
 
-/* Set or reset the events, and forget those that the program has closed. Mutex held. */
-static void events_update(struct queue *q)
+/* Set or reset the queue's Windows events, and drop those that the program closed. Mutex held. */
+static void update_queue_event_handles(struct queue *q)
 {
     DWORD last_error = GetLastError();
 
@@ -56,7 +56,7 @@ static void events_update(struct queue *q)
     SetLastError(last_error);
 }
 
-static void drop_first(struct queue *q)
+static void drop_oldest_notification(struct queue *q)
 {
     struct queued *first = q->waiting;
 
@@ -67,10 +67,10 @@ static void drop_first(struct queue *q)
     bytes_release(&first->n.buffer);
     free(first);
     if (q->waiting == NULL)
-        events_update(q);
+        update_queue_event_handles(q);
 }
 
-static void registered_free(struct registered *entry)
+static void free_registration(struct registered *entry)
 {
     free((char *)(uintptr_t)entry->r.topic.name);
     free((char *)(uintptr_t)entry->r.id);
@@ -82,10 +82,10 @@ static void queue_free(struct handled *h)
     struct queue *q = (struct queue *)h;
 
     while (q->waiting != NULL)
-        drop_first(q);
+        drop_oldest_notification(q);
     for (struct registered *r = q->registrations, *next; r != NULL; r = next) {
         next = r->next;
-        registered_free(r);
+        free_registration(r);
     }
     for (struct event *e = q->events, *next; e != NULL; e = next) {
         next = e->next;
@@ -115,7 +115,7 @@ void queue_close(struct queue *q)
     pthread_mutex_lock(&q->mutex);
     q->closed = true;
     pthread_cond_broadcast(&q->changed);
-    events_update(q);
+    update_queue_event_handles(q);
     pthread_mutex_unlock(&q->mutex);
 }
 
@@ -148,11 +148,11 @@ static void append_notification(struct queue *q, const struct registration *r, u
     DL_APPEND(q->waiting, entry);
     pthread_cond_broadcast(&q->changed);
     if (q->waiting == entry)
-        events_update(q);
+        update_queue_event_handles(q);
 }
 
-/* A loss is reported whatever the filter is, or the program would trust stale data. */
-static void append_loss(struct queue *q, const struct registration *r)
+/* Lost notifications are reported whatever the filter, or the program would trust stale data. */
+static void append_loss_notification(struct queue *q, const struct registration *r)
 {
     const struct notice loss = {.topic.type = CLUSTER_OBJECT_TYPE_CLUSTER,
                                 .name = r->covers_all ? r->id : ""};
@@ -174,7 +174,7 @@ static void append_unless_full(struct queue *q, const struct registration *r, ui
         append_notification(q, r, flag, n);
         return;
     }
-    append_loss(q, r);
+    append_loss_notification(q, r);
     q->overflow = q->waiting->prev;
 }
 
@@ -223,7 +223,7 @@ void *queue_find_close_watcher(struct queue *q, const void *handle)
 
     pthread_mutex_lock(&q->mutex);
     for (const struct registered *entry = q->registrations; entry != NULL; entry = entry->next)
-        if (entry->r.handle == handle && filter_close_flag(q->version, &entry->r) != 0)
+        if (entry->r.handle == handle && filter_get_handle_close_flag(q->version, &entry->r) != 0)
             source = entry->r.source;
     pthread_mutex_unlock(&q->mutex);
     return source;
@@ -234,26 +234,26 @@ void queue_forget_handle(struct queue *q, const void *handle)
     pthread_mutex_lock(&q->mutex);
     for (struct registered **at = &q->registrations, *entry; (entry = *at) != NULL;) {
         const struct registration *r = &entry->r;
-        uint64_t flag = filter_close_flag(q->version, r);
+        uint64_t flag = filter_get_handle_close_flag(q->version, r);
 
         if (r->handle != handle) {
             at = &entry->next;
             continue;
         }
-        if (flag != 0) /* Even into a full queue: programs exit their loops on it. */
+        if (flag != 0) /* Even if the queue is full: programs exit their loops on this. */
             append_notification(q, r, flag,
                                 &(struct notice){.topic = r->topic,
                                                  .id = r->id,
                                                  .name = r->covers_all ? r->id : r->topic.name});
         *at = entry->next;
-        registered_free(entry);
+        free_registration(entry);
     }
     pthread_mutex_unlock(&q->mutex);
 }
 
 /* ---------------------------------------------------------------- changes */
 
-bool queue_wants_buffer(struct queue *q, const void *source, const struct notice *n)
+bool queue_needs_notification_data(struct queue *q, const void *source, const struct notice *n)
 {
     bool wants = false;
 
@@ -266,7 +266,7 @@ bool queue_wants_buffer(struct queue *q, const void *source, const struct notice
     return wants;
 }
 
-void queue_offer(struct queue *q, const void *source, const struct notice *n)
+void queue_deliver_to_registrations(struct queue *q, const void *source, const struct notice *n)
 {
     pthread_mutex_lock(&q->mutex);
     for (const struct registered *entry = q->registrations; entry != NULL; entry = entry->next)
@@ -294,7 +294,7 @@ void queue_report_loss(struct queue *q, const void *source, enum loss loss)
             target = &entry->r;
     }
     if (target != NULL && matters && q->overflow == NULL)
-        append_loss(q, target);
+        append_loss_notification(q, target);
     pthread_mutex_unlock(&q->mutex);
 }
 
@@ -314,7 +314,7 @@ uint32_t queue_take(struct queue *q, DWORD wait_ms, notification_reader *read, v
     if (q->closed)
         code = ERROR_INVALID_HANDLE;
     else if (q->waiting != NULL && (code = read(&q->waiting->n, data)) == ERROR_SUCCESS)
-        drop_first(q);
+        drop_oldest_notification(q);
     pthread_mutex_unlock(&q->mutex);
     return code;
 }
@@ -330,7 +330,7 @@ HANDLE queue_event_new(struct queue *q)
     if (q->events == NULL) {
         q->events = xcalloc(1, sizeof *q->events);
         q->events->handle = CreateEventW(NULL, TRUE, FALSE, NULL);
-        events_update(q);
+        update_queue_event_handles(q);
     }
     if (q->events != NULL)
         DuplicateHandle(self, q->events->handle, self, &handle, 0, FALSE, DUPLICATE_SAME_ACCESS);
@@ -345,7 +345,7 @@ HANDLE queue_event_new(struct queue *q)
 
     pthread_mutex_lock(&q->mutex);
     LL_PREPEND(q->events, e);
-    events_update(q);
+    update_queue_event_handles(q);
     pthread_mutex_unlock(&q->mutex);
     return handle;
 }

@@ -10,16 +10,16 @@
 
 enum {
     SILENCE_MS = 1000,
-    CHECK_MS = 2000,   /* Longer than an election, so that a node is not left for that. */
-    ATTEMPT_MS = 4000, /* For finding a node; stream_stop() takes effect between attempts. */
-    PAUSE_MS = 200,    /* After a refusal, which comes at once. */
+    CHECK_MS = 2000,   /* Longer than a leader election, which must not cause a reconnect. */
+    ATTEMPT_MS = 4000, /* The timeout for finding a node; a stop waits for the attempt. */
+    PAUSE_MS = 200,    /* The pause after a failed connection attempt. */
 };
 
 struct stream {
     struct connection connection;
     unsigned timeout_total_ms;
     uint64_t epoch, position, registry_position;
-    uint64_t broken_ms; /* Since when no node serves; 0: one does, or that was reported. */
+    uint64_t broken_ms; /* When the connection was lost; 0: connected, or already reported. */
     /* Items to deliver before anything else, in this order. */
     bool reconnect_due, gap_due, registry_gap_due;
     pthread_mutex_t mutex; /* Protects what follows. */
@@ -27,12 +27,12 @@ struct stream {
     bool stopped;
 };
 
-uint64_t stream_newest(const struct value *answer)
+uint64_t newest_event_number_in_reply(const struct value *answer)
 {
-    return answer_count(answer) > 0 ? value_number(&answer->items[0], "number") : 0;
+    return array_length(answer) > 0 ? value_number(&answer->items[0], "number") : 0;
 }
 
-/* Make a call at the present node, and at no other. */
+/* Make an API call on the connected node only, without failing over. */
 static uint32_t call_current_node(struct stream *s, const struct call *call, struct arena *a,
                                   const struct value **ret)
 {
@@ -57,7 +57,7 @@ static uint32_t follow_events(struct stream *s, unsigned timeout_ms, struct aren
 
     if (code != ERROR_SUCCESS)
         return code;
-    if (answer_count(*ret) > 0 && stream_newest(*ret) == 0)
+    if (array_length(*ret) > 0 && newest_event_number_in_reply(*ret) == 0)
         return RPC_S_PROCNUM_OUT_OF_RANGE;
     const struct value *fields =
         TREE_OF(TREE_PAIR("registry", tree_bool(true)),
@@ -111,7 +111,7 @@ uint64_t stream_position(const struct stream *s)
     return s->position;
 }
 
-void stream_skip(struct stream *s, uint64_t number)
+void stream_skip_events_up_to(struct stream *s, uint64_t number)
 {
     if (number > s->position)
         s->position = number;
@@ -126,12 +126,12 @@ static void disconnect_node(struct stream *s)
     s->broken_ms = clock_boot_ms();
 }
 
-static bool reconnect(struct stream *s, struct arena *a)
+static bool reconnect_event_stream(struct stream *s, struct arena *a)
 {
     const struct value *answer = NULL;
     uint32_t code = follow_events(s, ATTEMPT_MS, a, &answer);
 
-    /* After a recovery, numbers may have gone back: follow again, from the present. */
+    /* After a quorum recovery, event numbers may have gone back: restart from the newest event. */
     if (code == ERROR_SUCCESS && (value_number(answer, "epoch") != s->epoch ||
                                   value_number(answer, "number") < s->position)) {
         s->epoch = value_number(answer, "epoch");
@@ -150,7 +150,6 @@ static bool reconnect(struct stream *s, struct arena *a)
     return true;
 }
 
-/* Return whether the node answers, and has a quorum. */
 static bool node_has_quorum(struct stream *s, struct arena *a)
 {
     return call_current_node(s, &STREAM_NEWEST_CALL, a, NULL) == ERROR_SUCCESS;
@@ -200,7 +199,7 @@ enum stream_item stream_next(struct stream *s, struct arena *a, const struct val
     enum stream_item item = STREAM_STOPPED;
 
     for (struct client *client = s->client; set_current_client(s, client); arena_release(a)) {
-        if (client == NULL && reconnect(s, a)) {
+        if (client == NULL && reconnect_event_stream(s, a)) {
             client = s->connection.client;
         } else if (client == NULL) {
             if (s->broken_ms != 0 && clock_boot_ms() - s->broken_ms >= s->timeout_total_ms) {

@@ -19,33 +19,32 @@
 
 enum stream_item {
     STREAM_EVENT,    /* With an event. */
-    STREAM_REGISTRY, /* With the changes of one write. */
+    STREAM_REGISTRY, /* The changes of one registry write. */
     STREAM_GAP,
     STREAM_REGISTRY_GAP,
     STREAM_RECONNECTED,
-    STREAM_UNAVAILABLE, /* No node has served for as long as a call is tried. The stream goes on. */
+    STREAM_UNAVAILABLE, /* No node was reachable within the call timeout. The stream goes on. */
     STREAM_STOPPED,
 };
 
 struct stream;
 
-/* Begin with what happens from now on. `s` must outlive the stream. RPC_S_PROCNUM_OUT_OF_RANGE: the
- * node is of a release that does not number its events. */
+/* Open a stream of the cluster's future events. `s` must outlive the stream. Returns
+ * RPC_S_PROCNUM_OUT_OF_RANGE if the node's release does not number its events. */
 uint32_t stream_open(struct session *s, struct stream **ret);
 void stream_free(struct stream *s); /* NULL is fine. */
 /* Make stream_next() return STREAM_STOPPED, now or soon. Any thread. */
 void stream_stop(struct stream *s);
 
-/* Wait for the next item. *ret lives in `a`, which must be empty. */
+/* Wait for the stream's next item. *ret is allocated in the arena, which must be empty. */
 enum stream_item stream_next(struct stream *s, struct arena *a, const struct value **ret);
 /* Get the number of the last event that was handed out or skipped. */
 uint64_t stream_position(const struct stream *s);
-/* Hand out no event up to this number. */
-void stream_skip(struct stream *s, uint64_t number);
+void stream_skip_events_up_to(struct stream *s, uint64_t number);
 
-/* The read that gets the number of the newest event: stream_newest() takes it from the answer. */
+/* The API call that gets the newest event, whose number newest_event_number_in_reply() extracts. */
 #define STREAM_NEWEST_CALL \
     ((struct call){.method = "events.list", .fields = TREE_OF(TREE_PAIR("limit", tree_uint(1)))})
-uint64_t stream_newest(const struct value *answer);
+uint64_t newest_event_number_in_reply(const struct value *answer);
 
 #endif

@@ -10,13 +10,13 @@
 enum { RELOAD_PAUSE_MS = 200 };
 
 struct watch {
-    struct handled handled; /* One reference is the thread's, one the port's. */
+    struct handled handled; /* The thread and the port each hold one reference. */
     struct stream *stream;
     atomic_bool closed;
-    pthread_mutex_t mutex; /* Protects what follows. The thread holds it while it reports one. */
+    pthread_mutex_t mutex; /* Protects what follows; held while the thread reports a change. */
     pthread_cond_t advanced;
     struct emitter emitter;
-    uint64_t position; /* The events up to this number were reported. */
+    uint64_t position; /* The number of the last event that was reported. */
 };
 
 static void watch_free(struct handled *h)
@@ -32,8 +32,7 @@ static void watch_free(struct handled *h)
     free(w);
 }
 
-/* Ask the cluster for the number of its newest event. */
-static uint32_t fetch_newest_number(struct watch *w, unsigned wait_ms, uint64_t *ret)
+static uint32_t fetch_newest_event_number(struct watch *w, unsigned wait_ms, uint64_t *ret)
 {
     const struct value *answer = NULL;
     struct arena a = {0};
@@ -42,23 +41,23 @@ static uint32_t fetch_newest_number(struct watch *w, unsigned wait_ms, uint64_t 
     call.within_ms = wait_ms;
     uint32_t code = session_call(w->emitter.session, &call, &a, &answer);
     if (code == ERROR_SUCCESS)
-        *ret = stream_newest(answer);
+        *ret = newest_event_number_in_reply(answer);
     arena_release(&a);
     return code;
 }
 
-/* Read the mirror again after a gap, for as long as it takes. False if the watch was closed. Skip
- * the events that are older than the new mirror: they would report the past after the present. */
+/* Reload the object cache after missed events, retrying until the watch is closed (then false).
+ * Skip events older than the new cache: they would report the past after the present. */
 static bool mirror_reload(struct watch *w, struct mirror *ret)
 {
     uint64_t newest = 0;
 
-    while (!w->closed && (fetch_newest_number(w, SESSION_CALL_MS, &newest) != ERROR_SUCCESS ||
+    while (!w->closed && (fetch_newest_event_number(w, SESSION_CALL_MS, &newest) != ERROR_SUCCESS ||
                           mirror_load(ret, w->emitter.session) != ERROR_SUCCESS)) {
         mirror_release(ret);
         Sleep(RELOAD_PAUSE_MS);
     }
-    stream_skip(w->stream, newest);
+    stream_skip_events_up_to(w->stream, newest);
     return !w->closed;
 }
 
@@ -70,7 +69,7 @@ static void emit_stream_item(struct emitter *t, enum stream_item item, const str
         emit_event(t, value);
         break;
     case STREAM_REGISTRY:
-        emit_registry(t, value);
+        emit_registry_changes(t, value);
         break;
     case STREAM_GAP:
         queue_report_loss(t->queue, t->source, LOSS_OF_EVENTS);
@@ -80,17 +79,17 @@ static void emit_stream_item(struct emitter *t, enum stream_item item, const str
         queue_report_loss(t->queue, t->source, LOSS_OF_REGISTRY);
         break;
     case STREAM_RECONNECTED:
-        emit(t, notice_of_cluster(t, CLUSTER_CHANGE_CLUSTER_RECONNECT_V2), NULL, 0);
+        emit(t, new_cluster_notice(t, CLUSTER_CHANGE_CLUSTER_RECONNECT_V2), NULL, 0);
         break;
     case STREAM_UNAVAILABLE:
-        emit(t, notice_of_cluster(t, CLUSTER_CHANGE_CLUSTER_STATE_V2), NULL, 0);
+        emit(t, new_cluster_notice(t, CLUSTER_CHANGE_CLUSTER_STATE_V2), NULL, 0);
         break;
     case STREAM_STOPPED:
         break;
     }
 }
 
-static void *watch_run(void *data)
+static void *watch_thread_main(void *data)
 {
     struct watch *w = data;
 
@@ -116,15 +115,15 @@ static void *watch_run(void *data)
 }
 
 #ifdef _WIN32
-static DWORD WINAPI watch_run_on_windows(void *data)
+static DWORD WINAPI watch_thread_main_windows(void *data)
 {
-    watch_run(data);
+    watch_thread_main(data);
     return 0;
 }
 
 static bool thread_start(struct watch *w)
 {
-    HANDLE thread = CreateThread(NULL, 0, watch_run_on_windows, w, 0, NULL);
+    HANDLE thread = CreateThread(NULL, 0, watch_thread_main_windows, w, 0, NULL);
 
     return thread != NULL && CloseHandle(thread);
 }
@@ -137,7 +136,7 @@ static bool thread_start(struct watch *w)
 
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &former);
-    int rc = pthread_create(&thread, NULL, watch_run, w);
+    int rc = pthread_create(&thread, NULL, watch_thread_main, w);
     pthread_sigmask(SIG_SETMASK, &former, NULL);
     if (rc == 0)
         pthread_detach(thread);
@@ -183,11 +182,11 @@ const struct session *watch_session(const struct watch *w)
     return w->emitter.session;
 }
 
-uint32_t watch_catch_up(struct watch *w, unsigned wait_ms)
+uint32_t watch_wait_until_caught_up(struct watch *w, unsigned wait_ms)
 {
     struct timespec until = deadline_in(wait_ms);
     uint64_t newest = 0;
-    uint32_t code = fetch_newest_number(w, wait_ms, &newest);
+    uint32_t code = fetch_newest_event_number(w, wait_ms, &newest);
 
     if (code != ERROR_SUCCESS || pthread_mutex_clocklock(&w->mutex, CLOCK_MONOTONIC, &until) != 0)
         return code;
@@ -202,7 +201,7 @@ uint32_t watch_register(struct watch *w, struct registration *r, enum handle_kin
 {
     struct emitter *t = &w->emitter;
     /* Without this wait, the registration could get changes that were made before it. */
-    uint32_t code = watch_catch_up(w, SESSION_CALL_MS);
+    uint32_t code = watch_wait_until_caught_up(w, SESSION_CALL_MS);
 
     if (code != ERROR_SUCCESS)
         return code;
@@ -210,7 +209,7 @@ uint32_t watch_register(struct watch *w, struct registration *r, enum handle_kin
     const struct mirrored *o = kind == HANDLE_NODE
                                    ? mirror_find_name(&t->mirror, kind, r->topic.name)
                                    : mirror_find(&t->mirror, kind, r->topic.id);
-    struct notice state = o != NULL ? notice_of_state(t, o) : (struct notice){0};
+    struct notice state = o != NULL ? new_state_notice(t, o) : (struct notice){0};
     r->source = w;
     queue_register(t->queue, r, o != NULL ? &state : NULL);
     arena_release(&t->arena);

@@ -13,16 +13,16 @@
 
 struct watch;
 
-/* Begin to watch. The watch takes references of its own to `s` and `q`. */
+/* Start watching the cluster of the session `s`. The watch retains `s` and `q`. */
 uint32_t watch_open(struct session *s, struct queue *q, struct watch **ret);
-/* Stop the watch. Its thread frees it, as soon as a call that it may be in has finished. */
+/* Stop the watch. Its thread frees the watch once any API call in progress has finished. */
 void watch_close(struct watch *w);
 const struct session *watch_session(const struct watch *w);
 
 /* Wait, for at most `wait_ms`, until the queue was offered all changes that were made so far. */
-uint32_t watch_catch_up(struct watch *w, unsigned wait_ms);
-/* Add `r` to the queue, for the changes from now on. If `r` is about one object of `kind`, offer it
- * that object's state. */
+uint32_t watch_wait_until_caught_up(struct watch *w, unsigned wait_ms);
+/* Register `r` for future changes. If `r` is about one object of `kind`, report that object's
+ * current state first. */
 uint32_t watch_register(struct watch *w, struct registration *r, enum handle_kind kind);
 
 #endif

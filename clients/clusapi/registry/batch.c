@@ -1,4 +1,4 @@
-/* Batches: of changes, of reads, and of changes that a port reports. */
+/* Registry batches: of writes, of reads, and of the changes that a notification port reports. */
 #include <pthread.h>
 
 #include "base/memory.h"
@@ -15,11 +15,11 @@ struct command {
 
 struct batch {
     struct handled handled;
-    struct object *key;    /* A reference; NULL in a notification. */
+    struct object *key;    /* The batch's registry key, retained; NULL in a notification. */
     pthread_mutex_t mutex; /* Protects all that follows. */
     struct arena arena;
     struct bytes commands; /* struct command[] */
-    const char *current;   /* The key that values belong to; NULL after a CLUSREG_DELETE_KEY. */
+    const char *current;   /* The key for value commands; NULL after a CLUSREG_DELETE_KEY. */
     unsigned handed_out;
 };
 
@@ -52,7 +52,7 @@ static void batch_free(struct handled *h)
     free(b);
 }
 
-/* Make a batch, which takes the reference `key`. The caller has a reference to the result. */
+/* Create a batch, which takes over the reference `key`. The caller must release the batch. */
 static struct batch *batch_new(enum handle_kind kind, struct object *key)
 {
     struct batch *b = xmalloc(sizeof *b);
@@ -138,7 +138,7 @@ LONG WINAPI ClusterRegBatchAddCommand(HREGBATCH hRegBatch, CLUSTER_REG_COMMAND d
     struct key_step step = {.does = forms[dwCommand].does, .key = b->current};
     uint32_t code =
         forms[dwCommand].form == OF_KEY
-            ? key_path_under(b->key, wzName, &b->arena, &step.key)
+            ? make_key_path(b->key, wzName, &b->arena, &step.key)
             : key_value_from_arguments(wzName, dwOptions, lpData, cbData, &b->arena, &step.value);
     if (code == ERROR_SUCCESS && dwCommand == CLUSREG_DELETE_KEY && key_is_built_in(step.key))
         code = ERROR_ACCESS_DENIED;
@@ -152,7 +152,7 @@ LONG WINAPI ClusterRegBatchAddCommand(HREGBATCH hRegBatch, CLUSTER_REG_COMMAND d
     return batch_unlock(b, ERROR_SUCCESS);
 }
 
-/* Write the steps if the batch's key is still there: they would create it again. */
+/* Write the batch only if its registry key still exists: the writes would recreate the key. */
 static uint32_t batch_write(struct batch *b, int *ret_failed)
 {
     unsigned count = command_count(b), conditions = !key_is_built_in(b->key->name);
@@ -171,10 +171,10 @@ static uint32_t batch_commit(struct batch *b, int *ret_failed)
 {
     const struct key_step *steps = copy_steps(b);
 
-    /* A property is set by a command of its own, so it cannot change together with the rest. */
+    /* An object's property needs a separate command, so it cannot be part of an atomic batch. */
     for (unsigned i = 0; i < command_count(b); i++) {
         bool is_property = false;
-        uint32_t code = key_step_is_property(b->key->session, &steps[i], &is_property);
+        uint32_t code = check_step_targets_property(b->key->session, &steps[i], &is_property);
 
         if (code != ERROR_SUCCESS || is_property) {
             *ret_failed = (int)i;
@@ -198,7 +198,7 @@ LONG WINAPI ClusterRegCloseBatch(HREGBATCH hRegBatch, BOOL bCommit, INT *failedC
 
 LONG WINAPI ClusterRegCloseBatchEx(HREGBATCH hRegBatch, DWORD flags, INT *failedCommandNumber)
 {
-    (void)flags; /* The flags ask for a change that all nodes see, and every change is one. */
+    (void)flags; /* The flags ask for a write to all nodes, which every write is. */
     return ClusterRegCloseBatch(hRegBatch, TRUE, failedCommandNumber);
 }
 
@@ -223,7 +223,7 @@ LONG WINAPI ClusterRegReadBatchAddCommand(HREGREADBATCH hRegReadBatch, LPCWSTR w
 
     if (b == NULL)
         return ERROR_INVALID_HANDLE;
-    uint32_t code = key_path_under(b->key, wzSubkeyName, &b->arena, &read.key);
+    uint32_t code = make_key_path(b->key, wzSubkeyName, &b->arena, &read.key);
     if (code == ERROR_SUCCESS)
         code = key_value_from_arguments(wzValueName, REG_NONE, NULL, 0, &b->arena, &read.value);
     if (code == ERROR_SUCCESS)
@@ -259,7 +259,7 @@ LONG WINAPI ClusterRegCloseReadBatch(HREGREADBATCH hRegReadBatch,
 LONG WINAPI ClusterRegCloseReadBatchEx(HREGREADBATCH hRegReadBatch, DWORD flags,
                                        HREGREADBATCHREPLY *phRegReadBatchReply)
 {
-    (void)flags; /* The flags ask for an isolated read, and every read is one. */
+    (void)flags; /* The flags ask for an isolated read, which every read is. */
     return ClusterRegCloseReadBatch(hRegReadBatch, phRegReadBatchReply);
 }
 
@@ -292,15 +292,15 @@ LONG WINAPI ClusterRegCloseReadBatchReply(HREGREADBATCHREPLY hRegReadBatchReply)
 /* ---------------------------------------------------------- notifications */
 
 /* Add a change that the cluster has reported, if it is at or below the key `watched`. */
-static void change_add(struct batch *b, const struct value *change, const char *watched)
+static void add_reported_change(struct batch *b, const struct value *change, const char *watched)
 {
     struct key_step step = {.key = key_path_below(value_text(change, "key"), watched)};
     CLUSTER_REG_COMMAND kind = CLUSREG_SET_VALUE;
 
-    while (kind <= CLUSREG_DELETE_VALUE && !answer_is(change, "do", forms[kind].does))
+    while (kind <= CLUSREG_DELETE_VALUE && !text_field_is(change, "do", forms[kind].does))
         kind++;
     if (kind == CLUSREG_DELETE_KEY && key_path_below(watched, value_text(change, "key")) != NULL)
-        step.key = ""; /* The watched key goes with a key above it. */
+        step.key = ""; /* Deleting a parent key deletes the watched key, too. */
     if (step.key == NULL || kind > CLUSREG_DELETE_VALUE)
         return;
     if (forms[kind].form != OF_KEY) {
@@ -324,7 +324,7 @@ static uint32_t decode_notification(const struct notification *n, void *data)
     *ret = batch_new(HANDLE_BATCH_NOTIFICATION, NULL);
     msgpack_read(n->buffer.data, n->buffer.len, &(*ret)->arena, &changes);
     VALUE_EACH (change, changes)
-        change_add(*ret, change, n->name);
+        add_reported_change(*ret, change, n->name);
     return ERROR_SUCCESS;
 }
 
@@ -335,7 +335,7 @@ LONG WINAPI ClusterRegGetBatchNotification(HREGBATCHPORT hBatchNotify,
         return ERROR_INVALID_PARAMETER;
     for (;;) {
         struct batch *b = NULL;
-        uint32_t code = port_take(hBatchNotify, PORT_OF_BATCHES, INFINITE, decode_notification, &b);
+        uint32_t code = port_read(hBatchNotify, PORT_OF_BATCHES, INFINITE, decode_notification, &b);
 
         if (code != ERROR_SUCCESS || b == NULL)
             return code != ERROR_SUCCESS ? (LONG)code : ERROR_RETRY;

@@ -1,9 +1,9 @@
-/* HKEY_LOCAL_MACHINE\Cluster, on the ClusterReg functions. */
+/* Implements the registry key HKEY_LOCAL_MACHINE\Cluster with the ClusterReg functions. */
 #include <stdbool.h>
 
 #include <ClusAPI.h>
 
-static bool is_predefined(HKEY key)
+static bool is_predefined_root_key(HKEY key)
 {
     return key == HKEY_LOCAL_MACHINE || key == HKEY_CURRENT_USER;
 }
@@ -32,7 +32,7 @@ LSTATUS WINAPI RegOpenKeyExW(HKEY hKey, LPCWSTR lpSubKey, DWORD ulOptions, REGSA
     LPCWSTR path = lpSubKey != NULL ? lpSubKey : L"";
 
     (void)ulOptions;
-    if (!is_predefined(hKey))
+    if (!is_predefined_root_key(hKey))
         return ClusterRegOpenKey(hKey, path, access, phkResult);
     if (hKey != HKEY_LOCAL_MACHINE || _wcsnicmp(path, CLUSREG_KEYNAME_CLUSTER, len) != 0 ||
         (path[len] != '\0' && path[len] != '\\'))
@@ -42,14 +42,14 @@ LSTATUS WINAPI RegOpenKeyExW(HKEY hKey, LPCWSTR lpSubKey, DWORD ulOptions, REGSA
 
 LSTATUS WINAPI RegCloseKey(HKEY hKey)
 {
-    return is_predefined(hKey) ? ERROR_SUCCESS : ClusterRegCloseKey(hKey);
+    return is_predefined_root_key(hKey) ? ERROR_SUCCESS : ClusterRegCloseKey(hKey);
 }
 
 LSTATUS WINAPI RegQueryValueExW(HKEY hKey, LPCWSTR lpValueName, LPDWORD lpReserved, LPDWORD lpType,
                                 LPBYTE lpData, LPDWORD lpcbData)
 {
     (void)lpReserved;
-    if (is_predefined(hKey))
+    if (is_predefined_root_key(hKey))
         return ERROR_FILE_NOT_FOUND;
     return ClusterRegQueryValue(hKey, lpValueName != NULL ? lpValueName : L"", lpType, lpData,
                                 lpcbData);

@@ -6,7 +6,7 @@
 #include "clients/clusapi/resource_type.h"
 #include "clients/clusapi/wide.h"
 
-/* Make a handle for `path`. `may_change`: the handle that it is opened through allows changes. */
+/* Create a handle for the key `path`. `may_change`: the parent handle allows changes. */
 static uint32_t key_new(struct session *s, const char *path, bool may_change, REGSAM desired,
                         HKEY *ret)
 {
@@ -93,7 +93,7 @@ HKEY WINAPI GetClusterResourceTypeKey(HCLUSTER hCluster, LPCWSTR lpszTypeName, R
 
 /* ------------------------------------------------------------------- keys */
 
-/* A call about a key, or about one below it. */
+/* The state of one registry function call, about an open key or one of its subkeys. */
 struct key_call {
     struct object *key;
     const char *path;
@@ -104,12 +104,11 @@ struct key_call {
 static uint32_t key_call_begin(struct key_call *c, HKEY key, LPCWSTR below)
 {
     *c = (struct key_call){.key = handle_get(key, HANDLE_KEY)};
-    return c->key != NULL ? key_path_under(c->key, below, &c->arena, &c->path)
+    return c->key != NULL ? make_key_path(c->key, below, &c->arena, &c->path)
                           : ERROR_INVALID_HANDLE;
 }
 
-/* Begin a call, and list its key. */
-static uint32_t key_call_list(struct key_call *c, HKEY key, LPCWSTR below)
+static uint32_t begin_call_and_list_key(struct key_call *c, HKEY key, LPCWSTR below)
 {
     uint32_t code = key_call_begin(c, key, below);
 
@@ -128,15 +127,15 @@ static LONG key_call_end(struct key_call *c, uint32_t code)
 LONG WINAPI ClusterRegOpenKey(HKEY hKey, LPCWSTR lpszSubKey, REGSAM samDesired, PHKEY phkResult)
 {
     struct key_call c;
-    uint32_t code = key_call_list(&c, hKey, lpszSubKey);
+    uint32_t code = begin_call_and_list_key(&c, hKey, lpszSubKey);
 
     if (code == ERROR_SUCCESS)
         code = key_new(c.key->session, c.path, c.key->cluster_may_change, samDesired, phkResult);
     return key_call_end(&c, code);
 }
 
-/* Create the key of a call. The cluster creates all keys above it too, and would so bring back the
- * key of a handle that has been deleted. */
+/* Create a registry key. The cluster also creates all parent keys, so first check that the handle's
+ * key has not been deleted. */
 static uint32_t key_create(struct key_call *c)
 {
     const struct key_step steps[] = {{.does = "key-absent", .key = c->path},
@@ -160,13 +159,13 @@ LONG WINAPI ClusterRegCreateKey(HKEY hKey, LPCWSTR lpszSubKey, DWORD dwOptions, 
     (void)lpSecurityAttributes;
     if (dwOptions != REG_OPTION_NON_VOLATILE || lpszSubKey == NULL || phkResult == NULL)
         return ERROR_INVALID_PARAMETER;
-    uint32_t code = key_call_list(&c, hKey, lpszSubKey);
+    uint32_t code = begin_call_and_list_key(&c, hKey, lpszSubKey);
     if (code == ERROR_FILE_NOT_FOUND) {
         code = key_create(&c);
         if (code == ERROR_SUCCESS)
             disposition = REG_CREATED_NEW_KEY;
         else if (code == ERROR_CLUSTER_DATABASE_UPDATE_CONDITION_FAILED)
-            code = ERROR_SUCCESS; /* Another program has just created it. */
+            code = ERROR_SUCCESS; /* Another program has just created the key. */
     }
     if (code == ERROR_SUCCESS)
         code = key_new(c.key->session, c.path, c.key->cluster_may_change, samDesired, phkResult);
@@ -199,18 +198,18 @@ LONG WINAPI ClusterRegEnumKey(HKEY hKey, DWORD dwIndex, LPWSTR lpszName, LPDWORD
                               PFILETIME lpftLastWriteTime)
 {
     struct key_call c;
-    uint32_t code = key_call_list(&c, hKey, NULL);
+    uint32_t code = begin_call_and_list_key(&c, hKey, NULL);
 
     if (code == ERROR_SUCCESS && dwIndex >= c.content.subkey_count)
         code = ERROR_NO_MORE_ITEMS;
     if (code == ERROR_SUCCESS && lpftLastWriteTime != NULL)
-        *lpftLastWriteTime = filetime_of_stamp(c.content.subkeys[dwIndex].written_ms);
+        *lpftLastWriteTime = filetime_from_unix_ms(c.content.subkeys[dwIndex].written_ms);
     if (code == ERROR_SUCCESS)
         code = wide_copy_out(c.content.subkeys[dwIndex].name, lpszName, lpcchName);
     return key_call_end(&c, code);
 }
 
-static void store_count(DWORD *to, size_t count)
+static void set_optional_count(DWORD *to, size_t count)
 {
     if (to != NULL)
         *to = (DWORD)count;
@@ -223,7 +222,7 @@ LONG WINAPI ClusterRegQueryInfoKey(HKEY hKey, LPDWORD lpcSubKeys, LPDWORD lpcchM
 {
     size_t key_len = 0, name_len = 0, value_len = 0;
     struct key_call c;
-    uint32_t code = key_call_list(&c, hKey, NULL);
+    uint32_t code = begin_call_and_list_key(&c, hKey, NULL);
 
     if (code != ERROR_SUCCESS)
         return key_call_end(&c, code);
@@ -233,14 +232,14 @@ LONG WINAPI ClusterRegQueryInfoKey(HKEY hKey, LPDWORD lpcSubKeys, LPDWORD lpcchM
         name_len = max(name_len, wcslen(wide_from_utf8(c.content.values[i].name, &c.arena)));
         value_len = max(value_len, c.content.values[i].len);
     }
-    store_count(lpcSubKeys, c.content.subkey_count);
-    store_count(lpcchMaxSubKeyLen, key_len);
-    store_count(lpcValues, c.content.value_count);
-    store_count(lpcchMaxValueNameLen, name_len);
-    store_count(lpcbMaxValueLen, value_len);
-    store_count(lpcbSecurityDescriptor, 0);
+    set_optional_count(lpcSubKeys, c.content.subkey_count);
+    set_optional_count(lpcchMaxSubKeyLen, key_len);
+    set_optional_count(lpcValues, c.content.value_count);
+    set_optional_count(lpcchMaxValueNameLen, name_len);
+    set_optional_count(lpcbMaxValueLen, value_len);
+    set_optional_count(lpcbSecurityDescriptor, 0);
     if (lpftLastWriteTime != NULL)
-        *lpftLastWriteTime = filetime_of_stamp(c.content.written_ms);
+        *lpftLastWriteTime = filetime_from_unix_ms(c.content.written_ms);
     return key_call_end(&c, ERROR_SUCCESS);
 }
 
@@ -308,12 +307,12 @@ DWORD WINAPI ClusterRegEnumValue(HKEY hKey, DWORD dwIndex, LPWSTR lpszValueName,
                                  LPDWORD lpcbData)
 {
     struct key_call c;
-    uint32_t code = key_call_list(&c, hKey, NULL);
+    uint32_t code = begin_call_and_list_key(&c, hKey, NULL);
 
     if (code == ERROR_SUCCESS && dwIndex >= c.content.value_count)
         code = ERROR_NO_MORE_ITEMS;
     if (code == ERROR_SUCCESS) {
-        /* Copy both, even if one fails, so that one call returns both sizes. */
+        /* Copy name and data even if one does not fit, so that one call returns both sizes. */
         const char *name = c.content.values[dwIndex].name;
         uint32_t name_code = wide_copy_out(name, lpszValueName, lpcchValueName);
 

@@ -19,7 +19,7 @@ static struct path_class classify_path(const char *path)
 
     if (path[0] == '\0')
         return m;
-    m.kind = key_path_kind(path, &m.rest);
+    m.kind = key_path_get_object_kind(path, &m.rest);
     if (m.kind == HANDLE_NONE)
         m.rest = key_path_below(path, KEY_OF_TYPES);
     if (m.rest == NULL)
@@ -40,7 +40,7 @@ bool key_is_built_in(const char *path)
 
 /* ------------------------------------------------------------- properties */
 
-/* The properties that a key shows as values. */
+/* The object properties that a registry key exposes as values. */
 struct shown {
     struct subject subject;
     struct key_content content;
@@ -48,7 +48,7 @@ struct shown {
     enum property_set set;    /* Of the others. */
 };
 
-static uint32_t subject_find(struct subject *of, const struct path_class *m)
+static uint32_t find_object_for_path(struct subject *of, const struct path_class *m)
 {
     const char *id = arena_strndup(of->arena, m->rest, strcspn(m->rest, "\\"));
     uint32_t code = m->kind == HANDLE_NONE ? type_look_up(of->session, id, of->arena, &of->type)
@@ -59,9 +59,9 @@ static uint32_t subject_find(struct subject *of, const struct path_class *m)
     of->kind = m->kind;
     if (code == ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND || object_is_missing(m->kind, code))
         return ERROR_FILE_NOT_FOUND;
-    /* A look-up also takes the object's name, which is not the name of its key. */
+    /* The lookup also accepts an object's name, but its registry key is named only by its ID. */
     if (code == ERROR_SUCCESS && key_path_parent_key(m->kind) != NULL &&
-        !name_equal(answer_id(of->answer, m->kind, of->arena), id))
+        !name_equal(format_id(of->answer, m->kind, of->arena), id))
         return ERROR_FILE_NOT_FOUND;
     return code;
 }
@@ -79,8 +79,8 @@ static void values_from_list(struct key_content *content, struct proplist list, 
 }
 
 /* ERROR_FILE_NOT_FOUND if the key belongs to an object that does not exist. */
-static uint32_t fetch_shown_properties(struct session *s, const char *path, struct arena *a,
-                                       struct shown *ret)
+static uint32_t fetch_properties_as_values(struct session *s, const char *path, struct arena *a,
+                                           struct shown *ret)
 {
     struct path_class m = classify_path(path);
     struct proplist_builder list;
@@ -89,9 +89,9 @@ static uint32_t fetch_shown_properties(struct session *s, const char *path, stru
                           .set = m.form == PARAMETERS ? PROPERTIES_PRIVATE : PROPERTIES_COMMON};
     if (m.form == STORED_ONLY || m.form == PARENT_KEY)
         return ERROR_SUCCESS;
-    uint32_t code = subject_find(&ret->subject, &m);
+    uint32_t code = find_object_for_path(&ret->subject, &m);
     if (code != ERROR_SUCCESS || ret->subject.type.agent != NULL)
-        return code; /* The properties of a type that a program has made are stored. */
+        return code; /* A program-defined type has its properties in the registry. */
     proplist_builder_init(&list, PROPLIST_WCHAR);
     if (m.form == OBJECT)
         code = properties_get(&ret->subject, PROPERTIES_READ_ONLY, &list);
@@ -110,9 +110,8 @@ static void subkey_add(struct bytes *subkeys, const char *name)
     bytes_append(subkeys, &(struct subkey){.name = name}, sizeof(struct subkey));
 }
 
-/* Append the built-in keys just below `path`. */
-static uint32_t built_in_subkeys(struct session *s, const char *path, struct arena *a,
-                                 struct bytes *subkeys)
+static uint32_t append_built_in_subkeys(struct session *s, const char *path, struct arena *a,
+                                        struct bytes *subkeys)
 {
     struct path_class m = classify_path(path);
     const struct value *objects = NULL;
@@ -128,16 +127,15 @@ static uint32_t built_in_subkeys(struct session *s, const char *path, struct are
         subkey_add(subkeys, "Parameters");
     } else if (m.form == PARENT_KEY) {
         code = m.kind == HANDLE_NONE ? type_names(s, a, &types)
-                                     : listing_get(s, m.kind, LISTING_NAMES, a, &objects);
+                                     : list_objects(s, m.kind, LISTING_NAMES, a, &objects);
     }
     for (; types != NULL && *types != NULL; types++)
         subkey_add(subkeys, *types);
     VALUE_EACH (object, objects)
-        subkey_add(subkeys, answer_id(object, m.kind, a));
+        subkey_add(subkeys, format_id(object, m.kind, a));
     return code;
 }
 
-/* Move `b` into the arena. */
 static void *move_to_arena(struct bytes *b, struct arena *a)
 {
     void *kept = arena_alloc(a, b->len + 1);
@@ -159,9 +157,9 @@ uint32_t key_list(struct session *s, const char *path, struct arena *a, struct k
         *ret = stored;
         return code;
     }
-    code = fetch_shown_properties(s, path, a, &shown);
+    code = fetch_properties_as_values(s, path, a, &shown);
     if (code == ERROR_SUCCESS)
-        code = built_in_subkeys(s, path, a, &subkeys);
+        code = append_built_in_subkeys(s, path, a, &subkeys);
     bytes_append(&values, shown.content.values, shown.content.value_count * sizeof *ret->values);
     for (unsigned i = 0; i < stored.value_count; i++)
         if (key_value_find(&shown.content, stored.values[i].name) == NULL)
@@ -186,7 +184,7 @@ uint32_t key_read(struct session *s, struct key_step *reads, unsigned count, str
     for (unsigned i = 0; code == ERROR_SUCCESS && i < count; i++) {
         struct shown shown;
 
-        code = fetch_shown_properties(s, reads[i].key, a, &shown);
+        code = fetch_properties_as_values(s, reads[i].key, a, &shown);
         const struct key_value *property = key_value_find(&shown.content, reads[i].value.name);
         if (property != NULL)
             reads[i].value = *property;
@@ -196,13 +194,13 @@ uint32_t key_read(struct session *s, struct key_step *reads, unsigned count, str
     return code;
 }
 
-static bool may_write(const struct shown *shown, const struct key_value *property,
-                      const struct key_step *step)
+static bool property_is_writable(const struct shown *shown, const struct key_value *property,
+                                 const struct key_step *step)
 {
     return step->value.data != NULL && property >= shown->content.values + shown->read_only_count;
 }
 
-static uint32_t set_shown_properties(struct shown *shown, const struct proplist_builder *list,
+static uint32_t write_key_properties(struct shown *shown, const struct proplist_builder *list,
                                      bool only_check)
 {
     uint32_t code = properties_set(&shown->subject, shown->set, wide_list_of(list), only_check);
@@ -215,11 +213,11 @@ static uint32_t property_write(struct shown *shown, const struct key_value *prop
 {
     struct proplist_builder list;
 
-    if (!may_write(shown, property, step))
+    if (!property_is_writable(shown, property, step))
         return ERROR_ACCESS_DENIED;
     proplist_builder_init(&list, PROPLIST_WCHAR);
     key_value_add_to_list(&step->value, &list);
-    uint32_t code = set_shown_properties(shown, &list, false);
+    uint32_t code = write_key_properties(shown, &list, false);
     proplist_builder_release(&list);
     return code;
 }
@@ -242,7 +240,7 @@ uint32_t key_write(struct session *s, const struct key_step *step)
 {
     struct arena a = {0};
     struct shown shown;
-    uint32_t code = fetch_shown_properties(s, step->key, &a, &shown);
+    uint32_t code = fetch_properties_as_values(s, step->key, &a, &shown);
     const struct key_value *property = key_value_find(&shown.content, step->value.name);
 
     if (code == ERROR_SUCCESS)
@@ -254,12 +252,12 @@ uint32_t key_write(struct session *s, const struct key_step *step)
     return code;
 }
 
-uint32_t key_step_is_property(struct session *s, const struct key_step *step, bool *ret)
+uint32_t check_step_targets_property(struct session *s, const struct key_step *step, bool *ret)
 {
     struct arena a = {0};
     struct shown shown = {0};
-    uint32_t code =
-        step->value.name != NULL ? fetch_shown_properties(s, step->key, &a, &shown) : ERROR_SUCCESS;
+    uint32_t code = step->value.name != NULL ? fetch_properties_as_values(s, step->key, &a, &shown)
+                                             : ERROR_SUCCESS;
 
     *ret = key_value_find(&shown.content, step->value.name) != NULL;
     arena_release(&a);
@@ -268,14 +266,14 @@ uint32_t key_step_is_property(struct session *s, const struct key_step *step, bo
 
 /* --------------------------------------------------------- several values */
 
-/* A key that is written to, and the new values of the properties that it shows. */
+/* A registry key that is being written, and the new values of the object properties it exposes. */
 struct written_key {
     const char *path;
     struct shown shown;
     struct proplist_builder properties;
 };
 
-/* Steps, sorted into the calls that apply them: one for each object, and one for the registry. */
+/* Registry writes, grouped into API calls: one call per object, and one for plain values. */
 struct write_plan {
     struct session *session;
     struct written_key *keys;
@@ -296,7 +294,7 @@ static uint32_t write_plan_add(struct write_plan *w, const struct key_step *step
         w->key_count++;
         key->path = step->key;
         proplist_builder_init(&key->properties, PROPLIST_WCHAR);
-        uint32_t code = fetch_shown_properties(w->session, step->key, &w->arena, &key->shown);
+        uint32_t code = fetch_properties_as_values(w->session, step->key, &w->arena, &key->shown);
         if (code != ERROR_SUCCESS)
             return code == ERROR_FILE_NOT_FOUND ? ERROR_KEY_DELETED : code;
     }
@@ -305,7 +303,7 @@ static uint32_t write_plan_add(struct write_plan *w, const struct key_step *step
         w->stored[w->stored_count++] = *step;
         return ERROR_SUCCESS;
     }
-    if (!may_write(&key->shown, property, step))
+    if (!property_is_writable(&key->shown, property, step))
         return ERROR_ACCESS_DENIED;
     key_value_add_to_list(&step->value, &key->properties);
     w->has_properties = true;
@@ -318,7 +316,7 @@ static uint32_t write_plan_apply(struct write_plan *w, bool only_check)
 
     for (unsigned i = 0; code == ERROR_SUCCESS && i < w->key_count; i++)
         if (wide_list_of(&w->keys[i].properties).count_left > 0)
-            code = set_shown_properties(&w->keys[i].shown, &w->keys[i].properties, only_check);
+            code = write_key_properties(&w->keys[i].shown, &w->keys[i].properties, only_check);
     if (code == ERROR_SUCCESS && w->stored_count > 0)
         code = only_check ? store_dry_run(w->session, w->stored, w->stored_count)
                           : store_write(w->session, w->stored, w->stored_count, NULL);
@@ -349,7 +347,7 @@ uint32_t key_write_all(struct session *s, const char *top, const struct key_step
 
 /* ------------------------------------------------------ a caller's arguments */
 
-uint32_t key_path_under(const struct object *o, LPCWSTR below, struct arena *a, const char **ret)
+uint32_t make_key_path(const struct object *o, LPCWSTR below, struct arena *a, const char **ret)
 {
     const char *text = "";
     uint32_t code = below != NULL ? wide_to_utf8(below, KEY_PATH_BYTES_MAX, a, &text) : 0;
@@ -364,7 +362,7 @@ uint32_t key_path_under(const struct object *o, LPCWSTR below, struct arena *a, 
 
 /* Clear what follows the end of a string. Programs often pass a whole buffer, whose rest need not
  * be characters. */
-static void clear_after_string(uint32_t type, uint8_t *data, size_t size)
+static void zero_bytes_after_string(uint32_t type, uint8_t *data, size_t size)
 {
     size_t at = 0, len;
 
@@ -386,7 +384,7 @@ uint32_t key_value_from_arguments(LPCWSTR name, DWORD type, const void *data, DW
     uint8_t *copy = arena_alloc(a, size + 1);
     if (size > 0)
         memcpy(copy, data, size);
-    clear_after_string(type, copy, size);
+    zero_bytes_after_string(type, copy, size);
     *ret = (struct key_value){"", type, copy, size};
     return name != NULL ? wide_to_utf8(name, NAME_BYTES_MAX, a, &ret->name) : ERROR_SUCCESS;
 }

@@ -12,25 +12,24 @@
 
 #include "clients/clusapi/registry_store.h"
 
-/* Return whether `path` has the form of a built-in key. */
 bool key_is_built_in(const char *path);
 
-/* List a key, as store_list() does. */
+/* List a registry key's subkeys and values, including built-in ones, without their data. */
 uint32_t key_list(struct session *s, const char *path, struct arena *a, struct key_content *ret);
-/* Read values as store_read() does. Only stored values are read at one instant. */
+/* Read registry values, including object properties. Only stored values are read atomically. */
 uint32_t key_read(struct session *s, struct key_step *reads, unsigned count, struct arena *a);
-/* Apply a step `set` or `delete`. ERROR_KEY_DELETED if its key is gone. */
+/* Set or delete one registry value. Returns ERROR_KEY_DELETED if its key is gone. */
 uint32_t key_write(struct session *s, const struct key_step *step);
 /* Apply steps `set` and `delete` of different values at or below the key `top`: all, or none if one
  * is refused. Missing keys below `top` are created. ERROR_KEY_DELETED if `top` is gone. */
 uint32_t key_write_all(struct session *s, const char *top, const struct key_step *steps,
                        unsigned count);
 /* Report whether the value of `step` is a property of an object. */
-uint32_t key_step_is_property(struct session *s, const struct key_step *step, bool *ret);
+uint32_t check_step_targets_property(struct session *s, const struct key_step *step, bool *ret);
 
-/* Get the path of `below` under the key `o`. Backslashes at its ends do not count; NULL is "". */
-uint32_t key_path_under(const struct object *o, LPCWSTR below, struct arena *a, const char **ret);
-/* Make a value of a caller's arguments, with copies in `a`. A name that is NULL is "". */
+/* Join the path of the key `o` and `below`, whose outer backslashes are ignored; NULL is "". */
+uint32_t make_key_path(const struct object *o, LPCWSTR below, struct arena *a, const char **ret);
+/* Build a registry value from a caller's arguments, copied into `a`. A NULL name is "". */
 uint32_t key_value_from_arguments(LPCWSTR name, DWORD type, const void *data, DWORD size,
                                   struct arena *a, struct key_value *ret);
 

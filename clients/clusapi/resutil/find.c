@@ -4,8 +4,8 @@
 
 /* Find the first value of a property that has `syntax`. Returns 0, ERROR_FILE_NOT_FOUND, or what is
  * wrong with the list, the name or the format. */
-static uint32_t value_find(const void *list, DWORD size, LPCWSTR name, uint32_t syntax,
-                           struct proplist_value *ret)
+static uint32_t find_property_value(const void *list, DWORD size, LPCWSTR name, uint32_t syntax,
+                                    struct proplist_value *ret)
 {
     struct proplist_property property;
     struct proplist properties;
@@ -27,11 +27,11 @@ static uint32_t value_find(const void *list, DWORD size, LPCWSTR name, uint32_t 
     return ERROR_INVALID_DATA;
 }
 
-/* Find a number, whose size its syntax fixes, and copy it to `to`. */
+/* Find a numeric property, whose syntax determines its size, and copy it to `to`. */
 static uint32_t number_find(const void *list, DWORD size, LPCWSTR name, uint32_t syntax, void *to)
 {
     struct proplist_value value;
-    uint32_t code = value_find(list, size, name, syntax, &value);
+    uint32_t code = find_property_value(list, size, name, syntax, &value);
 
     if (code == ERROR_SUCCESS && to != NULL)
         memcpy(to, value.data, value.len);
@@ -39,11 +39,11 @@ static uint32_t number_find(const void *list, DWORD size, LPCWSTR name, uint32_t
 }
 
 /* Find a string or bytes, and put the address of a copy at `to`. */
-static uint32_t find_and_copy(const void *list, DWORD size, LPCWSTR name, uint32_t syntax, void *to,
-                              DWORD *ret_size)
+static uint32_t find_and_copy_property(const void *list, DWORD size, LPCWSTR name, uint32_t syntax,
+                                       void *to, DWORD *ret_size)
 {
     struct proplist_value value;
-    uint32_t code = value_find(list, size, name, syntax, &value);
+    uint32_t code = find_property_value(list, size, name, syntax, &value);
 
     if (code == ERROR_SUCCESS && ret_size != NULL)
         *ret_size = value.len;
@@ -77,29 +77,29 @@ DWORD WINAPI ResUtilFindFileTimeProperty(const PVOID list, DWORD size, LPCWSTR n
 
 DWORD WINAPI ResUtilFindSzProperty(const PVOID list, DWORD size, LPCWSTR name, LPWSTR *ret)
 {
-    return find_and_copy(list, size, name, PROPLIST_SZ, ret, NULL);
+    return find_and_copy_property(list, size, name, PROPLIST_SZ, ret, NULL);
 }
 
 DWORD WINAPI ResUtilFindExpandSzProperty(const PVOID list, DWORD size, LPCWSTR name, LPWSTR *ret)
 {
-    return find_and_copy(list, size, name, PROPLIST_EXPAND_SZ, ret, NULL);
+    return find_and_copy_property(list, size, name, PROPLIST_EXPAND_SZ, ret, NULL);
 }
 
 DWORD WINAPI ResUtilFindExpandedSzProperty(const PVOID list, DWORD size, LPCWSTR name, LPWSTR *ret)
 {
-    return find_and_copy(list, size, name, PROPLIST_EXPANDED_SZ, ret, NULL);
+    return find_and_copy_property(list, size, name, PROPLIST_EXPANDED_SZ, ret, NULL);
 }
 
 DWORD WINAPI ResUtilFindMultiSzProperty(const PVOID list, DWORD size, LPCWSTR name, LPWSTR *ret,
                                         LPDWORD ret_size)
 {
-    return find_and_copy(list, size, name, PROPLIST_MULTI_SZ, ret, ret_size);
+    return find_and_copy_property(list, size, name, PROPLIST_MULTI_SZ, ret, ret_size);
 }
 
 DWORD WINAPI ResUtilFindBinaryProperty(const PVOID list, DWORD size, LPCWSTR name, LPBYTE *ret,
                                        LPDWORD ret_size)
 {
-    return find_and_copy(list, size, name, PROPLIST_BINARY, ret, ret_size);
+    return find_and_copy_property(list, size, name, PROPLIST_BINARY, ret, ret_size);
 }
 
 /* ------------------------------------------------- one value after another */
@@ -109,7 +109,7 @@ static size_t entry_size(const CLUSPROP_VALUE *value)
     return sizeof *value + (((size_t)value->cbLength + 3) & ~(size_t)3);
 }
 
-/* Return whether the value at `at` has `format`, has `len` bytes unless that is 0, and is whole. */
+/* Return whether the value at `at` is complete, has `format`, and has `len` bytes (0: any). */
 static bool value_has_format(const void *at, WORD format, DWORD len, const DWORD *left)
 {
     const CLUSPROP_VALUE *value = at;
@@ -167,7 +167,7 @@ DWORD WINAPI ResUtilGetFileTimeProperty(LPFILETIME ret, const PCLUSPROP_FILETIME
     return skip_value(value, list, left);
 }
 
-/* Get `old` if it has the bytes of `value`, else those bytes. */
+/* Return `old` if its bytes equal the data of `value`; otherwise return that data. */
 static void *reuse_if_equal(void *value, const void *old, size_t old_size)
 {
     CLUSPROP_BINARY *bytes = value;

@@ -30,7 +30,7 @@ bool item_is_pointer(const RESUTIL_PROPERTY_ITEM *item)
     return number_size(item) == 0;
 }
 
-/* `len` counts only for formats whose data does not show its size. */
+/* `len` is used only for formats whose size cannot be derived from the data. */
 static struct proplist_value make_value(const RESUTIL_PROPERTY_ITEM *item, const void *data,
                                         DWORD len)
 {
@@ -44,7 +44,7 @@ static struct proplist_value make_value(const RESUTIL_PROPERTY_ITEM *item, const
                                    len, data, PROPLIST_WCHAR};
 }
 
-struct proplist_value item_in_block(const RESUTIL_PROPERTY_ITEM *item, const BYTE *block)
+struct proplist_value get_block_value(const RESUTIL_PROPERTY_ITEM *item, const BYTE *block)
 {
     const void *data = block + item->Offset;
     DWORD len = 0;
@@ -56,7 +56,7 @@ struct proplist_value item_in_block(const RESUTIL_PROPERTY_ITEM *item, const BYT
     return make_value(item, data, len);
 }
 
-struct proplist_value item_default(const RESUTIL_PROPERTY_ITEM *item)
+struct proplist_value get_table_item_default(const RESUTIL_PROPERTY_ITEM *item)
 {
     static const ULONGLONG zero = 0;
 
@@ -64,12 +64,12 @@ struct proplist_value item_default(const RESUTIL_PROPERTY_ITEM *item)
         return make_value(item, item->lpDefault, item->Minimum);
     if (number_size(item) < sizeof zero)
         return make_value(item, &item->Default, 0);
-    /* The three structures of 64-bit numbers all begin with the default. */
+    /* The range structures of all three 64-bit formats begin with the default value. */
     return make_value(item, item->lpDefault != NULL ? item->lpDefault : &zero, 0);
 }
 
-uint32_t item_put(const RESUTIL_PROPERTY_ITEM *item, BYTE *block, struct proplist_value value,
-                  bool frees)
+uint32_t set_block_value(const RESUTIL_PROPERTY_ITEM *item, BYTE *block,
+                         struct proplist_value value, bool frees)
 {
     BYTE *at = block + item->Offset;
 

@@ -1,4 +1,4 @@
-/* Memory that the program frees, texts and worker threads. */
+/* ResUtil helpers for LocalAlloc() memory, strings and worker threads. */
 #include "clients/clusapi/resutil/resutil.h"
 #include "clients/clusapi/wide.h"
 
@@ -21,8 +21,8 @@ uint32_t local_replace(void *at, const void *data, size_t len)
     return ERROR_SUCCESS;
 }
 
-uint32_t required_copy_out(uint32_t code, const struct bytes *data, void *buffer, DWORD size,
-                           DWORD *ret_returned, DWORD *ret_required)
+uint32_t copy_out_with_size(uint32_t code, const struct bytes *data, void *buffer, DWORD size,
+                            DWORD *ret_returned, DWORD *ret_required)
 {
     DWORD len = 0;
 
@@ -47,7 +47,7 @@ LPWSTR WINAPI ResUtilExpandEnvironmentStrings(LPCWSTR pszSrc)
 {
     WCHAR *text = NULL;
 
-    /* Another thread may change the environment between two rounds. */
+    /* Loop, since another thread may change the environment after the size was measured. */
     for (DWORD size = 0, needed; (needed = ExpandEnvironmentStringsW(pszSrc, text, size)) > size;) {
         LocalFree(text);
         text = LocalAlloc(LPTR, needed * sizeof *text);

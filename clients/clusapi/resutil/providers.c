@@ -4,7 +4,7 @@
 #include "clients/clusapi/resutil/resutil.h"
 #include "clients/clusapi/wide.h"
 
-/* Find the nearest provider of `self` that `q` asks for. Providers are in the same group. */
+/* Find the nearest dependency of the resource `self` that matches `q`. All are in its group. */
 static uint32_t provider_find(const struct object *self, const struct criteria *q, bool recurses,
                               struct arena *a, const struct value **ret)
 {
@@ -15,21 +15,21 @@ static uint32_t provider_find(const struct object *self, const struct criteria *
         code =
             object_look_up(self->session, HANDLE_GROUP, value_text(resource, "group"), a, &group);
     const struct value *all = value_get(group, "resources");
-    const struct value **queue = arena_alloc(a, (answer_count(all) + 1) * sizeof(void *));
-    bool *is_queued = arena_alloc(a, answer_count(all) + 1), found = false;
+    const struct value **queue = arena_alloc(a, (array_length(all) + 1) * sizeof(void *));
+    bool *is_queued = arena_alloc(a, array_length(all) + 1), found = false;
 
     queue[seen++] = resource;
     for (uint32_t next = 0; code == ERROR_SUCCESS && next < seen && (recurses || next == 0);
          next++) {
         const struct value *names = value_get(queue[next], "providers");
 
-        for (uint32_t i = 0; code == ERROR_SUCCESS && i < answer_count(names); i++) {
-            *ret = tree_find_named(all, answer_text_at(names, i));
+        for (uint32_t i = 0; code == ERROR_SUCCESS && i < array_length(names); i++) {
+            *ret = tree_find_named(all, reply_string_at(names, i));
             if (*ret == NULL || is_queued[*ret - all->items])
                 continue;
             is_queued[*ret - all->items] = true;
             queue[seen++] = *ret;
-            code = criteria_match(self->session, q, *ret, a, &found);
+            code = match_resource_criteria(self->session, q, *ret, a, &found);
             if (found)
                 return ERROR_SUCCESS;
         }
@@ -123,7 +123,7 @@ struct text_output {
     const char *fallback; /* The property to take if the first is empty; may be NULL. */
 };
 
-/* Copy private properties of the nearest provider of `type`. */
+/* Copy private properties of the resource's nearest dependency of the type `type`. */
 static uint32_t copy_provider_texts(HRESOURCE handle, LPCWSTR type, const struct text_output *texts,
                                     size_t count)
 {

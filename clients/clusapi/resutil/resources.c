@@ -6,18 +6,18 @@
 #include "clients/clusapi/resutil/resutil.h"
 #include "clients/clusapi/wide.h"
 
-uint32_t criteria_match(struct session *s, const struct criteria *q, const struct value *resource,
-                        struct arena *a, bool *ret)
+uint32_t match_resource_criteria(struct session *s, const struct criteria *q,
+                                 const struct value *resource, struct arena *a, bool *ret)
 {
     const char *asked = NULL, *own = "";
     struct type t;
 
-    *ret = q->class != NULL && q->class->rc == type_class(value_text(resource, "type"));
+    *ret = q->class != NULL && q->class->rc == get_resource_class(value_text(resource, "type"));
     if (q->type == NULL)
         return ERROR_SUCCESS;
     uint32_t code = wide_to_utf8(q->type, NAME_BYTES_MAX, a, &asked);
     if (code == ERROR_SUCCESS)
-        code = type_name_of(s, resource, a, &own);
+        code = get_type_name(s, resource, a, &own);
     *ret = code == ERROR_SUCCESS &&
            (name_equal(asked, own) ||
             (type_look_up(s, asked, a, &t) == ERROR_SUCCESS && name_equal(t.name, own)));
@@ -33,7 +33,7 @@ static BOOL resource_matches(HRESOURCE handle, const struct criteria *q)
     uint32_t code = o != NULL ? object_fetch(o, &a, &resource) : ERROR_INVALID_HANDLE;
 
     if (code == ERROR_SUCCESS)
-        code = criteria_match(o->session, q, resource, &a, &is);
+        code = match_resource_criteria(o->session, q, resource, &a, &is);
     if (code != ERROR_SUCCESS)
         SetLastError(code);
     arena_release(&a);
@@ -105,7 +105,7 @@ struct walk {
     enum handle_kind kind;
     void *self;
     DWORD access;
-    /* One of the three is set. */
+    /* Exactly one of the three callbacks is set. */
     LPRESOURCE_CALLBACK resource;
     LPRESOURCE_CALLBACK_EX resource_ex;
     LPGROUP_CALLBACK_EX group;
@@ -134,12 +134,12 @@ static uint32_t list_walked_objects(struct session *s, enum handle_kind kind, LP
     struct type t;
 
     if (type == NULL)
-        return listing_get(s, kind, LISTING_NAMES, a, ret);
+        return list_objects(s, kind, LISTING_NAMES, a, ret);
     uint32_t code = wide_to_utf8(type, NAME_BYTES_MAX, a, &name);
     if (code == ERROR_SUCCESS)
         code = type_look_up(s, name, a, &t);
     if (code == ERROR_SUCCESS)
-        code = type_resources(s, &t, a, ret);
+        code = list_resources_of_type(s, &t, a, ret);
     return code == ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND ? ERROR_SUCCESS : code;
 }
 
@@ -154,7 +154,7 @@ static DWORD walk_objects(const struct walk *w, LPCWSTR type)
     if (w->resource != NULL || w->resource_ex != NULL || w->group != NULL)
         code = cluster != NULL ? list_walked_objects(cluster->session, w->kind, type, &a, &all)
                                : ERROR_INVALID_HANDLE;
-    for (uint32_t i = 0; code == ERROR_SUCCESS && i < answer_count(all); i++)
+    for (uint32_t i = 0; code == ERROR_SUCCESS && i < array_length(all); i++)
         if (self == NULL || value_number(&all->items[i], "id") != self->id)
             code = visit_object(w, &all->items[i], &a);
     arena_release(&a);

@@ -11,8 +11,8 @@ DWORD WINAPI ResUtilEnumProperties(const PRESUTIL_PROPERTY_ITEM table, LPWSTR bu
     for (const RESUTIL_PROPERTY_ITEM *item = table; item != NULL && item->Name != NULL; item++)
         bytes_append(&names, item->Name, (wcslen(item->Name) + 1) * sizeof(WCHAR));
     wide_append(&names, "");
-    DWORD code = required_copy_out(table != NULL ? ERROR_SUCCESS : ERROR_BAD_ARGUMENTS, &names,
-                                   buffer, size, ret_returned, ret_required);
+    DWORD code = copy_out_with_size(table != NULL ? ERROR_SUCCESS : ERROR_BAD_ARGUMENTS, &names,
+                                    buffer, size, ret_returned, ret_required);
     bytes_release(&names);
     return code;
 }
@@ -29,9 +29,9 @@ DWORD WINAPI ResUtilGetPropertyFormats(const PRESUTIL_PROPERTY_ITEM table, PVOID
         const char *name = "";
 
         code = wide_to_utf8(item->Name, PROPLIST_BYTES_MAX, &a, &name);
-        properties_format_add(&formats, name, (WORD)item->Format);
+        add_property_format(&formats, name, (WORD)item->Format);
     }
-    code = required_copy_out(code, &formats.bytes, buffer, size, ret_returned, ret_required);
+    code = copy_out_with_size(code, &formats.bytes, buffer, size, ret_returned, ret_required);
     proplist_builder_release(&formats);
     arena_release(&a);
     return code;
@@ -46,9 +46,9 @@ DWORD WINAPI ResUtilPropertyListFromParameterBlock(const PRESUTIL_PROPERTY_ITEM 
 
     proplist_builder_init(&list, PROPLIST_WCHAR);
     for (const RESUTIL_PROPERTY_ITEM *item = table; code == 0 && item->Name != NULL; item++)
-        code = item_add(item, item_in_block(item, block), &list);
-    code = required_copy_out(code, &list.bytes, buffer, size != NULL ? *size : 0, ret_returned,
-                             ret_required);
+        code = item_add(item, get_block_value(item, block), &list);
+    code = copy_out_with_size(code, &list.bytes, buffer, size != NULL ? *size : 0, ret_returned,
+                              ret_required);
     proplist_builder_release(&list);
     return code == ERROR_SUCCESS && buffer == NULL ? ERROR_MORE_DATA : code;
 }
@@ -80,12 +80,12 @@ DWORD WINAPI ResUtilVerifyPropertyTable(const PRESUTIL_PROPERTY_ITEM table, PVOI
         else if (!allows_unknown)
             code = ERROR_INVALID_PARAMETER;
     }
-    /* The block changes only if the whole list is right. */
+    /* Change the parameter block only if the whole list is valid. */
     while (code == ERROR_SUCCESS && block != NULL && proplist_next(&all, &p)) {
         const RESUTIL_PROPERTY_ITEM *item = item_find(table, proplist_name(&p, &a));
 
         if (item != NULL)
-            code = item_put(item, block, p.value, true);
+            code = set_block_value(item, block, p.value, true);
     }
     arena_release(&a);
     return code;
@@ -96,9 +96,9 @@ DWORD WINAPI ResUtilDupParameterBlock(LPBYTE to, const LPBYTE from,
 {
     uint32_t code = to != NULL && from != NULL && table != NULL ? 0 : ERROR_BAD_ARGUMENTS;
 
-    /* Programs pass a new block that is not zeroed, so what it points to is not freed. */
+    /* Programs pass an uninitialized parameter block, so its old pointers must not be freed. */
     for (const RESUTIL_PROPERTY_ITEM *item = table; code == 0 && item->Name != NULL; item++)
-        code = item_put(item, to, item_in_block(item, from), false);
+        code = set_block_value(item, to, get_block_value(item, from), false);
     return code;
 }
 
@@ -107,6 +107,6 @@ VOID WINAPI ResUtilFreeParameterBlock(LPBYTE block, const LPBYTE kept,
 {
     for (const RESUTIL_PROPERTY_ITEM *item = table; item->Name != NULL; item++)
         if (item_is_pointer(item) &&
-            (kept == NULL || item_in_block(item, kept).data != item_in_block(item, block).data))
-            item_put(item, block, (struct proplist_value){0}, true);
+            (kept == NULL || get_block_value(item, kept).data != get_block_value(item, block).data))
+            set_block_value(item, block, (struct proplist_value){0}, true);
 }

@@ -6,15 +6,14 @@
 #include "clients/clusapi/wide.h"
 #include "clients/common/tree.h"
 
-/* The properties that a table has, and the others. */
+/* Selects the properties that are in a property table, or those that are not. */
 enum { KNOWN = 1, UNKNOWN = 2 };
 
-/* Get the key and the name of an item's value. */
 static uint32_t locate_item(const struct object *key, const RESUTIL_PROPERTY_ITEM *item,
                             struct arena *a, struct key_step *ret)
 {
     *ret = (struct key_step){.does = "set"};
-    uint32_t code = key_path_under(key, item->KeyName, a, &ret->key);
+    uint32_t code = make_key_path(key, item->KeyName, a, &ret->key);
 
     return code != ERROR_SUCCESS ? code
                                  : wide_to_utf8(item->Name, NAME_BYTES_MAX, a, &ret->value.name);
@@ -28,7 +27,7 @@ static uint32_t item_read(HKEY handle, const RESUTIL_PROPERTY_ITEM *item, struct
     struct key_step read = {0};
     uint32_t code = key != NULL ? locate_item(key, item, a, &read) : ERROR_INVALID_HANDLE;
 
-    *ret = item_default(item);
+    *ret = get_table_item_default(item);
     if (code == ERROR_SUCCESS && (item->Flags & RESUTIL_PROPITEM_IN_MEMORY) == 0)
         code = key_read(key->session, &read, 1, a);
     handled_release(key);
@@ -60,7 +59,7 @@ static uint32_t add_stored_item(HKEY key, const RESUTIL_PROPERTY_ITEM *item,
     return code;
 }
 
-/* Append the values of a key that `table` (NULL is fine) lacks to `list`. */
+/* Append to `list` the values of a registry key that are not in `table` (NULL is fine). */
 static uint32_t add_unknown_values(HKEY handle, const RESUTIL_PROPERTY_ITEM *table,
                                    struct proplist_builder *list)
 {
@@ -95,7 +94,7 @@ static DWORD get_property_list(HKEY key, const RESUTIL_PROPERTY_ITEM *table, uns
         code = add_stored_item(key, item, &list);
     if (code == ERROR_SUCCESS && (parts & UNKNOWN) != 0)
         code = add_unknown_values(key, table, &list);
-    code = required_copy_out(code, &list.bytes, buffer, size, ret_returned, ret_required);
+    code = copy_out_with_size(code, &list.bytes, buffer, size, ret_returned, ret_required);
     proplist_builder_release(&list);
     return code;
 }
@@ -133,7 +132,8 @@ DWORD WINAPI ResUtilAddUnknownProperties(HKEY key, const PRESUTIL_PROPERTY_ITEM 
         bytes_append(&list.bytes, buffer, wide_list_size(buffer, *returned));
     }
     uint32_t code = add_unknown_values(key, table, &list);
-    code = required_copy_out(code, &list.bytes, buffer, missing > 0 ? 0 : size, returned, required);
+    code =
+        copy_out_with_size(code, &list.bytes, buffer, missing > 0 ? 0 : size, returned, required);
     *required += missing;
     proplist_builder_release(&list);
     return code;
@@ -147,8 +147,8 @@ DWORD WINAPI ResUtilEnumPrivateProperties(HKEY key, LPWSTR buffer, DWORD size, L
 
     proplist_builder_init(&list, PROPLIST_WCHAR);
     uint32_t code = add_unknown_values(key, NULL, &list);
-    properties_names(&list, &names);
-    code = required_copy_out(code, &names, buffer, size, ret_returned, ret_required);
+    append_property_names(&list, &names);
+    code = copy_out_with_size(code, &names, buffer, size, ret_returned, ret_required);
     proplist_builder_release(&list);
     bytes_release(&names);
     return code;
@@ -206,7 +206,7 @@ DWORD WINAPI ResUtilGetPropertiesToParameterBlock(HKEY key, const PRESUTIL_PROPE
                        ? ERROR_INVALID_DATA
                        : ERROR_SUCCESS;
         if (code == ERROR_SUCCESS)
-            code = item_put(item, block, value, true);
+            code = set_block_value(item, block, value, true);
         if (ret_faulty != NULL)
             *ret_faulty = code != ERROR_SUCCESS ? item->Name : NULL;
     }
@@ -232,14 +232,14 @@ struct update {
     struct arena arena;
 };
 
-static uint32_t update_begin(struct update *u, HKEY key, bool forces)
+static uint32_t begin_registry_update(struct update *u, HKEY key, bool forces)
 {
     *u = (struct update){.forces = forces};
     return object_get_for_change(key, HANDLE_KEY, &u->key);
 }
 
-/* Write the values if `code` is 0, and release `u`. */
-static uint32_t update_finish(struct update *u, uint32_t code)
+/* Write the collected registry values if `code` is 0, and release `u`. */
+static uint32_t commit_registry_update(struct update *u, uint32_t code)
 {
     if (code == ERROR_SUCCESS)
         code = key_write_all(u->key->session, u->key->name, u->steps, u->count);
@@ -248,9 +248,9 @@ static uint32_t update_finish(struct update *u, uint32_t code)
     return code;
 }
 
-/* Add a value, or its deletion if it has no bytes. `item` gives only its key and name. */
-static uint32_t update_add(struct update *u, const RESUTIL_PROPERTY_ITEM *item,
-                           const struct proplist_value *value)
+/* Queue a registry write, or a deletion if `value` is empty. `item` gives the key and name. */
+static uint32_t queue_value_write(struct update *u, const RESUTIL_PROPERTY_ITEM *item,
+                                  const struct proplist_value *value)
 {
     struct key_step step = {0};
     uint32_t code = locate_item(u->key, item, &u->arena, &step);
@@ -264,7 +264,7 @@ static uint32_t update_add(struct update *u, const RESUTIL_PROPERTY_ITEM *item,
         step.value = key_value_of_property(step.value.name, value);
     else
         step.does = "delete";
-    for (unsigned i = u->count; i-- > 0;) /* Of two values for one place, the later one counts. */
+    for (unsigned i = u->count; i-- > 0;) /* Of two writes to one registry value, the later wins. */
         if (name_equal(u->steps[i].key, step.key) &&
             name_equal(u->steps[i].value.name, step.value.name))
             u->steps[i] = u->steps[--u->count];
@@ -275,9 +275,9 @@ static uint32_t update_add(struct update *u, const RESUTIL_PROPERTY_ITEM *item,
     return ERROR_SUCCESS;
 }
 
-/* Add those properties of a list that `parts` selects. */
-static uint32_t update_add_list(struct update *u, const RESUTIL_PROPERTY_ITEM *table,
-                                unsigned parts, const void *list, DWORD size)
+/* Queue those properties of a list that `parts` selects: KNOWN, UNKNOWN or both. */
+static uint32_t queue_property_list_writes(struct update *u, const RESUTIL_PROPERTY_ITEM *table,
+                                           unsigned parts, const void *list, DWORD size)
 {
     struct proplist_property p;
     struct proplist all = {0};
@@ -288,12 +288,12 @@ static uint32_t update_add_list(struct update *u, const RESUTIL_PROPERTY_ITEM *t
         const RESUTIL_PROPERTY_ITEM *item = item_find(table, name);
 
         if (item == NULL && (parts & UNKNOWN) != 0) {
-            code = update_add(u, &(RESUTIL_PROPERTY_ITEM){.Name = wide_from_utf8(name, &u->arena)},
-                              &p.value);
+            code = queue_value_write(
+                u, &(RESUTIL_PROPERTY_ITEM){.Name = wide_from_utf8(name, &u->arena)}, &p.value);
         } else if (item != NULL && (parts & KNOWN) != 0 &&
                    (item->Flags & RESUTIL_PROPITEM_IN_MEMORY) == 0) {
-            p.value.syntax = item_default(item).syntax;
-            code = update_add(u, item, &p.value);
+            p.value.syntax = get_table_item_default(item).syntax;
+            code = queue_value_write(u, item, &p.value);
         }
     }
     return code;
@@ -303,11 +303,11 @@ static uint32_t write_property_list(HKEY key, const RESUTIL_PROPERTY_ITEM *table
                                     const void *list, DWORD size, bool forces)
 {
     struct update u;
-    uint32_t code = update_begin(&u, key, forces);
+    uint32_t code = begin_registry_update(&u, key, forces);
 
     if (code == ERROR_SUCCESS)
-        code = update_add_list(&u, table, parts, list, size);
-    return update_finish(&u, code);
+        code = queue_property_list_writes(&u, table, parts, list, size);
+    return commit_registry_update(&u, code);
 }
 
 DWORD WINAPI ResUtilSetPropertyTableEx(HKEY key, const PRESUTIL_PROPERTY_ITEM table, PVOID reserved,
@@ -340,21 +340,21 @@ DWORD WINAPI ResUtilSetPropertyParameterBlockEx(HKEY key, const PRESUTIL_PROPERT
     (void)reserved;
     if (table == NULL || from == NULL)
         return ERROR_BAD_ARGUMENTS;
-    uint32_t code = update_begin(&u, key, forces);
+    uint32_t code = begin_registry_update(&u, key, forces);
     for (const RESUTIL_PROPERTY_ITEM *item = table; code == 0 && item->Name != NULL; item++) {
-        struct proplist_value value = item_in_block(item, from);
+        struct proplist_value value = get_block_value(item, from);
 
         if ((item->Flags & (RESUTIL_PROPITEM_IN_MEMORY | RESUTIL_PROPITEM_READ_ONLY)) == 0)
-            code = update_add(&u, item, &value);
+            code = queue_value_write(&u, item, &value);
     }
     if (code == ERROR_SUCCESS && list != NULL)
-        code = update_add_list(&u, table, UNKNOWN, list, size);
-    code = update_finish(&u, code);
+        code = queue_property_list_writes(&u, table, UNKNOWN, list, size);
+    code = commit_registry_update(&u, code);
     for (const RESUTIL_PROPERTY_ITEM *item = table; code == 0 && item->Name != NULL; item++) {
-        struct proplist_value value = item_in_block(item, from);
+        struct proplist_value value = get_block_value(item, from);
 
-        if (to != NULL && item_in_block(item, to).data != value.data)
-            code = item_put(item, to, value, true);
+        if (to != NULL && get_block_value(item, to).data != value.data)
+            code = set_block_value(item, to, value, true);
     }
     return code;
 }

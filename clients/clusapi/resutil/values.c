@@ -8,7 +8,7 @@ static uint32_t query_value_alloc(HKEY key, LPCWSTR name, DWORD *ret_type, BYTE 
 {
     DWORD size = 256;
 
-    for (;;) { /* The value may grow between two rounds. */
+    for (;;) { /* The value may grow between two attempts. */
         BYTE *data = LocalAlloc(LPTR, size + 2 * sizeof(WCHAR));
         uint32_t code = data != NULL
                             ? (uint32_t)ClusterRegQueryValue(key, name, ret_type, data, &size)
@@ -26,7 +26,8 @@ static uint32_t query_value_alloc(HKEY key, LPCWSTR name, DWORD *ret_type, BYTE 
 }
 
 /* Read a number into `ret`, which keeps its default if the value is missing. */
-static DWORD number_get(HKEY key, LPCWSTR name, DWORD expected_type, void *ret, DWORD expected_size)
+static DWORD query_number(HKEY key, LPCWSTR name, DWORD expected_type, void *ret,
+                          DWORD expected_size)
 {
     ULONGLONG number = 0;
     DWORD type = REG_NONE, size = sizeof number;
@@ -43,13 +44,13 @@ static DWORD number_get(HKEY key, LPCWSTR name, DWORD expected_type, void *ret, 
 DWORD WINAPI ResUtilGetDwordValue(HKEY key, LPCWSTR name, LPDWORD ret, DWORD preset)
 {
     *ret = preset;
-    return number_get(key, name, REG_DWORD, ret, sizeof *ret);
+    return query_number(key, name, REG_DWORD, ret, sizeof *ret);
 }
 
 DWORD WINAPI ResUtilGetQwordValue(HKEY key, LPCWSTR name, PULONGLONG ret, ULONGLONG preset)
 {
     *ret = preset;
-    return number_get(key, name, REG_QWORD, ret, sizeof *ret);
+    return query_number(key, name, REG_QWORD, ret, sizeof *ret);
 }
 
 LPWSTR WINAPI ResUtilGetExpandSzValue(HKEY key, LPCWSTR name, BOOL expands)
@@ -109,9 +110,9 @@ DWORD WINAPI ResUtilSetQwordValue(HKEY key, LPCWSTR name, ULONGLONG value, PULON
     return code;
 }
 
-/* Set a string or bytes. `copy`, if given, is the address of the program's pointer to them. */
-static DWORD bytes_set(HKEY key, LPCWSTR name, DWORD type, const void *data, size_t size,
-                       void *copy, DWORD *copy_size)
+/* Write a registry value. `copy`, if given, is the address of a pointer that gets a new copy. */
+static DWORD store_bytes(HKEY key, LPCWSTR name, DWORD type, const void *data, size_t size,
+                         void *copy, DWORD *copy_size)
 {
     DWORD code = ClusterRegSetValue(key, name, type, data, (DWORD)size);
 
@@ -122,31 +123,31 @@ static DWORD bytes_set(HKEY key, LPCWSTR name, DWORD type, const void *data, siz
     return code;
 }
 
-static DWORD text_set(HKEY key, LPCWSTR name, DWORD type, LPCWSTR text, LPWSTR *copy)
+static DWORD write_registry_string(HKEY key, LPCWSTR name, DWORD type, LPCWSTR text, LPWSTR *copy)
 {
     if (text == NULL)
         return ERROR_INVALID_PARAMETER;
-    return bytes_set(key, name, type, text, (wcslen(text) + 1) * sizeof *text, copy, NULL);
+    return store_bytes(key, name, type, text, (wcslen(text) + 1) * sizeof *text, copy, NULL);
 }
 
 DWORD WINAPI ResUtilSetSzValue(HKEY key, LPCWSTR name, LPCWSTR text, LPWSTR *copy)
 {
-    return text_set(key, name, REG_SZ, text, copy);
+    return write_registry_string(key, name, REG_SZ, text, copy);
 }
 
 DWORD WINAPI ResUtilSetExpandSzValue(HKEY key, LPCWSTR name, LPCWSTR text, LPWSTR *copy)
 {
-    return text_set(key, name, REG_EXPAND_SZ, text, copy);
+    return write_registry_string(key, name, REG_EXPAND_SZ, text, copy);
 }
 
 DWORD WINAPI ResUtilSetMultiSzValue(HKEY key, LPCWSTR name, LPCWSTR texts, DWORD size, LPWSTR *copy,
                                     LPDWORD copy_size)
 {
-    return bytes_set(key, name, REG_MULTI_SZ, texts, size, copy, copy_size);
+    return store_bytes(key, name, REG_MULTI_SZ, texts, size, copy, copy_size);
 }
 
 DWORD WINAPI ResUtilSetBinaryValue(HKEY key, LPCWSTR name, const LPBYTE data, DWORD size,
                                    LPBYTE *copy, LPDWORD copy_size)
 {
-    return bytes_set(key, name, REG_BINARY, data, size, copy, copy_size);
+    return store_bytes(key, name, REG_BINARY, data, size, copy, copy_size);
 }

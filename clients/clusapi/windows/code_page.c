@@ -12,7 +12,7 @@ static bool arguments_are_valid(UINT page, const void *from, int len, const void
            (size == 0 || (to != NULL && to != from));
 }
 
-static enum encoding encoding_of(UINT page)
+static enum encoding encoding_for_code_page(UINT page)
 {
     return page == CP_UTF8 ? ENCODING_UTF8 : encoding_current();
 }
@@ -22,7 +22,7 @@ int WINAPI MultiByteToWideChar(UINT CodePage, DWORD dwFlags, LPCCH lpMultiByteSt
 {
     if (!arguments_are_valid(CodePage, lpMultiByteStr, cbMultiByte, lpWideCharStr, cchWideChar))
         return fail(ERROR_INVALID_PARAMETER);
-    enum encoding e = encoding_of(CodePage);
+    enum encoding e = encoding_for_code_page(CodePage);
     size_t len = cbMultiByte < 0 ? strlen(lpMultiByteStr) + 1 : (size_t)cbMultiByte;
     int count = 0;
 
@@ -46,7 +46,7 @@ int WINAPI WideCharToMultiByte(UINT CodePage, DWORD dwFlags, LPCWCH lpWideCharSt
 {
     if (!arguments_are_valid(CodePage, lpWideCharStr, cchWideChar, lpMultiByteStr, cbMultiByte))
         return fail(ERROR_INVALID_PARAMETER);
-    enum encoding e = encoding_of(CodePage);
+    enum encoding e = encoding_for_code_page(CodePage);
     size_t len = cchWideChar < 0 ? wcslen(lpWideCharStr) + 1 : (size_t)cchWideChar;
     size_t capacity = cbMultiByte > 0 ? (size_t)cbMultiByte : INT_MAX;
     size_t count = 0;

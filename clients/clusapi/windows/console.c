@@ -30,10 +30,9 @@ struct handlers {
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct handlers handlers;
-static _Atomic pid_t listening_pid; /* The process that has the thread; 0 before it is started. */
+static _Atomic pid_t listening_pid; /* The process that runs the signal thread; 0: not started. */
 static sem_t signalled;
 
-/* Let the signal do what it does without a handler. */
 static void raise_with_default_action(int number)
 {
     signal(number, SIG_DFL);
@@ -44,7 +43,7 @@ static void on_signal(int number)
 {
     int errnum = errno;
 
-    /* The child of a fork has this handler, but not the thread. */
+    /* A forked child inherits this signal handler, but not the dispatching thread. */
     if (getpid() != listening_pid)
         raise_with_default_action(number);
     for (size_t i = 0; i < ARRAYSIZE(controls); i++) {
@@ -55,7 +54,7 @@ static void on_signal(int number)
     errno = errnum;
 }
 
-static DWORD WINAPI handlers_call(void *control)
+static DWORD WINAPI call_console_handlers(void *control)
 {
     const struct control *c = control;
     bool is_handled = false;
@@ -70,21 +69,21 @@ static DWORD WINAPI handlers_call(void *control)
     return 0;
 }
 
-static DWORD WINAPI signals_listen(void *unused)
+static DWORD WINAPI signal_dispatch_thread(void *unused)
 {
     (void)unused;
     while (sem_wait(&signalled) == 0 || errno == EINTR) {
         for (size_t i = 0; i < ARRAYSIZE(controls); i++) {
             if (!atomic_exchange(&controls[i].is_pending, false))
                 continue;
-            if (!CloseHandle(CreateThread(NULL, 0, handlers_call, &controls[i], 0, NULL)))
-                handlers_call(&controls[i]);
+            if (!CloseHandle(CreateThread(NULL, 0, call_console_handlers, &controls[i], 0, NULL)))
+                call_console_handlers(&controls[i]);
         }
     }
     return 0;
 }
 
-static void signal_catch(int number)
+static void install_signal_handler(int number)
 {
     sigaction(number, &(struct sigaction){.sa_handler = on_signal, .sa_flags = SA_RESTART}, NULL);
 }
@@ -96,13 +95,13 @@ static DWORD handler_add(PHANDLER_ROUTINE routine)
         return ERROR_NOT_ENOUGH_MEMORY;
     if (listening_pid != getpid()) {
         sem_init(&signalled, 0, 0);
-        if (!CloseHandle(CreateThread(NULL, 0, signals_listen, NULL, 0, NULL)))
+        if (!CloseHandle(CreateThread(NULL, 0, signal_dispatch_thread, NULL, 0, NULL)))
             return ERROR_NOT_ENOUGH_MEMORY;
         listening_pid = getpid();
         for (size_t i = 0; i < ARRAYSIZE(controls); i++) {
             struct sigaction old;
             if (sigaction(controls[i].signal, NULL, &old) == 0 && old.sa_handler != SIG_IGN)
-                signal_catch(controls[i].signal);
+                install_signal_handler(controls[i].signal);
         }
     }
     handlers.routines[handlers.count++] = routine;
@@ -133,7 +132,7 @@ BOOL WINAPI SetConsoleCtrlHandler(PHANDLER_ROUTINE HandlerRoutine, BOOL Add)
     else if (Add || listening_pid != getpid())
         signal(SIGINT, Add ? SIG_IGN : SIG_DFL);
     else
-        signal_catch(SIGINT);
+        install_signal_handler(SIGINT);
     pthread_mutex_unlock(&lock);
     return code == ERROR_SUCCESS ? TRUE : fail(code);
 }

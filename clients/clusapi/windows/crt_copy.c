@@ -7,29 +7,28 @@
 
 #include <windows.h>
 
-/* Leave an empty text, and set errno. */
-static errno_t fail_with_empty(enum width w, void *to, size_t size, errno_t errnum)
+static errno_t fail_and_clear_buffer(enum width w, void *to, size_t size, errno_t errnum)
 {
     if (to != NULL && size > 0)
-        units_put(w, to, 0, NULL, 0);
+        text_write_chars(w, to, 0, NULL, 0);
     errno = errnum;
     return errnum;
 }
 
-/* Copy or append up to `count` units. */
+/* Copy or append up to `count` characters of width `w`. */
 static errno_t copy_text(enum width w, void *to, size_t size, bool appends, const void *from,
                          size_t count)
 {
     if (to == NULL || size == 0 || (from == NULL && count > 0))
-        return fail_with_empty(w, to, size, EINVAL);
+        return fail_and_clear_buffer(w, to, size, EINVAL);
     size_t at = appends ? units_len(w, to, size) : 0;
     if (at == size)
-        return fail_with_empty(w, to, size, EINVAL);
+        return fail_and_clear_buffer(w, to, size, EINVAL);
     size_t space = size - at;
     size_t len = units_len(w, from, min(count, space));
     if (len == space && count != _TRUNCATE)
-        return fail_with_empty(w, to, size, ERANGE);
-    units_put(w, to, at, from, min(len, space - 1));
+        return fail_and_clear_buffer(w, to, size, ERANGE);
+    text_write_chars(w, to, at, from, min(len, space - 1));
     return len == space ? STRUNCATE : 0;
 }
 
@@ -97,17 +96,17 @@ errno_t memcpy_s(void *to, size_t size, const void *from, size_t count)
     return errnum;
 }
 
-/* Hand out `text`, the result of a conversion, and release it. `is_valid` says whether the
- * conversion took all that it needed. */
-static errno_t converted_store(enum width w, size_t *converted, void *to, size_t size,
-                               struct bytes *text, size_t count, bool is_valid)
+/* Copy the converted `text` to the caller's buffer, and release `text`. `is_valid` is false if the
+ * conversion met an invalid character. */
+static errno_t store_converted_text(enum width w, size_t *converted, void *to, size_t size,
+                                    struct bytes *text, size_t count, bool is_valid)
 {
     errno_t errnum = 0;
     size_t len = text->len / w;
 
-    units_append(w, text, 0);
+    text_append_char(w, text, 0);
     if (!is_valid)
-        errnum = fail_with_empty(w, to, size, EILSEQ);
+        errnum = fail_and_clear_buffer(w, to, size, EILSEQ);
     else if (to != NULL || size > 0)
         errnum = copy_text(w, to, size, false, text->data, count);
     if (converted != NULL)
@@ -123,14 +122,14 @@ errno_t mbstowcs_s(size_t *converted, wchar_t *to, size_t size, const char *from
     size_t used = 1;
 
     if (from == NULL)
-        return fail_with_empty(WIDE, to, size, EINVAL);
+        return fail_and_clear_buffer(WIDE, to, size, EINVAL);
     for (size_t i = 0; (to == NULL || i < count) && used > 0 && *from != '\0'; i++) {
         wchar_t character = 0;
         used = encoding_decode(e, from, MB_LEN_MAX, &character);
-        units_append(WIDE, &text, character);
+        text_append_char(WIDE, &text, character);
         from += used;
     }
-    return converted_store(WIDE, converted, to, size, &text, count, used > 0);
+    return store_converted_text(WIDE, converted, to, size, &text, count, used > 0);
 }
 
 errno_t wcstombs_s(size_t *converted, char *to, size_t size, const wchar_t *from, size_t count)
@@ -141,7 +140,7 @@ errno_t wcstombs_s(size_t *converted, char *to, size_t size, const wchar_t *from
     size_t used = 1;
 
     if (from == NULL)
-        return fail_with_empty(NARROW, to, size, EINVAL);
+        return fail_and_clear_buffer(NARROW, to, size, EINVAL);
     for (; text.len < bytes_max && used > 0 && *from != '\0'; from++) {
         char encoded[MB_LEN_MAX];
         used = encoding_encode(e, *from, encoded);
@@ -149,18 +148,18 @@ errno_t wcstombs_s(size_t *converted, char *to, size_t size, const wchar_t *from
             break;
         bytes_append(&text, encoded, used);
     }
-    return converted_store(NARROW, converted, to, size, &text, count, used > 0);
+    return store_converted_text(NARROW, converted, to, size, &text, count, used > 0);
 }
 
-static errno_t number_store(enum width w, unsigned value, bool is_negative, void *to, size_t size,
-                            int radix)
+static errno_t format_int(enum width w, unsigned value, bool is_negative, void *to, size_t size,
+                          int radix)
 {
     char digits[sizeof value * CHAR_BIT + 2] = "";
     char *first = digits + sizeof digits - 1;
     struct bytes text = BYTES_INIT;
 
     if (radix < 2 || radix > 36)
-        return fail_with_empty(w, to, size, EINVAL);
+        return fail_and_clear_buffer(w, to, size, EINVAL);
     if (is_negative)
         value = -value;
     do {
@@ -169,7 +168,7 @@ static errno_t number_store(enum width w, unsigned value, bool is_negative, void
     } while (value > 0);
     if (is_negative)
         *--first = '-';
-    units_append_narrow(w, &text, first);
+    text_append_narrow_string(w, &text, first);
     errno_t errnum = copy_text(w, to, size, false, text.data, text.len / w);
     bytes_release(&text);
     return errnum;
@@ -177,15 +176,15 @@ static errno_t number_store(enum width w, unsigned value, bool is_negative, void
 
 errno_t _itow_s(int value, wchar_t *to, size_t size, int radix)
 {
-    return number_store(WIDE, (unsigned)value, value < 0 && radix == 10, to, size, radix);
+    return format_int(WIDE, (unsigned)value, value < 0 && radix == 10, to, size, radix);
 }
 
 errno_t _ultow_s(ULONG value, wchar_t *to, size_t size, int radix)
 {
-    return number_store(WIDE, value, false, to, size, radix);
+    return format_int(WIDE, value, false, to, size, radix);
 }
 
 errno_t _itoa_s(int value, char *to, size_t size, int radix)
 {
-    return number_store(NARROW, (unsigned)value, value < 0 && radix == 10, to, size, radix);
+    return format_int(NARROW, (unsigned)value, value < 0 && radix == 10, to, size, radix);
 }

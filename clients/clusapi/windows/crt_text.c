@@ -10,24 +10,24 @@
 
 #include <windows.h>
 
-/* The program's locale may be C, which knows the case of A to Z only. */
+/* A UTF-8 locale for case conversion: the program's may be C, which converts only A to Z. */
 static locale_t unicode; /* Null if C.UTF-8 is not installed. */
 static pthread_once_t unicode_once = PTHREAD_ONCE_INIT;
 
-static void unicode_load(void)
+static void load_utf8_locale(void)
 {
     unicode = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0);
 }
 
 static wchar_t to_lower(wchar_t c)
 {
-    pthread_once(&unicode_once, unicode_load);
+    pthread_once(&unicode_once, load_utf8_locale);
     return (wchar_t)(unicode ? towlower_l((wint_t)c, unicode) : towlower((wint_t)c));
 }
 
 static wchar_t to_upper(wchar_t c)
 {
-    pthread_once(&unicode_once, unicode_load);
+    pthread_once(&unicode_once, load_utf8_locale);
     return (wchar_t)(unicode ? towupper_l((wint_t)c, unicode) : towupper((wint_t)c));
 }
 
@@ -42,7 +42,7 @@ static int wide_compare(const wchar_t *a, const wchar_t *b, size_t count)
     return 0;
 }
 
-static errno_t case_change(wchar_t *text, size_t size, wchar_t (*change)(wchar_t))
+static errno_t change_letter_case(wchar_t *text, size_t size, wchar_t (*change)(wchar_t))
 {
     if (text == NULL || units_len(WIDE, text, size) == size)
         return errno = EINVAL;
@@ -71,24 +71,24 @@ COMPARISON(strnicmp, strncasecmp(a, b, count), const char *a, const char *b, siz
 
 wchar_t *_wcslwr(wchar_t *text)
 {
-    case_change(text, SIZE_MAX, to_lower);
+    change_letter_case(text, SIZE_MAX, to_lower);
     return text;
 }
 
 errno_t _wcslwr_s(wchar_t *text, size_t size)
 {
-    return case_change(text, size, to_lower);
+    return change_letter_case(text, size, to_lower);
 }
 
 wchar_t *_wcsupr(wchar_t *text)
 {
-    case_change(text, SIZE_MAX, to_upper);
+    change_letter_case(text, SIZE_MAX, to_upper);
     return text;
 }
 
 errno_t _wcsupr_s(wchar_t *text, size_t size)
 {
-    return case_change(text, size, to_upper);
+    return change_letter_case(text, size, to_upper);
 }
 
 size_t wcsnlen_s(const wchar_t *text, size_t size)

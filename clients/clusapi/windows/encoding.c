@@ -14,7 +14,7 @@ enum encoding encoding_current(void)
     return is_utf8 ? ENCODING_UTF8 : ENCODING_LOCALE;
 }
 
-static bool is_scalar(uint32_t point)
+static bool is_unicode_scalar(uint32_t point)
 {
     return point <= 0x10FFFF && (point < 0xD800 || point > 0xDFFF);
 }
@@ -39,7 +39,7 @@ static size_t utf8_decode(const unsigned char *text, size_t len, wchar_t *ret)
             return 0;
         point = point << 6 | (text[i] & 0x3FU);
     }
-    if (!is_scalar(point) || utf8_size(point) != size)
+    if (!is_unicode_scalar(point) || utf8_size(point) != size)
         return 0;
     *ret = (wchar_t)point;
     return size;
@@ -64,7 +64,7 @@ size_t encoding_encode(enum encoding e, wchar_t character, char ret[MB_LEN_MAX])
     static const unsigned char first[] = {0, 0, 0xC0, 0xE0, 0xF0};
     uint32_t point = (uint32_t)character;
 
-    if (!is_scalar(point))
+    if (!is_unicode_scalar(point))
         return 0;
     if (e == ENCODING_LOCALE) {
         size_t used = wcrtomb(ret, character, &(mbstate_t){0});

@@ -12,7 +12,6 @@
 
 enum encoding { ENCODING_UTF8, ENCODING_LOCALE };
 
-/* Get the encoding of the program's narrow text. */
 enum encoding encoding_current(void);
 
 /* Decode the character at `text`, which has `len` > 0 bytes. Returns how many bytes it takes, also
@@ -28,7 +27,7 @@ void encoding_append_wide(struct bytes *out, const char *text, size_t len, size_
  * A character that the encoding lacks becomes '?'. */
 void encoding_append_narrow(struct bytes *out, const wchar_t *text, size_t len, size_t bytes_max);
 
-/* Convert a whole text as above. The caller frees the result. NULL gives NULL. */
+/* Convert a whole string to wide or narrow text. The caller frees the result; NULL gives NULL. */
 wchar_t *encoding_widen(const char *text);
 char *encoding_narrow(const wchar_t *text);
 

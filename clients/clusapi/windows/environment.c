@@ -8,15 +8,15 @@
 #include "clients/clusapi/windows/last_error.h"
 #include "clients/clusapi/windows/units.h"
 
-/* Copy the narrow `text` to `to` if it fits with its NUL. Returns its length in units of `w`. */
+/* Copy the narrow `text` to `to` in width `w`, if it fits with its NUL. Returns its length. */
 static DWORD text_copy_out(enum width w, const char *text, void *to, DWORD size)
 {
     struct bytes units = BYTES_INIT;
 
-    units_append_narrow(w, &units, text);
+    text_append_narrow_string(w, &units, text);
     size_t len = units.len / w;
     if (to != NULL && len < size)
-        units_put(w, to, 0, units.data, len);
+        text_write_chars(w, to, 0, units.data, len);
     bytes_release(&units);
     return (DWORD)len;
 }
@@ -94,15 +94,15 @@ static DWORD expand_variables(enum width w, const char *at, void *to, DWORD size
     if (at == NULL)
         return (DWORD)fail(ERROR_INVALID_PARAMETER);
     while (*at != '\0') {
-        size_t len = strcspn(at + 1, "%"); /* Of a name, if one begins here. */
+        size_t len = strcspn(at + 1, "%"); /* The length of a variable name that begins here. */
         const char *entry = *at == '%' && at[1 + len] == '%' ? variable_find(at + 1, len) : NULL;
         if (entry != NULL)
-            units_append_narrow(NARROW, &text, entry + len + 1);
+            text_append_narrow_string(NARROW, &text, entry + len + 1);
         else
             bytes_append(&text, at, len + 1);
         at += len + 1 + (entry != NULL);
     }
-    units_append(NARROW, &text, 0);
+    text_append_char(NARROW, &text, 0);
     DWORD len = text_copy_out(w, (const char *)text.data, to, size);
     bytes_release(&text);
     return len + 1;
@@ -170,10 +170,10 @@ static DWORD temp_path_get(enum width w, void *to, DWORD size)
 
     if (directory == NULL || directory[0] == '\0')
         directory = "/tmp";
-    units_append_narrow(NARROW, &path, directory);
+    text_append_narrow_string(NARROW, &path, directory);
     if (directory[strlen(directory) - 1] != '/')
-        units_append(NARROW, &path, '/');
-    units_append(NARROW, &path, '\0');
+        text_append_char(NARROW, &path, '/');
+    text_append_char(NARROW, &path, '\0');
     DWORD len = text_copy_out(w, (const char *)path.data, to, size);
     bytes_release(&path);
     return to != NULL && len < size ? len : len + 1;

@@ -1,5 +1,5 @@
-/* Each conversion is read here and takes its argument here. Numbers are then printed by the C
- * library, so that all its flags keep working. */
+/* Implements Windows printf formats: parses each conversion and fetches its argument. Numbers are
+ * then printed by the C library, so that all its flags keep working. */
 #include "clients/clusapi/windows/format.h"
 
 #include <errno.h>
@@ -24,7 +24,7 @@ struct formatter {
     enum width w;
     const void *format;
     size_t at;
-    holdfast_kinds kinds; /* Of the arguments that are left. */
+    holdfast_kinds kinds; /* The type classes of the remaining arguments. */
     holdfast_kinds kind_after_known;
     va_list arguments;
     int errnum; /* The caller's errno, for %m. */
@@ -32,23 +32,23 @@ struct formatter {
 
 static wchar_t peek_char(const struct formatter *f)
 {
-    return units_at(f->w, f->format, f->at);
+    return text_char_at(f->w, f->format, f->at);
 }
 
-/* Skip `word` if the format goes on with it. */
+/* Consume `word` if it comes next in the format. */
 static bool skip_prefix(struct formatter *f, const char *word)
 {
     size_t len = 0;
 
     for (; word[len] != '\0'; len++) {
-        if (units_at(f->w, f->format, f->at + len) != (unsigned char)word[len])
+        if (text_char_at(f->w, f->format, f->at + len) != (unsigned char)word[len])
             return false;
     }
     f->at += len;
     return true;
 }
 
-/* Get the kind of the next argument; the caller then takes the argument. */
+/* Get the type class of the next argument, which the caller then fetches with va_arg(). */
 static unsigned next_argument_kind(struct formatter *f)
 {
     unsigned kind = f->kinds & 3;
@@ -59,7 +59,7 @@ static unsigned next_argument_kind(struct formatter *f)
 
 /* NOLINTBEGIN(clang-analyzer-valist.Uninitialized): format_append() has copied the list. */
 
-static int number_read(struct formatter *f)
+static int parse_width_or_precision(struct formatter *f)
 {
     long long number = 0;
 
@@ -73,7 +73,7 @@ static int number_read(struct formatter *f)
     return (int)number;
 }
 
-static enum size size_read(struct formatter *f)
+static enum size parse_length_modifier(struct formatter *f)
 {
     static const struct {
         const char *word;
@@ -99,20 +99,20 @@ static void flag_add(struct conversion *c, char flag)
 }
 
 /* Read what follows a '%'. */
-static struct conversion conversion_read(struct formatter *f)
+static struct conversion parse_conversion_spec(struct formatter *f)
 {
     struct conversion c = {.precision = -1};
 
     for (; peek_char(f) != 0 && wcschr(L"-+ #0'", peek_char(f)) != NULL; f->at++)
         flag_add(&c, (char)peek_char(f));
-    c.width = number_read(f);
+    c.width = parse_width_or_precision(f);
     if (c.width < 0) {
         flag_add(&c, '-');
         c.width = -c.width;
     }
     if (skip_prefix(f, "."))
-        c.precision = number_read(f);
-    c.size = size_read(f);
+        c.precision = parse_width_or_precision(f);
+    c.size = parse_length_modifier(f);
     c.letter = peek_char(f);
     f->at += c.letter != 0;
     return c;
@@ -126,7 +126,7 @@ static bool libc_vprint(struct formatter *f, const char *format, va_list argumen
     errno = f->errnum;
     if (vasprintf(&text, format, arguments) < 0)
         return false;
-    units_append_narrow(f->w, f->out, text);
+    text_append_narrow_string(f->w, f->out, text);
     free(text);
     return true;
 }
@@ -142,7 +142,7 @@ static bool libc_print(struct formatter *f, const struct conversion *c, const ch
     return printed;
 }
 
-static bool integer_print(struct formatter *f, const struct conversion *c)
+static bool print_integer_argument(struct formatter *f, const struct conversion *c)
 {
     unsigned kind = next_argument_kind(f);
 
@@ -152,7 +152,7 @@ static bool integer_print(struct formatter *f, const struct conversion *c)
     return libc_print(f, c, size, c->width, c->precision, va_arg(f->arguments, int));
 }
 
-static bool float_print(struct formatter *f, const struct conversion *c)
+static bool print_float_argument(struct formatter *f, const struct conversion *c)
 {
     next_argument_kind(f);
     if (c->size == SIZE_LONG_DOUBLE)
@@ -160,8 +160,8 @@ static bool float_print(struct formatter *f, const struct conversion *c)
     return libc_print(f, c, "", c->width, c->precision, va_arg(f->arguments, double));
 }
 
-/* Get the width of the text or character that the format asks for. */
-static enum width width_asked(const struct formatter *f, const struct conversion *c)
+/* Get whether a %s or %c conversion expects narrow or wide characters. */
+static enum width requested_char_width(const struct formatter *f, const struct conversion *c)
 {
     if (c->size == SIZE_SHORT || c->size == SIZE_LONG)
         return c->size == SIZE_SHORT ? NARROW : WIDE;
@@ -170,8 +170,8 @@ static enum width width_asked(const struct formatter *f, const struct conversion
     return f->w == WIDE ? NARROW : WIDE;
 }
 
-/* Pad what `out` has from `start` on to the width of the field. */
-static void field_pad(struct formatter *f, const struct conversion *c, size_t start)
+/* Pad the output from `start` on with spaces, to the conversion's field width. */
+static void pad_to_field_width(struct formatter *f, const struct conversion *c, size_t start)
 {
     size_t size = f->out->len - start;
 
@@ -185,18 +185,18 @@ static void field_pad(struct formatter *f, const struct conversion *c, size_t st
         f->out->len = start;
     }
     for (size_t i = 0; i < missing; i++)
-        units_append(f->w, f->out, ' ');
+        text_append_char(f->w, f->out, ' ');
     bytes_append(f->out, text.data, text.len);
     bytes_release(&text);
 }
 
-static void text_print(struct formatter *f, const struct conversion *c)
+static void print_string_argument(struct formatter *f, const struct conversion *c)
 {
     unsigned kind = next_argument_kind(f);
     const void *text = va_arg(f->arguments, const void *);
     size_t len_max = c->precision < 0 ? SIZE_MAX : (size_t)c->precision;
     size_t start = f->out->len;
-    enum width w = kind == HOLDFAST_KIND_WIDE ? WIDE : width_asked(f, c);
+    enum width w = kind == HOLDFAST_KIND_WIDE ? WIDE : requested_char_width(f, c);
 
     if (text == NULL || kind == HOLDFAST_KIND_NARROW)
         w = NARROW;
@@ -208,40 +208,40 @@ static void text_print(struct formatter *f, const struct conversion *c)
         encoding_append_wide(f->out, text, SIZE_MAX, len_max);
     else
         encoding_append_narrow(f->out, text, units_len(w, text, len_max), len_max);
-    field_pad(f, c, start);
+    pad_to_field_width(f, c, start);
 }
 
-static void character_print(struct formatter *f, const struct conversion *c)
+static void print_char_argument(struct formatter *f, const struct conversion *c)
 {
     next_argument_kind(f);
     wchar_t character = (wchar_t)va_arg(f->arguments, int);
     char byte = (char)character;
     size_t start = f->out->len;
-    enum width w = width_asked(f, c);
+    enum width w = requested_char_width(f, c);
 
     if (w == f->w || character == 0)
-        units_append(f->w, f->out, character);
+        text_append_char(f->w, f->out, character);
     else if (w == NARROW)
         encoding_append_wide(f->out, &byte, 1, 1);
     else
         encoding_append_narrow(f->out, &character, 1, SIZE_MAX);
-    field_pad(f, c, start);
+    pad_to_field_width(f, c, start);
 }
 
-/* Print one conversion. One that is unknown is printed as it stands. */
+/* Print one conversion. An unknown conversion is copied to the output unchanged. */
 static bool conversion_print(struct formatter *f)
 {
     size_t begin = f->at - 1;
-    struct conversion c = conversion_read(f);
+    struct conversion c = parse_conversion_spec(f);
 
     if (c.letter == 0 || c.letter == 'n') {
         errno = EINVAL;
         return false;
     }
     if (wcschr(L"diuoxXbB", c.letter) != NULL)
-        return integer_print(f, &c);
+        return print_integer_argument(f, &c);
     if (wcschr(L"aAeEfFgG", c.letter) != NULL)
-        return float_print(f, &c);
+        return print_float_argument(f, &c);
     if (c.letter == 'm')
         return libc_print(f, &c, "", c.width, c.precision);
     if (c.letter == 'p') {
@@ -249,17 +249,17 @@ static bool conversion_print(struct formatter *f)
         return libc_print(f, &c, "", c.width, c.precision, va_arg(f->arguments, void *));
     }
     if (c.letter == 's' || c.letter == 'S')
-        text_print(f, &c);
+        print_string_argument(f, &c);
     else if (c.letter == 'c' || c.letter == 'C')
-        character_print(f, &c);
+        print_char_argument(f, &c);
     else if (c.letter == '%')
-        units_append(f->w, f->out, '%');
+        text_append_char(f->w, f->out, '%');
     else
         bytes_append(f->out, (const char *)f->format + begin * f->w, (f->at - begin) * f->w);
     return true;
 }
 
-/* Return whether the format has %1$d or %n. Windows has neither, so it is a format of C. */
+/* Return whether the format has %1$d or %n. Windows has neither, so C's rules apply to it. */
 static bool is_c_only_format(struct formatter f)
 {
     while (peek_char(&f) != 0) {
@@ -288,7 +288,7 @@ static bool format_print(struct formatter *f)
         wchar_t unit = peek_char(f);
         f->at++;
         if (unit != '%')
-            units_append(f->w, f->out, unit);
+            text_append_char(f->w, f->out, unit);
         else if (!conversion_print(f))
             return false;
     }

@@ -9,8 +9,8 @@
 
 #include <windows.h>
 
-/* Append the text to `out`, without a NUL. `format` and the text have units of `w`. Returns the
- * number of units appended; -1 with errno if `format` is NULL or the text is too long. */
+/* Append formatted text to `out`, without a NUL. Format and text have characters of width `w`.
+ * Returns the number of characters; -1 with errno if `format` is NULL or the text is too long. */
 int format_append(struct bytes *out, enum width w, holdfast_kinds kinds, const void *format,
                   va_list arguments);
 

@@ -39,7 +39,7 @@ int _getch(void)
     int key = waiting;
 
     waiting = EOF;
-    fflush(stdout); /* The buffer may hold the prompt. */
+    fflush(stdout); /* Flush stdout, which may still hold a prompt. */
     return key != EOF ? key : key_read(-1);
 }
 

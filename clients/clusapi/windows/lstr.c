@@ -20,7 +20,7 @@ static void *copy_text(enum width w, void *to, size_t at, const void *from, size
 {
     if (to == NULL || from == NULL)
         return NULL;
-    units_put(w, to, at, from, units_len(w, from, len_max));
+    text_write_chars(w, to, at, from, units_len(w, from, len_max));
     return to;
 }
 

@@ -5,9 +5,9 @@
 
 #include "clients/clusapi/windows/last_error.h"
 
-/* A block does not know the size that was asked for. So the bytes from there up to its usable
- * size are always zero, and growing it has to clear only what lies beyond. Volatile, because
- * _FORTIFY_SOURCE takes the bytes after the size asked for as out of bounds. */
+/* A heap block does not record its requested size. So the bytes from that size up to the usable
+ * size are kept zero, and growing the block must clear only the rest. The pointer is volatile
+ * because _FORTIFY_SOURCE treats those bytes as out of bounds. */
 static void zero_unused_tail(void *volatile memory, size_t from)
 {
     size_t size = malloc_usable_size(memory);
@@ -16,7 +16,7 @@ static void zero_unused_tail(void *volatile memory, size_t from)
         memset((char *)memory + from, 0, size - from);
 }
 
-static void *allocate(size_t size, bool zeroes)
+static void *allocate_heap_block(size_t size, bool zeroes)
 {
     /* On Windows, a block of zero bytes is valid. */
     void *memory = zeroes ? calloc(1, max(size, 1)) : malloc(max(size, 1));
@@ -27,7 +27,7 @@ static void *allocate(size_t size, bool zeroes)
     return memory;
 }
 
-static void *resize(void *memory, size_t size, bool may_move)
+static void *resize_heap_block(void *memory, size_t size, bool may_move)
 {
     if (memory == NULL)
         return fail_null(ERROR_INVALID_PARAMETER);
@@ -44,14 +44,14 @@ HLOCAL WINAPI LocalAlloc(UINT uFlags, SIZE_T uBytes)
 {
     if ((uFlags & ~LPTR) != 0)
         return fail_null(ERROR_INVALID_PARAMETER);
-    return allocate(uBytes, uFlags & LMEM_ZEROINIT);
+    return allocate_heap_block(uBytes, uFlags & LMEM_ZEROINIT);
 }
 
 HLOCAL WINAPI LocalReAlloc(HLOCAL hMem, SIZE_T uBytes, UINT uFlags)
 {
     if ((uFlags & ~(LMEM_MOVEABLE | LMEM_ZEROINIT)) != 0)
         return fail_null(ERROR_INVALID_PARAMETER);
-    return resize(hMem, uBytes, uFlags & LMEM_MOVEABLE);
+    return resize_heap_block(hMem, uBytes, uFlags & LMEM_MOVEABLE);
 }
 
 SIZE_T WINAPI LocalSize(HLOCAL hMem)
@@ -91,14 +91,14 @@ LPVOID WINAPI HeapAlloc(HANDLE hHeap, DWORD dwFlags, SIZE_T dwBytes)
 {
     if (hHeap != &process_heap)
         return fail_null(ERROR_INVALID_HANDLE);
-    return allocate(dwBytes, dwFlags & HEAP_ZERO_MEMORY);
+    return allocate_heap_block(dwBytes, dwFlags & HEAP_ZERO_MEMORY);
 }
 
 LPVOID WINAPI HeapReAlloc(HANDLE hHeap, DWORD dwFlags, LPVOID lpMem, SIZE_T dwBytes)
 {
     if (hHeap != &process_heap)
         return fail_null(ERROR_INVALID_HANDLE);
-    return resize(lpMem, dwBytes, !(dwFlags & HEAP_REALLOC_IN_PLACE_ONLY));
+    return resize_heap_block(lpMem, dwBytes, !(dwFlags & HEAP_REALLOC_IN_PLACE_ONLY));
 }
 
 BOOL WINAPI HeapFree(HANDLE hHeap, DWORD dwFlags, LPVOID lpMem)

@@ -10,13 +10,13 @@ enum { INSERT_FORMAT_MAX = 32 };
 
 struct message_builder {
     struct bytes text; /* Wide. */
-    enum width w;      /* Of the caller's texts. */
+    enum width w;      /* The character width of the caller's strings. */
     DWORD flags;
     va_list *arguments; /* May be NULL. With ARGUMENT_ARRAY it points to DWORD_PTRs. */
 };
 
 /* Get the text of an error code or HRESULT; NULL if it has none. */
-static const char *system_text(DWORD id)
+static const char *lookup_error_text(DWORD id)
 {
     static const struct {
         HRESULT result;
@@ -45,7 +45,7 @@ static void append_text(struct message_builder *m, const wchar_t *text)
     bytes_append(&m->text, text, wcslen(text) * sizeof *text);
 }
 
-/* Append a line break of the source, which a width turns into a blank. */
+/* Append a line break, or a space if the flags specify a maximum line width. */
 static void append_line_break(struct message_builder *m)
 {
     append_text(m, m->flags & FORMAT_MESSAGE_MAX_WIDTH_MASK ? L" " : L"\r\n");
@@ -53,18 +53,18 @@ static void append_line_break(struct message_builder *m)
 
 static DWORD system_message_build(struct message_builder *m, DWORD id)
 {
-    const char *text = system_text(id);
+    const char *text = lookup_error_text(id);
 
     if (text == NULL)
         return ERROR_MR_MID_NOT_FOUND;
-    units_append(WIDE, &m->text, (wchar_t)towupper((unsigned char)text[0]));
-    units_append_narrow(WIDE, &m->text, text + 1);
+    text_append_char(WIDE, &m->text, (wchar_t)towupper((unsigned char)text[0]));
+    text_append_narrow_string(WIDE, &m->text, text + 1);
     append_text(m, L".");
     append_line_break(m);
     return ERROR_SUCCESS;
 }
 
-/* Get the argument `number`, counted from 1. Each has the size of a pointer, in a list too. */
+/* Get the argument `number`, counted from 1. All arguments are pointer-sized, also in a va_list. */
 static DWORD_PTR argument_get(const struct message_builder *m, unsigned number)
 {
     DWORD_PTR value = 0;
@@ -79,7 +79,7 @@ static DWORD_PTR argument_get(const struct message_builder *m, unsigned number)
     return value;
 }
 
-/* Append one value, with the meaning that `format` has in a function of the caller's width. */
+/* Append one formatted value; %s and %c in `format` follow the caller's character width. */
 static bool value_append(struct message_builder *m, const wchar_t *format, ...)
 {
     struct bytes narrow = BYTES_INIT;
@@ -95,8 +95,8 @@ static bool value_append(struct message_builder *m, const wchar_t *format, ...)
     return len >= 0;
 }
 
-/* Append the insert whose number is at `at`. Returns where the source goes on; NULL on failure. */
-static const wchar_t *insert_append(struct message_builder *m, const wchar_t *at)
+/* Expand the %N insert whose number is at `at`. Returns the rest of the source; NULL on failure. */
+static const wchar_t *expand_message_insert(struct message_builder *m, const wchar_t *at)
 {
     wchar_t format[INSERT_FORMAT_MAX + 2] = L"%s";
     unsigned number = (unsigned)(*at++ - '0');
@@ -104,11 +104,11 @@ static const wchar_t *insert_append(struct message_builder *m, const wchar_t *at
     if (*at >= '0' && *at <= '9')
         number = number * 10 + (unsigned)(*at++ - '0');
     if (*at == '!') {
-        /* The format must take exactly the one argument that it gets. */
+        /* Reject a format that would take other arguments than the one it is given. */
         size_t len = wcscspn(++at, L"!*%$naAeEfFgG");
         if (at[len] != '!' || len > INSERT_FORMAT_MAX)
             return NULL;
-        units_put(WIDE, format, 1, at, len);
+        text_write_chars(WIDE, format, 1, at, len);
         at += len + 1;
     }
     return m->arguments != NULL && value_append(m, format, argument_get(m, number)) ? at : NULL;
@@ -124,17 +124,17 @@ static DWORD string_message_build(struct message_builder *m, const wchar_t *at)
             at += c == '\r' && *at == '\n';
             append_line_break(m);
         } else if (c != '%') {
-            units_append(WIDE, &m->text, c);
+            text_append_char(WIDE, &m->text, c);
         } else if (*at == '0' || *at == 0) {
             return *at == '0' ? ERROR_SUCCESS : ERROR_INVALID_PARAMETER;
         } else if (*at == 'n' || *at == 'r' || *at == 't') {
             append_text(m, *at == 'n' ? L"\r\n" : *at == 'r' ? L"\r" : L"\t");
             at++;
         } else if (*at >= '1' && *at <= '9' && !keeps_inserts) {
-            at = insert_append(m, at);
+            at = expand_message_insert(m, at);
         } else {
             append_text(m, keeps_inserts ? L"%" : L"");
-            units_append(WIDE, &m->text, *at++);
+            text_append_char(WIDE, &m->text, *at++);
         }
     }
     return at == NULL ? ERROR_INVALID_PARAMETER : ERROR_SUCCESS;
@@ -150,7 +150,7 @@ static DWORD message_build(struct message_builder *m, const void *source, DWORD 
     }
     if (m->flags & FORMAT_MESSAGE_FROM_SYSTEM)
         return system_message_build(m, id);
-    /* No module has a table of messages here. */
+    /* No module has a message table on Linux. */
     return m->flags & FORMAT_MESSAGE_FROM_HMODULE ? ERROR_MR_MID_NOT_FOUND
                                                   : ERROR_INVALID_PARAMETER;
 }
@@ -175,7 +175,7 @@ static DWORD message_format(struct message_builder m, const void *source, DWORD 
     if (code == ERROR_SUCCESS && len >= size)
         code = ERROR_INSUFFICIENT_BUFFER;
     if (code == ERROR_SUCCESS)
-        units_put(m.w, to, 0, text->data, len);
+        text_write_chars(m.w, to, 0, text->data, len);
     bytes_release(&narrow);
     bytes_release(&m.text);
     return code == ERROR_SUCCESS ? (DWORD)len : (DWORD)fail(code);

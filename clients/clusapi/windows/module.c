@@ -8,7 +8,7 @@
 
 #define ORDINAL_MAX 0xFFFF
 
-static const char module; /* The only handle is this address, which is in this library. */
+static const char module; /* Its address is the only module handle, and locates this library. */
 
 HMODULE WINAPI LoadLibraryA(LPCSTR lpLibFileName)
 {
@@ -83,6 +83,6 @@ FARPROC WINAPI GetProcAddress(HMODULE hModule, LPCSTR lpProcName)
     void *symbol = (uintptr_t)lpProcName > ORDINAL_MAX ? symbol_find(lpProcName) : NULL;
     if (symbol == NULL)
         SetLastError(ERROR_PROC_NOT_FOUND);
-    memcpy(&function, &symbol, sizeof function); /* ISO C has no cast between the two. */
+    memcpy(&function, &symbol, sizeof function); /* ISO C cannot cast data to function pointers. */
     return function;
 }

@@ -9,8 +9,8 @@
 enum { WSPRINTF_SIZE = 1024 };
 #define WINDOWS HOLDFAST_KINDS_WINDOWS
 
-/* Write `len` units. glibc lets a stream take either bytes or wide characters, whichever came
- * first. So write bytes, which keeps puts() working, unless other code has made the stream wide. */
+/* Write `len` characters. glibc fixes a stream as narrow or wide on first use. So write bytes,
+ * which keeps puts() working, unless other code has made the stream wide. */
 static bool stream_write(FILE *stream, enum width w, const void *text, size_t len)
 {
     struct bytes other = BYTES_INIT;
@@ -31,7 +31,7 @@ static bool stream_write(FILE *stream, enum width w, const void *text, size_t le
     if (target == NARROW)
         written = fwrite(text, 1, len, stream) == len;
     for (size_t i = 0; target == WIDE && written && i < len; i++)
-        written = fputwc(units_at(WIDE, text, i), stream) != WEOF;
+        written = fputwc(text_char_at(WIDE, text, i), stream) != WEOF;
     funlockfile(stream);
     bytes_release(&other);
     return written;
@@ -57,7 +57,7 @@ static int buffer_print(void *to, size_t size, enum width w, holdfast_kinds kind
     int len = format_append(&text, w, kinds, format, arguments);
 
     if (size > 0)
-        units_put(w, to, 0, text.data, len < 0 ? 0 : min((size_t)len, size - 1));
+        text_write_chars(w, to, 0, text.data, len < 0 ? 0 : min((size_t)len, size - 1));
     bytes_release(&text);
     return len;
 }
@@ -72,8 +72,8 @@ static int wide_print(wchar_t *to, size_t size, holdfast_kinds kinds, const wcha
 }
 
 /* Print as _snprintf_s() does. */
-static int checked_print(void *to, size_t size, size_t count, enum width w, const void *format,
-                         va_list arguments)
+static int print_to_buffer_checked(void *to, size_t size, size_t count, enum width w,
+                                   const void *format, va_list arguments)
 {
     if (to == NULL || size == 0) {
         errno = EINVAL;
@@ -84,22 +84,22 @@ static int checked_print(void *to, size_t size, size_t count, enum width w, cons
     if (len < 0 || (size_t)len < space)
         return len;
     if (count >= size && count != _TRUNCATE) {
-        units_put(w, to, 0, NULL, 0);
+        text_write_chars(w, to, 0, NULL, 0);
         errno = ERANGE;
     }
     return -1;
 }
 
 /* Print as _snprintf() does. */
-static int unterminated_print(void *to, size_t size, enum width w, const void *format,
-                              va_list arguments)
+static int print_like_windows_snprintf(void *to, size_t size, enum width w, const void *format,
+                                       va_list arguments)
 {
     struct bytes text = BYTES_INIT;
     int len = format_append(&text, w, WINDOWS, format, arguments);
 
     if (len >= 0 && to != NULL) {
         if ((size_t)len < size)
-            units_put(w, to, 0, text.data, (size_t)len);
+            text_write_chars(w, to, 0, text.data, (size_t)len);
         else if (size > 0)
             memcpy(to, text.data, size * w);
         len = (size_t)len <= size ? len : -1;
@@ -109,7 +109,7 @@ static int unterminated_print(void *to, size_t size, enum width w, const void *f
 }
 
 /* Print as wsprintf() does. */
-static int limited_print(void *to, enum width w, const void *format, va_list arguments)
+static int wsprintf_into(void *to, enum width w, const void *format, va_list arguments)
 {
     int len = buffer_print(to, WSPRINTF_SIZE, w, WINDOWS, format, arguments);
 
@@ -165,43 +165,43 @@ LISTED(vfwprintf_s, stream_print(stream, WIDE, WINDOWS, format, arguments), FILE
        const wchar_t *format);
 
 /* Microsoft's functions for narrow buffers. */
-VARIADIC(sprintf_s, checked_print(to, size, size, NARROW, format, arguments), char *to, size_t size,
-         const char *format);
-LISTED(vsprintf_s, checked_print(to, size, size, NARROW, format, arguments), char *to, size_t size,
-       const char *format);
-VARIADIC(_snprintf_s, checked_print(to, size, count, NARROW, format, arguments), char *to,
+VARIADIC(sprintf_s, print_to_buffer_checked(to, size, size, NARROW, format, arguments), char *to,
+         size_t size, const char *format);
+LISTED(vsprintf_s, print_to_buffer_checked(to, size, size, NARROW, format, arguments), char *to,
+       size_t size, const char *format);
+VARIADIC(_snprintf_s, print_to_buffer_checked(to, size, count, NARROW, format, arguments), char *to,
          size_t size, size_t count, const char *format);
-LISTED(_vsnprintf_s, checked_print(to, size, count, NARROW, format, arguments), char *to,
+LISTED(_vsnprintf_s, print_to_buffer_checked(to, size, count, NARROW, format, arguments), char *to,
        size_t size, size_t count, const char *format);
-LISTED(vsnprintf_s, checked_print(to, size, count, NARROW, format, arguments), char *to,
+LISTED(vsnprintf_s, print_to_buffer_checked(to, size, count, NARROW, format, arguments), char *to,
        size_t size, size_t count, const char *format);
-VARIADIC(_snprintf, unterminated_print(to, size, NARROW, format, arguments), char *to, size_t size,
-         const char *format);
-LISTED(_vsnprintf, unterminated_print(to, size, NARROW, format, arguments), char *to, size_t size,
-       const char *format);
+VARIADIC(_snprintf, print_like_windows_snprintf(to, size, NARROW, format, arguments), char *to,
+         size_t size, const char *format);
+LISTED(_vsnprintf, print_like_windows_snprintf(to, size, NARROW, format, arguments), char *to,
+       size_t size, const char *format);
 VARIADIC(_scprintf, buffer_print(NULL, 0, NARROW, WINDOWS, format, arguments), const char *format);
 LISTED(_vscprintf, buffer_print(NULL, 0, NARROW, WINDOWS, format, arguments), const char *format);
-VARIADIC(wsprintfA, limited_print(to, NARROW, format, arguments), char *to, const char *format);
-LISTED(wvsprintfA, limited_print(to, NARROW, format, arguments), char *to, const char *format);
+VARIADIC(wsprintfA, wsprintf_into(to, NARROW, format, arguments), char *to, const char *format);
+LISTED(wvsprintfA, wsprintf_into(to, NARROW, format, arguments), char *to, const char *format);
 
 /* Microsoft's functions for wide buffers. */
-VARIADIC(swprintf_s, checked_print(to, size, size, WIDE, format, arguments), wchar_t *to,
+VARIADIC(swprintf_s, print_to_buffer_checked(to, size, size, WIDE, format, arguments), wchar_t *to,
          size_t size, const wchar_t *format);
-LISTED(vswprintf_s, checked_print(to, size, size, WIDE, format, arguments), wchar_t *to,
+LISTED(vswprintf_s, print_to_buffer_checked(to, size, size, WIDE, format, arguments), wchar_t *to,
        size_t size, const wchar_t *format);
-VARIADIC(_snwprintf_s, checked_print(to, size, count, WIDE, format, arguments), wchar_t *to,
-         size_t size, size_t count, const wchar_t *format);
-LISTED(_vsnwprintf_s, checked_print(to, size, count, WIDE, format, arguments), wchar_t *to,
-       size_t size, size_t count, const wchar_t *format);
-VARIADIC(_snwprintf, unterminated_print(to, size, WIDE, format, arguments), wchar_t *to,
+VARIADIC(_snwprintf_s, print_to_buffer_checked(to, size, count, WIDE, format, arguments),
+         wchar_t *to, size_t size, size_t count, const wchar_t *format);
+LISTED(_vsnwprintf_s, print_to_buffer_checked(to, size, count, WIDE, format, arguments),
+       wchar_t *to, size_t size, size_t count, const wchar_t *format);
+VARIADIC(_snwprintf, print_like_windows_snprintf(to, size, WIDE, format, arguments), wchar_t *to,
          size_t size, const wchar_t *format);
-LISTED(_vsnwprintf, unterminated_print(to, size, WIDE, format, arguments), wchar_t *to, size_t size,
-       const wchar_t *format);
+LISTED(_vsnwprintf, print_like_windows_snprintf(to, size, WIDE, format, arguments), wchar_t *to,
+       size_t size, const wchar_t *format);
 VARIADIC(_scwprintf, buffer_print(NULL, 0, WIDE, WINDOWS, format, arguments),
          const wchar_t *format);
 LISTED(_vscwprintf, buffer_print(NULL, 0, WIDE, WINDOWS, format, arguments), const wchar_t *format);
-VARIADIC(wsprintfW, limited_print(to, WIDE, format, arguments), wchar_t *to, const wchar_t *format);
-LISTED(wvsprintfW, limited_print(to, WIDE, format, arguments), wchar_t *to, const wchar_t *format);
+VARIADIC(wsprintfW, wsprintf_into(to, WIDE, format, arguments), wchar_t *to, const wchar_t *format);
+LISTED(wvsprintfW, wsprintf_into(to, WIDE, format, arguments), wchar_t *to, const wchar_t *format);
 VARIADIC(_swprintf, wide_print(to, SIZE_MAX, WINDOWS, format, arguments), wchar_t *to,
          const wchar_t *format);
 

@@ -10,8 +10,8 @@ static void append_wide(struct bytes *out, const wchar_t *text, size_t len)
     bytes_append(out, text, len * sizeof *text);
 }
 
-/* Get the C library's size for a conversion that has `len` characters of size at `size`. */
-static const wchar_t *size_translate(const wchar_t *size, size_t len, unsigned kind)
+/* Translate the Windows length modifier at `size`, of `len` characters, to the C library's. */
+static const wchar_t *translate_length_modifier(const wchar_t *size, size_t len, unsigned kind)
 {
     wchar_t letter = size[len];
 
@@ -25,10 +25,10 @@ static const wchar_t *size_translate(const wchar_t *size, size_t len, unsigned k
         return size[1] == '3' ? L"" : L"ll";
     if (len == 1 && size[0] == 'l' && wcschr(L"diuoxXn", letter) != NULL)
         return kind == HOLDFAST_KIND_OTHER ? L"l" : L"";
-    return NULL; /* The size means the same in both. */
+    return NULL; /* Windows and C agree on this length modifier. */
 }
 
-/* Translate the conversion that `at` has after a '%'. Returns where the format goes on. */
+/* Translate the scanf conversion that follows a '%' at `at`. Returns the rest of the format. */
 static const wchar_t *conversion_translate(struct bytes *out, const wchar_t *at,
                                            holdfast_kinds *kinds)
 {
@@ -44,10 +44,10 @@ static const wchar_t *conversion_translate(struct bytes *out, const wchar_t *at,
     len = *at == 'I' ? 1 + wcsspn(at + 1, L"2346") : wcsspn(at, L"hlwLjzt");
     if (at[len] == '\0')
         return at + len;
-    const wchar_t *size = size_translate(at, len, kind);
+    const wchar_t *size = translate_length_modifier(at, len, kind);
     append_wide(out, size != NULL ? size : at, size != NULL ? wcslen(size) : len);
     at += len;
-    units_append(WIDE, out, *at == 'S' ? 's' : *at == 'C' ? 'c' : *at);
+    text_append_char(WIDE, out, *at == 'S' ? 's' : *at == 'C' ? 'c' : *at);
     if (*at++ != '[')
         return at;
     len = *at == '^';
@@ -58,7 +58,6 @@ static const wchar_t *conversion_translate(struct bytes *out, const wchar_t *at,
     return at + len;
 }
 
-/* Translate a whole format into `out`, and return that as a string. */
 static const wchar_t *format_translate(struct bytes *out, const wchar_t *at, holdfast_kinds kinds)
 {
     while (*at != '\0') {
@@ -91,15 +90,15 @@ int holdfast_kinds_fwscanf(holdfast_kinds kinds, FILE *stream, const wchar_t *fo
     return count;
 }
 
-/* A part of a format, up to and with the next conversion that stores something. */
+/* A piece of a scanf format, up to and including the next conversion that stores a value. */
 struct step {
-    struct bytes format; /* For the C library: it reads text as wide, and ends with %n. */
-    wchar_t letter;      /* Of that conversion; 0 if the format has ended without one. */
-    enum width width;    /* Of the buffer, if the conversion stores text. */
+    struct bytes format; /* The piece for swscanf(): reads strings as wide, and ends with %n. */
+    wchar_t letter;      /* The conversion's letter; 0 if the format has no more. */
+    enum width width;    /* The buffer's character width, for a text conversion. */
 };
 
-/* Read a step from the format of a function of width `w`. Returns where the format goes on. */
-static const wchar_t *step_read(struct step *s, enum width w, const wchar_t *at)
+/* Parse the next piece of a scanf format for characters of width `w`. Returns the rest. */
+static const wchar_t *parse_next_conversion(struct step *s, enum width w, const wchar_t *at)
 {
     while (*at != '\0' && s->letter == 0) {
         append_wide(&s->format, at, 1);
@@ -120,8 +119,8 @@ static const wchar_t *step_read(struct step *s, enum width w, const wchar_t *at)
     return at;
 }
 
-/* Store the text that `s` has read; false if it does not fit. %c stores no NUL. */
-static bool text_store(const struct step *s, const wchar_t *text, void *to, unsigned size)
+/* Store scanned text in the caller's buffer; false if it does not fit. %c stores no NUL. */
+static bool store_scanned_text(const struct step *s, const wchar_t *text, void *to, unsigned size)
 {
     struct bytes units = BYTES_INIT;
 
@@ -130,17 +129,17 @@ static bool text_store(const struct step *s, const wchar_t *text, void *to, unsi
     else
         encoding_append_narrow(&units, text, wcslen(text), SIZE_MAX);
     if (s->letter != 'c' && s->letter != 'C')
-        units_append(s->width, &units, '\0');
+        text_append_char(s->width, &units, '\0');
     bool fits = units.len / s->width <= size;
     if (fits && units.len > 0)
         memcpy(to, units.data, units.len);
     else if (size > 0)
-        units_put(s->width, to, 0, NULL, 0);
+        text_write_chars(s->width, to, 0, NULL, 0);
     bytes_release(&units);
     return fits;
 }
 
-/* Scan one step at `text`. Returns how many characters it took; -1 if it failed. */
+/* Returns the number of characters consumed from `text`, or -1 if the conversion failed. */
 static int step_scan(const struct step *s, const wchar_t *text, void *to, va_list *arguments)
 {
     const wchar_t *format = (const wchar_t *)(const void *)s->format.data;
@@ -150,14 +149,14 @@ static int step_scan(const struct step *s, const wchar_t *text, void *to, va_lis
         return swscanf(text, format, to, &taken) == EOF ? -1 : taken;
     unsigned size = va_arg(*arguments, unsigned);
     wchar_t *whole = xcalloc(wcslen(text) + 1, sizeof *whole);
-    if (swscanf(text, format, whole, &taken) != 1 || !text_store(s, whole, to, size))
+    if (swscanf(text, format, whole, &taken) != 1 || !store_scanned_text(s, whole, to, size))
         taken = -1;
     free(whole);
     return taken;
 }
 
-/* The C library knows no sizes of buffers, so it gets one conversion at a time. */
-static int sized_scan(enum width w, const wchar_t *text, const wchar_t *format, va_list *arguments)
+/* The C library's scanf takes no buffer sizes, so it is called for one conversion at a time. */
+static int scanf_sized(enum width w, const wchar_t *text, const wchar_t *format, va_list *arguments)
 {
     const wchar_t *at = text;
     int count = 0;
@@ -169,7 +168,7 @@ static int sized_scan(enum width w, const wchar_t *text, const wchar_t *format, 
     for (;;) {
         struct step s = {.format = BYTES_INIT};
 
-        format = step_read(&s, w, format);
+        format = parse_next_conversion(&s, w, format);
         void *to = s.letter != 0 ? va_arg(*arguments, void *) : NULL;
         int taken = to != NULL ? step_scan(&s, at, to, arguments) : -1;
         bytes_release(&s.format);
@@ -188,7 +187,7 @@ int swscanf_s(const wchar_t *text, const wchar_t *format, ...)
 {
     int count;
 
-    WITH_ARGUMENTS(count, format, sized_scan(WIDE, text, format, &arguments));
+    WITH_ARGUMENTS(count, format, scanf_sized(WIDE, text, format, &arguments));
     return count;
 }
 
@@ -197,7 +196,7 @@ int sscanf_s(const char *text, const char *format, ...)
     wchar_t *wide_text = encoding_widen(text), *wide_format = encoding_widen(format);
     int count;
 
-    WITH_ARGUMENTS(count, format, sized_scan(NARROW, wide_text, wide_format, &arguments));
+    WITH_ARGUMENTS(count, format, scanf_sized(NARROW, wide_text, wide_format, &arguments));
     free(wide_format);
     free(wide_text);
     return count;

@@ -5,10 +5,10 @@
 
 #include <strsafe.h>
 
-/* Where a call writes, and what its caller wants to know. */
+/* The destination buffer of a strsafe function, and its optional outputs. */
 struct target {
     enum width w;
-    size_t scale; /* A unit's weight in the caller's sizes: 1, or its bytes. */
+    size_t scale; /* 1 if sizes count characters; else the bytes per character. */
     void *buffer;
     size_t size; /* As the caller counts. */
     void *end;   /* An LPWSTR * or LPSTR *, or NULL. */
@@ -16,7 +16,7 @@ struct target {
     DWORD flags;
 };
 
-static size_t capacity_of(const struct target *t)
+static size_t buffer_capacity_in_chars(const struct target *t)
 {
     size_t capacity = t->size / t->scale;
 
@@ -29,27 +29,27 @@ static size_t apply_failure_flags(const struct target *t, size_t len_before, siz
     if (t->flags & STRSAFE_NO_TRUNCATION)
         len = len_before;
     if (t->flags & STRSAFE_FILL_ON_FAILURE) {
-        memset(t->buffer, LOBYTE(t->flags), capacity_of(t) * t->w);
-        len = LOBYTE(t->flags) == 0 ? 0 : capacity_of(t) - 1;
+        memset(t->buffer, LOBYTE(t->flags), buffer_capacity_in_chars(t) * t->w);
+        len = LOBYTE(t->flags) == 0 ? 0 : buffer_capacity_in_chars(t) - 1;
     }
     if (t->flags & STRSAFE_NULL_ON_FAILURE)
         len = 0;
-    units_put(t->w, t->buffer, len, NULL, 0);
+    text_write_chars(t->w, t->buffer, len, NULL, 0);
     return len;
 }
 
-/* Write `len` units from the index `at` on, which is inside the buffer. */
+/* Write `len` characters at the index `at`, which must be inside the buffer. */
 static HRESULT store_text(const struct target *t, size_t at, const void *text, size_t len)
 {
-    size_t fits = min(len, capacity_of(t) - 1 - at);
+    size_t fits = min(len, buffer_capacity_in_chars(t) - 1 - at);
     size_t end = at + fits;
 
-    units_put(t->w, t->buffer, at, text, fits);
+    text_write_chars(t->w, t->buffer, at, text, fits);
     if (fits < len)
         end = apply_failure_flags(t, at, end);
     char *nul = (char *)t->buffer + end * t->w;
     if (fits == len && (t->flags & STRSAFE_FILL_BEHIND_NULL))
-        memset(nul + t->w, LOBYTE(t->flags), (capacity_of(t) - end - 1) * t->w);
+        memset(nul + t->w, LOBYTE(t->flags), (buffer_capacity_in_chars(t) - end - 1) * t->w);
     if (t->end != NULL)
         memcpy(t->end, &nul, sizeof nul);
     if (t->left != NULL)
@@ -57,10 +57,10 @@ static HRESULT store_text(const struct target *t, size_t at, const void *text, s
     return fits == len ? S_OK : STRSAFE_E_INSUFFICIENT_BUFFER;
 }
 
-/* Copy or append up to `count` of `from`, as the caller counts. */
-static HRESULT copy(const struct target *t, bool appends, const void *from, size_t count)
+/* Copy or append `from`, up to `count` characters or bytes, whichever the caller counts. */
+static HRESULT copy_string(const struct target *t, bool appends, const void *from, size_t count)
 {
-    size_t capacity = capacity_of(t);
+    size_t capacity = buffer_capacity_in_chars(t);
     size_t at = appends ? units_len(t->w, t->buffer, capacity) : 0;
 
     if (at == capacity || (from == NULL && !(t->flags & STRSAFE_IGNORE_NULLS)))
@@ -69,12 +69,12 @@ static HRESULT copy(const struct target *t, bool appends, const void *from, size
                       from == NULL ? 0 : units_len(t->w, from, min(count / t->scale, capacity)));
 }
 
-static HRESULT print_to(const struct target *t, const void *format, va_list arguments)
+static HRESULT print_to_target_buffer(const struct target *t, const void *format, va_list arguments)
 {
     struct bytes text = BYTES_INIT;
 
-    if (format == NULL || capacity_of(t) == 0)
-        return copy(t, false, NULL, 0);
+    if (format == NULL || buffer_capacity_in_chars(t) == 0)
+        return copy_string(t, false, NULL, 0);
     int len = format_append(&text, t->w, HOLDFAST_KINDS_WINDOWS, format, arguments);
     HRESULT result = store_text(t, 0, text.data, len < 0 ? 0 : (size_t)len);
     bytes_release(&text);
@@ -95,40 +95,40 @@ static HRESULT measure_text(enum width w, size_t scale, const void *text, size_t
 #define PLAIN(w, scale) (&(struct target){w, scale, to, size, NULL, NULL, 0})
 #define EX(w, scale) (&(struct target){w, scale, to, size, end, left, flags})
 
-/* Define the functions for one way to count, Cch or Cb, and one width, W or A. */
+/* Define the strsafe functions for one size unit (Cch or Cb) and one character width (W or A). */
 /* clang-format off */
 /* NOLINTBEGIN(bugprone-macro-parentheses): STR and CSTR are types. */
 #define FAMILY(count, suffix, STR, CSTR, w, scale)                                                \
     HRESULT String##count##Copy##suffix(STR to, size_t size, CSTR from)                           \
-    { return copy(PLAIN(w, scale), false, from, SIZE_MAX); }                                      \
+    { return copy_string(PLAIN(w, scale), false, from, SIZE_MAX); }                                \
     HRESULT String##count##CopyN##suffix(STR to, size_t size, CSTR from, size_t from_size)        \
-    { return copy(PLAIN(w, scale), false, from, from_size); }                                     \
+    { return copy_string(PLAIN(w, scale), false, from, from_size); }                               \
     HRESULT String##count##CopyEx##suffix(STR to, size_t size, CSTR from, STR *end, size_t *left, \
                                           DWORD flags)                                            \
-    { return copy(EX(w, scale), false, from, SIZE_MAX); }                                         \
+    { return copy_string(EX(w, scale), false, from, SIZE_MAX); }                                   \
     HRESULT String##count##Cat##suffix(STR to, size_t size, CSTR from)                            \
-    { return copy(PLAIN(w, scale), true, from, SIZE_MAX); }                                       \
+    { return copy_string(PLAIN(w, scale), true, from, SIZE_MAX); }                                 \
     HRESULT String##count##CatN##suffix(STR to, size_t size, CSTR from, size_t from_size)         \
-    { return copy(PLAIN(w, scale), true, from, from_size); }                                      \
+    { return copy_string(PLAIN(w, scale), true, from, from_size); }                                \
     HRESULT String##count##CatEx##suffix(STR to, size_t size, CSTR from, STR *end, size_t *left,  \
                                          DWORD flags)                                             \
-    { return copy(EX(w, scale), true, from, SIZE_MAX); }                                          \
+    { return copy_string(EX(w, scale), true, from, SIZE_MAX); }                                    \
     HRESULT String##count##VPrintf##suffix(STR to, size_t size, CSTR format, va_list arguments)   \
-    { return print_to(PLAIN(w, scale), format, arguments); }                                      \
+    { return print_to_target_buffer(PLAIN(w, scale), format, arguments); }                         \
     HRESULT String##count##VPrintfEx##suffix(STR to, size_t size, STR *end, size_t *left,         \
                                              DWORD flags, CSTR format, va_list arguments)         \
-    { return print_to(EX(w, scale), format, arguments); }                                         \
+    { return print_to_target_buffer(EX(w, scale), format, arguments); }                            \
     HRESULT String##count##Printf##suffix(STR to, size_t size, CSTR format, ...)                  \
     {                                                                                             \
         HRESULT result;                                                                           \
-        WITH_ARGUMENTS(result, format, print_to(PLAIN(w, scale), format, arguments));             \
+        WITH_ARGUMENTS(result, format, print_to_target_buffer(PLAIN(w, scale), format, arguments));\
         return result;                                                                            \
     }                                                                                             \
     HRESULT String##count##PrintfEx##suffix(STR to, size_t size, STR *end, size_t *left,          \
                                             DWORD flags, CSTR format, ...)                        \
     {                                                                                             \
         HRESULT result;                                                                           \
-        WITH_ARGUMENTS(result, format, print_to(EX(w, scale), format, arguments));                \
+        WITH_ARGUMENTS(result, format, print_to_target_buffer(EX(w, scale), format, arguments));   \
         return result;                                                                            \
     }                                                                                             \
     HRESULT String##count##Length##suffix(CSTR text, size_t size, size_t *length)                 \

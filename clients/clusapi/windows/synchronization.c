@@ -6,7 +6,7 @@
 
 /* Make a handle for a new object. Programs look for ERROR_ALREADY_EXISTS after a success, so clear
  * the last error, as Windows does. */
-static HANDLE object_publish(struct waitable *w)
+static HANDLE create_handle_for_waitable(struct waitable *w)
 {
     SetLastError(ERROR_SUCCESS);
     return handle_new(&w->handled);
@@ -20,7 +20,7 @@ static HANDLE event_create(BOOL is_manual, BOOL is_set, const void *name)
 
     event->stays_signalled = is_manual;
     event->count = is_set != FALSE;
-    return object_publish(event);
+    return create_handle_for_waitable(event);
 }
 
 HANDLE WINAPI CreateEventW(LPSECURITY_ATTRIBUTES lpEventAttributes, BOOL bManualReset,
@@ -37,7 +37,7 @@ HANDLE WINAPI CreateEventA(LPSECURITY_ATTRIBUTES lpEventAttributes, BOOL bManual
     return event_create(bManualReset, bInitialState, lpName);
 }
 
-static BOOL event_change(HANDLE handle, bool is_set)
+static BOOL set_event_state(HANDLE handle, bool is_set)
 {
     struct waitable *event = waitable_get(handle, WAITABLE_EVENT);
 
@@ -52,12 +52,12 @@ static BOOL event_change(HANDLE handle, bool is_set)
 
 BOOL WINAPI SetEvent(HANDLE hEvent)
 {
-    return event_change(hEvent, true);
+    return set_event_state(hEvent, true);
 }
 
 BOOL WINAPI ResetEvent(HANDLE hEvent)
 {
-    return event_change(hEvent, false);
+    return set_event_state(hEvent, false);
 }
 
 static HANDLE mutex_create(BOOL is_owned, const void *name)
@@ -68,10 +68,10 @@ static HANDLE mutex_create(BOOL is_owned, const void *name)
 
     if (is_owned) {
         waitables_lock();
-        waitable_own(mutex);
+        waitable_acquire_mutex(mutex);
         waitables_unlock();
     }
-    return object_publish(mutex);
+    return create_handle_for_waitable(mutex);
 }
 
 HANDLE WINAPI CreateMutexW(LPSECURITY_ATTRIBUTES lpMutexAttributes, BOOL bInitialOwner,
@@ -95,7 +95,7 @@ BOOL WINAPI ReleaseMutex(HANDLE hMutex)
     if (mutex == NULL)
         return FALSE;
     waitables_lock();
-    bool was_owned = waitable_disown(mutex);
+    bool was_owned = waitable_release_mutex(mutex);
     waitables_unlock();
     handled_release(mutex);
     return was_owned ? TRUE : fail(ERROR_NOT_OWNER);
@@ -111,7 +111,7 @@ static HANDLE semaphore_create(LONG count, LONG count_max, const void *name)
 
     semaphore->count = count;
     semaphore->count_max = count_max;
-    return object_publish(semaphore);
+    return create_handle_for_waitable(semaphore);
 }
 
 HANDLE WINAPI CreateSemaphoreW(LPSECURITY_ATTRIBUTES lpSemaphoreAttributes, LONG lInitialCount,
@@ -150,7 +150,7 @@ BOOL WINAPI ReleaseSemaphore(HANDLE hSemaphore, LONG lReleaseCount, LPLONG lpPre
 
 _Static_assert(sizeof(pthread_mutex_t) <= sizeof(CRITICAL_SECTION), "a section holds a mutex");
 
-static pthread_mutex_t *mutex_of(CRITICAL_SECTION *section)
+static pthread_mutex_t *critical_section_as_mutex(CRITICAL_SECTION *section)
 {
     return (void *)section;
 }
@@ -161,7 +161,7 @@ void WINAPI InitializeCriticalSection(LPCRITICAL_SECTION lpCriticalSection)
 
     pthread_mutexattr_init(&attributes);
     pthread_mutexattr_settype(&attributes, PTHREAD_MUTEX_RECURSIVE);
-    pthread_mutex_init(mutex_of(lpCriticalSection), &attributes);
+    pthread_mutex_init(critical_section_as_mutex(lpCriticalSection), &attributes);
     pthread_mutexattr_destroy(&attributes);
 }
 
@@ -175,20 +175,20 @@ BOOL WINAPI InitializeCriticalSectionAndSpinCount(LPCRITICAL_SECTION lpCriticalS
 
 void WINAPI EnterCriticalSection(LPCRITICAL_SECTION lpCriticalSection)
 {
-    pthread_mutex_lock(mutex_of(lpCriticalSection));
+    pthread_mutex_lock(critical_section_as_mutex(lpCriticalSection));
 }
 
 BOOL WINAPI TryEnterCriticalSection(LPCRITICAL_SECTION lpCriticalSection)
 {
-    return pthread_mutex_trylock(mutex_of(lpCriticalSection)) == 0;
+    return pthread_mutex_trylock(critical_section_as_mutex(lpCriticalSection)) == 0;
 }
 
 void WINAPI LeaveCriticalSection(LPCRITICAL_SECTION lpCriticalSection)
 {
-    pthread_mutex_unlock(mutex_of(lpCriticalSection));
+    pthread_mutex_unlock(critical_section_as_mutex(lpCriticalSection));
 }
 
 void WINAPI DeleteCriticalSection(LPCRITICAL_SECTION lpCriticalSection)
 {
-    pthread_mutex_destroy(mutex_of(lpCriticalSection));
+    pthread_mutex_destroy(critical_section_as_mutex(lpCriticalSection));
 }

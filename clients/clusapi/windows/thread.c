@@ -9,11 +9,11 @@
 #include "clients/clusapi/windows/waitable.h"
 
 struct thread {
-    struct waitable waitable; /* The running thread has a reference. */
+    struct waitable waitable; /* The running thread holds a reference to this struct. */
     LPTHREAD_START_ROUTINE start;
     void *argument;
     DWORD id;
-    DWORD exit_code; /* The thread's own until the waitable is signalled. */
+    DWORD exit_code; /* Only the thread may access this until it has exited. */
     sem_t has_id;
     sem_t may_run;
     atomic_bool is_suspended;
@@ -30,7 +30,7 @@ static void on_thread_exit(void *thread)
 {
     struct thread *t = thread;
 
-    waitables_abandon();
+    abandon_thread_mutexes();
     waitables_lock();
     t->waitable.count = 1;
     waitables_unlock();
@@ -98,7 +98,7 @@ HANDLE WINAPI CreateThread(LPSECURITY_ATTRIBUTES lpThreadAttributes, SIZE_T dwSt
         handled_release(t);
         return fail_null(ERROR_NOT_ENOUGH_MEMORY);
     }
-    /* The routine starts only after its id is stored: it may read that variable. */
+    /* The thread starts only after its ID is stored in *lpThreadId, which the thread may read. */
     HANDLE handle = handle_new(&t->waitable.handled);
     semaphore_wait(&t->has_id);
     if (lpThreadId != NULL)

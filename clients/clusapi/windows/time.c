@@ -67,7 +67,7 @@ BOOL WINAPI SystemTimeToFileTime(const SYSTEMTIME *lpSystemTime, LPFILETIME lpFi
         .tm_sec = t->wSecond,
     };
     LONGLONG seconds = timegm(&tm) + UNIX_EPOCH_S;
-    /* timegm() moves a date that does not exist to one that does. */
+    /* timegm() normalizes an invalid date, so a changed day or month reveals one. */
     if (tm.tm_mon != t->wMonth - 1 || tm.tm_mday != t->wDay)
         return fail(ERROR_INVALID_PARAMETER);
     *lpFileTime =
@@ -113,7 +113,7 @@ LONG WINAPI CompareFileTime(const FILETIME *lpFileTime1, const FILETIME *lpFileT
     return (a > b) - (a < b);
 }
 
-/* The counter has ticks, not nanoseconds: programs multiply it by a million before they divide. */
+/* Count 100 ns ticks, not nanoseconds: programs multiply by a million before they divide. */
 BOOL WINAPI QueryPerformanceCounter(LARGE_INTEGER *lpPerformanceCount)
 {
     lpPerformanceCount->QuadPart = (LONGLONG)(clock_boot_ns() / 100);

@@ -11,10 +11,10 @@
 #include "base/bytes.h"
 #include "clients/clusapi/windows/encoding.h"
 
-/* The value is the size of a unit. */
+/* The character width; each value is the size of one character in bytes. */
 enum width { NARROW = sizeof(char), WIDE = sizeof(wchar_t) };
 
-static inline wchar_t units_at(enum width w, const void *text, size_t index)
+static inline wchar_t text_char_at(enum width w, const void *text, size_t index)
 {
     return w == WIDE ? ((const wchar_t *)text)[index] : ((const unsigned char *)text)[index];
 }
@@ -24,13 +24,13 @@ static inline size_t units_len(enum width w, const void *text, size_t len_max)
 {
     size_t len = 0;
 
-    while (len < len_max && units_at(w, text, len) != 0)
+    while (len < len_max && text_char_at(w, text, len) != 0)
         len++;
     return len;
 }
 
 /* Write `len` units and a NUL to `to`, from its index `at` on. `from` may be NULL if `len` is 0. */
-static inline void units_put(enum width w, void *to, size_t at, const void *from, size_t len)
+static inline void text_write_chars(enum width w, void *to, size_t at, const void *from, size_t len)
 {
     assert(len == 0 || from != NULL);
     if (len > 0)
@@ -38,15 +38,15 @@ static inline void units_put(enum width w, void *to, size_t at, const void *from
     memset((char *)to + (at + len) * w, 0, w);
 }
 
-static inline void units_append(enum width w, struct bytes *out, wchar_t unit)
+static inline void text_append_char(enum width w, struct bytes *out, wchar_t unit)
 {
     char narrow = (char)unit;
 
     bytes_append(out, w == WIDE ? (const void *)&unit : &narrow, w);
 }
 
-/* Append the narrow `text` to `out`, in units of `w`. */
-static inline void units_append_narrow(enum width w, struct bytes *out, const char *text)
+/* Append the narrow `text` to `out`, converted to the character width `w`. */
+static inline void text_append_narrow_string(enum width w, struct bytes *out, const char *text)
 {
     if (w == WIDE)
         encoding_append_wide(out, text, SIZE_MAX, SIZE_MAX);

@@ -12,7 +12,7 @@ struct owner {
     struct waitable *mutexes;
 };
 
-/* A call that waits; it lives on the stack of its thread. */
+/* One blocked WaitForMultipleObjects() call; it lives on its thread's stack. */
 struct wait {
     struct waitable *objects[MAXIMUM_WAIT_OBJECTS];
     DWORD count;
@@ -57,7 +57,7 @@ void *waitable_get(HANDLE handle, enum waitable_type type)
 static void on_thread_exit(void *owner)
 {
     (void)owner;
-    waitables_abandon();
+    abandon_thread_mutexes();
 }
 
 static void thread_exit_key_create(void)
@@ -67,7 +67,7 @@ static void thread_exit_key_create(void)
 }
 
 /* Get the calling thread as an owner, and ensure that its exit abandons its mutexes. */
-static struct owner *owner_self(void)
+static struct owner *get_owner_self(void)
 {
     pthread_once(&thread_exit_once, thread_exit_key_create);
     pthread_setspecific(thread_exit_key, &self);
@@ -84,8 +84,7 @@ static void mutex_take(struct waitable *mutex, struct owner *owner)
     owner->mutexes = handled_retain(mutex);
 }
 
-/* Free the mutex that `link` points to in its owner's list. */
-static void mutex_unown(struct waitable **link)
+static void remove_mutex_from_owner(struct waitable **link)
 {
     struct waitable *mutex = *link;
 
@@ -95,12 +94,12 @@ static void mutex_unown(struct waitable **link)
     handled_release(mutex);
 }
 
-void waitable_own(struct waitable *mutex)
+void waitable_acquire_mutex(struct waitable *mutex)
 {
-    mutex_take(mutex, owner_self());
+    mutex_take(mutex, get_owner_self());
 }
 
-bool waitable_disown(struct waitable *mutex)
+bool waitable_release_mutex(struct waitable *mutex)
 {
     struct waitable **link = &self.mutexes;
 
@@ -110,16 +109,16 @@ bool waitable_disown(struct waitable *mutex)
         return true;
     while (*link != mutex)
         link = &(*link)->next_owned;
-    mutex_unown(link);
+    remove_mutex_from_owner(link);
     return true;
 }
 
-void waitables_abandon(void)
+void abandon_thread_mutexes(void)
 {
     waitables_lock();
     while (self.mutexes != NULL) {
         self.mutexes->is_abandoned = true;
-        mutex_unown(&self.mutexes);
+        remove_mutex_from_owner(&self.mutexes);
     }
     waitables_unlock();
 }
@@ -130,7 +129,7 @@ static bool is_signalled(const struct waitable *w, const struct owner *owner)
 }
 
 /* Take the signalled object at `index`. Returns what a wait for it alone would return. */
-static DWORD object_take(const struct wait *wait, DWORD index)
+static DWORD acquire_signalled_object(const struct wait *wait, DWORD index)
 {
     struct waitable *w = wait->objects[index];
     DWORD result = index + (w->is_abandoned ? WAIT_ABANDONED_0 : WAIT_OBJECT_0);
@@ -150,7 +149,7 @@ static bool wait_try_finish(struct wait *wait)
         if (wait->needs_all && !signalled)
             return false;
         if (!wait->needs_all && signalled) {
-            wait->result = object_take(wait, i);
+            wait->result = acquire_signalled_object(wait, i);
             return true;
         }
     }
@@ -158,7 +157,7 @@ static bool wait_try_finish(struct wait *wait)
         return false;
     wait->result = WAIT_OBJECT_0;
     for (DWORD i = 0; i < wait->count; i++) {
-        if (object_take(wait, i) >= WAIT_ABANDONED_0)
+        if (acquire_signalled_object(wait, i) >= WAIT_ABANDONED_0)
             wait->result = WAIT_ABANDONED_0;
     }
     return true;
@@ -205,7 +204,7 @@ static void wait_block(struct wait *wait, DWORD timeout_ms)
     pthread_cond_destroy(&wait->ended);
 }
 
-/* Get references to the objects; on failure `wait` has those that were got. */
+/* Resolve and retain the handles' objects. After a failure `wait` has those retained so far. */
 static DWORD wait_get_objects(struct wait *wait, const HANDLE *handles, DWORD count)
 {
     if (handles == NULL || count == 0 || count > MAXIMUM_WAIT_OBJECTS)
@@ -226,7 +225,7 @@ static DWORD wait_get_objects(struct wait *wait, const HANDLE *handles, DWORD co
 DWORD WINAPI WaitForMultipleObjects(DWORD nCount, const HANDLE *lpHandles, BOOL bWaitAll,
                                     DWORD dwMilliseconds)
 {
-    struct wait wait = {.needs_all = bWaitAll, .owner = owner_self(), .result = WAIT_TIMEOUT};
+    struct wait wait = {.needs_all = bWaitAll, .owner = get_owner_self(), .result = WAIT_TIMEOUT};
     DWORD code = wait_get_objects(&wait, lpHandles, nCount);
 
     if (code == ERROR_SUCCESS) {

@@ -20,11 +20,11 @@ struct owner;
 struct waitable {
     struct handled handled;
     enum waitable_type type;
-    LONG count;     /* Signalled if positive. A mutex: how often its owner has taken it. */
+    LONG count;     /* Positive if signalled. For a mutex, its recursion count. */
     LONG count_max; /* Of a semaphore. */
     bool stays_signalled;
     bool is_abandoned;           /* Of a mutex. */
-    struct owner *owner;         /* Of a mutex; NULL if it is free. The owner has a reference. */
+    struct owner *owner;         /* A mutex's owner, which holds a reference; NULL if free. */
     struct waitable *next_owned; /* The owner's next mutex. */
 };
 
@@ -37,11 +37,11 @@ void waitables_lock(void);
 /* Finish the waits that can finish now, and unlock. */
 void waitables_unlock(void);
 
-/* Take the mutex, which is free or the caller's own. Lock held. */
-void waitable_own(struct waitable *mutex);
+/* Acquire the mutex, which must be free or owned by this thread. Lock held. */
+void waitable_acquire_mutex(struct waitable *mutex);
 /* Release the mutex once; false if the calling thread does not own it. Lock held. */
-bool waitable_disown(struct waitable *mutex);
+bool waitable_release_mutex(struct waitable *mutex);
 /* Abandon the mutexes of the calling thread. This happens automatically when a thread exits. */
-void waitables_abandon(void);
+void abandon_thread_mutexes(void);
 
 #endif

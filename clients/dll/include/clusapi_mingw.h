@@ -7,7 +7,7 @@
 
 #include "clusapi_fallbacks.h" /* The build makes it from winerror.h and sal.h of libclusapi. */
 
-/* mingw-w64 leaves these two annotations out of C++. HOLDFAST_NO_OLD_SAL keeps it so. */
+/* mingw-w64 omits __in and __out in C++. Define them, unless HOLDFAST_NO_OLD_SAL is set. */
 #if !defined(__in) && !defined(HOLDFAST_NO_OLD_SAL)
 #define __in
 #define __out

@@ -11,7 +11,7 @@
 
 #include <windows.h>
 
-/* Linux has these numbers in errno, and base/error.c lists them. */
+/* Linux has these errno values, which base/error.c lists; map them to Winsock's. */
 #define EDQUOT WSAEDQUOT
 #define EHOSTDOWN WSAEHOSTDOWN
 

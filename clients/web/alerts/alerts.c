@@ -25,7 +25,7 @@
 enum {
     POLL_MS_MIN = 50,
     POLL_MS_MAX = 2000,
-    LOCK_SPARE_MS = 2000, /* For the lock holder's last write. */
+    LOCK_SPARE_MS = 2000, /* Extra time for the send lock holder's last write. */
 };
 
 struct alerts {
@@ -33,21 +33,21 @@ struct alerts {
     pthread_t thread;
     atomic_bool stop;
     sem_t wake;
-    atomic_uint_least64_t runs[2]; /* Of programs: those that failed, and the others. */
-    /* The rest is the thread's. */
+    atomic_uint_least64_t runs[2]; /* Counts of alert program runs: failed, then successful. */
+    /* Only the alert thread uses the members below. */
     struct schedule schedule;
     struct poll_memory memory;
     struct local_ledger own;
-    /* An empty file that keeps `memory.is_drained` over a restart: a maintenance often includes
-     * one. It exists while the node is drained. */
+    /* The path of an empty file that exists while the node is drained. It preserves
+     * `memory.is_drained` over a restart, which a maintenance often includes. */
     char *drained_path;
     bool has_drained_file;
-    uint64_t lock_number, lock_since_ms; /* The last lock that was read, and since when. */
+    uint64_t lock_number, lock_since_ms; /* The send lock last read, and when it was first seen. */
     uint64_t daemon_losses;
-    char *last_warning; /* The last one that was logged. */
+    char *last_warning; /* The warning that was logged last. */
 };
 
-/* One poll, and at most one alert. */
+/* The state of one iteration of the alert thread: one poll, and at most one alert. */
 struct round {
     struct alerts *alerts;
     struct arena arena;
@@ -55,10 +55,9 @@ struct round {
     struct attention_poll poll;
     struct send_lock lock;
     bool has_ledger;
-    struct value own_sent, sent; /* Maps; `sent` has the own ones first, then the ledger's. */
+    struct value own_sent, sent; /* Sent alerts by key: local ones; local and shared ones. */
 };
 
-/* Log the warning `text`, unless it repeats the last one. */
 static void warn_once(struct alerts *a, const char *text)
 {
     if (a->last_warning != NULL && strcmp(a->last_warning, text) == 0)
@@ -70,7 +69,7 @@ static void warn_once(struct alerts *a, const char *text)
 
 /* ------------------------------------------------------------------ sent alerts */
 
-static void sent_add(struct round *r, const struct value *map)
+static void merge_sent_alerts(struct round *r, const struct value *map)
 {
     for (uint32_t i = 0; i < map->len; i++)
         tree_put(&r->arena, &r->sent, map->pairs[i].key.str, map->pairs[i].value);
@@ -84,7 +83,7 @@ static void read_sent_alerts(struct round *r)
 
     r->sent = TREE_MAP;
     if (r->poll.is_complete)
-        code = ledger_read(a->web->link, &r->arena, &r->lock, &shared);
+        code = sent_alerts_read(a->web->link, &r->arena, &r->lock, &shared);
     r->has_ledger = code == 0;
     if (code == ERROR_INVALID_DATA)
         warn_once(a,
@@ -94,21 +93,21 @@ static void read_sent_alerts(struct round *r)
         a->lock_number = r->lock.number;
         a->lock_since_ms = clock_boot_ms();
     }
-    /* The poll must not be older than the ledger, or it would undo what another node has just sent.
-     * While the ledger is temporarily unreadable, no shared alert is raised or resolved. */
+    /* Poll again: a poll older than the shared record of sent alerts would undo what another node
+     * has just sent. While that record is unreadable, no shared alert is raised or resolved. */
     if (r->has_ledger)
         poll_attention(a->web, &a->memory, &r->arena, &r->poll);
     else if (error_is_transient(code))
         poll_keep_local_items(&r->poll, &r->arena);
-    r->own_sent = local_ledger_read(&a->own, &r->arena);
-    /* For a key in both ledgers the local entry wins: send_alert() changes only that one. */
-    sent_add(r, &r->own_sent);
-    sent_add(r, &shared);
+    r->own_sent = local_sent_alerts_read(&a->own, &r->arena);
+    /* A local record of an alert wins over a shared one: send_alert() changes only the local. */
+    merge_sent_alerts(r, &r->own_sent);
+    merge_sent_alerts(r, &shared);
 }
 
-/* An item that only other nodes may be able to see is resolved by the node that sent it, or by any
- * node once the sender is gone. */
-static bool may_resolve(const char *key, bool has_seen, void *data)
+/* An alert whose problem may be visible only to other nodes is resolved by the node that sent the
+ * alert, or by any node once the sender is gone. */
+static bool may_resolve_alert(const char *key, bool has_seen, void *data)
 {
     struct round *r = data;
     const struct value *sent = value_get(&r->sent, key);
@@ -122,7 +121,7 @@ static bool may_resolve(const char *key, bool has_seen, void *data)
 
 /* ---------------------------------------------------------------------- sending */
 
-static struct value due_message(struct round *r, const struct due *due)
+static struct value build_due_message(struct round *r, const struct due *due)
 {
     const struct sender *t = &r->poll.sender;
     const char *id = due->sent != NULL
@@ -134,7 +133,7 @@ static struct value due_message(struct round *r, const struct due *due)
     return alert_message(&r->arena, t, id, "ends", due->sent);
 }
 
-/* Run the programs. Returns what is to be kept of the alert, in `storage`; NULL: nothing. */
+/* Run the alert programs. Returns the record to keep of the alert, in `storage`, or NULL. */
 static const struct value *deliver_alert(struct round *r, const struct due *due,
                                          const struct value *message, struct value *storage)
 {
@@ -144,7 +143,7 @@ static const struct value *deliver_alert(struct round *r, const struct due *due,
     if (due->item == NULL && value_is_true(due->sent, "failed") &&
         !value_is_true(due->sent, "delivered"))
         return NULL;
-    unsigned took = programs_notify(&r->programs, message);
+    unsigned took = run_alert_programs(&r->programs, message);
     bool is_cut_short = a->stop, delivered = is_cut_short ? took == r->programs.count : took > 0;
     a->runs[true] += took;
     a->runs[false] += r->programs.count - took;
@@ -171,17 +170,17 @@ static uint32_t send_under_lock(struct round *r, const struct due *due, const st
     struct link *link = r->alerts->web->link;
     uint64_t hold_ms = (uint64_t)r->programs.count * r->programs.limit_ms + LOCK_SPARE_MS;
     struct value storage;
-    uint32_t code =
-        ledger_write(link, &r->lock, hold_ms, due->key, due->item != NULL ? message : due->sent);
+    uint32_t code = sent_alerts_write(link, &r->lock, hold_ms, due->key,
+                                      due->item != NULL ? message : due->sent);
 
     /* If the second write fails, the lock expires, and the alert is sent once more. */
     if (code == 0)
-        ledger_write(link, &r->lock, 0, due->key, deliver_alert(r, due, message, &storage));
+        sent_alerts_write(link, &r->lock, 0, due->key, deliver_alert(r, due, message, &storage));
     return code;
 }
 
-/* Return whether an alert that is unsent must stay out of the ledger. A node may be
- * Down although its daemon runs: the others would clear what only it sees, repeatedly. */
+/* Return whether a new alert must stay out of the cluster's record. A node may be Down while its
+ * daemon runs: other nodes would repeatedly resolve alerts that only that node sees. */
 static bool must_send_locally(const struct round *r, const struct due *due)
 {
     const struct web *web = r->alerts->web;
@@ -190,10 +189,10 @@ static bool must_send_locally(const struct round *r, const struct due *due)
            (!item_is_seen_by_all(web, due->item) && node_is_absent(web, r->poll.sender.node));
 }
 
-/* Return whether an alert was tried. */
+/* Send the due alert or resolution. Returns whether delivery was attempted. */
 static bool send_alert(struct round *r, const struct due *due)
 {
-    struct value message = due_message(r, due), storage;
+    struct value message = build_due_message(r, due), storage;
     bool is_own = value_get(&r->own_sent, due->key) != NULL ||
                   (due->sent == NULL && must_send_locally(r, due));
 
@@ -207,21 +206,21 @@ static bool send_alert(struct round *r, const struct due *due)
             schedule_back_off(&r->alerts->schedule, due->key, clock_boot_ms());
             return false;
         }
-        /* The disks or the registry are full. That must be sent, if need be by each node. */
+        /* The disks or the registry are full. Each node must then send the alert separately. */
     }
-    local_ledger_write(&r->alerts->own, due->key, deliver_alert(r, due, &message, &storage));
+    local_sent_alerts_write(&r->alerts->own, due->key, deliver_alert(r, due, &message, &storage));
     return true;
 }
 
 /* ------------------------------------------------------------------- the thread */
 
-static void round_begin(struct round *r, struct alerts *a)
+static void begin_alert_round(struct round *r, struct alerts *a)
 {
     const struct web_config *config = a->web->config;
 
     *r = (struct round){.alerts = a};
     r->programs = (struct programs){.limit_ms = config->alert_timeout_ms, .stop = &a->stop};
-    programs_find(&r->programs, config->alert_dir, &r->arena);
+    find_alert_programs(&r->programs, config->alert_dir, &r->arena);
     if (r->programs.skipped != NULL)
         warn_once(a, r->programs.skipped);
 }
@@ -237,8 +236,8 @@ static void store_drained_flag(struct alerts *a)
         unlink(a->drained_path);
 }
 
-/* A restarted daemon has lost the reports of other nodes. An item that it no longer lists is
- * therefore not resolved. */
+/* A restarted daemon has lost the reports of other nodes, so an attention item that the daemon no
+ * longer lists does not count as resolved. */
 static void check_daemon_restart(struct alerts *a)
 {
     struct change now = {0};
@@ -246,11 +245,11 @@ static void check_daemon_restart(struct alerts *a)
     if (!changes_wait(a->web->changes, 0, &now) || now.losses == a->daemon_losses)
         return;
     a->daemon_losses = now.losses;
-    schedule_forget_seen(&a->schedule);
+    schedule_mark_items_unseen(&a->schedule);
 }
 
-/* Return whether an alert was tried, so that another may be due. */
-static bool round_run(struct round *r)
+/* Returns whether an alert's delivery was attempted; another alert may then be due. */
+static bool poll_and_send_alert(struct round *r)
 {
     struct alerts *a = r->alerts;
     struct due due;
@@ -262,8 +261,9 @@ static bool round_run(struct round *r)
     read_sent_alerts(r);
     poll_drop_start_attempts(&r->poll, &r->sent, &r->arena);
     store_drained_flag(a);
-    struct observation observation = {clock_boot_ms(), r->poll.items, r->sent, may_resolve, r};
-    return schedule_next(&a->schedule, &observation, &due) && send_alert(r, &due);
+    struct observation observation = {clock_boot_ms(), r->poll.items, r->sent, may_resolve_alert,
+                                      r};
+    return find_due_alert(&a->schedule, &observation, &due) && send_alert(r, &due);
 }
 
 static void sleep_until_next_poll(struct alerts *a)
@@ -283,8 +283,8 @@ static void *alert_thread(void *data)
         struct round r;
 
         expiry_report(a->web, &reported);
-        round_begin(&r, a);
-        if (!round_run(&r))
+        begin_alert_round(&r, a);
+        if (!poll_and_send_alert(&r))
             sleep_until_next_poll(a);
         arena_release(&r.arena);
     }
@@ -298,11 +298,11 @@ struct alerts *alerts_new(const struct web *web)
     a->web = web;
     a->schedule.delay_ms = web->config->alert_delay_ms;
     a->drained_path = xasprintf("%s/drained", web->config->data);
-    local_ledger_init(&a->own, web->config->data);
+    local_sent_alerts_init(&a->own, web->config->data);
     a->memory.is_drained = a->has_drained_file = access(a->drained_path, F_OK) == 0;
     sem_init(&a->wake, 0, 0);
     if (pthread_create(&a->thread, NULL, alert_thread, a) != 0)
-        abort(); /* As base/memory.h does: the process has only just started. */
+        abort(); /* Abort as base/memory.h does: the process has only just started. */
     return a;
 }
 
@@ -314,7 +314,7 @@ void alerts_free(struct alerts *a)
     sem_destroy(&a->wake);
     schedule_release(&a->schedule);
     poll_memory_release(&a->memory);
-    local_ledger_release(&a->own);
+    local_sent_alerts_release(&a->own);
     free(a->drained_path);
     free(a->last_warning);
     free(a);
@@ -330,14 +330,14 @@ bool alerts_test(const struct web *web)
     struct alerts a = {.web = web};
     struct round r;
 
-    round_begin(&r, &a);
+    begin_alert_round(&r, &a);
     poll_attention(web, &a.memory, &r.arena, &r.poll);
     struct value item = alert_local_item(&r.arena, &r.poll.sender, "test", "notice", "A test",
                                          "alert delivery from this node works");
-    struct value message = due_message(&r, &(struct due){.key = "test", .item = &item});
+    struct value message = build_due_message(&r, &(struct due){.key = "test", .item = &item});
     if (r.programs.count == 0)
         log_warn("alerts", "there is no alert program in %s", web->config->alert_dir);
-    bool good = programs_notify(&r.programs, &message) == r.programs.count &&
+    bool good = run_alert_programs(&r.programs, &message) == r.programs.count &&
                 r.programs.count > 0 && r.programs.skipped == NULL;
     arena_release(&r.arena);
     poll_memory_release(&a.memory);

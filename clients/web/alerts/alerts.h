@@ -12,7 +12,7 @@
 
 #include "clients/web/core/web.h"
 
-/* Start the thread. `web` is borrowed until alerts_free(), which kills a program that runs. */
+/* Start the alert thread. `web` is borrowed until alerts_free(), which kills a running program. */
 struct alerts *alerts_new(const struct web *web);
 void alerts_free(struct alerts *a);
 

@@ -21,7 +21,7 @@ void poll_memory_release(struct poll_memory *m)
     m->cluster = NULL;
 }
 
-/* Read from this node's replica, even without quorum. `name` may be NULL. */
+/* Read from this node's replica, even without quorum. The object's `name` may be NULL. */
 static uint32_t read_replica(const struct web *web, const char *method, const char *name,
                              struct arena *a, const struct value **ret, const char **ret_message)
 {
@@ -32,8 +32,8 @@ static uint32_t read_replica(const struct web *web, const char *method, const ch
     return link_call(web->link, NULL, method, &params, LINK_READ_MS, a, ret, ret_message);
 }
 
-/* Get the page's address: `[web] url`, or by `hosts`, `listen` or the machine's name. */
-static const char *page_url(const struct web_config *config, struct arena *a)
+/* Use `[web] url`, or else derive the URL from `hosts`, `listen` or the machine's name. */
+static const char *build_console_url(const struct web_config *config, struct arena *a)
 {
     struct address at = config->listen;
     char text[300];
@@ -63,7 +63,7 @@ static bool is_worth_an_alert(const struct value *item, const char *least)
     return is_severe_enough(item, least) && !value_is_str(value_get(item, "kind"), "alerts-fail");
 }
 
-static bool is_about_own_pause(const struct web *web, const struct value *item)
+static bool item_is_about_local_node_pause(const struct web *web, const struct value *item)
 {
     const struct value *kind = value_get(item, "kind"), names = tree_array_at(item, "names");
 
@@ -72,7 +72,7 @@ static bool is_about_own_pause(const struct web *web, const struct value *item)
            value_has_str(&names, web->config->node);
 }
 
-/* Note whether this node is drained. `items` says whether that is worth asking. */
+/* Ask the daemon whether this node is drained, if an attention item suggests so. */
 static void update_drained_flag(const struct web *web, struct poll_memory *m,
                                 const struct value *items, struct arena *a)
 {
@@ -81,15 +81,15 @@ static void update_drained_flag(const struct web *web, struct poll_memory *m,
     bool may_be = false;
 
     for (uint32_t i = 0; i < items->len; i++)
-        may_be |= is_about_own_pause(web, &items->items[i]);
+        may_be |= item_is_about_local_node_pause(web, &items->items[i]);
     if (!may_be)
         m->is_drained = false;
     else if (read_replica(web, "node.get", web->config->node, a, &node, &why) == 0)
         m->is_drained = value_is_true(node, "paused") && value_number(node, "groups") == 0;
 }
 
-static void add_daemon_gone(const struct web_config *config, const char *why, struct arena *a,
-                            struct attention_poll *l)
+static void add_daemon_gone_item(const struct web_config *config, const char *why, struct arena *a,
+                                 struct attention_poll *l)
 {
     enum stop_marker mark = stop_marker_get(config->socket);
     bool was_stopped = mark != STOP_MARKER_NONE;
@@ -115,12 +115,12 @@ void poll_attention(const struct web *web, struct poll_memory *m, struct arena *
         free(m->cluster);
         m->cluster = xstrdup(cluster);
     }
-    l.sender = (struct sender){m->cluster, config->node, page_url(config, a),
+    l.sender = (struct sender){m->cluster, config->node, build_console_url(config, a),
                                has_daemon ? value_number(answer, "index") : 0, clock_wall_ms()};
     if (!has_daemon) {
         /* Nothing ran on a drained node. The other nodes report whether it is off as planned. */
         if (!m->is_drained)
-            add_daemon_gone(config, why, a, &l);
+            add_daemon_gone_item(config, why, a, &l);
         *ret = l;
         return;
     }
@@ -161,7 +161,7 @@ bool poll_can_detect(const struct attention_poll *l, const char *key)
 }
 
 /* Return whether `item` names the group or set `name`, or one of its members. */
-static bool names_group(const struct value *item, const char *name)
+static bool item_names_group(const struct value *item, const char *name)
 {
     size_t len = strlen(name);
 
@@ -172,10 +172,10 @@ static bool names_group(const struct value *item, const char *name)
     return false;
 }
 
-/* Return whether `loop` is a crash loop whose alert says all that `item` would. One that was sent
- * as a mere warning does not say that the service is down. */
-static bool crash_loop_covers(const struct value *loop, const struct value *item,
-                              const struct value *sent)
+/* Return whether `loop` is a crash loop whose alert makes an alert for `item` redundant. A crash
+ * loop alert that was sent as a mere warning does not say that the service is down. */
+static bool crash_loop_covers_item(const struct value *loop, const struct value *item,
+                                   const struct value *sent)
 {
     const struct value *told = value_get(sent, value_text(loop, "key"));
     const struct value names = tree_array_at(loop, "names");
@@ -185,7 +185,7 @@ static bool crash_loop_covers(const struct value *loop, const struct value *item
            (told == NULL || value_is_str(value_get(told, "severity"), "critical")) &&
            names.len > 0 && names.items[0].type == VALUE_STR &&
            value_number(item, "count") <= value_number(loop, "count") &&
-           names_group(item, names.items[0].str);
+           item_names_group(item, names.items[0].str);
 }
 
 static bool is_start_attempt(const struct value *item)
@@ -205,14 +205,14 @@ void poll_drop_start_attempts(struct attention_poll *l, const struct value *sent
         bool is_covered = false;
 
         for (uint32_t k = 0; may_drop && !is_covered && k < l->items.len; k++)
-            is_covered = crash_loop_covers(&l->items.items[k], item, sent);
+            is_covered = crash_loop_covers_item(&l->items.items[k], item, sent);
         if (!is_covered)
             tree_append(a, &kept, *item);
     }
     l->items = kept;
 }
 
-static bool share_an_object(const struct value *a, const struct value *b)
+static bool items_share_an_object(const struct value *a, const struct value *b)
 {
     const struct value names = tree_array_at(a, "names"), others = tree_array_at(b, "names");
 
@@ -223,7 +223,7 @@ static bool share_an_object(const struct value *a, const struct value *b)
 }
 
 /* Return whether `item` is so severe that no other alert about its object may be resolved. */
-static bool blocks_resolution(const struct value *item)
+static bool item_blocks_resolution(const struct value *item)
 {
     const struct value *kind = value_get(item, "kind");
 
@@ -234,14 +234,14 @@ static bool blocks_resolution(const struct value *item)
 bool poll_has_worse_item(const struct attention_poll *l, const struct value *sent)
 {
     VALUE_EACH (item, &l->items)
-        if (blocks_resolution(item) && share_an_object(item, sent))
+        if (item_blocks_resolution(item) && items_share_an_object(item, sent))
             return true;
     return false;
 }
 
 bool item_is_seen_by_all(const struct web *web, const struct value *item)
 {
-    /* The kinds that follow from the state alone, which is equal on all nodes. */
+    /* These kinds of attention item depend only on the replicated state, equal on all nodes. */
     static const char *const kinds[] = {
         "fencing-blocks",    "group-unfenced",     "group-obstacle",      "group-failed",
         "group-offline",     "node-down",          "node-vacant",         "node-quarantined",

@@ -1,4 +1,4 @@
-/* This node's view of the attention items. All functions block; one thread. */
+/* This node's view of the problems that need attention. All functions block; one thread. */
 #ifndef HOLDFAST_CLIENTS_WEB_ALERTS_CURRENT_H
 #define HOLDFAST_CLIENTS_WEB_ALERTS_CURRENT_H
 
@@ -12,36 +12,35 @@ struct attention_poll {
      * since the others are stale. */
     struct value items;
     bool has_quorum;
-    bool is_complete; /* `items` has more than the local ones. */
+    bool is_complete; /* `items` includes cluster-wide problems, too. */
 };
 
-/* The facts that a poll keeps for later ones. A zeroed struct is ready. */
+/* The state that is kept from one poll for alerts to the next. A zeroed struct is ready. */
 struct poll_memory {
     char *cluster; /* Owned. */
     bool is_drained; /* This node was paused and owned no group when it last had quorum. */
 };
 void poll_memory_release(struct poll_memory *m);
 
-/* Poll the daemon for the attention items. The result is in `a`, and borrows from `m` until the
- * next call. */
+/* Poll the daemon for the problems that need attention. The result is allocated in the arena, and
+ * borrows from `m` until the next call. */
 void poll_attention(const struct web *web, struct poll_memory *m, struct arena *a,
                     struct attention_poll *ret);
-/* Keep only the local items: see item_is_local(). */
 void poll_keep_local_items(struct attention_poll *l, struct arena *a);
-/* Return whether each node sends the item `key` separately, since it means that the nodes can agree
- * on nothing. */
+/* Return whether each node sends the alert `key` separately, because the alert means that the nodes
+ * cannot write shared state. */
 bool item_is_local(const char *key);
 /* Return whether the poll would list the item `key` if its problem existed. */
 bool poll_can_detect(const struct attention_poll *l, const char *key);
-/* Return whether an object of the alert `sent` is in a critical item, is a node that is down, or is
- * overdue in maintenance. A problem that has become worse must not be reported as resolved. */
+/* Return whether an object of the alert `sent` now has a critical problem, is a down node, or is
+ * overdue in maintenance. A problem that got worse must not be reported as resolved. */
 bool poll_has_worse_item(const struct attention_poll *l, const struct value *sent);
 /* Drop the items about single start attempts that a crash loop's alert covers. `sent` maps the keys
  * of sent alerts to their messages. */
 void poll_drop_start_attempts(struct attention_poll *l, const struct value *sent, struct arena *a);
-/* Return whether every node with quorum sees `item` if one does. */
+/* Return whether the attention item is of a kind that all nodes with quorum see alike. */
 bool item_is_seen_by_all(const struct web *web, const struct value *item);
-/* Return whether the node `name` is Down, or no member. */
+/* Return whether the node `name` is Down, or is not a cluster member. */
 bool node_is_absent(const struct web *web, const char *name);
 
 #endif

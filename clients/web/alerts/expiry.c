@@ -13,7 +13,9 @@
 enum {
     CALL_MS = 2000, /* Alerts wait meanwhile. */
     RETRY_MS = 5000,
-    REPEAT_MS = 600 * 1000, /* The value may be deleted, or the node may join another cluster. */
+    /* The expiry is stored again after this time: the registry value may have been deleted, or the
+     * node may have joined another cluster. */
+    REPEAT_MS = 600 * 1000,
 };
 
 static uint32_t call_daemon(const struct web *web, const char *method, struct value params,
@@ -24,7 +26,7 @@ static uint32_t call_daemon(const struct web *web, const char *method, struct va
     return link_call(web->link, NULL, method, &params, CALL_MS, a, ret, &message);
 }
 
-/* Get this node's value; "" if it has none. */
+/* Read this node's certificate expiry time from the registry; "" if none is stored. */
 static uint32_t read_stored_expiry(const struct web *web, struct arena *a, const char **ret)
 {
     const struct value *key = NULL;
@@ -42,7 +44,7 @@ static uint32_t read_stored_expiry(const struct web *web, struct arena *a, const
     return code == ERROR_FILE_NOT_FOUND ? 0 : code;
 }
 
-/* Set this node's value; "" deletes it. */
+/* Write this node's certificate expiry time to the registry; "" deletes the value. */
 static uint32_t write_stored_expiry(const struct web *web, struct arena *a, const char *text)
 {
     const char *data = text[0] != '\0' ? text : NULL;
@@ -55,7 +57,7 @@ static uint32_t write_stored_expiry(const struct web *web, struct arena *a, cons
 
 void expiry_report(const struct web *web, struct expiry_report *last)
 {
-    time_t expiry = certificate_near_expiry(web->certificate);
+    time_t expiry = certificate_get_expiry_if_near(web->certificate);
     struct change now = {0};
     struct arena a = {0};
     const char *stored;

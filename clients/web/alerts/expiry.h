@@ -10,7 +10,7 @@
 
 #include "clients/web/core/web.h"
 
-/* The last attempt to report. Begin with a zeroed struct. */
+/* The last attempt to report the certificate's expiry. Begin with a zeroed struct. */
 struct expiry_report {
     time_t expiry;
     uint64_t again_ms;

@@ -4,8 +4,8 @@
 #include "clients/common/tree.h"
 #include "clients/web/http/http.h"
 
-/* Get the address of the dialog about the item's object, if it has just one. Without its daemon,
- * the page can show no dialog. */
+/* Get the URL of the console's dialog about the alert's object, if there is just one object. The
+ * console can show no dialog while the daemon is gone. */
 static const char *console_url_of(struct arena *a, const struct sender *t, const struct value *item)
 {
     const struct value names = tree_array_at(item, "names");
@@ -16,9 +16,9 @@ static const char *console_url_of(struct arena *a, const struct sender *t, const
                         http_encode(a, names.items[0].str));
 }
 
-/* Many programs pass on `text` alone, so it gets the cause from `detail`, unless that only repeats
- * it. An earlier message has the cause already. */
-static struct value text_with_cause(struct arena *a, const struct value *item)
+/* Many alert programs forward only `text`, so append the cause from `detail`, unless `text`
+ * contains the cause already, as the text of an earlier alert does. */
+static struct value build_text_with_cause(struct arena *a, const struct value *item)
 {
     const char *text = value_text(item, "text"), *detail = value_text(item, "detail");
     const char *cause = detail[0] == '\0' ? "" : arena_strndup(a, detail, strlen(detail) - 1);
@@ -39,7 +39,7 @@ struct value alert_message(struct arena *a, const struct sender *t, const char *
     tree_put(a, &message, "state", tree_text(state));
     for (size_t i = 0; i < COUNT(of_item); i++)
         tree_put(a, &message, of_item[i], tree_find(item, of_item[i]));
-    tree_put(a, &message, "text", text_with_cause(a, item));
+    tree_put(a, &message, "text", build_text_with_cause(a, item));
     tree_put(a, &message, "cluster", tree_text(t->cluster));
     tree_put(a, &message, "node", tree_text(t->node));
     tree_put(a, &message, "url", tree_text(console_url_of(a, t, item)));

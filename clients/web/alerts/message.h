@@ -1,5 +1,5 @@
-/* The messages that the programs get: docs/reference/alerts.md has their fields. Pure; results are
- * in the arena, and borrow from the arguments. */
+/* Builds the messages for alert programs; docs/reference/alerts.md has the fields. No I/O; results
+ * are allocated in the arena, and borrow from the arguments. */
 #ifndef HOLDFAST_CLIENTS_WEB_ALERTS_MESSAGE_H
 #define HOLDFAST_CLIENTS_WEB_ALERTS_MESSAGE_H
 
@@ -7,7 +7,7 @@
 
 /* The node that sends an alert, and when. */
 struct sender {
-    const char *cluster; /* NULL: not known, since the daemon has never answered. */
+    const char *cluster; /* The cluster's name; NULL if the daemon has never answered. */
     const char *node, *url;
     uint64_t index, time_ms;
 };
@@ -15,12 +15,12 @@ struct sender {
 /* Build the alert for `item`, which is from cluster.attention or an earlier alert. */
 struct value alert_message(struct arena *a, const struct sender *t, const char *id,
                            const char *state, const struct value *item);
-/* Get a copy of `message` for the ledger, with `flag` set to `value`. "delivered": the alert has
- * arrived; "failed": no program accepted the last attempt. An alert with neither may have arrived:
- * its sender stopped before it could record that. */
+/* Copy an alert for the record of sent alerts, with `flag` set to `value`. "delivered": the alert
+ * has arrived; "failed": no program accepted the last attempt. An alert with neither flag may have
+ * arrived: its sender stopped before recording the outcome. */
 struct value alert_with_flag(struct arena *a, const struct value *message, const char *flag,
                              bool value);
-/* Get an item like those of cluster.attention, about the sender's node. Its key is `kind`. */
+/* Build an attention item, as cluster.attention does, about the sending node, keyed by `kind`. */
 struct value alert_local_item(struct arena *a, const struct sender *t, const char *kind,
                               const char *severity, const char *title, const char *text);
 

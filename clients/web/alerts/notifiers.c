@@ -49,7 +49,7 @@ static void add_program(struct programs *p, const char *path, struct arena *a)
         p->skipped = arena_printf(a, "%s is skipped: %s", path, fault);
 }
 
-void programs_find(struct programs *p, const char *directory, struct arena *a)
+void find_alert_programs(struct programs *p, const char *directory, struct arena *a)
 {
     struct dirent **entries;
     int count = scandir(directory, &entries, is_program_name, alphasort);
@@ -71,7 +71,7 @@ void programs_find(struct programs *p, const char *directory, struct arena *a)
 /* --------------------------------------------------------------------- starting */
 
 /* Get this process's environment, plus a variable HOLDFAST_KEY for each string of the message. */
-static char **environment_of(const struct value *message, struct arena *a)
+static char **build_alert_environment(const struct value *message, struct arena *a)
 {
     size_t own = 0, count = 0;
 
@@ -93,8 +93,8 @@ static char **environment_of(const struct value *message, struct arena *a)
     return all;
 }
 
-/* Get a file in memory with `text`: unlike a pipe, it cannot block. Returns -1 with errno. */
-static int input_open(const struct bytes *text)
+/* Put `text` into a memory file, which unlike a pipe cannot block. Returns -1 with errno. */
+static int open_input_memfd(const struct bytes *text)
 {
     int fd = memfd_create("alert", MFD_CLOEXEC);
 
@@ -110,8 +110,8 @@ static int input_open(const struct bytes *text)
 
 struct child {
     pid_t pid;
-    int output;        /* The pipe's end; -1 once it is closed. */
-    struct bytes tail; /* The last OUTPUT_BYTES of its output. */
+    int output;        /* The read end of the output pipe; -1 once closed. */
+    struct bytes tail; /* The last OUTPUT_BYTES of the child's output. */
     int status;
 };
 
@@ -146,8 +146,8 @@ static bool child_wait(struct child *c, uint64_t limit_ms, const atomic_bool *st
     return true;
 }
 
-/* Wait for the child, or kill it. Returns NULL if it exited with 0, otherwise what went wrong. */
-static const char *child_finish(struct child *c, const struct programs *p, struct arena *a)
+/* Returns NULL if the child exited with 0, otherwise a description of the failure. */
+static const char *reap_child(struct child *c, const struct programs *p, struct arena *a)
 {
     if (!child_wait(c, p->limit_ms, p->stop)) {
         kill(-c->pid, SIGKILL);
@@ -163,12 +163,12 @@ static const char *child_finish(struct child *c, const struct programs *p, struc
     return NULL;
 }
 
-/* Returns as child_finish() does, with the end of the program's output. */
+/* Returns NULL on success, or an error text that ends with the program's last output. */
 static const char *run_program(const struct programs *p, const char *path, char **environment,
                                const struct bytes *text, struct arena *a)
 {
     struct child c = {0};
-    int input = input_open(text), ends[2] = {-1, -1};
+    int input = open_input_memfd(text), ends[2] = {-1, -1};
     bool is_ready = input >= 0 && pipe2(ends, O_CLOEXEC) == 0;
     const struct process_plan plan = {.path = path,
                                       .environment = environment,
@@ -185,7 +185,7 @@ static const char *run_program(const struct programs *p, const char *path, char 
     const char *fault =
         error != 0 || c.pid == 0
             ? arena_printf(a, "cannot be run (check its #! line): %s", strerrordesc_np(error))
-            : child_finish(&c, p, a);
+            : reap_child(&c, p, a);
     const char *flaw = fault != NULL ? script_flaw(path) : NULL;
     if (flaw != NULL)
         fault = arena_printf(a, "cannot be run: it %s", flaw);
@@ -198,12 +198,12 @@ static const char *run_program(const struct programs *p, const char *path, char 
     return fault;
 }
 
-unsigned programs_notify(const struct programs *p, const struct value *message)
+unsigned run_alert_programs(const struct programs *p, const struct value *message)
 {
     const char *id = value_text(message, "id"), *state = value_text(message, "state");
     struct arena a = {0};
     struct bytes text = BYTES_INIT;
-    char **environment = environment_of(message, &a);
+    char **environment = build_alert_environment(message, &a);
     unsigned delivered = 0;
 
     json_write(&text, message);

@@ -10,15 +10,15 @@ enum { RETRY_MS_MIN = 1000 };
 
 struct tracked_item {
     char *key;
-    bool is_present;   /* In the last poll that could detect it. */
-    bool has_seen;     /* Seen since it is tracked, and since the daemon's start. */
-    bool is_listed;    /* Among the items of the current poll. */
+    bool is_present;   /* The last poll that could detect the item listed it. */
+    bool has_seen;     /* A poll listed the item since tracking and the daemon began. */
+    bool is_listed;    /* The current poll lists the item. */
     uint64_t due_ms;   /* The earliest time for an alert about the item. */
-    uint64_t retry_ms; /* The last wait after a failure; 0: none. */
+    uint64_t retry_ms; /* The last retry delay after a failed delivery; 0: none. */
     UT_hash_handle hh;
 };
 
-static struct tracked_item *tracked_find(const struct schedule *s, const char *key)
+static struct tracked_item *find_tracked_item(const struct schedule *s, const char *key)
 {
     struct tracked_item *c;
 
@@ -26,9 +26,9 @@ static struct tracked_item *tracked_find(const struct schedule *s, const char *k
     return c;
 }
 
-static struct tracked_item *tracked_ensure(struct schedule *s, const char *key, uint64_t now_ms)
+static struct tracked_item *track_item(struct schedule *s, const char *key, uint64_t now_ms)
 {
-    struct tracked_item *c = tracked_find(s, key);
+    struct tracked_item *c = find_tracked_item(s, key);
 
     if (c != NULL)
         return c;
@@ -39,15 +39,15 @@ static struct tracked_item *tracked_ensure(struct schedule *s, const char *key, 
     return c;
 }
 
-static void tracked_remove(struct schedule *s, struct tracked_item *c)
+static void remove_tracked_item(struct schedule *s, struct tracked_item *c)
 {
     HASH_DEL(s->tracked, c); /* NOLINT(clang-analyzer-unix.Malloc): uthash's lists confuse it. */
     free(c->key);
     free(c);
 }
 
-static void tracked_set_present(const struct schedule *s, struct tracked_item *c, bool is_present,
-                                uint64_t now_ms)
+static void set_item_presence(const struct schedule *s, struct tracked_item *c, bool is_present,
+                              uint64_t now_ms)
 {
     if (c->is_present == is_present)
         return;
@@ -59,7 +59,7 @@ static void tracked_set_present(const struct schedule *s, struct tracked_item *c
 void schedule_release(struct schedule *s)
 {
     while (s->tracked != NULL)
-        tracked_remove(s, s->tracked);
+        remove_tracked_item(s, s->tracked);
 }
 
 static void track_items(struct schedule *s, const struct observation *observation)
@@ -68,16 +68,16 @@ static void track_items(struct schedule *s, const struct observation *observatio
         c->is_listed = false;
     for (uint32_t i = 0; i < observation->items.len; i++) {
         const char *key = value_text(&observation->items.items[i], "key");
-        struct tracked_item *c = tracked_ensure(s, key, observation->now_ms);
+        struct tracked_item *c = track_item(s, key, observation->now_ms);
 
         c->is_listed = c->has_seen = true;
-        tracked_set_present(s, c, true, observation->now_ms);
+        set_item_presence(s, c, true, observation->now_ms);
     }
     for (uint32_t i = 0; i < observation->sent.len; i++)
-        tracked_ensure(s, observation->sent.pairs[i].key.str, observation->now_ms);
+        track_item(s, observation->sent.pairs[i].key.str, observation->now_ms);
 }
 
-/* Note resolved items, and forget absent ones that were never sent. Returns a due resolution. */
+/* Track resolved problems, and forget those never alerted. Returns a resolution that is due. */
 static const struct tracked_item *track_resolutions(struct schedule *s,
                                                     const struct observation *observation)
 {
@@ -92,25 +92,25 @@ static const struct tracked_item *track_resolutions(struct schedule *s,
             continue;
         if (!observation->may_resolve(c->key, c->has_seen, observation->data)) {
             if (!is_sent && !c->has_seen)
-                tracked_remove(s, c);
+                remove_tracked_item(s, c);
             continue;
         }
-        tracked_set_present(s, c, false, observation->now_ms);
+        set_item_presence(s, c, false, observation->now_ms);
         if (!is_sent)
-            tracked_remove(s, c);
+            remove_tracked_item(s, c);
         else if (due == NULL && observation->now_ms >= c->due_ms)
             due = c;
     }
     return due;
 }
 
-bool schedule_next(struct schedule *s, const struct observation *observation, struct due *ret)
+bool find_due_alert(struct schedule *s, const struct observation *observation, struct due *ret)
 {
     track_items(s, observation);
     const struct tracked_item *resolved = track_resolutions(s, observation);
 
     VALUE_EACH (item, &observation->items) {
-        const struct tracked_item *c = tracked_find(s, value_text(item, "key"));
+        const struct tracked_item *c = find_tracked_item(s, value_text(item, "key"));
         const struct value *sent = value_get(&observation->sent, c->key);
 
         if (observation->now_ms >= c->due_ms && !value_is_true(sent, "delivered")) {
@@ -123,7 +123,7 @@ bool schedule_next(struct schedule *s, const struct observation *observation, st
     return resolved != NULL;
 }
 
-void schedule_forget_seen(struct schedule *s)
+void schedule_mark_items_unseen(struct schedule *s)
 {
     for (struct tracked_item *c = s->tracked; c != NULL; c = c->hh.next)
         c->has_seen = false;
@@ -131,7 +131,7 @@ void schedule_forget_seen(struct schedule *s)
 
 void schedule_back_off(struct schedule *s, const char *key, uint64_t now_ms)
 {
-    struct tracked_item *c = tracked_ensure(s, key, now_ms);
+    struct tracked_item *c = track_item(s, key, now_ms);
 
     c->retry_ms = c->retry_ms == 0 ? RETRY_MS_MIN : 2 * c->retry_ms;
     if (c->retry_ms > RETRY_MS_MAX)

@@ -1,6 +1,6 @@
 /* Decides which alert is due, from what this node sees and what was sent. There is no queue: an
- * alert is a difference between the two that has lasted for the delay. So nothing piles up behind a
- * slow program, and what has passed meanwhile is not sent late.
+ * alert is a difference between the two that has lasted for the delay. So no alerts pile up behind
+ * a slow program, and a problem that is over is not sent late.
  *
  * Pure: no I/O and no clock. One thread. */
 #ifndef HOLDFAST_CLIENTS_WEB_ALERTS_SCHEDULE_H
@@ -13,8 +13,8 @@ enum { RETRY_MS_MAX = 5 * 60 * 1000 };
 /* One poll of the cluster. */
 struct observation {
     uint64_t now_ms;
-    struct value items; /* An array of items of cluster.attention: those that are worth an alert. */
-    struct value sent;  /* A map from key to its last message, which has `delivered`. */
+    struct value items; /* The array of attention items that deserve an alert. */
+    struct value sent;  /* A map from alert key to the last message sent. */
     /* Return whether the absence of `key` from `items` shows that it is resolved. `has_seen`: this
      * node has seen the item since it last cleared. Nodes receive different reports, and without
      * that condition one of them would clear what another raises, forever. */
@@ -22,7 +22,7 @@ struct observation {
     void *data;
 };
 
-/* An alert or resolution that is due. Borrows from the poll. */
+/* An alert or resolution that is due to be sent. The pointers borrow from the poll. */
 struct due {
     const char *key;
     const struct value *item; /* NULL: the item is resolved. */
@@ -31,17 +31,17 @@ struct due {
 
 struct schedule {
     uint64_t delay_ms;
-    struct tracked_item *tracked; /* Owned. At most one for each key of the last poll. */
+    struct tracked_item *tracked; /* Owned. At most one entry per alert key of the last poll. */
 };
 
 void schedule_release(struct schedule *s);
 /* Update the schedule from a poll. Returns whether an alert is due, and then fills `ret`: new
  * alerts in the order of the items, then resolutions. */
-bool schedule_next(struct schedule *s, const struct observation *observation, struct due *ret);
-/* Count no item as seen until a poll has it again. */
-void schedule_forget_seen(struct schedule *s);
-/* Let `key` wait after a failed delivery, twice as long each time up to RETRY_MS_MAX. Other alerts
- * pass it meanwhile. */
+bool find_due_alert(struct schedule *s, const struct observation *observation, struct due *ret);
+/* Treat every attention item as unseen until a poll lists the item again. */
+void schedule_mark_items_unseen(struct schedule *s);
+/* Delay the alert `key` after a failed delivery, twice as long each time up to RETRY_MS_MAX. Other
+ * alerts are sent meanwhile. */
 void schedule_back_off(struct schedule *s, const char *key, uint64_t now_ms);
 
 #endif

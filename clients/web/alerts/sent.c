@@ -13,10 +13,10 @@
 
 enum {
     REG_BINARY_TYPE = 3,
-    HOLD_MS_MAX = 48 * 3600 * 1000, /* More than any settings give. */
+    HOLD_MS_MAX = 48 * 3600 * 1000, /* Longer than any configuration holds the send lock. */
 };
 
-/* The registry value Turn: the fields of struct send_lock, little-endian. */
+/* The send lock as stored in the registry: the fields of struct send_lock, little-endian. */
 struct stored_lock {
     uint64_t words[2];
 };
@@ -59,8 +59,8 @@ static uint32_t read_send_lock(struct link *link, struct arena *a, struct send_l
     return ret->hold_ms > HOLD_MS_MAX ? ERROR_INVALID_DATA : code;
 }
 
-/* Check an entry: a user with full access can write anything into the registry. */
-static bool is_message(const struct value *v)
+/* Validate a stored alert: a user with full access can write anything into the registry. */
+static bool is_valid_alert_message(const struct value *v)
 {
     for (uint32_t i = 0; v->type == VALUE_MAP && i < v->len; i++)
         if (v->pairs[i].key.type != VALUE_STR)
@@ -68,8 +68,8 @@ static bool is_message(const struct value *v)
     return v->type == VALUE_MAP;
 }
 
-uint32_t ledger_read(struct link *link, struct arena *a, struct send_lock *ret_lock,
-                     struct value *ret_sent)
+uint32_t sent_alerts_read(struct link *link, struct arena *a, struct send_lock *ret_lock,
+                          struct value *ret_sent)
 {
     struct value values = TREE_ARRAY;
     uint32_t code = read_send_lock(link, a, ret_lock);
@@ -83,7 +83,7 @@ uint32_t ledger_read(struct link *link, struct arena *a, struct send_lock *ret_l
         size_t len;
 
         if (value_get_bin(&values.items[i], "data", &data, &len) &&
-            msgpack_read(data, len, a, &message) == 0 && is_message(message))
+            msgpack_read(data, len, a, &message) == 0 && is_valid_alert_message(message))
             tree_put(a, ret_sent, value_text(&values.items[i], "name"), *message);
     }
     return code;
@@ -103,8 +103,8 @@ void registry_step_add(struct arena *a, struct value *steps, const char *verb, c
     tree_append(a, steps, step);
 }
 
-static void add_outcome(struct arena *a, struct value *steps, const char *key,
-                        const struct value *message)
+static void add_delivery_outcome_step(struct arena *a, struct value *steps, const char *key,
+                                      const struct value *message)
 {
     if (message == NULL || !value_is_true(message, "failed")) {
         registry_step_add(a, steps, "delete", FAILED_KEY, key, NULL, 0);
@@ -114,8 +114,8 @@ static void add_outcome(struct arena *a, struct value *steps, const char *key,
     registry_step_add(a, steps, "set", FAILED_KEY, key, node, strlen(node));
 }
 
-uint32_t ledger_write(struct link *link, struct send_lock *lock, uint64_t hold_ms, const char *key,
-                      const struct value *message)
+uint32_t sent_alerts_write(struct link *link, struct send_lock *lock, uint64_t hold_ms,
+                           const char *key, const struct value *message)
 {
     struct send_lock next = {lock->number + 1, hold_ms};
     struct stored_lock from = lock_encode(*lock), to = lock_encode(next);
@@ -135,8 +135,8 @@ uint32_t ledger_write(struct link *link, struct send_lock *lock, uint64_t hold_m
     registry_step_add(&a, &steps, "set", ALERTS_KEY, LOCK_VALUE, &to, sizeof to);
     registry_step_add(&a, &steps, message != NULL ? "set" : "delete", SENT_KEY, key,
                       message_bytes(&m)->data, message_bytes(&m)->len);
-    if (hold_ms == 0) /* The outcome is known only when the lock is released. */
-        add_outcome(&a, &steps, key, message);
+    if (hold_ms == 0) /* The delivery's outcome is known only when the lock is released. */
+        add_delivery_outcome_step(&a, &steps, key, message);
     const struct value *params =
         TREE_OF(TREE_PAIR("timeout_ms", tree_uint(LINK_READ_MS / 2)), TREE_PAIR("steps", steps));
     uint32_t code =

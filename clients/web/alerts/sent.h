@@ -18,23 +18,23 @@
 #include "clients/web/daemon/daemon_client.h"
 
 struct send_lock {
-    uint64_t number;  /* Rises with each write; 0: nothing was ever written. */
-    uint64_t hold_ms; /* For how long its holder may be sending; 0: the lock is free. */
+    uint64_t number;  /* A counter that rises with each write; 0: never written. */
+    uint64_t hold_ms; /* How long the lock's holder may be sending; 0: the lock is free. */
 };
 
-/* Read the send lock, and a map from key to message in `a`. Returns 0, ERROR_INVALID_DATA if
- * somebody else has overwritten the lock, or the code of a call. */
-uint32_t ledger_read(struct link *link, struct arena *a, struct send_lock *ret_lock,
-                     struct value *ret_sent);
+/* Read the send lock, and the sent alerts as a map from key to message, allocated in `a`. Returns
+ * 0, ERROR_INVALID_DATA if the stored lock is damaged, or the error of an API call. */
+uint32_t sent_alerts_read(struct link *link, struct arena *a, struct send_lock *ret_lock,
+                          struct value *ret_sent);
 
 /* Store `message` under `key`, or remove the key if `message` is NULL, and hold the lock for
  * `hold_ms`. Returns 0 with the new *lock; 5986, a failed condition, if another node has written
  * since *lock was read; or the code of the call. */
-uint32_t ledger_write(struct link *link, struct send_lock *lock, uint64_t hold_ms, const char *key,
-                      const struct value *message);
+uint32_t sent_alerts_write(struct link *link, struct send_lock *lock, uint64_t hold_ms,
+                           const char *key, const struct value *message);
 
-/* Append a step of registry.write about the binary value `name`. `data` is borrowed; it is NULL
- * for a verb that takes none. */
+/* Append a step for the API call registry.write, about the binary value `name`. `data` is borrowed,
+ * and is NULL for a verb that takes no data. */
 void registry_step_add(struct arena *a, struct value *steps, const char *verb, const char *key,
                        const char *name, const void *data, size_t len);
 

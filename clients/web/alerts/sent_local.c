@@ -8,19 +8,19 @@
 #include "clients/web/core/file.h"
 #include "net/msgpack.h"
 
-void local_ledger_init(struct local_ledger *l, const char *directory)
+void local_sent_alerts_init(struct local_ledger *l, const char *directory)
 {
     *l = (struct local_ledger){.path = xasprintf("%s/alerts", directory)};
     file_load(l->path, 0, SIZE_MAX, &l->sent);
 }
 
-void local_ledger_release(struct local_ledger *l)
+void local_sent_alerts_release(struct local_ledger *l)
 {
     bytes_release(&l->sent);
     free(l->path);
 }
 
-struct value local_ledger_read(const struct local_ledger *l, struct arena *a)
+struct value local_sent_alerts_read(const struct local_ledger *l, struct arena *a)
 {
     const struct value *sent;
 
@@ -29,10 +29,10 @@ struct value local_ledger_read(const struct local_ledger *l, struct arena *a)
     return sent->type == VALUE_MAP ? *sent : TREE_MAP;
 }
 
-void local_ledger_write(struct local_ledger *l, const char *key, const struct value *message)
+void local_sent_alerts_write(struct local_ledger *l, const char *key, const struct value *message)
 {
     struct arena a = {0};
-    struct value sent = local_ledger_read(l, &a), kept = TREE_MAP;
+    struct value sent = local_sent_alerts_read(l, &a), kept = TREE_MAP;
     struct msgpack_sink m;
 
     for (uint32_t i = 0; i < sent.len; i++)

@@ -2,7 +2,7 @@
 
 #include <sys/socket.h>
 
-/* holdfast-web and its helper have no signal handlers, so a short count is a failure. */
+/* holdfast-web and its login helper have no signal handlers, so a short read is a failure. */
 
 bool account_receive(int fd, void *data, size_t len)
 {

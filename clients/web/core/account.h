@@ -1,7 +1,7 @@
-/* The questions of holdfast-web to its helper holdfast-web-login, and the answers.
+/* The requests of holdfast-web to its PAM helper holdfast-web-login, and the replies.
  *
- * Each helper takes one question on a stream socket, answers, and exits. Both are plain structs:
- * the two programs come from one build, and the privileged one has nothing to parse. */
+ * Each helper process takes one request on a stream socket, replies, and exits. Messages are plain
+ * structs: both programs come from one build, and the privileged helper has nothing to parse. */
 #ifndef HOLDFAST_CLIENTS_WEB_CORE_ACCOUNT_H
 #define HOLDFAST_CLIENTS_WEB_CORE_ACCOUNT_H
 
@@ -13,18 +13,18 @@ enum {
     ACCOUNT_NAME_BYTES_MAX = 64,
     ACCOUNT_GIDS_MAX = 1024,
     PASSWORD_BYTES_MAX = 511, /* PAM's limit. */
-    HELPER_SECONDS = 15,      /* A helper kills itself after this time. */
+    HELPER_SECONDS = 15,      /* A login helper process kills itself after this time. */
     /* Raise this when a struct changes: an upgrade replaces the helper of a running server. */
     HELPER_VERSION = 1,
 };
 
 struct account {
-    char name[ACCOUNT_NAME_BYTES_MAX + 1]; /* As the machine spells it. */
-    uint32_t role;                         /* enum role: what its groups give. */
+    char name[ACCOUNT_NAME_BYTES_MAX + 1]; /* The user name as the system spells it. */
+    uint32_t role;                         /* The enum role that the account's Unix groups grant. */
     uint32_t uid;
     uint32_t gid_count;
     uint32_t gids[ACCOUNT_GIDS_MAX];
-    uint64_t stamp; /* Changes when its local password is changed or locked. */
+    uint64_t stamp; /* A digest that changes when the local password is changed or locked. */
 };
 
 struct helper_question {
@@ -37,8 +37,8 @@ struct helper_question {
 
 struct helper_answer {
     uint32_t version;
-    char refusal[160];      /* For the log; "": the account is accepted. */
-    struct account account; /* With a refusal only its name, or "" if there is no such account. */
+    char refusal[160];      /* The reason for a refusal, for the log; "" if accepted. */
+    struct account account; /* After a refusal only the name is set; "" for an unknown account. */
 };
 
 /* Read or write all of `len` bytes on a socket. Return false if it closes, fails or times out. */

@@ -11,10 +11,10 @@
 #include "base/format/scan.h"
 #include "base/memory.h"
 
-/* A setter returns NULL, or what the value must be. */
+/* Parses one setting into `field`. Returns NULL, or a description of the valid values. */
 typedef const char *(*setter)(const char *value, void *field);
 
-static const char *set_text(const char *value, void *field)
+static const char *set_text_option(const char *value, void *field)
 {
     char **text = field;
 
@@ -23,12 +23,12 @@ static const char *set_text(const char *value, void *field)
     return NULL;
 }
 
-static const char *set_path(const char *value, void *field)
+static const char *set_path_option(const char *value, void *field)
 {
-    return value[0] == '/' ? set_text(value, field) : "an absolute path";
+    return value[0] == '/' ? set_text_option(value, field) : "an absolute path";
 }
 
-static const char *set_yes_or_no(const char *value, void *field)
+static const char *parse_boolean_setting(const char *value, void *field)
 {
     bool *yes = field;
 
@@ -36,7 +36,7 @@ static const char *set_yes_or_no(const char *value, void *field)
     return *yes || strcmp(value, "no") == 0 ? NULL : "yes or no";
 }
 
-static const char *set_listen(const char *value, void *field)
+static const char *parse_listen_address(const char *value, void *field)
 {
     struct address *a = field;
 
@@ -47,23 +47,23 @@ static const char *set_listen(const char *value, void *field)
                : "HOST or HOST:PORT, such as 0.0.0.0:7443, and not a port alone";
 }
 
-static const char *set_hosts(const char *value, void *field)
+static const char *parse_hosts(const char *value, void *field)
 {
-    return strpbrk(value, "/*") == NULL ? set_text(value, field)
+    return strpbrk(value, "/*") == NULL ? set_text_option(value, field)
                                         : "plain host names, without a scheme or a wildcard";
 }
 
-static const char *set_url(const char *value, void *field)
+static const char *parse_url(const char *value, void *field)
 {
     const char *rest = value;
 
     if ((scan_text(&rest, "https://") || scan_text(&rest, "http://")) && strcspn(rest, "/") > 0 &&
         strpbrk(rest, " \t?#") == NULL)
-        return set_text(value, field);
+        return set_text_option(value, field);
     return "the address of the console, such as https://example.org/ha/";
 }
 
-static const char *set_plain(const char *value, void *field)
+static const char *parse_plain_http_address(const char *value, void *field)
 {
     struct address *a = field;
 
@@ -72,7 +72,7 @@ static const char *set_plain(const char *value, void *field)
     return "HOST:PORT on loopback, or passwords would cross the network unencrypted";
 }
 
-static const char *set_role(const char *value, void *field)
+static const char *parse_role_setting(const char *value, void *field)
 {
     return role_parse(value, field) ? NULL : "none, read, operate or full";
 }
@@ -90,7 +90,7 @@ static const char *set_log_format(const char *value, void *field)
     return log_format_parse(value, field) ? NULL : LOG_FORMAT_NAMES;
 }
 
-static const char *set_recheck(const char *value, void *field)
+static const char *parse_recheck_interval(const char *value, void *field)
 {
     unsigned long seconds = strtoul(value, NULL, 10);
 
@@ -99,15 +99,15 @@ static const char *set_recheck(const char *value, void *field)
                                                                          : "0 to 3600 seconds";
 }
 
-static const char *set_severity(const char *value, void *field)
+static const char *parse_alert_severity(const char *value, void *field)
 {
     if (strcmp(value, "critical") == 0 || strcmp(value, "warning") == 0 ||
         strcmp(value, "notice") == 0)
-        return set_text(value, field);
+        return set_text_option(value, field);
     return "critical, warning or notice";
 }
 
-static const char *set_ms(const char *value, void *field)
+static const char *parse_milliseconds_setting(const char *value, void *field)
 {
     uint32_t *ms = field;
 
@@ -123,26 +123,26 @@ static const struct key {
     size_t field;
     const char *otherwise; /* The default, or NULL. */
 } keys[] = {
-    {"node", "name", set_text, FIELD(node), NULL},
-    {"node", "socket", set_path, FIELD(socket), "/run/holdfast/api.sock"},
+    {"node", "name", set_text_option, FIELD(node), NULL},
+    {"node", "socket", set_path_option, FIELD(socket), "/run/holdfast/api.sock"},
     {"node", "log_format", set_log_format, FIELD(log_format), "text"},
-    {"web", "data", set_path, FIELD(data), "/var/lib/holdfast-web"},
-    {"web", "listen", set_listen, FIELD(listen), "127.0.0.1"},
-    {"web", "plain", set_plain, FIELD(plain), NULL},
-    {"web", "certificate", set_path, FIELD(certificate), NULL},
-    {"web", "key", set_path, FIELD(key), NULL},
-    {"web", "hosts", set_hosts, FIELD(hosts), NULL},
-    {"web", "url", set_url, FIELD(url), NULL},
-    {"web", "client_certificates", set_yes_or_no, FIELD(client_certificates), "no"},
-    {"tls", "authority", set_path, FIELD(authority), NULL},
-    {"web", "login_socket", set_path, FIELD(login_socket), "/run/holdfast-web-login.sock"},
-    {"web", "recheck_s", set_recheck, FIELD(recheck_s), "30"},
+    {"web", "data", set_path_option, FIELD(data), "/var/lib/holdfast-web"},
+    {"web", "listen", parse_listen_address, FIELD(listen), "127.0.0.1"},
+    {"web", "plain", parse_plain_http_address, FIELD(plain), NULL},
+    {"web", "certificate", set_path_option, FIELD(certificate), NULL},
+    {"web", "key", set_path_option, FIELD(key), NULL},
+    {"web", "hosts", parse_hosts, FIELD(hosts), NULL},
+    {"web", "url", parse_url, FIELD(url), NULL},
+    {"web", "client_certificates", parse_boolean_setting, FIELD(client_certificates), "no"},
+    {"tls", "authority", set_path_option, FIELD(authority), NULL},
+    {"web", "login_socket", set_path_option, FIELD(login_socket), "/run/holdfast-web-login.sock"},
+    {"web", "recheck_s", parse_recheck_interval, FIELD(recheck_s), "30"},
     {"web", "metrics", set_metrics_access, FIELD(metrics_open), "login"},
-    {"web", "anonymous", set_role, FIELD(anonymous), "none"},
-    {"web", "alert_folder", set_path, FIELD(alert_dir), "/etc/holdfast/alert.d"},
-    {"web", "alert_severity", set_severity, FIELD(alert_severity), "warning"},
-    {"web", "alert_delay_ms", set_ms, FIELD(alert_delay_ms), "20000"},
-    {"web", "alert_timeout_ms", set_ms, FIELD(alert_timeout_ms), "30000"},
+    {"web", "anonymous", parse_role_setting, FIELD(anonymous), "none"},
+    {"web", "alert_folder", set_path_option, FIELD(alert_dir), "/etc/holdfast/alert.d"},
+    {"web", "alert_severity", parse_alert_severity, FIELD(alert_severity), "warning"},
+    {"web", "alert_delay_ms", parse_milliseconds_setting, FIELD(alert_delay_ms), "20000"},
+    {"web", "alert_timeout_ms", parse_milliseconds_setting, FIELD(alert_timeout_ms), "30000"},
 };
 enum { KEY_COUNT = sizeof keys / sizeof keys[0] };
 
@@ -151,7 +151,7 @@ struct loading {
     const char *path;
     FILE *file;
     FILE *errors;
-    unsigned line; /* 0 once the file is read. */
+    unsigned line; /* The current line number; 0 once the file is read. */
     unsigned error_count;
     unsigned seen[KEY_COUNT]; /* The line of each key; 0 if it is absent. */
 };
@@ -191,7 +191,7 @@ static char *read_line(char *str, int size, void *user)
     return got ? str : NULL;
 }
 
-static void apply_value(struct loading *l, const struct key *k, const char *given)
+static void apply_config_value(struct loading *l, const struct key *k, const char *given)
 {
     char *copy = xstrdup(given);
     const char *value = config_text_value(copy);
@@ -202,7 +202,7 @@ static void apply_value(struct loading *l, const struct key *k, const char *give
     free(copy);
 }
 
-static int on_key(void *user, const char *section, const char *name, const char *value)
+static int on_config_key(void *user, const char *section, const char *name, const char *value)
 {
     struct loading *l = user;
 
@@ -212,7 +212,7 @@ static int on_key(void *user, const char *section, const char *name, const char 
         if (l->seen[i] != 0)
             report_error(l, "%s was already given in line %u", name, l->seen[i]);
         l->seen[i] = l->line;
-        apply_value(l, &keys[i], value);
+        apply_config_value(l, &keys[i], value);
         return 1;
     }
     if (strcmp(section, "web") == 0)
@@ -246,8 +246,8 @@ uint32_t web_config_load(const char *path, FILE *errors, struct web_config *ret)
     }
     for (unsigned i = 0; i < KEY_COUNT; i++)
         if (keys[i].otherwise != NULL)
-            apply_value(&l, &keys[i], keys[i].otherwise);
-    int bad_line = ini_parse_stream(read_line, &l, on_key, &l);
+            apply_config_value(&l, &keys[i], keys[i].otherwise);
+    int bad_line = ini_parse_stream(read_line, &l, on_config_key, &l);
     if (!is_input)
         fclose(l.file);
     l.line = bad_line > 0 ? (unsigned)bad_line : 0;
@@ -266,8 +266,9 @@ uint32_t web_config_load(const char *path, FILE *errors, struct web_config *ret)
 void web_config_release(struct web_config *c)
 {
     for (unsigned i = 0; i < KEY_COUNT; i++)
-        if (keys[i].set == set_text || keys[i].set == set_path || keys[i].set == set_severity ||
-            keys[i].set == set_hosts || keys[i].set == set_url)
+        if (keys[i].set == set_text_option || keys[i].set == set_path_option ||
+            keys[i].set == parse_alert_severity || keys[i].set == parse_hosts ||
+            keys[i].set == parse_url)
             free(*(char **)((char *)c + keys[i].field));
     *c = (struct web_config){0};
 }

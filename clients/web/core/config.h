@@ -11,7 +11,7 @@
 
 enum { WEB_PORT = 7443 };
 
-/* For messages: how root runs the program as the unit does. */
+/* The command line, quoted in messages, with which root runs holdfast-web as systemd does. */
 #define WEB_AS_SERVICE "runuser -u holdfast-web -- holdfast-web OPTION... --config - <FILE"
 
 /* All texts are owned. */
@@ -19,26 +19,26 @@ struct web_config {
     char *node;                 /* [node] name. */
     char *socket;               /* [node] socket. */
     enum log_format log_format; /* [node] log_format. */
-    char *data;                 /* The directory of holdfast-web itself. */
+    char *data;                 /* The data directory of holdfast-web. */
     struct address listen;      /* For HTTPS. */
-    struct address plain;       /* For plain HTTP, on loopback; port 0: none. */
-    char *certificate;          /* A path; NULL, like `key`: self-signed, in `data`. */
+    struct address plain;       /* The loopback address for plain HTTP; port 0: none. */
+    char *certificate;          /* The certificate's path; NULL, like `key`: self-signed. */
     char *key;
     char *hosts;              /* More names of this server, between spaces or commas; or NULL. */
-    char *url;                /* Of the console, for links in alerts; or NULL. */
+    char *url;                /* The console's URL, for links in alerts; or NULL. */
     bool client_certificates; /* The TLS handshake asks the caller for a certificate. */
-    char *authority;          /* [tls] authority, the CA of such certificates; or NULL. */
-    char *login_socket;       /* Where a holdfast-web that is not root finds its helper. */
+    char *authority;          /* [tls] authority, the CA of client certificates; or NULL. */
+    char *login_socket;       /* The login helper's socket, used when not running as root. */
     unsigned recheck_s;       /* The account of a session is checked again after this time. */
     bool metrics_open;        /* /metrics needs no login. */
     enum role anonymous;      /* The role of a web user who is not logged in. */
     char *alert_dir;
-    char *alert_severity; /* Minimum to send: critical, warning or notice. */
+    char *alert_severity; /* The lowest severity that is sent: critical, warning or notice. */
     uint32_t alert_delay_ms, alert_timeout_ms;
 };
 
-/* Read the file; "-" is standard input. Returns 0 with a configuration to release, or an error code
- * after writing each fault to `errors` as "PATH:LINE: text". */
+/* Read the configuration file; "-" is standard input. Returns 0 with a configuration to release, or
+ * an error code after writing each error to `errors` as "PATH:LINE: text". */
 uint32_t web_config_load(const char *path, FILE *errors, struct web_config *ret);
 void web_config_release(struct web_config *c);
 

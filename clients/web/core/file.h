@@ -1,4 +1,4 @@
-/* Small files in the directory of holdfast-web. All functions block. Any thread. */
+/* Stores small files in the data directory of holdfast-web. Blocking; any thread. */
 #ifndef HOLDFAST_CLIENTS_WEB_CORE_FILE_H
 #define HOLDFAST_CLIENTS_WEB_CORE_FILE_H
 
@@ -6,7 +6,7 @@
 
 #include "base/bytes.h"
 
-/* Replace the file at once, readable by this user only. On failure, log it and keep the old one. */
+/* Replace a file atomically, readable by this user only. On failure, log and keep the old file. */
 bool web_file_store(const char *path, const struct bytes *content);
 
 #endif

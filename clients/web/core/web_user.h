@@ -1,4 +1,4 @@
-/* The web user behind a request, and that user's role. clients/web/login/login.h finds that out. */
+/* The user who makes an HTTP request, and the user's role; see clients/web/login/login.h. */
 #ifndef HOLDFAST_CLIENTS_WEB_CORE_WEB_USER_H
 #define HOLDFAST_CLIENTS_WEB_CORE_WEB_USER_H
 
@@ -9,7 +9,7 @@
 
 struct account;
 
-/* Each role may do all that the ones before it may. */
+/* Access roles in ascending order: each includes the permissions of the lower roles. */
 enum role { ROLE_NONE, ROLE_READ, ROLE_OPERATE, ROLE_FULL };
 
 const char *role_name(enum role role);
@@ -19,15 +19,15 @@ enum web_user_kind { WEB_USER_ANONYMOUS, WEB_USER_PASSWORD, WEB_USER_TOKEN, WEB_
 
 const char *web_user_kind_name(enum web_user_kind kind);
 
-/* All pointers live as long as the exchange. */
+/* An HTTP request's user. All pointers stay valid until the handler returns. */
 struct web_user {
     const char *name;
     enum role role;
     enum web_user_kind kind;
     const char *address;
     const struct account *account; /* WEB_USER_PASSWORD. */
-    struct key_id key;             /* Of the certificate, or the digest of the token. */
-    const char *subject;           /* Of the certificate, if the CA validates it. */
+    struct key_id key;             /* The certificate's key ID, or the token's digest. */
+    const char *subject;           /* The certificate's subject, if the CA validates it. */
     /* Why the role is ROLE_NONE; status 0: the web user has not tried to log in. */
     struct login_refusal {
         unsigned status;

@@ -11,7 +11,7 @@
 #include "clients/common/request.h"
 
 enum {
-    /* No event reports a loss of quorum or a hanging daemon, so the follower polls. */
+    /* No event reports a loss of quorum or a hanging daemon, so the thread also polls. */
     POLL_MS = 250,
     HANGS_MS = 5000,
     RETRY_MS = 200,
@@ -22,8 +22,8 @@ struct changes {
     pthread_t thread;
     pthread_mutex_t lock;
     pthread_cond_t changed;
-    struct change now;     /* Written only by the follower, which may read it without the lock. */
-    struct client *client; /* The follower's, for changes_stop() to interrupt; or NULL. */
+    struct change now;     /* Only `thread` writes this state, so it may read unlocked. */
+    struct client *client; /* The connection that changes_stop() interrupts; or NULL. */
     bool stopped;
 };
 
@@ -86,7 +86,7 @@ static void publish_events(struct changes *c)
     }
 }
 
-static bool set_client(struct changes *c, struct client *client)
+static bool register_client_unless_stopped(struct changes *c, struct client *client)
 {
     pthread_mutex_lock(&c->lock);
     c->client = client;
@@ -95,23 +95,23 @@ static bool set_client(struct changes *c, struct client *client)
     return goes_on;
 }
 
-/* Follow one connection until it fails. Returns the code that it failed with. */
-static uint32_t follow_connection(struct changes *c, struct client *client, struct arena *a,
-                                  const char **ret_message)
+/* Follow the daemon's events until the connection fails. Returns the error code. */
+static uint32_t follow_daemon_events(struct changes *c, struct client *client, struct arena *a,
+                                     const char **ret_message)
 {
     uint32_t code = RPC_S_CALL_FAILED;
 
-    if (set_client(c, client))
+    if (register_client_unless_stopped(c, client))
         code = request_call(client, "events.follow", STALE_READ, HANGS_MS, a, NULL, ret_message);
     while (code == 0 && (code = poll_quorum(c, a, ret_message)) == 0) {
         arena_release(a);
         publish_events(c);
     }
-    set_client(c, NULL);
+    register_client_unless_stopped(c, NULL);
     return code;
 }
 
-static void connect_and_follow(struct changes *c)
+static void connect_and_follow_events(struct changes *c)
 {
     struct change gone = {.index = c->now.index};
     const char *message = "";
@@ -120,7 +120,7 @@ static void connect_and_follow(struct changes *c)
     uint32_t code = link_probe(c->link, &a, &client, &message);
 
     if (code == 0) {
-        code = follow_connection(c, client, &a, &message);
+        code = follow_daemon_events(c, client, &a, &message);
         client_close(client);
         message = arena_printf(&a, "holdfastd %s: %s",
                                code == ERROR_TIMEOUT ? "hangs" : "is unavailable", message);
@@ -133,13 +133,13 @@ static void connect_and_follow(struct changes *c)
     arena_release(&a);
 }
 
-static void *follower_thread(void *user)
+static void *change_feed_thread(void *user)
 {
     struct changes *c = user;
     struct change seen;
 
     do {
-        connect_and_follow(c);
+        connect_and_follow_events(c);
         seen = c->now;
     } while (changes_wait(c, RETRY_MS, &seen));
     return NULL;
@@ -154,7 +154,7 @@ struct changes *changes_new(struct link *link)
     c->link = link;
     pthread_mutex_init(&c->lock, NULL);
     pthread_cond_init(&c->changed, NULL);
-    if (pthread_create(&c->thread, NULL, follower_thread, c) != 0) {
+    if (pthread_create(&c->thread, NULL, change_feed_thread, c) != 0) {
         log_error("web", "cannot start a thread");
         log_exit(EXIT_FAILURE);
     }

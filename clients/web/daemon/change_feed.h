@@ -1,5 +1,5 @@
-/* Follows the daemon on one connection, in a thread of its own, and wakes any number of threads
- * when something has changed. Connects again whenever the daemon is back. Any thread. */
+/* Follows the daemon's events on one connection, in a separate thread, and wakes all waiting
+ * threads when the cluster changes. Reconnects whenever the daemon is back. Any thread. */
 #ifndef HOLDFAST_CLIENTS_WEB_DAEMON_CHANGE_FEED_H
 #define HOLDFAST_CLIENTS_WEB_DAEMON_CHANGE_FEED_H
 
@@ -9,21 +9,21 @@
 struct changes;
 
 struct change {
-    uint64_t serial; /* Grows with each change; 0 before the first attempt to connect. */
-    uint64_t index;  /* Of the newest event, or of the state at connection time. */
+    uint64_t serial; /* A counter of changes; 0 before the first attempt to connect. */
+    uint64_t index;  /* The log index of the newest event, or of the state on connecting. */
     uint64_t losses; /* How often the daemon has ceased to answer. */
     bool daemon;     /* The daemon answers. */
     bool quorum;     /* The daemon answers, and knows a leader. */
-    char why[256];   /* If `daemon` is false: the reason. */
+    char why[256];   /* The reason why the daemon does not answer. */
 };
 
 struct changes *changes_new(struct link *link);
-/* Stop the thread. From now on changes_wait() returns false at once. */
+/* Stop the thread that follows the daemon. changes_wait() then returns false at once. */
 void changes_stop(struct changes *c);
 void changes_free(struct changes *c); /* After changes_stop(). */
 
-/* Wait at most `timeout_ms` until the serial is another than `ret->serial`, and write the present
- * state to *ret. So a zeroed struct gets the state at once. Returns false after changes_stop(). */
+/* Wait at most `timeout_ms` for a change newer than `ret->serial`, and write the current state to
+ * *ret. A zeroed struct gets the state at once. Returns false after changes_stop(). */
 bool changes_wait(struct changes *c, unsigned timeout_ms, struct change *ret);
 
 /* The handlers of /api/v1/changes, /health and /ready. */

@@ -1,4 +1,4 @@
-/* The handlers of clients/web/daemon/change_feed.h. */
+/* The HTTP handlers for the stream of changes and the health checks (change_feed.h). */
 #include <poll.h>
 #include <stdlib.h>
 
@@ -10,7 +10,7 @@
 
 enum { EVENT_GAP_MS = 100, WAIT_MS = 1000 };
 
-static void change_write(const struct change *change, struct bytes *out)
+static void write_change_as_json(const struct change *change, struct bytes *out)
 {
     struct json_sink j;
 
@@ -28,7 +28,7 @@ struct listener {
     uint64_t quiet_until_ms;
 };
 
-static bool listener_next(void *state, struct bytes *out)
+static bool wait_for_next_change_event(void *state, struct bytes *out)
 {
     struct listener *l = state;
     uint64_t now_ms = clock_boot_ms(), serial = l->sent.serial;
@@ -39,12 +39,12 @@ static bool listener_next(void *state, struct bytes *out)
         return false;
     if (l->sent.serial == serial)
         return true;
-    if (serial == 0) /* A browser would wait some seconds before it connects again. */
+    if (serial == 0) /* By default a browser waits several seconds before reconnecting. */
         bytes_printf(out, "retry: 1000\n");
     bytes_printf(out, "data: ");
-    change_write(&l->sent, out);
+    write_change_as_json(&l->sent, out);
     bytes_printf(out, "\n");
-    /* The first event is no change, and must not delay one. */
+    /* The first event reports the initial state, and must not delay a real change. */
     l->quiet_until_ms = serial == 0 ? 0 : clock_boot_ms() + EVENT_GAP_MS;
     return true;
 }
@@ -55,11 +55,11 @@ void changes_handle_stream(struct exchange *x)
         return;
     struct listener *l = xmalloc(sizeof *l);
     *l = (struct listener){.changes = x->web->changes};
-    http_stream(x, (struct http_source){listener_next, free, l});
+    http_stream(x, (struct http_source){wait_for_next_change_event, free, l});
 }
 
-/* Just after the start, wait for the follower's first poll. */
-static struct change current_state(struct exchange *x)
+/* Just after holdfast-web starts, this waits for the first poll of the daemon. */
+static struct change get_daemon_health(struct exchange *x)
 {
     struct change now = {.why = ""};
 
@@ -67,7 +67,7 @@ static struct change current_state(struct exchange *x)
     return now;
 }
 
-static void answer_state(struct exchange *x, const struct change *now)
+static void reply_with_daemon_health(struct exchange *x, const struct change *now)
 {
     struct bytes body = BYTES_INIT;
 
@@ -84,22 +84,22 @@ static bool require_get_or_options(struct exchange *x)
 
 void changes_handle_health(struct exchange *x)
 {
-    struct change now = current_state(x);
+    struct change now = get_daemon_health(x);
 
     if (require_get_or_options(x))
-        answer_state(x, &now);
+        reply_with_daemon_health(x, &now);
 }
 
 void changes_handle_ready(struct exchange *x)
 {
-    struct change now = current_state(x);
+    struct change now = get_daemon_health(x);
 
     if (!require_get_or_options(x))
         return;
     if (!now.daemon)
-        http_refusal(x, RPC_S_SERVER_UNAVAILABLE, now.why);
+        http_answer_error(x, RPC_S_SERVER_UNAVAILABLE, now.why);
     else if (!now.quorum)
-        http_refusal(x, ERROR_CLUSTER_NO_QUORUM, "this node has no quorum");
+        http_answer_error(x, ERROR_CLUSTER_NO_QUORUM, "this node has no quorum");
     else
-        answer_state(x, &now);
+        reply_with_daemon_health(x, &now);
 }

@@ -8,7 +8,7 @@
 
 struct link;
 
-/* Long enough for a read without quorum, which the daemon refuses after five seconds. */
+/* A call timeout that outlasts the five seconds after which a read without quorum is refused. */
 enum { LINK_READ_MS = 10000 };
 
 struct link *link_new(const char *socket);
@@ -20,12 +20,12 @@ void link_free(struct link *l);
 uint32_t link_open(struct link *l, const struct web_user *user, struct arena *a,
                    struct client **ret, const char **ret_message);
 
-/* For the follower of clients/web/daemon/change_feed.h. While the daemon is said to hang,
- * link_open() fails at once. link_probe() connects as holdfast-web itself even then. */
+/* For the thread of clients/web/daemon/change_feed.h. While the daemon is marked as hanging,
+ * link_open() fails at once; the second function still connects, as holdfast-web itself. */
 void link_set_hanging(struct link *l, bool hanging);
 uint32_t link_probe(struct link *l, struct arena *a, struct client **ret, const char **ret_message);
 
-/* Make one call on a connection of its own. The arguments are those of link_open() and
+/* Make one API call on a new connection. The arguments are those of link_open() and
  * request_call(). */
 uint32_t link_call(struct link *l, const struct web_user *user, const char *method,
                    const struct value *params, unsigned timeout_ms, struct arena *a,

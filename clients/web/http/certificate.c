@@ -16,7 +16,7 @@ struct validity {
     time_t from, until;
 };
 
-/* TLS sessions do not report when they release their credentials, so older ones are kept. */
+/* A loaded certificate. Older ones are kept: TLS sessions do not report when they release them. */
 struct loaded {
     struct loaded *older;
     gnutls_certificate_credentials_t credentials;
@@ -73,12 +73,12 @@ static bool is_valid(struct validity v)
     return v.from <= now && now <= v.until;
 }
 
-static bool expires_soon(struct validity v)
+static bool certificate_expires_soon(struct validity v)
 {
     return v.until <= time(NULL) + CERTIFICATE_WARN_S;
 }
 
-static void log_validity(struct validity v, const char *path)
+static void warn_about_validity_period(struct validity v, const char *path)
 {
     bool is_early = v.from > time(NULL);
     const char *verb = is_early ? "is not valid before" : is_valid(v) ? "expires on" : "expired on";
@@ -87,14 +87,14 @@ static void log_validity(struct validity v, const char *path)
 
     if (gmtime_r(is_early ? &v.from : &v.until, &utc) != NULL)
         strftime(date, sizeof date, "%F %T", &utc);
-    if (is_early || expires_soon(v))
+    if (is_early || certificate_expires_soon(v))
         log_warn("web", "a certificate in %s %s %s UTC", path, verb, date);
 }
 
-static bool may_replace(const struct loaded *old, struct validity v)
+static bool may_replace_certificate(const struct loaded *old, struct validity v)
 {
     return old == NULL || !is_valid(old->validity) ||
-           (is_valid(v) && (!expires_soon(v) || v.until >= old->validity.until));
+           (is_valid(v) && (!certificate_expires_soon(v) || v.until >= old->validity.until));
 }
 
 static bool is_readable(const char *path)
@@ -122,8 +122,8 @@ static bool load_certificate(struct certificate *c, const char *path, const char
         return false;
     }
     struct validity validity = validity_of(credentials);
-    log_validity(validity, path);
-    if (!may_replace(c->newest, validity)) {
+    warn_about_validity_period(validity, path);
+    if (!may_replace_certificate(c->newest, validity)) {
         log_error("web",
                   "the previous certificate stays in use; a restart would load %s, which is not "
                   "valid now or expires sooner",
@@ -179,11 +179,11 @@ bool certificate_is_valid(struct certificate *c)
     return is_valid(atomic_load(&c->newest)->validity);
 }
 
-time_t certificate_near_expiry(struct certificate *c)
+time_t certificate_get_expiry_if_near(struct certificate *c)
 {
     struct validity v = atomic_load(&c->newest)->validity;
 
-    return expires_soon(v) ? v.until : 0;
+    return certificate_expires_soon(v) ? v.until : 0;
 }
 
 static const char *first_certified_name(gnutls_x509_crt_t crt, const struct names *names)
@@ -215,7 +215,7 @@ bool certificate_identity(struct certificate *c, struct key_id *ret_key, const c
     return is_read;
 }
 
-void certificate_present(struct certificate *c, gnutls_session_t session)
+void certificate_attach_to_session(struct certificate *c, gnutls_session_t session)
 {
     gnutls_credentials_set(session, GNUTLS_CRD_CERTIFICATE, atomic_load(&c->newest)->credentials);
 }

@@ -13,7 +13,7 @@
 #include "base/clock.h"
 #include "base/memory.h"
 
-/* An IP address that has connection slots. */
+/* A client IP address that has open connections. */
 struct peer {
     struct peer *prev, *next;
     char address[INET6_ADDRSTRLEN];
@@ -56,7 +56,7 @@ void connection_slots_free(struct connection_slots *s)
     free(s);
 }
 
-static void add_to_counts(struct connection_slot *slot)
+static void add_slot_to_counts(struct connection_slot *slot)
 {
     slot->slots->count++;
     slot->slots->in_state[slot->state]++;
@@ -64,7 +64,7 @@ static void add_to_counts(struct connection_slot *slot)
     slot->slots->held_bytes += slot->held_bytes;
 }
 
-static void remove_from_counts(struct connection_slot *slot)
+static void remove_slot_from_counts(struct connection_slot *slot)
 {
     slot->slots->count--;
     slot->slots->in_state[slot->state]--;
@@ -74,35 +74,34 @@ static void remove_from_counts(struct connection_slot *slot)
 
 static void slot_shut_down(struct connection_slot *slot)
 {
-    remove_from_counts(slot);
+    remove_slot_from_counts(slot);
     slot->is_shut_down = true;
     shutdown(slot->fd, SHUT_RDWR);
 }
 
-static bool waits_for_caller(const struct connection_slot *slot)
+static bool slot_waits_for_client(const struct connection_slot *slot)
 {
     return !slot->is_shut_down &&
            (slot->state == CONNECTION_SLOT_READING || slot->state == CONNECTION_SLOT_SENDING);
 }
 
-static unsigned waiting_count(const struct peer *peer)
+static unsigned count_waiting(const struct peer *peer)
 {
     return peer->in_state[CONNECTION_SLOT_READING] + peer->in_state[CONNECTION_SLOT_SENDING];
 }
 
-/* Close the slot that has waited longest, of the address with the most slots that wait. With
- * `holding`, choose among the slots that hold memory. Returns false if there is none but `spared`.
- */
+/* Close the longest-waiting connection of the address with the most waiting connections. With
+ * `holding`, consider only those that hold memory. Returns false if there is none but `spared`. */
 static bool evict_one_slot(struct connection_slots *s, const struct connection_slot *spared,
                            bool holding)
 {
     struct connection_slot *worst = NULL;
 
     for (struct connection_slot *slot = s->list; slot != NULL; slot = slot->next) {
-        if (slot == spared || !waits_for_caller(slot) || (holding && slot->held_bytes == 0))
+        if (slot == spared || !slot_waits_for_client(slot) || (holding && slot->held_bytes == 0))
             continue;
-        if (worst == NULL || waiting_count(slot->peer) > waiting_count(worst->peer) ||
-            (waiting_count(slot->peer) == waiting_count(worst->peer) &&
+        if (worst == NULL || count_waiting(slot->peer) > count_waiting(worst->peer) ||
+            (count_waiting(slot->peer) == count_waiting(worst->peer) &&
              slot->since_ms < worst->since_ms))
             worst = slot;
     }
@@ -111,12 +110,12 @@ static bool evict_one_slot(struct connection_slots *s, const struct connection_s
     return worst != NULL;
 }
 
-void connection_slots_sweep(struct connection_slots *s)
+void connection_slots_close_timed_out(struct connection_slots *s)
 {
     pthread_mutex_lock(&s->lock);
     uint64_t now_ms = clock_boot_ms();
     for (struct connection_slot *slot = s->list; slot != NULL; slot = slot->next)
-        if (waits_for_caller(slot) &&
+        if (slot_waits_for_client(slot) &&
             now_ms - slot->since_ms >
                 (slot->state == CONNECTION_SLOT_READING ? READING_MS : SENDING_MS))
             slot_shut_down(slot);
@@ -134,7 +133,7 @@ bool connection_slots_close(struct connection_slots *s)
     return closed;
 }
 
-static struct peer *peer_of(struct connection_slots *s, const char *address)
+static struct peer *get_peer(struct connection_slots *s, const char *address)
 {
     struct peer *peer = s->peers;
 
@@ -157,11 +156,11 @@ struct connection_slot *connection_slot_take(struct connection_slots *s, int fd,
     pthread_mutex_lock(&s->lock);
     if (s->count >= CONNECTION_SLOTS_MAX)
         evict_one_slot(s, NULL, false);
-    *slot = (struct connection_slot){.slots = s, .peer = peer_of(s, peer), .fd = fd};
+    *slot = (struct connection_slot){.slots = s, .peer = get_peer(s, peer), .fd = fd};
     slot->since_ms = clock_boot_ms();
     slot->peer->count++;
     DL_APPEND(s->list, slot);
-    add_to_counts(slot);
+    add_slot_to_counts(slot);
     pthread_mutex_unlock(&s->lock);
     return slot;
 }
@@ -174,13 +173,13 @@ static void peer_drop(struct connection_slots *s, struct peer *peer)
     free(peer);
 }
 
-void connection_slot_leave(struct connection_slot *slot)
+void connection_slot_release(struct connection_slot *slot)
 {
     struct connection_slots *s = slot->slots;
 
     pthread_mutex_lock(&s->lock);
     if (!slot->is_shut_down)
-        remove_from_counts(slot);
+        remove_slot_from_counts(slot);
     DL_DELETE(s->list, slot);
     peer_drop(s, slot->peer);
     pthread_mutex_unlock(&s->lock);
@@ -192,7 +191,7 @@ const char *connection_slot_peer(const struct connection_slot *slot)
     return slot->peer->address;
 }
 
-/* A working connection cannot be closed to make space, and may wait long for memory
+/* A connection whose handler runs cannot be closed to free memory, and may wait long for memory
  * (clients/web/http/memory_limit.h). */
 static bool has_memory_for_body(const struct connection_slot *slot)
 {
@@ -211,15 +210,15 @@ static bool has_capacity(const struct connection_slot *slot, enum connection_slo
     return state != CONNECTION_SLOT_STREAMING || (all < STREAMS_MAX && own < STREAMS_PER_PEER_MAX);
 }
 
-bool connection_slot_enter(struct connection_slot *slot, enum connection_slot_state state)
+bool connection_slot_set_state(struct connection_slot *slot, enum connection_slot_state state)
 {
     pthread_mutex_lock(&slot->slots->lock);
     bool enters = !slot->is_shut_down && has_capacity(slot, state);
     if (enters) {
-        remove_from_counts(slot);
+        remove_slot_from_counts(slot);
         slot->state = state;
         slot->since_ms = clock_boot_ms();
-        add_to_counts(slot);
+        add_slot_to_counts(slot);
     }
     pthread_mutex_unlock(&slot->slots->lock);
     return enters;
@@ -231,9 +230,9 @@ void connection_slot_set_bytes(struct connection_slot *slot, size_t bytes)
 
     pthread_mutex_lock(&s->lock);
     if (!slot->is_shut_down) {
-        remove_from_counts(slot);
+        remove_slot_from_counts(slot);
         slot->held_bytes = bytes;
-        add_to_counts(slot);
+        add_slot_to_counts(slot);
     }
     while (s->held_bytes > HELD_BYTES_MAX && evict_one_slot(s, slot, true))
         continue;

@@ -18,17 +18,16 @@ enum {
     STREAMS_MAX = 128,
     STREAMS_PER_PEER_MAX = 32,
     HELD_BYTES_MAX = 24 << 20,
-    SMALL_BODY_BYTES = 32 << 10, /* A body of this size is served although too much is held. */
+    SMALL_BODY_BYTES = 32 << 10, /* A body this small is served even above the memory limit. */
     READING_MS = 10000,
     SENDING_MS = 30000,
 };
 
 enum connection_slot_state {
-    CONNECTION_SLOT_READING,   /* Waits for headers or body, for READING_MS each.
-                                */
+    CONNECTION_SLOT_READING,   /* Waiting for headers or body; READING_MS for each. */
     CONNECTION_SLOT_WORKING,   /* Access is being checked, or a handler runs. */
     CONNECTION_SLOT_AWAITING,  /* A handler waits for the cluster, at the caller's request. */
-    CONNECTION_SLOT_SENDING,   /* Waits for the caller to take an answer; for SENDING_MS in all. */
+    CONNECTION_SLOT_SENDING,   /* Waiting for the client to read the response; SENDING_MS in all. */
     CONNECTION_SLOT_STREAMING, /* Sends events as they come. */
 };
 
@@ -36,24 +35,24 @@ struct connection_slots;
 struct connection_slot;
 
 struct connection_slots *connection_slots_new(void);
-void connection_slots_free(struct connection_slots *s); /* No slot may be in use. */
+void connection_slots_free(struct connection_slots *s); /* All connections must be closed. */
 /* Close the connections that have timed out. Call this a few times a second. */
-void connection_slots_sweep(struct connection_slots *s);
+void connection_slots_close_timed_out(struct connection_slots *s);
 /* Close the connections that wait for a request. Returns true once all connections are closed. */
 bool connection_slots_close(struct connection_slots *s);
 
 /* Allocate a slot for the connection `fd` of the IP address `peer`, in CONNECTION_SLOT_READING.
- * Call connection_slot_leave() before `fd` is closed. */
+ * Call connection_slot_release() before `fd` is closed. */
 struct connection_slot *connection_slot_take(struct connection_slots *s, int fd, const char *peer);
-void connection_slot_leave(struct connection_slot *slot);
+void connection_slot_release(struct connection_slot *slot);
 const char *connection_slot_peer(const struct connection_slot *slot);
-/* Change the slot's state. Returns false, and changes nothing, if too many slots are in that state,
- * or the working ones hold too much memory. */
-bool connection_slot_enter(struct connection_slot *slot, enum connection_slot_state state);
-/* Note that the connection now holds `bytes` of a body or an answer. If all together hold too much,
- * others that wait for their callers are closed. */
+/* Change a connection's state. Returns false, and changes nothing, if too many connections are in
+ * that state, or the running handlers hold too much memory. */
+bool connection_slot_set_state(struct connection_slot *slot, enum connection_slot_state state);
+/* Record that the connection holds `bytes` of a request or response body. If the total is over the
+ * limit, other connections that wait for their clients are closed. */
 void connection_slot_set_bytes(struct connection_slot *slot, size_t bytes);
-/* True if the connection was closed here, or the caller has closed it. */
+/* Return whether the server or the client has closed the connection. */
 bool connection_slot_is_gone(const struct connection_slot *slot);
 
 #endif

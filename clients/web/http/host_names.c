@@ -22,7 +22,7 @@ bool names_have(const struct names *n, const char *host)
     return false;
 }
 
-/* Add the first `len` bytes of `text`, unless they cannot be a host: a node may have any name. */
+/* Add `len` bytes of `text` as a host name, if valid as one: a node's name need not be. */
 static void add_name(struct names *n, const char *text, size_t len)
 {
     char *name = arena_strndup(&n->arena, text, len);

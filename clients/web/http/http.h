@@ -2,7 +2,7 @@
  *
  * A handler is `void handle(struct exchange *x)`, named in clients/web/routes.c. Each connection
  * has a thread of its own (512 KiB of stack), so a handler may block. It must answer exactly once,
- * with one of the http_answer functions, http_problem(), http_refusal() or http_stream(); the
+ * with one of the http_answer functions, http_problem(), http_answer_error() or http_stream(); the
  * answer is sent when the handler has returned. Every text that these functions return lives in
  * `x->arena`.
  *
@@ -30,7 +30,7 @@ struct http_certificate {
     unsigned size;
 };
 
-/* The session of a request. Its stream is closed within about a second once `holds` is false. */
+/* A request's login session. An event stream closes about a second after `holds` turns false. */
 struct http_session {
     bool (*holds)(const struct web *web, const struct key_id *id); /* NULL: there is no session. */
     struct key_id id;
@@ -38,31 +38,31 @@ struct http_session {
 
 struct exchange {
     const struct web *web;
-    struct arena *arena; /* Released when the handler has returned. */
-    const char *method;  /* "GET" also for HEAD, whose answer loses its body on the way. */
-    const char *path;    /* As it was sent, without the query: see http_decode(). */
-    const struct http_pair *query; /* Decoded. A name without `=` has the value "". */
+    struct arena *arena; /* The request's arena, released when the handler has returned. */
+    const char *method;  /* The HTTP method; "GET" also for HEAD, whose body is dropped later. */
+    const char *path;    /* The URL path, still percent-encoded, without the query. */
+    const struct http_pair *query; /* The decoded query parameters; "" for a missing value. */
     unsigned query_count;
-    const char *body; /* NUL-terminated; "" if there is none. */
+    const char *body; /* The request body, NUL-terminated; "" if there is none. */
     size_t body_len;
     const char *peer; /* The caller's IP address. */
     unsigned peer_port;
-    bool tls; /* False on the port of `[web] plain`. */
-    /* The chain that the caller has presented, its own certificate first. The caller has proved
-     * that it has the key; nothing else was checked. Empty without `[web] client_certificates`. */
+    bool tls; /* The request came over TLS, not to `[web] plain`. */
+    /* The client's certificate chain, leaf first. The client has proved that it has the key;
+     * nothing else was checked. Empty without `[web] client_certificates`. */
     const struct http_certificate *certificates;
     unsigned certificate_count;
     struct web_user user;
     struct http_session session;
-    /* The caller speaks MessagePack-RPC, and gets each problem as a response to `rpc_id`. */
+    /* The client speaks MessagePack-RPC, and gets errors as RPC responses with the ID `rpc_id`. */
     bool is_rpc;
     uint64_t rpc_id;
-    unsigned status; /* Of the answer; 0 until there is one. */
+    unsigned status; /* The response's HTTP status; 0 until the handler answers. */
 };
 
 /* ---------------------------------------------------------------- the request */
 
-/* Each of these returns NULL if the request has no such thing. */
+/* Get a header or a cookie of the request; NULL if it is absent. */
 const char *http_header(const struct exchange *x, const char *name);
 const char *http_cookie(const struct exchange *x, const char *name);
 /* Percent-decode `len` bytes, such as one segment of the path. Returns NULL if an escape is
@@ -72,24 +72,24 @@ char *http_decode(struct arena *a, const char *text, size_t len);
 char *http_encode(struct arena *a, const char *text);
 /* Get the body as a value; an empty body is an empty map. If the body is not JSON within the limits
  * of base/format/json.h, answer with 400 and return NULL. */
-const struct value *http_body_json(struct exchange *x);
+const struct value *http_parse_json_body(struct exchange *x);
 /* Return whether the body is declared as the media type `type`. */
-bool http_body_is(const struct exchange *x, const char *type);
-/* Get the reference by which the caller reaches `path` of this server, which begins with a slash.
- * It holds behind a proxy that serves this server below a path of its own. */
-const char *http_link(struct exchange *x, const char *path);
+bool http_body_has_type(const struct exchange *x, const char *type);
+/* Get the URL reference by which the client reaches `path`, an absolute path of this server. The
+ * reference also works behind a proxy that adds a path prefix. */
+const char *http_build_link(struct exchange *x, const char *path);
 /* Return whether the method is GET. If not, answer with 405. */
 bool http_require_get(struct exchange *x);
 
 /* ----------------------------------------------------------------- the answer */
 
-/* Add a header to the answer, before or after the answer is given. Both texts are copied. An answer
+/* Add a response header, before or after the handler answers. Both strings are copied. A response
  * without Cache-Control gets "no-store". */
 void http_add_header(struct exchange *x, const char *name, const char *value);
 /* Answer with a copy of `data`. `type` is the Content-Type; NULL if `len` is 0. */
 void http_answer(struct exchange *x, unsigned status, const char *type, const void *data,
                  size_t len);
-/* Answer with `body`, which is taken and left empty. */
+/* Respond with `body`, whose buffer is moved to the response and left empty. */
 void http_answer_bytes(struct exchange *x, unsigned status, const char *type, struct bytes *body);
 void http_answer_json(struct exchange *x, unsigned status, const struct value *v);
 /* Add `etag`, with its quotation marks, to the answer. If the request has it in If-None-Match,
@@ -99,24 +99,24 @@ bool http_answer_unchanged(struct exchange *x, const char *etag);
 /* Answer with problem details (RFC 9457). `code` is from base/error.h. */
 void http_problem_for(struct exchange *x, unsigned status, uint32_t code,
                       const struct reason *reason, const char *detail);
-/* Answer likewise, with the pairs of the map `more` as further members. */
+/* Answer with problem details that also include the pairs of the map `more`. */
 void http_problem_with(struct exchange *x, unsigned status, uint32_t code,
                        const struct reason *reason, const char *detail, const struct value *more);
-/* Answer likewise, with the general reason of `code`. The format makes `detail`. */
+/* Answer with problem details that have the default reason of `code` and a formatted `detail`. */
 void http_problem(struct exchange *x, unsigned status, uint32_t code, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
-/* Answer with the problem that a call to the daemon has ended in. `message` may be NULL or "". */
-void http_refusal(struct exchange *x, uint32_t code, const char *message);
-/* Get the status that http_refusal() gives to `code`. */
+/* Answer with the error of a failed API call to the daemon. `message` may be NULL or "". */
+void http_answer_error(struct exchange *x, uint32_t code, const char *message);
+/* Get the HTTP status that corresponds to the error `code`. */
 unsigned http_status_of(uint32_t code);
 
-/* Call this before each wait whose length the caller has chosen, when the large answers of the
- * daemon are released. The handler then no longer keeps others from working. Returns false after
- * answering with 503, if too many wait or the caller has gone. */
+/* Call this before each wait whose length the client has chosen, after freeing large replies of the
+ * daemon: the handler then stops counting against the limit of running handlers. Returns false
+ * after answering with 503, if too many handlers wait or the client has gone. */
 bool http_may_wait(struct exchange *x);
 
-/* The source of a stream. Its functions run in the connection's thread, after the exchange and its
- * arena are gone. */
+/* The callbacks that produce an event stream. They run in the connection's thread, after the
+ * request and its arena are freed. */
 struct http_source {
     /* Wait about a second at most, and append the events that have come to `out`. Returns false to
      * close the stream after them. */

@@ -21,12 +21,12 @@ enum {
 enum { WAKE, LISTEN_TLS, LISTEN_PLAIN, FIRST_SILENT, POLLED_MAX = FIRST_SILENT + SILENT_MAX };
 
 struct http_listener {
-    struct pollfd polled[POLLED_MAX]; /* Silent connections are in order of arrival. */
+    struct pollfd polled[POLLED_MAX]; /* Connections without data yet are in order of arrival. */
     uint64_t since_ms[POLLED_MAX];
     unsigned count;
 };
 
-static int listen_at(const struct addrinfo *at)
+static int open_listening_socket(const struct addrinfo *at)
 {
     int fd = socket(at->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 
@@ -41,7 +41,7 @@ static int listen_at(const struct addrinfo *at)
     return -1;
 }
 
-static int listen_on(const struct address *address, const char *scheme)
+static int resolve_and_listen(const struct address *address, const char *scheme)
 {
     const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
     struct addrinfo *found;
@@ -56,7 +56,7 @@ static int listen_on(const struct address *address, const char *scheme)
         return -1;
     }
     for (const struct addrinfo *at = found; at != NULL && fd < 0; at = at->ai_next)
-        fd = listen_at(at);
+        fd = open_listening_socket(at);
     if (fd < 0)
         log_error("web", "cannot listen on %s: %s", text, strerror(errno));
     else
@@ -73,9 +73,9 @@ struct http_listener *http_listener_new(const struct web_config *config)
     d->count = FIRST_SILENT;
     for (unsigned i = 0; i < POLLED_MAX; i++)
         d->polled[i] = (struct pollfd){.fd = -1, .events = POLLIN};
-    d->polled[LISTEN_TLS].fd = listen_on(&config->listen, "https");
+    d->polled[LISTEN_TLS].fd = resolve_and_listen(&config->listen, "https");
     if (has_plain)
-        d->polled[LISTEN_PLAIN].fd = listen_on(&config->plain, "http");
+        d->polled[LISTEN_PLAIN].fd = resolve_and_listen(&config->plain, "http");
     if (d->polled[LISTEN_TLS].fd >= 0 && (!has_plain || d->polled[LISTEN_PLAIN].fd >= 0))
         return d;
     http_listener_free(d);
@@ -91,7 +91,7 @@ void http_listener_free(struct http_listener *d)
 }
 
 /* Pass the connections that have sent a first byte to the server. Close those that have timed out,
- * and the oldest ones if the next accepts need their places. */
+ * and the oldest ones if new connections need the space. */
 static void dispatch_silent_connections(struct http_listener *d, struct http_server *server)
 {
     uint64_t now_ms = clock_boot_ms();
@@ -120,7 +120,7 @@ static int accept_from(const struct pollfd *listener)
     if (listener->revents == 0)
         return -1;
     int fd = accept4(listener->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
-    /* The listener stays readable meanwhile, and the loop would spin. */
+    /* Without free descriptors the listening socket stays readable, and the loop would spin. */
     if (fd < 0 && (errno == EMFILE || errno == ENFILE))
         poll(NULL, 0, NO_DESCRIPTORS_MS);
     /* A handshake is several small writes, which would wait for the caller's delayed ACK. */

@@ -11,8 +11,8 @@
 
 enum { WAIT_MS = 8000, CLAIM_BYTES_MAX = 8 << 20, MEMORY_PER_INPUT = 8 };
 
-/* A claim needs a slot of each size that it exceeds. All handlers take them in this order, so no
- * two handlers wait for each other. */
+/* A handler takes one semaphore for each of these sizes that its data exceeds. All handlers take
+ * them in this order, so no two handlers deadlock. */
 static const struct size {
     size_t bytes;
     unsigned memory;
@@ -23,7 +23,7 @@ struct memory_slots {
     sem_t free[SIZE_COUNT];
 };
 
-/* The claim is the thread's, since it is made deep below a handler that does not pass it on. */
+/* The memory reservation is thread-local, since it is made deep in a handler's call chain. */
 static _Thread_local struct claim {
     struct memory_slots *memory;
     unsigned held; /* Of how many sizes. */
@@ -50,7 +50,7 @@ void memory_slot_begin(struct memory_slots *t)
     claim = (struct claim){.memory = t};
 }
 
-void memory_slot_yield(void)
+void memory_slot_release_claim(void)
 {
     if (claim.held == SIZE_COUNT)
         malloc_trim(0);
@@ -60,7 +60,7 @@ void memory_slot_yield(void)
 
 void memory_slot_end(void)
 {
-    memory_slot_yield();
+    memory_slot_release_claim();
     claim.memory = NULL;
 }
 

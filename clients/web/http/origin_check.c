@@ -15,8 +15,8 @@ static bool host_is_ours(struct exchange *x, const char *host)
     return name_is_ip(a.host) || names_have(x->web->names, a.host);
 }
 
-/* Sec-Fetch-Site is the browser's own verdict, and holds behind a proxy, too. Older browsers send
- * only Origin, and programs send neither. */
+/* The browser itself computes Sec-Fetch-Site, so it is right behind a proxy, too. Older browsers
+ * send only Origin, and programs send neither header. */
 static bool is_same_origin(struct exchange *x, const char *host)
 {
     const char *site = http_header(x, "Sec-Fetch-Site");
@@ -28,7 +28,7 @@ static bool is_same_origin(struct exchange *x, const char *host)
            (!x->tls && strcasecmp(origin, arena_printf(x->arena, "http://%s", host)) == 0);
 }
 
-static bool type_is_allowed(struct exchange *x)
+static bool content_type_is_allowed(struct exchange *x)
 {
     static const char *const allowed[] = {"application/json", "application/merge-patch+json",
                                           "application/toml"};
@@ -39,7 +39,7 @@ static bool type_is_allowed(struct exchange *x)
         return (length == NULL || strcmp(length, "0") == 0) &&
                http_header(x, "Transfer-Encoding") == NULL;
     for (size_t i = 0; i < sizeof allowed / sizeof allowed[0]; i++)
-        if (http_body_is(x, allowed[i]))
+        if (http_body_has_type(x, allowed[i]))
             return true;
     return false;
 }
@@ -57,7 +57,7 @@ bool origin_check_request(struct exchange *x)
         return true;
     else if (!is_same_origin(x, host))
         http_problem(x, 403, ERROR_ACCESS_DENIED, "cross-origin requests may not make changes");
-    else if (!type_is_allowed(x))
+    else if (!content_type_is_allowed(x))
         http_problem(x, 415, ERROR_INVALID_PARAMETER,
                      "send Content-Type: application/json, or application/toml for a definition");
     return x->status == 0;

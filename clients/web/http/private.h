@@ -13,7 +13,7 @@ struct answer_header {
 };
 
 struct request {
-    struct exchange x; /* First, so that a pointer to one is a pointer to the other. */
+    struct exchange x; /* The first member, so that request_of() can cast the pointer. */
     struct arena arena;
     struct MHD_Connection *connection;
     struct connection_slot *slot; /* clients/web/http/connection_limits.h */
@@ -29,9 +29,9 @@ static inline struct request *request_of(struct exchange *x)
     return (struct request *)x;
 }
 
-/* Decode the query into the exchange. If it is malformed, answer with 400. */
+/* Decode the URL's query string into `r->x`. If the query is malformed, answer with 400. */
 void request_read_query(struct request *r);
-/* Compress a large answer, if the caller takes that. */
+/* Compress a large response body, if the client accepts gzip. */
 void request_compress(struct request *r);
 /* Hand the answer to libmicrohttpd, and call request_release(). */
 enum MHD_Result request_send(struct request *r);

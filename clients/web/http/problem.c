@@ -1,4 +1,4 @@
-/* The problem details of clients/web/http/http.h. */
+/* Builds HTTP error responses as problem details (RFC 9457); see clients/web/http/http.h. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -44,7 +44,7 @@ unsigned http_status_of(uint32_t code)
     }
 }
 
-/* The advice of base/error.h is for users of the command. These rows replace it. */
+/* Advice for HTTP clients, which replaces the command-line advice of base/error.h. */
 static const struct advice {
     uint32_t code;
     const char *text;
@@ -82,10 +82,10 @@ static const struct advice {
      "wait until the resource unlocks, or send `ignore_locked`"},
 };
 
-/* Get the advice for a problem; "" if there is none that fits. */
-static const char *advice_of(unsigned status, uint32_t code)
+/* Returns "" if no advice for the error suits an HTTP client. */
+static const char *get_advice_for_error(unsigned status, uint32_t code)
 {
-    /* These are about HTTP itself, and only borrow a code. Their detail has the remedy. */
+    /* These statuses are errors of HTTP itself, and their `detail` already has the remedy. */
     if (status == 405 || status == 413 || status == 415 || status == 421)
         return "";
     for (size_t i = 0; i < COUNT(advices); i++)
@@ -153,7 +153,7 @@ void http_problem_with(struct exchange *x, unsigned status, uint32_t code,
     sink_kv_uint(&j.sink, "status", status);
     sink_kv_str(&j.sink, "detail", arena_printf(x->arena, "%.*s", DETAIL_BYTES_MAX - 1, detail));
     sink_kv_uint(&j.sink, "code", code);
-    sink_kv_str(&j.sink, "advice", advice_of(status, code));
+    sink_kv_str(&j.sink, "advice", get_advice_for_error(status, code));
     reason_write(reason, &j.sink);
     for (uint32_t i = 0; i < more->len; i++) {
         sink_value(&j.sink, &more->pairs[i].key);
@@ -164,7 +164,7 @@ void http_problem_with(struct exchange *x, unsigned status, uint32_t code,
     http_answer_bytes(x, status, "application/problem+json", &body);
 }
 
-void http_refusal(struct exchange *x, uint32_t code, const char *message)
+void http_answer_error(struct exchange *x, uint32_t code, const char *message)
 {
     http_problem(x, http_status_of(code), code, "%s",
                  message != NULL && message[0] != '\0' ? message : error_text(code));

@@ -7,20 +7,20 @@
 #include "base/format/json.h"
 #include "clients/web/http/private.h"
 
-static const char *request_value(const struct exchange *x, enum MHD_ValueKind kind,
-                                 const char *name)
+static const char *lookup_header_or_cookie(const struct exchange *x, enum MHD_ValueKind kind,
+                                           const char *name)
 {
     return MHD_lookup_connection_value(((const struct request *)x)->connection, kind, name);
 }
 
 const char *http_header(const struct exchange *x, const char *name)
 {
-    return request_value(x, MHD_HEADER_KIND, name);
+    return lookup_header_or_cookie(x, MHD_HEADER_KIND, name);
 }
 
 const char *http_cookie(const struct exchange *x, const char *name)
 {
-    return request_value(x, MHD_COOKIE_KIND, name);
+    return lookup_header_or_cookie(x, MHD_COOKIE_KIND, name);
 }
 
 char *http_encode(struct arena *a, const char *text)
@@ -60,8 +60,8 @@ struct query_reading {
     struct http_pair *pairs;
 };
 
-static enum MHD_Result on_parameter(void *user, enum MHD_ValueKind kind, const char *name,
-                                    const char *value)
+static enum MHD_Result on_query_parameter(void *user, enum MHD_ValueKind kind, const char *name,
+                                          const char *value)
 {
     struct query_reading *q = user;
     struct http_pair pair = {
@@ -85,10 +85,10 @@ void request_read_query(struct request *r)
     struct query_reading q = {&r->x, arena_alloc(&r->arena, (size_t)count * sizeof *q.pairs)};
 
     r->x.query = q.pairs;
-    MHD_get_connection_values(r->connection, MHD_GET_ARGUMENT_KIND, on_parameter, &q);
+    MHD_get_connection_values(r->connection, MHD_GET_ARGUMENT_KIND, on_query_parameter, &q);
 }
 
-const struct value *http_body_json(struct exchange *x)
+const struct value *http_parse_json_body(struct exchange *x)
 {
     static const struct value empty = {.type = VALUE_MAP};
     const struct value *v = &empty;
@@ -100,7 +100,7 @@ const struct value *http_body_json(struct exchange *x)
     return NULL;
 }
 
-bool http_body_is(const struct exchange *x, const char *type)
+bool http_body_has_type(const struct exchange *x, const char *type)
 {
     const char *given = http_header(x, "Content-Type");
 
@@ -108,7 +108,7 @@ bool http_body_is(const struct exchange *x, const char *type)
            strncasecmp(given, type, strlen(type)) == 0;
 }
 
-/* A prefix such as //host would lead the caller, and its token, to another server. */
+/* A forwarded prefix such as //host would send the client, with its token, to another server. */
 static bool is_plain_path(const char *path)
 {
     for (const char *at = path; *at != '\0'; at++)
@@ -117,7 +117,7 @@ static bool is_plain_path(const char *path)
     return path[0] == '/' && strstr(path, "//") == NULL;
 }
 
-const char *http_link(struct exchange *x, const char *path)
+const char *http_build_link(struct exchange *x, const char *path)
 {
     const char *prefix = http_header(x, "X-Forwarded-Prefix"), *link = path + 1;
 

@@ -94,7 +94,7 @@ void request_compress(struct request *r)
     if (!accepts_gzip(&r->x) || deflateInit2(&z, Z_BEST_SPEED, Z_DEFLATED, GZIP_WINDOW_BITS,
                                              GZIP_MEMORY_LEVEL, Z_DEFAULT_STRATEGY) != Z_OK)
         return;
-    /* With no more space than the answer has, data that would grow is left as it is. */
+    /* The output buffer is as large as the input, so data that would grow stays uncompressed. */
     z.avail_out = z.avail_in;
     z.next_out = bytes_reserve(&packed, z.avail_out);
     if (deflate(&z, Z_FINISH) == Z_STREAM_END) {

@@ -19,7 +19,7 @@
 #define DAY_S ((time_t)24 * 3600)
 
 enum {
-    VALID_DAYS = 820, /* Apple's systems refuse more than 825. */
+    VALID_DAYS = 820, /* Apple's systems refuse certificates valid over 825 days. */
     COMMON_NAME_BYTES_MAX = 64,
 };
 
@@ -57,7 +57,7 @@ static int add_name(gnutls_x509_crt_t crt, const char *name)
 
 /* Add the addresses that the machine has now. certificate_is_reusable() does not ask for them:
  * addresses come and go with groups, and each new certificate makes browsers warn again. */
-static int add_addresses(gnutls_x509_crt_t crt, const struct names *names)
+static int add_interface_addresses(gnutls_x509_crt_t crt, const struct names *names)
 {
     struct ifaddrs *all;
     int rc = 0;
@@ -77,14 +77,14 @@ static int add_addresses(gnutls_x509_crt_t crt, const struct names *names)
     return rc;
 }
 
-static int fill_and_sign(gnutls_x509_crt_t crt, gnutls_x509_privkey_t key,
-                         const struct names *names)
+static int fill_and_sign_certificate(gnutls_x509_crt_t crt, gnutls_x509_privkey_t key,
+                                     const struct names *names)
 {
     const char *name = names->items[0];
     uint8_t serial[16];
     int rc = gnutls_rnd(GNUTLS_RND_NONCE, serial, sizeof serial);
 
-    serial[0] = (serial[0] & 0x3F) | 0x40; /* Positive, and without a leading zero. */
+    serial[0] = (serial[0] & 0x3F) | 0x40; /* Make the serial positive, without a leading zero. */
     if (rc >= 0)
         rc = gnutls_x509_crt_set_version(crt, 3);
     if (rc >= 0)
@@ -107,11 +107,11 @@ static int fill_and_sign(gnutls_x509_crt_t crt, gnutls_x509_privkey_t key,
     for (unsigned i = 0; i < names->count && rc >= 0; i++)
         rc = add_name(crt, names->items[i]);
     if (rc >= 0)
-        rc = add_addresses(crt, names);
+        rc = add_interface_addresses(crt, names);
     return rc < 0 ? rc : gnutls_x509_crt_sign2(crt, crt, key, GNUTLS_DIG_SHA256, 0);
 }
 
-/* Client files list the key, so a renewal keeps the one in `path`. */
+/* Client configuration files pin the key, so a renewed certificate reuses the key in `path`. */
 static int load_or_generate_key(const char *path, gnutls_x509_privkey_t *ret)
 {
     gnutls_datum_t pem = {0};
@@ -126,7 +126,7 @@ static int load_or_generate_key(const char *path, gnutls_x509_privkey_t *ret)
                                         GNUTLS_CURVE_TO_BITS(GNUTLS_ECC_CURVE_SECP256R1), 0);
 }
 
-static int make_pem(const char *path, const struct names *names, struct bytes *out)
+static int generate_certificate_pem(const char *path, const struct names *names, struct bytes *out)
 {
     gnutls_x509_privkey_t key = NULL;
     gnutls_x509_crt_t crt = NULL;
@@ -136,7 +136,7 @@ static int make_pem(const char *path, const struct names *names, struct bytes *o
     if (rc >= 0)
         rc = gnutls_x509_crt_init(&crt);
     if (rc >= 0)
-        rc = fill_and_sign(crt, key, names);
+        rc = fill_and_sign_certificate(crt, key, names);
     if (rc >= 0)
         rc = gnutls_x509_crt_export2(crt, GNUTLS_X509_FMT_PEM, &crt_pem);
     if (rc >= 0)
@@ -157,7 +157,7 @@ bool self_signed_ensure(const char *path, const struct names *names)
 
     if (certificate_is_reusable(path, names))
         return true;
-    int rc = make_pem(path, names, &pem);
+    int rc = generate_certificate_pem(path, names, &pem);
     bool made = rc >= 0 && web_file_store(path, &pem);
     if (rc < 0)
         log_error("web", "cannot generate a certificate: %s", gnutls_strerror(rc));

@@ -23,13 +23,13 @@
 enum {
     BODY_BYTES_MAX = 1 << 20,
     LOGIN_BODY_BYTES_MAX = 16 << 10, /* Enough to log in. */
-    CONNECTION_BYTES = 32 << 10,     /* Holds the headers of a request, and buffers. */
-    TLS_INPUT_BYTES_MAX = 64 << 10,  /* A handshake, the headers of a request, and one record. */
+    CONNECTION_BYTES = 32 << 10,     /* Memory per connection, for request headers and buffers. */
+    TLS_INPUT_BYTES_MAX = 64 << 10,  /* Enough for a handshake, request headers, and one record. */
     STACK_BYTES = 512 << 10,
-    STALLED_S = 60, /* Closes a stream whose caller reads nothing. */
+    STALLED_S = 60, /* A stream is closed if its client reads nothing for this long. */
 };
 
-/* A daemon of libmicrohttpd speaks either TLS or not, so each kind has its own. */
+/* One libmicrohttpd instance. An instance speaks TLS or plain HTTP, so each kind needs one. */
 struct http_daemon {
     struct http_server *server;
     enum http_kind kind;
@@ -47,7 +47,7 @@ struct http_server {
 
 /* -------------------------------------------------------------- connections */
 
-/* What the connection's thread has read since the headers of a request, or a piece of its body. */
+/* The bytes that this thread has read since the last request headers or piece of a body. */
 static _Thread_local size_t tls_input_bytes;
 
 /* Limit the bytes that a client may send over TLS before they form a request. GnuTLS gathers a
@@ -79,7 +79,7 @@ static void on_connection(void *user, struct MHD_Connection *c, void **context,
     char peer[INET6_ADDRSTRLEN] = "";
 
     if (code == MHD_CONNECTION_NOTIFY_CLOSED) {
-        connection_slot_leave(*context);
+        connection_slot_release(*context);
         return;
     }
     getnameinfo(connection_info(c, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr,
@@ -91,21 +91,21 @@ static void on_connection(void *user, struct MHD_Connection *c, void **context,
     if (http_daemon->kind != HTTP_TLS)
         return;
     gnutls_session_t session = connection_info(c, MHD_CONNECTION_INFO_GNUTLS_SESSION)->tls_session;
-    certificate_present(s->certificate, session);
+    certificate_attach_to_session(s->certificate, session);
     gnutls_transport_set_pull_function(session, recv_limited);
     if (s->web->config->client_certificates)
         gnutls_certificate_server_set_request(session, GNUTLS_CERT_REQUEST);
 }
 
-/* libmicrohttpd demands a source of certificates. certificate_present() takes its place in each
- * session. */
-static int no_certificate(void)
+/* libmicrohttpd demands a source of certificates. certificate_attach_to_session() takes its place
+ * in each session. */
+static int dummy_certificate_callback(void)
 {
     return -1;
 }
 
-/* Leave the escapes in: a decoded path cannot distinguish a name's slash from its own. */
-static size_t keep_escapes(void *user, struct MHD_Connection *c, char *text)
+/* Keep percent escapes: in a decoded path, a slash within a name looks like a separator. */
+static size_t keep_url_escapes(void *user, struct MHD_Connection *c, char *text)
 {
     (void)user;
     (void)c;
@@ -114,7 +114,7 @@ static size_t keep_escapes(void *user, struct MHD_Connection *c, char *text)
 
 /* ----------------------------------------------------------------- requests */
 
-static unsigned port_of(struct MHD_Connection *c)
+static unsigned get_client_port(struct MHD_Connection *c)
 {
     char port[sizeof "65535"] = "0";
 
@@ -137,7 +137,7 @@ static struct request *request_new(const struct http_daemon *http_daemon, struct
         .path = path,
         .body = "",
         .peer = connection_slot_peer(r->slot),
-        .peer_port = port_of(c),
+        .peer_port = get_client_port(c),
         .tls = http_daemon->kind == HTTP_TLS,
     };
     if (r->x.tls)
@@ -147,8 +147,8 @@ static struct request *request_new(const struct http_daemon *http_daemon, struct
     return r;
 }
 
-/* A browser goes on to HTTPS automatically. A program is not led there: it would go on sending its
- * token in the clear first, and nobody would notice. */
+/* Redirect only browsers. A program gets an error: if redirected, it would keep sending its token
+ * unencrypted first, and nobody would notice. */
 static void redirect_to_https(struct exchange *x)
 {
     const char *host = http_header(x, "Host");
@@ -163,7 +163,7 @@ static void redirect_to_https(struct exchange *x)
     }
 }
 
-static bool awaits_token(const struct request *r)
+static bool request_awaits_body_token(const struct request *r)
 {
     return r->x.status == 0 && r->route->admit_body != NULL && r->x.user.role == ROLE_NONE;
 }
@@ -172,12 +172,12 @@ static bool awaits_token(const struct request *r)
  * authentication. */
 static size_t body_bytes_max(const struct request *r)
 {
-    bool is_unauthenticated = r->x.user.role == ROLE_NONE && !awaits_token(r);
+    bool is_unauthenticated = r->x.user.role == ROLE_NONE && !request_awaits_body_token(r);
 
     return is_unauthenticated ? LOGIN_BODY_BYTES_MAX : BODY_BYTES_MAX;
 }
 
-static void refuse_body(struct request *r)
+static void reject_oversized_body(struct request *r)
 {
     http_problem(&r->x, 413, ERROR_INVALID_PARAMETER, "the body has more than %zu KiB",
                  body_bytes_max(r) >> 10);
@@ -185,7 +185,7 @@ static void refuse_body(struct request *r)
 
 static bool enter_working_state(struct request *r)
 {
-    if (connection_slot_enter(r->slot, CONNECTION_SLOT_WORKING))
+    if (connection_slot_set_state(r->slot, CONNECTION_SLOT_WORKING))
         return true;
     http_problem(&r->x, 503, RPC_S_SERVER_TOO_BUSY, "too many requests are in progress");
     return false;
@@ -201,38 +201,38 @@ static void on_headers(struct request *r, const struct router *router, enum http
         return;
     }
     request_read_query(r);
-    /* The daemon and PAM may take long to identify the user. That time is not the caller's. */
+    /* The daemon and PAM may be slow to authenticate; the read timeout must not count that. */
     if (r->x.status == 0 && enter_working_state(r)) {
         r->route = router->admit(&r->x);
-        connection_slot_enter(r->slot, CONNECTION_SLOT_READING);
+        connection_slot_set_state(r->slot, CONNECTION_SLOT_READING);
     }
     if (r->x.status == 0 && length != NULL && strtoull(length, NULL, 10) > body_bytes_max(r))
-        refuse_body(r);
-    /* Such a caller writes its body apart, and Nagle's algorithm holds that until the headers are
-     * acknowledged. A delayed acknowledgement would cost each call 40 ms. */
-    if (awaits_token(r))
+        reject_oversized_body(r);
+    /* An RPC client writes its body separately, and Nagle's algorithm delays the body until the
+     * headers are acknowledged. A delayed acknowledgement would cost each call 40 ms. */
+    if (request_awaits_body_token(r))
         setsockopt(connection_info(r->connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd,
                    IPPROTO_TCP, TCP_QUICKACK, &(int){1}, sizeof(int));
 }
 
-static void admit_body(struct request *r)
+static void authenticate_from_body(struct request *r)
 {
-    if (!awaits_token(r) || !enter_working_state(r))
+    if (!request_awaits_body_token(r) || !enter_working_state(r))
         return;
     r->route->admit_body(&r->x, &r->body);
-    connection_slot_enter(r->slot, CONNECTION_SLOT_READING);
+    connection_slot_set_state(r->slot, CONNECTION_SLOT_READING);
 }
 
-/* No answer can be sent in the middle of a body. So the rest of a refused one is dropped, until it
- * ends or the slot's time is over. */
+/* No response can be sent in the middle of a request body. So the rest of a refused body is
+ * discarded, until the body ends or the connection times out. */
 static void on_body(struct request *r, const char *data, size_t len)
 {
     if (r->x.status == 0 && r->body.len + len > body_bytes_max(r))
-        refuse_body(r);
+        reject_oversized_body(r);
     if (r->x.status == 0)
         bytes_append(&r->body, data, len);
     if (r->body.len >= ROUTE_TOKEN_BYTES)
-        admit_body(r);
+        authenticate_from_body(r);
     if (r->x.status != 0)
         bytes_release(&r->body);
     connection_slot_set_bytes(r->slot, r->body.len);
@@ -246,7 +246,7 @@ static void run_handler(struct request *r)
         return;
     uint32_t code = memory_slot_claim(r->body.len, &message);
     if (code != 0) {
-        http_refusal(&r->x, code, message);
+        http_answer_error(&r->x, code, message);
         return;
     }
     if (r->body.len > 0) {
@@ -261,7 +261,7 @@ static void run_handler(struct request *r)
 static enum MHD_Result send_response(struct request *r)
 {
     if (r->stream == NULL)
-        connection_slot_enter(r->slot, CONNECTION_SLOT_SENDING);
+        connection_slot_set_state(r->slot, CONNECTION_SLOT_SENDING);
     connection_slot_set_bytes(r->slot, r->answer.len);
     return request_send(r);
 }
@@ -280,8 +280,8 @@ static enum MHD_Result on_request(void *user, struct MHD_Connection *c, const ch
     if (r == NULL) {
         *context = r = request_new(http_daemon, c, path, method);
         on_headers(r, &http_daemon->server->router, http_daemon->kind);
-        /* An answer before the body closes the connection, and a caller that is still sending may
-         * then miss it. A caller that has asked first is not sending. */
+        /* A response before the body closes the connection, and a client that is still sending may
+         * miss the response. A client that sent an Expect header is not sending yet. */
         return r->x.status != 0 && http_header(&r->x, "Expect") != NULL ? send_response(r)
                                                                         : MHD_YES;
     }
@@ -290,7 +290,7 @@ static enum MHD_Result on_request(void *user, struct MHD_Connection *c, const ch
         *len = 0;
         return MHD_YES;
     }
-    admit_body(r);
+    authenticate_from_body(r);
     memory_slot_begin(http_daemon->server->memory);
     if (r->x.status == 0)
         run_handler(r);
@@ -299,8 +299,8 @@ static enum MHD_Result on_request(void *user, struct MHD_Connection *c, const ch
     return result;
 }
 
-static void on_completed(void *user, struct MHD_Connection *c, void **context,
-                         enum MHD_RequestTerminationCode code)
+static void on_request_completed(void *user, struct MHD_Connection *c, void **context,
+                                 enum MHD_RequestTerminationCode code)
 {
     struct request *r = *context;
 
@@ -311,7 +311,7 @@ static void on_completed(void *user, struct MHD_Connection *c, void **context,
         return;
     request_release(r);
     connection_slot_set_bytes(r->slot, 0);
-    connection_slot_enter(r->slot, CONNECTION_SLOT_READING);
+    connection_slot_set_state(r->slot, CONNECTION_SLOT_READING);
     free(r);
     *context = NULL;
 }
@@ -325,9 +325,9 @@ static struct MHD_Daemon *daemon_start(struct http_daemon *http_daemon)
                      MHD_USE_NO_LISTEN_SOCKET | (tls ? MHD_USE_TLS : 0);
     struct MHD_OptionItem options[] = {
         {MHD_OPTION_NOTIFY_CONNECTION, (intptr_t)on_connection, http_daemon},
-        {MHD_OPTION_NOTIFY_COMPLETED, (intptr_t)on_completed, NULL},
-        {MHD_OPTION_UNESCAPE_CALLBACK, (intptr_t)keep_escapes, NULL},
-        /* Slots are the limit. This one allows for threads that are about to exit. */
+        {MHD_OPTION_NOTIFY_COMPLETED, (intptr_t)on_request_completed, NULL},
+        {MHD_OPTION_UNESCAPE_CALLBACK, (intptr_t)keep_url_escapes, NULL},
+        /* connection_limits.h sets the real limit. This higher one allows for exiting threads. */
         {MHD_OPTION_CONNECTION_LIMIT, (intptr_t)2 * CONNECTION_SLOTS_MAX, NULL},
         {MHD_OPTION_CONNECTION_MEMORY_LIMIT, CONNECTION_BYTES, NULL},
         {MHD_OPTION_CONNECTION_TIMEOUT, STALLED_S, NULL},
@@ -338,7 +338,7 @@ static struct MHD_Daemon *daemon_start(struct http_daemon *http_daemon)
 
     return MHD_start_daemon(flags, 0, NULL, NULL, on_request, http_daemon, MHD_OPTION_ARRAY,
                             options, tls ? MHD_OPTION_HTTPS_CERT_CALLBACK2 : MHD_OPTION_END,
-                            no_certificate, MHD_OPTION_END);
+                            dummy_certificate_callback, MHD_OPTION_END);
 }
 
 struct http_server *http_server_new(const struct web *web, struct router router,
@@ -378,6 +378,6 @@ void http_server_add(struct http_server *s, int fd, enum http_kind kind)
 
     if (getpeername(fd, (struct sockaddr *)&peer, &len) != 0)
         close(fd);
-    else /* The size of the whole struct, so that on_connection() need not know the family. */
+    else /* Pass the size of the whole struct, so on_connection() need not know the family. */
         MHD_add_connection(s->daemons[kind].daemon, fd, (struct sockaddr *)&peer, sizeof peer);
 }

@@ -14,16 +14,16 @@ enum http_kind {
     HTTP_KIND_COUNT,
 };
 
-enum { ROUTE_TOKEN_BYTES = 46 }; /* An API token as a string of MessagePack. */
+enum { ROUTE_TOKEN_BYTES = 46 }; /* The size of an API token as a MessagePack string. */
 
 struct route {
-    const char *path; /* A path that ends with a slash stands for all that begin with it. */
-    enum role needed; /* The least role; a handler may ask for more with login_require(). */
+    const char *path; /* The URL path; with a trailing slash it matches as a prefix. */
+    enum role needed; /* The minimum role; a handler may require more with login_require(). */
     void (*handle)(struct exchange *x);
-    /* The answer is the same for all, and must not wait for the daemon or PAM to authenticate. */
+    /* The response is the same for all users, and must not wait for authentication. */
     bool is_public;
-    /* For a request whose token is not in a header; else NULL. Called once, when the body has
-     * ROUTE_TOKEN_BYTES or has ended. Gives the web user a role, or answers. */
+    /* Authenticates a request whose token is in the body; NULL for other routes. Called once, when
+     * the body has ROUTE_TOKEN_BYTES or has ended. Sets the user's role, or sends an error. */
     void (*admit_body)(struct exchange *x, const struct bytes *body);
 };
 
@@ -34,14 +34,14 @@ struct router { /* The functions of clients/web/routes.h. */
 
 struct http_server;
 
-/* All arguments are borrowed until http_server_free(). Returns NULL if threads or descriptors are
- * lacking. */
+/* Create the HTTP server. All arguments are borrowed until http_server_free(). Returns NULL if
+ * threads or descriptors have run out. */
 struct http_server *http_server_new(const struct web *web, struct router router,
                                     struct connection_slots *slots,
                                     struct certificate *certificate);
 /* Close all connections, and wait for their handlers. */
 void http_server_free(struct http_server *s);
-/* Serve the connection `fd`, which is taken. */
+/* Serve HTTP on the connection `fd`. The server takes ownership of the descriptor. */
 void http_server_add(struct http_server *s, int fd, enum http_kind kind);
 
 #endif

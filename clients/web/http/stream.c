@@ -1,4 +1,4 @@
-/* The streams and waits of clients/web/http/http.h: requests that last. */
+/* Long-running HTTP requests: event streams, and handlers that wait (clients/web/http/http.h). */
 #include <stdlib.h>
 
 #include "base/clock.h"
@@ -12,7 +12,7 @@ enum {
     BLOCK_BYTES = 4096,
     /* A caller that has vanished is noticed only by writing, and proxies close a silent stream. */
     SILENCE_MS = 15000,
-    /* A browser then connects again automatically, and its login is checked again. */
+    /* An event stream's lifetime. The browser then reconnects, and its login is rechecked. */
     STREAM_MS_MAX = 10 * 60 * 1000,
     SESSION_CHECK_MS = 1000,
 };
@@ -76,7 +76,7 @@ void http_stream(struct exchange *x, struct http_source source)
                          .web = x->web,
                          .session = x->session,
                          .check_ms = clock_boot_ms() + SESSION_CHECK_MS};
-    if (connection_slot_enter(r->slot, CONNECTION_SLOT_STREAMING))
+    if (connection_slot_set_state(r->slot, CONNECTION_SLOT_STREAMING))
         r->stream = MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, BLOCK_BYTES, stream_read, s,
                                                       stream_free);
     if (r->stream == NULL) {
@@ -95,8 +95,8 @@ bool http_may_wait(struct exchange *x)
 {
     struct connection_slot *slot = request_of(x)->slot;
 
-    memory_slot_yield();
-    if (!connection_slot_is_gone(slot) && connection_slot_enter(slot, CONNECTION_SLOT_AWAITING))
+    memory_slot_release_claim();
+    if (!connection_slot_is_gone(slot) && connection_slot_set_state(slot, CONNECTION_SLOT_AWAITING))
         return true;
     http_problem(x, 503, RPC_S_SERVER_TOO_BUSY,
                  "too many requests are waiting: at most %d, and %d from one address", WAITERS_MAX,

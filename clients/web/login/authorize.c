@@ -5,7 +5,7 @@
 #include "clients/web/login/private.h"
 #include "clients/web/login/role_cache.h"
 
-/* Read the web user's role from `you`. Returns as query_role(). */
+/* Read the user's role from the daemon's reply `you`. Returns the same codes as query_role(). */
 static uint32_t read_role(const struct value *you, struct web_user *v, const char **ret_message)
 {
     const char *access;
@@ -22,7 +22,7 @@ static uint32_t read_role(const struct value *you, struct web_user *v, const cha
     return v->role != ROLE_NONE ? 0 : ERROR_ACCESS_DENIED;
 }
 
-/* Returns 0 with the web user's role, ERROR_ACCESS_DENIED, or why the daemon cannot know. */
+/* Returns 0 with the user's role set, ERROR_ACCESS_DENIED, or the error that prevented a check. */
 static uint32_t query_role(struct client *c, struct web_user *v, bool catches_up, struct arena *a,
                            const char **ret_message)
 {
@@ -42,8 +42,8 @@ static uint32_t query_role(struct client *c, struct web_user *v, bool catches_up
     return code != 0 ? code : read_role(value_get(answer, "you"), v, ret_message);
 }
 
-/* Find a role without the daemon. An account has that of its groups, unless the daemon has last
- * refused it; only without one does it have what the daemon last said. */
+/* Find a role while the daemon is unavailable. A role from an account's Unix groups applies unless
+ * the daemon last refused the account. Other users get the role that the daemon last gave. */
 static void use_cached_role(struct exchange *x)
 {
     struct web_user *v = &x->user;

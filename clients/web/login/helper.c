@@ -17,8 +17,8 @@
 #include "base/value.h"
 #include "clients/common/request.h"
 
-/* A session's check waits this long for a free helper. A login does not wait: it would hold a
- * handler. */
+/* The recheck of a session waits this long for a free login helper. A login does not wait, since
+ * that would block a request handler. */
 enum { HELPER_WAIT_MS = 5000 };
 
 const char HELPER_BUSY[] = "too many logins are in progress";
@@ -30,7 +30,7 @@ struct helper {
 };
 
 /* The helper is beside this program in the build directory, and below lib/ when it is installed. */
-static char *program_find(void)
+static char *find_helper_program(void)
 {
     char self[PATH_MAX] = "";
 
@@ -47,7 +47,7 @@ struct helper *helper_new(const char *socket)
     struct helper *h = xcalloc(1, sizeof *h);
 
     h->socket = socket;
-    h->program = geteuid() == 0 ? program_find() : NULL;
+    h->program = geteuid() == 0 ? find_helper_program() : NULL;
     sem_init(&h->logins, 0, HELPERS_MAX);
     sem_init(&h->checks, 0, HELPERS_MAX);
     return h;
@@ -80,8 +80,8 @@ static bool exchange_with_helper(int fd, const struct helper_question *q, struct
 
 static const char SILENT[] = "holdfast-web-login did not answer: check the system log";
 
-static const char *ask_via_socket(const char *path, const struct helper_question *q,
-                                  struct arena *a, struct helper_answer *ret)
+static const char *query_helper_via_socket(const char *path, const struct helper_question *q,
+                                           struct arena *a, struct helper_answer *ret)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -98,8 +98,8 @@ static const char *ask_via_socket(const char *path, const struct helper_question
     return why;
 }
 
-static const char *ask_via_child(char *program, const struct helper_question *q, struct arena *a,
-                                 struct helper_answer *ret)
+static const char *query_helper_as_child(char *program, const struct helper_question *q,
+                                         struct arena *a, struct helper_answer *ret)
 {
     int fds[2];
     pid_t pid;
@@ -121,7 +121,7 @@ static const char *ask_via_child(char *program, const struct helper_question *q,
     return answered ? NULL : SILENT;
 }
 
-const char *helper_ask(struct helper *h, const char *name, const char *password, const char *host,
+const char *ask_helper(struct helper *h, const char *name, const char *password, const char *host,
                        struct arena *a, struct helper_answer *ret)
 {
     struct helper_question q = {.version = HELPER_VERSION, .has_password = password != NULL};
@@ -133,8 +133,8 @@ const char *helper_ask(struct helper *h, const char *name, const char *password,
     snprintf(q.name, sizeof q.name, "%s", name);
     snprintf(q.password, sizeof q.password, "%s", password != NULL ? password : "");
     snprintf(q.host, sizeof q.host, "%s", host);
-    const char *why = h->program != NULL ? ask_via_child(h->program, &q, a, ret)
-                                         : ask_via_socket(h->socket, &q, a, ret);
+    const char *why = h->program != NULL ? query_helper_as_child(h->program, &q, a, ret)
+                                         : query_helper_via_socket(h->socket, &q, a, ret);
     explicit_bzero(&q, sizeof q);
     sem_post(free_helpers);
     return why;

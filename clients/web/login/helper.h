@@ -7,11 +7,11 @@
 #include "base/value.h"
 #include "clients/web/core/account.h"
 
-/* The limit of checks at once, counted apart for passwords and for sessions: clients that guess
- * passwords cannot keep a session from being checked. */
+/* The limit of concurrent login helpers, counted separately for passwords and for sessions, so that
+ * clients that guess passwords cannot block the recheck of a session. */
 enum { HELPERS_MAX = 4 };
 
-/* helper_ask() returns this exact pointer if all helpers are busy. */
+/* ask_helper() returns this exact pointer if all helpers are busy. */
 extern const char HELPER_BUSY[];
 
 struct helper;
@@ -22,7 +22,7 @@ void helper_free(struct helper *h);
 /* Ask whether `password` is that of the account `name`, from the IP address `host`; or, with a NULL
  * `password`, whether the account may still be used. The texts must be within the limits of
  * account.h. Returns NULL with the answer in *ret, or why there is none (in `a`). */
-const char *helper_ask(struct helper *h, const char *name, const char *password, const char *host,
+const char *ask_helper(struct helper *h, const char *name, const char *password, const char *host,
                        struct arena *a, struct helper_answer *ret);
 
 #endif

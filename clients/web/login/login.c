@@ -71,7 +71,7 @@ void web_login_free(struct web_login *l)
 
 void web_login_start(struct web *web)
 {
-    if (pthread_create(&web->login->sweeper, NULL, roaming_sweep, web) != 0) {
+    if (pthread_create(&web->login->sweeper, NULL, session_sweeper_thread, web) != 0) {
         log_error("login", "cannot start a thread");
         log_exit(EXIT_FAILURE);
     }
@@ -103,11 +103,11 @@ void web_user_refuse(struct web_user *v, unsigned status, uint32_t code, const c
 /* Unauthenticated clients can cause refusals, so log only a few a minute for each address. */
 static void log_refusal(struct exchange *x, const char *why)
 {
-    if (throttle_take(x->web->login->refusals, x->peer, clock_boot_ms()) == 0)
+    if (throttle_count_attempt(x->web->login->refusals, x->peer, clock_boot_ms()) == 0)
         log_warn("login", "refused: %s from %s: %s", x->user.name, x->peer, why);
 }
 
-void login_note_failure(struct exchange *x, const char *why)
+void login_record_failure(struct exchange *x, const char *why)
 {
     const struct web_user *v = &x->user;
     enum login_result result = v->refusal.status == 429   ? LOGIN_THROTTLED
@@ -122,8 +122,8 @@ void login_note_failure(struct exchange *x, const char *why)
         log_refusal(x, why);
 }
 
-/* A token cannot be guessed. So a good one is accepted from a throttled address, too: the throttle
- * only spares the daemon and the log. */
+/* A token cannot be guessed, so a valid token is accepted even from a throttled address: the
+ * throttle only limits the load on the daemon and the log. */
 void login_by_token(struct exchange *x, const char *text)
 {
     struct throttle *tokens = x->web->login->tokens;
@@ -137,19 +137,19 @@ void login_by_token(struct exchange *x, const char *text)
                         "this token was not issued by `holdfast token create`");
     if (v->role != ROLE_NONE)
         return;
-    unsigned wait_s = throttle_take(tokens, x->peer, clock_boot_ms());
+    unsigned wait_s = throttle_count_attempt(tokens, x->peer, clock_boot_ms());
     if (wait_s == 0 && is_token)
         web_user_authorize(x, true);
     if (wait_s == 0 && (v->role != ROLE_NONE || v->refusal.status == 503))
-        throttle_refund(tokens, x->peer);
+        throttle_refund_attempt(tokens, x->peer);
     if (wait_s != 0 && v->refusal.status != 503) {
         web_user_throttle(x, wait_s);
-        /* A program that retries soon gets only this refusal, and waiting would not help it. */
+        /* A program that retries quickly sees only this error, so name the real cause, too. */
         v->refusal.why = "this token is unknown or revoked, and there were too many failed logins "
                          "from this address: create a new token with `holdfast token create`";
     }
     if (v->role == ROLE_NONE)
-        login_note_failure(x, v->refusal.why);
+        login_record_failure(x, v->refusal.why);
 }
 
 void web_user_throttle(struct exchange *x, unsigned wait_s)
@@ -162,13 +162,13 @@ void web_user_throttle(struct exchange *x, unsigned wait_s)
                                  wait_s));
 }
 
-/* Anybody can make a certificate, and a refusal that waits for the leader takes seconds without
- * quorum. */
-static void check_certificate(struct exchange *x)
+/* Throttle the second lookup: anybody can make a certificate, and the lookup waits for the leader,
+ * which takes seconds without quorum. */
+static void authorize_certificate_user(struct exchange *x)
 {
     web_user_authorize(x, false);
     if (x->user.role == ROLE_NONE &&
-        throttle_take(x->web->login->certificates, x->peer, clock_boot_ms()) == 0)
+        throttle_count_attempt(x->web->login->certificates, x->peer, clock_boot_ms()) == 0)
         web_user_authorize(x, true);
 }
 
@@ -184,15 +184,15 @@ static void identify_by_certificate(struct exchange *x)
         v->subject = arena_printf(x->arena, "%s", subject);
     free(subject);
     if (wrong == NULL)
-        check_certificate(x);
+        authorize_certificate_user(x);
     else
         web_user_refuse(v, 401, ERROR_ACCESS_DENIED, wrong);
-    /* A browser may show a certificate that is meant for others. Its user can still log in. */
+    /* A browser may present a certificate meant for another site: let its user still log in. */
     if (v->refusal.status == 403)
         v->refusal.status = 401;
 }
 
-void login_identify(struct exchange *x)
+void login_authenticate_request(struct exchange *x)
 {
     static const char BEARER[] = "Bearer ";
     const char *header = http_header(x, "Authorization");
@@ -204,7 +204,7 @@ void login_identify(struct exchange *x)
         login_by_token(x, header + strspn(header, " "));
         return;
     }
-    if (session_identify(x, &of_session))
+    if (authenticate_by_session_cookie(x, &of_session))
         return;
     if (x->certificate_count > 0) {
         identify_by_certificate(x);
@@ -229,7 +229,7 @@ bool login_require(struct exchange *x, enum role needed)
                                                 role_name(needed), v->name, role_name(v->role))};
     else if (r.status == 0)
         r = (struct login_refusal){401, ERROR_ACCESS_DENIED, "log in first"};
-    if (v->role != ROLE_NONE) /* The daemon's audit log has the refusals of all others. */
+    if (v->role != ROLE_NONE) /* The daemon's audit log has the refusals of users without a role. */
         log_refusal(x, r.why);
     if (r.status == 401)
         http_add_header(x, "WWW-Authenticate", "Bearer realm=\"holdfast\"");

@@ -23,7 +23,7 @@ static const char *const role_groups[] = {[ROLE_READ] = "holdfast-reader",
                                           [ROLE_OPERATE] = "holdfast-operator",
                                           [ROLE_FULL] = "holdfast-admin"};
 
-/* Answer each prompt for a secret with the password. Nobody is there for any other question. */
+/* Answer each PAM prompt for a secret with the password. Any other prompt fails the login. */
 static int answer_pam_prompts(int count, const struct pam_message **messages,
                               struct pam_response **ret, void *data)
 {
@@ -44,16 +44,16 @@ static int answer_pam_prompts(int count, const struct pam_message **messages,
     return PAM_SUCCESS;
 }
 
-/* Ask PAM. Returns NULL or why it refuses. A module may map the name to another: q->name gets it.
- */
-static const char *ask_pam(struct helper_question *q)
+/* Returns NULL, or PAM's reason for refusing. If a module maps the user name, q->name is
+ * updated. */
+static const char *check_account_with_pam(struct helper_question *q)
 {
     const int flags = PAM_SILENT | PAM_DISALLOW_NULL_AUTHTOK;
     const struct pam_conv conversation = {answer_pam_prompts, q};
     const void *user = NULL;
     pam_handle_t *pam;
     int rc = q->has_password ? pam_start(SERVICE, q->name, &conversation, &pam)
-                             : recheck_start(SERVICE, q->name, &conversation, &pam);
+                             : start_pam_for_recheck(SERVICE, q->name, &conversation, &pam);
 
     if (rc != PAM_SUCCESS)
         return "PAM cannot be started: look at /etc/pam.d/holdfast";
@@ -86,12 +86,12 @@ static enum role role_of(const struct account *a)
     return ROLE_NONE;
 }
 
-/* Fill in all of `a` but its name. Returns NULL, or why the account cannot be used. */
+/* Fill in the account's IDs, role and password stamp. Returns NULL, or why it is unusable. */
 static const char *fill_account(struct account *a, uid_t uid, gid_t gid)
 {
     int count = ACCOUNT_GIDS_MAX;
 
-    /* A part of the groups is not enough: the cluster may deny one of the others. */
+    /* A truncated list of Unix groups is unsafe: the cluster may deny an omitted group. */
     if (getgrouplist(a->name, gid, a->gids, &count) < 0)
         return "the account has more than 1024 groups";
     a->uid = uid;
@@ -106,8 +106,8 @@ static const char *fill_account(struct account *a, uid_t uid, gid_t gid)
 
 static const char *authenticate_account(struct helper_question *q, struct account *ret)
 {
-    const char *why =
-        q->has_password && q->password[0] == '\0' ? "the password is empty" : ask_pam(q);
+    const char *why = q->has_password && q->password[0] == '\0' ? "the password is empty"
+                                                                : check_account_with_pam(q);
     const struct passwd *user = getpwnam(q->name);
 
     if (user == NULL)

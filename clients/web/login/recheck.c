@@ -9,7 +9,7 @@
 
 #include "base/memory.h"
 
-/* A later file replaces an earlier one of the same name, as in PAM's own search. */
+/* The PAM configuration files. A later one overrides an earlier one of the same name, as in PAM. */
 static const char SITE_FILES[] = "{/usr/etc,/usr/share,/usr/lib,/etc}/pam.d/*";
 static const char *const counters[] = {"pam_faillock.so", "pam_tally2.so", "pam_tally.so"};
 
@@ -30,7 +30,7 @@ static char *read_text(const char *path)
     return text;
 }
 
-/* Replace the counting modules in the owned `*text`. Returns whether there were any. */
+/* `*text` is heap memory, and may be replaced. Returns whether it had a failure-counting module. */
 static bool replace_faillock_modules(char **text)
 {
     bool found = false;
@@ -60,14 +60,14 @@ static bool has_faillock_module(const glob_t *files)
     return found;
 }
 
-static char *path_of_copy(const char *directory, const char *path)
+static char *build_path_of_copy(const char *directory, const char *path)
 {
     return xasprintf("%s%s", directory, strrchr(path, '/'));
 }
 
-/* Write `text` with each included file named by the full path of its copy, so that it does not
- * matter where this version of PAM looks for included files. */
-static void write_rules(FILE *file, const char *text, const char *directory)
+/* Write the PAM rules `text`, naming each included file by the full path of its copy, so that it
+ * does not matter where this version of PAM looks for included files. */
+static void write_pam_rules(FILE *file, const char *text, const char *directory)
 {
     static const char site[] = "/etc/pam.d/";
     bool is_included = false;
@@ -89,15 +89,15 @@ static void write_rules(FILE *file, const char *text, const char *directory)
     }
 }
 
-static bool copy_file(const char *path, const char *directory)
+static bool copy_pam_config_file(const char *path, const char *directory)
 {
-    char *text = read_text(path), *copy = path_of_copy(directory, path);
+    char *text = read_text(path), *copy = build_path_of_copy(directory, path);
     FILE *file = fopen(copy, "we");
     bool copied = false;
 
     replace_faillock_modules(&text);
     if (file != NULL) {
-        write_rules(file, text != NULL ? text : "", directory);
+        write_pam_rules(file, text != NULL ? text : "", directory);
         copied = !ferror(file);
         copied &= fclose(file) == 0;
     }
@@ -106,10 +106,10 @@ static bool copy_file(const char *path, const char *directory)
     return copied;
 }
 
-static void remove_copies(const glob_t *files, const char *directory)
+static void remove_pam_config_copies(const glob_t *files, const char *directory)
 {
     for (size_t i = 0; i < files->gl_pathc; i++) {
-        char *copy = path_of_copy(directory, files->gl_pathv[i]);
+        char *copy = build_path_of_copy(directory, files->gl_pathv[i]);
 
         unlink(copy);
         free(copy);
@@ -117,8 +117,8 @@ static void remove_copies(const glob_t *files, const char *directory)
     rmdir(directory);
 }
 
-int recheck_start(const char *service, const char *user, const struct pam_conv *conversation,
-                  pam_handle_t **ret)
+int start_pam_for_recheck(const char *service, const char *user,
+                          const struct pam_conv *conversation, pam_handle_t **ret)
 {
     char directory[] = "/run/holdfast-pam-XXXXXX"; /* In memory, in case the disk is full. */
     glob_t files = {0};
@@ -129,11 +129,11 @@ int recheck_start(const char *service, const char *user, const struct pam_conv *
     } else if (mkdtemp(directory) != NULL) {
         size_t copied = 0;
 
-        while (copied < files.gl_pathc && copy_file(files.gl_pathv[copied], directory))
+        while (copied < files.gl_pathc && copy_pam_config_file(files.gl_pathv[copied], directory))
             copied++;
-        if (copied == files.gl_pathc) /* This reads all files that PAM needs. */
+        if (copied == files.gl_pathc) /* This call reads all files that PAM needs. */
             rc = pam_start_confdir(service, user, conversation, directory, ret);
-        remove_copies(&files, directory);
+        remove_pam_config_copies(&files, directory);
     }
     globfree(&files);
     return rc;

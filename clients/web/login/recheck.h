@@ -10,7 +10,7 @@
 #include <security/pam_appl.h>
 
 /* Do as pam_start() does. Returns PAM_SYSTEM_ERR if the copy cannot be made. */
-int recheck_start(const char *service, const char *user, const struct pam_conv *conversation,
-                  pam_handle_t **ret);
+int start_pam_for_recheck(const char *service, const char *user,
+                          const struct pam_conv *conversation, pam_handle_t **ret);
 
 #endif

@@ -1,8 +1,8 @@
-/* Decides whether a shared session (shared.h) is valid on this node.
+/* Decides whether a cluster-wide login session (shared.h) is valid on this node.
  *
- * The registry decides whenever this node can read it. The cache stands in only while the daemon is
+ * The registry decides whenever this node can read it. The cache is used only while the daemon is
  * down, or its replica is older than the one in which the session was seen. So a logout takes
- * effect here as soon as the replica has applied it, like a revoked token; a change waits for the
+ * effect here once the replica has applied it, like a revoked token; a change waits for the
  * replica. */
 #include <stdio.h>
 
@@ -29,7 +29,7 @@ static enum session_state local_session_state(const struct web *web, const struc
     return session_notes_get(web->login->notes, id).state;
 }
 
-/* Record, once, whether this machine has the account of `s`. Returns NULL, or why it cannot. */
+/* Record, once, whether this machine has the session's account. Returns NULL, or an error text. */
 static const char *record_local_account(const struct web *web, const struct shared_session *s,
                                         struct arena *a)
 {
@@ -37,10 +37,10 @@ static const char *record_local_account(const struct web *web, const struct shar
 
     if (s->account[0] == '\0' || local_session_state(web, &s->id) != SESSION_UNSEEN)
         return NULL;
-    const char *why = helper_ask(web->login->helper, s->account, NULL, s->peer, a, &now);
+    const char *why = ask_helper(web->login->helper, s->account, NULL, s->peer, a, &now);
     if (why != NULL)
         return why;
-    /* An equal name alone may belong to another person, with a higher role. */
+    /* Compare the uid, too: the same name may belong to another person, with a higher role. */
     bool is_same = now.refusal[0] == '\0' && now.account.uid == s->uid;
     session_notes_put(web->login->notes,
                       (struct session_note){s->id, is_same ? SESSION_ACCEPTED : SESSION_FOREIGN,
@@ -48,7 +48,7 @@ static const char *record_local_account(const struct web *web, const struct shar
     return NULL;
 }
 
-/* Call this only after the replica has shown the session. */
+/* Cache a session only after it was read from this node's replica of the registry. */
 static void cache_session(const struct web *web, struct session *s)
 {
     s->is_shared = true;
@@ -57,13 +57,13 @@ static void cache_session(const struct web *web, struct session *s)
     sessions_add(web->login->cached, s);
 }
 
-static bool refuse(struct login_refusal *ret, unsigned status, uint32_t code, const char *why)
+static bool deny_login(struct login_refusal *ret, unsigned status, uint32_t code, const char *why)
 {
     *ret = (struct login_refusal){status, code, why};
     return false;
 }
 
-/* Take a session into the cache that another node, or an earlier process, has begun. */
+/* Cache a login session that another node, or an earlier holdfast-web process, has begun. */
 static bool adopt_session(struct exchange *x, const struct shared_session *s, struct session *ret,
                           struct login_refusal *ret_refusal)
 {
@@ -71,15 +71,16 @@ static bool adopt_session(struct exchange *x, const struct shared_session *s, st
     struct session_note note = session_notes_get(x->web->login->notes, &s->id);
 
     if (why != NULL)
-        return refuse(ret_refusal, 503, ERROR_NOT_READY,
-                      arena_printf(x->arena, "the account cannot be checked: %s", why));
+        return deny_login(ret_refusal, 503, ERROR_NOT_READY,
+                          arena_printf(x->arena, "the account cannot be checked: %s", why));
     if (note.state == SESSION_FOREIGN)
-        return refuse(ret_refusal, 401, ERROR_INVALID_HANDLE,
-                      arena_printf(x->arena,
-                                   "this address now leads to a node without a usable account %s "
-                                   "with uid %u. Create the same account on every node, or use a "
-                                   "token. Then log in again",
-                                   s->account, s->uid));
+        return deny_login(
+            ret_refusal, 401, ERROR_INVALID_HANDLE,
+            arena_printf(x->arena,
+                         "this address now leads to a node without a usable account %s "
+                         "with uid %u. Create the same account on every node, or use a "
+                         "token. Then log in again",
+                         s->account, s->uid));
     *ret = (struct session){.id = s->id,
                             .begun_ms = clock_boot_ms(),
                             .kind = s->account[0] != '\0' ? WEB_USER_PASSWORD : WEB_USER_TOKEN,
@@ -91,39 +92,39 @@ static bool adopt_session(struct exchange *x, const struct shared_session *s, st
     return true;
 }
 
-/* Read again, since the login may have happened on another node a moment ago. A barrier can add to
+/* Read the session again: the login may have just happened on another node. A read barrier can grow
  * the Raft log, so an address that keeps sending unknown cookies gets a short wait instead. */
 static uint32_t reread_missing_session(struct exchange *x, const struct key_id *id,
                                        struct shared_session *ret)
 {
     struct throttle *cookies = x->web->login->cookies;
-    bool fresh = throttle_take(cookies, x->peer, clock_boot_ms()) == 0;
+    bool fresh = throttle_count_attempt(cookies, x->peer, clock_boot_ms()) == 0;
 
     if (!fresh)
         sleep_ms(REPLICATION_MS);
-    uint32_t code = shared_get(x->web->link, id, fresh, x->arena, ret);
+    uint32_t code = load_session(x->web->link, id, fresh, x->arena, ret);
     if (fresh && code != ERROR_NOT_FOUND)
-        throttle_refund(cookies, x->peer);
+        throttle_refund_attempt(cookies, x->peer);
     return code;
 }
 
-/* Returns as shared_get(), but ERROR_NOT_FOUND only from a replica that is new enough to know. */
+/* Returns ERROR_NOT_FOUND only if the replica is recent enough to prove the session's absence. */
 static uint32_t read_session(struct exchange *x, const struct key_id *id,
                              const struct session *cached, struct shared_session *ret)
 {
     struct link *link = x->web->link;
     struct shared_replica before = shared_replica(link);
-    uint32_t code = shared_get(link, id, false, x->arena, ret);
+    uint32_t code = load_session(link, id, false, x->arena, ret);
 
     if (code == 0 && before.can_share && strcmp(x->method, "GET") != 0)
-        return shared_get(link, id, true, x->arena, ret) == ERROR_NOT_FOUND ? ERROR_NOT_FOUND : 0;
+        return load_session(link, id, true, x->arena, ret) == ERROR_NOT_FOUND ? ERROR_NOT_FOUND : 0;
     if (code != ERROR_NOT_FOUND || (cached != NULL && before.index >= cached->seen_index))
         return code;
     return before.can_share ? reread_missing_session(x, id, ret) : ERROR_CLUSTER_NO_QUORUM;
 }
 
-bool roaming_find(struct exchange *x, const struct key_id *id, struct session *ret,
-                  struct login_refusal *ret_refusal)
+bool cluster_session_find(struct exchange *x, const struct key_id *id, struct session *ret,
+                          struct login_refusal *ret_refusal)
 {
     struct sessions *cached = x->web->login->cached;
     bool is_cached = sessions_get(cached, id, clock_boot_ms(), ret);
@@ -140,40 +141,40 @@ bool roaming_find(struct exchange *x, const struct key_id *id, struct session *r
     }
     if (is_cached)
         return clock_wall_ms() < ret->expires_ms;
-    return refuse(ret_refusal, 401, ERROR_INVALID_HANDLE,
-                  "this node cannot check your session, because it has no quorum or its daemon "
-                  "does not answer. Log in again, or use another node");
+    return deny_login(ret_refusal, 401, ERROR_INVALID_HANDLE,
+                      "this node cannot check your session, because it has no quorum or its daemon "
+                      "does not answer. Log in again, or use another node");
 }
 
-bool roaming_is_valid(const struct web *web, const struct key_id *id)
+bool cluster_session_is_valid(const struct web *web, const struct key_id *id)
 {
     struct shared_session s;
     struct arena a = {0};
     bool holds = local_session_state(web, id) != SESSION_CLOSED &&
-                 shared_get(web->link, id, false, &a, &s) != ERROR_NOT_FOUND;
+                 load_session(web->link, id, false, &a, &s) != ERROR_NOT_FOUND;
 
     arena_release(&a);
     return holds;
 }
 
-bool roaming_begin(struct exchange *x, struct session *s)
+bool cluster_session_begin(struct exchange *x, struct session *s)
 {
     struct shared_session shared = {s->id,           expiry_from_now_ms(), s->token,
                                     s->account.name, s->account.uid,       x->peer};
 
-    if (!shared_add(x->web->link, &shared))
+    if (!shared_session_add(x->web->link, &shared))
         return false;
     if (s->kind == WEB_USER_PASSWORD)
         session_notes_put(
             x->web->login->notes,
             (struct session_note){s->id, SESSION_ACCEPTED, s->account.stamp, shared.expires_ms});
     s->expires_ms = shared.expires_ms;
-    if (shared_get(x->web->link, &s->id, true, x->arena, &shared) == 0)
+    if (load_session(x->web->link, &s->id, true, x->arena, &shared) == 0)
         cache_session(x->web, s);
     return true;
 }
 
-enum roaming_closed roaming_close(struct exchange *x, const struct key_id *id)
+enum roaming_closed cluster_session_close(struct exchange *x, const struct key_id *id)
 {
     struct web_login *l = x->web->login;
     struct shared_session shared;
@@ -181,16 +182,16 @@ enum roaming_closed roaming_close(struct exchange *x, const struct key_id *id)
     bool is_cached = sessions_get(l->cached, id, clock_boot_ms(), &s);
     uint32_t code = read_session(x, id, is_cached ? &s : NULL, &shared);
 
-    /* A cookie that anybody can make up must cause neither a note nor a write. */
+    /* An unknown cookie, which anybody can make up, must cause no write to disk or registry. */
     if (code != 0 && !is_cached)
         return code == ERROR_NOT_FOUND ? ROAMING_CLOSED : ROAMING_UNKNOWN;
     session_notes_put(l->notes,
                       (struct session_note){*id, SESSION_CLOSED, 0, expiry_from_now_ms()});
     sessions_remove(l->cached, id);
-    return shared_remove(x->web->link, id) ? ROAMING_CLOSED : ROAMING_CLOSED_HERE;
+    return shared_session_remove(x->web->link, id) ? ROAMING_CLOSED : ROAMING_CLOSED_HERE;
 }
 
-/* Wait `ms`. Returns false if holdfast-web stops. */
+/* Returns false if holdfast-web is stopping. */
 static bool sleep_unless_stopping(const struct web *web, unsigned ms)
 {
     uint64_t now_ms = clock_boot_ms(), end_ms = now_ms + ms;
@@ -202,8 +203,8 @@ static bool sleep_unless_stopping(const struct web *web, unsigned ms)
     return false;
 }
 
-/* Drop the cached sessions that the replica has removed: the cache must not bring them back when
- * the daemon is down. `all` only saves reads; it is also empty if the daemon has not answered. */
+/* Drop cached sessions that the registry no longer has, or the cache would revive them while the
+ * daemon is down. The list `all` only saves reads; it is empty if the daemon has not answered. */
 static void drop_removed_sessions(const struct web *web, const struct shared_session *all,
                                   unsigned count, struct arena *a)
 {
@@ -212,14 +213,14 @@ static void drop_removed_sessions(const struct web *web, const struct shared_ses
     struct shared_session shared;
     struct session s;
 
-    for (unsigned i = sessions_ids(cached, ids); i-- > 0 && sleep_unless_stopping(web, 0);) {
+    for (unsigned i = sessions_list_ids(cached, ids); i-- > 0 && sleep_unless_stopping(web, 0);) {
         unsigned at = 0;
 
         while (at < count && !key_id_equal(&all[at].id, &ids[i]))
             at++;
         if (at == count && sessions_get(cached, &ids[i], clock_boot_ms(), &s) &&
             s.seen_index != 0 && shared_replica(web->link).index >= s.seen_index &&
-            shared_get(web->link, &ids[i], false, a, &shared) == ERROR_NOT_FOUND) {
+            load_session(web->link, &ids[i], false, a, &shared) == ERROR_NOT_FOUND) {
             sessions_remove(cached, &ids[i]);
             session_notes_put(web->login->notes,
                               (struct session_note){s.id, SESSION_CLOSED, 0, s.expires_ms});
@@ -227,10 +228,11 @@ static void drop_removed_sessions(const struct web *web, const struct shared_ses
     }
 }
 
-/* Close the sessions whose password has changed here, even if they are used only elsewhere: a node
- * that was down at the login has no earlier password to compare. Each account is checked once. */
-static void check_passwords(const struct web *web, const struct shared_session *all, unsigned count,
-                            struct arena *a)
+/* Close sessions whose password has changed on this machine, even those used only elsewhere: a node
+ * that was down at the login has no old password to compare. Each account is checked once. */
+static void close_sessions_with_changed_password(const struct web *web,
+                                                 const struct shared_session *all, unsigned count,
+                                                 struct arena *a)
 {
     struct session_note *notes = arena_alloc(a, (count + 1) * sizeof *notes);
     struct helper_answer now;
@@ -240,12 +242,12 @@ static void check_passwords(const struct web *web, const struct shared_session *
     for (unsigned i = 0; i < count && sleep_unless_stopping(web, 0); i++) {
         if (notes[i].state != SESSION_ACCEPTED || all[i].expires_ms <= clock_wall_ms())
             continue;
-        if (helper_ask(web->login->helper, all[i].account, NULL, all[i].peer, a, &now) != NULL)
+        if (ask_helper(web->login->helper, all[i].account, NULL, all[i].peer, a, &now) != NULL)
             return;
         for (unsigned j = i; j < count && now.refusal[0] == '\0'; j++) {
             if (notes[j].state != SESSION_ACCEPTED || strcmp(all[j].account, all[i].account) != 0)
                 continue;
-            notes[j].state = SESSION_CLOSED; /* In this copy, it also marks the note as done. */
+            notes[j].state = SESSION_CLOSED; /* In this local array, CLOSED also means checked. */
             if (notes[j].stamp == now.account.stamp)
                 continue;
             session_notes_put(web->login->notes, notes[j]);
@@ -255,9 +257,9 @@ static void check_passwords(const struct web *web, const struct shared_session *
     }
 }
 
-/* An account is noted soon after the login, and not at the session's first request here: otherwise
- * a password that was changed in between would go unnoticed. */
-void *roaming_sweep(void *data)
+/* A session's account is recorded soon after the login, not at the session's first request to this
+ * node: otherwise a password change in between would go unnoticed. */
+void *session_sweeper_thread(void *data)
 {
     const struct web *web = data;
     uint64_t check_ms = 0;
@@ -265,17 +267,17 @@ void *roaming_sweep(void *data)
     while (sleep_unless_stopping(web, SWEEP_MS)) {
         struct shared_session *all;
         struct arena a = {0};
-        unsigned count = shared_list(web->link, &a, &all);
+        unsigned count = shared_sessions_list(web->link, &a, &all);
         bool helper_works = true;
 
         drop_removed_sessions(web, all, count, &a);
         if (clock_boot_ms() >= check_ms) {
-            check_passwords(web, all, count, &a);
+            close_sessions_with_changed_password(web, all, count, &a);
             check_ms = clock_boot_ms() + web->config->recheck_s * UINT64_C(1000);
         }
         for (unsigned i = 0; i < count && sleep_unless_stopping(web, 0); i++) {
             if (local_session_state(web, &all[i].id) == SESSION_CLOSED)
-                shared_remove(web->link, &all[i].id);
+                shared_session_remove(web->link, &all[i].id);
             else if (helper_works && all[i].expires_ms > clock_wall_ms())
                 helper_works = record_local_account(web, &all[i], &a) == NULL;
         }

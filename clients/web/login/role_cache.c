@@ -33,7 +33,7 @@ struct role_cache {
     unsigned count;
 };
 
-/* A line of the file is: id, role, time, name. */
+/* A line of the role cache file has: user ID, role, time of the check, user name. */
 static bool entry_parse(char *line, struct entry *ret)
 {
     const char *id = strsep(&line, " "), *role = strsep(&line, " "), *time = strsep(&line, " ");
@@ -71,7 +71,7 @@ void role_cache_free(struct role_cache *v)
     free(v);
 }
 
-/* A file that cannot be replaced is removed: it may hold a token that was revoked. */
+/* If the cache file cannot be replaced, remove it: it may list a token that was revoked. */
 static void save_cache(const struct role_cache *v)
 {
     const struct file_options options = {
@@ -88,7 +88,7 @@ static void save_cache(const struct role_cache *v)
     bytes_release(&text);
 }
 
-static struct web_user_id id_of(const struct web_user *user)
+static struct web_user_id make_user_id(const struct web_user *user)
 {
     const char *kind = web_user_kind_name(user->kind);
     struct web_user_id id;
@@ -122,7 +122,7 @@ static struct entry *entry_allocate(struct role_cache *v)
 
 void role_cache_put(struct role_cache *v, const struct web_user *user, uint64_t now_s)
 {
-    struct entry now = {.id = id_of(user), .cached_role.role = user->role, .given_s = now_s};
+    struct entry now = {.id = make_user_id(user), .cached_role.role = user->role, .given_s = now_s};
 
     snprintf(now.cached_role.name, sizeof now.cached_role.name, "%s", user->name);
     pthread_mutex_lock(&v->lock);
@@ -142,7 +142,7 @@ void role_cache_put(struct role_cache *v, const struct web_user *user, uint64_t 
 bool role_cache_get(struct role_cache *v, const struct web_user *user, uint64_t now_s,
                     struct cached_role *ret)
 {
-    struct web_user_id id = id_of(user);
+    struct web_user_id id = make_user_id(user);
 
     pthread_mutex_lock(&v->lock);
     const struct entry *e = entry_find(v, &id);

@@ -10,7 +10,7 @@
 
 enum {
     ROLE_CACHE_S = 86400,  /* How long a role stays cached after the last check. */
-    ROLE_CACHE_MAX = 1024, /* Beyond that, the oldest one is forgotten. */
+    ROLE_CACHE_MAX = 1024, /* When the cache is full, the oldest entry is dropped. */
 };
 
 struct cached_role {
@@ -20,7 +20,7 @@ struct cached_role {
 
 struct role_cache;
 
-struct role_cache *role_cache_new(const char *directory); /* Reads the file, if there is one. */
+struct role_cache *role_cache_new(const char *directory); /* Loads the cache file, if any. */
 void role_cache_free(struct role_cache *v);
 
 /* Remember the name and the role of `user`, at `now_s` since 1970. A token or a certificate without

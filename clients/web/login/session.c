@@ -18,8 +18,8 @@
 
 /* ------------------------------------------------------------------- cookie */
 
-/* A browser sends the cookies of a host to all its ports. So the name has the port as
- * the browser knows it. The prefix keeps other hosts of the domain from setting the cookie. */
+/* A browser sends a host's cookies to all its ports, so a cookie's name includes the port that the
+ * browser uses. The __Host- prefix keeps other hosts of the domain from setting the cookie. */
 static const char *cookie_prefix(struct exchange *x)
 {
     struct address host = {0};
@@ -40,15 +40,15 @@ static const char *cookie_name(struct exchange *x, bool shared)
                         (uint32_t)digest_bytes(node, strlen(node)));
 }
 
-static bool cookie_id(struct exchange *x, bool shared, struct key_id *ret)
+static bool get_session_id_from_cookie(struct exchange *x, bool shared, struct key_id *ret)
 {
     const char *cookie = http_cookie(x, cookie_name(x, shared));
 
     return cookie != NULL && api_token_digest(cookie, ret);
 }
 
-/* Get the names of the request's cookies that are for one node only, and return their number. */
-static unsigned node_cookies(struct exchange *x, const char *ret[NODE_COOKIES_MAX])
+/* Get the names of the request's cookies for single-node sessions, and return their number. */
+static unsigned list_node_local_cookies(struct exchange *x, const char *ret[NODE_COOKIES_MAX])
 {
     const char *at = http_header(x, "Cookie"), *stem = cookie_prefix(x);
     size_t len = strlen(stem);
@@ -73,7 +73,7 @@ static void delete_node_cookies(struct exchange *x)
 {
     const char *names[NODE_COOKIES_MAX];
 
-    for (unsigned i = node_cookies(x, names); i-- > 0;)
+    for (unsigned i = list_node_local_cookies(x, names); i-- > 0;)
         cookie_set(x, names[i], "");
 }
 
@@ -88,12 +88,12 @@ static bool session_find(struct exchange *x, struct session *ret, struct login_r
     const char *names[NODE_COOKIES_MAX];
     struct key_id id;
 
-    if (cookie_id(x, true, &id) && roaming_find(x, &id, ret, ret_refusal))
+    if (get_session_id_from_cookie(x, true, &id) && cluster_session_find(x, &id, ret, ret_refusal))
         return true;
-    bool has_own = cookie_id(x, false, &id);
+    bool has_own = get_session_id_from_cookie(x, false, &id);
     if (has_own && sessions_get(x->web->login->sessions, &id, clock_boot_ms(), ret))
         return true;
-    if (node_cookies(x, names) > (has_own ? 1 : 0))
+    if (list_node_local_cookies(x, names) > (has_own ? 1 : 0))
         *ret_refusal = (struct login_refusal){
             401, ERROR_INVALID_HANDLE,
             "this address now leads to another node, and a session that began without quorum or "
@@ -102,21 +102,21 @@ static bool session_find(struct exchange *x, struct session *ret, struct login_r
     return false;
 }
 
-static bool is_valid_here(const struct web *web, const struct key_id *id)
+static bool local_session_is_valid(const struct web *web, const struct key_id *id)
 {
     struct session s;
 
     return sessions_get(web->login->sessions, id, clock_boot_ms(), &s);
 }
 
-/* Close the sessions that the request's cookies name. */
 static enum roaming_closed session_close(struct exchange *x)
 {
     struct key_id id;
 
-    if (cookie_id(x, false, &id))
+    if (get_session_id_from_cookie(x, false, &id))
         sessions_remove(x->web->login->sessions, &id);
-    return cookie_id(x, true, &id) ? roaming_close(x, &id) : ROAMING_CLOSED;
+    return get_session_id_from_cookie(x, true, &id) ? cluster_session_close(x, &id)
+                                                    : ROAMING_CLOSED;
 }
 
 /* ------------------------------------------------------ a valid session */
@@ -129,8 +129,8 @@ static void set_user_from_account(struct exchange *x, const struct account *acco
     v->name = v->account->name;
 }
 
-/* Returns NULL if the session may go on with `now`, or why it may not. */
-static const char *account_fault(const struct session *s, const struct helper_answer *now)
+/* Returns NULL if the account's current data `now` still permit the session, or else the reason. */
+static const char *check_account_unchanged(const struct session *s, const struct helper_answer *now)
 {
     if (now->refusal[0] != '\0')
         return now->refusal;
@@ -139,8 +139,8 @@ static const char *account_fault(const struct session *s, const struct helper_an
     return now->account.stamp != s->account.stamp ? "the password was changed or locked" : NULL;
 }
 
-/* Make x->user the account of `s`, as it is now. Returns NULL, or why the session must close. */
-static const char *identify_account(struct exchange *x, struct session *s)
+/* Set x->user from the session's account, rechecked if due. Returns NULL, or why it must close. */
+static const char *authenticate_password_session(struct exchange *x, struct session *s)
 {
     struct web_login *l = x->web->login;
     uint64_t now_ms = clock_boot_ms();
@@ -150,13 +150,13 @@ static const char *identify_account(struct exchange *x, struct session *s)
     if (s->checked_ms == 0 || now_ms >= s->checked_ms + l->config->recheck_s * UINT64_C(1000)) {
         struct helper_answer *now = arena_alloc(x->arena, sizeof *now);
 
-        why = helper_ask(l->helper, s->account.name, NULL, x->peer, x->arena, now);
+        why = ask_helper(l->helper, s->account.name, NULL, x->peer, x->arena, now);
         if (why != NULL) {
             web_user_refuse(&x->user, 503, ERROR_NOT_READY,
                             arena_printf(x->arena, "the account cannot be checked: %s", why));
             return NULL;
         }
-        if ((why = account_fault(s, now)) != NULL)
+        if ((why = check_account_unchanged(s, now)) != NULL)
             return why;
         s->account = now->account;
         s->checked_ms = now_ms;
@@ -167,8 +167,8 @@ static const char *identify_account(struct exchange *x, struct session *s)
     return NULL;
 }
 
-/* Do as identify_account() does, for a session that was begun with a token. */
-static const char *identify_token(struct exchange *x, const struct session *s)
+/* Set x->user from the session's API token. Returns NULL, or why the session must be closed. */
+static const char *authenticate_token_session(struct exchange *x, const struct session *s)
 {
     struct web_user *v = web_user_init(x, WEB_USER_TOKEN);
 
@@ -177,15 +177,17 @@ static const char *identify_token(struct exchange *x, const struct session *s)
     return v->refusal.status == 401 ? v->refusal.why : NULL;
 }
 
-bool session_identify(struct exchange *x, struct login_refusal *ret_refusal)
+bool authenticate_by_session_cookie(struct exchange *x, struct login_refusal *ret_refusal)
 {
     struct session s;
 
     if (!session_find(x, &s, ret_refusal))
         return false;
-    const char *why = s.kind == WEB_USER_TOKEN ? identify_token(x, &s) : identify_account(x, &s);
+    const char *why = s.kind == WEB_USER_TOKEN ? authenticate_token_session(x, &s)
+                                               : authenticate_password_session(x, &s);
     if (why == NULL) {
-        x->session = (struct http_session){s.is_shared ? roaming_is_valid : is_valid_here, s.id};
+        x->session = (struct http_session){
+            s.is_shared ? cluster_session_is_valid : local_session_is_valid, s.id};
         return true;
     }
     session_close(x);
@@ -195,21 +197,21 @@ bool session_identify(struct exchange *x, struct login_refusal *ret_refusal)
 
 /* --------------------------------------------------------------- logging in */
 
-/* The web user never learns what was wrong, and the log gets no name that is no account's: people
- * type their password into the wrong field. */
+/* The client never learns which credential was wrong. The log gets only names of real accounts,
+ * because people type their password into the name field. */
 static void refuse_password(struct exchange *x, const char *account, const char *why)
 {
     x->user.name = account[0] != '\0' ? arena_printf(x->arena, "%s", account) : "somebody";
     web_user_refuse(&x->user, 401, ERROR_LOGON_FAILURE,
                     "the name or the password is wrong, or the account may not log in");
-    login_note_failure(x, why);
+    login_record_failure(x, why);
 }
 
 static void login_by_password(struct exchange *x, const struct value *body)
 {
     struct web_login *l = x->web->login;
     struct web_user *v = web_user_init(x, WEB_USER_PASSWORD);
-    unsigned wait_s = throttle_take(l->passwords, x->peer, clock_boot_ms());
+    unsigned wait_s = throttle_count_attempt(l->passwords, x->peer, clock_boot_ms());
     const char *name, *password, *why;
     struct helper_answer answer;
 
@@ -220,10 +222,10 @@ static void login_by_password(struct exchange *x, const struct value *body)
                !value_get_str(body, "password", PASSWORD_BYTES_MAX, &password)) {
         refuse_password(x, "", "the name or the password is malformed, or too long");
         return;
-    } else if ((why = helper_ask(l->helper, name, password, x->peer, x->arena, &answer)) != NULL) {
-        /* The try counts if PAM has seen it: a guess that makes PAM slow must not be free. */
+    } else if ((why = ask_helper(l->helper, name, password, x->peer, x->arena, &answer)) != NULL) {
+        /* The attempt counts if it reached PAM: a guess that makes PAM slow must not be free. */
         if (why == HELPER_BUSY)
-            throttle_refund(l->passwords, x->peer);
+            throttle_refund_attempt(l->passwords, x->peer);
         web_user_refuse(v, 503, ERROR_NOT_READY,
                         arena_printf(x->arena, "the password cannot be checked: %s", why));
     } else if (answer.refusal[0] != '\0') {
@@ -234,12 +236,12 @@ static void login_by_password(struct exchange *x, const struct value *body)
         web_user_authorize(x, true);
     }
     if (v->role != ROLE_NONE)
-        throttle_refund(l->passwords, x->peer);
+        throttle_refund_attempt(l->passwords, x->peer);
     else
-        login_note_failure(x, v->refusal.why);
+        login_record_failure(x, v->refusal.why);
 }
 
-static void answer_with_user(struct exchange *x)
+static void reply_with_user_info(struct exchange *x)
 {
     http_answer_json(x, 200,
                      TREE_OF(TREE_PAIR("name", tree_text(x->user.name)),
@@ -248,7 +250,7 @@ static void answer_with_user(struct exchange *x)
                              TREE_PAIR("node", tree_text(x->web->config->node))));
 }
 
-static bool cookie_make(struct exchange *x, struct bearer *ret, struct key_id *ret_id)
+static bool generate_session_cookie(struct exchange *x, struct bearer *ret, struct key_id *ret_id)
 {
     if (api_token_generate(ret) == 0 && api_token_digest(ret->text, ret_id))
         return true;
@@ -263,16 +265,16 @@ static void session_begin(struct exchange *x)
     struct session s = {.kind = v->kind, .token = v->key, .begun_ms = clock_boot_ms()};
     struct bearer cookie;
 
-    if (!cookie_make(x, &cookie, &s.id))
+    if (!generate_session_cookie(x, &cookie, &s.id))
         return;
     session_close(x);
     if (v->kind == WEB_USER_PASSWORD)
         s.account = *v->account;
     s.checked_ms = s.begun_ms;
-    if (roaming_begin(x, &s)) {
+    if (cluster_session_begin(x, &s)) {
         delete_node_cookies(x);
         cookie_set(x, cookie_name(x, true), cookie.text);
-    } else if (cookie_make(x, &cookie, &s.id)) {
+    } else if (generate_session_cookie(x, &cookie, &s.id)) {
         sessions_add(l->sessions, &s);
         delete_shared_cookie(x);
         cookie_set(x, cookie_name(x, false), cookie.text);
@@ -282,12 +284,12 @@ static void session_begin(struct exchange *x)
     l->counts[LOGIN_ACCEPTED]++;
     log_info("login", "logged in: %s from %s by %s: role %s", v->name, x->peer,
              web_user_kind_name(v->kind), role_name(v->role));
-    answer_with_user(x);
+    reply_with_user_info(x);
 }
 
 static void log_in(struct exchange *x)
 {
-    const struct value *body = http_body_json(x);
+    const struct value *body = http_parse_json_body(x);
     const char *token;
 
     if (body == NULL)
@@ -333,6 +335,6 @@ void login_handle_session(struct exchange *x)
         http_problem(x, 405, ERROR_NOT_SUPPORTED,
                      "the session endpoint accepts only GET, POST and DELETE");
     } else if (login_require(x, ROLE_READ)) {
-        answer_with_user(x);
+        reply_with_user_info(x);
     }
 }

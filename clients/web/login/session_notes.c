@@ -23,7 +23,7 @@ struct session_notes {
     unsigned count;
 };
 
-/* A line of the file is: id, standing, stamp, expiry. */
+/* A line of the sessions file has: session ID, state, password stamp, expiry time. */
 static bool note_parse(char *line, struct session_note *ret)
 {
     const char *id = strsep(&line, " "), *rest = line;

@@ -30,7 +30,7 @@ void sessions_free(struct sessions *s)
 }
 
 /* Returns s->count if there is no such session. */
-static unsigned session_index(const struct sessions *s, const struct key_id *id)
+static unsigned find_session_index(const struct sessions *s, const struct key_id *id)
 {
     unsigned at = 0;
 
@@ -39,7 +39,7 @@ static unsigned session_index(const struct sessions *s, const struct key_id *id)
     return at;
 }
 
-static void remove_at(struct sessions *s, unsigned at)
+static void remove_session_at(struct sessions *s, unsigned at)
 {
     free(s->all[at]);
     for (s->count--; at < s->count; at++)
@@ -63,9 +63,9 @@ void sessions_add(struct sessions *s, const struct session *session)
             oldest = at;
         }
     if (own == SESSIONS_PER_USER_MAX)
-        remove_at(s, oldest);
+        remove_session_at(s, oldest);
     else if (s->count == SESSIONS_MAX)
-        remove_at(s, 0);
+        remove_session_at(s, 0);
     s->all[s->count++] = memcpy(xmalloc(sizeof *session), session, sizeof *session);
     pthread_mutex_unlock(&s->lock);
 }
@@ -74,8 +74,8 @@ bool sessions_get(struct sessions *s, const struct key_id *id, uint64_t now_ms, 
 {
     pthread_mutex_lock(&s->lock);
     while (s->count > 0 && s->all[0]->begun_ms + SESSION_S * UINT64_C(1000) <= now_ms)
-        remove_at(s, 0);
-    unsigned at = session_index(s, id);
+        remove_session_at(s, 0);
+    unsigned at = find_session_index(s, id);
     bool found = at < s->count;
     if (found)
         *ret = *s->all[at];
@@ -86,13 +86,13 @@ bool sessions_get(struct sessions *s, const struct key_id *id, uint64_t now_ms, 
 void sessions_update(struct sessions *s, const struct session *session)
 {
     pthread_mutex_lock(&s->lock);
-    unsigned at = session_index(s, &session->id);
+    unsigned at = find_session_index(s, &session->id);
     if (at < s->count)
         *s->all[at] = *session;
     pthread_mutex_unlock(&s->lock);
 }
 
-unsigned sessions_ids(struct sessions *s, struct key_id ret[SESSIONS_MAX])
+unsigned sessions_list_ids(struct sessions *s, struct key_id ret[SESSIONS_MAX])
 {
     pthread_mutex_lock(&s->lock);
     unsigned count = s->count;
@@ -105,8 +105,8 @@ unsigned sessions_ids(struct sessions *s, struct key_id ret[SESSIONS_MAX])
 void sessions_remove(struct sessions *s, const struct key_id *id)
 {
     pthread_mutex_lock(&s->lock);
-    unsigned at = session_index(s, id);
+    unsigned at = find_session_index(s, id);
     if (at < s->count)
-        remove_at(s, at);
+        remove_session_at(s, at);
     pthread_mutex_unlock(&s->lock);
 }

@@ -7,7 +7,7 @@
 
 enum {
     SESSION_S = 12 * 3600,
-    /* Beyond either limit a new session drops the oldest one: of its web user, or of all. */
+    /* At either limit, a new session evicts the oldest session: the same user's, or anybody's. */
     SESSIONS_PER_USER_MAX = 32,
     SESSIONS_MAX = 1024,
 };
@@ -18,9 +18,9 @@ struct session {
     enum web_user_kind kind; /* WEB_USER_PASSWORD or WEB_USER_TOKEN. */
     struct key_id token;
     struct account account;
-    uint64_t checked_ms; /* When the helper was last asked about `account`; 0: never. */
-    bool is_shared;      /* This is a cached session of shared.h, with the following fields. */
-    uint64_t seen_index; /* A replica with this index has applied the login. */
+    uint64_t checked_ms; /* When PAM last checked `account`; 0: never. */
+    bool is_shared;      /* The session is cluster-wide (shared.h); the next members are set. */
+    uint64_t seen_index; /* A log index at which the login is known to be applied. */
     uint64_t expires_ms; /* Since 1970. */
 };
 
@@ -30,13 +30,13 @@ struct sessions *sessions_new(void);
 void sessions_free(struct sessions *s);
 
 void sessions_add(struct sessions *s, const struct session *session);
-/* Returns false if there is no such session, or its time is over. */
+/* Get a login session by its ID. Returns false if the session is unknown or has expired. */
 bool sessions_get(struct sessions *s, const struct key_id *id, uint64_t now_ms,
                   struct session *ret);
 /* Replace the session that has the id of `session`, unless it was closed meanwhile. */
 void sessions_update(struct sessions *s, const struct session *session);
 void sessions_remove(struct sessions *s, const struct key_id *id);
 /* Get the ids of all sessions, and return their number. */
-unsigned sessions_ids(struct sessions *s, struct key_id ret[SESSIONS_MAX]);
+unsigned sessions_list_ids(struct sessions *s, struct key_id ret[SESSIONS_MAX]);
 
 #endif

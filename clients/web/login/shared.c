@@ -15,7 +15,7 @@ enum {
     REG_BINARY_TYPE = 3,
     READ_MS = 2000,
     WRITE_MS = 5000,
-    REMOVALS_MAX = 512, /* For each login; a write has at most 1024 steps. */
+    REMOVALS_MAX = 512, /* Old sessions deleted per login; a write has at most 1024 steps. */
 };
 
 static uint32_t call_daemon(struct link *link, const char *method, const struct value *params,
@@ -41,7 +41,7 @@ struct shared_replica shared_replica(struct link *link)
     return replica;
 }
 
-/* A user with full access can write anything into the registry. */
+/* Validate the stored session: a user with full access can write anything into the registry. */
 static struct shared_session session_decode(const struct key_id *id, const struct value *stored,
                                             struct arena *a)
 {
@@ -72,8 +72,8 @@ static struct bytes session_encode(const struct shared_session *session)
     return message_take(&m);
 }
 
-/* Get a step of registry.write; or with a NULL `verb`, one of registry.read. */
-static struct value registry_step(struct arena *a, const char *verb, const struct key_id *id)
+/* Build a step for the API call registry.write; with a NULL `verb`, for registry.read. */
+static struct value build_registry_step(struct arena *a, const char *verb, const struct key_id *id)
 {
     struct value step = tree_map_of(a, "key", tree_text(KEY));
 
@@ -83,13 +83,13 @@ static struct value registry_step(struct arena *a, const char *verb, const struc
     return step;
 }
 
-uint32_t shared_get(struct link *link, const struct key_id *id, bool fresh, struct arena *a,
-                    struct shared_session *ret)
+uint32_t load_session(struct link *link, const struct key_id *id, bool fresh, struct arena *a,
+                      struct shared_session *ret)
 {
     struct value reads = TREE_ARRAY;
     const struct value *answer;
 
-    tree_append(a, &reads, registry_step(a, NULL, id));
+    tree_append(a, &reads, build_registry_step(a, NULL, id));
     uint32_t code =
         call_daemon(link, "registry.read",
                     TREE_OF(TREE_PAIR("reads", reads), TREE_PAIR("stale", tree_bool(!fresh)),
@@ -103,14 +103,14 @@ uint32_t shared_get(struct link *link, const struct key_id *id, bool fresh, stru
     return clock_wall_ms() < ret->expires_ms ? 0 : ERROR_NOT_FOUND;
 }
 
-static int newest_first(const void *first, const void *second)
+static int compare_sessions_newest_first(const void *first, const void *second)
 {
     const struct shared_session *a = first, *b = second;
 
     return (a->expires_ms < b->expires_ms) - (a->expires_ms > b->expires_ms);
 }
 
-unsigned shared_list(struct link *link, struct arena *a, struct shared_session **ret)
+unsigned shared_sessions_list(struct link *link, struct arena *a, struct shared_session **ret)
 {
     const struct value *key;
     uint32_t code = call_daemon(
@@ -124,11 +124,11 @@ unsigned shared_list(struct link *link, struct arena *a, struct shared_session *
     for (uint32_t i = 0; i < values.len; i++)
         if (key_id_parse(value_text(&values.items[i], "name"), &id))
             (*ret)[count++] = session_decode(&id, &values.items[i], a);
-    qsort(*ret, count, sizeof **ret, newest_first);
+    qsort(*ret, count, sizeof **ret, compare_sessions_newest_first);
     return count;
 }
 
-static bool write_steps(struct link *link, struct value steps, struct arena *a)
+static bool write_registry_steps(struct link *link, struct value steps, struct arena *a)
 {
     const struct value *answer;
 
@@ -139,37 +139,37 @@ static bool write_steps(struct link *link, struct value steps, struct arena *a)
                &answer) == 0;
 }
 
-bool shared_add(struct link *link, const struct shared_session *s)
+bool shared_session_add(struct link *link, const struct shared_session *s)
 {
     struct arena a = {0};
     struct bytes data = session_encode(s);
-    struct value steps = TREE_ARRAY, set = registry_step(&a, "set", &s->id);
+    struct value steps = TREE_ARRAY, set = build_registry_step(&a, "set", &s->id);
     struct shared_session *all;
-    unsigned count = shared_list(link, &a, &all), own = 1, kept = 1;
+    unsigned count = shared_sessions_list(link, &a, &all), own = 1, kept = 1;
 
     for (unsigned i = 0; i < count && steps.len < REMOVALS_MAX; i++) {
         bool is_own = all[i].uid == s->uid && key_id_equal(&all[i].token, &s->token);
 
         if (all[i].expires_ms <= clock_wall_ms() || (is_own && ++own > SESSIONS_PER_USER_MAX) ||
             ++kept > SESSIONS_MAX)
-            tree_append(&a, &steps, registry_step(&a, "delete", &all[i].id));
+            tree_append(&a, &steps, build_registry_step(&a, "delete", &all[i].id));
     }
     tree_put(&a, &set, "type", tree_uint(REG_BINARY_TYPE));
     tree_put(&a, &set, "data", (struct value){VALUE_BIN, (uint32_t)data.len, .bin = data.data});
     tree_append(&a, &steps, set);
-    bool stored = write_steps(link, steps, &a);
+    bool stored = write_registry_steps(link, steps, &a);
     bytes_release(&data);
     arena_release(&a);
     return stored;
 }
 
-bool shared_remove(struct link *link, const struct key_id *id)
+bool shared_session_remove(struct link *link, const struct key_id *id)
 {
     struct value steps = TREE_ARRAY;
     struct arena a = {0};
 
-    tree_append(&a, &steps, registry_step(&a, "delete", id));
-    bool stored = write_steps(link, steps, &a);
+    tree_append(&a, &steps, build_registry_step(&a, "delete", id));
+    bool stored = write_registry_steps(link, steps, &a);
     arena_release(&a);
     return stored;
 }

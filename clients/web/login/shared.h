@@ -13,30 +13,30 @@
 
 struct shared_session {
     struct key_id id;
-    uint64_t expires_ms; /* Since 1970; 0 if the value is damaged. */
-    struct key_id token; /* None: a login by password. */
+    uint64_t expires_ms; /* The expiry time since 1970; 0 if the value is damaged. */
+    struct key_id token; /* The API token's digest; zero for a password login. */
     const char *account; /* "" with a token. */
     uint32_t uid;
     const char *peer; /* The IP address that has logged in. */
 };
 
-/* This node's replica. All zero if the daemon does not answer. */
+/* The status of this node's replica of the cluster state; all zero if the daemon is down. */
 struct shared_replica {
     uint64_t index;
     bool can_share; /* The node has quorum, and all nodes know shared sessions. */
 };
 struct shared_replica shared_replica(struct link *link);
 
-/* Read one session, with its strings in `a`: from this node's replica, or linearizably if `fresh`.
- * Returns 0, ERROR_NOT_FOUND if it is absent or has expired, or why the daemon cannot know. */
-uint32_t shared_get(struct link *link, const struct key_id *id, bool fresh, struct arena *a,
-                    struct shared_session *ret);
-/* List the sessions of this node's replica in `a`, the newest first, including expired ones. */
-unsigned shared_list(struct link *link, struct arena *a, struct shared_session **ret);
+/* Read a login session from this node's replica, or linearizably if `fresh`; strings go into the
+ * arena. Returns 0, ERROR_NOT_FOUND if the session is absent or expired, or the daemon's error. */
+uint32_t load_session(struct link *link, const struct key_id *id, bool fresh, struct arena *a,
+                      struct shared_session *ret);
+/* List the login sessions in this node's replica, newest first, including expired ones. */
+unsigned shared_sessions_list(struct link *link, struct arena *a, struct shared_session **ret);
 
 /* Add `s`, and remove the sessions that have expired or exceed the limits of sessions.h. These two
  * functions return whether a majority has stored the change. */
-bool shared_add(struct link *link, const struct shared_session *s);
-bool shared_remove(struct link *link, const struct key_id *id);
+bool shared_session_add(struct link *link, const struct shared_session *s);
+bool shared_session_remove(struct link *link, const struct key_id *id);
 
 #endif

@@ -33,8 +33,8 @@ void throttle_free(struct throttle *t)
     free(t);
 }
 
-/* An IPv4 address takes the last bytes, which are zero for IPv6. */
-static struct in6_addr network_of(const char *peer)
+/* The key is an IPv6 /64 prefix, or an IPv4 address in the last bytes, which are zero for IPv6. */
+static struct in6_addr get_throttle_key(const char *peer)
 {
     struct in6_addr network = {0};
 
@@ -45,7 +45,7 @@ static struct in6_addr network_of(const char *peer)
     return network;
 }
 
-static struct tries *tries_find(struct throttle *t, const struct in6_addr *network)
+static struct tries *find_attempt_counter(struct throttle *t, const struct in6_addr *network)
 {
     for (unsigned i = 0; i < t->count; i++)
         if (memcmp(&t->all[i].network, network, sizeof *network) == 0)
@@ -53,7 +53,8 @@ static struct tries *tries_find(struct throttle *t, const struct in6_addr *netwo
     return NULL;
 }
 
-static struct tries *tries_add(struct throttle *t, const struct in6_addr *network, uint64_t now_ms)
+static struct tries *add_counter(struct throttle *t, const struct in6_addr *network,
+                                 uint64_t now_ms)
 {
     struct tries *place = t->all;
 
@@ -66,15 +67,15 @@ static struct tries *tries_add(struct throttle *t, const struct in6_addr *networ
     return place;
 }
 
-unsigned throttle_take(struct throttle *t, const char *peer, uint64_t now_ms)
+unsigned throttle_count_attempt(struct throttle *t, const char *peer, uint64_t now_ms)
 {
-    struct in6_addr network = network_of(peer);
+    struct in6_addr network = get_throttle_key(peer);
     unsigned wait_s = 0;
 
     pthread_mutex_lock(&t->lock);
-    struct tries *tries = tries_find(t, &network);
+    struct tries *tries = find_attempt_counter(t, &network);
     if (tries == NULL)
-        tries = tries_add(t, &network, now_ms);
+        tries = add_counter(t, &network, now_ms);
     if (tries->until_ms <= now_ms || tries->count == 0)
         *tries = (struct tries){network, now_ms + THROTTLE_MS, 0};
     if (tries->count < THROTTLE_TRIES)
@@ -85,12 +86,12 @@ unsigned throttle_take(struct throttle *t, const char *peer, uint64_t now_ms)
     return wait_s;
 }
 
-void throttle_refund(struct throttle *t, const char *peer)
+void throttle_refund_attempt(struct throttle *t, const char *peer)
 {
-    struct in6_addr network = network_of(peer);
+    struct in6_addr network = get_throttle_key(peer);
 
     pthread_mutex_lock(&t->lock);
-    struct tries *tries = tries_find(t, &network);
+    struct tries *tries = find_attempt_counter(t, &network);
     if (tries != NULL && tries->count > 0)
         tries->count--;
     pthread_mutex_unlock(&t->lock);

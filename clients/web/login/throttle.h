@@ -8,7 +8,7 @@
 enum {
     THROTTLE_TRIES = 5,
     THROTTLE_MS = 60000,
-    THROTTLE_ADDRESSES_MAX = 4096, /* Beyond that, the address that came first is forgotten. */
+    THROTTLE_ADDRESSES_MAX = 4096, /* When the table is full, the oldest address is dropped. */
 };
 
 struct throttle;
@@ -16,11 +16,11 @@ struct throttle;
 struct throttle *throttle_new(void);
 void throttle_free(struct throttle *t);
 
-/* Count a try of the IP address `peer`, before it is made: tries at the same time count, too.
- * Returns 0; or, if it has no try left, the seconds until it has. */
-unsigned throttle_take(struct throttle *t, const char *peer, uint64_t now_ms);
-/* Take back the count of a try that has not failed. Earlier failures stay: otherwise the owner of
- * one account could guess at the others without limit. */
-void throttle_refund(struct throttle *t, const char *peer);
+/* Count an attempt by the IP address `peer` in advance, so that concurrent attempts count, too.
+ * Returns 0 if the attempt is allowed, or else the seconds to wait. */
+unsigned throttle_count_attempt(struct throttle *t, const char *peer, uint64_t now_ms);
+/* Stop counting an attempt that has not failed. Earlier failures stay: otherwise the owner of one
+ * account could guess the passwords of others without limit. */
+void throttle_refund_attempt(struct throttle *t, const char *peer);
 
 #endif

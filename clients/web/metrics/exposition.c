@@ -9,7 +9,7 @@ static const struct {
 
 static const double MILLION = 1e6;
 
-/* Digits enough for every count, and few enough to show 0.1 as that. */
+/* The format of sample values: enough digits for any count, few enough to print 0.1 as 0.1. */
 #define NUMBER "%.15g"
 
 static void put_text(struct bytes *out, const char *text)

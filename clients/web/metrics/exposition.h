@@ -1,5 +1,5 @@
-/* Makes a string in the exposition format 0.0.4 of Prometheus. That format wants all samples of a
- * metric together; here they may be added in any order. No I/O. One thread. */
+/* Builds metrics text in Prometheus exposition format 0.0.4. The format requires all samples of a
+ * metric together; callers may add samples in any order. No I/O. One thread. */
 #ifndef HOLDFAST_CLIENTS_WEB_METRICS_EXPOSITION_H
 #define HOLDFAST_CLIENTS_WEB_METRICS_EXPOSITION_H
 
@@ -21,18 +21,17 @@ void exposition_add(struct exposition *e, enum metric m, const char *const *labe
 /* Add the samples of `histogram`, as histogram_write() of base/histogram.h has written it. */
 void exposition_add_histogram(struct exposition *e, enum metric m, const char *const *labels,
                               const struct value *histogram);
-/* Append the text to `out`, and leave `e` empty. Each metric is described, with or without
- * samples. */
+/* Append the metrics text to `out`, and empty `e`. Metrics without samples get HELP lines, too. */
 void exposition_finish(struct exposition *e, struct bytes *out);
-void exposition_release(struct exposition *e); /* `e` is empty and usable again. */
+void exposition_release(struct exposition *e); /* Leaves `e` empty and usable again. */
 
 /* The sources of samples, in samples_daemon.c and samples_process.c. */
 
-/* Add what the first answer to node.metrics says, but for its groups. */
-void samples_of_node(struct exposition *e, const struct value *answer);
-/* Add the groups of any answer to node.metrics. */
-void samples_of_groups(struct exposition *e, const struct value *answer);
+/* Add the samples from the first reply to the API call node.metrics, except those of groups. */
+void add_node_metrics(struct exposition *e, const struct value *answer);
+/* Add the samples of the groups in one reply to the API call node.metrics. */
+void add_group_metrics(struct exposition *e, const struct value *answer);
 /* Add the metrics of this process. Those that /proc does not report are left out. */
-void samples_of_process(struct exposition *e);
+void add_process_metrics(struct exposition *e);
 
 #endif

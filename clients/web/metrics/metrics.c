@@ -16,12 +16,12 @@ struct scrape {
     struct exposition exposition;
     struct client *client;
     uint64_t end_ms;
-    const char *message; /* Of the last error; in the arena of `x`. */
+    const char *message; /* The last error's text, in the request's arena. */
 };
 
-/* Add the answer with the groups after `*after`, and set that to where the next one begins; to 0
- * after the last one. Returns ERROR_RETRY if quorum was lost since the first answer. */
-static uint32_t add_page(struct scrape *s, uint64_t *after)
+/* Fetch and add the page of metrics that begins after the group `*after`, and advance `*after`; to
+ * 0 after the last page. Returns ERROR_RETRY if quorum was lost since the first page. */
+static uint32_t add_metrics_page(struct scrape *s, uint64_t *after)
 {
     uint64_t now_ms = clock_boot_ms();
     struct arena arena = {0};
@@ -39,15 +39,15 @@ static uint32_t add_page(struct scrape *s, uint64_t *after)
         code = ERROR_RETRY;
     } else {
         if (*after == 0)
-            samples_of_node(&s->exposition, answer);
-        samples_of_groups(&s->exposition, answer);
+            add_node_metrics(&s->exposition, answer);
+        add_group_metrics(&s->exposition, answer);
         *after = value_number(answer, "next");
     }
     arena_release(&arena);
     return code;
 }
 
-/* Add all that the daemon says, or nothing: with a part of the groups, the others would seem to
+/* Add all of the daemon's metrics or none: with a partial list, the missing groups would seem to
  * have been deleted. */
 static uint32_t add_daemon_samples(struct scrape *s)
 {
@@ -55,7 +55,7 @@ static uint32_t add_daemon_samples(struct scrape *s)
     uint32_t code;
 
     do
-        code = add_page(s, &after);
+        code = add_metrics_page(s, &after);
     while (code == 0 && after != 0);
     if (code != 0)
         exposition_release(&s->exposition);
@@ -65,7 +65,7 @@ static uint32_t add_daemon_samples(struct scrape *s)
 /* Return whether the daemon answers a small call. A scrape that has run out of time may have spent
  * it waiting for memory behind large answers (clients/web/http/memory_limit.h), which is no fault
  * of the daemon. */
-static bool daemon_answers(struct exchange *x)
+static bool daemon_is_responsive(struct exchange *x)
 {
     const struct value *answer;
     const char *message;
@@ -76,7 +76,7 @@ static bool daemon_answers(struct exchange *x)
     return code == 0;
 }
 
-static bool means_no_daemon(uint32_t code)
+static bool error_means_daemon_is_down(uint32_t code)
 {
     return code == RPC_S_SERVER_UNAVAILABLE || code == RPC_S_CALL_FAILED || code == ERROR_TIMEOUT ||
            code == ERROR_NOT_READY;
@@ -108,19 +108,19 @@ void metrics_handle(struct exchange *x)
         while (code == ERROR_RETRY);
         client_close(s.client);
     }
-    if (code == ERROR_TIMEOUT && daemon_answers(x)) {
+    if (code == ERROR_TIMEOUT && daemon_is_responsive(x)) {
         code = RPC_S_SERVER_TOO_BUSY;
         s.message = "the metrics could not be gathered in time";
     }
-    if (code != 0 && !means_no_daemon(code)) {
-        http_refusal(x, code, s.message);
+    if (code != 0 && !error_means_daemon_is_down(code)) {
+        http_answer_error(x, code, s.message);
         return;
     }
     exposition_add(&s.exposition, METRIC_DAEMON_UP, NULL, code == 0);
     if (code != 0)
         exposition_add(&s.exposition, METRIC_QUORUM, NULL, 0);
     add_web_samples(&s.exposition, x->web);
-    samples_of_process(&s.exposition);
+    add_process_metrics(&s.exposition);
     exposition_finish(&s.exposition, &text);
     http_answer_bytes(x, 200, EXPOSITION_TYPE, &text);
 }

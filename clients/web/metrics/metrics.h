@@ -5,8 +5,8 @@
 
 #include "clients/web/http/http.h"
 
-/* Answer a scrape. Needs read permission, unless `[web] metrics` is open. A daemon that is gone or
- * hangs is no error: the answer says so. */
+/* Answer a Prometheus scrape. Needs read permission, unless `[web] metrics` is open. A daemon that
+ * is down or hangs is not an HTTP error: a metric reports it. */
 void metrics_handle(struct exchange *x);
 
 #endif

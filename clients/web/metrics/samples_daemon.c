@@ -1,5 +1,5 @@
-/* Makes samples of the answers to node.metrics (docs/reference/metrics.md). A field that an answer
- * lacks gives no sample. */
+/* Converts replies to the API call node.metrics into Prometheus samples
+ * (docs/reference/metrics.md). A field that a reply lacks gives no sample. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -19,7 +19,7 @@ static const struct value_pair *pair_at(const struct value *map, uint32_t index)
     return has && map->pairs[index].key.type == VALUE_STR ? &map->pairs[index] : NULL;
 }
 
-/* Add the number or boolean under `key`, divided by `unit`. */
+/* Add a sample with the number or boolean that `map` has under `key`; divide a number by `unit`. */
 static void add_field(struct exposition *e, enum metric m, const char *const *labels,
                       const struct value *map, const char *key, double unit)
 {
@@ -73,7 +73,7 @@ static void add_info_samples(struct exposition *e, const struct value *answer)
                    1);
 }
 
-static void add_raft(struct exposition *e, const struct value *raft)
+static void add_raft_samples(struct exposition *e, const struct value *raft)
 {
     add_field(e, METRIC_LEADER, NULL, raft, "leads", 1);
     add_field(e, METRIC_TERM, NULL, raft, "term", 1);
@@ -97,7 +97,7 @@ static void add_local_samples(struct exposition *e, const struct value *answer)
     add_field(e, METRIC_SUSPENDED, NULL, answer, "suspended", 1);
     add_field(e, METRIC_SUSPENSIONS, NULL, answer, "suspensions", 1);
     add_field(e, METRIC_SUSPENDED_TIME, NULL, answer, "suspended_ms", MS_A_SECOND);
-    add_raft(e, value_get(answer, "raft"));
+    add_raft_samples(e, value_get(answer, "raft"));
     add_field(e, METRIC_LEADER_CHANGES, NULL, answer, "leader_changes", 1);
     add_nested_counts(e, METRIC_REQUESTS, "method", "code", value_get(answer, "requests"));
     add_field(e, METRIC_DAEMON_CPU, NULL, answer, "cpu_ms", MS_A_SECOND);
@@ -119,7 +119,7 @@ static void add_nodes(struct exposition *e, const struct value *answer)
                        p->value.uint == NODE_UP || p->value.uint == NODE_PAUSED);
     add_counts(e, METRIC_NODE_STATE, NULL, NULL, "node", nodes);
     add_counts(e, METRIC_NODE_OFF, NULL, NULL, "node", value_get(answer, "maintenance"));
-    /* One or two nodes never have a voter to spare, and an alert about that would never clear. */
+    /* A cluster of one or two nodes never has a voter to spare, and an alert would never clear. */
     bool too_small = count <= 2 && voters <= 2;
     double spare = up > needed ? (double)(up - needed) : 0;
     exposition_add(e, METRIC_TOLERABLE, NULL, too_small ? -1 : spare);
@@ -146,12 +146,12 @@ static void add_resources(struct exposition *e, const struct value *answer)
                   LABELS("group", value_text(r, "group"), "resource", name, "type",
                          value_text(r, "type")),
                   r, "state_code", 1);
-        if (value_get(restarts, name) == NULL) /* A query sees a restart only as a rise. */
+        if (value_get(restarts, name) == NULL) /* Export 0, so a first restart shows as a rise. */
             exposition_add(e, METRIC_RESTARTS, LABELS("resource", name), 0);
     }
 }
 
-/* Add the `value` of each map in `list`, with two of its fields as labels. `second` may be NULL. */
+/* Add the `value` of each map in `list`, labeled with its fields `first` and `second` (or NULL). */
 static void add_list(struct exposition *e, enum metric m, const struct value *list,
                      const char *first, const char *second)
 {
@@ -162,7 +162,7 @@ static void add_list(struct exposition *e, enum metric m, const struct value *li
                   one, "value", 1);
 }
 
-void samples_of_node(struct exposition *e, const struct value *answer)
+void add_node_metrics(struct exposition *e, const struct value *answer)
 {
     const struct value_pair *p;
 
@@ -190,7 +190,7 @@ void samples_of_node(struct exposition *e, const struct value *answer)
         exposition_add_histogram(e, METRIC_AWAY, LABELS("cause", p->key.str), &p->value);
 }
 
-void samples_of_groups(struct exposition *e, const struct value *answer)
+void add_group_metrics(struct exposition *e, const struct value *answer)
 {
     VALUE_EACH (g, value_get(answer, "groups")) {
         const char *name = value_text(g, "name");

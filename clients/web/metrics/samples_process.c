@@ -1,4 +1,4 @@
-/* The metrics that every exporter has of its own process. */
+/* The standard process metrics of a Prometheus exporter, for holdfast-web. */
 #include <dirent.h>
 #include <stdlib.h>
 #include <sys/resource.h>
@@ -34,7 +34,7 @@ static void add_descriptor_samples(struct exposition *e)
     exposition_add(e, METRIC_OPEN_FDS, NULL, count);
 }
 
-void samples_of_process(struct exposition *e)
+void add_process_metrics(struct exposition *e)
 {
     struct process_stat stat;
     double boot = boot_time();

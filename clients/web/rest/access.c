@@ -1,4 +1,4 @@
-/* The endpoints of the access list that make more than one call. */
+/* The REST endpoints for the access list that need more than one API call. */
 #include <grp.h>
 #include <pwd.h>
 #include <stdlib.h>
@@ -20,7 +20,7 @@ static bool scan_id(const char *name, const char *prefix, uint64_t *ret)
     return scan_text(&name, prefix) && scan_u64(&name, ret) && name[0] == '\0';
 }
 
-static const char *account_name_of(struct arena *a, const char *name)
+static const char *lookup_account_name(struct arena *a, const char *name)
 {
     char buffer[LOOKUP_BYTES];
     struct passwd user, *has_user = NULL;
@@ -36,7 +36,7 @@ static const char *account_name_of(struct arena *a, const char *name)
     return has_group != NULL ? arena_printf(a, "%s", group.gr_name) : NULL;
 }
 
-static bool entry_applies_to(const struct value *entry, const struct web_user *v)
+static bool access_entry_applies_to_user(const struct value *entry, const struct web_user *v)
 {
     const char *name = value_text(entry, "name");
     uint64_t id;
@@ -60,10 +60,10 @@ void rest_read_access(struct rest *r)
         return;
     struct value entries = TREE_ARRAY;
     VALUE_EACH (entry, value_get(list, "entries")) {
-        const char *account = account_name_of(r->arena, value_text(entry, "name"));
+        const char *account = lookup_account_name(r->arena, value_text(entry, "name"));
         const struct value *more =
             TREE_OF(TREE_PAIR("account", tree_text(account)),
-                    TREE_PAIR("yours", tree_bool(entry_applies_to(entry, v))));
+                    TREE_PAIR("yours", tree_bool(access_entry_applies_to_user(entry, v))));
 
         tree_append(r->arena, &entries, *tree_merge(r->arena, entry, more));
     }
@@ -75,8 +75,8 @@ void rest_read_access(struct rest *r)
                                         TREE_PAIR("own_role", tree_text(role_name(own))))));
 }
 
-/* Get the entry for this machine's account or group `name`; NULL if there is none. */
-static const char *entry_for_account(struct arena *a, bool is_user, const char *name)
+/* Get "uid:N" or "gid:N" for this machine's user or Unix group `name`; NULL if unknown. */
+static const char *build_access_entry_name(struct arena *a, bool is_user, const char *name)
 {
     char buffer[LOOKUP_BYTES];
     struct passwd user, *has_user = NULL;
@@ -96,10 +96,10 @@ void rest_change_access(struct rest *r)
     const char *name = value_text(&r->params, "name");
     bool is_user = scan_text(&name, "uid:");
 
-    /* A reader's dry run must not reveal which accounts the machine has. */
+    /* A dry run by a read-only user must not reveal which accounts the machine has. */
     if ((is_user || scan_text(&name, "gid:")) && name[strspn(name, "0123456789")] != '\0' &&
         r->x->user.role == ROLE_FULL) {
-        const char *entry = entry_for_account(r->arena, is_user, name);
+        const char *entry = build_access_entry_name(r->arena, is_user, name);
 
         if (entry == NULL) {
             http_problem(
@@ -110,13 +110,13 @@ void rest_change_access(struct rest *r)
         }
         r->params = *tree_merge(r->arena, &r->params, TREE_OF(TREE_PAIR("name", tree_text(entry))));
     }
-    rest_change(r);
+    rest_serve_change(r);
 }
 
 /* ----------------------------------------------------------------- invitations */
 
 /* Choose the nodes that the invited user contacts: those that are not down come first. */
-static bool choose_members(struct rest *r, struct address_list *ret)
+static bool choose_invitation_nodes(struct rest *r, struct address_list *ret)
 {
     const struct value *nodes = rest_call(r, "node.list", NULL);
 
@@ -148,7 +148,7 @@ static bool read_invitation(struct rest *r)
     return true;
 }
 
-static void put_keys(struct rest *r, const struct proof_keys *keys)
+static void add_invitation_keys(struct rest *r, const struct proof_keys *keys)
 {
     const char *id = "";
 
@@ -161,7 +161,7 @@ static void put_keys(struct rest *r, const struct proof_keys *keys)
              (struct value){VALUE_BIN, PROOF_KEY_BYTES, .bin = keys->member_key});
 }
 
-/* A repeated request replaces the invitation whose answer was lost, so it needs no key. */
+/* A retry replaces the invitation whose response was lost, so no Idempotency-Key is needed. */
 void rest_invite_user(struct rest *r)
 {
     struct proof_keys *keys = arena_alloc(r->arena, sizeof *keys);
@@ -173,10 +173,10 @@ void rest_invite_user(struct rest *r)
         http_problem(r->x, 500, ERROR_INTERNAL_ERROR, "cannot generate a token");
         return;
     }
-    put_keys(r, keys);
+    add_invitation_keys(r, keys);
     if (value_is_true(&r->options, "dry_run")) {
-        rest_change(r);
-    } else if (choose_members(r, &token.members) &&
+        rest_serve_change(r);
+    } else if (choose_invitation_nodes(r, &token.members) &&
                rest_call(r, "invitation.create", &r->params) != NULL) {
         char *text = token_format(&token);
 

@@ -1,4 +1,4 @@
-/* The calls that a request makes to the daemon, all on one connection. */
+/* The API calls that one REST request makes to the daemon, all on one connection. */
 #include "base/clock.h"
 #include "base/error.h"
 #include "clients/web/daemon/daemon_client.h"
@@ -7,13 +7,13 @@
 #include "net/client/exactly_once.h"
 
 enum {
-    SLOW_CALL_MS = 35000, /* The daemon gives a call up after 30 s. */
+    SLOW_CALL_MS = 35000, /* The daemon times an API call out after 30 s. */
     BUSY_PAUSE_MS = 50,
     BUSY_TRIES = 100,
-    APPLY_WAIT_MS = 60000, /* How long a plan waits for the operations that its next steps need. */
+    APPLY_WAIT_MS = 60000, /* How long an apply waits for operations that later steps need. */
 };
 
-/* Reads that only access the state are answered or refused within LINK_READ_MS. */
+/* API calls that only read the cluster state are answered or refused within LINK_READ_MS. */
 static unsigned call_timeout_ms(const struct method *m)
 {
     static const char *const slow[] = {"whatif.run",       "history.get",  "fence.test",
@@ -27,8 +27,8 @@ static unsigned call_timeout_ms(const struct method *m)
 }
 
 /* Return whether `message` only names an object, as the state machine's refusals often do. */
-static bool is_only_a_name(const char *message, const struct reason *reason,
-                           const struct value *params)
+static bool is_bare_object_name(const char *message, const struct reason *reason,
+                                const struct value *params)
 {
     for (uint32_t i = 0; params != NULL && i < params->len; i++)
         if (value_is_str(&params->pairs[i].value, message))
@@ -37,22 +37,22 @@ static bool is_only_a_name(const char *message, const struct reason *reason,
 }
 
 /* Get the `detail` of a problem from the daemon's message, which may be NULL. */
-static const char *problem_detail(const struct rest *r, uint32_t code, const char *message,
-                                  const struct value *params)
+static const char *build_problem_detail(const struct rest *r, uint32_t code, const char *message,
+                                        const struct value *params)
 {
     const struct reason reason = client_reason(r->client, code);
     const char *meaning = error_text(code);
     struct arena *a = r->arena;
 
-    /* A read adds its object's name, which is irrelevant to a lack of quorum. */
+    /* A read's error message adds the object's name, which is irrelevant to a loss of quorum. */
     if (message == NULL || message[0] == '\0' ||
         (error_is_transient(code) && message_without_meaning(code, message) != message))
         return meaning;
-    if (code == ERROR_HOST_NODE_NOT_RESOURCE_OWNER && is_only_a_name(message, &reason, params))
+    if (code == ERROR_HOST_NODE_NOT_RESOURCE_OWNER && is_bare_object_name(message, &reason, params))
         return arena_printf(a, "%s is not a possible owner", message);
-    if (is_only_a_name(message, &reason, params))
+    if (is_bare_object_name(message, &reason, params))
         return arena_printf(a, "%s: %s", meaning, message);
-    /* The node's own advice is for users of the command. */
+    /* Replace the daemon's message, whose advice is meant for command-line users. */
     if (reason_is(&reason, "log-stalled"))
         return FORMAT_LOG_STALLED;
     if (reason_is(&reason, "awaits-peers"))
@@ -61,7 +61,7 @@ static const char *problem_detail(const struct rest *r, uint32_t code, const cha
 }
 
 /* A change that may have been applied must not get 503, which invites a retry. */
-static void note_failed_change(struct rest *r, uint32_t code)
+static void record_uncertain_change(struct rest *r, uint32_t code)
 {
     struct once once = {0};
 
@@ -78,7 +78,7 @@ uint32_t rest_try_call(struct rest *r, const char *method, const struct value *p
     struct bytes encoded = BYTES_INIT;
     struct call_params more = {0};
     const char *message = "";
-    /* An export keeps thousands of small answers. An apply is never interrupted for memory. */
+    /* Reserve memory: an export holds thousands of replies. A begun apply is not interrupted. */
     uint32_t code =
         r->has_sent_change ? 0 : memory_slot_claim_decoded(r->arena->bytes, &r->message);
 
@@ -101,18 +101,18 @@ uint32_t rest_try_call(struct rest *r, const char *method, const struct value *p
     }
     bytes_release(&encoded);
     if (code != 0)
-        r->message = problem_detail(r, code, message, params);
+        r->message = build_problem_detail(r, code, message, params);
     if (m->does == CHANGES && r->client != NULL)
-        note_failed_change(r, code);
+        record_uncertain_change(r, code);
     return code;
 }
 
-static unsigned status_of(const struct rest *r, uint32_t code)
+static unsigned choose_http_status(const struct rest *r, uint32_t code)
 {
     if (r->is_uncertain)
         return 504;
     switch (code) {
-    case ERROR_FILE_NOT_FOUND: /* A key of the registry; in a change also a property. */
+    case ERROR_FILE_NOT_FOUND: /* An unknown registry key or, in a change, property. */
     case ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND:
         return r->method->does == READS && strcmp(r->endpoint->verb, "GET") == 0 ? 404 : 400;
     case ERROR_CLUSTER_NETWORK_NOT_FOUND:
@@ -127,11 +127,11 @@ static unsigned status_of(const struct rest *r, uint32_t code)
     }
 }
 
-void rest_answer_refusal(struct rest *r, uint32_t code)
+void rest_answer_error(struct rest *r, uint32_t code)
 {
     const struct reason reason = client_reason(r->client, code);
 
-    http_problem_for(r->x, status_of(r, code), code, &reason, r->message);
+    http_problem_for(r->x, choose_http_status(r, code), code, &reason, r->message);
 }
 
 const struct value *rest_call(struct rest *r, const char *method, const struct value *params)
@@ -141,7 +141,7 @@ const struct value *rest_call(struct rest *r, const char *method, const struct v
 
     if (code == 0)
         return answer;
-    rest_answer_refusal(r, code);
+    rest_answer_error(r, code);
     return NULL;
 }
 
@@ -150,18 +150,18 @@ bool rest_claim_memory(struct rest *r, size_t bytes)
     uint32_t code = memory_slot_claim_decoded(bytes, &r->message);
 
     if (code != 0)
-        rest_answer_refusal(r, code);
+        rest_answer_error(r, code);
     return code == 0;
 }
 
-struct value rest_name_params(struct arena *a, const char *name)
+struct value rest_build_name_params(struct arena *a, const char *name)
 {
     return tree_map_of(a, "name", tree_text(name));
 }
 
 /* ------------------------------------------------------- clients/definition/remote.h */
 
-static void refuse_at_key(struct rest *r, uint32_t code, const struct blame *b, const char *cause)
+static void send_key_error(struct rest *r, uint32_t code, const struct blame *b, const char *cause)
 {
     const struct reason reason = client_reason(r->client, code);
     struct arena *a = r->arena;
@@ -171,7 +171,7 @@ static void refuse_at_key(struct rest *r, uint32_t code, const struct blame *b, 
         tree_put(a, &more, "key", tree_text(b->key));
     if (b->line != 0)
         tree_put(a, &more, "line", tree_number(b->line));
-    http_problem_with(r->x, status_of(r, code), code, &reason, r->message, &more);
+    http_problem_with(r->x, choose_http_status(r, code), code, &reason, r->message, &more);
 }
 
 static void remote_refuse(struct remote *remote, const char *about, uint32_t code,
@@ -180,13 +180,13 @@ static void remote_refuse(struct remote *remote, const char *about, uint32_t cod
     struct rest *r = remote->data;
 
     r->message = about != NULL ? arena_printf(r->arena, "%s: %s", about, cause) : cause;
-    /* A remedy with an option is of no use without the command. */
+    /* Omit a remedy that names a command-line option, which an HTTP client cannot use. */
     if (remedy != NULL && strstr(remedy, "--") == NULL)
         r->message = arena_printf(r->arena, "%s (try: %s)", r->message, remedy);
-    if (remote->outcome != NULL) /* The code is a resource's, and says nothing about the request. */
+    if (remote->outcome != NULL) /* The error code is a resource's failure, not the request's. */
         http_problem(r->x, 409, code, "%s", r->message);
     else
-        refuse_at_key(r, code, &remote->blame, cause);
+        send_key_error(r, code, &remote->blame, cause);
 }
 
 static bool remote_call(struct remote *remote, struct remote_call *call, struct arena *a,
@@ -205,7 +205,7 @@ static bool remote_call(struct remote *remote, struct remote_call *call, struct 
     return code == 0;
 }
 
-struct remote rest_remote(struct rest *r)
+struct remote rest_make_remote(struct rest *r)
 {
     return (struct remote){.call = remote_call,
                            .refuse = remote_refuse,

@@ -1,4 +1,4 @@
-/* The endpoints that make one changing call, or simulate it. */
+/* The REST endpoints that change the cluster with one API call, or simulate that call. */
 #include <gnutls/crypto.h>
 #include <inttypes.h>
 
@@ -10,11 +10,11 @@
 
 /* ------------------------------------------------------ whether it has changed */
 
-/* The daemon does not report whether an accepted call has changed anything. So the object is read
- * before and after, and these of its fields are compared. */
+/* The daemon does not report whether an accepted API call has changed anything. So the object is
+ * read before and after the call, and the fields in this table are compared. */
 static const struct comparison {
-    const char *calls; /* How their names begin. The first row that fits counts. */
-    const char *read;  /* NULL: nothing can be compared, and each accepted call is a change. */
+    const char *calls; /* A prefix of API call names. The first matching row is used. */
+    const char *read;  /* The API call that reads the object; NULL: always assume a change. */
     bool named;
     const char *fields[12];
 } comparisons[] = {
@@ -39,7 +39,7 @@ static const struct comparison {
     {"", NULL, false, {0}},
 };
 
-/* Write `v` as text, without the fields that change on their own. */
+/* Serialize `v` for comparison, without the fields that change even if no client acts. */
 static void write_stable_fields(const struct value *v, struct bytes *out)
 {
     if (v == NULL || (v->type != VALUE_ARRAY && v->type != VALUE_MAP)) {
@@ -60,11 +60,11 @@ static void write_stable_fields(const struct value *v, struct bytes *out)
     }
 }
 
-/* Get what the call may change, as a string. Returns NULL if that cannot be read, with the code. */
+/* Serialize the fields that the API call may change; NULL if unreadable. Sets *ret_code. */
 static const char *snapshot_object(struct rest *r, uint32_t *ret_code)
 {
     const struct comparison *w = comparisons;
-    struct value named = rest_name_params(r->arena, value_text(&r->params, "name"));
+    struct value named = rest_build_name_params(r->arena, value_text(&r->params, "name"));
     struct bytes text = BYTES_INIT;
     const struct value *object;
 
@@ -83,8 +83,8 @@ static const char *snapshot_object(struct rest *r, uint32_t *ret_code)
     return copy;
 }
 
-/* Return whether the call may have changed a secret, which reads the same before and after: it sets
- * a string that `after` does not show. */
+/* Return whether the API call may have changed a secret, which is masked both before and after:
+ * that is, whether the call sets a string that the snapshot `after` does not contain. */
 static bool may_set_secret(struct rest *r, const struct value *v, const char *after)
 {
     if (v == NULL || strstr(after, SECRET_MASK) == NULL)
@@ -103,7 +103,7 @@ static bool may_set_secret(struct rest *r, const struct value *v, const char *af
     return false;
 }
 
-static bool has_changed(struct rest *r, const char *before)
+static bool object_differs_from_snapshot(struct rest *r, const char *before)
 {
     uint32_t code;
     const char *after = before != NULL ? snapshot_object(r, &code) : NULL;
@@ -127,9 +127,9 @@ static void answer_dry_run(struct rest *r)
         http_answer_json(r->x, 200, answer);
 }
 
-/* The request is a part of the client id: a key that is used again for another request must not be
- * answered as if that one were done. */
-uint64_t rest_idempotent_client(struct rest *r, const char *action)
+/* The client ID includes a hash of the request, so that an Idempotency-Key that is reused for a
+ * different request is not mistaken for a retry. */
+uint64_t rest_derive_idempotency_id(struct rest *r, const char *action)
 {
     const char *key = http_header(r->x, "Idempotency-Key");
     struct bytes identity = BYTES_INIT;
@@ -151,25 +151,25 @@ bool reply_has_begun_operation(const struct value *reply)
     return code == ERROR_IO_PENDING || code == ERROR_CLUSTER_GROUP_QUEUED;
 }
 
-void rest_answer_begun(struct rest *r, const struct value *reply, const struct value *body)
+void rest_send_accepted(struct rest *r, const struct value *reply, const struct value *body)
 {
     const char *path =
         arena_printf(r->arena, REST_PREFIX "/operations/%" PRIu64, value_number(reply, "index"));
 
-    http_add_header(r->x, "Location", http_link(r->x, path));
+    http_add_header(r->x, "Location", http_build_link(r->x, path));
     http_answer_json(r->x, 202, body);
 }
 
-static void answer_created(struct rest *r, const struct value *body)
+static void reply_with_201_created(struct rest *r, const struct value *body)
 {
     const char *name = http_encode(r->arena, value_text(&r->params, "name"));
     const char *path = arena_printf(r->arena, REST_PREFIX "%s/%s", r->endpoint->path, name);
 
-    http_add_header(r->x, "Location", http_link(r->x, path));
+    http_add_header(r->x, "Location", http_build_link(r->x, path));
     http_answer_json(r->x, 201, body);
 }
 
-static void answer_change(struct rest *r, const struct value *reply, bool changed)
+static void reply_with_change_result(struct rest *r, const struct value *reply, bool changed)
 {
     struct value body = TREE_MAP;
 
@@ -179,16 +179,16 @@ static void answer_change(struct rest *r, const struct value *reply, bool change
     http_add_header(r->x, "Holdfast-Index",
                     arena_printf(r->arena, "%" PRIu64, value_number(reply, "index")));
     if (reply_has_begun_operation(reply))
-        rest_answer_begun(r, reply, &body);
+        rest_send_accepted(r, reply, &body);
     else if ((r->endpoint->traits & ENDPOINT_CREATES) != 0)
-        answer_created(r, &body);
+        reply_with_201_created(r, &body);
     else if (strcmp(r->endpoint->verb, "DELETE") == 0)
         http_answer(r->x, 204, NULL, NULL, 0);
     else
         http_answer_json(r->x, 200, &body);
 }
 
-void rest_change(struct rest *r)
+void rest_serve_change(struct rest *r)
 {
     uint32_t code;
 
@@ -198,17 +198,18 @@ void rest_change(struct rest *r)
         answer_dry_run(r);
         return;
     }
-    uint64_t client = rest_idempotent_client(r, r->method->name);
+    uint64_t client = rest_derive_idempotency_id(r, r->method->name);
     if (client != 0) {
         tree_put(r->arena, &r->params, "client", tree_uint(client));
         tree_put(r->arena, &r->params, "seq", tree_number(1));
     }
     const char *before = snapshot_object(r, &code);
     if (error_is_transient(code)) {
-        rest_answer_refusal(r, code);
+        rest_answer_error(r, code);
         return;
     }
     const struct value *reply = rest_call(r, r->method->name, &r->params);
     if (reply != NULL)
-        answer_change(r, reply, reply_has_begun_operation(reply) || has_changed(r, before));
+        reply_with_change_result(
+            r, reply, reply_has_begun_operation(reply) || object_differs_from_snapshot(r, before));
 }

@@ -9,7 +9,7 @@ static struct value describe_property(struct arena *a, const struct property_inf
 {
     static const char *const kinds[] = {
         [SETTING_SZ] = "SZ", [SETTING_DWORD] = "DWORD", [SETTING_MULTI_SZ] = "MULTI_SZ"};
-    struct value map = rest_name_params(a, info->name), words = TREE_MAP;
+    struct value map = rest_build_name_params(a, info->name), words = TREE_MAP;
     bool is_number = info->kind == SETTING_DWORD;
 
     for (const struct measure_word *w = info->measure.words; w != NULL && w->word != NULL; w++)
@@ -34,7 +34,7 @@ static void answer_properties(struct rest *r, const char *noun)
     struct property_info info;
 
     for (unsigned i = 0; property_at(noun, NULL, i, &info); i++)
-        if (strcmp(info.name, "DefaultOwner") != 0) /* The cluster itself changes it. */
+        if (strcmp(info.name, "DefaultOwner") != 0) /* Only the cluster sets DefaultOwner. */
             tree_append(r->arena, &list, describe_property(r->arena, &info));
     if (rest_add_index_header(r))
         http_answer_json(r->x, 200, &list);

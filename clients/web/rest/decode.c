@@ -1,6 +1,5 @@
-/* Converts a JSON body into the daemon's parameters: hexadecimal strings and objects of
- * instructions become bytes, and named flags a number. Values of other types are left to the
- * daemon's check. */
+/* Converts a JSON body into the parameters of an API call: hexadecimal strings and instructions for
+ * resource types become bytes, and named flags a number. The daemon checks all other values. */
 #include <ctype.h>
 #include <stdlib.h>
 
@@ -11,7 +10,7 @@
 #include "clients/web/rest/request.h"
 #include "resources/schema/types.h"
 
-static struct value bytes_value(const void *data, size_t len)
+static struct value wrap_bytes(const void *data, size_t len)
 {
     return (struct value){.type = VALUE_BIN, .len = (uint32_t)len, .bin = data};
 }
@@ -27,11 +26,11 @@ static bool decode_hex(struct rest *r, const char *name, struct value *v)
             return REST_REFUSE(r, "`%s` must be bytes: two hexadecimal digits for each", name);
         data[i / 2] = (uint8_t)strtoul(digits, NULL, 16);
     }
-    *v = bytes_value(data, v->len / 2);
+    *v = wrap_bytes(data, v->len / 2);
     return true;
 }
 
-/* Add the instruction for the resources of the type `name`. Returns why it is wrong, or NULL. */
+/* Add the instruction for resources of the type `name`. Returns NULL, or the expected format. */
 static const char *add_instruction(struct arena *a, struct proplist_builder *list, const char *name,
                                    struct value v)
 {
@@ -61,15 +60,15 @@ static bool decode_instructions(struct rest *r, struct value *v)
         name = v->pairs[i].key.str;
         wanted = add_instruction(r->arena, &list, name, v->pairs[i].value);
     }
-    *v = bytes_value(memcpy(arena_alloc(r->arena, list.bytes.len), list.bytes.data, list.bytes.len),
-                     list.bytes.len);
+    *v = wrap_bytes(memcpy(arena_alloc(r->arena, list.bytes.len), list.bytes.data, list.bytes.len),
+                    list.bytes.len);
     proplist_builder_release(&list);
     return wanted == NULL || REST_REFUSE(r, "the instruction `%.80s` must be %s", name, wanted);
 }
 
 static bool decode_map(struct rest *r, const struct param *params, struct value *map);
 
-/* A step of whatif.run is a call. Any other item of a list is a step of the registry. */
+/* A list item is either an API call that whatif.run simulates, or a registry operation. */
 static bool decode_steps(struct rest *r, struct value *list)
 {
     static const struct param of_registry[] = {{"data", PARAM_BYTES, OPTIONAL}, {0}};
@@ -115,11 +114,11 @@ static bool decode_map(struct rest *r, const struct param *params, struct value 
     return true;
 }
 
-/* Replace what only REST has in the parameters of `m`: named flags, and words in properties. */
-static bool decode_names(struct rest *r, const struct method *m, struct value *params)
+/* Convert the REST-only notations in an API call's parameters: named flags, property keywords. */
+static bool decode_keywords(struct rest *r, const struct method *m, struct value *params)
 {
     struct value decoded = TREE_MAP, flags = tree_number(0);
-    const char *conflict = flags_conflict(r->arena, m->name, params);
+    const char *conflict = describe_flag_conflict(r->arena, m->name, params);
 
     if (conflict != NULL)
         return REST_REFUSE(r, "%s", conflict);
@@ -134,9 +133,9 @@ static bool decode_names(struct rest *r, const struct method *m, struct value *p
             tree_put(r->arena, &decoded, p.key.str, p.value);
         else if (value_get(params, "flags") != NULL)
             return REST_REFUSE(r, "give `%s` or `flags`, not both", f->name);
-        else if (!flag_read(f, &p.value, &flags.uint))
+        else if (!parse_named_flag(f, &p.value, &flags.uint))
             return REST_REFUSE(r, "`%s` must be %s", f->name,
-                               f->words != NULL ? flag_words(r->arena, f, " or ")
+                               f->words != NULL ? join_keywords(r->arena, f, " or ")
                                                 : "true or false");
     }
     if (flags.uint != 0)
@@ -147,5 +146,5 @@ static bool decode_names(struct rest *r, const struct method *m, struct value *p
 
 bool rest_decode(struct rest *r, const struct method *m, struct value *params)
 {
-    return decode_names(r, m, params) && decode_map(r, m->params, params);
+    return decode_keywords(r, m, params) && decode_map(r, m->params, params);
 }

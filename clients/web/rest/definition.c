@@ -3,12 +3,12 @@
 #include "base/error.h"
 #include "clients/web/rest/request.h"
 
-/* The memory that is needed, as measured and rounded up. */
+/* The memory needed to parse and plan a definition, as measured and rounded up. */
 enum { BYTES_PER_TOML_VALUE = 256, BYTES_PER_OBJECT = 4096 };
 
 bool rest_body_is_toml(const struct rest *r)
 {
-    return (r->endpoint->traits & ENDPOINT_TOML) != 0 && http_body_is(r->x, REST_TOML);
+    return (r->endpoint->traits & ENDPOINT_TOML) != 0 && http_body_has_type(r->x, REST_TOML);
 }
 
 void rest_read_definition(struct rest *r)
@@ -16,7 +16,7 @@ void rest_read_definition(struct rest *r)
     const char *accept = http_header(r->x, "Accept");
     const char *group = value_text(&r->options, "group");
     unsigned count = param_is_given(&r->options, "group") ? 1 : 0;
-    struct remote remote = rest_remote(r);
+    struct remote remote = rest_make_remote(r);
     struct bytes text = BYTES_INIT;
     struct value tree;
     uint64_t index;
@@ -40,21 +40,21 @@ void rest_read_definition(struct rest *r)
     http_answer_bytes(r->x, 200, REST_TOML, &text);
 }
 
-/* Return whether `v` has only what TOML can say. The planner would truncate a name at a NUL, and so
- * mean another object. */
-static bool fits_toml(const struct value *v)
+/* TOML has no null, and a NUL in a name is refused: the planner would truncate the name there, and
+ * so address another object. */
+static bool is_toml_safe(const struct value *v)
 {
     switch (v->type) {
     case VALUE_STR:
         return strlen(v->str) == v->len;
     case VALUE_ARRAY:
         for (uint32_t i = 0; i < v->len; i++)
-            if (!fits_toml(&v->items[i]))
+            if (!is_toml_safe(&v->items[i]))
                 return false;
         return true;
     case VALUE_MAP:
         for (uint32_t i = 0; i < v->len; i++)
-            if (!fits_toml(&v->pairs[i].key) || !fits_toml(&v->pairs[i].value))
+            if (!is_toml_safe(&v->pairs[i].key) || !is_toml_safe(&v->pairs[i].value))
                 return false;
         return true;
     default:
@@ -62,7 +62,7 @@ static bool fits_toml(const struct value *v)
     }
 }
 
-/* Count the members of the tables in `map`, such as those of `group`, and theirs in turn. */
+/* Count the objects, such as groups and their resources, in the nested tables of `map`. */
 static size_t count_objects(const struct value *map)
 {
     size_t count = 0;
@@ -76,12 +76,12 @@ static size_t count_objects(const struct value *map)
     return count;
 }
 
-bool rest_claim_plan(struct rest *r, const struct value *tree)
+bool rest_reserve_plan_memory(struct rest *r, const struct value *tree)
 {
     return rest_claim_memory(r, count_objects(tree) * BYTES_PER_OBJECT);
 }
 
-/* Each table and each value of TOML follows one of these characters. */
+/* The memory estimate counts separators: one precedes each TOML table and each value. */
 static bool read_toml(struct rest *r, struct remote *remote, struct planned *ret)
 {
     size_t separators = 0;
@@ -92,27 +92,27 @@ static bool read_toml(struct rest *r, struct remote *remote, struct planned *ret
            planned_read(remote, ret, r->x->body, r->x->body_len);
 }
 
-static bool plan_body(struct rest *r, struct remote *remote, struct planned *ret)
+static bool make_plan_from_body(struct rest *r, struct remote *remote, struct planned *ret)
 {
     *ret = (struct planned){.path = "the body", .approved_index = r->expect, .toml.root = *r->body};
     ret->risk_running_twice = value_is_true(&r->options, "risk_running_twice");
-    if (!fits_toml(r->body))
+    if (!is_toml_safe(r->body))
         return REST_REFUSE(r, "a definition may contain no null, and no NUL in a string");
     return (!rest_body_is_toml(r) || read_toml(r, remote, ret)) &&
-           rest_claim_plan(r, &ret->toml.root) &&
+           rest_reserve_plan_memory(r, &ret->toml.root) &&
            planned_make(remote, ret, value_is_true(&r->options, "delete"));
 }
 
-void rest_answer_planned(struct rest *r, const struct planned *p, bool applied, unsigned status)
+void rest_answer_with_plan(struct rest *r, const struct planned *p, bool applied, unsigned status)
 {
     struct value document = planned_document(r->arena, p, applied);
 
     if (!rest_add_index_header(r))
         return;
     tree_put(r->arena, &document, "changed", tree_bool(p->plan.step_count > 0));
-    tree_put(r->arena, &document, "operations", planned_operations(r->arena, p));
+    tree_put(r->arena, &document, "operations", plan_list_operation_ids(r->arena, p));
     if (r->begun != NULL)
-        rest_answer_begun(r, r->begun, &document);
+        rest_send_accepted(r, r->begun, &document);
     else
         http_answer_json(r->x, status, &document);
 }
@@ -120,9 +120,9 @@ void rest_answer_planned(struct rest *r, const struct planned *p, bool applied, 
 void rest_plan_or_apply(struct rest *r)
 {
     bool applies = r->method->does == CHANGES && !value_is_true(&r->options, "dry_run");
-    struct remote remote = rest_remote(r);
+    struct remote remote = rest_make_remote(r);
     struct planned p;
 
-    if (plan_body(r, &remote, &p) && (!applies || planned_apply(&remote, &p)))
-        rest_answer_planned(r, &p, applies, 200);
+    if (make_plan_from_body(r, &remote, &p) && (!applies || planned_apply(&remote, &p)))
+        rest_answer_with_plan(r, &p, applies, 200);
 }

@@ -1,4 +1,4 @@
-/* Facts that follow from a row of endpoints.c and the row of its call. */
+/* Derives the properties of a REST endpoint from its row in endpoints.c and its API call. */
 #include "clients/web/rest/endpoint.h"
 
 #include <assert.h>
@@ -20,7 +20,7 @@ enum role endpoint_role(const struct endpoint *e)
     return right == RIGHT_NONE || right == RIGHT_READ ? ROLE_READ : ROLE_FULL;
 }
 
-static bool is_in_path(const struct endpoint *e, const char *name)
+static bool param_is_in_path(const struct endpoint *e, const char *name)
 {
     size_t len = strlen(name);
 
@@ -30,9 +30,9 @@ static bool is_in_path(const struct endpoint *e, const char *name)
     return false;
 }
 
-enum param_place endpoint_place(const struct endpoint *e, const struct param *p)
+enum param_place endpoint_locate_param(const struct endpoint *e, const struct param *p)
 {
-    if (is_in_path(e, p->name))
+    if (param_is_in_path(e, p->name))
         return PLACE_PATH;
     /* `expect` comes from If-Match. */
     if (p->need == UNUSED || e->body != NULL || strcmp(p->name, "expect") == 0 ||

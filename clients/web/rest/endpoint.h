@@ -10,11 +10,11 @@
 struct rest;
 
 enum endpoint_trait {
-    ENDPOINT_CREATES = 1 << 0,       /* May answer 201. */
-    ENDPOINT_OPERATES = 1 << 1,      /* May answer 202, with an operation. */
-    ENDPOINT_TAGGED = 1 << 2,        /* Reads: answers with an ETag. Changes: takes If-Match. */
-    ENDPOINT_STREAMS = 1 << 3,       /* Also answers with server-sent events. */
-    ENDPOINT_TOML = 1 << 4,          /* The body, or without one the answer, may be TOML. */
+    ENDPOINT_CREATES = 1 << 0,  /* May answer 201. */
+    ENDPOINT_OPERATES = 1 << 1, /* May answer 202, with an operation. */
+    ENDPOINT_TAGGED = 1 << 2,   /* A read returns an ETag; a change accepts If-Match. */
+    ENDPOINT_STREAMS = 1 << 3,  /* Also answers with server-sent events. */
+    ENDPOINT_TOML = 1 << 4,     /* The request body, or without one the response, may be TOML. */
     ENDPOINT_OPTIONAL_BODY = 1 << 5, /* `body` has only options. */
 };
 
@@ -25,25 +25,25 @@ enum { ENDPOINT_OPTIONS_MAX = 4 };
 
 struct endpoint {
     const char *verb;
-    const char *path; /* After REST_PREFIX. A segment {NAME} is the call's parameter NAME. */
+    const char *path; /* The path below REST_PREFIX. A segment {NAME} is the parameter NAME. */
     const char *id;   /* The operationId. */
-    const char *call; /* With `body`: the call whose permission it needs. */
+    const char *call; /* The API call; with `body`, it only determines the permission. */
     const char *summary;
-    const char *answer; /* A type of schema.h. */
-    /* NULL: rest_read() or rest_change(), which make just that call. */
+    const char *answer; /* The response's type (schema.h). */
+    /* The handler; NULL: rest_read() or rest_serve_change() makes just the endpoint's API call. */
     void (*serve)(struct rest *r);
-    /* A type of schema.h, if the body is a document that `serve` reads itself. Such an endpoint
-     * takes no parameters of the call but those in its path. */
+    /* The request body's type (schema.h), if `serve` parses the body itself. Such an endpoint
+     * accepts only those parameters of its API call that are in its path. */
     const char *body;
-    struct param options[ENDPOINT_OPTIONS_MAX + 1]; /* Parameters of the query for `serve` alone. */
-    const char *hides; /* A parameter of the call that no request may give, or NULL. */
+    struct param options[ENDPOINT_OPTIONS_MAX + 1]; /* Extra query parameters for `serve`. */
+    const char *hides; /* A parameter of the API call that REST does not offer, or NULL. */
     unsigned traits;
 };
 
-/* Get the row at `index`, or NULL after the last one. */
-const struct endpoint *endpoint_at(size_t index);
+/* Get the endpoint table's row `index`, or NULL after the last row. */
+const struct endpoint *endpoint_by_index(size_t index);
 
-/* A call for clients that has no endpoint, on purpose. */
+/* An API call that deliberately has no REST endpoint, and the reason. */
 struct unrouted {
     const char *call, *reason;
 };
@@ -56,14 +56,14 @@ enum param_place { PLACE_NONE, PLACE_PATH, PLACE_QUERY, PLACE_BODY };
 const struct method *endpoint_method(const struct endpoint *e);
 /* Get the least role that may make the request. A dry run needs only ROLE_READ. */
 enum role endpoint_role(const struct endpoint *e);
-/* Get the place in a request of `p`, a parameter of the endpoint's call. */
-enum param_place endpoint_place(const struct endpoint *e, const struct param *p);
-/* Get the parameters of the query that all endpoints like `e` take: `stale` or `dry_run`. */
+/* Return whether a request passes the API call's parameter `p` in its path, query or body. */
+enum param_place endpoint_locate_param(const struct endpoint *e, const struct param *p);
+/* Get the standard query parameter of the endpoint: `stale` for reads, `dry_run` for changes. */
 const struct param *endpoint_common_options(const struct endpoint *e);
 /* Return whether a request without a body is refused. */
 bool endpoint_needs_body(const struct endpoint *e);
 bool endpoint_is_patch(const struct endpoint *e);
-/* A change of a disk is not replicated: it has no dry run, and a retry runs it again. */
+/* An action on a shared disk bypasses the Raft log: it has no dry run, and a retry repeats it. */
 bool endpoint_acts_on_disk(const struct endpoint *e);
 bool endpoint_takes_if_match(const struct endpoint *e);
 

@@ -1,4 +1,4 @@
-/* The table of endpoint.h. A new call for clients gets a row here, or one in `unrouted_calls`. */
+/* The table of REST endpoints. A new API call gets a row here, or one in `unrouted_calls`. */
 #include "clients/web/rest/request.h"
 
 #define ROW(method, at, operation, name, text, ...)                                             \
@@ -6,7 +6,7 @@
         .verb = method, .path = at, .id = operation, .call = name, .summary = text, __VA_ARGS__ \
     }
 #define GET(path, id, call, summary, ...) ROW("GET", path, id, call, summary, .answer = __VA_ARGS__)
-/* A read whose parameters need a body. */
+/* A read-only endpoint that uses POST, because its parameters need a body. */
 #define ASK(path, id, call, summary, ...) \
     ROW("POST", path, id, call, summary, .answer = __VA_ARGS__)
 #define CHANGE(verb, path, id, call, summary, ...) \
@@ -15,12 +15,12 @@
 #define PATCH(...) CHANGE("PATCH", __VA_ARGS__)
 #define PUT(...) CHANGE("PUT", __VA_ARGS__)
 #define DELETE(...) CHANGE("DELETE", __VA_ARGS__)
-/* Create an object or make it equal, by a plan. */
+/* A PUT endpoint that creates an object, or updates it to match the body, through the planner. */
 #define MAKE(path, id, call, summary, ...)                \
     ROW("PUT", path, id, call, summary, .answer = "Made", \
         .traits = ENDPOINT_CREATES | ENDPOINT_OPERATES | ENDPOINT_TAGGED, __VA_ARGS__)
 
-/* A routine of several calls. `call` has the highest permission that it needs. */
+/* An endpoint that runs several API calls; `call` is the one that needs the most permission. */
 #define ROUTINE(path, id, call, summary, handler, options)                        \
     ROW("POST", path, id, call, summary, .answer = "Routine", .serve = (handler), \
         .body = (options), .traits = ENDPOINT_OPTIONAL_BODY)
@@ -48,10 +48,10 @@ static const struct endpoint endpoints[] = {
         .serve = rest_read_history, OPTION(TEXT, "at"), .hides = "detail"),
     ASK("/whatif", "rehearse", "whatif.run", "Simulate calls (dry run)", "Rehearsal"),
     GET("/events", "listEvents", "events.list", "List or stream events", "[Event]",
-        .serve = rest_events, .traits = ENDPOINT_STREAMS),
+        .serve = rest_serve_events, .traits = ENDPOINT_STREAMS),
     GET("/operations", "listOperations", "operation.list", "Current operations", "[Operation]"),
     GET("/operations/{id}", "getOperation", "operation.get", "An operation or its outcome",
-        "Operation", .serve = rest_operation, OPTION(TEXT, "wait"), .hides = "ended"),
+        "Operation", .serve = rest_serve_operation, OPTION(TEXT, "wait"), .hides = "ended"),
 
     GET("/cluster", "getCluster", "cluster.get", "The settings of the cluster", "Cluster", TAGGED),
     PATCH("/cluster", "setCluster", "cluster.set", "Set properties of the cluster"),
@@ -83,7 +83,7 @@ static const struct endpoint endpoints[] = {
     PATCH("/nodes/{name}", "setNode", "node.set", "Set properties of a node"),
     POST("/nodes/{name}/pause", "pauseNode", "node.pause", "Pause or drain a node", OPERATES),
     POST("/nodes/{name}/resume", "resumeNode", "node.resume", "Resume a paused node"),
-    /* The override would do what fence.confirm does, which has no path. */
+    /* This override would act like fence.confirm, which REST deliberately does not offer. */
     POST("/nodes/{name}/evict", "evictNode", "node.evict", "Remove a node from the cluster",
          .hides = "risk_running_twice"),
     POST("/nodes/{name}/fence", "fenceNode", "fence.node", "Power off or reboot a node"),
@@ -233,7 +233,7 @@ const struct unrouted unrouted_calls[] = {
     {0},
 };
 
-const struct endpoint *endpoint_at(size_t index)
+const struct endpoint *endpoint_by_index(size_t index)
 {
     return index < sizeof endpoints / sizeof endpoints[0] ? &endpoints[index] : NULL;
 }

@@ -1,4 +1,4 @@
-/* GET /events: the last events, or a stream of them from a connection to the daemon of its own. */
+/* GET /events: the latest events, or an event stream with a dedicated connection to the daemon. */
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -18,7 +18,7 @@ enum {
 };
 
 struct follower {
-    struct changes *changes; /* Reports when this process is to exit. */
+    struct changes *changes; /* Used only to learn that holdfast-web is stopping. */
     struct client *client;
     uint64_t epoch;
     uint64_t last; /* The number of the last event that the web user has, if `knows_last`. */
@@ -41,7 +41,7 @@ static void write_event(struct follower *f, const struct value *event, struct by
     bytes_printf(out, "\n\n");
 }
 
-/* An id without data is no event, but a client that connects again sends it back. */
+/* An id line without data fires no event, but a reconnecting client sends it as Last-Event-ID. */
 static void write_stream_start(const struct follower *f, struct bytes *out)
 {
     if (f->has_missed)
@@ -62,7 +62,7 @@ static bool has_quorum(struct follower *f, struct arena *a)
     return client_call(f->client, "cluster.get", NULL, LINK_READ_MS, a, &answer, &message) == 0;
 }
 
-static bool follower_next(void *state, struct bytes *out)
+static bool wait_for_next_events(void *state, struct bytes *out)
 {
     struct follower *f = state;
     struct arena a = {0};
@@ -96,8 +96,8 @@ static void follower_release(void *state)
     free(f);
 }
 
-/* Read Last-Event-ID, and put where to begin into `params` and `f`. Numbers of another epoch, which
- * comes with a recovery, mean nothing in this one. */
+/* Set the stream's starting point in `params` and `f` from Last-Event-ID. Quorum recovery begins a
+ * new epoch, in which the event numbers of earlier epochs mean nothing. */
 static bool choose_first_event(struct rest *r, struct follower *f, struct value *params)
 {
     const char *id = http_header(r->x, "Last-Event-ID");
@@ -137,11 +137,11 @@ static void stream_events(struct rest *r)
     }
     f.client = r->client;
     r->client = NULL;
-    http_stream(r->x, (struct http_source){follower_next, follower_release,
+    http_stream(r->x, (struct http_source){wait_for_next_events, follower_release,
                                            memcpy(xmalloc(sizeof f), &f, sizeof f)});
 }
 
-void rest_events(struct rest *r)
+void rest_serve_events(struct rest *r)
 {
     const char *accept = http_header(r->x, "Accept");
 

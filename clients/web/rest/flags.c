@@ -66,12 +66,12 @@ const struct named_flag *flag_find(const char *call, const char *name)
     return f;
 }
 
-const char *flag_words(struct arena *a, const struct named_flag *f, const char *between)
+const char *join_keywords(struct arena *a, const struct named_flag *f, const char *between)
 {
     return measure_words(a, &(struct measure){.words = f->words}, between);
 }
 
-bool flag_read(const struct named_flag *f, const struct value *given, uint64_t *flags)
+bool parse_named_flag(const struct named_flag *f, const struct value *given, uint64_t *flags)
 {
     if (given->type == VALUE_BOOL && f->words == NULL) {
         *flags |= given->boolean ? f->bit : 0;
@@ -86,14 +86,14 @@ bool flag_read(const struct named_flag *f, const struct value *given, uint64_t *
     return given->type == VALUE_NIL;
 }
 
-static bool is_set(const struct value *params, const char *name)
+static bool param_is_set(const struct value *params, const char *name)
 {
     const struct value *v = value_get(params, name);
 
     return v != NULL && (v->type == VALUE_STR || value_is_true(params, name));
 }
 
-const char *flags_conflict(struct arena *a, const char *call, const struct value *params)
+const char *describe_flag_conflict(struct arena *a, const char *call, const struct value *params)
 {
     static const struct rule {
         const char *call, *name, *other;
@@ -106,8 +106,8 @@ const char *flags_conflict(struct arena *a, const char *call, const struct value
                  {"group.move", "queue", "ignore_locked", false}};
 
     for (const struct rule *r = rules; r < rules + sizeof rules / sizeof rules[0]; r++)
-        if (strcmp(r->call, call) == 0 && is_set(params, r->name) &&
-            is_set(params, r->other) != r->needs)
+        if (strcmp(r->call, call) == 0 && param_is_set(params, r->name) &&
+            param_is_set(params, r->other) != r->needs)
             return arena_printf(a, "`%s` %s `%s`", r->name, r->needs ? "needs" : "excludes",
                                 r->other);
     return NULL;

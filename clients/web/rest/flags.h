@@ -1,14 +1,14 @@
-/* Names for the `flags` of calls, as the command has options for them. Any thread. */
+/* Names for the bits in the `flags` of API calls, like the command line's options. Any thread. */
 #ifndef HOLDFAST_CLIENTS_WEB_REST_FLAGS_H
 #define HOLDFAST_CLIENTS_WEB_REST_FLAGS_H
 
 #include "base/format/units.h"
 
-/* A field of a body that stands for a part of `flags`. */
+/* A field of a REST request body that stands for bits of an API call's `flags`. */
 struct named_flag {
     const char *call, *name;
-    uint32_t bit;                     /* Is set if the field is true. */
-    const struct measure_word *words; /* Instead of `bit`: the field is one of these words. */
+    uint32_t bit;                     /* The bit to set if the field is true. */
+    const struct measure_word *words; /* The field's keywords, if it is not a boolean. */
     const char *text;
 };
 
@@ -16,11 +16,10 @@ struct named_flag {
 const struct named_flag *flag_next(const char *call, const struct named_flag *after);
 /* Returns NULL if `call` has no such flag. */
 const struct named_flag *flag_find(const char *call, const char *name);
-/* Get the words of `f`, with `between` between them. */
-const char *flag_words(struct arena *a, const struct named_flag *f, const char *between);
-/* Add what `given` stands for to `*flags`; nil stands for nothing. False if `f` cannot be that. */
-bool flag_read(const struct named_flag *f, const struct value *given, uint64_t *flags);
-/* Get why the named flags in `params`, the body of `call`, do not go together; NULL if they do. */
-const char *flags_conflict(struct arena *a, const char *call, const struct value *params);
+const char *join_keywords(struct arena *a, const struct named_flag *f, const char *between);
+/* Add the bits for the value `given` to `*flags`; nil adds none. False if the value is invalid. */
+bool parse_named_flag(const struct named_flag *f, const struct value *given, uint64_t *flags);
+/* Return an error text if the named flags in `params` conflict with each other, else NULL. */
+const char *describe_flag_conflict(struct arena *a, const char *call, const struct value *params);
 
 #endif

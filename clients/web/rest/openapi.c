@@ -12,10 +12,10 @@ static void put_text(struct arena *a, struct value *map, const char *key, const 
 
 /* ------------------------------------------------------------------ requests */
 
-/* The meanings of parameters whose names do not say enough. `call` NULL: in all calls. */
+/* Descriptions of parameters whose names are not enough. A NULL `call` matches all API calls. */
 static const struct meaning {
     const char *call, *name;
-    const char *type; /* Of schema.h, if it says more than the table of calls; otherwise NULL. */
+    const char *type; /* A more exact type (schema.h) than the API call declares, or NULL. */
     const char *text;
 } meanings[] = {
     {"whatif.run", "steps", "[Step]",
@@ -50,7 +50,6 @@ static const struct meaning {
     {NULL, "dry_run", NULL, "Change nothing, and answer with what would happen."},
 };
 
-/* Get the schema of `p`, a parameter or option of `e`. */
 static struct value schema_of_param(struct arena *a, const struct endpoint *e,
                                     const struct param *p)
 {
@@ -74,14 +73,14 @@ static struct value schema_of_param(struct arena *a, const struct endpoint *e,
 
 static struct value schema_of_flag(struct arena *a, const struct named_flag *f)
 {
-    struct value schema = schema_of_type(a, f->words != NULL ? flag_words(a, f, "|") : "bool");
+    struct value schema = schema_of_type(a, f->words != NULL ? join_keywords(a, f, "|") : "bool");
 
     put_text(a, &schema, "description", f->text);
     return schema;
 }
 
-static struct value parameter(struct arena *a, const char *name, const char *in, bool required,
-                              struct value schema)
+static struct value new_parameter(struct arena *a, const char *name, const char *in, bool required,
+                                  struct value schema)
 {
     struct value p = TREE_MAP;
 
@@ -104,27 +103,28 @@ static struct value string_schema(struct arena *a, const char *description)
 
 static void add_header(struct arena *a, struct value *list, const char *name, const char *text)
 {
-    tree_append(a, list, parameter(a, name, "header", false, string_schema(a, text)));
+    tree_append(a, list, new_parameter(a, name, "header", false, string_schema(a, text)));
 }
 
-static struct value endpoint_parameters(struct arena *a, const struct endpoint *e)
+static struct value build_endpoint_parameters(struct arena *a, const struct endpoint *e)
 {
     const struct method *m = endpoint_method(e);
     const struct param *const options[] = {e->options, endpoint_common_options(e)};
     struct value list = TREE_ARRAY;
 
     for (const struct param *p = m->params; p->type != PARAM_END; p++) {
-        enum param_place place = endpoint_place(e, p);
+        enum param_place place = endpoint_locate_param(e, p);
 
         if (place == PLACE_PATH || place == PLACE_QUERY)
             tree_append(a, &list,
-                        parameter(a, p->name, place == PLACE_PATH ? "path" : "query",
-                                  place == PLACE_PATH || p->need == REQUIRED,
-                                  schema_of_param(a, e, p)));
+                        new_parameter(a, p->name, place == PLACE_PATH ? "path" : "query",
+                                      place == PLACE_PATH || p->need == REQUIRED,
+                                      schema_of_param(a, e, p)));
     }
     for (unsigned i = 0; i < 2; i++)
         for (const struct param *p = options[i]; p->type != PARAM_END; p++)
-            tree_append(a, &list, parameter(a, p->name, "query", false, schema_of_param(a, e, p)));
+            tree_append(a, &list,
+                        new_parameter(a, p->name, "query", false, schema_of_param(a, e, p)));
     if (endpoint_takes_if_match(e))
         add_header(a, &list, "If-Match", "Apply only if the settings still have this ETag.");
     if (e->body != NULL && (e->traits & ENDPOINT_CREATES) != 0)
@@ -136,26 +136,26 @@ static struct value endpoint_parameters(struct arena *a, const struct endpoint *
     return list;
 }
 
-static struct value content(struct arena *a, const char *type, struct value schema)
+static struct value new_content(struct arena *a, const char *type, struct value schema)
 {
     return tree_map_of(a, type, tree_map_of(a, "schema", schema));
 }
 
-static void add_toml(struct arena *a, const struct endpoint *e, struct value *contents)
+static void add_toml_media_type(struct arena *a, const struct endpoint *e, struct value *contents)
 {
     if ((e->traits & ENDPOINT_TOML) != 0)
         tree_put(a, contents, REST_TOML, tree_map_of(a, "schema", schema_of_type(a, "text")));
 }
 
-/* Get the Request Body Object; nil if the endpoint takes no body. */
-static struct value request_body(struct arena *a, const struct endpoint *e)
+/* Build OpenAPI's Request Body Object; nil if the endpoint takes no body. */
+static struct value build_request_body_object(struct arena *a, const struct endpoint *e)
 {
     struct value schema =
         e->body != NULL ? schema_of_type(a, e->body) : tree_map_of(a, "type", tree_text("object"));
     struct value properties = TREE_MAP, required = TREE_ARRAY;
 
     for (const struct param *p = endpoint_method(e)->params; p->type != PARAM_END; p++) {
-        if (endpoint_place(e, p) != PLACE_BODY)
+        if (endpoint_locate_param(e, p) != PLACE_BODY)
             continue;
         tree_put(a, &properties, p->name, schema_of_param(a, e, p));
         if (p->need == REQUIRED)
@@ -171,8 +171,8 @@ static struct value request_body(struct arena *a, const struct endpoint *e)
     }
     if (required.len > 0)
         tree_put(a, &schema, "required", required);
-    struct value contents = content(a, "application/json", schema);
-    add_toml(a, e, &contents);
+    struct value contents = new_content(a, "application/json", schema);
+    add_toml_media_type(a, e, &contents);
     if (endpoint_is_patch(e))
         tree_put(a, &contents, REST_MERGE_PATCH, tree_map_of(a, "schema", schema));
     struct value body = tree_map_of(a, "content", contents);
@@ -182,9 +182,9 @@ static struct value request_body(struct arena *a, const struct endpoint *e)
 
 /* ------------------------------------------------------------------- answers */
 
-/* `header` is one more that the answer has, or NULL. */
-static struct value response(struct arena *a, const char *description, struct value contents,
-                             const char *header, const char *header_text)
+/* `header` names an additional response header, or is NULL. */
+static struct value new_response(struct arena *a, const char *description, struct value contents,
+                                 const char *header, const char *header_text)
 {
     struct value r = tree_map_of(a, "description", tree_text(description));
 
@@ -198,68 +198,70 @@ static struct value response(struct arena *a, const char *description, struct va
 
 static struct value json_content(struct arena *a, const char *type)
 {
-    return content(a, "application/json", schema_of_type(a, type));
+    return new_content(a, "application/json", schema_of_type(a, type));
 }
 
-static struct value response_of_read(struct arena *a, const struct endpoint *e)
+static struct value build_read_response(struct arena *a, const struct endpoint *e)
 {
     struct value contents = json_content(a, e->answer);
 
     if (e->body == NULL)
-        add_toml(a, e, &contents);
+        add_toml_media_type(a, e, &contents);
     if ((e->traits & ENDPOINT_STREAMS) != 0)
         tree_put(a, &contents, "text/event-stream",
                  tree_map_of(a, "schema", schema_of_type(a, "text")));
-    return response(a, e->summary, contents, (e->traits & ENDPOINT_TAGGED) != 0 ? "ETag" : NULL,
-                    "The version of the settings, for If-Match.");
+    return new_response(a, e->summary, contents, (e->traits & ENDPOINT_TAGGED) != 0 ? "ETag" : NULL,
+                        "The version of the settings, for If-Match.");
 }
 
-static struct value response_of_change(struct arena *a, const struct endpoint *e)
+static struct value build_change_response(struct arena *a, const struct endpoint *e)
 {
     struct value either = TREE_ARRAY;
 
     if (e->body != NULL)
-        return response(a, "Done, or the plan of a dry run.", json_content(a, e->answer), NULL,
-                        NULL);
+        return new_response(a, "Done, or the plan of a dry run.", json_content(a, e->answer), NULL,
+                            NULL);
     if ((e->traits & ENDPOINT_CREATES) != 0 || strcmp(e->verb, "DELETE") == 0)
-        return response(a, "The result of a dry run.", json_content(a, "Rehearsal"), NULL, NULL);
+        return new_response(a, "The result of a dry run.", json_content(a, "Rehearsal"), NULL,
+                            NULL);
     tree_append(a, &either, schema_of_type(a, e->answer));
     tree_append(a, &either, schema_of_type(a, "Rehearsal"));
-    return response(a, "Done, or the result of a dry run.",
-                    content(a, "application/json", tree_map_of(a, "oneOf", either)), NULL, NULL);
+    return new_response(a, "Done, or the result of a dry run.",
+                        new_content(a, "application/json", tree_map_of(a, "oneOf", either)), NULL,
+                        NULL);
 }
 
-static void add_problem(struct arena *a, struct value *responses)
+static void add_error_response(struct arena *a, struct value *responses)
 {
     tree_put(a, responses, "default",
              tree_map_of(a, "$ref", tree_text("#/components/responses/Problem")));
 }
 
-static struct value endpoint_responses(struct arena *a, const struct endpoint *e)
+static struct value build_endpoint_responses(struct arena *a, const struct endpoint *e)
 {
     bool reads = endpoint_method(e)->does == READS || endpoint_acts_on_disk(e);
     struct value all =
-        tree_map_of(a, "200", reads ? response_of_read(a, e) : response_of_change(a, e));
+        tree_map_of(a, "200", reads ? build_read_response(a, e) : build_change_response(a, e));
 
     if ((e->traits & ENDPOINT_CREATES) != 0)
         tree_put(a, &all, "201",
-                 response(a, "Created.", json_content(a, e->answer),
-                          e->body == NULL ? "Location" : NULL, "The path of the new object."));
+                 new_response(a, "Created.", json_content(a, e->answer),
+                              e->body == NULL ? "Location" : NULL, "The path of the new object."));
     if ((e->traits & ENDPOINT_OPERATES) != 0)
         tree_put(a, &all, "202",
-                 response(a, "Accepted and in progress.", json_content(a, e->answer), "Location",
-                          "The path of the operation."));
+                 new_response(a, "Accepted and in progress.", json_content(a, e->answer),
+                              "Location", "The path of the operation."));
     if (strcmp(e->verb, "DELETE") == 0)
-        tree_put(a, &all, "204", response(a, "Deleted.", TREE_NIL, NULL, NULL));
-    add_problem(a, &all);
+        tree_put(a, &all, "204", new_response(a, "Deleted.", TREE_NIL, NULL, NULL));
+    add_error_response(a, &all);
     return all;
 }
 
 /* --------------------------------------------------------------- the document */
 
-static struct value endpoint_operation(struct arena *a, const struct endpoint *e)
+static struct value build_endpoint_operation(struct arena *a, const struct endpoint *e)
 {
-    struct value op = TREE_MAP, tags = TREE_ARRAY, body = request_body(a, e);
+    struct value op = TREE_MAP, tags = TREE_ARRAY, body = build_request_body_object(a, e);
 
     tree_append(a, &tags, tree_text(arena_strndup(a, e->call, strcspn(e->call, "."))));
     put_text(a, &op, "operationId", e->id);
@@ -269,10 +271,10 @@ static struct value endpoint_operation(struct arena *a, const struct endpoint *e
     tree_put(a, &op, "tags", tags);
     put_text(a, &op, "x-holdfast-call", e->call);
     put_text(a, &op, "x-holdfast-role", role_name(endpoint_role(e)));
-    tree_put(a, &op, "parameters", endpoint_parameters(a, e));
+    tree_put(a, &op, "parameters", build_endpoint_parameters(a, e));
     if (body.type != VALUE_NIL)
         tree_put(a, &op, "requestBody", body);
-    tree_put(a, &op, "responses", endpoint_responses(a, e));
+    tree_put(a, &op, "responses", build_endpoint_responses(a, e));
     return op;
 }
 
@@ -280,18 +282,18 @@ static struct value endpoint_operation(struct arena *a, const struct endpoint *e
 struct own_request {
     const char *verb, *id, *summary;
     enum role role;
-    const char *body;                    /* A type of schema.h, or NULL. */
+    const char *body;                    /* The request body's type (schema.h), or NULL. */
     const char *status, *media, *answer; /* `media` NULL: the answer has no body. */
 };
 
-static struct value own_operation(struct arena *a, const struct own_request *r)
+static struct value build_builtin_operation(struct arena *a, const struct own_request *r)
 {
     struct value op = TREE_MAP, tags = TREE_ARRAY;
     struct value contents =
-        r->media != NULL ? content(a, r->media, schema_of_type(a, r->answer)) : TREE_NIL;
-    struct value all = tree_map_of(a, r->status, response(a, "Done.", contents, NULL, NULL));
+        r->media != NULL ? new_content(a, r->media, schema_of_type(a, r->answer)) : TREE_NIL;
+    struct value all = tree_map_of(a, r->status, new_response(a, "Done.", contents, NULL, NULL));
 
-    add_problem(a, &all);
+    add_error_response(a, &all);
     tree_append(a, &tags, tree_text("web"));
     put_text(a, &op, "operationId", r->id);
     put_text(a, &op, "summary", r->summary);
@@ -309,24 +311,25 @@ static struct value own_operation(struct arena *a, const struct own_request *r)
     return op;
 }
 
-/* JSON Schema cannot describe the frames of the gateway, so its bodies have only a media type. */
-static struct value rpc_operation(struct arena *a)
+/* JSON Schema cannot describe MessagePack-RPC frames, so these bodies have only a media type. */
+static struct value build_rpc_operation(struct arena *a)
 {
     static const struct own_request rpc = {
         "post", "forwardCall",
         "Forward an API token and one MessagePack-RPC request, as ClusAPI.dll does: see wire.md",
         ROLE_READ, .status = "200"};
     struct value frames = tree_map_of(a, HTTP_MSGPACK, TREE_MAP);
-    struct value op = own_operation(a, &rpc), all = TREE_MAP;
+    struct value op = build_builtin_operation(a, &rpc), all = TREE_MAP;
 
-    tree_put(a, &all, "200", response(a, "The response, or a stream.", frames, NULL, NULL));
-    tree_put(a, &all, "default", response(a, "Refused, and not forwarded.", frames, NULL, NULL));
+    tree_put(a, &all, "200", new_response(a, "The response, or a stream.", frames, NULL, NULL));
+    tree_put(a, &all, "default",
+             new_response(a, "Refused, and not forwarded.", frames, NULL, NULL));
     tree_put(a, &op, "security", TREE_ARRAY);
     tree_put(a, &op, "requestBody", tree_map_of(a, "content", frames));
     return *tree_merge(a, &op, TREE_OF(TREE_PAIR("responses", all)));
 }
 
-static struct value own_paths(struct arena *a)
+static struct value build_builtin_paths(struct arena *a)
 {
     static const struct own_request of_session[] = {
         {"get", "getSession", "Get the caller's name and role", ROLE_READ, NULL, "200",
@@ -345,40 +348,40 @@ static struct value own_paths(struct arena *a)
         "text/event-stream",
         "text"};
     struct value session = TREE_MAP;
-    struct value all =
-        tree_map_of(a, "/changes", tree_map_of(a, changes.verb, own_operation(a, &changes)));
+    struct value all = tree_map_of(
+        a, "/changes", tree_map_of(a, changes.verb, build_builtin_operation(a, &changes)));
 
     for (size_t i = 0; i < sizeof of_session / sizeof of_session[0]; i++)
-        tree_put(a, &session, of_session[i].verb, own_operation(a, &of_session[i]));
+        tree_put(a, &session, of_session[i].verb, build_builtin_operation(a, &of_session[i]));
     tree_put(a, &all, "/session", session);
-    tree_put(a, &all, "/rpc", tree_map_of(a, "post", rpc_operation(a)));
+    tree_put(a, &all, "/rpc", tree_map_of(a, "post", build_rpc_operation(a)));
     return all;
 }
 
 static struct value make_paths(struct arena *a)
 {
-    struct value all = own_paths(a);
+    struct value all = build_builtin_paths(a);
     const struct endpoint *first, *e;
 
-    for (size_t i = 0; (first = endpoint_at(i)) != NULL; i++) {
+    for (size_t i = 0; (first = endpoint_by_index(i)) != NULL; i++) {
         struct value item = TREE_MAP;
 
         if (value_get(&all, first->path) != NULL)
             continue;
-        for (size_t k = i; (e = endpoint_at(k)) != NULL; k++) {
+        for (size_t k = i; (e = endpoint_by_index(k)) != NULL; k++) {
             if (strcmp(e->path, first->path) != 0)
                 continue;
             char *verb = arena_printf(a, "%s", e->verb);
             for (char *at = verb; *at != '\0'; at++)
                 *at = (char)ascii_lower(*at);
-            tree_put(a, &item, verb, endpoint_operation(a, e));
+            tree_put(a, &item, verb, build_endpoint_operation(a, e));
         }
         tree_put(a, &all, first->path, item);
     }
     return all;
 }
 
-static struct value security_schemes(struct arena *a)
+static struct value build_security_schemes(struct arena *a)
 {
     struct value all = TREE_MAP, token = TREE_MAP, certificate = TREE_MAP;
 
@@ -393,21 +396,21 @@ static struct value security_schemes(struct arena *a)
 static struct value make_components(struct arena *a)
 {
     struct value all = TREE_MAP, named = TREE_MAP;
-    struct value problem = content(a, "application/problem+json", schema_of_type(a, "Problem"));
+    struct value problem = new_content(a, "application/problem+json", schema_of_type(a, "Problem"));
 
     for (const struct schema *s = schemas; s->name != NULL; s++)
         tree_put(a, &named, s->name, schema_of_object(a, s));
     tree_put(a, &all, "schemas", named);
     tree_put(a, &all, "responses",
-             tree_map_of(a, "Problem", response(a, "Refused.", problem, NULL, NULL)));
-    tree_put(a, &all, "securitySchemes", security_schemes(a));
+             tree_map_of(a, "Problem", new_response(a, "Refused.", problem, NULL, NULL)));
+    tree_put(a, &all, "securitySchemes", build_security_schemes(a));
     return all;
 }
 
 static struct value make_document(struct arena *a, const char *server)
 {
     struct value doc = TREE_MAP, info = TREE_MAP, servers = TREE_ARRAY, security = TREE_ARRAY;
-    struct value schemes = security_schemes(a), unrouted = TREE_MAP;
+    struct value schemes = build_security_schemes(a), unrouted = TREE_MAP;
 
     put_text(a, &info, "title", "Holdfast");
     put_text(a, &info, "version", "1");
@@ -435,6 +438,6 @@ void rest_handle_openapi(struct exchange *x)
 {
     if (!http_require_get(x))
         return;
-    struct value doc = make_document(x->arena, http_link(x, REST_PREFIX));
+    struct value doc = make_document(x->arena, http_build_link(x, REST_PREFIX));
     http_answer_json(x, 200, &doc);
 }

@@ -1,7 +1,7 @@
 /* GET /operations/{id}: reads a running or finished operation, or waits for it to finish.
  *
- * A daemon that no longer has the outcome of a drain knows only its moves, of which only the first
- * have the id of the call. The drain's state is then read from its node. */
+ * A daemon that no longer has the outcome of a drain knows only the drain's group moves, and only
+ * the first moves have the drain's ID. The drain's state is then read from its node. */
 
 #include "base/array.h"
 #include "base/clock.h"
@@ -15,7 +15,7 @@
 enum {
     WAIT_MS_MAX = 60000,
     PAUSE_MS = 20,
-    /* An outcome may be decided without an event, so a waiter asks at least this often. */
+    /* An operation may finish without an event, so a waiting request polls at least this often. */
     POLL_MS = 1000,
     WATCHED_POLL_MS = 100,
     EVENTS_KEPT_MAX = 10000,
@@ -23,13 +23,13 @@ enum {
 
 struct drain {
     uint64_t id;
-    const char *node; /* NULL: the id is not that of a drain. */
+    const char *node; /* The drained node; NULL if the ID is not a drain's. */
     uint64_t since_ms, ended_ms;
     struct value by;
     const char *outcome; /* NULL: the node is still being drained. */
 };
 
-/* Get how `event`, a later one of the node, ends a drain; NULL if it does not. */
+/* Get the outcome that a later `event` of the drained node gives the drain, or NULL if none. */
 static const char *drain_outcome_of_event(const struct value *event)
 {
     const char *cause = value_text(event, "cause");
@@ -43,7 +43,7 @@ static const char *drain_outcome_of_event(const struct value *event)
     return strcmp(value_text(event, "to"), "Paused") != 0 ? "aborted" : NULL;
 }
 
-static uint32_t drain_from_events(struct rest *r, struct arena *a, struct drain *d)
+static uint32_t find_drain_in_events(struct rest *r, struct arena *a, struct drain *d)
 {
     struct value params = tree_map_of(a, "since", tree_number((int64_t)d->id - 1));
     const struct value *events;
@@ -69,14 +69,14 @@ static uint32_t drain_from_events(struct rest *r, struct arena *a, struct drain 
     return code;
 }
 
-/* The events of a large drain can displace its first event. Its node still knows the call. */
-static uint32_t drain_from_nodes(struct rest *r, struct arena *a, struct drain *d)
+/* A large drain's first event may have left the event buffer, but its node still records the ID. */
+static uint32_t find_drain_in_nodes(struct rest *r, struct arena *a, struct drain *d)
 {
     const struct value *nodes, *why;
     uint32_t code = rest_try_call(r, "node.list", NULL, a, &nodes);
 
     for (uint32_t i = 0; code == 0 && d->node == NULL && i < nodes->len; i++) {
-        struct value params = rest_name_params(a, value_text(&nodes->items[i], "name"));
+        struct value params = rest_build_name_params(a, value_text(&nodes->items[i], "name"));
 
         if (value_number(&nodes->items[i], "drain_code") == 0)
             continue;
@@ -94,8 +94,8 @@ static uint32_t drain_from_nodes(struct rest *r, struct arena *a, struct drain *
     return code;
 }
 
-/* The node counts as drained when the last group has left it, and is not running yet. */
-static uint32_t drain_await_arrivals(struct rest *r, struct arena *a, struct drain *d)
+/* A node counts as drained once its last group has left, even if that group is not running yet. */
+static uint32_t clear_drain_outcome_if_groups_move(struct rest *r, struct arena *a, struct drain *d)
 {
     const struct value *operations;
     uint32_t code = rest_try_call(r, "operation.list", NULL, a, &operations);
@@ -111,7 +111,7 @@ static uint32_t drain_await_arrivals(struct rest *r, struct arena *a, struct dra
     return code;
 }
 
-static struct value drain_document(struct arena *a, const struct drain *d)
+static struct value build_drain_document(struct arena *a, const struct drain *d)
 {
     struct value op = TREE_MAP;
 
@@ -126,8 +126,8 @@ static struct value drain_document(struct arena *a, const struct drain *d)
     return op;
 }
 
-/* Get the daemon's answer about a drain in the form that drains have here. */
-static struct value drain_from_outcome(struct arena *a, const struct value *outcome)
+/* Convert the daemon's outcome of a drain into the REST representation of a drain. */
+static struct value convert_drain_outcome(struct arena *a, const struct value *outcome)
 {
     static const char *const kept[] = {"watched",    "code",     "ended_ms", "decided_ms", "fault",
                                        "fault_node", "resource", "text",     "message"};
@@ -137,15 +137,14 @@ static struct value drain_from_outcome(struct arena *a, const struct value *outc
                       .by = tree_find(outcome, "by")};
 
     value_get_str(outcome, "outcome", SIZE_MAX, &d.outcome);
-    struct value op = drain_document(a, &d);
+    struct value op = build_drain_document(a, &d);
     for (size_t i = 0; i < COUNT(kept); i++)
         if (value_get(outcome, kept[i]) != NULL)
             tree_put(a, &op, kept[i], tree_find(outcome, kept[i]));
     return op;
 }
 
-/* Return whether `op`, an answer to operation.get, is known to be no part of a drain. */
-static bool is_of_one_group(const struct value *op)
+static bool operation_is_not_part_of_drain(const struct value *op)
 {
     const struct value *by = value_get_map(op, "by");
 
@@ -160,15 +159,16 @@ static uint32_t operation_read(struct rest *r, struct arena *a, struct value *re
     uint32_t code = found == ERROR_NOT_FOUND ? 0 : found;
 
     if (found == 0 && outcome_is_of_drain(op)) {
-        *ret = drain_from_outcome(a, op);
+        *ret = convert_drain_outcome(a, op);
         return 0;
     }
-    if (code == 0 && d.id != 0 && d.id <= INT64_MAX && (found != 0 || !is_of_one_group(op))) {
-        code = drain_from_events(r, a, &d);
+    if (code == 0 && d.id != 0 && d.id <= INT64_MAX &&
+        (found != 0 || !operation_is_not_part_of_drain(op))) {
+        code = find_drain_in_events(r, a, &d);
         if (code == 0 && d.node == NULL)
-            code = drain_from_nodes(r, a, &d);
+            code = find_drain_in_nodes(r, a, &d);
         if (code == 0 && d.outcome != NULL)
-            code = drain_await_arrivals(r, a, &d);
+            code = clear_drain_outcome_if_groups_move(r, a, &d);
     }
     if (code != 0)
         return code;
@@ -177,11 +177,11 @@ static uint32_t operation_read(struct rest *r, struct arena *a, struct value *re
                      "state of the group";
         return found;
     }
-    *ret = d.node != NULL ? drain_document(a, &d) : *op;
+    *ret = d.node != NULL ? build_drain_document(a, &d) : *op;
     return 0;
 }
 
-static bool read_wait(struct rest *r, int64_t *ret_ms)
+static bool parse_wait_option(struct rest *r, int64_t *ret_ms)
 {
     const char *text = value_text(&r->options, "wait");
 
@@ -193,8 +193,8 @@ static bool read_wait(struct rest *r, int64_t *ret_ms)
     return true;
 }
 
-/* Wait for a change after `seen`, at most for `ms` and until `until_ms`. Returns false if this
- * process is to exit, or the request has been answered. */
+/* Wait for a cluster change newer than `seen`, at most for `ms` and until `until_ms`. Returns false
+ * if holdfast-web is stopping, or the request has been answered. */
 static bool await_change(struct rest *r, struct change *seen, unsigned ms, uint64_t until_ms)
 {
     uint64_t now_ms = clock_boot_ms();
@@ -209,24 +209,24 @@ static bool await_change(struct rest *r, struct change *seen, unsigned ms, uint6
                         until_ms - now_ms < ms ? (unsigned)(until_ms - now_ms) : ms, seen);
 }
 
-void rest_operation(struct rest *r)
+void rest_serve_operation(struct rest *r)
 {
     struct change seen = {0};
     int64_t wait_ms;
 
-    if (!read_wait(r, &wait_ms) || !rest_add_index_header(r))
+    if (!parse_wait_option(r, &wait_ms) || !rest_add_index_header(r))
         return;
     uint64_t until_ms = clock_boot_ms() + (uint64_t)wait_ms;
     tree_put(r->arena, &r->params, "ended", tree_bool(true));
     changes_wait(r->x->web->changes, 0, &seen);
     while (r->x->status == 0) {
-        struct arena a = {0}; /* A wait may see hundreds of answers. */
+        struct arena a = {0}; /* One arena per poll: a wait may make hundreds of polls. */
         struct value op = TREE_NIL;
         uint32_t code = operation_read(r, &a, &op);
         unsigned ms = value_is_true(&op, "watched") ? WATCHED_POLL_MS : POLL_MS;
 
         if (code != 0)
-            rest_answer_refusal(r, code);
+            rest_answer_error(r, code);
         else if (value_is_true(&op, "ended") || clock_boot_ms() >= until_ms)
             http_answer_json(r->x, 200, &op);
         arena_release(&a);

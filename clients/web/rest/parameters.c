@@ -1,5 +1,5 @@
-/* Reads the path, the query, the body and the conditions of a request. What an endpoint does not
- * take is refused by name: ignored, a mistyped `dry_run` or condition would let a change happen. */
+/* Parses the path, query, body and conditional headers of a REST request. Unknown parameters are
+ * rejected: ignoring a mistyped `dry_run` or condition would let a change happen. */
 #include "base/error.h"
 #include "base/format/scan.h"
 #include "clients/web/rest/flags.h"
@@ -15,10 +15,10 @@ static const struct param *param_find(const struct param *list, const char *name
 
 static bool param_is_at(const struct rest *r, const struct param *p, enum param_place place)
 {
-    return p != NULL && endpoint_place(r->endpoint, p) == place;
+    return p != NULL && endpoint_locate_param(r->endpoint, p) == place;
 }
 
-static bool refuse_unknown(struct rest *r, const char *name, enum param_place place)
+static bool reject_parameter(struct rest *r, const char *name, enum param_place place)
 {
     const struct endpoint *e = r->endpoint;
     const struct param *const lists[] = {r->method->params, e->options, endpoint_common_options(e)};
@@ -35,7 +35,7 @@ static bool refuse_unknown(struct rest *r, const char *name, enum param_place pl
                        taken[0] != '\0' ? ":" : " none", taken);
 }
 
-static bool put_once(struct rest *r, struct value *map, const char *name, struct value v)
+static bool add_param(struct rest *r, struct value *map, const char *name, struct value v)
 {
     if (value_get(map, name) != NULL)
         return REST_REFUSE(r, "the parameter `%s` is given twice", name);
@@ -44,7 +44,7 @@ static bool put_once(struct rest *r, struct value *map, const char *name, struct
 }
 
 /* Add `text`, from the path or the query, to `map` as a value of the type of `p`. */
-static bool put_text(struct rest *r, struct value *map, const struct param *p, const char *text)
+static bool parse_param(struct rest *r, struct value *map, const struct param *p, const char *text)
 {
     struct value v = tree_text(text);
 
@@ -57,10 +57,10 @@ static bool put_text(struct rest *r, struct value *map, const struct param *p, c
         if (!scan_u64(&text, &v.uint) || text[0] != '\0')
             return REST_REFUSE(r, "the parameter `%s` must be a non-negative integer", p->name);
     }
-    return put_once(r, map, p->name, v);
+    return add_param(r, map, p->name, v);
 }
 
-static bool read_path(struct rest *r, const struct value *in_path)
+static bool read_path_parameters(struct rest *r, const struct value *in_path)
 {
     for (uint32_t i = 0; i < in_path->len; i++) {
         const struct value_pair *given = &in_path->pairs[i];
@@ -68,8 +68,8 @@ static bool read_path(struct rest *r, const struct value *in_path)
         if (given->value.type == VALUE_NIL)
             return REST_REFUSE(
                 r, "the path has an invalid escape; a %% within a name is written %%25");
-        if (!put_text(r, &r->params, param_find(r->method->params, given->key.str),
-                      given->value.str))
+        if (!parse_param(r, &r->params, param_find(r->method->params, given->key.str),
+                         given->value.str))
             return false;
     }
     return true;
@@ -85,21 +85,21 @@ static bool read_query(struct rest *r)
         if (option == NULL)
             option = param_find(endpoint_common_options(r->endpoint), given->name);
         if (option == NULL && !param_is_at(r, p, PLACE_QUERY))
-            return refuse_unknown(r, given->name, PLACE_QUERY);
-        if (!put_text(r, option != NULL ? &r->options : &r->params, option != NULL ? option : p,
-                      given->value))
+            return reject_parameter(r, given->name, PLACE_QUERY);
+        if (!parse_param(r, option != NULL ? &r->options : &r->params, option != NULL ? option : p,
+                         given->value))
             return false;
     }
     return true;
 }
 
-/* Replace `v`, the null of a PATCH for `p`, by the default (RFC 7396). Where there is no default,
- * plain JSON may have null for a field that is left out, as generated clients send it. */
+/* Replace a null in a PATCH body by the default of the parameter `p` (RFC 7396). Without a default,
+ * plain JSON may use null for an omitted field, as generated clients do. */
 static bool resolve_patch_null(struct rest *r, const struct param *p, struct value *v)
 {
     if (p->type == PARAM_TEXTS)
         *v = TREE_ARRAY;
-    else if (http_body_is(r->x, REST_MERGE_PATCH))
+    else if (http_body_has_type(r->x, REST_MERGE_PATCH))
         return REST_REFUSE(r, "`%s` cannot be null: only a list or a single property can be reset",
                            p->name);
     return true;
@@ -109,7 +109,7 @@ static bool read_body(struct rest *r)
 {
     static const struct value empty = {.type = VALUE_MAP};
 
-    r->body = rest_body_is_toml(r) ? &empty : http_body_json(r->x);
+    r->body = rest_body_is_toml(r) ? &empty : http_parse_json_body(r->x);
     if (r->body == NULL)
         return false;
     if (r->body->type != VALUE_MAP)
@@ -120,11 +120,11 @@ static bool read_body(struct rest *r)
         struct value v = given->value;
 
         if (!param_is_at(r, p, PLACE_BODY) && flag_find(r->method->name, given->key.str) == NULL)
-            return refuse_unknown(r, given->key.str, PLACE_BODY);
+            return reject_parameter(r, given->key.str, PLACE_BODY);
         if (v.type == VALUE_NIL && p != NULL && endpoint_is_patch(r->endpoint) &&
             !resolve_patch_null(r, p, &v))
             return false;
-        if (!put_once(r, &r->params, given->key.str, v))
+        if (!add_param(r, &r->params, given->key.str, v))
             return false;
     }
     return true;
@@ -143,7 +143,7 @@ static bool read_etag(struct rest *r, const char *text)
     return strcmp(text, quoted ? "\"" : "") == 0;
 }
 
-static bool read_conditions(struct rest *r)
+static bool read_conditional_headers(struct rest *r)
 {
     const struct endpoint *e = r->endpoint;
     const char *match = http_header(r->x, "If-Match");
@@ -158,8 +158,8 @@ static bool read_conditions(struct rest *r)
     if (none_match != NULL &&
         (strcmp(none_match, "*") != 0 || e->body == NULL || (e->traits & ENDPOINT_CREATES) == 0))
         return REST_REFUSE(r, "If-None-Match must be *, on a PUT of a group or resource");
-    /* The steps of a plan are many calls, and the cluster remembers no answer for all of them. With
-     * a condition, the repetition of a plan that has changed something is refused. */
+    /* A PUT runs many API calls, and the cluster stores no single reply for an Idempotency-Key.
+     * With a conditional header, the retry of a PUT that has changed something is refused. */
     if (e->body != NULL && strcmp(e->verb, "PUT") == 0 &&
         http_header(r->x, "Idempotency-Key") != NULL && r->expect == 0 && !r->must_be_new &&
         !value_is_true(&r->options, "dry_run"))
@@ -175,8 +175,8 @@ bool rest_read_request(struct rest *r, const struct value *in_path)
     char fault[PARAMS_FAULT_BYTES];
 
     r->params = r->options = TREE_MAP;
-    if (!read_path(r, in_path) || !read_query(r) || !read_body(r) ||
-        (r->method->does == CHANGES && !read_conditions(r)))
+    if (!read_path_parameters(r, in_path) || !read_query(r) || !read_body(r) ||
+        (r->method->does == CHANGES && !read_conditional_headers(r)))
         return false;
     if (r->endpoint->body != NULL)
         return true;
@@ -184,6 +184,6 @@ bool rest_read_request(struct rest *r, const struct value *in_path)
         return false;
     uint32_t code = method_check(r->method, &r->params, NULL, fault);
     if (code != 0)
-        http_refusal(r->x, code, fault);
+        http_answer_error(r->x, code, fault);
     return code == 0;
 }

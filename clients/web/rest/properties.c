@@ -1,5 +1,5 @@
-/* Lets each call take properties as a definition does: words, times and switches for numbers. The
- * daemon takes only the numbers. */
+/* Lets REST requests give numeric properties as definition files do: as keywords, durations and
+ * booleans. The daemon accepts only numbers. */
 #include <inttypes.h>
 
 #include "base/error.h"
@@ -10,11 +10,11 @@
 #include "clients/web/rest/request.h"
 #include "resources/schema/types.h"
 
-/* Get the type of the resource that `params` create or name. Returns NULL if it cannot be had: the
- * call itself is then refused, or gets the properties as they are. */
+/* Get the type of the resource that `params` create or name. Returns NULL if the type is unknown:
+ * the daemon then refuses the API call, or gets the properties unconverted. */
 static const struct type *resource_type_of(struct rest *r, const struct value *params)
 {
-    struct value named = rest_name_params(r->arena, value_text(params, "name"));
+    struct value named = rest_build_name_params(r->arena, value_text(params, "name"));
     const char *name = value_text(params, "type");
     const struct value *answer;
 
@@ -25,16 +25,16 @@ static const struct type *resource_type_of(struct rest *r, const struct value *p
     }
     if (!type_is_member(name))
         return type_find(name);
-    named = rest_name_params(r->arena, name);
+    named = rest_build_name_params(r->arena, name);
     return rest_try_call(r, "type.get", &named, r->arena, &answer) == 0
                ? type_of_answer(r->arena, answer)
                : NULL;
 }
 
-/* Get the value that resets a property. An empty text deletes a private one. */
-static struct value default_of(const struct property_info *info)
+/* Get the value that resets a property. An empty string deletes a type-specific property. */
+static struct value get_property_reset_value(const struct property_info *info)
 {
-    /* The default budget depends on the resource's other properties: the node works it out. */
+    /* The daemon computes the default TerminateBudget from the resource's other properties. */
     if (name_equal(info->name, "TerminateBudget"))
         return tree_text("default");
     if (info->kind == SETTING_DWORD && !info->own)
@@ -43,7 +43,7 @@ static struct value default_of(const struct property_info *info)
 }
 
 /* For a string, "default" is a value like any other. */
-static bool asks_for_default(const struct property_info *info, const struct value *v)
+static bool value_requests_default(const struct property_info *info, const struct value *v)
 {
     if (info->kind != SETTING_DWORD)
         return v->type == VALUE_NIL;
@@ -69,8 +69,8 @@ static bool decode_number(struct rest *r, const struct property_info *info, stru
     return true;
 }
 
-/* Refuse `name`, which is no property, if one is spelled nearly so. The daemon refuses the others,
- * or takes them: a fence device has any parameter, and an agent may have got new ones. */
+/* Reject an unknown property whose name is close to a known one. The daemon decides on other
+ * unknown names: a fence device takes any parameter, and an agent may have gained new ones. */
 static bool check_misspelling(struct rest *r, const char *noun, const struct type *type,
                               const char *name)
 {
@@ -108,8 +108,8 @@ bool rest_decode_properties(struct rest *r, const struct method *m, const struct
             return false;
         if (!is_known && p.value.type == VALUE_NIL)
             p.value = tree_text("");
-        else if (is_known && asks_for_default(&info, &p.value))
-            p.value = default_of(&info);
+        else if (is_known && value_requests_default(&info, &p.value))
+            p.value = get_property_reset_value(&info);
         else if (is_known && info.kind == SETTING_DWORD && !decode_number(r, &info, &p.value))
             return false;
         tree_put(r->arena, &decoded, p.key.str, p.value);

@@ -1,4 +1,4 @@
-/* The endpoints that answer with what one reading call answers. */
+/* The REST endpoints that return the result of one read-only API call. */
 #include <inttypes.h>
 
 #include "base/error.h"
@@ -29,8 +29,8 @@ void rest_add_etag(struct rest *r, uint64_t index)
         http_add_header(r->x, "ETag", arena_printf(r->arena, "\"%" PRIu64 "\"", index));
 }
 
-/* A start or stop changes `persistent`, which a PUT would set back, and not `changed_index`. */
-void rest_add_etag_of(struct rest *r, const struct value *object)
+/* The ETag also covers the desired state, which a PUT would revert and `changed_index` ignores. */
+void rest_add_object_etag(struct rest *r, const struct value *object)
 {
     uint64_t changed = value_number(object, "changed_index");
     uint64_t wanted = value_number(object, "wanted_index");
@@ -42,23 +42,23 @@ void rest_add_etag_of(struct rest *r, const struct value *object)
                         arena_printf(r->arena, "\"%" PRIu64 "-%" PRIu64 "\"", changed, wanted));
 }
 
-static void answer_with_call(struct rest *r, const char *method)
+static void reply_with_call_result(struct rest *r, const char *method)
 {
     const struct value *answer = rest_add_index_header(r) ? rest_call(r, method, &r->params) : NULL;
 
     if (answer == NULL)
         return;
     if ((r->endpoint->traits & ENDPOINT_TAGGED) != 0)
-        rest_add_etag_of(r, answer);
+        rest_add_object_etag(r, answer);
     http_answer_json(r->x, 200, answer);
 }
 
 void rest_read(struct rest *r)
 {
-    answer_with_call(r, r->method->name);
+    reply_with_call_result(r, r->method->name);
 }
 
-/* A whole list may have more bytes than this process may use, so there is always a limit. */
+/* A complete list may exceed the memory limit of holdfast-web, so a page always has a limit. */
 void rest_read_page(struct rest *r)
 {
     if (!param_is_given(&r->params, "limit"))
@@ -66,7 +66,7 @@ void rest_read_page(struct rest *r)
     rest_read(r);
 }
 
-/* In a query, the plus of an offset arrives as a space unless the caller has encoded it. */
+/* In a query, the "+" of a time zone offset arrives as a space unless the client encoded it. */
 static bool read_iso_time(struct arena *a, const char *at, uint64_t *ret_ms)
 {
     char *text = arena_printf(a, "%s", at), *space = strchr(text + strcspn(text, ":"), ' ');
@@ -76,7 +76,7 @@ static bool read_iso_time(struct arena *a, const char *at, uint64_t *ret_ms)
     return iso_time_parse_full(text, ret_ms);
 }
 
-/* Add the option `at` to the parameters as `time_ms`. A time ago counts on the cluster's clock. */
+/* Convert the option `at` to the parameter `time_ms`. Relative times use the cluster's clock. */
 static bool read_at_option(struct rest *r, const char *at)
 {
     const char *end = at;
@@ -105,7 +105,7 @@ static bool read_at_option(struct rest *r, const char *at)
 void rest_read_history(struct rest *r)
 {
     if (!param_is_given(&r->options, "at") || read_at_option(r, value_text(&r->options, "at")))
-        answer_with_call(r, "history.get");
+        reply_with_call_result(r, "history.get");
 }
 
 void rest_read_overview(struct rest *r)

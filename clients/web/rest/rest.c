@@ -6,7 +6,7 @@
 #include "clients/web/login/login.h"
 #include "clients/web/rest/request.h"
 
-/* Get the name that `len` bytes of a path stand for. Clients resolve the segments "." and ".."
+/* Decode a path segment into an object's name. HTTP clients resolve the segments "." and ".."
  * themselves, so those names are written with a semicolon after them. */
 static const char *decode_segment(struct arena *a, const char *segment, size_t len)
 {
@@ -38,12 +38,12 @@ static bool path_matches(struct arena *a, const char *pattern, const char *path,
 }
 
 /* Find the endpoint, or answer with 404 or 405. */
-static const struct endpoint *endpoint_of(struct exchange *x, struct value *ret_in_path)
+static const struct endpoint *find_endpoint(struct exchange *x, struct value *ret_in_path)
 {
     const char *path = x->path + strlen(REST_PREFIX), *allowed = "";
     const struct endpoint *e;
 
-    for (size_t i = 0; (e = endpoint_at(i)) != NULL; i++) {
+    for (size_t i = 0; (e = endpoint_by_index(i)) != NULL; i++) {
         if (!path_matches(x->arena, e->path, path, ret_in_path))
             continue;
         if (strcmp(e->verb, x->method) == 0)
@@ -66,7 +66,7 @@ static const struct endpoint *endpoint_of(struct exchange *x, struct value *ret_
 void rest_handle(struct exchange *x)
 {
     struct value in_path;
-    struct rest r = {.x = x, .arena = x->arena, .endpoint = endpoint_of(x, &in_path)};
+    struct rest r = {.x = x, .arena = x->arena, .endpoint = find_endpoint(x, &in_path)};
 
     if (r.endpoint == NULL)
         return;
@@ -84,6 +84,6 @@ void rest_handle(struct exchange *x)
     else if (r.method->does == READS)
         rest_read(&r);
     else
-        rest_change(&r);
+        rest_serve_change(&r);
     client_close(r.client);
 }

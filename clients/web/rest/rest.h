@@ -7,8 +7,8 @@
 
 #define REST_PREFIX "/api/v1"
 
-/* Answer a request whose path begins with REST_PREFIX and a slash. The web user may read; the
- * permission that the call needs beyond that is checked here. */
+/* Answer a request whose path is below REST_PREFIX. The caller has checked read permission; this
+ * function checks any higher permission that the endpoint needs. */
 void rest_handle(struct exchange *x);
 /* Answer with the OpenAPI document, which is made from the table. Needs no login. */
 void rest_handle_openapi(struct exchange *x);

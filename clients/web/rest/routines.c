@@ -1,7 +1,7 @@
-/* Stops, starts, releases and adopts all groups, and restarts one, by clients/routines/.
+/* The REST endpoints that stop, start, release or adopt all groups, or restart one group.
  *
- * The request is answered when the routine has finished. Once it has changed something, the routine
- * goes on without its caller: the stop of a floating address takes the connection away. */
+ * The response is sent when the routine (clients/routines/) has finished. After its first change, a
+ * routine continues without the client: stopping a floating IP address may cut the connection. */
 #include "clients/routines/routines.h"
 #include "clients/routines/hand_over.h"
 
@@ -17,12 +17,12 @@ struct run {
     struct rest *rest;
     struct value lines, warnings;
     bool is_dry, has_begun;
-    uint64_t client, seq; /* Of an Idempotency-Key; `client` 0: there is none. */
+    uint64_t client, seq; /* Derived from Idempotency-Key; `client` is 0 without that header. */
 };
 
 /* ---------------------------------------------------------------- the program */
 
-static const struct value *on_call(struct routine *routine, struct call *call, struct arena *a)
+static const struct value *relay_call(struct routine *routine, struct call *call, struct arena *a)
 {
     struct run *run = routine->data;
     const struct value *params = NULL, *answer = NULL;
@@ -46,18 +46,18 @@ static const struct value *on_call(struct routine *routine, struct call *call, s
     return code == 0 ? answer : NULL;
 }
 
-static bool on_read(struct routine *routine, struct call *call, const struct value **ret)
+static bool relay_query(struct routine *routine, struct call *call, const struct value **ret)
 {
     const struct run *run = routine->data;
 
-    *ret = on_call(routine, call, routine->arena);
+    *ret = relay_call(routine, call, routine->arena);
     if (*ret == NULL && (call->tolerates == NULL || !call->tolerates(call->outcome.code)))
-        rest_answer_refusal(run->rest, call->outcome.code);
+        rest_answer_error(run->rest, call->outcome.code);
     return *ret != NULL;
 }
 
-/* The advice has the command's options. A problem has the general advice of its code instead. */
-static void on_refusal(struct routine *routine, const char *about, uint32_t code, const char *text,
+/* `advice` names command-line options, so the response gets the error code's general advice. */
+static void send_error(struct routine *routine, const char *about, uint32_t code, const char *text,
                        const char *advice)
 {
     struct exchange *x = ((struct run *)routine->data)->rest->x;
@@ -68,7 +68,7 @@ static void on_refusal(struct routine *routine, const char *about, uint32_t code
                      about != NULL ? about : "", about != NULL ? ": " : "", text);
 }
 
-static void on_line(struct routine *routine, const char *line)
+static void save_line(struct routine *routine, const char *line)
 {
     struct run *run = routine->data;
 
@@ -76,7 +76,7 @@ static void on_line(struct routine *routine, const char *line)
                 tree_text(arena_printf(routine->arena, "%s", line + strspn(line, "! "))));
 }
 
-/* A stop that still waits for a lock must not begin hours after its caller has given up. */
+/* A cluster stop that still waits for a lock must not begin hours after the client has given up. */
 static bool on_sleep(struct routine *routine, unsigned ms)
 {
     const struct run *run = routine->data;
@@ -84,18 +84,19 @@ static bool on_sleep(struct routine *routine, unsigned ms)
 
     if (!run->has_begun && !http_may_wait(x))
         return false;
-    memory_slot_yield();
+    memory_slot_release_claim();
     sleep_ms(ms);
     return changes_wait(x->web->changes, 0, &(struct change){0});
 }
 
 /* ---------------------------------------------------------------- the request */
 
-/* Set up `routine` from the body, which may have the switches of the list `options`. */
-static bool run_init(struct run *run, struct rest *r, const char *const options[],
-                     struct routine *routine)
+/* Set up `routine` from the request body, which may have the booleans named in `options`. */
+static bool init_routine(struct run *run, struct rest *r, const char *const options[],
+                         struct routine *routine)
 {
-    static const struct routine_program program = {on_call, on_read, on_refusal, on_line, on_sleep};
+    static const struct routine_program program = {relay_call, relay_query, send_error, save_line,
+                                                   on_sleep};
 
     *run = (struct run){r, TREE_ARRAY, TREE_ARRAY, .is_dry = value_is_true(&r->options, "dry_run")};
     *routine = (struct routine){.program = &program,
@@ -118,7 +119,7 @@ static bool run_init(struct run *run, struct rest *r, const char *const options[
            REST_REFUSE(r, "`wait_for_locks` excludes `ignore_locked`");
 }
 
-static void answer_routine(struct routine *routine, struct routine_result result)
+static void send_run_result(struct routine *routine, struct routine_result result)
 {
     const struct setback *s = routine->halt.reason != NULL ? &routine->halt : &result.failure;
     const struct run *run = routine->data;
@@ -148,14 +149,14 @@ static struct routine_result dry_run_result(struct arena *a)
                                    .standing = "Nothing was changed"};
 }
 
-static bool await_locks(struct schedule *s)
+static bool wait_for_resource_locks(struct schedule *s)
 {
     for (bool is_locked = cluster_stop_find_lock(s->routine.arena, s->status) != NULL; is_locked;) {
         struct arena a = {0};
         struct call call;
 
         if (!routine_sleep(&s->routine, LOCK_POLL_MS)) {
-            on_refusal(&s->routine, NULL, ERROR_CANCELLED,
+            send_error(&s->routine, NULL, ERROR_CANCELLED,
                        "nothing was stopped: the wait for locks has ended early", NULL);
             return false;
         }
@@ -174,13 +175,13 @@ void rest_stop_cluster(struct rest *r)
     struct schedule s = {0};
     struct run run;
 
-    if (!run_init(&run, r, options, &s.routine) || !cluster_stop_plan(&s) ||
+    if (!init_routine(&run, r, options, &s.routine) || !cluster_stop_plan(&s) ||
         !cluster_stop_check_locks(&s) ||
-        (s.routine.waits_for_locks && !run.is_dry && !await_locks(&s)))
+        (s.routine.waits_for_locks && !run.is_dry && !wait_for_resource_locks(&s)))
         return;
     cluster_stop_announce(&s);
     run.has_begun = true;
-    answer_routine(&s.routine, run.is_dry ? dry_run_result(r->arena) : cluster_stop_run(&s));
+    send_run_result(&s.routine, run.is_dry ? dry_run_result(r->arena) : cluster_stop_run(&s));
 }
 
 void rest_start_cluster(struct rest *r)
@@ -189,43 +190,43 @@ void rest_start_cluster(struct rest *r)
     struct schedule s = {0};
     struct run run;
 
-    if (!run_init(&run, r, options, &s.routine) || (!run.is_dry && !boot_wait(&s.routine)) ||
+    if (!init_routine(&run, r, options, &s.routine) || (!run.is_dry && !boot_wait(&s.routine)) ||
         !cluster_start_plan(&s))
         return;
     if (cluster_start_announce(&s) && !run.is_dry && !value_is_true(r->body, "with_nodes_down")) {
-        on_refusal(&s.routine, NULL, ERROR_CLUSTER_NODE_DOWN,
+        send_error(&s.routine, NULL, ERROR_CLUSTER_NODE_DOWN,
                    "nothing was started, because a node is down. Start the node, or choose to "
                    "start with nodes down",
                    NULL);
         return;
     }
     run.has_begun = true;
-    answer_routine(&s.routine, run.is_dry ? dry_run_result(r->arena) : cluster_start_run(&s));
+    send_run_result(&s.routine, run.is_dry ? dry_run_result(r->arena) : cluster_start_run(&s));
 }
 
-static void run_hand_over(struct rest *r, bool (*plan)(struct hand_over *),
-                          struct routine_result (*carry_out)(struct hand_over *))
+static void run_release_or_adopt(struct rest *r, bool (*plan)(struct hand_over *),
+                                 struct routine_result (*carry_out)(struct hand_over *))
 {
     struct hand_over h = {0};
     struct run run;
 
-    if (!run_init(&run, r, (const char *const[]){NULL}, &h.schedule.routine))
+    if (!init_routine(&run, r, (const char *const[]){NULL}, &h.schedule.routine))
         return;
     h.is_dry = run.is_dry;
     if (!plan(&h))
         return;
     run.has_begun = true;
-    answer_routine(&h.schedule.routine, run.is_dry ? dry_run_result(r->arena) : carry_out(&h));
+    send_run_result(&h.schedule.routine, run.is_dry ? dry_run_result(r->arena) : carry_out(&h));
 }
 
 void rest_release_cluster(struct rest *r)
 {
-    run_hand_over(r, cluster_release_plan, cluster_release_run);
+    run_release_or_adopt(r, cluster_release_plan, cluster_release_run);
 }
 
 void rest_adopt_cluster(struct rest *r)
 {
-    run_hand_over(r, cluster_adopt_plan, cluster_adopt_run);
+    run_release_or_adopt(r, cluster_adopt_plan, cluster_adopt_run);
 }
 
 void rest_restart_group(struct rest *r)
@@ -234,14 +235,14 @@ void rest_restart_group(struct rest *r)
     struct restart s = {0};
     struct run run;
     const struct value *group =
-        run_init(&run, r, options, &s.routine) ? rest_call(r, "group.get", &r->params) : NULL;
+        init_routine(&run, r, options, &s.routine) ? rest_call(r, "group.get", &r->params) : NULL;
 
     if (group == NULL || !group_restart_plan(&s, group))
         return;
     if (run.is_dry)
         group_restart_announce(&s);
     /* A stop or start can be repeated without harm, but a restart cannot. */
-    run.client = rest_idempotent_client(r, r->endpoint->id);
+    run.client = rest_derive_idempotency_id(r, r->endpoint->id);
     run.has_begun = true;
-    answer_routine(&s.routine, run.is_dry ? dry_run_result(r->arena) : group_restart_run(&s));
+    send_run_result(&s.routine, run.is_dry ? dry_run_result(r->arena) : group_restart_run(&s));
 }

@@ -31,7 +31,7 @@ static const struct schema *schema_find(const char *name)
     return s;
 }
 
-static struct value reference_schema(struct arena *a, const char *name, bool nullable)
+static struct value build_reference_schema(struct arena *a, const char *name, bool nullable)
 {
     struct value schema = TREE_MAP, either = TREE_ARRAY;
 
@@ -44,7 +44,7 @@ static struct value reference_schema(struct arena *a, const char *name, bool nul
     return tree_map_of(a, "anyOf", either);
 }
 
-static struct value container_schema(struct arena *a, const char *type, bool nullable)
+static struct value build_container_schema(struct arena *a, const char *type, bool nullable)
 {
     bool is_list = type[0] == '[';
     struct value schema = schema_new(a, is_list ? "array" : "object", nullable);
@@ -54,7 +54,7 @@ static struct value container_schema(struct arena *a, const char *type, bool nul
     return schema;
 }
 
-static struct value enum_schema(struct arena *a, const char *type, bool nullable)
+static struct value build_enum_schema(struct arena *a, const char *type, bool nullable)
 {
     struct value schema = schema_new(a, "string", nullable), words = split_words(a, type, "|");
 
@@ -80,21 +80,21 @@ struct value schema_of_type(struct arena *a, const char *type)
     if (strcmp(type, "any") == 0)
         return TREE_MAP;
     if (type[0] == '[' || type[0] == '{')
-        return container_schema(a, type, nullable);
+        return build_container_schema(a, type, nullable);
     if (strchr(type, '|') != NULL)
-        return enum_schema(a, type, nullable);
+        return build_enum_schema(a, type, nullable);
     for (size_t i = 0; i < sizeof plain / sizeof plain[0]; i++) {
         if (strcmp(type, plain[i].name) != 0)
             continue;
         struct value schema = schema_new(a, plain[i].type, nullable);
         if (plain[i].key != NULL)
             tree_put(a, &schema, plain[i].key, tree_text(plain[i].value));
-        /* Without this, generators of clients take an object for one that has no fields. */
+        /* Without additionalProperties, client generators assume that the object has no fields. */
         if (strcmp(type, "map") == 0)
             tree_put(a, &schema, "additionalProperties", tree_bool(true));
         return schema;
     }
-    return reference_schema(a, type, nullable);
+    return build_reference_schema(a, type, nullable);
 }
 
 struct value schema_of_object(struct arena *a, const struct schema *s)

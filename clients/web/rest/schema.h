@@ -16,7 +16,7 @@ struct schema_field {
 
 struct schema {
     const char *name, *description;
-    bool is_open;                      /* The object has further fields. */
+    bool is_open;                      /* The object may have undeclared fields. */
     const struct schema_field *fields; /* Ends with a NULL name. */
 };
 

@@ -11,7 +11,7 @@ static const char *const group_fields[] = {"name",       "persistent", "preferre
 static const char *const resource_fields[] = {"name",     "group",      "type",       "persistent",
                                               "possible", "expression", "properties", NULL};
 
-/* An answer to GET has `id`, and may be sent back with all that cannot be set. */
+/* A client may PUT a GET response back, with its read-only fields; such a body has `id`. */
 static bool is_get_response(const struct value *body)
 {
     return value_get(body, "id") != NULL;
@@ -37,7 +37,7 @@ static bool check_fields(struct rest *r, const struct value *body, const char *c
     return true;
 }
 
-/* Check that `field`, if it is given, is `name`. */
+/* Check that the body's `field`, if present, equals `name`. */
 static bool check_name(struct rest *r, const struct value *body, const char *field,
                        const char *name)
 {
@@ -64,7 +64,7 @@ static bool copy_properties(struct rest *r, const struct value *body, enum entry
         const struct value_pair *p = &map->pairs[i];
 
         if (kind == ENTRY_GROUP && (entry_key_is_reserved(kind, p->key.str) ||
-                                    (p->value.len > 0 && entry_link_kind(p) != LINK_KINDS)))
+                                    (p->value.len > 0 && parse_link_kind(p) != LINK_KINDS)))
             return REST_REFUSE(r, "a group has no property `%s`", p->key.str);
         if (p->value.type == VALUE_REAL)
             return REST_REFUSE(r,
@@ -78,10 +78,10 @@ static bool copy_properties(struct rest *r, const struct value *body, enum entry
     return true;
 }
 
-/* Put `persistent` into the table as `state`. `inherited` is what that word stands for: NULL for a
- * group, which has no such word; "" if the table is to say nothing then. */
-static bool copy_state(struct rest *r, const struct value *body, const char *inherited,
-                       struct value *table)
+/* Copy the body's `persistent` to the table's `state`. `inherited` replaces the value "inherited":
+ * NULL for a group, which cannot inherit; "" to omit `state` in that case. */
+static bool copy_desired_state(struct rest *r, const struct value *body, const char *inherited,
+                               struct value *table)
 {
     const char *word = value_text(body, "persistent");
 
@@ -96,16 +96,16 @@ static bool copy_state(struct rest *r, const struct value *body, const char *inh
     return true;
 }
 
-/* Return whether `body` is an answer to GET whose `persistent` is still that of `have`. Sending it
- * back must start nothing, not even a resource that should be online and has never been started. */
-static bool keeps_state(const struct value *body, const struct value *have)
+/* Return whether `body` is a GET response whose desired state still equals that of `have`. Sending
+ * it back must start nothing, not even a resource that should be online but was never started. */
+static bool body_keeps_desired_state(const struct value *body, const struct value *have)
 {
     return is_get_response(body) && have != NULL &&
            name_equal(value_text(body, "persistent"), value_text(have, "persistent"));
 }
 
-static bool resource_table(struct rest *r, const struct value *body, const char *group,
-                           const struct value *have, struct value *ret)
+static bool build_resource_table(struct rest *r, const struct value *body, const char *group,
+                                 const struct value *have, struct value *ret)
 {
     struct value parameters = TREE_MAP;
 
@@ -122,57 +122,59 @@ static bool resource_table(struct rest *r, const struct value *body, const char 
     return true;
 }
 
-bool settings_of_resource(struct rest *r, const char *name, const struct value *group,
-                          const struct value *have, struct value *ret)
+bool resource_table_from_request(struct rest *r, const char *name, const struct value *group,
+                                 const struct value *have, struct value *ret)
 {
     return check_name(r, r->body, "name", name) &&
-           resource_table(r, r->body, value_text(group, "name"), have, ret) &&
-           (keeps_state(r->body, have) ||
-            copy_state(r, r->body, value_text(group, "persistent"), ret));
+           build_resource_table(r, r->body, value_text(group, "name"), have, ret) &&
+           (body_keeps_desired_state(r->body, have) ||
+            copy_desired_state(r, r->body, value_text(group, "persistent"), ret));
 }
 
-static const struct value *resource_in(const struct value *group, const char *name)
+static const struct value *get_by_name(const struct value *group, const char *name)
 {
     return tree_find_named(value_get(group, "resources"), name);
 }
 
-static bool keeps_states(const struct value *body, const struct value *have)
+static bool body_keeps_all_desired_states(const struct value *body, const struct value *have)
 {
     struct value resources = tree_array_at(body, "resources");
-    bool keeps = keeps_state(body, have);
+    bool keeps = body_keeps_desired_state(body, have);
 
     for (uint32_t i = 0; keeps && i < resources.len; i++)
-        keeps = keeps_state(&resources.items[i],
-                            resource_in(have, value_text(&resources.items[i], "name")));
+        keeps = body_keeps_desired_state(
+            &resources.items[i], get_by_name(have, value_text(&resources.items[i], "name")));
     return keeps;
 }
 
-bool settings_of_group(struct rest *r, const char *name, const struct value *have,
-                       struct value *ret)
+bool group_table_from_request(struct rest *r, const char *name, const struct value *have,
+                              struct value *ret)
 {
     const struct value *body = r->body;
     struct value resources = tree_array_at(body, "resources"), tables = TREE_MAP;
     const char *inherited =
         value_text(param_is_given(body, "persistent") ? NULL : have, "persistent");
-    bool keeps = keeps_states(body, have);
+    bool keeps = body_keeps_all_desired_states(body, have);
 
     *ret = TREE_MAP;
     if (!check_fields(r, body, group_fields) || !check_name(r, body, "name", name) ||
-        !copy_properties(r, body, ENTRY_GROUP, ret) || (!keeps && !copy_state(r, body, NULL, ret)))
+        !copy_properties(r, body, ENTRY_GROUP, ret) ||
+        (!keeps && !copy_desired_state(r, body, NULL, ret)))
         return false;
     if (param_is_given(body, "resources") && value_get_array(body, "resources") == NULL)
         return REST_REFUSE(r, "`resources` must be a list");
     copy_field(r, body, "preferred", ret, "preferred");
     /* Dependencies have their own endpoints, and stay as they are. */
-    entry_put_links(r->arena, &(struct entry){.links = links_of_answer(r->arena, have)}, ret);
+    put_group_dependencies(r->arena,
+                           &(struct entry){.links = parse_group_dependencies(r->arena, have)}, ret);
     VALUE_EACH (item, &resources) {
         const char *resource = value_text(item, "name");
         struct value table;
 
         if (resource[0] == '\0')
             return REST_REFUSE(r, "each of `resources` must be an object with `name`");
-        if (!resource_table(r, item, name, resource_in(have, resource), &table) ||
-            (!keeps && !copy_state(r, item, inherited, &table)))
+        if (!build_resource_table(r, item, name, get_by_name(have, resource), &table) ||
+            (!keeps && !copy_desired_state(r, item, inherited, &table)))
             return false;
         tree_put(r->arena, &tables, resource, table);
     }
@@ -182,10 +184,10 @@ bool settings_of_group(struct rest *r, const char *name, const struct value *hav
 
 /* ---------------------------------------------------------------- as an answer */
 
-/* Get the settings in `object`, an answer of the daemon, with those properties only that `table`,
- * its export, has. */
-static struct value without_defaults(struct arena *a, const struct value *object,
-                                     const char *const fields[], const struct value *table)
+/* Extract the settings from the daemon's reply `object`, keeping only those properties that the
+ * object's exported definition `table` has. */
+static struct value get_non_default_settings(struct arena *a, const struct value *object,
+                                             const char *const fields[], const struct value *table)
 {
     const struct value *all = value_get_map(object, "properties");
     const struct value *parameters = value_get_map(table, "parameters");
@@ -206,18 +208,18 @@ static struct value without_defaults(struct arena *a, const struct value *object
     return settings;
 }
 
-static struct value resource_settings(struct arena *a, const struct value *resource,
-                                      const struct value *group_table)
+static struct value get_resource_settings(struct arena *a, const struct value *resource,
+                                          const struct value *group_table)
 {
     struct value tables = tree_find(group_table, "resource");
     struct value table = tree_find(&tables, value_text(resource, "name"));
 
-    return without_defaults(a, resource, resource_fields, &table);
+    return get_non_default_settings(a, resource, resource_fields, &table);
 }
 
 void rest_read_settings(struct rest *r)
 {
-    struct remote remote = rest_remote(r);
+    struct remote remote = rest_make_remote(r);
     const struct value *object =
         rest_add_index_header(r) ? rest_call(r, r->method->name, &r->params) : NULL;
     bool is_group = strcmp(r->method->name, "group.get") == 0;
@@ -228,13 +230,13 @@ void rest_read_settings(struct rest *r)
         return;
     struct value table = tree_find(value_get(&tree, "group"), group);
     if (is_group) {
-        settings = without_defaults(r->arena, object, group_fields, &table);
+        settings = get_non_default_settings(r->arena, object, group_fields, &table);
         VALUE_EACH (resource, value_get(object, "resources"))
-            tree_append(r->arena, &list, resource_settings(r->arena, resource, &table));
+            tree_append(r->arena, &list, get_resource_settings(r->arena, resource, &table));
         tree_put(r->arena, &settings, "resources", list);
     } else {
-        settings = resource_settings(r->arena, object, &table);
+        settings = get_resource_settings(r->arena, object, &table);
     }
-    rest_add_etag_of(r, object);
+    rest_add_object_etag(r, object);
     http_answer_json(r->x, 200, &settings);
 }

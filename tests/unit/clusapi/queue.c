@@ -50,8 +50,8 @@ static struct queue *queue_for(enum port_version version, CLUSTER_OBJECT_TYPE ty
 static void offer(struct queue *q, CLUSTER_OBJECT_TYPE type, uint64_t id, const char *name,
                   uint64_t flag)
 {
-    queue_offer(q, &source,
-                &(struct notice){.topic = {type, id, name}, .flag = flag, .name = name});
+    queue_deliver_to_registrations(
+        q, &source, &(struct notice){.topic = {type, id, name}, .flag = flag, .name = name});
 }
 
 Test(queue, a_registration_gets_only_its_object_of_its_cluster)
@@ -61,7 +61,7 @@ Test(queue, a_registration_gets_only_its_object_of_its_cluster)
     struct queue *q =
         queue_for(PORT_V1, CLUSTER_OBJECT_TYPE_GROUP, 5, "db", CLUSTER_CHANGE_GROUP_STATE);
 
-    queue_offer(q, &other_source, &foreign);
+    queue_deliver_to_registrations(q, &other_source, &foreign);
     offer(q, CLUSTER_OBJECT_TYPE_GROUP, 6, "web", CLUSTER_CHANGE_GROUP_STATE_V2);
     offer(q, CLUSTER_OBJECT_TYPE_GROUP, 5, "db", CLUSTER_CHANGE_GROUP_DELETED_V2);
     offer(q, CLUSTER_OBJECT_TYPE_GROUP, 5, "renamed", CLUSTER_CHANGE_GROUP_OWNER_NODE_V2);
@@ -102,7 +102,7 @@ Test(queue, a_full_queue_tells_the_loss_last_and_then_goes_on)
     uint64_t flag;
 
     for (unsigned i = 0; i < OFFERS; i++)
-        queue_offer(q, &source, &n);
+        queue_deliver_to_registrations(q, &source, &n);
     queue_register(q,
                    &(struct registration){.handle = &other_handle,
                                           .topic = {CLUSTER_OBJECT_TYPE_GROUP, 6, "web"},
@@ -114,7 +114,7 @@ Test(queue, a_full_queue_tells_the_loss_last_and_then_goes_on)
         kept++;
     cr_expect(kept > 0 && kept < OFFERS);
     cr_expect_eq(flag, CLUSTER_CHANGE_CLUSTER_LOST_NOTIFICATIONS_V2);
-    queue_offer(q, &source, &n); /* The queue is not empty yet. */
+    queue_deliver_to_registrations(q, &source, &n); /* The queue is not empty yet. */
     cr_expect_eq(take(q).flag, CLUSTER_CHANGE_GROUP_HANDLE_CLOSE_V2);
     cr_expect_eq(take(q).flag, n.flag);
     cr_expect_eq(take(q).flag, 0);

@@ -21,7 +21,7 @@ static void setup(void)
 static void teardown(void)
 {
     for (unsigned i = 0; i < count; i++) {
-        connection_slot_leave(callers[i].seat);
+        connection_slot_release(callers[i].seat);
         close(callers[i].fds[0]);
         close(callers[i].fds[1]);
     }
@@ -50,7 +50,7 @@ static unsigned gone(void)
 Test(connection_limits, the_oldest_that_waits_of_the_address_with_most_makes_room)
 {
     comes("visitor");
-    cr_assert(connection_slot_enter(comes("stranger"), CONNECTION_SLOT_WORKING));
+    cr_assert(connection_slot_set_state(comes("stranger"), CONNECTION_SLOT_WORKING));
     struct connection_slot *oldest = comes("stranger");
     while (count < CONNECTION_SLOTS_MAX)
         comes("stranger");
@@ -59,7 +59,7 @@ Test(connection_limits, the_oldest_that_waits_of_the_address_with_most_makes_roo
     comes("visitor");
     cr_assert(connection_slot_is_gone(oldest));
     cr_assert_eq(gone(), 1);
-    cr_assert_not(connection_slot_enter(oldest, CONNECTION_SLOT_WORKING));
+    cr_assert_not(connection_slot_set_state(oldest, CONNECTION_SLOT_WORKING));
 }
 
 Test(connection_limits, those_who_wait_for_the_cluster_leave_handlers_and_memory_to_the_others)
@@ -67,27 +67,27 @@ Test(connection_limits, those_who_wait_for_the_cluster_leave_handlers_and_memory
     struct connection_slot *laden = comes("laden");
 
     connection_slot_set_bytes(laden, SMALL_BODY_BYTES + 1);
-    cr_assert_not(connection_slot_enter(laden, CONNECTION_SLOT_AWAITING));
+    cr_assert_not(connection_slot_set_state(laden, CONNECTION_SLOT_AWAITING));
     for (unsigned i = 0; i < WAITERS_MAX; i++)
-        cr_assert(connection_slot_enter(comes(i < WAITERS_PER_PEER_MAX ? "one" : "other"),
-                                        CONNECTION_SLOT_AWAITING));
-    cr_assert_not(connection_slot_enter(comes("third"), CONNECTION_SLOT_AWAITING));
+        cr_assert(connection_slot_set_state(comes(i < WAITERS_PER_PEER_MAX ? "one" : "other"),
+                                            CONNECTION_SLOT_AWAITING));
+    cr_assert_not(connection_slot_set_state(comes("third"), CONNECTION_SLOT_AWAITING));
     for (unsigned i = 0; i < WORKING_PER_PEER_MAX; i++)
-        cr_assert(connection_slot_enter(comes("one"), CONNECTION_SLOT_WORKING));
+        cr_assert(connection_slot_set_state(comes("one"), CONNECTION_SLOT_WORKING));
 }
 
 Test(connection_limits, one_address_leaves_handlers_to_the_others)
 {
     for (unsigned i = 0; i < WORKING_PER_PEER_MAX; i++)
-        cr_assert(connection_slot_enter(comes("stranger"), CONNECTION_SLOT_WORKING));
-    cr_assert_not(connection_slot_enter(comes("stranger"), CONNECTION_SLOT_WORKING));
+        cr_assert(connection_slot_set_state(comes("stranger"), CONNECTION_SLOT_WORKING));
+    cr_assert_not(connection_slot_set_state(comes("stranger"), CONNECTION_SLOT_WORKING));
     for (unsigned i = WORKING_PER_PEER_MAX; i < WORKING_MAX; i++)
-        cr_assert(connection_slot_enter(comes("visitor"), CONNECTION_SLOT_WORKING));
+        cr_assert(connection_slot_set_state(comes("visitor"), CONNECTION_SLOT_WORKING));
 
     struct connection_slot *late = comes("another");
-    cr_assert_not(connection_slot_enter(late, CONNECTION_SLOT_WORKING));
-    cr_assert(connection_slot_enter(callers[0].seat, CONNECTION_SLOT_SENDING));
-    cr_assert(connection_slot_enter(late, CONNECTION_SLOT_WORKING));
+    cr_assert_not(connection_slot_set_state(late, CONNECTION_SLOT_WORKING));
+    cr_assert(connection_slot_set_state(callers[0].seat, CONNECTION_SLOT_SENDING));
+    cr_assert(connection_slot_set_state(late, CONNECTION_SLOT_WORKING));
 }
 
 Test(connection_limits, a_slow_reader_of_a_large_answer_makes_room_for_the_next)
@@ -95,7 +95,7 @@ Test(connection_limits, a_slow_reader_of_a_large_answer_makes_room_for_the_next)
     comes("stranger");
     struct connection_slot *slow = comes("stranger"), *next = comes("visitor");
 
-    cr_assert(connection_slot_enter(slow, CONNECTION_SLOT_SENDING));
+    cr_assert(connection_slot_set_state(slow, CONNECTION_SLOT_SENDING));
     connection_slot_set_bytes(slow, HELD_BYTES_MAX - 1);
     connection_slot_set_bytes(next, 1);
     cr_assert_eq(gone(), 0);
@@ -109,11 +109,11 @@ Test(connection_limits, large_bodies_that_wait_for_a_handler_are_bounded_too)
     struct connection_slot *first = comes("stranger"), *large = comes("stranger");
 
     connection_slot_set_bytes(first, HELD_BYTES_MAX);
-    cr_assert(connection_slot_enter(first, CONNECTION_SLOT_WORKING));
+    cr_assert(connection_slot_set_state(first, CONNECTION_SLOT_WORKING));
     connection_slot_set_bytes(large, SMALL_BODY_BYTES + 1);
-    cr_assert_not(connection_slot_enter(large, CONNECTION_SLOT_WORKING));
+    cr_assert_not(connection_slot_set_state(large, CONNECTION_SLOT_WORKING));
 
     struct connection_slot *small = comes("visitor");
     connection_slot_set_bytes(small, SMALL_BODY_BYTES);
-    cr_assert(connection_slot_enter(small, CONNECTION_SLOT_WORKING));
+    cr_assert(connection_slot_set_state(small, CONNECTION_SLOT_WORKING));
 }

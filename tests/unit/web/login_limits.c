@@ -8,7 +8,7 @@
 static void use_up(struct throttle *t, const char *peer, uint64_t now_ms)
 {
     for (unsigned i = 0; i < THROTTLE_TRIES; i++)
-        cr_assert_eq(throttle_take(t, peer, now_ms), 0);
+        cr_assert_eq(throttle_count_attempt(t, peer, now_ms), 0);
 }
 
 Test(throttle, an_address_waits_for_the_end_of_its_minute)
@@ -16,9 +16,9 @@ Test(throttle, an_address_waits_for_the_end_of_its_minute)
     struct throttle *t = throttle_new();
 
     use_up(t, "10.0.0.1", 1000);
-    cr_assert_eq(throttle_take(t, "10.0.0.1", 1000), 60);
-    cr_assert_eq(throttle_take(t, "10.0.0.2", 1000), 0);
-    cr_assert_eq(throttle_take(t, "10.0.0.1", 1000 + THROTTLE_MS - 1), 1);
+    cr_assert_eq(throttle_count_attempt(t, "10.0.0.1", 1000), 60);
+    cr_assert_eq(throttle_count_attempt(t, "10.0.0.2", 1000), 0);
+    cr_assert_eq(throttle_count_attempt(t, "10.0.0.1", 1000 + THROTTLE_MS - 1), 1);
     use_up(t, "10.0.0.1", 1000 + THROTTLE_MS);
     throttle_free(t);
 }
@@ -28,8 +28,8 @@ Test(throttle, one_ipv6_network_is_one_address)
     struct throttle *t = throttle_new();
 
     use_up(t, "2001:db8::1", 0);
-    cr_assert_neq(throttle_take(t, "2001:db8::2:7", 0), 0);
-    cr_assert_eq(throttle_take(t, "2001:db8:0:1::1", 0), 0);
+    cr_assert_neq(throttle_count_attempt(t, "2001:db8::2:7", 0), 0);
+    cr_assert_eq(throttle_count_attempt(t, "2001:db8:0:1::1", 0), 0);
     throttle_free(t);
 }
 
@@ -41,11 +41,11 @@ Test(throttle, a_full_table_forgets_the_first_address)
     use_up(t, "10.0.0.1", 0);
     for (unsigned i = 1; i < THROTTLE_ADDRESSES_MAX; i++) {
         snprintf(peer, sizeof peer, "10.1.%u.%u", i / 256, i % 256);
-        throttle_take(t, peer, 1);
+        throttle_count_attempt(t, peer, 1);
     }
-    cr_assert_neq(throttle_take(t, "10.0.0.1", 1), 0);
+    cr_assert_neq(throttle_count_attempt(t, "10.0.0.1", 1), 0);
     use_up(t, "10.2.0.1", 1);
-    cr_assert_eq(throttle_take(t, "10.0.0.1", 1), 0);
+    cr_assert_eq(throttle_count_attempt(t, "10.0.0.1", 1), 0);
     throttle_free(t);
 }
 
