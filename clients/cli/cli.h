@@ -179,7 +179,7 @@ static inline bool options_have(const enum option_id *list, unsigned id)
 struct option_spec {
     const char *name;     /* Without the dashes. */
     const char *argument; /* NULL: a switch. */
-    const char *help;     /* NULL: each command has its own; see option_help(). */
+    const char *help;     /* NULL: each command has its own; see option_help_text(). */
     enum word_kind kind;  /* Kind of the argument. */
     bool everywhere;      /* Allowed with every command. */
 };
@@ -231,7 +231,7 @@ extern const unsigned command_count;
 const struct command *command_find(const char *noun, const char *verb);
 bool command_noun_exists(const char *noun);
 /* Get the help text of an option that command `c` takes. `c` may be NULL for a global option. */
-const char *option_help(const struct command *c, enum option_id id);
+const char *option_help_text(const struct command *c, enum option_id id);
 
 /* -------------------------------------------------------------------- cli */
 
@@ -330,7 +330,7 @@ int run_wait_object(struct cli *cli); /* The verb is the kind of object. */
 int run_wait_nodes(struct cli *cli);
 int run_wait_idle(struct cli *cli);
 /* Get the states that the command of `cli` can wait for. The list ends with NULL. */
-const char *const *wait_states(const struct cli *cli);
+const char *const *wait_allowed_states(const struct cli *cli);
 int run_cluster_get(struct cli *cli);
 int run_cluster_update_level(struct cli *cli);
 int run_cluster_recover(struct cli *cli);
@@ -418,7 +418,7 @@ int run_export(struct cli *cli);
 int run_import_pacemaker(struct cli *cli);
 /* Get the `adoption` (clients/import/import.h) of the CIB that --cib names. Returns NULL, and
  * reports why, if there is none. */
-const struct value *import_read_adoption(struct cli *cli);
+const struct value *import_read_expected_services(struct cli *cli);
 int run_plan(struct cli *cli);
 int run_apply(struct cli *cli);
 int run_events(struct cli *cli);

@@ -39,7 +39,7 @@ static void offer_kind(struct completion *c, enum word_kind kind)
     if (kind == WORD_FILE)
         fputc('\n', c->cli->io->out);
     else if (c->reachable)
-        candidates_of_kind(&of, kind);
+        candidates_offer_names(&of, kind);
 }
 
 /* Offer PROP=WORD for each word of `m`, after PROP= has been typed. */
@@ -122,13 +122,13 @@ static void offer_properties(struct completion *c)
 
     if (typed_name(c) != NULL) {
         if (c->reachable && c->cli->command->rest == REST_SETTINGS)
-            offer_words(c, candidates_named_values(&of, typed_name(c)));
+            offer_words(c, candidates_get_named_values(&of, typed_name(c)));
         return;
     }
     if (c->cli->command->rest == REST_SETTINGS)
         c->after = "=";
     if (c->reachable)
-        candidates_properties(&of);
+        candidates_offer_properties(&of);
 }
 
 /* Offer keys, and after a key the names of its values. */
@@ -137,9 +137,9 @@ static void offer_registry(struct completion *c)
     const struct candidates of = candidates_for(c);
 
     if (c->reachable && c->cli->rest_count == 0)
-        candidates_registry_keys(&of);
+        candidates_offer_registry_keys(&of);
     else if (c->reachable && c->cli->rest_count == 1 && c->cli->command->rest != REST_KEY)
-        candidates_registry_values(&of, c->cli->rest[0]);
+        candidates_offer_registry_values(&of, c->cli->rest[0]);
 }
 
 /* Offer words for what follows the first operand. */
@@ -176,8 +176,8 @@ static void offer_rest(struct completion *c)
         offer(c, "set");
         break;
     case REST_STATE:
-        for (unsigned i = 0; cli->rest_count == 0 && wait_states(cli)[i] != NULL; i++)
-            offer(c, wait_states(cli)[i]);
+        for (unsigned i = 0; cli->rest_count == 0 && wait_allowed_states(cli)[i] != NULL; i++)
+            offer(c, wait_allowed_states(cli)[i]);
         break;
     case REST_KEY:
     case REST_KEY_NAME:

@@ -98,7 +98,7 @@ static const char *argument_text(const struct command *c, unsigned id)
 /* Print an option of `c` (NULL: a global option) with its help, wrapped at spaces. */
 static void print_option(FILE *to, const struct command *c, enum option_id id)
 {
-    const char *argument = argument_text(c, id), *help = option_help(c, id);
+    const char *argument = argument_text(c, id), *help = option_help_text(c, id);
     char words[64];
 
     snprintf(words, sizeof words, "--%s %s", option_specs[id].name,
@@ -185,7 +185,7 @@ static void help_command(const struct command *c, FILE *to)
     if (c->options != NULL)
         fputs("\nOptions:\n", to);
     for (unsigned id = 0; id < OPTION_COUNT; id++) {
-        bool redefined = option_help(c, (enum option_id)id) != option_specs[id].help;
+        bool redefined = option_help_text(c, (enum option_id)id) != option_specs[id].help;
 
         if (options_have(c->options, id) || (option_specs[id].everywhere && redefined))
             print_option(to, c, (enum option_id)id);

@@ -24,8 +24,8 @@ static const char *text_hex(struct arena *a, const uint8_t *p, size_t len)
     return text;
 }
 
-/* "a, b, c" of an array, "k v, k v" of a map. */
-static const char *text_items(struct arena *a, const struct value *v)
+/* Join the items with commas: "a, b, c" for an array, "k v, k v" for a map. */
+static const char *join_items_as_text(struct arena *a, const struct value *v)
 {
     struct bytes out = BYTES_INIT;
     const char *text;
@@ -64,7 +64,7 @@ const char *text_value(struct arena *a, const struct value *v)
         return v->len == 0 ? "-" : text_hex(a, v->bin, v->len);
     case VALUE_ARRAY:
     case VALUE_MAP:
-        return text_items(a, v);
+        return join_items_as_text(a, v);
     }
     return "-";
 }
@@ -85,7 +85,7 @@ const char *text_field_or(struct arena *a, const struct value *v, const char *ke
 const char *text_state(struct arena *a, const struct value *v, const char *key)
 {
     const char *state = text_field(a, v, key);
-    /* A stop within a TerminateBudget needs no confirmation: it ends in time. */
+    /* A stop bounded by a TerminateBudget is not shown as unconfirmed: it is certain to end. */
     bool is_pending = strstr(state, "Pending") != NULL && value_number(v, "ending_at_ms") == 0;
 
     return value_is_true(v, "may_still_run") && (is_pending || strcmp(state, "Offline") == 0)
@@ -100,7 +100,7 @@ bool text_is_known(const char *text)
 
 enum { NODES_NAMED_MAX = 5 };
 
-/* Get the nodes whose copies have the state of `object`, of which no copy runs. */
+/* For a set without a running copy, name the nodes whose copies are in the set's state. */
 static const char *text_nodes_in_state(struct arena *a, const struct value *object)
 {
     const char *state = value_text(object, "state");
@@ -155,7 +155,7 @@ const char *text_group_lock(struct arena *a, const struct value *group)
                : arena_printf(a, "a resource of %s is locked", text_field(a, group, "name"));
 }
 
-static bool has_stayed_online(const struct value *resource)
+static bool resource_failed_to_stop(const struct value *resource)
 {
     return field_equals(resource, "state", "Online") &&
            field_equals(resource, "cause", "stayed-online");
@@ -166,11 +166,11 @@ const struct value *find_unstopped_resource(const struct value *object)
     const struct value *resources = value_get_array(object, "resources"), *found = NULL;
 
     if (resources == NULL)
-        return has_stayed_online(object) ? object : NULL;
+        return resource_failed_to_stop(object) ? object : NULL;
     if (!field_equals(object, "cause", "stayed-online"))
         return NULL;
     VALUE_EACH (r, resources)
-        if (has_stayed_online(r) &&
+        if (resource_failed_to_stop(r) &&
             (found == NULL || value_number(r, "operation") > value_number(found, "operation")))
             found = r;
     return found;

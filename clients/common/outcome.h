@@ -6,26 +6,26 @@
 #include "base/value.h"
 
 enum outcome_stage {
-    /* The node has no outcome of the call: it runs 0.1.0, or no longer keeps the outcome. Only then
-     * may a client rely on the present state. */
+    /* The node has no outcome of the operation: it runs 0.1.0, or no longer keeps the outcome. Only
+     * then may a client rely on the present state. */
     STAGE_MISSING,
     STAGE_UNDER_WAY,
     STAGE_WATCHED, /* The state is reached, and a service must stay Online for a few seconds. */
     STAGE_DECIDED,
 };
 
-/* A client's timeout does not count STAGE_WATCHED: a wait may take this much longer. */
+/* A client may exceed its timeout by this much, while a started service is being watched. */
 enum { WATCHED_MS_MAX = 5000 };
 
-/* Return whether a refusal of the call with `code` means STAGE_MISSING. */
+/* Return whether the error `code` of operation.get means that the node has no outcome. */
 bool outcome_is_missing(uint32_t code);
-/* Get the stage of the call that `answer` is about. NULL stands for such a refusal. */
+/* Get an operation's progress from the answer to operation.get; NULL gives STAGE_MISSING. */
 enum outcome_stage outcome_stage(const struct value *answer);
 /* Return whether the object's state is enough to explain why the call has failed. The state does
  * not show a cancel, a lost owner, a stop that was cut short, or a VM's lost memory. */
 bool outcome_shows_in_state(const struct value *answer);
-/* Return whether `answer` is about a whole drain. A node without that outcome answers with one of
- * the drain's moves. */
+/* Return whether an answer to operation.get is about a whole drain. A node that has no outcome of
+ * the drain answers with one of the drain's moves. */
 bool outcome_is_of_drain(const struct value *answer);
 
 #endif

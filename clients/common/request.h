@@ -1,6 +1,6 @@
-/* Builds and sends the calls of all clients. Which node to ask next, and for how long, is each
- * client's own policy. The functions that send block, and return as client_call() does. Any thread.
- */
+/* Builds and sends the API calls of all client programs. Each program decides which node to ask
+ * next, and for how long. The sending functions block, and return as client_call() does. Any
+ * thread. */
 #ifndef HOLDFAST_CLIENTS_COMMON_REQUEST_H
 #define HOLDFAST_CLIENTS_COMMON_REQUEST_H
 
@@ -13,7 +13,7 @@
 #define SOCKET_DEFAULT "/run/holdfast/api.sock"
 enum { PORT_DEFAULT = 7400 };
 
-/* The parameters of a call, already encoded. A zeroed struct has none. */
+/* The encoded parameters of an API call. A zeroed struct has no parameters. */
 struct call_params {
     struct bytes bytes;
     struct msgpack_sink encoder;
@@ -38,17 +38,17 @@ uint32_t request_call(struct client *c, const char *method, const struct value *
 struct request_attempt {
     const char *method;
     const struct call_params *params; /* For a change, with `client` and `seq`. */
-    struct once *once;                /* Shared by all attempts at one change; NULL for a read. */
+    struct once *once; /* The exactly-once state of all attempts at a write; NULL for a read. */
     unsigned ask_ms, answer_ms; /* Timeouts for once_request_deadline(), and for the call itself. */
 };
 /* Make the attempt so that a change is applied at most once (net/client/exactly_once.h). */
 uint32_t request_attempt(struct client *c, const struct request_attempt *attempt, struct arena *a,
                          const struct value **ret, const char **ret_message);
-/* Get a random value for `client`; never 0. */
+/* Get a random client id, by which the cluster recognizes retries; never 0. */
 uint64_t request_new_client_id(void);
 
 /* Append the items of `page`, an answer to group.list or resource.list, to `list` with
- * tree_append(). Returns the `after` of the next page; NULL after the last one. */
+ * tree_append(). Returns the parameter `after` for the next page; NULL after the last page. */
 const char *request_take_page(struct arena *a, struct value *list, const struct value *page);
 
 /* Pause between two attempts or polls. A signal does not shorten the pause. */

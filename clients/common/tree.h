@@ -22,10 +22,10 @@ struct value tree_text(const char *text); /* NULL gives nil. */
 struct value tree_number(int64_t number);
 struct value tree_uint(uint64_t number);
 struct value tree_bool(bool b);
-/* Get a map of one pair, for tree_put(). */
+/* Create a map with one pair; tree_put() can add more. */
 struct value tree_map_of(struct arena *a, const char *key, struct value value);
 
-/* Add to a map or array that only these functions have filled. */
+/* Append to a map or array, which only tree_put() or tree_append() may have filled. */
 void tree_put(struct arena *a, struct value *map, const char *key, struct value value);
 void tree_append(struct arena *a, struct value *array, struct value item);
 /* Get a copy of `map` with the fields of `changes`. A field that `map` has keeps its position.
@@ -36,17 +36,17 @@ const struct value *tree_merge(struct arena *a, const struct value *map,
  * have allocated `items`. Returns `items`, or a larger copy. */
 void *tree_grow(struct arena *a, const void *items, size_t count, size_t size);
 
-/* Sort what tree_put() or tree_append() has filled by name, without regard to case: a map by its
- * keys, an array by its texts. */
+/* Sort a map by its keys, or an array by its strings, without regard to case. The map or array must
+ * have been filled by tree_put() or tree_append(). */
 void tree_sort(struct value *v);
 
-/* Get the value under `name`, without regard to case; nil if there is none. */
+/* Look up the key `name` in a map, without regard to case; nil if there is none. */
 struct value tree_find(const struct value *map, const char *name);
-/* Do as tree_find() does, but fast, in a map that tree_sort() has sorted. */
+/* Look up the key `name` by binary search, in a map that tree_sort() has sorted. */
 struct value tree_find_sorted(const struct value *map, const char *name);
-/* Find the item of `list` whose `name` is `name`, without regard to case; NULL if there is none. */
+/* Find the map in `list` whose field "name" equals `name`, ignoring case; NULL if there is none. */
 const struct value *tree_find_named(const struct value *list, const char *name);
-/* Get the array under `key`; an empty one if there is none. */
+/* Get the array in the field `key` of `map`; an empty array if there is none. */
 struct value tree_array_at(const struct value *map, const char *key);
 /* Compare nils, numbers, texts, and arrays of these. */
 bool tree_equal(const struct value *a, const struct value *b);

@@ -16,6 +16,6 @@
 #define HOLDFAST_CLIENTS_COMMON_WEB_SERVERS_H
 
 #define WEB_SERVERS_KEY "Holdfast\\Web\\Servers"
-#define WEB_SERVERS_QUESTION "" /* No node can have this name. */
+#define WEB_SERVERS_QUESTION "" /* A registry value name that no node can have. */
 
 #endif

@@ -5,22 +5,22 @@
 #include "clients/import/private.h"
 #include "resources/types/address/given.h"
 
-/* A service of the provider heartbeat, with its parameters. */
+/* A resource with an ocf:heartbeat agent, and the agent's parameters. */
 struct agent_use {
     struct service *service;
     struct list parameters;
 };
 
-/* Return whether `s` runs `agent` with no other parameters than `known`. */
-static bool read_agent_use(struct import *im, struct service *s, const char *agent,
-                           const char *known, struct agent_use *ret)
+/* Read a resource's parameters if it uses `agent`, and only parameters listed in `known`. */
+static bool match_agent(struct import *im, struct service *s, const char *agent, const char *known,
+                        struct agent_use *ret)
 {
     struct cib_resource *r = s->primitive;
 
     if (r->clone != NULL || !name_equal(r->class, "ocf") || strcmp(r->provider, "heartbeat") != 0 ||
         strcmp(r->type, agent) != 0)
         return false;
-    *ret = (struct agent_use){s, resource_settings(im, r, "instance_attributes")};
+    *ret = (struct agent_use){s, gather_nvpairs(im, r, "instance_attributes")};
     EACH(setting, p, ret->parameters)
         if (!word_in(p->name, known))
             return false;
@@ -35,8 +35,9 @@ static const char *agent_param(const struct agent_use *use, const char *name, co
     return fallback;
 }
 
-/* Get a table for a native type, with the settings of `s` that every type has. */
-static struct value native_table(struct import *im, const struct service *s, const char *type)
+/* Start a property table for a built-in resource type, with the type-neutral properties of `s`. */
+static struct value make_builtin_type_table(struct import *im, const struct service *s,
+                                            const char *type)
 {
     struct value table = TREE_MAP;
 
@@ -84,7 +85,7 @@ static bool subnet_has_host(struct import *im, const struct value *address_table
     return true;
 }
 
-/* Add a Route agent's route to an address, if it uses that address's interface. */
+/* Add a Route agent's route to an IP address resource, if the route uses the same interface. */
 static bool add_route(struct import *im, const struct agent_use *route, struct value *table)
 {
     const char *text = agent_param(route, "destination", ""), *nic = value_text(table, "Interface");
@@ -97,7 +98,7 @@ static bool add_route(struct import *im, const struct agent_use *route, struct v
         !((device[0] != '\0' && nic[0] != '\0') ||
           (gateway != NULL && subnet_has_host(im, table, gateway))))
         return false;
-    /* Source would also reach the node's routes within a wider network, and the main table. */
+    /* The property Source would also affect other routes in a wider network, and the main table. */
     if (source != NULL && (strcmp(source, value_text(table, "Address")) != 0 || id != NULL ||
                            word_in(text, "default */0")))
         return false;
@@ -117,7 +118,7 @@ static void add_provider(struct import *im, struct service *s, struct service *p
     list_add(im, &s->needs, provider);
 }
 
-/* Give the providers of `s` to its dependents. Returns false if those would be too many. */
+/* Remove a resource, and give its dependencies to its dependents. False if they get too many. */
 static bool remove_service(struct import *im, struct service *s)
 {
     struct list kept = {0};
@@ -145,31 +146,32 @@ static bool remove_service(struct import *im, struct service *s)
 }
 
 /* With both nic and cidr_netmask, an IPaddr2 may be the node's only address in its subnet. The type
- * address takes such an address for the machine's own, and would refuse to adopt it. */
-static bool may_be_sole_ip(const struct agent_use *address)
+ * `address` takes such an address for the machine's own, and would refuse to adopt it. */
+static bool address_may_be_only_one_in_subnet(const struct agent_use *address)
 {
     return address->service->running != 0 && agent_param(address, "nic", NULL) != NULL &&
            agent_param(address, "cidr_netmask", NULL) != NULL;
 }
 
-static bool fold_into_address(struct import *im, struct service *s, const struct agent_use *address)
+static bool merge_into_address(struct import *im, struct service *s,
+                               const struct agent_use *address)
 {
-    struct value table = native_table(im, address->service, "address");
+    struct value table = make_builtin_type_table(im, address->service, "address");
     const char *ip = agent_param(address, "ip", "");
     struct agent_use use;
 
     table_set(im, &table, "Address", ip);
     set_unless_empty(im, &table, "SubnetMask", agent_param(address, "cidr_netmask", ""));
     set_unless_empty(im, &table, "Interface", agent_param(address, "nic", ""));
-    if (read_agent_use(im, s, "IPsrcaddr", "ipaddress cidr_netmask destination", &use) &&
+    if (match_agent(im, s, "IPsrcaddr", "ipaddress cidr_netmask destination", &use) &&
         strcmp(agent_param(&use, "ipaddress", ""), ip) == 0)
         append_to_property(im, &table, "Source", agent_param(&use, "destination", "default"));
-    else if (!read_agent_use(im, s, "Route", "destination device gateway source table family",
-                             &use) ||
+    else if (!match_agent(im, s, "Route", "destination device gateway source table family", &use) ||
              !add_route(im, &use, &table))
         return false;
     if (s->is_stopped != address->service->is_stopped || s->utilization.count > 0 ||
-        may_be_sole_ip(address) || !type_accepts(im, &table) || !remove_service(im, s))
+        address_may_be_only_one_in_subnet(address) || !type_accepts(im, &table) ||
+        !remove_service(im, s))
         return false;
     address->service->table = table;
     report(im, s->primitive->xml, FATE_CHANGED,
@@ -181,15 +183,15 @@ static bool fold_into_address(struct import *im, struct service *s, const struct
 static bool convert_to_dns_name(struct import *im, struct service *s,
                                 const struct agent_use *address)
 {
-    struct value table = native_table(im, s, "name");
+    struct value table = make_builtin_type_table(im, s, "name");
     struct agent_use use;
     uint32_t ttl_ms = 0;
 
-    if (!read_agent_use(im, s, "dnsupdate", "hostname type ip ttl keyfile server serverport", &use))
+    if (!match_agent(im, s, "dnsupdate", "hostname type ip ttl keyfile server serverport", &use))
         return false;
     const char *key = agent_param(&use, "keyfile", ""), *server = agent_param(&use, "server", NULL);
 
-    /* A key that consists of a pair of files, such as Kname.+157+1.key, is not one secret. */
+    /* A DNS key that consists of a pair of files, such as Kname.+157+1.key, cannot be a secret. */
     if (strcmp(agent_param(&use, "ip", ""), agent_param(address, "ip", "-")) != 0 ||
         strcmp(agent_param(&use, "type", "A"), "A") != 0 || strchr(key, '+') != NULL ||
         (key[0] != '\0' && key[0] != '/') || agent_param(&use, "hostname", NULL) == NULL ||
@@ -203,7 +205,7 @@ static bool convert_to_dns_name(struct import *im, struct service *s,
                                 agent_param(&use, "serverport", "53")));
     if (key[0] != '\0')
         append_to_property(im, &table, "Secrets", TEXT(im, "key=file:%s", key));
-    EACH(service, p, s->needs) /* The name would register each of these, too. */
+    EACH(service, p, s->needs) /* A `name` resource would register every address it depends on. */
         if (p != address->service && word_in(p->primitive->type, "IPaddr IPaddr2 IPv6addr"))
             return false;
     if (s->needs.count == PROVIDERS_MAX || !type_accepts(im, &table))
@@ -217,7 +219,7 @@ static bool convert_to_dns_name(struct import *im, struct service *s,
     return true;
 }
 
-void addresses_simplify(struct import *im)
+void replace_route_and_dns_agents(struct import *im)
 {
     struct agent_use address;
 
@@ -231,8 +233,8 @@ void addresses_simplify(struct import *im)
         EACH(service, a, members)
             is_done =
                 is_done ||
-                (read_agent_use(im, a, "IPaddr2", "ip cidr_netmask nic", &address) &&
+                (match_agent(im, a, "IPaddr2", "ip cidr_netmask nic", &address) &&
                  service_needs(im, s, a) &&
-                 (fold_into_address(im, s, &address) || convert_to_dns_name(im, s, &address)));
+                 (merge_into_address(im, s, &address) || convert_to_dns_name(im, s, &address)));
     }
 }

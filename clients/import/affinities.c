@@ -1,12 +1,12 @@
-/* Turns optional and negative colocations into class names, and chooses the groups' priorities. */
+/* Turns optional and negative colocations into affinity classes, and sets group priorities. */
 #include <stdlib.h>
 
 #include "clients/import/private.h"
 
-enum { PRIORITY_STEP = 10, PRIORITY_RANKS_MAX = 99 }; /* Within the band of `medium`. */
+enum { PRIORITY_STEP = 10, PRIORITY_RANKS_MAX = 99 }; /* Keeps priorities within `medium`. */
 
-/* Name an affinity class after its constraint, with a number if that has several classes. */
-static const char *class_name(struct import *im, const struct link *l)
+/* Name an affinity class after its constraint, numbered if the constraint has several classes. */
+static const char *make_affinity_class_name(struct import *im, const struct link *l)
 {
     struct xml *e = l->set != NULL ? l->set : l->xml;
 
@@ -16,13 +16,13 @@ static const char *class_name(struct import *im, const struct link *l)
     return e->notes->class_name;
 }
 
-static void add_class(struct import *im, const struct link *l, struct value *a, struct value *b)
+static void add_affinity(struct import *im, const struct link *l, struct value *a, struct value *b)
 {
     if (a->len == CLASSES_MAX || b->len == CLASSES_MAX) {
         report(im, l->xml, FATE_DROPPED, "a group can have only %d class names", CLASSES_MAX);
         return;
     }
-    const char *name = class_name(im, l);
+    const char *name = make_affinity_class_name(im, l);
     add_unique(im, a, name);
     add_unique(im, b, name);
 }
@@ -51,12 +51,12 @@ static void add_anti_affinity(struct import *im, const struct link *l, bool is_e
                "another colocation needs that. %s may run beside %s",
                d->name, p->name);
     } else {
-        add_class(im, l, &d->apart, &p->apart);
+        add_affinity(im, l, &d->apart, &p->apart);
         d->gives_way |= d->copies == 0 && !(p->gives_way && has_anti_colocation(im, p, d));
     }
 }
 
-/* Keep the order of Pacemaker's priorities, with 0 as the default. */
+/* Map Pacemaker's priorities to group priorities in the same order, with 0 as the default. */
 static void rank_priorities(struct import *im)
 {
     struct list distinct = {0};
@@ -102,7 +102,7 @@ static void lower_dependent_priorities(struct import *im)
     }
 }
 
-void affinities_make(struct import *im)
+void translate_affinities(struct import *im)
 {
     bool is_enforced = false;
 
@@ -117,7 +117,7 @@ void affinities_make(struct import *im)
         if (l->kind == LINK_APART || l->kind == LINK_NEVER_TOGETHER) {
             add_anti_affinity(im, l, is_enforced);
         } else if (l->kind == LINK_TOGETHER && d != p) {
-            add_class(im, l, &d->together, &p->together);
+            add_affinity(im, l, &d->together, &p->together);
             report(im, l->xml, FATE_CHANGED,
                    "an affinity, which ranks below preferred nodes and moves no running group");
         }

@@ -34,7 +34,7 @@ static const struct report_rule option_rules[] = {
     {"*", "*", FATE_DROPPED, "is an option that the importer does not know"},
 };
 
-/* Report the values of a section of defaults as unused, until a resource takes them. */
+/* Report the values of rsc_defaults or op_defaults as unused, until a resource uses them. */
 static void report_defaults_unused(struct import *im, const char *section)
 {
     XML_EACH(set, xml_child(im->configuration, section), "meta_attributes") {
@@ -43,7 +43,7 @@ static void report_defaults_unused(struct import *im, const char *section)
     }
 }
 
-void options_read(struct import *im)
+void read_cluster_options(struct import *im)
 {
     settings_collect(im, &im->options, xml_child(im->configuration, "crm_config"),
                      "cluster_property_set", (struct subject){0});
@@ -72,12 +72,12 @@ bool attribute_is_importable(const struct setting *s)
            attribute_value_is_valid(s->value);
 }
 
-void options_finish(struct import *im)
+void translate_remaining_options(struct import *im)
 {
     EACH(setting, s, im->options)
         if (attribute_is_set_by_agent(s->name) && attribute_is_importable(s)) {
             s->is_taken = true;
-            hand_over_attribute(im, s, NULL, false);
+            add_attribute_to_adoption(im, s, NULL, false);
         }
     defaults_apply(im, OF_CLUSTER, &im->options, NULL, &im->cluster);
     if (im->fenced_nodes != 0)
@@ -85,7 +85,7 @@ void options_finish(struct import *im)
     settings_report_unused(im, &im->options, option_rules);
 }
 
-struct cib_node *node_named(struct import *im, const char *name)
+struct cib_node *find_cib_node(struct import *im, const char *name)
 {
     import_count_work(im, im->nodes.count);
     EACH(cib_node, node, im->nodes)
@@ -99,7 +99,7 @@ static void translate_attributes(struct import *im, struct cib_node *node)
     struct value list = TREE_ARRAY;
 
     EACH(setting, s, node->attributes) {
-        report_carried(im, s->xml);
+        report_carried_over(im, s->xml);
         if (word_in(s->name, "standby maintenance") && !is_true(s->value))
             continue;
         if (word_in(s->name, "standby")) {
@@ -115,7 +115,7 @@ static void translate_attributes(struct import *im, struct cib_node *node)
             report(im, s->xml, FATE_DROPPED,
                    "its name, its size or the number of attributes is beyond the limits");
         } else if (attribute_is_set_by_agent(s->name)) {
-            hand_over_attribute(im, s, node, false);
+            add_attribute_to_adoption(im, s, node, false);
         } else {
             add_unique(im, &list, TEXT(im, "%s=%s", s->name, s->value));
         }
@@ -133,7 +133,7 @@ static void read_node(struct import *im, struct xml *e)
         report(im, e, FATE_LEFT_OUT, "Holdfast has no %s nodes", xml_value(e, "type", ""));
         return;
     }
-    if (!name_is_valid(name) || name[0] == '-' || node_named(im, name) != NULL) {
+    if (!name_is_valid(name) || name[0] == '-' || find_cib_node(im, name) != NULL) {
         report(im, e, FATE_LEFT_OUT, "its name is invalid, or that of another node");
         return;
     }
@@ -146,7 +146,7 @@ static void read_node(struct import *im, struct xml *e)
                               .table = TREE_MAP};
     list_add(im, &im->nodes, node);
     im->all_nodes |= node->bit;
-    report_carried(im, e);
+    report_carried_over(im, e);
     settings_collect(im, &node->attributes, e, "instance_attributes",
                      (struct subject){.node = node});
     XML_EACH(state, im->status, "node_state")
@@ -157,7 +157,7 @@ static void read_node(struct import *im, struct xml *e)
     translate_attributes(im, node);
 }
 
-void nodes_read(struct import *im)
+void read_cib_nodes(struct import *im)
 {
     XML_EACH(state, im->status, "node_state")
         XML_EACH(set, xml_child(state, "transient_attributes"), "instance_attributes")
@@ -167,5 +167,5 @@ void nodes_read(struct import *im)
     XML_EACH(e, xml_child(im->configuration, "nodes"), "node")
         read_node(im, e);
     if (im->nodes.count == 2)
-        report_task(im, "two nodes need a witness");
+        report_todo(im, "two nodes need a witness");
 }

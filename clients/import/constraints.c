@@ -1,4 +1,4 @@
-/* Expands orders, colocations and tickets, with their sets, tags and templates, into links. */
+/* Expands orders, colocations and tickets (with sets, tags, templates) into pairs of resources. */
 #include "clients/import/private.h"
 
 enum { LINKS_MAX = 200000 };
@@ -39,7 +39,7 @@ static void set_add_resource(struct import *im, struct resource_set *p, struct x
             if (r->template == e)
                 list_add(im, &p->resources, r);
     } else if (tag != NULL) {
-        report_carried(im, tag);
+        report_carried_over(im, tag);
         XML_EACH(member, tag, "obj_ref")
             set_add_resource(im, p, constraint, member->id, false);
     } else {
@@ -47,8 +47,8 @@ static void set_add_resource(struct import *im, struct resource_set *p, struct x
     }
 }
 
-static struct resource_set *set_from_attribute(struct import *im, struct xml *constraint,
-                                               const char *attribute)
+static struct resource_set *resource_set_from_attribute(struct import *im, struct xml *constraint,
+                                                        const char *attribute)
 {
     struct resource_set *p = arena_alloc(im->arena, sizeof *p);
 
@@ -56,7 +56,7 @@ static struct resource_set *set_from_attribute(struct import *im, struct xml *co
     return p;
 }
 
-static struct list sets_read(struct import *im, struct xml *constraint, const char *role)
+static struct list read_resource_sets(struct import *im, struct xml *constraint, const char *role)
 {
     struct list sets = {0};
 
@@ -68,7 +68,7 @@ static struct list sets_read(struct import *im, struct xml *constraint, const ch
                                    .action = xml_value(set, "action", "start"),
                                    .is_sequential = is_true(xml_value(set, "sequential", "true")),
                                    .set = set};
-        xml_value(set, "require-all", NULL); /* Only orders use it. */
+        xml_value(set, "require-all", NULL); /* Mark as read: only orders use it. */
         XML_EACH(member, set, "resource_ref")
             set_add_resource(im, p, constraint, member->id, true);
         list_add(im, &sets, p);
@@ -79,10 +79,10 @@ static struct list sets_read(struct import *im, struct xml *constraint, const ch
 struct list constraint_sets(struct import *im, struct xml *constraint, const char *role_attribute)
 {
     const char *role = xml_value(constraint, role_attribute, NULL);
-    struct list sets = sets_read(im, constraint, role);
+    struct list sets = read_resource_sets(im, constraint, role);
 
     if (sets.count == 0) {
-        struct resource_set *p = set_from_attribute(im, constraint, "rsc");
+        struct resource_set *p = resource_set_from_attribute(im, constraint, "rsc");
 
         p->role = role;
         list_add(im, &sets, p);
@@ -111,7 +111,7 @@ static bool is_promoted(struct side side)
     return word_in(side.mode, PROMOTED_WORDS " promote demote");
 }
 
-static struct list services_of(struct import *im, struct xml *e, struct side side)
+static struct list get_resources_of_side(struct import *im, struct xml *e, struct side side)
 {
     struct cib_resource *r = side.resource;
 
@@ -128,10 +128,10 @@ static struct list services_of(struct import *im, struct xml *e, struct side sid
 static void link_sides(struct import *im, struct link link, struct side dependent,
                        struct side provider)
 {
-    struct list dependents =
-        first_if_chain(services_of(im, link.xml, dependent), !dependent.resource->is_loose);
+    struct list dependents = first_if_chain(get_resources_of_side(im, link.xml, dependent),
+                                            !dependent.resource->is_loose);
     struct list providers =
-        last_if_chain(services_of(im, link.xml, provider), !provider.resource->is_loose);
+        last_if_chain(get_resources_of_side(im, link.xml, provider), !provider.resource->is_loose);
 
     EACH(service, d, dependents)
         EACH(service, p, providers) {
@@ -188,8 +188,8 @@ static void colocate_within_set(struct import *im, struct xml *e, struct resourc
     }
 }
 
-/* Return whether equal values of the attribute imply the same node. */
-static bool identifies_nodes(struct import *im, const char *attribute)
+/* Return whether each node has a different value of the node attribute. */
+static bool attribute_is_unique_per_node(struct import *im, const char *attribute)
 {
     struct value values = TREE_ARRAY;
 
@@ -209,7 +209,7 @@ static void read_colocation(struct import *im, struct xml *e)
         report(im, e, FATE_DROPPED, "its score is not a number");
         return;
     }
-    if (attribute != NULL && !identifies_nodes(im, attribute)) {
+    if (attribute != NULL && !attribute_is_unique_per_node(im, attribute)) {
         report(im, e, FATE_DROPPED,
                "a colocation by the node attribute %s. The resources are "
                "placed independently",
@@ -217,12 +217,12 @@ static void read_colocation(struct import *im, struct xml *e)
         return;
     }
     if (xml_child(e, "resource_set") == NULL) {
-        struct resource_set *with = set_from_attribute(im, e, "with-rsc");
+        struct resource_set *with = resource_set_from_attribute(im, e, "with-rsc");
 
         with->role = xml_value(e, "with-rsc-role", NULL);
         list_add(im, &sets, with);
     }
-    xml_value(e, "influence", NULL); /* merge.c uses it. */
+    xml_value(e, "influence", NULL); /* Mark as read: merge.c uses it. */
     EACH(resource_set, p, sets)
         colocate_within_set(im, e, p, score);
     for (unsigned i = 1; i < sets.count; i++) {
@@ -247,7 +247,7 @@ static bool has_only_addresses(const struct cib_resource *r)
     return true;
 }
 
-static bool is_interleaved(struct import *im, struct side dependent, struct side provider)
+static bool clones_are_interleaved(struct import *im, struct side dependent, struct side provider)
 {
     return dependent.resource->clone != NULL && provider.resource->clone != NULL &&
            !is_promoted(provider) &&
@@ -268,7 +268,7 @@ static void add_order(struct import *im, struct xml *e, const char *kind, struct
     } else if (starts && word_in(then.mode, "start promote")) {
         if (!is_optional && !is_symmetrical)
             link.kind = LINK_START;
-        link.is_same_node = !is_optional && is_interleaved(im, then, first) &&
+        link.is_same_node = !is_optional && clones_are_interleaved(im, then, first) &&
                             is_true(xml_value(e, "require-all", "true"));
         link_sides(im, link, then, first);
     } else if (word_in(first.mode, "stop demote") && then_stops) {
@@ -286,8 +286,8 @@ static void add_order(struct import *im, struct xml *e, const char *kind, struct
     }
 }
 
-static void order_sets(struct import *im, struct xml *e, const char *kind, struct resource_set *a,
-                       struct resource_set *b)
+static void add_orders_between_sets(struct import *im, struct xml *e, const char *kind,
+                                    struct resource_set *a, struct resource_set *b)
 {
     bool needs_all = is_true(xml_value(a->set, "require-all", "true")) || a->resources.count == 1;
 
@@ -306,19 +306,19 @@ static void order_sets(struct import *im, struct xml *e, const char *kind, struc
 
 static void read_order(struct import *im, struct xml *e)
 {
-    struct list sets = sets_read(im, e, NULL);
+    struct list sets = read_resource_sets(im, e, NULL);
     const char *kind =
         xml_value(e, "kind", word_in(xml_value(e, "score", ""), "0") ? "Optional" : "Mandatory");
 
     xml_value(e, "symmetrical", NULL);
-    xml_value(e, "require-all", NULL); /* merge.c uses it. */
+    xml_value(e, "require-all", NULL); /* Mark as read: merge.c uses it. */
     if (sets.count == 0) {
-        struct resource_set *first = set_from_attribute(im, e, "first"),
-                            *then = set_from_attribute(im, e, "then");
+        struct resource_set *first = resource_set_from_attribute(im, e, "first"),
+                            *then = resource_set_from_attribute(im, e, "then");
 
         first->action = xml_value(e, "first-action", "start");
         then->action = xml_value(e, "then-action", first->action);
-        order_sets(im, e, kind, first, then);
+        add_orders_between_sets(im, e, kind, first, then);
     }
     EACH(resource_set, p, sets) {
         const char *own_kind = xml_value(p->set, "kind", kind);
@@ -327,7 +327,7 @@ static void read_order(struct import *im, struct xml *e)
             add_order(im, e, own_kind, (struct side){p->resources.items[i - 1], p->action},
                       (struct side){p->resources.items[i], p->action});
         if (p_at > 0)
-            order_sets(im, e, kind, sets.items[p_at - 1], p);
+            add_orders_between_sets(im, e, kind, sets.items[p_at - 1], p);
     }
 }
 
@@ -340,7 +340,7 @@ static void read_ticket(struct import *im, struct xml *e)
     report(im, e, FATE_DROPPED, "Holdfast has no tickets");
     EACH(resource_set, p, sets)
         EACH(cib_resource, r, p->resources) {
-            struct list services = services_of(im, e, (struct side){r, p->role});
+            struct list services = get_resources_of_side(im, e, (struct side){r, p->role});
 
             EACH(service, s, services)
                 service_leave_out(im, s, "without its ticket it could run at two sites");
@@ -403,11 +403,11 @@ void constraints_read(struct import *im)
         report_unused(im, tag, "");
     }
     XML_EACH(e, section, "rsc_colocation") {
-        report_carried(im, e);
+        report_carried_over(im, e);
         read_colocation(im, e);
     }
     XML_EACH(e, section, "rsc_order") {
-        report_carried(im, e);
+        report_carried_over(im, e);
         read_order(im, e);
     }
     XML_EACH(e, section, "rsc_ticket")

@@ -8,7 +8,7 @@
 enum { USUAL_DELAY_MS = 5000, DELAY_MS_MAX = 3600000 };
 
 static const struct {
-    const char *agents, *attribute; /* The parameter `name` overrides the attribute. */
+    const char *agents, *attribute; /* The agent's parameter `name` overrides the attribute. */
 } writers[] = {{"ping pingd", "pingd"}, {"ifspeed", "ifspeed"}, {"HealthSMART", "#health-smart"}};
 
 struct dampening {
@@ -59,7 +59,7 @@ void dampening_read(struct import *im, struct cib_resource *r, const struct list
                r->xml->id);
 }
 
-static struct dampening *dampening_of(struct import *im, const char *condition)
+static struct dampening *find_dampening_for_condition(struct import *im, const char *condition)
 {
     size_t len = strcspn(condition, "=!<>");
 
@@ -75,13 +75,13 @@ void dampening_write(struct import *im, struct new_group *g, struct value *table
     uint32_t delay_ms = 0;
 
     for (uint32_t i = 0; i < g->required.len; i++) {
-        const struct dampening *d = dampening_of(im, g->required.items[i].str);
+        const struct dampening *d = find_dampening_for_condition(im, g->required.items[i].str);
 
         delay_ms = MAX(delay_ms, d != NULL ? MIN(d->ms, (uint32_t)DELAY_MS_MAX) : USUAL_DELAY_MS);
     }
     for (uint32_t i = 0; i < g->required.len; i++) {
         const char *condition = g->required.items[i].str;
-        struct dampening *d = dampening_of(im, condition);
+        struct dampening *d = find_dampening_for_condition(im, condition);
 
         if (d == NULL && delay_ms == USUAL_DELAY_MS)
             defaults_apply(im, OF_UNDAMPENED, NULL, g->services.items[0], table);

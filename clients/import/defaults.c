@@ -1,8 +1,8 @@
 /* The defaults of Pacemaker 2.1 that affect behaviour.
  *
- * Each row gives the definition a property, or the report a line, wherever the CIB omits the
- * setting or repeats its default. Other values are translated by the pass that owns the scope.
- * Options that only tune Pacemaker's daemons are in cluster.c. */
+ * Each row adds a property to the cluster definition, or a line to the import report, wherever the
+ * CIB omits the setting or repeats its default. Other values are translated by the pass that
+ * handles that kind of object. Options that only tune Pacemaker's daemons are in cluster.c. */
 #include "clients/import/private.h"
 
 enum { NAMES_SHOWN_MAX = 3 };
@@ -14,7 +14,7 @@ enum { NAMES_SHOWN_MAX = 3 };
 
 static const struct row {
     enum scope scope;
-    const char *names, *values; /* For word_in(); the first is the usual spelling. */
+    const char *names, *values; /* Space-separated alternatives; the first is the usual spelling. */
     enum fate fate;
     const char *text, *property, *to;
 } rows[] = {
@@ -133,7 +133,7 @@ static const char *first_word(struct import *im, const char *words)
     return arena_strndup(im->arena, words, strcspn(words, " "));
 }
 
-static const char *default_text(struct import *im, const struct row *row)
+static const char *describe_pacemaker_default(struct import *im, const struct row *row)
 {
     return TEXT(im, "Pacemaker's default is %s. %s", first_word(im, row->values), row->text);
 }
@@ -163,7 +163,7 @@ void defaults_apply(struct import *im, enum scope scope, const struct list *sett
             continue;
         if (given != NULL)
             report(im, setting_take(im, settings, row->names)->xml, row->fate, "%s",
-                   default_text(im, row));
+                   describe_pacemaker_default(im, row));
         else
             record_default_use(im, row, s);
         if (row->property != NULL)
@@ -172,8 +172,8 @@ void defaults_apply(struct import *im, enum scope scope, const struct list *sett
     }
 }
 
-/* Get the sentence that names the services which a row concerns, or NULL if there is none. */
-static const char *services_text(struct import *im, const struct list *services)
+/* Build the sentence that names the resources which a default affects; NULL if there are none. */
+static const char *format_affected_resources(struct import *im, const struct list *services)
 {
     const char *text = NULL;
     unsigned count = 0;
@@ -190,13 +190,14 @@ void defaults_report(struct import *im)
 {
     for (unsigned i = 0; i < ROW_COUNT; i++) {
         const struct default_use *use = &im->default_uses[i];
-        const char *subjects = use->is_of_cluster ? "" : services_text(im, &use->services);
+        const char *subjects =
+            use->is_of_cluster ? "" : format_affected_resources(im, &use->services);
         struct xml e = {.name = "default",
                         .id = first_word(im, rows[i].names),
                         .line = im->configuration->line};
 
         if (subjects != NULL)
             report_entry(im, &e, rows[i].fate,
-                         TEXT(im, "%s%s", default_text(im, &rows[i]), subjects));
+                         TEXT(im, "%s%s", describe_pacemaker_default(im, &rows[i]), subjects));
     }
 }

@@ -1,4 +1,4 @@
-/* Turns links into dependencies, within and between groups. They never form a cycle. */
+/* Turns constraints into dependencies, within and between groups, without forming a cycle. */
 #include "clients/import/private.h"
 
 #define STORAGE_AGENTS "Filesystem LVM* ZFS drbd* iscsi Raid1 mdraid crypt sfex *_persist"
@@ -49,7 +49,7 @@ static void report_cycle(struct import *im, const struct link *l)
            l->provider->name);
 }
 
-static void report_now_symmetrical(struct import *im, const struct link *l)
+static void report_order_became_symmetrical(struct import *im, const struct link *l)
 {
     if (l->kind == LINK_START)
         report(im, l->xml, FATE_CHANGED, "now symmetrical: %s also stops before %s",
@@ -66,7 +66,7 @@ static bool waits_for_address(struct import *im, const struct link *start)
     return false;
 }
 
-static void report_now_ordered(struct import *im, const struct link *l)
+static void report_constraint_became_order(struct import *im, const struct link *l)
 {
     report(im, l->xml, FATE_CHANGED,
            "now also a mandatory order: %s starts after %s, and restarts with it",
@@ -86,7 +86,7 @@ static bool colocations_need_dependencies(struct import *im, const struct new_gr
     return false;
 }
 
-static void depend_within_group(struct import *im, struct link *l)
+static void add_dependency_within_group(struct import *im, struct link *l)
 {
     struct service *d = l->dependent, *p = l->provider;
 
@@ -100,9 +100,9 @@ static void depend_within_group(struct import *im, struct link *l)
                    d->name, p->name);
         } else {
             list_add(im, &d->needs, p);
-            report_now_symmetrical(im, l);
+            report_order_became_symmetrical(im, l);
             if (l->kind >= LINK_COLOCATION)
-                report_now_ordered(im, l);
+                report_constraint_became_order(im, l);
         }
     } else if (l->kind == LINK_COLOCATION || (l->kind == LINK_START && waits_for_address(im, l))) {
         report(im, l->xml, FATE_CHANGED, "%s starts before %s on its node, and stops after it",
@@ -112,7 +112,7 @@ static void depend_within_group(struct import *im, struct link *l)
     }
 }
 
-static struct link *dependency_on(const struct new_group *g, const struct new_group *provider)
+static struct link *find_dependency(const struct new_group *g, const struct new_group *provider)
 {
     EACH(link, l, g->dependencies)
         if (l->provider->group == provider)
@@ -120,15 +120,15 @@ static struct link *dependency_on(const struct new_group *g, const struct new_gr
     return NULL;
 }
 
-static void depend_between_groups(struct import *im, struct link *l)
+static void add_dependency_between_groups(struct import *im, struct link *l)
 {
     struct new_group *d = l->dependent->group, *p = l->provider->group;
-    struct link *present = dependency_on(d, p);
+    struct link *present = find_dependency(d, p);
 
     if (present != NULL) {
         present->is_same_node |= l->is_same_node;
         if (present->kind == LINK_COLOCATION && l->kind == LINK_COLOCATION)
-            report_now_ordered(im, l);
+            report_constraint_became_order(im, l);
     } else if (l->kind == LINK_STOP) {
         if (!group_needs(im, d, p))
             report(im, l->xml, FATE_DROPPED, "an order of stops only. %s may stop before %s",
@@ -137,9 +137,9 @@ static void depend_between_groups(struct import *im, struct link *l)
         report(im, l->xml, FATE_DROPPED, "%s depends on too many groups", d->name);
     } else if (!group_needs(im, p, d)) {
         if (l->kind == LINK_COLOCATION && !group_needs(im, d, p))
-            report_now_ordered(im, l);
+            report_constraint_became_order(im, l);
         list_add(im, &d->dependencies, l);
-        report_now_symmetrical(im, l);
+        report_order_became_symmetrical(im, l);
     } else if (l->kind == LINK_COLOCATION && (d->copies == 0) == (p->copies == 0)) {
         struct service *dependent = l->dependent;
 
@@ -147,13 +147,13 @@ static void depend_between_groups(struct import *im, struct link *l)
                p->name, d->name);
         l->dependent = l->provider;
         l->provider = dependent;
-        depend_between_groups(im, l);
+        add_dependency_between_groups(im, l);
     } else {
         report_cycle(im, l);
     }
 }
 
-/* Report if a dependency between groups binds more services than its constraints did. */
+/* Report if a dependency between groups affects more resources than the CIB's constraints did. */
 static void report_wider_dependency(struct import *im, struct new_group *g, struct link *dependency)
 {
     struct new_group *p = dependency->provider->group;
@@ -178,7 +178,7 @@ static void report_wider_dependency(struct import *im, struct new_group *g, stru
                g->name, p->name);
 }
 
-/* Get the length of the longest chain of dependencies from `s`, and refuse one that is too long. */
+/* Get the length of a resource's longest dependency chain, and refuse a chain that is too long. */
 static unsigned dependency_depth(struct import *im, struct service *s, unsigned above)
 {
     if (above + s->depth >= DEPENDENCY_DEPTH_MAX)
@@ -194,7 +194,7 @@ static unsigned dependency_depth(struct import *im, struct service *s, unsigned 
     return s->depth;
 }
 
-/* Report where the failure of one end of a colocation has another effect on the other. */
+/* Report where the failure of a colocated resource now has another effect on its partner. */
 static void report_failure_effects(struct import *im, const struct link *l)
 {
     struct service *d = l->dependent, *p = l->provider;
@@ -209,14 +209,14 @@ static void report_failure_effects(struct import *im, const struct link *l)
                p->group->name);
 }
 
-void dependencies_make(struct import *im)
+void translate_dependencies(struct import *im)
 {
     for (enum link_kind kind = LINK_COPY; kind <= LINK_OPTIONAL; kind++)
         EACH(link, l, im->links) {
             if (l->kind == kind && l->dependent->group == l->provider->group)
-                depend_within_group(im, l);
+                add_dependency_within_group(im, l);
             else if (l->kind == kind)
-                depend_between_groups(im, l);
+                add_dependency_between_groups(im, l);
         }
     EACH(link, l, im->links)
         if (l->kind == LINK_COLOCATION)

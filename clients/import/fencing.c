@@ -2,7 +2,7 @@
 #include "clients/import/private.h"
 #include "groupmgr/state/nodes/fence_device.h"
 
-/* Agents whose address selects the machine, so that they ignore an outlet. */
+/* Fence agents whose IP address selects the machine, so that they ignore a plug number. */
 #define ONE_MACHINE_AGENTS                                                                \
     "fence_ipmi* fence_ilo fence_ilo2 fence_ilo3* fence_ilo4* fence_ilo5* fence_ilo_ssh " \
     "fence_idrac fence_imm fence_redfish fence_amt* fence_rsa fence_rsb"
@@ -55,7 +55,7 @@ static struct list split_words(struct import *im, const char *text, const char *
     return words;
 }
 
-/* Read a host list, or a map of NODE:OUTLETS. Returns whether the device has that parameter. */
+/* Read pcmk_host_list or pcmk_host_map into a fence device. Returns whether it names any host. */
 static bool read_hosts(struct import *im, struct device *d, struct setting *s,
                        const char *separators)
 {
@@ -66,7 +66,7 @@ static bool read_hosts(struct import *im, struct device *d, struct setting *s,
 
         if (outlets != NULL)
             *outlets++ = '\0';
-        struct cib_node *node = node_named(im, name);
+        struct cib_node *node = find_cib_node(im, name);
         if (outlets != NULL && strchr(outlets, '\\') != NULL) {
             report(im, s->xml, FATE_DROPPED, "the outlet of %s has an escaped character", name);
         } else if (node == NULL) {
@@ -79,8 +79,8 @@ static bool read_hosts(struct import *im, struct device *d, struct setting *s,
     return words.count > 0;
 }
 
-/* Pacemaker asks a device without hosts for its machines, and does not use it for others. Holdfast
- * tries it, so it must fail for those: otherwise a running node would count as fenced. */
+/* Pacemaker asks a fence device without hosts for its machines, and uses it for no others. Holdfast
+ * tries it, so it must fail for others, or a running node would count as fenced. */
 static void drop_missing_as_off(struct import *im, struct list *parameters)
 {
     struct list kept = {0};
@@ -96,8 +96,8 @@ static void drop_missing_as_off(struct import *im, struct list *parameters)
     *parameters = kept;
 }
 
-static void find_hosts(struct import *im, struct device *d, struct cib_resource *r,
-                       struct list *parameters)
+static void find_fence_device_targets(struct import *im, struct device *d, struct cib_resource *r,
+                                      struct list *parameters)
 {
     struct setting *plug = setting_take(im, parameters, "plug port");
     struct setting *argument = setting_take(im, parameters, "pcmk_host_argument");
@@ -112,14 +112,14 @@ static void find_hosts(struct import *im, struct device *d, struct cib_resource 
     if (has_list || has_map)
         return;
     drop_missing_as_off(im, parameters);
-    /* A guess could power off the wrong machine, and count the lost one as fenced. */
+    /* A guessed fence target could be the wrong machine, and the lost node count as fenced. */
     if (d->takes_outlet && word_in(r->type, BY_NAME_AGENTS) &&
         setting_take(im, parameters, "uuid domain") == NULL) {
         d->hosts = im->all_nodes;
         report(im, r->xml, FATE_CHANGED,
                "it lists no hosts, so each node's name is taken as its outlet");
-    } else if (plug != NULL && node_named(im, plug->value) != NULL) {
-        d->hosts = node_named(im, plug->value)->bit;
+    } else if (plug != NULL && find_cib_node(im, plug->value) != NULL) {
+        d->hosts = find_cib_node(im, plug->value)->bit;
         report(im, r->xml, FATE_CHANGED,
                "it lists no hosts, so it fences only the node %s, which its outlet is named after",
                plug->value);
@@ -129,8 +129,8 @@ static void find_hosts(struct import *im, struct device *d, struct cib_resource 
     }
 }
 
-static void put_number(struct import *im, struct value *table, const char *name, uint32_t number,
-                       struct xml *e)
+static void set_fence_number_if_valid(struct import *im, struct value *table, const char *name,
+                                      uint32_t number, struct xml *e)
 {
     if (fence_value_fault(name, TEXT(im, "%u", number)) == NULL)
         table_put(im, table, name, tree_uint(number));
@@ -150,30 +150,30 @@ static struct value device_table(struct import *im, struct cib_resource *r, stru
 
     defaults_apply(im, OF_DEVICE, parameters, NULL, &table);
     if (timeout_ms > 0)
-        put_number(im, &table, "FenceTimeout", timeout_ms, r->xml);
+        set_fence_number_if_valid(im, &table, "FenceTimeout", timeout_ms, r->xml);
     if (attempts > 0)
-        put_number(im, &table, "FenceRetries", (uint32_t)attempts - 1, r->xml);
+        set_fence_number_if_valid(im, &table, "FenceRetries", (uint32_t)attempts - 1, r->xml);
     EACH(setting, p, *parameters) {
         if (word_in(p->name, "pcmk_* stonith-timeout priority state parameters") ||
             fence_value_fault(p->name, p->value) != NULL || table.len == FENCE_VALUES_MAX ||
             tree_find(&table, p->name).type != VALUE_NIL)
             continue;
         p->is_taken = true;
-        report_carried(im, p->xml);
-        table_set(im, &table, p->name, setting_masked(im, p, r->xml->id));
+        report_carried_over(im, p->xml);
+        table_set(im, &table, p->name, setting_value_or_mask(im, p, r->xml->id));
     }
     settings_report_unused(im, parameters, rules);
     return table;
 }
 
-/* The outlet `dynamic` means the target's own outlet, as a missing one does. */
-static struct list device_parameters(struct import *im, struct cib_resource *r)
+/* Get a fence device's parameters. Drop plug=dynamic: no plug also means the target's outlet. */
+static struct list read_fence_device_parameters(struct import *im, struct cib_resource *r)
 {
-    struct list all = resource_settings(im, r, "instance_attributes"), kept = {0};
+    struct list all = gather_nvpairs(im, r, "instance_attributes"), kept = {0};
 
     EACH(setting, p, all) {
         if (word_in(p->name, "plug port") && word_in(p->value, "dynamic"))
-            report_carried(im, p->xml);
+            report_carried_over(im, p->xml);
         else
             list_add(im, &kept, p);
     }
@@ -182,7 +182,7 @@ static struct list device_parameters(struct import *im, struct cib_resource *r)
 
 static void read_device(struct import *im, struct cib_resource *r, struct list *devices)
 {
-    struct list parameters = device_parameters(im, r);
+    struct list parameters = read_fence_device_parameters(im, r);
     struct setting *role = setting_take(im, &r->meta, "target-role");
     const char *obstacle = why_agent_unsupported(im, r->type);
     struct device *d = arena_alloc(im->arena, sizeof *d);
@@ -202,14 +202,14 @@ static void read_device(struct import *im, struct cib_resource *r, struct list *
         return;
     }
     report_unused(im, r->xml, "a fence device is not started or monitored");
-    find_hosts(im, d, r, &parameters);
+    find_fence_device_targets(im, d, r, &parameters);
     tree_put(im->arena, &im->fences, d->name, device_table(im, r, &parameters));
     list_add(im, devices, d);
 }
 
-/* Add the device to a level of the node. Returns false if the level cannot have it. */
-static bool level_add(struct import *im, struct value *level, const struct device *d,
-                      const struct cib_node *node)
+/* Add a fence device to one of the node's fencing levels. Returns false if it does not fit. */
+static bool add_device_to_fence_level(struct import *im, struct value *level,
+                                      const struct device *d, const struct cib_node *node)
 {
     const char *mapped = d->outlets[node->index];
     struct list outlets = split_words(im, mapped != NULL ? mapped : node->name, ",");
@@ -246,7 +246,7 @@ static bool is_sbd_device(struct import *im, const char *name)
     return im->sbd_wait_ms > 0 && sbd_is_agent(e->notes->resource->type);
 }
 
-/* A level without one of its devices would report success with the power still on. */
+/* Import a fencing level only whole: without one device, it would succeed with the power on. */
 static void read_level(struct import *im, struct xml *e, const struct list *devices,
                        const struct cib_node *node, struct value *levels)
 {
@@ -261,10 +261,10 @@ static void read_level(struct import *im, struct xml *e, const struct list *devi
             if (strcmp(d->name, names.items[i]) != 0)
                 continue;
             d->is_in_topology = true;
-            found +=
-                (d->hosts == 0 || (d->hosts & node->bit) != 0) && level_add(im, &level, d, node);
+            found += (d->hosts == 0 || (d->hosts & node->bit) != 0) &&
+                     add_device_to_fence_level(im, &level, d, node);
         }
-    report_carried(im, e);
+    report_carried_over(im, e);
     if (names.count == 1 && is_sbd_device(im, names.items[0]))
         report(im, e, FATE_CHANGED, "SelfFencing replaces it, and applies if no level succeeds");
     else if (found == 0 || found < names.count)
@@ -276,8 +276,8 @@ static void read_level(struct import *im, struct xml *e, const struct list *devi
         tree_put(im->arena, levels, index, level);
 }
 
-static struct value node_fence_levels(struct import *im, const struct cib_node *node,
-                                      const struct list *devices)
+static struct value build_node_fence_levels(struct import *im, const struct cib_node *node,
+                                            const struct list *devices)
 {
     struct value levels = TREE_MAP;
     bool has_topology = false;
@@ -294,7 +294,7 @@ static struct value node_fence_levels(struct import *im, const struct cib_node *
 
         if (has_topology || (d->hosts & node->bit) == 0)
             continue;
-        if (levels.len < FENCE_LEVELS_MAX && level_add(im, &level, d, node))
+        if (levels.len < FENCE_LEVELS_MAX && add_device_to_fence_level(im, &level, d, node))
             tree_put(im->arena, &levels, TEXT(im, "%u", levels.len + 1), level);
         else
             report(im, element_find(im, "primitive", d->name), FATE_DROPPED,
@@ -317,14 +317,14 @@ void fencing_read(struct import *im)
         XML_EACH(e, xml_child(im->configuration, "fencing-topology"), "fencing-level")
             report(im, e, FATE_NOT_NEEDED, "fencing is disabled");
         if (devices.count > 0)
-            report_task(
+            report_todo(
                 im,
                 "fencing is disabled, so no node has fence levels. Add them to use the devices");
         return;
     }
     sbd_read_option(im);
     EACH(cib_node, node, im->nodes) {
-        struct value levels = node_fence_levels(im, node, &devices);
+        struct value levels = build_node_fence_levels(im, node, &devices);
 
         if (action != NULL && word_in(action->value, "off poweroff"))
             table_set(im, &node->table, "FencingStaysOff", "on");
@@ -340,8 +340,8 @@ void fencing_read(struct import *im)
                    "it lists no cluster node, so none uses it. Set pcmk_host_list or "
                    "pcmk_host_map, and import again");
     if (fenced != 0)
-        report_task(im, "check the fence devices with `holdfast fence test NODE`");
-    if (im->sbd_wait_ms > 0) /* A failover goes on after the reset, even if all devices fail. */
+        report_todo(im, "check the fence devices with `holdfast fence test NODE`");
+    if (im->sbd_wait_ms > 0) /* A failover follows the watchdog reset, even if all devices fail. */
         return;
     if (fenced != 0 && fenced == im->all_nodes) {
         table_set(im, &im->cluster, "FencingRequired", "on");
@@ -353,5 +353,5 @@ void fencing_read(struct import *im)
     if (option != NULL)
         report(im, option->xml, FATE_CHANGED,
                "a node without a fence device fails over when its lease expires");
-    report_task(im, "give every node a fence device, and set FencingRequired");
+    report_todo(im, "give every node a fence device, and set FencingRequired");
 }

@@ -1,4 +1,4 @@
-/* Gives a VirtualDomain that may migrate the type vm, since agents get no migrate_to. */
+/* Converts a VirtualDomain with allow-migrate to the type vm: OCF agents cannot live-migrate. */
 #include "clients/import/private.h"
 
 #define TRANSLATED_PARAMETERS                                                   \
@@ -30,8 +30,8 @@ static const char *guest_param(const struct guest *g, const char *name)
     return s != NULL ? s->value : "";
 }
 
-/* Get a URI of the agent with {node} in place of each %n. */
-static const char *uri_with_node(struct import *im, const char *uri)
+/* Convert a VirtualDomain URI: replace each %n with {node}. */
+static const char *convert_uri_node_placeholder(struct import *im, const char *uri)
 {
     const char *text = "";
 
@@ -52,11 +52,12 @@ static void set_uris(struct guest *g)
 
     table_set(im, &g->table, "MigrationUri",
               remote[0] != '\0'
-                  ? uri_with_node(im, remote)
+                  ? convert_uri_node_placeholder(im, remote)
                   : TEXT(im, "qemu%s%s://%s%s{node}%s/system", transport[0] != '\0' ? "+" : "",
                          transport, user, user[0] != '\0' ? "@" : "", suffix));
     table_set(im, &g->table, "MigrationDataUri",
-              data[0] != '\0' ? uri_with_node(im, data) : TEXT(im, "tcp://{node}%s", suffix));
+              data[0] != '\0' ? convert_uri_node_placeholder(im, data)
+                              : TEXT(im, "tcp://{node}%s", suffix));
     EACH(cib_node, node, im->nodes)
         if (suffix[0] != '\0' && strchr(node->name, '.') != NULL)
             report(im, setting_find(im, &g->parameters, "migration_network_suffix")->xml,
@@ -65,7 +66,7 @@ static void set_uris(struct guest *g)
                    "MigrationUri and MigrationDataUri");
 }
 
-/* The agent runs each word as a script, and all must succeed. */
+/* VirtualDomain runs each word of monitor_scripts as a script, and all must succeed. */
 static void set_check_command(struct guest *g)
 {
     const char *scripts = guest_param(g, "monitor_scripts");
@@ -80,9 +81,9 @@ static void set_check_command(struct guest *g)
                   tree_find(&g->table, "LooksAlivePollInterval"));
 }
 
-/* Get the directory of the guest's XML file if a cloned Filesystem has it, or else NULL. Any other
- * might be local, and a migration would then lose the guest's memory. */
-static const char *shared_directory(const struct guest *g)
+/* Get the directory of the guest's XML file if it is on a cloned Filesystem, or else NULL. Any
+ * other directory might be local, and a migration would then lose the guest's memory. */
+static const char *find_shared_guest_directory(const struct guest *g)
 {
     struct import *im = g->im;
     const char *config = guest_param(g, "config");
@@ -105,7 +106,7 @@ static const char *shared_directory(const struct guest *g)
 static void set_offline_action(struct guest *g)
 {
     const char *snapshot = guest_param(g, "snapshot");
-    const char *directory = snapshot[0] != '\0' ? snapshot : shared_directory(g);
+    const char *directory = snapshot[0] != '\0' ? snapshot : find_shared_guest_directory(g);
 
     table_set(g->im, &g->table, "OfflineAction",
               is_true(guest_param(g, "force_stop")) ? "turn-off"
@@ -114,7 +115,7 @@ static void set_offline_action(struct guest *g)
     table_set(g->im, &g->table, "ShutdownAction", "fail"); /* The monitor would find it stopped. */
     if (directory != NULL)
         table_set(g->im, &g->table, "StatePath", directory);
-    report_task(g->im,
+    report_todo(g->im,
                 directory != NULL
                     ? TEXT(g->im,
                            "check that all nodes can write to %s, the StatePath of %s, and that it "
@@ -147,7 +148,7 @@ static void make_vm_table(struct guest *g)
 }
 
 /* Return whether the guest must stop before a resource that moves with it. */
-static bool has_moving_provider(const struct service *s)
+static bool guest_depends_on_moving_resource(const struct service *s)
 {
     EACH(link, l, s->group->dependencies)
         if (l->is_same_node && l->provider->group->copies == 0)
@@ -155,7 +156,7 @@ static bool has_moving_provider(const struct service *s)
     return s->needs.count > 0;
 }
 
-/* Get why the type vm cannot replace the agent, or NULL. */
+/* Get why the resource type vm cannot replace the VirtualDomain agent, or NULL. */
 static const char *why_vm_type_unusable(struct guest *g)
 {
     const char *hypervisor = guest_param(g, "hypervisor");
@@ -169,7 +170,7 @@ static const char *why_vm_type_unusable(struct guest *g)
     EACH(setting, p, g->parameters)
         if (word_in(p->name, TRANSLATED_PARAMETERS) &&
             (strpbrk(p->value, "{}'\"`$;&|<>()\\\n") != NULL ||
-             strcmp(setting_masked(g->im, p, g->service->name), p->value) != 0 ||
+             strcmp(setting_value_or_mask(g->im, p, g->service->name), p->value) != 0 ||
              (word_in(p->name, "snapshot") && p->value[0] != '/' && p->value[0] != '\0')))
             return TEXT(g->im, "it cannot take the value of %s", p->name);
     return NULL;
@@ -177,10 +178,10 @@ static const char *why_vm_type_unusable(struct guest *g)
 
 static void translate_guest(struct import *im, struct service *s)
 {
-    struct guest g = {im, s, resource_settings(im, s->primitive, "instance_attributes"), TREE_MAP};
+    struct guest g = {im, s, gather_nvpairs(im, s->primitive, "instance_attributes"), TREE_MAP};
     const char *obstacle = why_vm_type_unusable(&g);
 
-    if (has_moving_provider(s)) {
+    if (guest_depends_on_moving_resource(s)) {
         report(im, s->migration, FATE_CHANGED,
                "%s needs a resource that moves with it, so a move is a stop and a start", s->name);
         return;

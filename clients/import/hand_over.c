@@ -3,8 +3,8 @@
 #include "clients/common/shell_text.h"
 #include "clients/import/private.h"
 
-/* The result is valid until the next call is added. */
-static struct value *add_call(struct import *im, const char *method, const char *name)
+/* Add an API call for `cluster adopt` to make. The result is valid until the next call is added. */
+static struct value *add_adoption_call(struct import *im, const char *method, const char *name)
 {
     struct value call = tree_map_of(im->arena, "method", tree_text(method));
 
@@ -14,25 +14,25 @@ static struct value *add_call(struct import *im, const char *method, const char 
     return (struct value *)&im->calls.items[im->calls.len - 1];
 }
 
-void hand_over_attribute(struct import *im, const struct setting *s, const struct cib_node *node,
-                         bool is_temporary)
+void add_attribute_to_adoption(struct import *im, const struct setting *s,
+                               const struct cib_node *node, bool is_temporary)
 {
     bool is_score = word_in(s->name, "master-*");
-    /* Old agents append the number of their copy. */
+    /* Old agents append their clone instance number. */
     const char *name =
         is_score ? arena_strndup(im->arena, s->name, strcspn(s->name, ":")) : s->name;
     struct xml *scored = is_score ? element_find(im, "primitive", name + strlen("master-")) : NULL;
 
     if (scored != NULL && scored->notes->resource != NULL)
         scored->notes->resource->has_score = true;
-    struct value *call = add_call(im, "attribute.set", name);
+    struct value *call = add_adoption_call(im, "attribute.set", name);
 
     table_set(im, call, "value", s->value);
     table_set(im, call, "lifetime", is_temporary ? "reboot" : "forever");
     if (node != NULL)
         table_set(im, call, "node", node->name);
-    if (!is_temporary) /* The attribute may mark stale data. */
-        report_task(
+    if (!is_temporary) /* A permanent attribute may mark stale data. */
+        report_todo(
             im,
             TEXT(im, "before any start, even without a hand-over: holdfast attribute set %s%s",
                  shell_text(im->arena, TEXT(im, "%s=%s", name, s->value)),
@@ -40,10 +40,10 @@ void hand_over_attribute(struct import *im, const struct setting *s, const struc
     report(im, s->xml, FATE_CARRIED, "an agent's state, which the hand-over sets");
 }
 
-void hand_over_refuse(struct import *im, const char *name, const char *why)
+void report_adoption_impossible(struct import *im, const char *name, const char *why)
 {
     im->is_unsettled = true;
-    report_task(im,
+    report_todo(im,
                 TEXT(im, "no hand-over, because of %s: %s. Fix that in Pacemaker, and import again",
                      name, why));
 }
@@ -76,14 +76,14 @@ static const char *why_not_adoptable(const struct import *im, const struct new_g
     return NULL;
 }
 
-/* Check that the group can be adopted, after its providers. */
-static void check_group(struct import *im, struct new_group *g)
+/* Check that `cluster adopt` can take over the group, after checking the groups it needs. */
+static void check_group_is_adoptable(struct import *im, struct new_group *g)
 {
     if (g->visit == im->visit)
         return;
     g->visit = im->visit;
     EACH(link, l, g->dependencies)
-        check_group(im, l->provider->group);
+        check_group_is_adoptable(im, l->provider->group);
     EACH(service, s, g->services)
         g->running |= s->running;
     const char *obstacle = why_not_adoptable(im, g);
@@ -92,13 +92,13 @@ static void check_group(struct import *im, struct new_group *g)
         if (g->running != 0 && link_is_mandatory(l) && !l->provider->group->runs_whole)
             obstacle = "a group that it needs is not handed over whole";
     if (obstacle != NULL)
-        hand_over_refuse(im, g->name, obstacle);
+        report_adoption_impossible(im, g->name, obstacle);
     g->runs_whole = true;
     EACH(service, s, g->services)
         g->runs_whole &= s->running != 0;
 }
 
-/* Report copies that run without a promotion score: Pacemaker promotes by a location alone. */
+/* Report clones that run without a promotion score: only Pacemaker promotes by location alone. */
 static void check_promotion_scores(struct import *im)
 {
     EACH(service, s, im->services)
@@ -117,9 +117,9 @@ static void extend_terminate_budget(struct import *im, const struct service *s)
         TEXT(im, "holdfast resource set %s TerminateBudget", shell_operand(s->name).text);
     uint32_t budget_ms = s->stop_ms < BUDGET_MS_MAX ? s->stop_ms : BUDGET_MS_MAX;
 
-    table_put(im, add_call(im, "resource.set", s->name), "properties",
+    table_put(im, add_adoption_call(im, "resource.set", s->name), "properties",
               tree_map_of(im->arena, "TerminateBudget", tree_uint(budget_ms)));
-    report_task(im, TEXT(im,
+    report_todo(im, TEXT(im,
                          "adopted copies of %s can be neither killed nor fenced, so a failover "
                          "waits up to %s. Restart each copy, and then run `%s=default`",
                          s->copy->name, duration_text(im, budget_ms), set));
@@ -145,14 +145,14 @@ static void describe_services(struct import *im)
     table_put(im, &im->result.adoption, "calls", im->calls);
 }
 
-void hand_over_write(struct import *im)
+void build_adoption_data(struct import *im)
 {
     check_promotion_scores(im);
     im->visit++;
     EACH(new_group, g, im->groups)
-        check_group(im, g);
+        check_group_is_adoptable(im, g);
     if (xml_child(im->status, "node_state") == NULL) {
-        report_task(im, "no hand-over, because the CIB has no status, which says where the "
+        report_todo(im, "no hand-over, because the CIB has no status, which says where the "
                         "services run. Save it with `cibadmin --query` while Pacemaker runs");
         return;
     }
@@ -160,7 +160,7 @@ void hand_over_write(struct import *im)
         return;
     EACH(cib_node, node, im->nodes)
         if (node->is_standby)
-            add_call(im, "node.pause", node->name);
+            add_adoption_call(im, "node.pause", node->name);
     EACH(service, s, im->services)
         if (s->copy != NULL && !s->is_left_out && (s->copy->running & ~im->fenced_nodes) != 0)
             extend_terminate_budget(im, s);

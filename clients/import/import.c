@@ -1,4 +1,4 @@
-/* Runs the passes, and bounds their work. */
+/* Runs the passes of the Pacemaker import, and limits their time and memory. */
 #include <stdlib.h>
 
 #include "clients/import/private.h"
@@ -122,7 +122,8 @@ static void find_sections(struct import *im, struct xml *root)
 {
     bool is_cib = strcmp(root->name, "cib") == 0;
 
-    im->configuration = is_cib ? xml_child(root, "configuration") : xml_from(root, "configuration");
+    im->configuration =
+        is_cib ? xml_child(root, "configuration") : xml_find_sibling(root, "configuration");
     im->status = is_cib ? xml_child(root, "status") : NULL;
     if (!is_cib && xml_child(im->configuration, "resources") == NULL)
         import_refuse(im, root,
@@ -139,22 +140,22 @@ static bool run_passes(struct import *im, struct xml *root)
     if (setjmp(im->refused) != 0)
         return false;
     find_sections(im, root);
-    options_read(im);
-    nodes_read(im);
+    read_cluster_options(im);
+    read_cib_nodes(im);
     resources_read(im);
     fencing_read(im);
     constraints_read(im);
     status_read(im);
     locations_read(im);
     groups_merge(im);
-    dependencies_make(im);
-    addresses_simplify(im);
+    translate_dependencies(im);
+    replace_route_and_dns_agents(im);
     guests_translate(im);
-    sbd_write(im);
-    affinities_make(im);
-    options_finish(im);
+    apply_sbd_as_self_fencing(im);
+    translate_affinities(im);
+    translate_remaining_options(im);
     definition_write(im);
-    hand_over_write(im);
+    build_adoption_data(im);
     report_finish(im);
     return true;
 }

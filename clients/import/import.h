@@ -7,8 +7,8 @@
 
 enum { IMPORT_BYTES_MAX = 32 << 20 };
 
-/* The result of translating an element of the CIB, from best to worst. A task belongs to no
- * element. */
+/* The result of translating an element of the CIB, from best to worst. FATE_TO_DO is a task for the
+ * operator, and belongs to no element. */
 enum fate { FATE_NOT_NEEDED, FATE_CARRIED, FATE_CHANGED, FATE_DROPPED, FATE_LEFT_OUT, FATE_TO_DO };
 
 extern const char *const fate_words[FATE_TO_DO + 1];
@@ -20,9 +20,9 @@ struct imported {
     struct value report;
     unsigned counts[FATE_TO_DO + 1];
     struct value stopped;   /* Names of the resources that Pacemaker is told not to run. */
-    /* For `cluster adopt`; nil: the report says why there is no hand-over. `running` has the nodes
-     * of each resource, `wanted` true for those that should run, and `calls` the steps of
-     * whatif.run that carry Pacemaker's other state over. */
+    /* The data for `cluster adopt`; nil if the report says why no takeover is possible. `running`
+     * has the nodes of each resource, `wanted` true for the resources that should run, and `calls`
+     * the API calls (as steps of whatif.run) that carry Pacemaker's other state over. */
     struct value adoption;
 };
 
@@ -31,8 +31,8 @@ struct import_error {
     const char *cause, *remedy;
 };
 
-/* Translate the `len` bytes of `text`. Passwords are masked unless `with_secrets`. All results are
- * in `a`. Returns false and fills `error` if the text is no CIB, or is too large or too deep. */
+/* Translate the CIB in `text`. Passwords are masked unless `with_secrets`. Results are allocated in
+ * the arena `a`. Returns false and fills `error` if the text is no CIB, too large or too deep. */
 bool import_pacemaker(struct arena *a, const char *text, size_t len, bool with_secrets,
                       struct imported *ret, struct import_error *error);
 

@@ -5,7 +5,7 @@
 
 enum { PATTERN_BYTES_MAX = 500, PATTERN_GROWTH_MAX = 64 };
 
-/* regcomp() copies what is repeated, and back references take exponential time. */
+/* Reject costly patterns: regcomp() copies repeated parts, and back references are exponential. */
 static bool pattern_is_cheap(const char *pattern)
 {
     unsigned growth = 1;
@@ -44,11 +44,11 @@ struct location {
     struct import *im;
     struct xml *xml;
     struct new_group *group;
-    struct service *service; /* The first one in the group that the constraint names. */
+    struct service *service; /* The group's first resource that the constraint names. */
     bool is_exclusive;
 };
 
-static void report_restricts_group(const struct location *l)
+static void report_location_affects_whole_group(const struct location *l)
 {
     if (l->service != l->group->services.items[0])
         report(l->im, l->xml, FATE_CHANGED, "it restricts all of %s, not only %s", l->group->name,
@@ -63,15 +63,15 @@ static void add_score(const struct location *l, const struct cib_node *node, int
     if (score > 0)
         l->service->location = l->xml;
     if (score == -SCORE_INFINITY)
-        report_restricts_group(l);
+        report_location_affects_whole_group(l);
     else if (l->service->copy != NULL && score != 0)
         report(l->im, l->xml, FATE_CHANGED,
                "it decides only between equal promotion scores, and a node without one is never "
                "promoted");
 }
 
-/* Return whether one of the conditions compares the attribute `name`, and so needs it to exist. */
-static bool is_implied(const struct value *conditions, const char *name)
+/* Return whether a condition compares the node attribute `name`, which must then exist. */
+static bool attribute_existence_is_implied(const struct value *conditions, const char *name)
 {
     size_t len = strlen(name);
 
@@ -86,10 +86,10 @@ static void add_conditions(const struct location *l, struct reduced_rule r, bool
     struct value *list = is_required ? &l->group->required : &l->group->preferred;
 
     for (uint32_t i = 0; i < r.conditions.len; i++)
-        if (!is_implied(&r.conditions, r.conditions.items[i].str))
+        if (!attribute_existence_is_implied(&r.conditions, r.conditions.items[i].str))
             add_unique(l->im, list, r.conditions.items[i].str);
     if (is_required)
-        report_restricts_group(l);
+        report_location_affects_whole_group(l);
     else
         report(l->im, l->xml, FATE_CHANGED,
                "Prefers outranks the preferred nodes, but excludes no node and moves no running "
@@ -99,8 +99,8 @@ static void add_conditions(const struct location *l, struct reduced_rule r, bool
                l->service->name, r.assumed);
 }
 
-/* Reduce the rule for each node. Returns the conditions, which must be the same for all nodes but
- * those where the rule is false. `ret_nodes` gets the others. */
+/* Reduce a location rule to attribute conditions, for each node. The conditions must be the same
+ * for all nodes where the rule is not false; `ret_nodes` gets these nodes. */
 static struct reduced_rule reduce_for_all_nodes(const struct location *l, struct xml *rule,
                                                 bool negate, struct subject subject,
                                                 uint64_t *ret_nodes)
@@ -126,10 +126,10 @@ static struct reduced_rule reduce_for_all_nodes(const struct location *l, struct
     return common;
 }
 
-/* A ban becomes conditions if possible, so that it follows changes of permanent attributes. Other
- * rules keep their scores, which conditions do not have. */
-static struct reduced_rule reduce_location(const struct location *l, struct xml *rule, int score,
-                                           uint64_t *ret_nodes)
+/* A -INFINITY rule becomes Requires conditions if possible, so that it follows changes of permanent
+ * attributes. Other rules keep their scores, which conditions do not have. */
+static struct reduced_rule reduce_location_rule(const struct location *l, struct xml *rule,
+                                                int score, uint64_t *ret_nodes)
 {
     const char *frozen = NULL, *still_frozen = NULL;
     struct reduced_rule r = reduce_for_all_nodes(
@@ -147,13 +147,13 @@ static struct reduced_rule reduce_location(const struct location *l, struct xml 
             r = live;
         }
     }
-    report_evaluated_once(l->im, l->xml, frozen);
+    report_rule_evaluated_once(l->im, l->xml, frozen);
     return r;
 }
 
 /* In an opt-in cluster any one location allows a node, but Requires has no "or". So the first
- * location sets the conditions. Returns whether this rule has the same; if not, it only ranks those
- * of its `nodes` that are admitted. */
+ * location sets the conditions. Returns whether this rule has the same conditions; if not, the rule
+ * only ranks those of its `nodes` that are already allowed. */
 static bool opt_in_nodes(const struct location *l, struct value conditions, uint64_t *nodes)
 {
     struct new_group *g = l->group;
@@ -178,10 +178,10 @@ static void apply_rule(const struct location *l, struct xml *rule)
     int score = 0;
     bool has_score = score_parse(xml_value(rule, "score", ""), &score);
     uint64_t favored;
-    struct reduced_rule r = reduce_location(l, rule, score, &favored);
+    struct reduced_rule r = reduce_location_rule(l, rule, score, &favored);
     bool is_required = score == -SCORE_INFINITY;
 
-    if (!has_score && !attribute_name_fits(attribute))
+    if (!has_score && !attribute_name_fits_condition(attribute))
         r.obstacle = "a rule without a usable score";
     if (r.obstacle != NULL) {
         report(im, l->xml, FATE_DROPPED, "%s. %s is placed without it", r.obstacle,
@@ -191,7 +191,7 @@ static void apply_rule(const struct location *l, struct xml *rule)
     if (!has_score && !attribute_is_fixed(im, attribute))
         add_unique(im, &r.conditions, TEXT(im, "%s>0", attribute));
     else if (!has_score)
-        report_evaluated_once(im, l->xml, attribute);
+        report_rule_evaluated_once(im, l->xml, attribute);
     if (score >= 0 && im->is_opt_in && l->service->copy == NULL && favored != 0)
         is_required = opt_in_nodes(l, r.conditions, &favored);
     EACH(cib_node, node, im->nodes) {
@@ -210,7 +210,7 @@ static void apply_rule(const struct location *l, struct xml *rule)
 static void apply_node_score(const struct location *l)
 {
     const char *name = xml_value(l->xml, "node", "");
-    struct cib_node *node = node_named(l->im, name);
+    struct cib_node *node = find_cib_node(l->im, name);
     int score;
 
     if (!score_parse(xml_value(l->xml, "score", ""), &score))
@@ -223,7 +223,7 @@ static void apply_node_score(const struct location *l)
         l->group->admitted |= node->bit;
 }
 
-/* `rule` NULL: the constraint names a node. */
+/* Apply a location constraint to a resource. `rule` is NULL if the constraint names a node. */
 static void apply_location(struct import *im, struct xml *e, struct xml *rule,
                            struct cib_resource *r, const char *role)
 {
@@ -244,7 +244,7 @@ static void apply_location(struct import *im, struct xml *e, struct xml *rule,
         l.group = s->group;
         l.service = s;
         l.group->is_exclusive |= l.is_exclusive;
-        report_carried(im, e);
+        report_carried_over(im, e);
         if (s->is_left_out)
             report(im, e, FATE_DROPPED, "%s is left out", s->name);
         else if (rule != NULL)
@@ -254,7 +254,7 @@ static void apply_location(struct import *im, struct xml *e, struct xml *rule,
     }
 }
 
-static struct list location_sets(struct import *im, struct xml *e)
+static struct list read_location_resource_sets(struct import *im, struct xml *e)
 {
     const char *pattern = xml_value(e, "rsc-pattern", NULL);
     struct list sets = {0};
@@ -272,7 +272,7 @@ static struct list location_sets(struct import *im, struct xml *e)
 
 static void read_location(struct import *im, struct xml *e)
 {
-    struct list sets = location_sets(im, e);
+    struct list sets = read_location_resource_sets(im, e);
 
     report(im, e, FATE_NOT_NEEDED, "it matches no resource");
     EACH(resource_set, p, sets)
@@ -290,19 +290,20 @@ static void read_location(struct import *im, struct xml *e)
     if (e->notes->fate == FATE_NOT_NEEDED)
         report_unused(im, e, "");
     else if (word_in(e->id, "cli-prefer-* cli-ban-* cli-standby-*"))
-        report_task(
+        report_todo(
             im,
             TEXT(im, "%s is left from a move or ban. If it is obsolete, clear it and import again",
                  e->id));
     else if (word_in(e->id, "drbd-fence-by-handler-*"))
-        report_task(im,
+        report_todo(im,
                     TEXT(im, "%s shows an outdated DRBD peer. Resynchronize that, and import again",
                          e->id));
 }
 
-/* Pacemaker starts nothing where the score is negative, but stickiness can keep it running there.
- * The hand-over then needs that node as a possible owner. */
-static bool stays_despite_score(struct import *im, struct new_group *g, const struct cib_node *node)
+/* Pacemaker starts nothing on a node with a negative score, but stickiness can keep a resource
+ * running there. `cluster adopt` then needs that node as a possible owner. */
+static bool stickiness_keeps_node(struct import *im, struct new_group *g,
+                                  const struct cib_node *node)
 {
     int score = g->scores[node->index];
     uint64_t running = 0;
@@ -331,10 +332,10 @@ static void set_possible_owners(struct import *im, struct new_group *g)
     EACH(cib_node, node, im->nodes) {
         int *score = &g->scores[node->index];
 
-        /* An agent adds its own score to that of a promotion. */
+        /* A promotion may use a node with a negative score: the agent adds its own score. */
         if (*score == -SCORE_INFINITY) {
             g->allowed &= ~node->bit;
-        } else if (*score < 0 && first->copy == NULL && !stays_despite_score(im, g, node)) {
+        } else if (*score < 0 && first->copy == NULL && !stickiness_keeps_node(im, g, node)) {
             g->allowed &= ~node->bit;
             if (g->preferred.len > 0)
                 report(im, g->xml, FATE_CHANGED,
@@ -348,7 +349,7 @@ static void set_possible_owners(struct import *im, struct new_group *g)
 
 void locations_read(struct import *im)
 {
-    /* Rules come last: in an opt-in cluster their meaning depends on the other constraints. */
+    /* Read locations with rules last: in an opt-in cluster, they depend on the other locations. */
     for (int has_rule = 0; has_rule <= 1; has_rule++)
         XML_EACH(e, xml_child(im->configuration, "constraints"), "rsc_location")
             if ((xml_child(e, "rule") != NULL) == has_rule)

@@ -4,9 +4,9 @@
  * that restricts none of their services further, or if no dependency could keep them together. */
 #include "clients/import/private.h"
 
-/* Get `groups` and all their providers, and set `visit` of each to im->visit. */
-static struct list provider_closure(struct import *im, const struct list *groups,
-                                    bool only_same_node)
+/* Get `groups` and all groups they depend on, and mark each as visited in the current search. */
+static struct list collect_providers(struct import *im, const struct list *groups,
+                                     bool only_same_node)
 {
     struct list *found = &im->scratch;
 
@@ -37,27 +37,27 @@ static struct list provider_closure(struct import *im, const struct list *groups
 static bool group_depends_on(struct import *im, struct new_group *g, const struct new_group *other,
                              bool same_node)
 {
-    provider_closure(im, ONE(g), same_node);
+    collect_providers(im, ONE(g), same_node);
     return other->visit == im->visit;
 }
 
-/* The placement restrictions of some candidates for a merge. They are a subset of those of all
- * candidates, so counts suffice to compare them. */
+/* The placement restrictions of some of the groups to be merged. They are a subset of the
+ * restrictions of all those groups, so counts suffice to compare them. */
 struct restrictions {
     uint64_t allowed;
     unsigned providers, local_providers, conditions;
     bool is_stopped;
 };
 
-static struct restrictions restrictions_of(struct import *im, const struct list *part)
+static struct restrictions get_restrictions(struct import *im, const struct list *part)
 {
     struct restrictions r = {.allowed = im->all_nodes};
     struct value conditions = TREE_ARRAY;
-    struct list found = provider_closure(im, part, false);
+    struct list found = collect_providers(im, part, false);
 
     EACH(new_group, g, found)
         r.providers += !g->is_candidate;
-    found = provider_closure(im, part, true);
+    found = collect_providers(im, part, true);
     EACH(new_group, g, found) {
         r.allowed &= g->allowed;
         r.local_providers += !g->is_candidate;
@@ -70,7 +70,7 @@ static struct restrictions restrictions_of(struct import *im, const struct list 
     return r;
 }
 
-static bool follows_candidate(const struct new_group *g)
+static bool is_colocated_with_merge_candidate(const struct new_group *g)
 {
     EACH(link, l, g->links)
         if (l->kind == LINK_COLOCATION && l->provider->group != g &&
@@ -79,9 +79,9 @@ static bool follows_candidate(const struct new_group *g)
     return false;
 }
 
-/* Return whether a link of the candidate `g` would constrain more services after the merge. */
-static bool link_widens(struct import *im, struct new_group *g, struct link *l,
-                        const struct list *all)
+/* Return whether a constraint of the group `g` would affect more resources after the merge. */
+static bool merge_would_widen_constraint(struct import *im, struct new_group *g, struct link *l,
+                                         const struct list *all)
 {
     struct new_group *d = l->dependent->group, *p = l->provider->group;
 
@@ -92,10 +92,10 @@ static bool link_widens(struct import *im, struct new_group *g, struct link *l,
     if (d->is_candidate && p->is_candidate)
         return l->kind == LINK_NEVER_TOGETHER || !is_true(xml_value(l->xml, "influence", "true"));
     if (l->kind == LINK_NEVER_TOGETHER)
-        return follows_candidate(g);
+        return is_colocated_with_merge_candidate(g);
     if (d->is_candidate || !link_is_mandatory(l))
         return false;
-    provider_closure(im, ONE(d), false);
+    collect_providers(im, ONE(d), false);
     EACH(new_group, other, *all)
         if (other->visit != im->visit)
             return true;
@@ -105,17 +105,17 @@ static bool link_widens(struct import *im, struct new_group *g, struct link *l,
 static bool is_unaffected_by_merge(struct import *im, struct new_group *g, const struct list *all,
                                    struct restrictions whole)
 {
-    struct restrictions own = restrictions_of(im, ONE(g));
+    struct restrictions own = get_restrictions(im, ONE(g));
 
     if (own.allowed != whole.allowed || own.providers != whole.providers ||
         own.is_stopped != whole.is_stopped || own.local_providers != whole.local_providers ||
         own.conditions != whole.conditions)
         return false;
     EACH(service, s, g->services)
-        if (im->uses_capacity && s->utilization.count > 0 && follows_candidate(g))
+        if (im->uses_capacity && s->utilization.count > 0 && is_colocated_with_merge_candidate(g))
             return false;
     EACH(link, l, g->links)
-        if (link_widens(im, g, l, all))
+        if (merge_would_widen_constraint(im, g, l, all))
             return false;
     return true;
 }
@@ -126,7 +126,7 @@ static bool merge_is_harmless(struct import *im, const struct list *all)
 
     EACH(new_group, g, *all)
         g->is_candidate = true;
-    struct restrictions whole = restrictions_of(im, all);
+    struct restrictions whole = get_restrictions(im, all);
     EACH(new_group, g, *all)
         is_harmless = is_harmless && is_unaffected_by_merge(im, g, all, whole);
     EACH(new_group, g, *all)
@@ -134,8 +134,8 @@ static bool merge_is_harmless(struct import *im, const struct list *all)
     return is_harmless;
 }
 
-/* Rank a name for the merged group: that of a CIB group is best, and a generated one worst. */
-static int name_rank(const struct new_group *g)
+/* Rank a name for the merged group: a CIB group's name is best, and a generated name worst. */
+static int rank_merged_group_name(const struct new_group *g)
 {
     return word_in(g->xml->name, "group") ? 2 : word_in(g->xml->name, "primitive");
 }
@@ -148,9 +148,9 @@ static void add_preferences(struct import *im, struct new_group *to, const struc
         add_unique(im, &to->preferred, from->preferred.items[i].str);
 }
 
-static void merge_into(struct import *im, struct new_group *into, struct new_group *from)
+static void merge_group_into(struct import *im, struct new_group *into, struct new_group *from)
 {
-    if (name_rank(from) > name_rank(into)) {
+    if (rank_merged_group_name(from) > rank_merged_group_name(into)) {
         into->name = from->name;
         into->xml = from->xml;
     }
@@ -176,7 +176,7 @@ static bool colocates_plain_groups(const struct link *l)
 }
 
 /* Merge all groups that colocations connect with `first`, if that is harmless. */
-static void merge_component(struct import *im, struct new_group *first)
+static void merge_colocated_groups(struct import *im, struct new_group *first)
 {
     struct list all = {0}, links = {0};
 
@@ -195,7 +195,7 @@ static void merge_component(struct import *im, struct new_group *first)
         }
     if (links.count > 0 && merge_is_harmless(im, &all))
         EACH(link, l, links)
-            merge_into(im, l->provider->group, l->dependent->group);
+            merge_group_into(im, l->provider->group, l->dependent->group);
 }
 
 static bool cannot_share_node(const struct new_group *a, const struct new_group *b)
@@ -207,7 +207,7 @@ static bool cannot_share_node(const struct new_group *a, const struct new_group 
 }
 
 /* Get a group that must merge with the provider of the colocation `l`, or NULL. */
-static struct new_group *inseparable_from_provider(struct import *im, const struct link *l)
+static struct new_group *find_group_to_merge(struct import *im, const struct link *l)
 {
     struct new_group *d = l->dependent->group, *p = l->provider->group;
 
@@ -220,20 +220,20 @@ static struct new_group *inseparable_from_provider(struct import *im, const stru
         if (colocates_plain_groups(other) && second != d && second != p &&
             !cannot_share_node(p, second) && !group_depends_on(im, p, second, false) &&
             !group_depends_on(im, second, p, false))
-            return second; /* Nothing else would bring the two providers to one node. */
+            return second; /* Only a merge keeps the dependent's two providers on one node. */
     }
-    /* A dependent's condition does not move its provider, so the service would stay down. */
+    /* A dependent's Requires does not move its provider, so the service would stay down. */
     if (!cannot_share_node(p, d) &&
-        restrictions_of(im, ONE(d)).conditions > restrictions_of(im, ONE(p)).conditions &&
+        get_restrictions(im, ONE(d)).conditions > get_restrictions(im, ONE(p)).conditions &&
         d->required.len > 0 && is_true(xml_value(l->xml, "influence", "true")))
         return d;
     return NULL;
 }
 
-static bool merge_pair(struct import *im, struct link *l, bool may_harm)
+static bool try_merge_for_colocation(struct import *im, struct link *l, bool may_harm)
 {
     struct new_group *p = l->provider->group;
-    struct new_group *other = may_harm ? inseparable_from_provider(im, l) : l->dependent->group;
+    struct new_group *other = may_harm ? find_group_to_merge(im, l) : l->dependent->group;
 
     if (other == NULL)
         return false;
@@ -244,7 +244,7 @@ static bool merge_pair(struct import *im, struct link *l, bool may_harm)
                "%s and %s form one group, so the constraints of each apply to both", p->name,
                other->name);
     }
-    merge_into(im, p, other);
+    merge_group_into(im, p, other);
     return true;
 }
 
@@ -256,7 +256,7 @@ bool imported_group_has_promotion(const struct new_group *g)
     return false;
 }
 
-/* A dependent follows its provider, so the provider must have its preferences. */
+/* A colocated group follows its provider, so the provider must get the group's node preferences. */
 static void pass_preferences_to_providers(struct import *im)
 {
     struct new_group *before = arena_alloc(im->arena, im->groups.count * sizeof *before);
@@ -264,7 +264,7 @@ static void pass_preferences_to_providers(struct import *im)
     EACH(new_group, g, im->groups)
         before[g_at] = *g;
     EACH(new_group, g, im->groups) {
-        struct list providers = provider_closure(im, ONE(g), true);
+        struct list providers = collect_providers(im, ONE(g), true);
         bool has_promotion = imported_group_has_promotion(g);
 
         EACH(new_group, p, providers) {
@@ -278,8 +278,9 @@ static void pass_preferences_to_providers(struct import *im)
 /* Return whether `set` has a copy on each node where `g` can run. */
 static bool set_covers_group(struct import *im, struct new_group *set, struct new_group *g)
 {
-    struct restrictions own = restrictions_of(im, ONE(g)), both = restrictions_of(im, TWO(g, set));
-    struct list needed = provider_closure(im, ONE(set), true);
+    struct restrictions own = get_restrictions(im, ONE(g)),
+                        both = get_restrictions(im, TWO(g, set));
+    struct list needed = collect_providers(im, ONE(set), true);
 
     EACH(new_group, p, needed)
         if (imported_group_has_promotion(p) || cannot_share_node(p, g) ||
@@ -288,9 +289,9 @@ static bool set_covers_group(struct import *im, struct new_group *set, struct ne
     return own.allowed == both.allowed && own.conditions == both.conditions;
 }
 
-/* Pacemaker waits for all copies that start, but a dependency for one. The local copy matters most:
- * without a mount, the dependent would write to the bare mount point. */
-static void order_after_set(struct import *im, struct link *l)
+/* Pacemaker waits for all clone instances that start, but a dependency waits for one copy. The
+ * local copy matters most: without a mount, the dependent would write to the bare mount point. */
+static void translate_order_after_clone(struct import *im, struct link *l)
 {
     struct new_group *d = l->dependent->group, *p = l->provider->group;
 
@@ -309,17 +310,17 @@ void groups_merge(struct import *im)
         arena_alloc(im->arena, (im->groups.count + im->services.count) * sizeof(void *));
     EACH(new_group, g, im->groups)
         if (!g->has_component)
-            merge_component(im, g);
+            merge_colocated_groups(im, g);
     for (bool has_merged = true; has_merged;) {
         has_merged = false;
         import_count_work(im, im->links.count);
         EACH(link, l, im->links)
-            has_merged |=
-                colocates_plain_groups(l) && (merge_pair(im, l, false) || merge_pair(im, l, true));
+            has_merged |= colocates_plain_groups(l) && (try_merge_for_colocation(im, l, false) ||
+                                                        try_merge_for_colocation(im, l, true));
     }
     pass_preferences_to_providers(im);
     EACH(link, l, im->links)
-        order_after_set(im, l);
+        translate_order_after_clone(im, l);
     EACH(cib_resource, r, im->resources) {
         const struct service *s = r->services.count > 0 ? r->services.items[0] : NULL;
 

@@ -15,7 +15,7 @@ static const struct report_rule rules[] = {
     {"*", "*", FATE_DROPPED, "cannot be set for an operation"},
 };
 
-/* A timeout or interval that was chosen among the operations, and its source. */
+/* A timeout or interval chosen from a primitive's operations, and the XML element that gave it. */
 struct chosen_time {
     uint32_t ms;
     struct xml *xml;
@@ -24,13 +24,13 @@ struct chosen_time {
 struct operations {
     struct import *im;
     struct service *service, *promotion;
-    struct value defined; /* For each operation so far: its action, and 1 if promoted or else 0. */
+    struct value defined; /* The operations read so far: "ACTION 1" if promoted, else "ACTION 0". */
     struct chosen_time start, stop, demote, notify, migrate, monitor, quick, promoted, thorough;
     int check_level;
     bool is_agent;
 };
 
-static void choose_longest(struct chosen_time *c, uint32_t ms, struct xml *e)
+static void keep_longest_timeout(struct chosen_time *c, uint32_t ms, struct xml *e)
 {
     if (c != NULL && ms > c->ms)
         *c = (struct chosen_time){ms, e};
@@ -70,7 +70,7 @@ static void translate_on_fail(struct operations *o, struct setting *s, const cha
 }
 
 /* Get the timeout of an action, or NULL if the service does not have that action. */
-static struct chosen_time *timeout_of(struct operations *o, const char *action)
+static struct chosen_time *get_action_timeout_slot(struct operations *o, const char *action)
 {
     const struct cib_resource *r = o->service->primitive;
 
@@ -87,8 +87,8 @@ static struct chosen_time *timeout_of(struct operations *o, const char *action)
     return word_in(action, "monitor") ? &o->monitor : NULL;
 }
 
-/* Get the scope of the action's default for on-fail. */
-static enum scope failure_scope(const struct operations *o, const char *action)
+/* Choose which row of the table of Pacemaker's defaults has the action's default on-fail. */
+static enum scope get_on_fail_scope(const struct operations *o, const char *action)
 {
     if (word_in(action, "monitor"))
         return o->is_agent ? OF_AGENT_MONITOR : OF_UNIT_MONITOR;
@@ -104,7 +104,7 @@ static void translate_failure(struct operations *o, const char *action, struct l
 {
     struct setting *on_fail = setting_find(o->im, settings, "on-fail");
 
-    defaults_apply(o->im, failure_scope(o, action), settings, o->service, &o->service->table);
+    defaults_apply(o->im, get_on_fail_scope(o, action), settings, o->service, &o->service->table);
     if (on_fail == NULL || on_fail->is_taken)
         return;
     translate_on_fail(o, setting_take(o->im, settings, "on-fail"), action, target);
@@ -112,24 +112,24 @@ static void translate_failure(struct operations *o, const char *action, struct l
         table_put(o->im, &o->service->table, "CheckFailures", tree_number(1));
 }
 
-/* Only an agent gets Pacemaker's default, which it may rely on to escalate. A unit would be killed
- * sooner than its author allows. */
+/* Only an OCF agent gets Pacemaker's default timeout, which it may rely on to escalate a stop. A
+ * systemd unit would be killed sooner than its author allows. */
 static void translate_timeout(struct operations *o, const char *action, struct list *settings)
 {
     struct setting *timeout = setting_take(o->im, settings, "timeout");
     uint32_t ms = setting_duration(o->im, settings, "timeout");
 
     if (ms > 0) {
-        choose_longest(timeout_of(o, action), ms, timeout->xml);
+        keep_longest_timeout(get_action_timeout_slot(o, action), ms, timeout->xml);
     } else if (o->is_agent) {
-        choose_longest(timeout_of(o, action), PACEMAKER_TIMEOUT_MS, NULL);
+        keep_longest_timeout(get_action_timeout_slot(o, action), PACEMAKER_TIMEOUT_MS, NULL);
         defaults_apply(o->im, OF_AGENT_TIMEOUT, NULL, o->service, NULL);
     } else if (!word_in(action, "monitor")) {
         defaults_apply(o->im, OF_UNIT_TIMEOUT, NULL, o->service, NULL);
     }
 }
 
-/* `e` NULL: only defaults define the operation. */
+/* Translate one operation. `e` is its XML element; NULL if only defaults define it. */
 static void translate_action(struct operations *o, struct xml *e, const char *action,
                              struct list *settings)
 {
@@ -176,7 +176,7 @@ static void read_operation(struct operations *o, struct xml *e, const struct val
     import_count_work(im, 100 + overriding->len);
     if (value_has_str(overriding, key))
         return;
-    if (timeout_of(o, action) == NULL) {
+    if (get_action_timeout_slot(o, action) == NULL) {
         report(im, e, FATE_NOT_NEEDED, "Holdfast has no settings for the action %s", action);
         report_unused(im, e, "its operation is not needed");
         return;
@@ -186,7 +186,7 @@ static void read_operation(struct operations *o, struct xml *e, const struct val
                o->service->name);
         return;
     }
-    report_carried(im, e);
+    report_carried_over(im, e);
     add_unique(im, &o->defined, key);
     for (const struct xml_attribute *at = e->attributes; at != NULL; at = at->next) {
         const char *name = at->name;
@@ -209,8 +209,8 @@ static void read_operations(struct operations *o, struct xml *owner)
             read_operation(o, e, &earlier);
 }
 
-static void put_time(struct operations *o, struct service *s, const char *property,
-                     struct chosen_time c)
+static void set_duration_property(struct operations *o, struct service *s, const char *property,
+                                  struct chosen_time c)
 {
     if (c.ms > 0)
         table_set(o->im, &s->table, property, duration_text(o->im, c.ms));
@@ -222,7 +222,7 @@ static void record_service_times(struct operations *o)
     uint64_t start_ms = o->start.ms > 0 ? o->start.ms : UNIT_TIMEOUT_MS;
     uint64_t stop_ms = (uint64_t)o->demote.ms + (o->stop.ms > 0 ? o->stop.ms : UNIT_TIMEOUT_MS);
 
-    /* An agent is probed, and for a unit that time covers RestartDelay. */
+    /* An OCF agent is probed before a start; for a unit, that time covers RestartDelay. */
     s->failed_start_ms = stop_ms + start_ms + (o->is_agent ? o->monitor.ms : PACEMAKER_TIMEOUT_MS);
     s->transfer_ms = o->migrate.xml != NULL ? MAX(o->migrate.ms, o->start.ms) : 0;
     if (o->promotion == NULL)
@@ -243,7 +243,7 @@ void operations_translate(struct import *im, struct service *s, struct service *
     read_operations(&o, s->primitive->xml);
     read_operations(&o, s->primitive->template);
     for (size_t i = 0; i < COUNT(actions); i++)
-        if (timeout_of(&o, actions[i]) != NULL &&
+        if (get_action_timeout_slot(&o, actions[i]) != NULL &&
             !value_has_str(&o.defined, TEXT(im, "%s 0", actions[i])))
             translate_action(&o, NULL, actions[i], &(struct list){0});
     record_service_times(&o);
@@ -251,17 +251,17 @@ void operations_translate(struct import *im, struct service *s, struct service *
         defaults_apply(im, OF_UNMONITORED, NULL, s, NULL);
     if (o.thorough.ms == 0 && o.quick.ms > THOROUGH_INTERVAL_MS) /* Both checks run the monitor. */
         o.thorough = o.quick;
-    put_time(&o, s, "StartTimeout", o.start);
-    put_time(&o, s, "StopTimeout", o.stop);
-    put_time(&o, s, "LooksAlivePollInterval", o.quick);
-    put_time(&o, s, "IsAlivePollInterval", o.thorough);
+    set_duration_property(&o, s, "StartTimeout", o.start);
+    set_duration_property(&o, s, "StopTimeout", o.stop);
+    set_duration_property(&o, s, "LooksAlivePollInterval", o.quick);
+    set_duration_property(&o, s, "IsAlivePollInterval", o.thorough);
     if (promotion != NULL)
-        put_time(&o, promotion, "LooksAlivePollInterval", o.promoted);
+        set_duration_property(&o, promotion, "LooksAlivePollInterval", o.promoted);
     if (!o.is_agent)
         return;
-    put_time(&o, s, "MonitorTimeout", o.monitor);
-    put_time(&o, s, "DemoteTimeout", o.demote);
-    put_time(&o, s, "NotifyTimeout", o.notify);
+    set_duration_property(&o, s, "MonitorTimeout", o.monitor);
+    set_duration_property(&o, s, "DemoteTimeout", o.demote);
+    set_duration_property(&o, s, "NotifyTimeout", o.notify);
     if (o.check_level > 0)
         table_put(im, &s->table, "CheckLevel", tree_number(o.check_level));
     if (o.stop.ms > BUDGET_MS_MAX)

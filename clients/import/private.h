@@ -19,13 +19,13 @@
 enum { SCORE_INFINITY = 1000000, ON_ALL_NODES = -1, PRIORITY_USUAL = 2000 };
 enum { BUDGET_MS_MAX = 600000 };
 
-/* A growing list of pointers, in the arena. */
+/* A growing list of pointers, allocated in the arena. */
 struct list {
     void **items;
     unsigned count;
 };
 
-/* Declare `struct type *item` for each item, including those that are added meanwhile. */
+/* Loop over a list as `type *item`, including the items that are added during the loop. */
 /* NOLINTBEGIN(bugprone-macro-parentheses): `item` is declared. */
 #define EACH(type, item, list)                                                                    \
     for (unsigned item##_at = 0, item##_once = 1; item##_once; item##_once = 0)                   \
@@ -33,7 +33,7 @@ struct list {
              item##_at++)
 /* NOLINTEND(bugprone-macro-parentheses) */
 
-/* An nvpair, or an attribute that stands for one. */
+/* An nvpair of the CIB, or an XML attribute that is treated as an nvpair. */
 struct setting {
     const char *name, *value;
     struct xml *xml;
@@ -44,7 +44,7 @@ struct cib_node {
     const char *name;
     struct xml *xml;
     unsigned index;
-    uint64_t bit; /* In a set of nodes. */
+    uint64_t bit; /* The node's bit in a mask of nodes. */
     bool is_standby;
     struct list attributes, capacities; /* Settings. */
     struct value table;
@@ -53,64 +53,64 @@ struct cib_node {
 /* A primitive, group, clone or bundle. */
 struct cib_resource {
     struct xml *xml, *template;
-    struct cib_resource *parent, *clone; /* `clone`: itself or an ancestor, or NULL. */
-    const char *class, *provider, *type; /* "" unless it is a primitive. */
-    struct list meta;                    /* Settings, with the inherited ones. */
-    struct list services, promotions;    /* Of all primitives in it, in order. */
-    bool has_score;                      /* Some node has a promotion score for it. */
-    bool is_loose;                       /* The services do not form one chain in one group. */
+    struct cib_resource *parent, *clone; /* `clone`: the enclosing clone, or itself; or NULL. */
+    const char *class, *provider, *type; /* The agent; "" unless the resource is a primitive. */
+    struct list meta;                    /* The meta attributes, including inherited values. */
+    struct list services, promotions;    /* What its primitives were translated to, in order. */
+    bool has_score;                      /* Some node has a promotion score for the resource. */
+    bool is_loose; /* A group with collocated=false, or a clone of such a group. */
 };
 
-/* A resource of the definition. */
+/* A Holdfast resource that the import creates. */
 struct service {
     const char *name;
     struct cib_resource *primitive;
-    struct service *copy; /* Set for a promotion: what it promotes. */
+    struct service *copy; /* For a promotion: the resource that it promotes. */
     struct new_group *group;
     struct value table;
-    struct xml *location; /* The last constraint that gives it a positive score, or NULL. */
+    struct xml *location; /* The last location with a positive score for the resource, or NULL. */
     bool is_left_out, is_stopped;
-    unsigned depth; /* Of its longest dependency chain. */
+    unsigned depth; /* The length of the resource's longest dependency chain. */
     int stickiness, priority;
     struct list utilization; /* Settings. */
     struct list links;       /* Links in which this service is the provider. */
     struct list needs;       /* Services of its group. */
     unsigned visit;
-    uint64_t running, failed; /* Nodes, by the CIB's status. */
-    uint64_t barred;          /* Nodes whose permanent attributes fail its conditions. */
+    uint64_t running, failed; /* Masks of nodes, from the CIB's status. */
+    uint64_t barred;          /* Nodes whose permanent attributes fail the group's conditions. */
     uint32_t stop_ms;         /* For a promotion: the time to demote and stop its copy. */
-    uint64_t failed_start_ms; /* The longest time from one failure to that of the restart. */
-    uint32_t expiry_hours;    /* Until a failover no longer counts; 0: the default. */
-    struct xml *migration;    /* The allow-migrate of a guest, or NULL. */
-    uint32_t transfer_ms;     /* For a guest's start or migration; 0: not given. */
+    uint64_t failed_start_ms; /* The longest time from a failure until the restart fails too. */
+    uint32_t expiry_hours;    /* The failure-timeout, for FailoverPeriod; 0: the default. */
+    struct xml *migration;    /* The allow-migrate nvpair of a VirtualDomain, or NULL. */
+    uint32_t transfer_ms;     /* The timeout of a VM's start or migration; 0: not given. */
 };
 
-/* A group of the definition. It is not written if it has no services. */
+/* A Holdfast group that the import creates. A group without resources is not written. */
 struct new_group {
     const char *name;
     struct xml *xml; /* The element that the group is named after. */
     int copies;      /* 0: not a set. */
     struct list services;
     uint64_t allowed;            /* Its possible owners. */
-    uint64_t offered, exclusive; /* Nodes that locations name; those with exclusive discovery. */
-    uint64_t admitted;           /* In an opt-in cluster: the nodes that locations open to it, */
-    struct value admission;      /* and on which conditions. */
+    uint64_t offered, exclusive; /* Nodes that locations name; nodes with exclusive discovery. */
+    uint64_t admitted;           /* In an opt-in cluster: the nodes that locations allow. */
+    struct value admission;      /* The conditions under which those nodes are allowed. */
     bool is_exclusive;
-    bool moves_promotion; /* The group has a promotion, or one follows it. */
+    bool moves_promotion; /* The group, or a group colocated with it, has a promotion. */
     int scores[NODES_MAX];
     struct value required, preferred; /* Arrays of conditions. */
     struct value apart, together;     /* Arrays of class names. */
     bool gives_way;
     int priority;
-    struct list links;        /* Links with an end in this group. */
-    struct list dependencies; /* The accepted links to other groups, one for each provider. */
+    struct list links;        /* The constraints that involve a resource of this group. */
+    struct list dependencies; /* Constraints that became dependencies, one per provider group. */
     unsigned visit;
     bool is_candidate, has_component; /* For merge.c. */
     uint64_t running;                 /* For hand_over.c. */
     bool runs_whole;
 };
 
-/* If links form a cycle, the earlier kind wins. */
+/* The kinds of constraint between two resources. In a cycle, the kind listed first is kept. */
 enum link_kind {
     LINK_COPY,         /* From a promotion to its copy. */
     LINK_ORDER,        /* Mandatory and symmetrical. */
@@ -130,7 +130,7 @@ struct link {
     struct service *dependent, *provider;
     struct xml *xml;
     bool is_same_node;
-    struct xml *set; /* The resource set whose members all keep apart; or NULL. */
+    struct xml *set; /* The resource set whose members are all anti-colocated; or NULL. */
 };
 
 struct import {
@@ -146,9 +146,9 @@ struct import {
     struct list ids; /* Elements, sorted by id. */
     struct list options, nodes, resources, devices, services, groups, links;
     uint64_t all_nodes, fenced_nodes;
-    struct value transients; /* The names of the node attributes in the status. */
+    struct value transients; /* The names of the transient node attributes in the CIB's status. */
     bool is_opt_in, uses_capacity, is_fencing_enabled;
-    uint32_t sbd_wait_ms; /* Until a lost node has reset itself; 0: there is no SBD. */
+    uint32_t sbd_wait_ms; /* The time until a lost node has reset itself; 0: no SBD. */
     struct list dampenings;
     struct default_use *default_uses;
     struct value cluster, fences; /* Tables. */
@@ -156,47 +156,45 @@ struct import {
     struct value calls;                                   /* Of the hand-over. */
     struct value group_names, service_names, class_names; /* For make_unique_name(). */
     struct value quantities;                              /* The names in utilizations. */
-    bool is_unsettled;   /* The status shows a group that cannot be handed over. */
-    struct list scratch; /* For searches: has space for all groups or services. */
-    unsigned visit;      /* The number of the current search. */
+    bool is_unsettled;   /* The CIB's status shows a group that `cluster adopt` cannot take over. */
+    struct list scratch; /* The queue of graph searches, with space for all groups or services. */
+    unsigned visit;      /* The number of the current graph search. */
 };
 
 #define TEXT(im, ...) arena_printf((im)->arena, __VA_ARGS__)
 
 /* --------------------------------------------------------------- import.c */
 
-/* Abandon the import. A pass may hold nothing but memory of the arena when it calls this function,
- * or any other that takes `im`. `e` may be NULL. */
+/* Abandon the import with longjmp(). So a pass may hold nothing but arena memory when it calls this
+ * function, or any other that takes `im`. `e`, the offending element, may be NULL. */
 _Noreturn void import_refuse(struct import *im, const struct xml *e, const char *cause);
-/* Count steps of work, and refuse if time or memory are used up. References multiply, so the size
- * of a file does not bound them. */
+/* Count steps of work, and abandon the import if time or memory are used up. References in a CIB
+ * multiply, so the file's size bounds neither. */
 void import_count_work(struct import *im, uint64_t steps);
 void list_add(struct import *im, struct list *list, void *item);
-/* Get `desired`, with a number appended if the map `taken` has it in any case, and add the result
- * to the map. */
+/* Make the name `desired` unique, by appending a number if the map `taken` has it (ignoring case),
+ * and add the result to the map. */
 const char *make_unique_name(struct import *im, struct value *taken, const char *desired);
-/* Append `text` to an array unless it is there. */
 void add_unique(struct import *im, struct value *texts, const char *text);
-/* Add a key to a table, or replace its value. */
 void table_put(struct import *im, struct value *table, const char *key, struct value v);
 void table_set(struct import *im, struct value *table, const char *key, const char *text);
-/* Get the element with this id whose name is among `names`, or NULL. */
+/* Find the CIB element with this id whose tag is among `names`, or NULL. */
 struct xml *element_find(struct import *im, const char *names, const char *id);
-/* Get the target of the id-ref of `e`, or `e` if it has none. NULL: it is missing, and reported. */
+/* Follow the id-ref of an element, if any. A missing target is reported, and gives NULL. */
 struct xml *element_resolve(struct import *im, struct xml *e);
 
 /* --------------------------------------------------------------- report.c */
 
-/* Record how `e` was translated. The report gets its worst result, with the remarks on that. */
+/* Record how a CIB element was translated. The report shows only its worst result, with reasons. */
 void report(struct import *im, struct xml *e, enum fate fate, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
-void report_carried(struct import *im, struct xml *e);
-/* Report the settings and operations below `e` as not needed, unless a pass uses them. */
+void report_carried_over(struct import *im, struct xml *e);
+/* Report the settings and operations within an element as not needed, unless a pass uses them. */
 void report_unused(struct import *im, struct xml *e, const char *why);
-/* Report that a rule of `e` was evaluated only once, unless `attribute` is NULL. */
-void report_evaluated_once(struct import *im, struct xml *e, const char *attribute);
-void report_task(struct import *im, const char *text);
-/* Append an entry at once. `e` is NULL for a task. */
+/* Warn that a rule will not follow later changes of `attribute`; nothing if that is NULL. */
+void report_rule_evaluated_once(struct import *im, struct xml *e, const char *attribute);
+void report_todo(struct import *im, const char *text);
+/* Append an entry to the import report. `e` is NULL for an operator's task. */
 void report_entry(struct import *im, struct xml *e, enum fate fate, const char *text);
 void report_finish(struct import *im);
 
@@ -219,22 +217,21 @@ struct subject {
     const struct cib_resource *resource;
     const char *action;
     uint32_t interval_ms;
-    bool is_live;            /* Permanent attributes become conditions, too. */
-    const char **ret_frozen; /* Gets an attribute that was taken as constant, but can change. */
+    bool is_live;            /* Treat permanent node attributes as changeable, too. */
+    const char **ret_frozen; /* Receives an attribute that was taken as constant, but can change. */
 };
 
-/* Add a setting, unless `settings` has that name. */
 void setting_add(struct import *im, struct list *settings, struct setting s);
-/* Add an option of the cluster, if it is set, as the setting `name`. */
+/* Add the value of a cluster option, if it is set, to `settings` under the name `name`. */
 void setting_add_option(struct import *im, struct list *settings, const char *option,
                         const char *name);
-/* Add the pairs of those children of `owner` that are named `set_name` and apply to `subject`. */
+/* Collect the nvpairs of the `set_name` elements in `owner` whose rules match `subject`. */
 void settings_collect(struct import *im, struct list *settings, struct xml *owner,
                       const char *set_name, struct subject subject);
-/* Get the first setting that is among `names`, or NULL. */
+/* Find the first setting whose name is among the space-separated `names`, or NULL. */
 struct setting *setting_find(struct import *im, const struct list *settings, const char *names);
-/* Find a setting, and report it as carried over. The typed variants drop an invalid value, and
- * return `fallback` or 0. */
+/* Find a setting, and report it as carried over. The functions for flags, scores and durations
+ * report an invalid value as dropped, and return `fallback` or 0. */
 struct setting *setting_take(struct import *im, const struct list *settings, const char *names);
 bool setting_flag(struct import *im, const struct list *settings, const char *names, bool fallback);
 int setting_score(struct import *im, const struct list *settings, const char *names, int fallback);
@@ -248,11 +245,11 @@ struct report_rule {
 };
 #define FALSE_WORDS "false no off n 0"
 
-/* Report each setting that was not taken, by the first row of the table that matches. */
+/* Report each untranslated setting with the text of the first matching row of `rules`. */
 void settings_report_unused(struct import *im, const struct list *settings,
                             const struct report_rule *rules);
-/* Get the value of an agent's parameter, or the mask if it is a password. */
-const char *setting_masked(struct import *im, const struct setting *s, const char *owner);
+/* Get the value of an agent's parameter, or asterisks if it is a password. */
+const char *setting_value_or_mask(struct import *im, const struct setting *s, const char *owner);
 
 /* ------------------------------------------------------------- defaults.c */
 
@@ -280,12 +277,12 @@ enum scope {
     OF_FENCED_STOP,
     OF_PROMOTE,
     OF_DEMOTE,
-    OF_UNDAMPENED, /* A group that requires an attribute which no known agent dampens. */
+    OF_UNDAMPENED, /* A group whose Requires names an attribute that no known agent dampens. */
 };
 
-/* Apply each default of `scope` that `settings` omits or repeats: take the setting, add the
- * default's property to `table`, and give it an entry in the report, which names `s`. `settings`
- * and `s` may be NULL, and so may `table` if the scope has no property. */
+/* Apply each Pacemaker default of `scope` that `settings` omits or repeats: mark the setting as
+ * used, add the equivalent property to `table`, and add a report entry that names the resource `s`.
+ * `settings` and `s` may be NULL, and so may `table` if the scope has no property. */
 void defaults_apply(struct import *im, enum scope scope, const struct list *settings,
                     struct service *s, struct value *table);
 void defaults_report(struct import *im);
@@ -294,40 +291,39 @@ void defaults_report(struct import *im);
 
 /* A rule of the CIB, reduced to conditions on the attributes that can change. */
 struct reduced_rule {
-    const char *obstacle; /* Why no list of conditions expresses it; or NULL. */
+    const char *obstacle; /* Why the rule cannot be expressed as conditions; or NULL. */
     bool is_false;
-    struct value conditions; /* All must hold. None: the rule is true. */
-    const char *assumed;     /* An attribute that the conditions require, unlike the rule. */
+    struct value conditions; /* All conditions must hold. Empty: the rule is true. */
+    const char *assumed; /* An attribute that must exist for the conditions, but not the rule. */
 };
 
 struct reduced_rule rule_reduce(struct import *im, struct xml *rule, struct subject subject,
                                 bool negate);
-/* Return whether agents are known to write the attribute. */
+/* Return whether known resource agents write this node attribute. */
 bool attribute_is_set_by_agent(const char *name);
 bool attribute_is_fixed(struct import *im, const char *name);
-/* Return whether a condition, or a list of NAME=VALUE, can contain this name. */
-bool attribute_name_fits(const char *name);
-/* Get the value of a fixed attribute, or NULL. */
+/* Return whether `name` has only characters that Requires and NAME=VALUE lists allow. */
+bool attribute_name_fits_condition(const char *name);
+/* Get the value of a permanent or built-in node attribute, or NULL. */
 const char *node_attribute_value(struct import *im, const struct cib_node *node, const char *name);
 
 /* ----------------------------------------------------------------- passes */
 
-void options_read(struct import *im);
-void options_finish(struct import *im);
-void nodes_read(struct import *im);
+void read_cluster_options(struct import *im);
+void translate_remaining_options(struct import *im);
+void read_cib_nodes(struct import *im);
 /* Return whether a Holdfast attribute can have this name and value. */
 bool attribute_is_importable(const struct setting *s);
-struct cib_node *node_named(struct import *im, const char *name);
+struct cib_node *find_cib_node(struct import *im, const char *name);
 
 void resources_read(struct import *im);
-/* Collect the settings of `r`, its template and its ancestors. */
-struct list resource_settings(struct import *im, struct cib_resource *r, const char *set_name);
-/* Omit the service from the definition, and report why. */
+/* Collect the nvpairs of a CIB resource, of its template and of its enclosing groups and clones. */
+struct list gather_nvpairs(struct import *im, struct cib_resource *r, const char *set_name);
 void service_leave_out(struct import *im, struct service *s, const char *why);
-/* Fill the tables of a service and its promotion, which may be NULL. */
+/* Translate a primitive into the properties of a resource and its promotion, which may be NULL. */
 void service_translate(struct import *im, struct service *s, struct service *promotion);
 void operations_translate(struct import *im, struct service *s, struct service *promotion);
-/* Write the failure policy. The operations must have been translated. */
+/* Set a resource's restart policy. Its operations must have been translated before. */
 void recovery_translate(struct import *im, struct service *s);
 
 /* Replace the agent pingd, which needs a daemon of Pacemaker, by ping. */
@@ -339,7 +335,7 @@ void fencing_read(struct import *im);
 bool sbd_is_agent(const char *agent);
 void sbd_read_option(struct import *im);
 void sbd_read_device(struct import *im, struct cib_resource *r, const struct list *parameters);
-void sbd_write(struct import *im);
+void apply_sbd_as_self_fencing(struct import *im);
 
 /* Resources that a constraint treats alike. */
 struct resource_set {
@@ -351,13 +347,13 @@ struct resource_set {
 #define PROMOTED_WORDS "Promoted Master"
 #define UNPROMOTED_WORDS "Unpromoted Slave"
 
-/* Get the resource sets of a constraint, or else one set for its attribute `rsc`. */
+/* Get the resource sets of a constraint; without any, one set made from its attribute `rsc`. */
 struct list constraint_sets(struct import *im, struct xml *constraint, const char *role_attribute);
 void link_add(struct import *im, struct link link);
-/* Return whether the dependent cannot run without the provider. */
+/* Return whether a constraint forbids its dependent to run without its provider. */
 bool link_is_mandatory(const struct link *l);
-/* Read orders, colocations and tickets. Then remove the services that are left out from their
- * groups, with all that need them, and their links. */
+/* Read orders, colocations and tickets. Then remove the resources that cannot be imported from
+ * their groups, along with their dependents and their constraints. */
 void constraints_read(struct import *im);
 
 /* Return whether the extended regular expression matches. Reports `e` if it is unusable. */
@@ -365,22 +361,22 @@ bool pattern_matches(struct import *im, struct xml *e, const char *pattern, cons
 void locations_read(struct import *im);
 bool imported_group_has_promotion(const struct new_group *g);
 void groups_merge(struct import *im);
-void dependencies_make(struct import *im);
-/* Return whether `first` is `other`, or depends on it within their group, directly or not. */
+void translate_dependencies(struct import *im);
+/* Return whether the resource `first` is `other`, or depends on it directly or indirectly. */
 bool service_needs(struct import *im, struct service *first, const struct service *other);
-/* The keys that a service keeps when a native type replaces its agent. */
+/* The properties that a resource keeps when a built-in type replaces its agent. */
 #define NEUTRAL_KEYS "Description Restart* Retry* *PollInterval"
-void addresses_simplify(struct import *im);
+void replace_route_and_dns_agents(struct import *im);
 void guests_translate(struct import *im);
-void affinities_make(struct import *im);
+void translate_affinities(struct import *im);
 void description_copy(struct import *im, struct xml *e, struct value *table);
 void definition_write(struct import *im);
-/* Set an agent's attribute by a command. In the definition, it would return when the agent deletes
- * it. `node` NULL: it is the cluster's. */
-void hand_over_attribute(struct import *im, const struct setting *s, const struct cib_node *node,
-                         bool is_temporary);
+/* Have `cluster adopt` set an attribute that an agent writes. If the definition had it, `apply`
+ * would restore it after the agent has deleted it. `node` is NULL for a cluster attribute. */
+void add_attribute_to_adoption(struct import *im, const struct setting *s,
+                               const struct cib_node *node, bool is_temporary);
 void status_read(struct import *im);
-void hand_over_refuse(struct import *im, const char *name, const char *why);
-void hand_over_write(struct import *im);
+void report_adoption_impossible(struct import *im, const char *name, const char *why);
+void build_adoption_data(struct import *im);
 
 #endif

@@ -24,7 +24,8 @@ static void set_restarts(struct import *im, struct service *s, int restarts, uin
                                                 : LONGEST_PERIOD);
 }
 
-static void report_expiry(struct import *im, struct service *s, struct xml *e, bool counts_longer)
+static void report_failure_expiry(struct import *im, struct service *s, struct xml *e,
+                                  bool counts_longer)
 {
     if (counts_longer)
         report(im, e, FATE_CHANGED,
@@ -62,6 +63,6 @@ void recovery_translate(struct import *im, struct service *s)
     if (expiry_ms == 0 || failures == SCORE_INFINITY)
         return;
     s->expiry_hours = expiry_ms / HOUR_MS + (expiry_ms % HOUR_MS != 0);
-    report_expiry(im, s, setting_take(im, meta, "failure-timeout")->xml,
-                  failures > 2 || period_ms > expiry_ms);
+    report_failure_expiry(im, s, setting_take(im, meta, "failure-timeout")->xml,
+                          failures > 2 || period_ms > expiry_ms);
 }

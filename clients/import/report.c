@@ -35,7 +35,7 @@ void report(struct import *im, struct xml *e, enum fate fate, const char *format
     notes->fate = fate;
 }
 
-void report_carried(struct import *im, struct xml *e)
+void report_carried_over(struct import *im, struct xml *e)
 {
     report(im, e, FATE_CARRIED, "%s", "");
 }
@@ -56,14 +56,14 @@ void report_unused(struct import *im, struct xml *e, const char *why)
     }
 }
 
-void report_evaluated_once(struct import *im, struct xml *e, const char *attribute)
+void report_rule_evaluated_once(struct import *im, struct xml *e, const char *attribute)
 {
     if (attribute != NULL)
         report(im, e, FATE_CHANGED,
                "its rule is evaluated once: later changes of %s have no effect", attribute);
 }
 
-void report_task(struct import *im, const char *text)
+void report_todo(struct import *im, const char *text)
 {
     add_unique(im, &im->tasks, text);
 }
@@ -86,7 +86,7 @@ void report_entry(struct import *im, struct xml *e, enum fate fate, const char *
     im->result.counts[fate]++;
 }
 
-static void report_unread(struct import *im, struct xml *e)
+static void report_unknown_xml(struct import *im, struct xml *e)
 {
     if (!e->notes->is_read)
         report(im, e, FATE_DROPPED, "the importer does not know <%s> here", e->name);
@@ -97,13 +97,13 @@ static void report_unread(struct import *im, struct xml *e)
             report(im, e, FATE_DROPPED, "the importer does not know its attribute %s", at->name);
 }
 
-/* `lost` is the nearest ancestor that is dropped or left out, whose entry covers its parts. */
+/* Report an element and its children. `lost`: the nearest ancestor that was not imported. */
 static void report_subtree(struct import *im, struct xml *e, const struct xml *lost)
 {
     bool is_setting = word_in(e->name, "nvpair op");
 
     if (lost == NULL)
-        report_unread(im, e);
+        report_unknown_xml(im, e);
     if (lost != NULL && is_setting && (!e->notes->has_fate || lost->notes->fate == FATE_LEFT_OUT))
         report_entry(im, e, FATE_NOT_NEEDED,
                      TEXT(im, "part of %s, which is %s", lost->id, fate_words[lost->notes->fate]));

@@ -1,12 +1,12 @@
-/* Reads the tree of resources, and makes the services and their first groups. */
+/* Reads the CIB's resource tree, and creates the Holdfast resources and their initial groups. */
 #include "clients/import/private.h"
 
 #define CLONE_ELEMENTS "clone master master_slave"
 #define RESOURCE_ELEMENTS "primitive group bundle " CLONE_ELEMENTS
 
-enum { ID_BYTES_MAX = 160 }; /* Leaves space for suffixes, and for a copy's node. */
+enum { ID_BYTES_MAX = 160 }; /* Leaves space in a name for suffixes, and for "@NODE". */
 
-struct list resource_settings(struct import *im, struct cib_resource *r, const char *set_name)
+struct list gather_nvpairs(struct import *im, struct cib_resource *r, const char *set_name)
 {
     struct subject subject = {.resource = r};
     struct list settings = {0};
@@ -20,7 +20,7 @@ struct list resource_settings(struct import *im, struct cib_resource *r, const c
 
 static void read_meta(struct import *im, struct cib_resource *r)
 {
-    r->meta = resource_settings(im, r, "meta_attributes");
+    r->meta = gather_nvpairs(im, r, "meta_attributes");
     settings_collect(im, &r->meta, xml_child(im->configuration, "rsc_defaults"), "meta_attributes",
                      (struct subject){.resource = r});
     setting_add_option(im, &r->meta, "default-resource-stickiness", "resource-stickiness");
@@ -37,7 +37,7 @@ static const char *unique_name(struct import *im, struct value *taken, struct xm
     return name;
 }
 
-static const char *promoted_name(struct import *im, const char *id)
+static const char *make_promotion_name(struct import *im, const char *id)
 {
     const char *name = TEXT(im, "%s-promoted", id);
 
@@ -60,7 +60,7 @@ static struct service *service_add(struct import *im, struct cib_resource *r, st
                                    struct service *copy)
 {
     struct service *s = arena_alloc(im->arena, sizeof *s);
-    const char *name = copy != NULL ? promoted_name(im, r->xml->id) : r->xml->id;
+    const char *name = copy != NULL ? make_promotion_name(im, r->xml->id) : r->xml->id;
 
     *s = (struct service){.name = unique_name(im, &im->service_names, r->xml, name),
                           .primitive = r,
@@ -86,9 +86,9 @@ void service_leave_out(struct import *im, struct service *s, const char *why)
     s->is_left_out = true;
 }
 
-/* The groups that receive the primitives below an element. */
+/* The Holdfast groups into which the primitives within a CIB element go. */
 struct destination {
-    struct new_group *group, *promoted; /* NULL: a group for each; no promotion. */
+    struct new_group *group, *promoted; /* NULL: one group per primitive; not promotable. */
     const char *obstacle;
 };
 
@@ -135,14 +135,14 @@ static struct destination read_clone(struct import *im, struct cib_resource *r)
         report(im, r->xml, FATE_CHANGED,
                "its copies may start at the same time, despite `ordered`");
     if (setting_flag(im, &r->meta, "promotable", false) || word_in(r->xml->name, "master*")) {
-        to.promoted = group_add(im, r->xml, promoted_name(im, r->xml->id));
+        to.promoted = group_add(im, r->xml, make_promotion_name(im, r->xml->id));
         if (promoted != 1)
             set_copies(to.promoted, promoted);
     }
     return to;
 }
 
-static void link_in_order(struct import *im, struct xml *e, const struct list *services)
+static void order_members(struct import *im, struct xml *e, const struct list *services)
 {
     for (unsigned i = 1; i < services->count; i++)
         link_add(im, (struct link){.kind = LINK_ORDER,
@@ -167,8 +167,8 @@ static void read_group(struct import *im, struct cib_resource *r, struct destina
     if (!is_ordered && is_together && r->services.count > 1)
         report(im, r->xml, FATE_CHANGED, "its members now start in order");
     if (is_ordered || is_together) {
-        link_in_order(im, r->xml, &r->services);
-        link_in_order(im, r->xml, &r->promotions);
+        order_members(im, r->xml, &r->services);
+        order_members(im, r->xml, &r->promotions);
     }
     if (r->promotions.count > 1)
         report(im, r->xml, FATE_CHANGED, "it is promoted only where each member has a score");
@@ -198,9 +198,9 @@ static struct cib_resource *resource_add(struct import *im, struct xml *e,
                                .type = xml_value(e, "type", xml_value(template, "type", ""))};
     e->notes->resource = r;
     list_add(im, &im->resources, r);
-    report_carried(im, e);
+    report_carried_over(im, e);
     if (template != NULL)
-        report_carried(im, template);
+        report_carried_over(im, template);
     read_meta(im, r);
     return r;
 }

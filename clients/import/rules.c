@@ -1,4 +1,4 @@
-/* Evaluates rules as far as the CIB fixes their facts, and turns the rest into conditions. */
+/* Evaluates CIB rules where attributes are constant, and turns the rest into group conditions. */
 #include <stdlib.h>
 
 #include "base/array.h"
@@ -56,13 +56,14 @@ bool attribute_is_fixed(struct import *im, const char *name)
     return word_in(name, "#site-name #cluster-name");
 }
 
-bool attribute_name_fits(const char *name)
+bool attribute_name_fits_condition(const char *name)
 {
     return name_is_valid(name) && strpbrk(name, " ,=!<>%\"") == NULL;
 }
 
-/* Return whether a rule uses the attribute's current value, instead of becoming a condition. */
-static bool treat_as_constant(struct import *im, struct subject subject, const char *name)
+/* Return whether to evaluate a node attribute at import time, instead of making a condition. */
+static bool attribute_counts_as_constant(struct import *im, struct subject subject,
+                                         const char *name)
 {
     if (!attribute_is_fixed(im, name) ||
         (subject.is_live && !word_in(name, "#* standby maintenance")))
@@ -110,9 +111,8 @@ static int compare_typed(const char *a, const char *b, const char *type)
     return (x > y) - (x < y);
 }
 
-/* A condition has no type: unlike a rule, it neither rounds numbers nor compares them as strings.
- */
-static bool condition_compares_alike(const char *a, const char *b, const char *type)
+/* Check for differences: a rule may round numbers or compare them as text, a condition never. */
+static bool condition_compares_like_rule(const char *a, const char *b, const char *type)
 {
     int64_t x, y;
     bool are_equal = attribute_number(a, &x) && attribute_number(b, &y) ? x == y : name_equal(a, b);
@@ -131,7 +131,7 @@ static struct reduced_rule reduce_comparison(struct import *im, struct xml *e,
     const char *present = node_attribute_value(im, subject.node, name);
     int64_t number;
 
-    if (treat_as_constant(im, subject, name)) {
+    if (attribute_counts_as_constant(im, subject, name)) {
         if (present == NULL)
             return constant_rule((c->if_less && c->if_greater) != negate);
         int order = compare_typed(present, value, type);
@@ -144,9 +144,9 @@ static struct reduced_rule reduce_comparison(struct import *im, struct xml *e,
                                   : name_equal(type, "version");
 
     if (attribute_is_fixed(im, name) &&
-        (may_differ || (present != NULL && !condition_compares_alike(present, value, type))))
+        (may_differ || (present != NULL && !condition_compares_like_rule(present, value, type))))
         return unsupported_rule("a comparison that a condition would decide differently");
-    if (!attribute_name_fits(value) ||
+    if (!attribute_name_fits_condition(value) ||
         (is_ordering && (name_equal(type, "version") || !attribute_number(value, &number))))
         return unsupported_rule("a comparison that conditions do not have");
     add_unique(im, &r.conditions, TEXT(im, "%s%s%s", name, negate ? c->opposite : c->sign, value));
@@ -167,16 +167,17 @@ static struct reduced_rule reduce_expression(struct import *im, struct xml *e,
         return unsupported_rule("a rule on nodes");
     if (!name_equal(xml_value(e, "value-source", "literal"), "literal"))
         return unsupported_rule("a rule on a resource's parameters");
-    if (!treat_as_constant(im, subject, name) &&
-        (!attribute_name_fits(name) || word_in(name, "#is_dc #role #ra-version fail-count-*")))
+    if (!attribute_counts_as_constant(im, subject, name) &&
+        (!attribute_name_fits_condition(name) ||
+         word_in(name, "#is_dc #role #ra-version fail-count-*")))
         return unsupported_rule(TEXT(im, "a rule on %s, which Holdfast does not have", name));
     for (size_t i = 0; i < COUNT(comparisons); i++)
         if (name_equal(operation, comparisons[i].name))
             return reduce_comparison(im, e, subject, &comparisons[i], negate);
     if (!word_in(operation, "defined not_defined"))
         return unsupported_rule("a rule with an unknown operation");
-    xml_value(e, "type", xml_value(e, "value", NULL)); /* Without effect here. */
-    if (treat_as_constant(im, subject, name))
+    xml_value(e, "type", xml_value(e, "value", NULL)); /* Mark as read. */
+    if (attribute_counts_as_constant(im, subject, name))
         return constant_rule((node_attribute_value(im, subject.node, name) != NULL) == must_exist);
     if (!must_exist)
         return (struct reduced_rule){.obstacle = "a rule that needs an attribute to be missing",
@@ -201,7 +202,8 @@ static bool matches_action(struct xml *e, struct subject subject)
            ms == subject.interval_ms;
 }
 
-static struct reduced_rule rule_and(struct import *im, struct reduced_rule a, struct reduced_rule b)
+static struct reduced_rule combine_rules_with_and(struct import *im, struct reduced_rule a,
+                                                  struct reduced_rule b)
 {
     if (a.is_false || b.is_false)
         return constant_rule(false);
@@ -220,13 +222,13 @@ static bool is_always_true(struct reduced_rule r)
     return !r.is_false && r.obstacle == NULL && r.conditions.len == 0;
 }
 
-static struct reduced_rule rule_or(struct reduced_rule a, struct reduced_rule b)
+static struct reduced_rule combine_rules_with_or(struct reduced_rule a, struct reduced_rule b)
 {
     if (is_always_true(a) || b.is_false)
         return a;
     if (is_always_true(b) || a.is_false)
         return b;
-    /* "X is missing, or X is not below 1" says no more than its second half. */
+    /* "X is missing, or X is not below 1" is reduced to the comparison alone. */
     if (a.assumed != NULL && b.assumed != NULL && strcmp(a.assumed, b.assumed) == 0 &&
         a.conditions.len + b.conditions.len == 1)
         return a.obstacle == NULL ? a : b;
@@ -258,11 +260,11 @@ static struct reduced_rule reduce_element(struct import *im, struct xml *e, stru
     bool needs_all = name_equal(junction, "or") == negate;
     struct reduced_rule sum = constant_rule(needs_all);
 
-    xml_value(rule, "score", NULL); /* Only that of a location's outermost rule counts. */
+    xml_value(rule, "score", NULL); /* Mark as read: only the outermost rule's score counts. */
     for (struct xml *child = rule->children; child != NULL; child = child->next) {
         struct reduced_rule r = reduce_element(im, child, subject, negate, depth + 1);
 
-        sum = needs_all ? rule_and(im, sum, r) : rule_or(sum, r);
+        sum = needs_all ? combine_rules_with_and(im, sum, r) : combine_rules_with_or(sum, r);
     }
     return sum;
 }

@@ -1,5 +1,5 @@
-/* Translates SBD. Its watchdog becomes the SelfFencing of every resource, and its disk, which only
- * two nodes need, a witness. */
+/* Translates SBD. Its watchdog becomes SelfFencing on every resource. Its disk becomes a witness
+ * disk, which only a cluster of two nodes needs. */
 #include <sys/param.h>
 
 #include "clients/import/private.h"
@@ -17,7 +17,7 @@ bool sbd_is_agent(const char *agent)
 void sbd_read_option(struct import *im)
 {
     struct setting *option = setting_find(im, &im->options, WATCHDOG_OPTION);
-    uint32_t ms = USUAL_WAIT_MS; /* For a negative value, which follows SBD's own timeout. */
+    uint32_t ms = USUAL_WAIT_MS; /* Kept for a negative option: "use SBD's own timeout". */
 
     if (option == NULL || (interval_parse(option->value, &ms) && ms == 0))
         return;
@@ -38,16 +38,16 @@ void sbd_read_device(struct import *im, struct cib_resource *r, const struct lis
            "each resource has SelfFencing instead: a node that loses its lease stops its "
            "resources, or its watchdog resets it. Nothing is written to SBD's disks");
     if (im->nodes.count == 2 && word_in(r->type, "*sbd"))
-        report_task(im, TEXT(im,
+        report_todo(im, TEXT(im,
                              "in place of SBD's disk%s%s, give the two nodes a witness disk: "
                              "`holdfast cluster witness --disk DEVICE`. That formats the disk, so "
                              "use another one while sbd runs (docs/how-to/two-nodes.md)",
                              disks != NULL ? " " : "", disks != NULL ? disks->value : ""));
 }
 
-/* The budget is the time after which SBD would count the node as reset. A promotion is covered by
- * its copy. */
-void sbd_write(struct import *im)
+/* Give each resource SelfFencing, with the time after which SBD would count the node as reset as
+ * its TerminateBudget. A promotion is covered by the resource that it promotes. */
+void apply_sbd_as_self_fencing(struct import *im)
 {
     if (im->sbd_wait_ms == 0)
         return;
@@ -61,9 +61,9 @@ void sbd_write(struct import *im)
         table_set(im, &s->table, "TerminateBudget",
                   duration_text(im, MAX(budget_ms, im->sbd_wait_ms)));
     }
-    report_task(im, "as under SBD, a failover does not need a fence device to succeed, so "
+    report_todo(im, "as under SBD, a failover does not need a fence device to succeed, so "
                     "FencingRequired is off: set SelfFencing on each resource that you add");
-    report_task(im, "before the hand-over, give each node `self = watchdog`, or no resource starts "
+    report_todo(im, "before the hand-over, give each node `self = watchdog`, or no resource starts "
                     "(docs/how-to/fencing.md). Disable sbd along with Corosync, because it holds "
                     "the watchdog");
 }

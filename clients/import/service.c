@@ -31,7 +31,7 @@ static const struct report_rule meta_rules[] = {
     {"*", "*", FATE_DROPPED, "is a meta attribute that the importer does not know"},
 };
 
-/* The two functions that choose a type return why the service must be left out, or NULL. */
+/* choose_agent() and choose_unit() return why the resource cannot be imported, or NULL. */
 
 static const char *choose_agent(struct import *im, struct service *s)
 {
@@ -43,7 +43,7 @@ static const char *choose_agent(struct import *im, struct service *s)
     if (given_agent_obstacle(type) != NULL)
         return given_agent_obstacle(type);
     if (word_in(r->type, "drbd"))
-        report_task(im, "before you stop Pacemaker, give DRBD `fencing resource-and-stonith` and "
+        report_todo(im, "before you stop Pacemaker, give DRBD `fencing resource-and-stonith` and "
                         "Holdfast's fence-peer handler, or a stale disk can be promoted "
                         "(docs/how-to/nfs-on-drbd.md)");
     table_set(im, &s->table, "type", type);
@@ -88,7 +88,8 @@ static void set_init_script_budget(struct import *im, struct service *s)
            budget);
 }
 
-static const char *check_copies(struct import *im, struct service *s, const struct list *parameters)
+static const char *why_not_clonable(struct import *im, struct service *s,
+                                    const struct list *parameters)
 {
     struct property *items = arena_alloc(im->arena, parameters->count * sizeof *items);
 
@@ -103,8 +104,8 @@ static const char *check_copies(struct import *im, struct service *s, const stru
     return why != NULL ? TEXT(im, "it cannot have copies: %s", why) : NULL;
 }
 
-/* Return whether a property cannot carry the parameter. */
-static bool needs_environment(const struct service *s, const struct setting *p)
+/* Return whether an agent's parameter cannot be a property, and must go into Environment. */
+static bool parameter_needs_environment(const struct service *s, const struct setting *p)
 {
     struct property_info info;
 
@@ -121,18 +122,19 @@ static void translate_parameters(struct import *im, struct service *s,
     struct value reserved = TREE_MAP, environment = TREE_ARRAY;
 
     EACH(setting, p, *parameters) {
-        report_carried(im, p->xml);
+        report_carried_over(im, p->xml);
         if (!is_plain_word(p->name) || p_at >= PARAMETERS_MAX)
             report(im, p->xml, FATE_DROPPED,
                    "its name is invalid, or the resource has over %d parameters", PARAMETERS_MAX);
         else if (word_in(p->name, "target-role is-managed"))
             report(im, p->xml, FATE_DROPPED, "%s belongs among the meta attributes", p->name);
-        else if (needs_environment(s, p))
-            add_unique(im, &environment,
-                       TEXT(im, "OCF_RESKEY_%s=%s", p->name, setting_masked(im, p, s->name)));
+        else if (parameter_needs_environment(s, p))
+            add_unique(
+                im, &environment,
+                TEXT(im, "OCF_RESKEY_%s=%s", p->name, setting_value_or_mask(im, p, s->name)));
         else
             table_set(im, entry_key_is_reserved(ENTRY_RESOURCE, p->name) ? &reserved : &s->table,
-                      p->name, setting_masked(im, p, s->name));
+                      p->name, setting_value_or_mask(im, p, s->name));
     }
     if (environment.len > 0)
         tree_put(im->arena, &s->table, "Environment", environment);
@@ -140,8 +142,8 @@ static void translate_parameters(struct import *im, struct service *s,
         tree_put(im->arena, &s->table, "parameters", reserved);
 }
 
-/* The budget would be the stop timeout, and delay each failover by 20 s. A short one is safe where
- * the driver removes the address without the agent: resources/types/ocf/last_resort.h. */
+/* TerminateBudget would default to the stop timeout, and delay each failover by 20 s. A short
+ * budget is safe if the driver can remove the address itself: resources/types/ocf/last_resort.h. */
 static void shorten_address_budget(struct import *im, struct service *s)
 {
     if (strcmp(value_text(&s->table, "type"), "ocf:heartbeat:IPaddr2") == 0 &&
@@ -149,8 +151,8 @@ static void shorten_address_budget(struct import *im, struct service *s)
         table_set(im, &s->table, "TerminateBudget", "1s");
 }
 
-/* Each failover waits for this budget. A cut-off PostgreSQL has no use for more: its shutdown waits
- * for the standbys until it is killed. */
+/* Each failover waits for the promotion's TerminateBudget. An isolated PostgreSQL gains nothing
+ * from a longer time: its shutdown waits for the standbys until it is killed. */
 static void shorten_demote_budget(struct import *im, struct service *s, struct service *promotion)
 {
     if (strcmp(value_text(&s->table, "type"), "ocf:heartbeat:pgsqlms") == 0)
@@ -202,14 +204,14 @@ static void record_live_migration(struct import *im, struct service *s)
 void service_translate(struct import *im, struct service *s, struct service *promotion)
 {
     struct cib_resource *r = s->primitive;
-    struct list parameters = resource_settings(im, r, "instance_attributes");
+    struct list parameters = gather_nvpairs(im, r, "instance_attributes");
     bool is_ocf = name_equal(r->class, "ocf");
 
     pingd_replace(im, r, &parameters);
     const char *obstacle = is_ocf ? choose_agent(im, s) : choose_unit(im, s);
 
     if (obstacle == NULL && r->clone != NULL)
-        obstacle = check_copies(im, s, &parameters);
+        obstacle = why_not_clonable(im, s, &parameters);
     if (obstacle != NULL) {
         service_leave_out(im, s, obstacle);
         return;
@@ -235,5 +237,5 @@ void service_translate(struct import *im, struct service *s, struct service *pro
         translate_meta(im, promotion);
     apply_defaults(im, s, is_ocf);
     settings_report_unused(im, &r->meta, meta_rules);
-    s->utilization = resource_settings(im, r, "utilization");
+    s->utilization = gather_nvpairs(im, r, "utilization");
 }

@@ -6,7 +6,7 @@
 #include "clients/import/private.h"
 #include "resources/types/ocf/given_agents.h"
 
-static bool same_letters(const char *a, const char *b, size_t len)
+static bool names_match(const char *a, const char *b, size_t len)
 {
     for (size_t i = 0; i < len; i++)
         if (ascii_lower(a[i] == '_' ? '-' : a[i]) != ascii_lower(b[i] == '_' ? '-' : b[i]))
@@ -24,7 +24,7 @@ bool word_in(const char *word, const char *words)
         size_t letters = len - is_suffix - is_prefix;
 
         if ((is_suffix || is_prefix ? word_len >= letters : word_len == letters) &&
-            same_letters(is_suffix ? word + word_len - letters : word, words + is_suffix, letters))
+            names_match(is_suffix ? word + word_len - letters : word, words + is_suffix, letters))
             return true;
         words += len + (words[len] == ' ');
     }
@@ -140,7 +140,7 @@ void setting_add_option(struct import *im, struct list *settings, const char *op
         setting_add(im, settings, (struct setting){.name = name, .value = s->value, .xml = s->xml});
 }
 
-static bool set_applies(struct import *im, struct xml *set, struct subject subject)
+static bool nvpair_set_applies(struct import *im, struct xml *set, struct subject subject)
 {
     bool applies = xml_child(set, "rule") == NULL;
     const char *frozen = NULL;
@@ -156,7 +156,7 @@ static bool set_applies(struct import *im, struct xml *set, struct subject subje
         else
             applies |= !r.is_false;
     }
-    report_evaluated_once(im, set, frozen);
+    report_rule_evaluated_once(im, set, frozen);
     return applies;
 }
 
@@ -177,7 +177,7 @@ static void collect_pairs(struct import *im, struct list *settings, struct xml *
         collect_pairs(im, settings, wrapper);
 }
 
-static int precedence(struct xml *set)
+static int get_nvpair_set_precedence(struct xml *set)
 {
     int score = 0;
 
@@ -196,10 +196,11 @@ void settings_collect(struct import *im, struct list *settings, struct xml *owne
         struct xml *set = element_resolve(im, reference);
         unsigned at = sets.count;
 
-        if (set == NULL || !set_applies(im, set, subject))
+        if (set == NULL || !nvpair_set_applies(im, set, subject))
             continue;
         list_add(im, &sets, set);
-        for (int own = precedence(set); at > 0 && precedence(sets.items[at - 1]) < own; at--) {
+        for (int own = get_nvpair_set_precedence(set);
+             at > 0 && get_nvpair_set_precedence(sets.items[at - 1]) < own; at--) {
             import_count_work(im, 20);
             sets.items[at] = sets.items[at - 1];
         }
@@ -228,7 +229,7 @@ struct setting *setting_take(struct import *im, const struct list *settings, con
             continue;
         s->is_taken = true;
         if (first == NULL)
-            report_carried(im, (first = s)->xml);
+            report_carried_over(im, (first = s)->xml);
         else
             report(im, s->xml, FATE_NOT_NEEDED, "%s overrides it", first->xml->id);
     }
@@ -291,14 +292,14 @@ static bool embeds_password(const char *value)
            (*colon == ':' && colon[strcspn(colon, "@/ ")] == '@');
 }
 
-const char *setting_masked(struct import *im, const struct setting *s, const char *owner)
+const char *setting_value_or_mask(struct import *im, const struct setting *s, const char *owner)
 {
     bool is_elsewhere = strcmp(s->value, "lrm://") == 0; /* Stored by cibsecret. */
     bool is_secret = embeds_password(s->value) || given_name_suggests_secret(s->name);
 
     if (!is_elsewhere && (im->with_secrets || !is_secret))
         return s->value;
-    report_task(im, TEXT(im, "replace " SECRET_MASK " in %s of %s%s", s->name, owner,
+    report_todo(im, TEXT(im, "replace " SECRET_MASK " in %s of %s%s", s->name, owner,
                          is_elsewhere ? "; `cibsecret get` shows the value"
                                       : ", or import with --with-secrets"));
     return SECRET_MASK;

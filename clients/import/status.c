@@ -12,7 +12,7 @@ static long call_id(struct xml *e)
     return id < 0 ? LONG_MAX : id; /* The operation is pending. */
 }
 
-/* The success and the failure of a recurring monitor are two entries with one call id. */
+/* Order history entries. A recurring monitor's success and failure share one call id. */
 static bool is_later_operation(struct xml *e, struct xml *other)
 {
     long long changed = strtoll(xml_value(e, "last-rc-change", "0"), NULL, 10),
@@ -34,8 +34,8 @@ static struct xml *last_operation(struct xml *history)
     return last;
 }
 
-/* Get the primitive of a name in the status, which may go on with :COPY or #OPERATION; or NULL. */
-static struct xml *primitive_named(struct import *im, const char *name)
+/* Find the primitive for a name in the CIB's status, ignoring :INSTANCE or #OPERATION; or NULL. */
+static struct xml *find_primitive_by_status_name(struct import *im, const char *name)
 {
     struct xml *e =
         element_find(im, "primitive", arena_strndup(im->arena, name, strcspn(name, ":#")));
@@ -44,9 +44,9 @@ static struct xml *primitive_named(struct import *im, const char *name)
                                                                                              : NULL;
 }
 
-/* Return whether the definition lacks the resource of `history`, whose primitive is `e`. A fence
- * device needs none: it runs nothing. */
-static bool is_not_imported(struct import *im, struct xml *history, const struct xml *e)
+/* Return whether the resource of an lrm_resource entry, with the primitive `e`, was not imported.
+ * Fence devices do not count: they run nothing. */
+static bool resource_was_not_imported(struct import *im, struct xml *history, const struct xml *e)
 {
     if (e != NULL)
         return ((const struct service *)e->notes->resource->services.items[0])->is_left_out;
@@ -61,7 +61,7 @@ static bool is_not_imported(struct import *im, struct xml *history, const struct
 
 static void read_history(struct import *im, struct xml *history, const struct cib_node *node)
 {
-    struct xml *e = primitive_named(im, history->id);
+    struct xml *e = find_primitive_by_status_name(im, history->id);
     struct xml *last = last_operation(history);
 
     if (last == NULL)
@@ -73,14 +73,14 @@ static void read_history(struct import *im, struct xml *history, const struct ci
                     word_in(code, is_monitor ? "0 5 7 8 190 191" : "0");
 
     if (e != NULL && !is_known && call_id(last) != LONG_MAX && !word_in(code, "0"))
-        report_task(im, TEXT(im,
+        report_todo(im, TEXT(im,
                              "the %s of %s failed on %s. Make sure that it is stopped there before "
                              "Holdfast starts it on another node",
                              action, e->id, node->name));
     if (is_known && (word_in(action, "stop") || word_in(code, "5 7")))
         return;
-    if (is_not_imported(im, history, e))
-        hand_over_refuse(
+    if (resource_was_not_imported(im, history, e))
+        report_adoption_impossible(
             im, history->id,
             TEXT(im, "it is left out, but still runs on %s, and must be stopped", node->name));
     if (e == NULL)
@@ -94,24 +94,24 @@ static void read_history(struct import *im, struct xml *history, const struct ci
 static void report_fail_count(struct import *im, const struct setting *s,
                               const struct cib_node *node)
 {
-    const struct xml *e = primitive_named(im, s->name + strlen("fail-count-"));
+    const struct xml *e = find_primitive_by_status_name(im, s->name + strlen("fail-count-"));
     int count;
 
     if (e != NULL && score_parse(s->value, &count) && count > 0)
-        report_task(im, TEXT(im,
+        report_todo(im, TEXT(im,
                              "%s has failed on %s. Fail counts are not imported, so Holdfast may "
                              "start it there even if Pacemaker does not. Fix the cause first",
                              e->id, node->name));
 }
 
-static void read_transient(struct import *im, struct xml *pair, struct cib_node *node)
+static void read_transient_attribute(struct import *im, struct xml *pair, struct cib_node *node)
 {
     struct setting s = {
         .name = xml_value(pair, "name", ""), .value = xml_value(pair, "value", ""), .xml = pair};
 
     if (word_in(s.name, "standby") && is_true(s.value)) {
         node->is_standby = true;
-        report_task(im, TEXT(im,
+        report_todo(im, TEXT(im,
                              "%s is in standby until it reboots, but the hand-over pauses it until "
                              "`holdfast node resume`",
                              node->name));
@@ -119,11 +119,11 @@ static void read_transient(struct import *im, struct xml *pair, struct cib_node 
         report_fail_count(im, &s, node);
     } else if (!word_in(s.name, "last-failure-* #* probe_complete shutdown terminate standby") &&
                attribute_is_importable(&s)) {
-        hand_over_attribute(im, &s, node, true);
+        add_attribute_to_adoption(im, &s, node, true);
     }
 }
 
-/* Return whether the node is online, or has left cleanly. */
+/* Read a node's status in the CIB. Returns whether the node is online, or has left cleanly. */
 static bool read_node_state(struct import *im, struct xml *state, struct cib_node *node)
 {
     if (word_in(xml_value(state, "in_ccm", "true"), FALSE_WORDS) ||
@@ -131,10 +131,10 @@ static bool read_node_state(struct import *im, struct xml *state, struct cib_nod
         return !word_in(xml_value(state, "expected", ""), "member");
     XML_EACH(history, xml_child(xml_child(state, "lrm"), "lrm_resources"), "lrm_resource")
         read_history(im, history, node);
-    /* An agent that finds its service running may not write its score again. */
+    /* Carry transient attributes over: an agent may not write its promotion score again. */
     XML_EACH(set, xml_child(state, "transient_attributes"), "instance_attributes")
         XML_EACH(pair, set, "nvpair")
-            read_transient(im, pair, node);
+            read_transient_attribute(im, pair, node);
     return true;
 }
 
@@ -142,13 +142,13 @@ void status_read(struct import *im)
 {
     if (xml_child(im->status, "node_state") != NULL &&
         word_in(xml_value(im->status->parent, "have-quorum", ""), FALSE_WORDS))
-        report_task(im, "Pacemaker has no quorum, so services may run on nodes that it cannot see. "
+        report_todo(im, "Pacemaker has no quorum, so services may run on nodes that it cannot see. "
                         "Check those nodes. Holdfast runs nothing without quorum");
     XML_EACH(state, im->status, "node_state") {
-        struct cib_node *node = node_named(im, xml_value(state, "uname", ""));
+        struct cib_node *node = find_cib_node(im, xml_value(state, "uname", ""));
 
         if (node != NULL && !read_node_state(im, state, node))
-            report_task(
+            report_todo(
                 im, TEXT(im, "%s is lost but not fenced: make sure that it is off", node->name));
     }
 }

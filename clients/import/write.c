@@ -1,4 +1,4 @@
-/* Writes the model as the tree of a definition. */
+/* Writes the imported nodes, groups and resources as a cluster definition. */
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -34,7 +34,7 @@ static struct value node_names(struct import *im, uint64_t nodes)
     return names;
 }
 
-/* Add utilization to `sums`, which is indexed like im->quantities. */
+/* Add utilization values to `sums`, which has one total for each name in im->quantities. */
 static void add_amounts(struct import *im, const struct list *settings,
                         uint64_t sums[QUANTITIES_MAX])
 {
@@ -54,12 +54,12 @@ static void add_amounts(struct import *im, const struct list *settings,
             if (at == im->quantities.len)
                 add_unique(im, &im->quantities, s->name);
             sums[at] += strtoull(s->value, NULL, 10);
-            report_carried(im, s->xml);
+            report_carried_over(im, s->xml);
         }
     }
 }
 
-static struct value amounts_list(struct import *im, const uint64_t sums[QUANTITIES_MAX],
+static struct value list_amounts(struct import *im, const uint64_t sums[QUANTITIES_MAX],
                                  bool with_zeros)
 {
     struct value list = TREE_ARRAY;
@@ -70,7 +70,7 @@ static struct value amounts_list(struct import *im, const uint64_t sums[QUANTITI
     return list;
 }
 
-static void put_preferred(struct import *im, struct value *table, const struct new_group *g)
+static void write_preferred_nodes(struct import *im, struct value *table, const struct new_group *g)
 {
     struct cib_node *ranked[NODES_MAX];
     struct value names = TREE_ARRAY;
@@ -95,7 +95,7 @@ static void put_preferred(struct import *im, struct value *table, const struct n
     if (count < 2 || names.len == 0 || g->copies != 0 ||
         g->scores[ranked[0]->index] <= score_add(g->scores[ranked[1]->index], stickiness))
         return;
-    /* Pacemaker weighs a location against the agent's scores, which are unknown here. */
+    /* Pacemaker adds the agent's promotion scores to a location, and those are unknown here. */
     if (g->moves_promotion)
         report(im, g->xml, FATE_CHANGED,
                "%s does not fail back to %s, because that would demote a healthy primary", g->name,
@@ -131,7 +131,7 @@ static void put_failover_period(struct import *im, struct value *table, const st
         table_set(im, table, "FailoverPeriod", TEXT(im, "%" PRIu32 "h", hours));
 }
 
-static struct value service_table(struct import *im, struct service *s)
+static struct value build_resource_definition(struct import *im, struct service *s)
 {
     struct value needs = TREE_ARRAY;
 
@@ -142,12 +142,12 @@ static struct value service_table(struct import *im, struct service *s)
         table_put(im, &s->table, "possible", node_names(im, s->group->allowed));
     if (s->is_stopped) {
         add_unique(im, &im->result.stopped, s->name);
-        report_task(im, TEXT(im, "Pacemaker keeps %s stopped: leave it offline", s->name));
+        report_todo(im, TEXT(im, "Pacemaker keeps %s stopped: leave it offline", s->name));
     }
     return s->table;
 }
 
-static struct value group_table(struct import *im, struct new_group *g)
+static struct value build_group_definition(struct import *im, struct new_group *g)
 {
     struct value table = TREE_MAP, resources = TREE_MAP;
     uint64_t needs[QUANTITIES_MAX] = {0};
@@ -157,12 +157,12 @@ static struct value group_table(struct import *im, struct new_group *g)
             im, g->xml,
             TEXT(im, "the rules of %s are too large: over %d conditions", g->name, CONDITIONS_MAX));
     if (g->allowed == 0 && im->all_nodes != 0)
-        report_task(
+        report_todo(
             im, TEXT(im, "the CIB allows %s on no cluster node: give it possible owners", g->name));
     if (g->copies != 0)
         table_put(im, &table, "copies", g->copies > 0 ? tree_number(g->copies) : tree_text("all"));
     description_copy(im, g->xml, &table);
-    put_preferred(im, &table, g);
+    write_preferred_nodes(im, &table, g);
     put_dependencies(im, &table, g);
     put_unless_empty(im, &table, "Requires", g->required);
     dampening_write(im, g, &table);
@@ -176,9 +176,9 @@ static struct value group_table(struct import *im, struct new_group *g)
     put_failover_period(im, &table, g);
     EACH(service, s, g->services) {
         add_amounts(im, &s->utilization, needs);
-        tree_put(im->arena, &resources, s->name, service_table(im, s));
+        tree_put(im->arena, &resources, s->name, build_resource_definition(im, s));
     }
-    put_unless_empty(im, &table, "Needs", amounts_list(im, needs, false));
+    put_unless_empty(im, &table, "Needs", list_amounts(im, needs, false));
     put_unless_empty(im, &table, "resource", resources);
     return table;
 }
@@ -189,13 +189,13 @@ void definition_write(struct import *im)
 
     EACH(new_group, g, im->groups)
         if (g->services.count > 0)
-            tree_put(im->arena, &groups, g->name, group_table(im, g));
+            tree_put(im->arena, &groups, g->name, build_group_definition(im, g));
     EACH(cib_node, node, im->nodes) {
         uint64_t capacities[QUANTITIES_MAX] = {0};
 
-        /* A capacity that a node does not list is 0 in Pacemaker, but unlimited here. */
+        /* A capacity that a node does not list is 0 in Pacemaker, but unlimited in Holdfast. */
         add_amounts(im, &node->capacities, capacities);
-        put_unless_empty(im, &node->table, "Capacities", amounts_list(im, capacities, true));
+        put_unless_empty(im, &node->table, "Capacities", list_amounts(im, capacities, true));
         description_copy(im, node->xml, &node->table);
         put_unless_empty(im, &nodes, node->name, node->table);
     }
@@ -204,5 +204,5 @@ void definition_write(struct import *im)
     put_unless_empty(im, root, "node", nodes);
     table_put(im, root, "group", groups); /* Even if empty: `plan` refuses an empty file. */
     if (groups.len == 0)
-        report_task(im, "no service was imported: define the groups manually");
+        report_todo(im, "no service was imported: define the groups manually");
 }

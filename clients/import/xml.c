@@ -60,7 +60,7 @@ const char *xml_value(struct xml *e, const char *name, const char *fallback)
     return fallback;
 }
 
-struct xml *xml_from(struct xml *e, const char *name)
+struct xml *xml_find_sibling(struct xml *e, const char *name)
 {
     while (e != NULL && strcmp(e->name, name) != 0)
         e = e->next;
@@ -71,5 +71,5 @@ struct xml *xml_from(struct xml *e, const char *name)
 
 struct xml *xml_child(struct xml *e, const char *name)
 {
-    return xml_from(e != NULL ? e->children : NULL, name);
+    return xml_find_sibling(e != NULL ? e->children : NULL, name);
 }

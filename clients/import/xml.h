@@ -6,7 +6,7 @@
 #include "base/format/xml.h"
 #include "clients/import/import.h"
 
-/* What the importer knows about an element. */
+/* The importer's annotations on one XML element of the CIB. */
 struct xml_notes {
     bool is_read, has_fate;
     enum fate fate;
@@ -18,17 +18,17 @@ struct xml_notes {
  * refused. */
 struct xml *xml_load(struct arena *a, const char *text, size_t len, struct import_error *error);
 
-/* These functions mark what they return as read. `e` may be NULL. */
+/* These functions mark the returned XML as read, so it is not reported. `e` may be NULL. */
 
 /* Get the value of an attribute, or `fallback`. */
 const char *xml_value(struct xml *e, const char *name, const char *fallback);
 struct xml *xml_child(struct xml *e, const char *name);
-/* Get `e` or its first later sibling with that name. */
-struct xml *xml_from(struct xml *e, const char *name);
+/* Find the first element with the tag `name`, among `e` and its later siblings. */
+struct xml *xml_find_sibling(struct xml *e, const char *name);
 
 /* NOLINTBEGIN(bugprone-macro-parentheses): `e` is declared. */
 #define XML_EACH(e, parent, name) \
-    for (struct xml *e = xml_child(parent, name); e != NULL; e = xml_from(e->next, name))
+    for (struct xml *e = xml_child(parent, name); e != NULL; e = xml_find_sibling(e->next, name))
 /* NOLINTEND(bugprone-macro-parentheses) */
 
 #endif

@@ -5,11 +5,11 @@
 #include "base/format/duration.h"
 
 enum {
-    BOOT_MS_MAX = 2 * 60 * 1000, /* How much later than the first node the last may come up. */
+    BOOT_MS_MAX = 2 * 60 * 1000, /* How long after the first node the last may finish booting. */
     PRINT_AFTER_MS = 2000,
 };
 
-static bool may_be_booting(const struct value *nodes, const struct value *node)
+static bool node_may_be_booting(const struct value *nodes, const struct value *node)
 {
     bool was_stopped = field_equals(node, "cause", "node-stopped");
 
@@ -32,9 +32,9 @@ static bool has_renewed_lease(const struct value *node, const struct value *befo
            value_number(node, "incarnation") != value_number(before, "incarnation");
 }
 
-/* Get what to wait for, in `a`; NULL: nothing. `*first` keeps the first list of nodes. */
-static const char *find_what_to_await(struct routine *r, struct arena *a,
-                                      const struct value **first)
+/* Name what the cluster start must wait for; NULL: nothing. *first keeps the first node list. */
+static const char *find_awaited_node_or_quorum(struct routine *r, struct arena *a,
+                                               const struct value **first)
 {
     struct call call;
 
@@ -49,7 +49,7 @@ static const char *find_what_to_await(struct routine *r, struct arena *a,
     VALUE_EACH (n, nodes)
         if (!value_is_true(n, "witness") &&
             (field_equals(n, "state", "Down")
-                 ? may_be_booting(nodes, n)
+                 ? node_may_be_booting(nodes, n)
                  : !has_renewed_lease(n, tree_find_named(*first, value_text(n, "name")))))
             return arena_printf(a, "node %s", text_field(a, n, "name"));
     return NULL;
@@ -63,7 +63,7 @@ bool boot_wait(struct routine *r)
     struct arena a = {0};
 
     while (clock_boot_ms() - begun_ms < BOOT_MS_MAX &&
-           (awaited = find_what_to_await(r, &a, &first)) != NULL) {
+           (awaited = find_awaited_node_or_quorum(r, &a, &first)) != NULL) {
         if (clock_boot_ms() - begun_ms >= PRINT_AFTER_MS && strcmp(awaited, printed) != 0) {
             printed = arena_printf(r->arena, "%s", awaited);
             routine_print(r, "waiting for %s, at most %s", awaited, text_duration(&a, BOOT_MS_MAX));

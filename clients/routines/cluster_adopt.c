@@ -6,7 +6,7 @@
 #include "base/text.h"
 #include "clients/routines/hand_over.h"
 
-/* Make the call of `step`, and repeat it while its group is busy. */
+/* Make the API call of one adoption step, and repeat it while the step's group is busy. */
 static struct setback run_step_call(struct routine *r, const struct value *step)
 {
     const char *method = value_text(step, "method");
@@ -57,7 +57,7 @@ static struct setback await_online(struct routine *r, const char *name)
     return failure;
 }
 
-/* The maintenance ends when each resource has been checked. */
+/* Wait for the cluster's maintenance mode to end, which it does once all resources are probed. */
 static struct setback await_maintenance_exit(struct routine *r)
 {
     struct setback failure = {0};

@@ -10,14 +10,14 @@
 
 enum { DRY_RUN_STEPS_MAX = 1024, DRY_RUN_WAITS_MAX = 64 }; /* The limits of whatif.run. */
 
-/* This attribute of the cluster is set until an adoption from a CIB has been finished. */
+/* This cluster attribute is set while an adoption from a CIB is unfinished. */
 #define NEEDS_CIB "holdfast-adopting-from-cib"
 
-/* What the plan knows of a group, a member or a set. */
+/* Where the services of a group, a set or a set's member run, and what is planned for them. */
 struct group_location {
-    const char *node;          /* Where its unmanaged services run; NULL: nowhere. */
-    bool is_managed;           /* Holdfast already runs one of its resources. */
-    bool is_moved, is_desired; /* A planned step moves it, or brings it online. */
+    const char *node;          /* The node that runs the group's unmanaged services; or NULL. */
+    bool is_managed;           /* Holdfast already runs one of the group's resources. */
+    bool is_moved, is_desired; /* A planned step moves the group, or brings it online. */
 };
 
 struct plan {
@@ -25,10 +25,10 @@ struct plan {
     struct schedule *s;
     struct arena *a;
     struct value nodes;
-    struct value running;   /* Of the CIB: the nodes of each resource, sorted by its name. */
-    struct value desired;   /* Of the CIB: true for each resource that should run. */
+    struct value running;   /* From the CIB: the nodes that run each resource, sorted by name. */
+    struct value desired;   /* From the CIB: true for each resource that should run. */
     struct value known;     /* The names of the cluster's resources, as a map. */
-    struct group_location *of; /* By position in the schedule. */
+    struct group_location *of; /* One for each of s->groups. */
 };
 
 static struct group_location *location_of(const struct plan *p, const struct scheduled_group *g)
@@ -36,22 +36,22 @@ static struct group_location *location_of(const struct plan *p, const struct sch
     return &p->of[g - p->s->groups];
 }
 
-static bool is_set(const struct scheduled_group *g)
+static bool group_is_a_set(const struct scheduled_group *g)
 {
     return value_get(g->view, "members") != NULL;
 }
 
 /* ---------------------------------------------------------- where services run */
 
-static const char *definition_name(const struct value *r)
+static const char *get_defined_resource_name(const struct value *r)
 {
     const char *original = value_text(r, "original");
 
     return original[0] != '\0' ? original : value_text(r, "name");
 }
 
-/* Get the name of the resource that `r` promotes; "" if `r` is no promotion. */
-static const char *promoted_name(const struct value *r)
+/* Get the name of the resource that the promotion `r` promotes; "" for other resources. */
+static const char *get_promoted_resource_name(const struct value *r)
 {
     return field_equals(r, "type", PROMOTION_TYPE)
                ? value_text(value_get(r, "properties"), PROMOTION_OF)
@@ -66,47 +66,47 @@ static bool probe_has_state(const struct plan *p, const char *name, const char *
     return field_equals(&probe, "state", state);
 }
 
-static bool runs_by_cib(const struct plan *p, const struct value *r, const char *node)
+static bool cib_shows_running(const struct plan *p, const struct value *r, const char *node)
 {
-    struct value nodes = tree_find_sorted(&p->running, definition_name(r));
+    struct value nodes = tree_find_sorted(&p->running, get_defined_resource_name(r));
 
     return value_has_str(&nodes, node);
 }
 
-static bool is_managed(const struct value *r)
+static bool resource_is_managed(const struct value *r)
 {
     return !field_equals(r, "state", "Offline") && !field_equals(r, "state", "Failed");
 }
 
-/* Return whether the service of `r` runs on `node` outside the cluster. */
+/* Return whether a resource's service runs on `node` without being managed by Holdfast. */
 static bool runs_unmanaged(const struct plan *p, const struct value *r, const char *node)
 {
-    const char *name = definition_name(r), *copy = promoted_name(r);
+    const char *name = get_defined_resource_name(r), *copy = get_promoted_resource_name(r);
 
     if (probe_has_state(p, name, node, "running") || probe_has_state(p, name, node, "promoted") ||
         probe_has_state(p, copy, node, "promoted"))
         return true;
-    return probe_has_state(p, copy[0] != '\0' ? copy : name, node, "stateless") && !is_managed(r) &&
-           runs_by_cib(p, r, node);
+    return probe_has_state(p, copy[0] != '\0' ? copy : name, node, "stateless") &&
+           !resource_is_managed(r) && cib_shows_running(p, r, node);
 }
 
-/* Return whether `r` should run, but nothing will start it: its node has restarted in a release. */
-static bool is_down_since_release(const struct plan *p, const struct scheduled_group *g,
-                                  const struct value *r)
+/* Return whether a resource should run, but stays down: its node restarted while unmanaged. */
+static bool resource_died_while_unmanaged(const struct plan *p, const struct scheduled_group *g,
+                                          const struct value *r)
 {
-    return cluster_management_mode(p->s->status) != NULL && schedule_desires(g, r) &&
+    return cluster_management_mode(p->s->status) != NULL && resource_is_desired_online(g, r) &&
            field_equals(r, "state", "Offline") && value_text(g->view, "spare")[0] == '\0' &&
            !value_is_true(value_get(g->view, "operation"), "queued");
 }
 
 static bool should_run(const struct plan *p, const struct scheduled_group *g, const struct value *r)
 {
-    if (tree_find_sorted(&p->running, definition_name(r)).type != VALUE_NIL)
-        return tree_find_sorted(&p->desired, definition_name(r)).type != VALUE_NIL;
-    return field_equals(r, "at_cluster_start", "starts") || is_down_since_release(p, g, r);
+    if (tree_find_sorted(&p->running, get_defined_resource_name(r)).type != VALUE_NIL)
+        return tree_find_sorted(&p->desired, get_defined_resource_name(r)).type != VALUE_NIL;
+    return field_equals(r, "at_cluster_start", "starts") || resource_died_while_unmanaged(p, g, r);
 }
 
-/* A resource that has failed in an earlier attempt has been stopped since the CIB was saved. */
+/* Check that a resource runs where the CIB says; not if it has failed in an earlier adoption. */
 static void compare_with_cib(struct plan *p, const struct value *r)
 {
     const char *name = value_text(r, "name");
@@ -127,7 +127,7 @@ static void compare_with_cib(struct plan *p, const struct value *r)
     }
 }
 
-/* `r` is a resource of a plain group or of a set. */
+/* Check the probe result on one node, for a resource of a plain group or of a set. */
 static void check_probe(struct plan *p, const struct scheduled_group *g, const struct value *r,
                         const char *node)
 {
@@ -136,7 +136,7 @@ static void check_probe(struct plan *p, const struct scheduled_group *g, const s
     const char *obstacle = value_text(&probe, "obstacle");
 
     if (field_equals(&probe, "state", "unknown") && value_is_true(&probe, "possible") &&
-        should_run(p, g, r) && (is_set(g) || !is_managed(r)))
+        should_run(p, g, r) && (group_is_a_set(g) || !resource_is_managed(r)))
         hand_over_block(p->h, "Node %s cannot find out whether %s runs there: %s.", node, name,
                         obstacle);
     if (!runs_unmanaged(p, r, node))
@@ -146,13 +146,14 @@ static void check_probe(struct plan *p, const struct scheduled_group *g, const s
                         obstacle);
     else if (!value_is_true(&probe, "possible"))
         hand_over_block(p->h, "Resource %s runs on %s, which is not a possible owner.", name, node);
-    else if (tree_find_sorted(&p->running, name).type != VALUE_NIL && !runs_by_cib(p, r, node))
+    else if (tree_find_sorted(&p->running, name).type != VALUE_NIL &&
+             !cib_shows_running(p, r, node))
         hand_over_block(p->h, "Resource %s runs on %s, but the CIB disagrees: save the CIB again.",
                         name, node);
 }
 
-static void locate_resource_on(struct plan *p, const struct scheduled_group *g,
-                               const struct value *r, const char *node)
+static void record_node_of_running_resource(struct plan *p, const struct scheduled_group *g,
+                                            const struct value *r, const char *node)
 {
     struct group_location *at = location_of(p, g);
     const char *other = at->is_managed ? value_text(g->view, "owner") : at->node;
@@ -169,7 +170,7 @@ static void locate_resource_on(struct plan *p, const struct scheduled_group *g,
 static void locate_group(struct plan *p, const struct scheduled_group *g)
 {
     VALUE_EACH (resource, &g->resources)
-        location_of(p, g)->is_managed |= is_managed(resource);
+        location_of(p, g)->is_managed |= resource_is_managed(resource);
     VALUE_EACH (r, &g->resources) {
         tree_put(p->a, &p->known, value_text(r, "name"), tree_bool(true));
         if (g->set == NULL)
@@ -179,13 +180,13 @@ static void locate_group(struct plan *p, const struct scheduled_group *g)
 
             if (g->set == NULL)
                 check_probe(p, g, r, node);
-            if (!is_set(g))
-                locate_resource_on(p, g, r, node);
+            if (!group_is_a_set(g))
+                record_node_of_running_resource(p, g, r, node);
         }
     }
 }
 
-static void check_definition(struct plan *p)
+static void check_cib_resources_are_defined(struct plan *p)
 {
     tree_sort(&p->known);
     for (uint32_t i = 0; i < p->running.len; i++)
@@ -196,7 +197,7 @@ static void check_definition(struct plan *p)
 
 /* ------------------------------------------------------------------------ steps */
 
-/* The result is valid until the next step is added. */
+/* Add an API call to the adoption plan. The result is valid until the next step is added. */
 static struct value *add_step(struct plan *p, struct value *steps, const char *method,
                               const char *name)
 {
@@ -213,19 +214,20 @@ static bool awaits_adoption(const struct plan *p, const struct scheduled_group *
     return location_of(p, g)->node != NULL && runs_unmanaged(p, r, location_of(p, g)->node);
 }
 
-/* Return whether an online of the whole group starts nothing that should stay stopped. */
+/* Return whether bringing the whole group online starts nothing that should stay stopped. */
 static bool whole_group_may_start(const struct plan *p, const struct scheduled_group *g)
 {
     VALUE_EACH (r, &g->resources)
-        if (!should_run(p, g, r) && !awaits_adoption(p, g, r) && !is_managed(r))
+        if (!should_run(p, g, r) && !awaits_adoption(p, g, r) && !resource_is_managed(r))
             return false;
     return true;
 }
 
-static const struct value *running_promotion(const struct plan *p, const struct scheduled_group *g)
+static const struct value *find_unadopted_promotion(const struct plan *p,
+                                                    const struct scheduled_group *g)
 {
     VALUE_EACH (resource, &g->resources)
-        if (promoted_name(resource)[0] != '\0' && awaits_adoption(p, g, resource))
+        if (get_promoted_resource_name(resource)[0] != '\0' && awaits_adoption(p, g, resource))
             return resource;
     return NULL;
 }
@@ -235,7 +237,7 @@ static void add_move_step(struct plan *p, const struct scheduled_group *g, const
 {
     struct group_location *at = location_of(p, g);
 
-    if (is_set(g) || g->set != NULL || at->is_moved || at->is_managed)
+    if (group_is_a_set(g) || g->set != NULL || at->is_moved || at->is_managed)
         return;
     at->is_moved = true;
     VALUE_EACH (need, value_get(g->view, "providers")) {
@@ -259,12 +261,12 @@ static void add_online_steps(struct plan *p, const struct scheduled_group *g)
     if (at->is_desired) {
         struct value *step = add_step(p, &p->h->steps, "group.online", g->name);
 
-        /* The start of a promotion has to wait for its copy, and so cannot name a node. */
-        if (g->set == NULL && running_promotion(p, g) == NULL)
+        /* A promotion's start is queued until its copy runs, and so cannot name a node. */
+        if (g->set == NULL && find_unadopted_promotion(p, g) == NULL)
             tree_put(p->a, step, "node", tree_text(at->node));
         return;
     }
-    if (running_promotion(p, g) != NULL)
+    if (find_unadopted_promotion(p, g) != NULL)
         hand_over_block(p->h,
                         "Group %s has a promotion, so its primary would be demoted unless all "
                         "its resources may start. Move the stopped ones to another group.",
@@ -278,7 +280,7 @@ static void add_online_steps(struct plan *p, const struct scheduled_group *g)
  * promotion, and scores are lost when the node's daemon stops. */
 static bool add_score_step(struct plan *p, const struct value *promotion, const char *node)
 {
-    const char *name = arena_printf(p->a, SCORE_PREFIX "%s", promoted_name(promotion));
+    const char *name = arena_printf(p->a, SCORE_PREFIX "%s", get_promoted_resource_name(promotion));
     struct routine *r = &p->s->routine;
     const struct value *answer;
     struct call call;
@@ -298,16 +300,16 @@ static bool add_score_step(struct plan *p, const struct value *promotion, const 
     return true;
 }
 
-static bool has_primary(const struct plan *p, const struct scheduled_group *member)
+static bool set_member_runs_primary(const struct plan *p, const struct scheduled_group *member)
 {
     VALUE_EACH (resource, &member->resources)
-        if (probe_has_state(p, definition_name(resource), value_text(member->view, "owner"),
-                            "promoted"))
+        if (probe_has_state(p, get_defined_resource_name(resource),
+                            value_text(member->view, "owner"), "promoted"))
             return true;
     return false;
 }
 
-/* Start the members singly, unless all of them run: starting the set would choose members again. */
+/* Adopt a set's members one by one, unless all run: starting the set would choose members anew. */
 static void add_set_steps(struct plan *p, const struct scheduled_group *set)
 {
     const struct scheduled_group *end = p->s->groups + p->s->group_count;
@@ -315,7 +317,7 @@ static void add_set_steps(struct plan *p, const struct scheduled_group *set)
 
     for (const struct scheduled_group *m = p->s->groups; m < end; m++)
         whole += m->set == set && location_of(p, m)->node != NULL && whole_group_may_start(p, m) &&
-                 running_promotion(p, m) == NULL;
+                 find_unadopted_promotion(p, m) == NULL;
     if (whole == members && members > 0 && members <= value_number(set->view, "copies")) {
         location_of(p, set)->is_desired = true;
         add_step(p, &p->h->steps, "group.online", set->name);
@@ -324,7 +326,8 @@ static void add_set_steps(struct plan *p, const struct scheduled_group *set)
     for (int primaries = 1; primaries >= 0; primaries--)
         for (const struct scheduled_group *m = p->s->groups; m < end; m++)
             if (m->set == set && location_of(p, m)->node != NULL &&
-                running_promotion(p, m) == NULL && has_primary(p, m) == (primaries == 1))
+                find_unadopted_promotion(p, m) == NULL &&
+                set_member_runs_primary(p, m) == (primaries == 1))
                 add_online_steps(p, m);
 }
 
@@ -334,13 +337,13 @@ static void add_wait_steps(struct plan *p, const struct scheduled_group *g)
         if (!awaits_adoption(p, g, resource))
             continue;
         add_step(p, &p->h->steps, "wait", value_text(resource, "name"));
-        routine_print(&p->s->routine, "  %s runs on %s", definition_name(resource),
+        routine_print(&p->s->routine, "  %s runs on %s", get_defined_resource_name(resource),
                       location_of(p, g)->node);
         p->h->adopted++;
     }
 }
 
-static unsigned depth_of(const struct scheduled_group *g)
+static unsigned get_dependency_depth(const struct scheduled_group *g)
 {
     return g->set != NULL ? g->set->depth : g->depth;
 }
@@ -362,28 +365,28 @@ static bool add_adoption_steps(struct plan *p)
     for (const struct scheduled_group *g = first; g < end; g++) {
         depth_max = g->depth > depth_max ? g->depth : depth_max;
         VALUE_EACH (resource, &g->resources)
-            has_begun |= is_managed(resource) &&
-                         tree_find_sorted(&p->running, definition_name(resource)).len > 0;
-        if (running_promotion(p, g) != NULL &&
-            !add_score_step(p, running_promotion(p, g), location_of(p, g)->node))
+            has_begun |= resource_is_managed(resource) &&
+                         tree_find_sorted(&p->running, get_defined_resource_name(resource)).len > 0;
+        if (find_unadopted_promotion(p, g) != NULL &&
+            !add_score_step(p, find_unadopted_promotion(p, g), location_of(p, g)->node))
             return false;
     }
     /* Once agents run under Holdfast, their attributes are newer than those of the CIB. */
     for (uint32_t i = 0; i < calls.len && !has_begun; i++)
         tree_append(p->a, &p->h->steps, calls.items[i]);
     for (const struct scheduled_group *g = first; g < end; g++)
-        if (running_promotion(p, g) != NULL)
+        if (find_unadopted_promotion(p, g) != NULL)
             add_online_steps(p, g);
     for (unsigned depth = 1; depth <= depth_max; depth++) {
         for (const struct scheduled_group *g = first; g < end; g++) {
-            if (g->depth == depth && is_set(g))
+            if (g->depth == depth && group_is_a_set(g))
                 add_set_steps(p, g);
             else if (g->depth == depth && g->set == NULL && location_of(p, g)->node != NULL &&
-                     running_promotion(p, g) == NULL)
+                     find_unadopted_promotion(p, g) == NULL)
                 add_online_steps(p, g);
         }
         for (const struct scheduled_group *g = first; g < end; g++)
-            if (depth_of(g) == depth)
+            if (get_dependency_depth(g) == depth)
                 add_wait_steps(p, g);
     }
     return true;
@@ -391,12 +394,12 @@ static bool add_adoption_steps(struct plan *p)
 
 /* ----------------------------------------------- services that do not run yet */
 
-static bool needs_start(const struct plan *p, const struct scheduled_group *g,
-                        const struct value *r)
+static bool resource_needs_start(const struct plan *p, const struct scheduled_group *g,
+                                 const struct value *r)
 {
     return should_run(p, g, r) && !awaits_adoption(p, g, r) &&
-           (!schedule_desires(g, r) || field_equals(r, "state", "Failed") ||
-            (!is_set(g) && is_down_since_release(p, g, r)));
+           (!resource_is_desired_online(g, r) || field_equals(r, "state", "Failed") ||
+            (!group_is_a_set(g) && resource_died_while_unmanaged(p, g, r)));
 }
 
 /* Return whether the start of `r` would also start a resource that should stay stopped. */
@@ -406,7 +409,7 @@ static bool needs_stopped_provider(const struct plan *p, const struct scheduled_
     VALUE_EACH (provider, value_get(r, "providers")) {
         const struct value *below = tree_find_named(&g->resources, text_value(p->a, provider));
 
-        if (!awaits_adoption(p, g, below) && !is_managed(below) &&
+        if (!awaits_adoption(p, g, below) && !resource_is_managed(below) &&
             (!should_run(p, g, below) || needs_stopped_provider(p, g, below)))
             return true;
     }
@@ -416,10 +419,10 @@ static bool needs_stopped_provider(const struct plan *p, const struct scheduled_
 static void add_start_steps(struct plan *p, const struct scheduled_group *g)
 {
     struct group_location *at = location_of(p, g);
-    bool may_choose = !is_set(g) && g->set == NULL && at->node == NULL && !at->is_managed;
+    bool may_choose = !group_is_a_set(g) && g->set == NULL && at->node == NULL && !at->is_managed;
     bool is_whole = whole_group_may_start(p, g);
 
-    /* A member needs a call of its own only if its set stays desired during a release. */
+    /* A set's member needs its own start only if the set's desired state has stayed Online. */
     if (g->set != NULL &&
         (!field_equals(g->set->view, "persistent", "Online") || location_of(p, g->set)->is_desired))
         return;
@@ -427,9 +430,9 @@ static void add_start_steps(struct plan *p, const struct scheduled_group *g)
         const struct value *r = &g->resources.items[i];
 
         if (g->set != NULL && count_at_cluster_start(g->view, "starts") == 0 &&
-            !is_down_since_release(p, g, r))
+            !resource_died_while_unmanaged(p, g, r))
             continue;
-        if (!needs_start(p, g, r) || (!is_whole && needs_stopped_provider(p, g, r)))
+        if (!resource_needs_start(p, g, r) || (!is_whole && needs_stopped_provider(p, g, r)))
             continue;
         at->is_desired = is_whole;
         struct value *step =
@@ -439,7 +442,7 @@ static void add_start_steps(struct plan *p, const struct scheduled_group *g)
             tree_put(p->a, step, "flags",
                      tree_uint(is_whole ? (unsigned)GROUP_ONLINE_BEST_POSSIBLE_NODE
                                         : (unsigned)RESOURCE_ONLINE_BEST_POSSIBLE_NODE));
-        if (!is_set(g))
+        if (!group_is_a_set(g))
             routine_print(&p->s->routine, "  %s does not run, and starts when it can",
                           value_text(step, "name"));
     }
@@ -447,23 +450,23 @@ static void add_start_steps(struct plan *p, const struct scheduled_group *g)
 
 /* ------------------------------------------------------ adopting without a CIB */
 
-/* `names` are the permanent attributes. A primary on another node proves that they are outdated. */
+/* Check the permanent attributes `names`: if a primary has moved, they are outdated. */
 static void check_outdated_attributes(struct plan *p, const char *names)
 {
     bool has_promotion = false;
 
     for (const struct scheduled_group *g = p->s->groups; g < p->s->groups + p->s->group_count;
          g++) {
-        const struct value *found = running_promotion(p, g);
+        const struct value *found = find_unadopted_promotion(p, g);
 
         VALUE_EACH (resource, &g->resources)
-            has_promotion |= promoted_name(resource)[0] != '\0';
+            has_promotion |= get_promoted_resource_name(resource)[0] != '\0';
         if (found != NULL && !field_equals(g->view, "owner", location_of(p, g)->node))
             hand_over_block(p->h,
                             "The primary of %s has moved since the release, so outdated "
                             "attributes could get a stale copy promoted. Give a new CIB with "
                             "--cib, or delete these: %s.",
-                            promoted_name(found), names);
+                            get_promoted_resource_name(found), names);
     }
     if (has_promotion && p->h->obstacles.len == 0)
         routine_print(&p->s->routine,
@@ -472,7 +475,7 @@ static void check_outdated_attributes(struct plan *p, const char *names)
                       names);
 }
 
-static bool check_without_cib(struct plan *p)
+static bool check_adoption_without_cib(struct plan *p)
 {
     struct routine *r = &p->s->routine;
     struct value names = TREE_ARRAY;
@@ -497,9 +500,9 @@ static bool check_without_cib(struct plan *p)
 
 /* ---------------------------------------------------------------------- dry run */
 
-static bool is_refusal(uint64_t code)
+static bool code_is_final_refusal(uint64_t code)
 {
-    /* A group may still be busy with the step before. The real step is then repeated. */
+    /* A group may still be busy with the previous step. The real adoption retries in that case. */
     return code != 0 && code != ERROR_IO_PENDING && code != ERROR_CLUSTER_GROUP_QUEUED &&
            code != ERROR_INVALID_STATE;
 }
@@ -526,7 +529,7 @@ static bool simulate_steps(struct plan *p)
     for (uint32_t i = 0; i < replies.len && i < steps.len; i++) {
         const struct value *reply = &replies.items[i];
 
-        if (is_refusal(value_number(reply, "code")))
+        if (code_is_final_refusal(value_number(reply, "code")))
             hand_over_block(p->h, "The call %s would be refused for %s: %s (%s).",
                             value_text(&steps.items[i], "method"),
                             value_text(&steps.items[i], "name"), value_text(reply, "message"),
@@ -563,8 +566,8 @@ bool cluster_adopt_plan(struct hand_over *h)
                            "`holdfast cluster release` if another manager runs the services.");
     for (unsigned i = 0; i < s->group_count; i++)
         locate_group(&p, &s->groups[i]);
-    check_definition(&p);
-    if (h->expected == NULL && !check_without_cib(&p))
+    check_cib_resources_are_defined(&p);
+    if (h->expected == NULL && !check_adoption_without_cib(&p))
         return false;
     if (h->obstacles.len == 0 && (!add_adoption_steps(&p) || !simulate_steps(&p)))
         return false;
@@ -572,5 +575,5 @@ bool cluster_adopt_plan(struct hand_over *h)
         add_start_steps(&p, &s->groups[i]);
     if (h->expected != NULL)
         add_step(&p, &h->starts, "attribute.delete", NEEDS_CIB);
-    return hand_over_check_obstacles(h, "adopted", "fix that, and repeat the command");
+    return hand_over_check_no_blockers(h, "adopted", "fix that, and repeat the command");
 }

@@ -20,16 +20,16 @@ bool cluster_release_plan(struct hand_over *h)
                             value_text(p, "resource"), value_text(p, "node"),
                             value_text(p, "obstacle"));
     }
-    if (!hand_over_check_obstacles(
+    if (!hand_over_check_no_blockers(
             h, "released",
             "fix that: start all nodes, and take resources that cannot be released "
             "offline"))
         return false;
-    schedule_announce(s, "release");
+    schedule_print_groups(s, "release");
     return true;
 }
 
-/* Probe again. That also removes Holdfast's systemd drop-ins from the nodes that ran nothing. */
+/* Probe all resources again, which also removes Holdfast's systemd drop-ins from idle nodes. */
 static void verify_release(struct hand_over *h)
 {
     struct routine *r = &h->schedule.routine;
@@ -55,7 +55,7 @@ static void verify_release(struct hand_over *h)
 static void release_reservations(struct hand_over *h)
 {
     struct routine *r = &h->schedule.routine;
-    const char *last = ""; /* The probes are sorted by resource. */
+    const char *last = ""; /* The probe results are sorted by resource. */
 
     for (uint32_t i = 0; i < h->probes.len && routine_sleep(r, 0); i++) {
         const struct value *p = &h->probes.pairs[i].value;
@@ -103,7 +103,7 @@ struct routine_result cluster_release_run(struct hand_over *h)
     tree_put(s->routine.arena, &result.document, "pacemaker_commands", commands);
     if (result.failure.reason == NULL && h->obstacles.len > 0) {
         result.failure =
-            (struct setback){"unconfirmed", hand_over_obstacles(h), ERROR_INVALID_STATE};
+            (struct setback){"unconfirmed", hand_over_join_blockers(h), ERROR_INVALID_STATE};
         result.document = *tree_merge(s->routine.arena, &result.document,
                                       TREE_OF(TREE_PAIR("outcome", tree_text("failed"))));
     }

@@ -8,7 +8,7 @@
 #include "groupmgr/groupmgr.h"
 #include "groupmgr/promotion.h"
 
-/* How long the agent may take to give the former primary its score. */
+/* How long an agent may take to give the former primary its promotion score. */
 enum { SCORE_MS_MAX = 60 * 1000 };
 
 static const struct value *find_promotion(const struct scheduled_group *g)
@@ -19,14 +19,14 @@ static const struct value *find_promotion(const struct scheduled_group *g)
     return NULL;
 }
 
-static bool is_primary(const struct scheduled_group *g)
+static bool group_has_primary(const struct scheduled_group *g)
 {
     return find_promotion(g) != NULL;
 }
 
-/* Get the setback of a group that stays offline so that no other copy is promoted. */
-static struct setback primary_unavailable(struct schedule *s, const struct scheduled_group *g,
-                                          const char *why, uint32_t code)
+/* Build the error for a group that stays offline so that no other copy is promoted. */
+static struct setback make_primary_error(struct schedule *s, const struct scheduled_group *g,
+                                         const char *why, uint32_t code)
 {
     const char *text = arena_printf(
         s->routine.arena,
@@ -37,9 +37,9 @@ static struct setback primary_unavailable(struct schedule *s, const struct sched
     return (struct setback){"primary-unavailable", text, code};
 }
 
-/* Get the node to start `g` on; NULL: the cluster chooses, unless `g` gets a setback. The record is
- * outdated for a group that has run since the stop. */
-static const char *former_node(struct schedule *s, struct scheduled_group *g, uint64_t id)
+/* Get the node that ran the group before `cluster stop`; NULL: the cluster chooses, unless
+ * g->setback is set. The recorded node is outdated if the group has run since the stop. */
+static const char *find_node_before_stop(struct schedule *s, struct scheduled_group *g, uint64_t id)
 {
     /* Stopping the group's other resources has not made another copy the primary. */
     bool may_have_run = schedule_changed_since_stop(s, g) &&
@@ -50,9 +50,9 @@ static const char *former_node(struct schedule *s, struct scheduled_group *g, ui
     VALUE_EACH (node, value_get(s->status, "nodes"))
         if (value_number(node, "id") == id)
             return value_text(node, "name");
-    if (id != 0 && is_primary(g))
-        g->setback = primary_unavailable(s, g, "the former primary's node was evicted",
-                                         ERROR_CLUSTER_NODE_NOT_FOUND);
+    if (id != 0 && group_has_primary(g))
+        g->setback = make_primary_error(s, g, "the former primary's node was evicted",
+                                        ERROR_CLUSTER_NODE_NOT_FOUND);
     return NULL;
 }
 
@@ -63,18 +63,18 @@ static bool node_is_up(const struct schedule *s, const char *node)
     return field_equals(tree_find_named(&nodes, node), "state", "Up");
 }
 
-static void schedule_if_recorded(struct schedule *s, struct scheduled_group *g,
-                                 const struct value *object)
+static void schedule_start_if_recorded(struct schedule *s, struct scheduled_group *g,
+                                       const struct value *object)
 {
     struct value owner = tree_find_sorted(&s->record, schedule_record_key(s, g, object));
 
     if (owner.type != VALUE_UINT || schedule_keeps_offline(s, g, object))
         return;
-    /* The members that ran go before their set and its spares, and so are chosen again. */
+    /* Start a set's formerly running members before the set and its spares, to keep them chosen. */
     unsigned stage = 2 * g->depth + (g->set == NULL || owner.uint == 0);
-    /* A group that the stop has not reached may have failed over since. */
+    /* A group that `cluster stop` did not get to may have failed over since. */
     bool was_stopped = field_equals(object, "persistent", "Offline");
-    const char *node = was_stopped ? former_node(s, g, owner.uint) : NULL;
+    const char *node = was_stopped ? find_node_before_stop(s, g, owner.uint) : NULL;
 
     if (object != g->view && g->calls == 0 && node != NULL)
         schedule_add(s, g, g->view, "move", stage)->action.node = node;
@@ -89,14 +89,13 @@ bool cluster_start_plan(struct schedule *s)
         struct scheduled_group *g = &s->groups[i];
 
         if (g->resources.len > 0)
-            schedule_if_recorded(s, g, g->view);
+            schedule_start_if_recorded(s, g, g->view);
         VALUE_EACH (resource, &g->resources)
-            schedule_if_recorded(s, g, resource);
+            schedule_start_if_recorded(s, g, resource);
     }
     return ok;
 }
 
-/* Warn of the nodes that are down, and return whether there are any. */
 static bool warn_of_down_nodes(struct schedule *s)
 {
     bool any = false;
@@ -119,8 +118,8 @@ static bool record_has_entry(const struct schedule *s, const struct scheduled_gr
     return tree_find_sorted(&s->record, schedule_record_key(s, g, object)).type == VALUE_UINT;
 }
 
-/* Return whether the record asks for the start of `resource`. Otherwise it was offline before this
- * stop, and its flag `stays-offline` is from an earlier stop. */
+/* Return whether `cluster stop` has recorded `resource` for a start. Otherwise the resource was
+ * already offline, and its flag `stays-offline` is from an earlier stop. */
 static bool is_start_recorded(const struct schedule *s, const struct scheduled_group *g,
                               const struct value *resource)
 {
@@ -130,7 +129,7 @@ static bool is_start_recorded(const struct schedule *s, const struct scheduled_g
         return true;
     if (set == NULL)
         return false;
-    /* The start of an original leaves out a member that is offline in a set that is online. */
+    /* Starting a set's resource skips a member that is offline while the set is online. */
     bool follows_set = field_equals(g->view, "persistent", "Online") ||
                        !field_equals(set->view, "persistent", "Online");
     const char *original = value_text(resource, "original");
@@ -156,7 +155,7 @@ static void warn_of_kept_offline(struct schedule *s, const struct scheduled_grou
 
 bool cluster_start_announce(struct schedule *s)
 {
-    schedule_announce(s, "start");
+    schedule_print_groups(s, "start");
     for (const struct scheduled_group *g = s->groups; g < s->groups + s->group_count; g++)
         if (g->set == NULL || !schedule_keeps_offline(s, g->set, g->set->view))
             warn_of_kept_offline(s, g);
@@ -172,10 +171,10 @@ static void explain_primary_failure(struct schedule *s, struct scheduled_call *c
     const char *why = arena_printf(s->routine.arena, "%s cannot be the primary again (%s)",
                                    action->node, action->setback.text);
 
-    action->setback = primary_unavailable(s, call->group, why, action->setback.code);
+    action->setback = make_primary_error(s, call->group, why, action->setback.code);
 }
 
-/* Return whether a primary can start again only with `member`, whose place a spare would keep. */
+/* Return whether the former primary needs the set member `member`, which a spare would replace. */
 static bool primary_needs_member(const struct schedule *s, const struct scheduled_group *member)
 {
     if (member->set->calls > 0 && !field_equals(member->set->view, "persistent", "Offline"))
@@ -183,12 +182,12 @@ static bool primary_needs_member(const struct schedule *s, const struct schedule
     for (const struct scheduled_call *c = s->calls; c < s->calls + s->call_count; c++) {
         struct value providers = tree_array_at(c->group->view, "providers");
 
-        if (c->action.node != NULL && is_primary(c->group) &&
+        if (c->action.node != NULL && group_has_primary(c->group) &&
             field_equals(member->view, "owner", c->action.node) &&
             tree_find_named(&providers, member->set->name) != NULL)
             return true;
     }
-    return is_primary(member);
+    return group_has_primary(member);
 }
 
 /* Hold back the start of a set or spare if a spare would replace a member that a primary needs.
@@ -206,13 +205,13 @@ static bool hold_back_spares(struct schedule *s, struct scheduled_call *call)
             continue;
         const char *why = arena_printf(
             s->routine.arena, "a spare would replace %s on the former primary's node", m->name);
-        call->action.setback = primary_unavailable(s, call->group, why, ERROR_GROUP_NOT_ONLINE);
+        call->action.setback = make_primary_error(s, call->group, why, ERROR_GROUP_NOT_ONLINE);
         return true;
     }
     return false;
 }
 
-/* Find a provider for which the start of `g` would be queued. Returns its view in `a`, or NULL. */
+/* Find a group that `g` depends on and would wait for. Returns its group.get answer, or NULL. */
 static const struct value *find_missing_provider(struct schedule *s,
                                                  const struct scheduled_group *g, struct arena *a)
 {
@@ -228,8 +227,8 @@ static const struct value *find_missing_provider(struct schedule *s,
     return NULL;
 }
 
-/* A queued start loses its target node, so a primary must not be queued. Returns whether the call
- * is held back; *ret_is_coming says whether the provider is starting. */
+/* A queued start loses its target node, so a primary's start must not be queued. Returns whether
+ * the start is held back; *ret_is_coming says whether the awaited provider group is starting. */
 static bool hold_back_primary(struct schedule *s, struct scheduled_call *call, bool *ret_is_coming)
 {
     struct arena a = {0};
@@ -261,23 +260,24 @@ static void restore_desired_state(struct schedule *s, struct action *action)
     routine_call(&s->routine, &call, s->routine.arena, &action->setback);
 }
 
-static bool begin_start(struct schedule *s, struct scheduled_call *call, uint64_t waited_ms)
+static bool try_begin_start_call(struct schedule *s, struct scheduled_call *call,
+                                 uint64_t waited_ms)
 {
     const struct scheduled_group *g = call->group;
     struct action *action = &call->action;
     bool is_coming;
 
-    if (is_primary(g) && g->setback.reason != NULL) {
+    if (group_has_primary(g) && g->setback.reason != NULL) {
         action->setback = g->setback;
         return true;
     }
     if (hold_back_spares(s, call))
         return true;
-    if (is_primary(g) && action->node != NULL && hold_back_primary(s, call, &is_coming))
+    if (group_has_primary(g) && action->node != NULL && hold_back_primary(s, call, &is_coming))
         return !is_coming || waited_ms >= SCORE_MS_MAX;
     if (action_begin(&s->routine, action) || s->routine.halt.reason != NULL)
         return true;
-    if (action->setback.code == ERROR_CANCELLED) { /* A client has taken it offline. */
+    if (action->setback.code == ERROR_CANCELLED) { /* A client took the group offline. */
         routine_print(&s->routine, "! %s stays offline: %s", action->name, action->setback.text);
         action->setback = (struct setback){0};
         return true;
@@ -288,14 +288,14 @@ static bool begin_start(struct schedule *s, struct scheduled_call *call, uint64_
         restore_desired_state(s, action);
         return true;
     }
-    if (is_primary(g) && waited_ms < SCORE_MS_MAX &&
+    if (group_has_primary(g) && waited_ms < SCORE_MS_MAX &&
         node_is_up(s, action->node != NULL ? action->node : value_text(g->view, "owner")))
         return false;
     if (g->set != NULL && g->set->calls > 0 && !primary_needs_member(s, g)) {
         routine_print(&s->routine, "! group %s cannot start, so a spare may take its place: %s",
                       g->name, action->setback.text);
         action->setback = (struct setback){0};
-    } else if (action->node != NULL && is_primary(g)) {
+    } else if (action->node != NULL && group_has_primary(g)) {
         explain_primary_failure(s, call);
     } else if (action->node != NULL) {
         routine_print(&s->routine, "! group %s cannot return to %s: %s", g->name, action->node,
@@ -308,7 +308,7 @@ static bool begin_start(struct schedule *s, struct scheduled_call *call, uint64_
     return true;
 }
 
-/* Keep only the entries whose start has failed, for the next attempt. */
+/* Keep only the failed starts in the record of `cluster stop`, for the next attempt. */
 static void remove_started_entries(struct schedule *s)
 {
     struct value started = TREE_MAP;
@@ -334,7 +334,7 @@ struct routine_result cluster_start_run(struct schedule *s)
     }
     if (s->record.len > 0) {
         s->run = stop_record_claim(&s->routine);
-        schedule_run(s, begin_start, "started");
+        schedule_run(s, try_begin_start_call, "started");
         if (s->routine.halt.reason == NULL)
             remove_started_entries(s);
     }

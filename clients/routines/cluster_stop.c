@@ -1,7 +1,7 @@
 /* `cluster stop`: records what is meant to be online, and takes it offline, dependents first.
  *
- * group.offline and group.online overwrite the desired states of a group's resources and of a
- * set's members. Where those differ, the calls and the entries are about the parts instead. */
+ * group.offline and group.online overwrite the desired states of a group's resources and of a set's
+ * members. Where those states differ, each resource or member is recorded and stopped singly. */
 #include "base/error.h"
 #include "clients/routines/routines.h"
 #include "groupmgr/promotion.h"
@@ -23,24 +23,25 @@ static unsigned count_desired(const struct scheduled_group *g)
     unsigned count = 0;
 
     VALUE_EACH (resource, &g->resources)
-        count += schedule_desires(g, resource);
+        count += resource_is_desired_online(g, resource);
     return count;
 }
 
-/* Calls for the resources of a set leave out a member that a client has taken offline. */
-static enum granularity granularity_for_member(const struct scheduled_group *m)
+/* Choose how to stop a set's member. Calls on the set's resources skip a member taken offline. */
+static enum granularity get_member_granularity(const struct scheduled_group *m)
 {
     if (is_desired_online(m->set->view) && !is_desired_online(m->view) && count_desired(m) == 0)
         return BY_RESOURCE;
     VALUE_EACH (copy, &m->resources)
-        if (schedule_desires(m, copy) !=
-            schedule_desires(m->set,
-                             tree_find_named(&m->set->resources, value_text(copy, "original"))))
+        if (resource_is_desired_online(m, copy) !=
+            resource_is_desired_online(
+                m->set, tree_find_named(&m->set->resources, value_text(copy, "original"))))
             return BY_MEMBER;
     return WHOLE;
 }
 
-static enum granularity granularity_of(const struct schedule *s, const struct scheduled_group *g)
+static enum granularity choose_stop_granularity(const struct schedule *s,
+                                                const struct scheduled_group *g)
 {
     enum granularity granularity =
         count_desired(g) == (is_desired_online(g->view) ? g->resources.len : 0) ? WHOLE
@@ -48,7 +49,7 @@ static enum granularity granularity_of(const struct schedule *s, const struct sc
 
     VALUE_EACH (member, value_get(g->view, "members")) {
         const struct scheduled_group *m = schedule_find_group(s, value_text(member, "name"));
-        enum granularity needed = m != NULL && m->set == g ? granularity_for_member(m) : WHOLE;
+        enum granularity needed = m != NULL && m->set == g ? get_member_granularity(m) : WHOLE;
 
         granularity = needed > granularity ? needed : granularity;
     }
@@ -57,7 +58,7 @@ static enum granularity granularity_of(const struct schedule *s, const struct sc
 
 /* Get the objects of `g` that `cluster start` must bring online. Leave out a resource that is
  * offline because of a provider's desired state: its start would start the provider, too. */
-static struct value resources_to_restart(struct arena *a, const struct scheduled_group *g)
+static struct value list_desired_resources(struct arena *a, const struct scheduled_group *g)
 {
     struct value desired = TREE_ARRAY;
 
@@ -66,14 +67,14 @@ static struct value resources_to_restart(struct arena *a, const struct scheduled
 
         VALUE_EACH (provider, value_get(r, "providers"))
             is_blocked |= tree_find_named(&desired, text_value(a, provider)) == NULL;
-        if (schedule_desires(g, r) && !(is_blocked && is_offline(r)))
+        if (resource_is_desired_online(g, r) && !(is_blocked && is_offline(r)))
             tree_append(a, &desired, *r);
     }
     return desired;
 }
 
-/* Get the node that runs `group`, or "". A node that only owns it may lack a primary's data.
- * A primary still runs if another resource has made its group Failed. */
+/* Get the node that runs `group`, or "". An owner that does not run the group may lack the
+ * primary's data. A primary still runs if another resource has made its group Failed. */
 static const char *node_running_group(const struct value *group)
 {
     bool runs = state_is_running(value_text(group, "state"));
@@ -84,13 +85,13 @@ static const char *node_running_group(const struct value *group)
     return runs ? value_text(group, "owner") : "";
 }
 
-/* `node` is where the group runs; "" if it does not. */
+/* Record what `cluster start` must start in a group. `node` runs the group; "" if none does. */
 static void add_record_entries(const struct schedule *s, const struct scheduled_group *g,
                                enum granularity granularity, const char *node,
                                struct value *entries)
 {
     struct arena *a = s->routine.arena;
-    struct value nodes = tree_array_at(s->status, "nodes"), desired = resources_to_restart(a, g);
+    struct value nodes = tree_array_at(s->status, "nodes"), desired = list_desired_resources(a, g);
     struct value id = tree_uint(value_number(tree_find_named(&nodes, node), "id"));
 
     if (granularity == WHOLE && desired.len > 0)
@@ -99,11 +100,11 @@ static void add_record_entries(const struct schedule *s, const struct scheduled_
         tree_put(a, entries, schedule_record_key(s, g, &desired.items[i]), id);
 }
 
-/* Groups that do not run go first. Otherwise they would start on the capacity that others free. */
+/* Take stopped groups offline first, or they would start on the capacity that other groups free. */
 static void add_offline_calls(struct schedule *s, struct scheduled_group *g,
                               enum granularity granularity)
 {
-    struct value desired = resources_to_restart(s->routine.arena, g);
+    struct value desired = list_desired_resources(s->routine.arena, g);
     unsigned stage = is_offline(g->view) ? 0 : UINT32_MAX - g->depth;
 
     if (granularity == WHOLE && (desired.len > 0 || !is_offline(g->view)))
@@ -116,7 +117,6 @@ static void add_offline_calls(struct schedule *s, struct scheduled_group *g,
     }
 }
 
-/* Read the cluster, schedule the calls, and get the entries for the record. */
 bool cluster_stop_plan(struct schedule *s)
 {
     bool ok = schedule_read(s);
@@ -124,15 +124,15 @@ bool cluster_stop_plan(struct schedule *s)
     s->entries = TREE_MAP;
     for (unsigned i = 0; ok && i < s->group_count; i++) {
         struct scheduled_group *g = &s->groups[i];
-        enum granularity of_set = g->set != NULL ? granularity_of(s, g->set) : BY_MEMBER;
+        enum granularity of_set = g->set != NULL ? choose_stop_granularity(s, g->set) : BY_MEMBER;
 
         if (of_set == BY_MEMBER) {
-            add_record_entries(s, g, granularity_of(s, g), node_running_group(g->view),
+            add_record_entries(s, g, choose_stop_granularity(s, g), node_running_group(g->view),
                                &s->entries);
-            add_offline_calls(s, g, granularity_of(s, g));
+            add_offline_calls(s, g, choose_stop_granularity(s, g));
         } else if (!is_offline(g->view) && value_number(g->set->view, "copies") <
                                                tree_array_at(g->set->view, "members").len) {
-            /* These members have the data, and spares do not. */
+            /* Record which members run: they have the data, and spares do not. */
             add_record_entries(s, g, of_set, node_running_group(g->view), &s->entries);
         }
     }
@@ -169,7 +169,7 @@ void cluster_stop_announce(struct schedule *s)
 {
     struct arena *a = s->routine.arena;
 
-    schedule_announce(s, "stop");
+    schedule_print_groups(s, "stop");
     if (cluster_mode(s->status, "roll-running") != NULL)
         routine_print(&s->routine, "! a roll is running, and goes on");
     if (tree_array_at(s->status, "maintenance").len > 0)
@@ -179,8 +179,8 @@ void cluster_stop_announce(struct schedule *s)
         routine_print(&s->routine, "! the cluster is in maintenance, and stays so");
 }
 
-/* Add to `changes` the deletion of the older entries of `g`, if a client has changed its desired
- * state since. A partly started group keeps its resources' entries: a start was interrupted. */
+/* Add to `changes` the deletion of a group's entries from an earlier stop, if a client has changed
+ * its desired state since. After an interrupted start, the resources' entries stay. */
 static void drop_outdated_entries(struct schedule *s, const struct scheduled_group *g,
                                   struct value *changes)
 {
@@ -189,7 +189,7 @@ static void drop_outdated_entries(struct schedule *s, const struct scheduled_gro
 
     if (has_calls ? !schedule_changed_since_stop(s, g) : !schedule_keeps_offline(s, g, g->view))
         return;
-    bool keeps_resources = count_desired(g) > 0 && granularity_of(s, g) == BY_RESOURCE;
+    bool keeps_resources = count_desired(g) > 0 && choose_stop_granularity(s, g) == BY_RESOURCE;
     for (uint32_t i = 0; i <= (keeps_resources ? 0 : g->resources.len); i++) {
         const char *entry =
             schedule_record_key(s, g, i == 0 ? g->view : &g->resources.items[i - 1]);
@@ -217,8 +217,8 @@ static void write_record(struct schedule *s)
         stop_record_write(&s->routine, s->run, &s->entries);
 }
 
-/* Record the present `wanted_index` of `g` and its members; without `is_known`, delete it. It is
- * absent during the stop's own call, so that a repeat never mistakes that call for a client's. */
+/* Record when the desired state of `g` and its members last changed; delete that unless `is_known`.
+ * It is absent during the stop's own call, lest a rerun take that for a client's. */
 static void record_desired_index(struct schedule *s, const struct scheduled_group *g, bool is_known)
 {
     struct value changes = TREE_MAP;
@@ -235,7 +235,7 @@ static void record_desired_index(struct schedule *s, const struct scheduled_grou
     arena_release(&a);
 }
 
-/* Find a dependent of `g` that could not be stopped. The provider's stop might kill it. */
+/* Find a dependent group that could not be stopped. Stopping its provider `g` might kill it. */
 static const char *find_running_dependent(struct schedule *s, const struct scheduled_group *g)
 {
     for (const struct scheduled_group *d = s->groups; d < s->groups + s->group_count; d++) {
@@ -250,8 +250,8 @@ static const char *find_running_dependent(struct schedule *s, const struct sched
     return NULL;
 }
 
-/* A group may fail over while its dependents stop. A start on its former node would then promote
- * an outdated copy. If the stop has `waited`, the entries may have changed once already. */
+/* A group may fail over while its dependents stop. A start on its former node would then promote an
+ * outdated copy. If the stop has `waited`, the recorded node may have changed once already. */
 static void record_current_owner(struct schedule *s, const struct scheduled_group *g, bool waited)
 {
     struct value changes = TREE_MAP;
@@ -260,7 +260,7 @@ static void record_current_owner(struct schedule *s, const struct scheduled_grou
 
     if (now != NULL &&
         (strcmp(node_running_group(now), node_running_group(g->view)) != 0 || waited))
-        add_record_entries(s, g, granularity_of(s, g), node_running_group(now), &changes);
+        add_record_entries(s, g, choose_stop_granularity(s, g), node_running_group(now), &changes);
     arena_release(&a);
     for (uint32_t i = 0; i < changes.len; i++)
         tree_put(s->routine.arena, &s->entries, changes.pairs[i].key.str, changes.pairs[i].value);
@@ -268,7 +268,7 @@ static void record_current_owner(struct schedule *s, const struct scheduled_grou
         stop_record_write(&s->routine, s->run, &changes);
 }
 
-static bool begin_stop(struct schedule *s, struct scheduled_call *call, uint64_t waited_ms)
+static bool try_begin_stop_call(struct schedule *s, struct scheduled_call *call, uint64_t waited_ms)
 {
     const char *dependent = find_running_dependent(s, call->group);
     struct action *action = &call->action;
@@ -287,10 +287,10 @@ static bool begin_stop(struct schedule *s, struct scheduled_call *call, uint64_t
     action->flags = s->routine.ignores_locks ? FLAG_IGNORE_LOCKED : 0;
     record_desired_index(s, call->group, false);
     bool is_accepted = action_begin(&s->routine, action);
-    if (s->routine.halt.code != ERROR_TIMEOUT) /* Otherwise the call may yet be applied. */
+    if (s->routine.halt.code != ERROR_TIMEOUT) /* A timed-out call may yet be applied. */
         record_desired_index(s, call->group, true);
     if (action->setback.code == ERROR_CLUSTER_RESOURCE_LOCKED_STATUS &&
-        s->routine.waits_for_locks) { /* The lock is newer than the plan. */
+        s->routine.waits_for_locks) { /* The lock was taken after planning. */
         if (!waited)
             routine_print(&s->routine, "waiting: %s", action->setback.text);
         return false;
@@ -298,7 +298,7 @@ static bool begin_stop(struct schedule *s, struct scheduled_call *call, uint64_t
     return is_accepted || action->setback.code != ERROR_INVALID_STATE || waited_ms >= BUSY_MS_MAX;
 }
 
-/* The operator is about to cut the power, so do not rely on the outcomes alone. */
+/* The operator is about to cut the power, so check the groups' states, not only call results. */
 static void verify_all_offline(struct schedule *s)
 {
     struct arena *a = s->routine.arena;
@@ -324,7 +324,7 @@ bool cluster_stop_take_offline(struct schedule *s, const char *done)
         write_record(s);
     if (r->halt.reason != NULL)
         return false;
-    schedule_run(s, begin_stop, done);
+    schedule_run(s, try_begin_stop_call, done);
     if (r->halt.reason == NULL)
         verify_all_offline(s);
     if (stop_record_write(r, s->run, &TREE_MAP) == 0 && s->entries.len > 0)

@@ -95,8 +95,8 @@ static void run_operation(struct restart *s, const char *method, const char *res
         record_failure(s, action.setback);
 }
 
-/* Return whether a root that was stopped could be started again: a paused node refuses that. */
-static bool can_start_roots(struct restart *s)
+/* Return whether stopped resources could be started singly again: a paused node refuses that. */
+static bool node_allows_resource_starts(struct restart *s)
 {
     if (value_get(s->before, "members") != NULL)
         return false;
@@ -121,8 +121,8 @@ static bool desired_state_was_changed(struct restart *s, const struct value *gro
     return field_equals(inherits ? group : resource, "persistent", "Offline");
 }
 
-/* Start the resources that ran and are Offline now. After a failure the cluster recovers the
- * dependents, so only roots are started. */
+/* Start the resources that ran and are Offline now. After a failure, start only resources without
+ * dependencies: the cluster recovers their dependents. */
 static void start_stopped_resources(struct restart *s)
 {
     const struct value *group = NULL;
@@ -142,9 +142,9 @@ static void start_stopped_resources(struct restart *s)
     }
 }
 
-static void restart_roots(struct restart *s)
+static void restart_base_resources(struct restart *s)
 {
-    bool together = s->roots.len > 1 && can_start_roots(s);
+    bool together = s->roots.len > 1 && node_allows_resource_starts(s);
     uint32_t flags = s->routine.ignores_locks ? FLAG_IGNORE_LOCKED : 0;
 
     if (together)
@@ -162,7 +162,7 @@ static void restart_roots(struct restart *s)
     s->routine.first_signal = NULL;
 }
 
-/* Read a group again, and fail unless it runs as it did. Returns {name, state, owner}. */
+/* Read a group again, and record a failure unless it runs as before. Gives {name, state, owner}. */
 static struct value verify_group_runs(struct restart *s, const struct value *before)
 {
     struct arena *a = s->routine.arena;
@@ -226,7 +226,7 @@ struct routine_result group_restart_run(struct restart *s)
     uint64_t begun_ms = clock_boot_ms();
 
     find_dependents(s, s->before);
-    restart_roots(s);
+    restart_base_resources(s);
     if (s->failure.reason == NULL)
         routine_await_groups(&s->routine, &s->dependents, false);
     return build_result(s, clock_boot_ms() - begun_ms);

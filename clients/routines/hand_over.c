@@ -72,7 +72,7 @@ void hand_over_block(struct hand_over *h, const char *format, ...)
     tree_append(a, &h->obstacles, tree_text(arena_printf(a, "%s", line)));
 }
 
-const char *hand_over_obstacles(struct hand_over *h)
+const char *hand_over_join_blockers(struct hand_over *h)
 {
     struct arena *a = h->schedule.routine.arena;
     uint32_t count = h->obstacles.len;
@@ -86,14 +86,14 @@ const char *hand_over_obstacles(struct hand_over *h)
     return text;
 }
 
-bool hand_over_check_obstacles(struct hand_over *h, const char *verb, const char *advice)
+bool hand_over_check_no_blockers(struct hand_over *h, const char *verb, const char *advice)
 {
     struct routine *r = &h->schedule.routine;
 
     if (h->obstacles.len > 0)
         r->program->refuse(
             r, NULL, ERROR_INVALID_STATE,
-            arena_printf(r->arena, "nothing was %s. %s", verb, hand_over_obstacles(h)), advice);
+            arena_printf(r->arena, "nothing was %s. %s", verb, hand_over_join_blockers(h)), advice);
     return h->obstacles.len == 0;
 }
 

@@ -1,5 +1,5 @@
-/* The commands that give Pacemaker, after a release, what the agents have recorded since the
- * adoption. With its old attributes it could demote a primary, or promote a stale copy. */
+/* Builds the crm_attribute commands that give Pacemaker the agents' current attributes after
+ * `cluster release`. With old attributes it could demote a primary, or promote a stale copy. */
 #include <inttypes.h>
 #include <sys/param.h>
 
@@ -10,10 +10,10 @@
 #include "groupmgr/promotion.h"
 
 /* An agent that finds its copies running may score the standbys above the primary, as Redis' does.
- * This is above the agents' scores, and below the INFINITY with which an operator moves a role. */
+ * This promotion score is above the agents' scores, and below an operator's INFINITY. */
 enum { PRIMARY_SCORE = 100000 };
 
-/* An empty `node` stands for the cluster, and a NULL `value` for a deletion. */
+/* Build a crm_attribute command. An empty `node` means the cluster; a NULL `value`, a deletion. */
 static struct value crm_attribute_command(struct arena *a, const char *node, const char *lifetime,
                                           const char *name, const char *value)
 {
@@ -36,7 +36,7 @@ static bool has_attribute(const struct value *all, const char *node, const char 
     return false;
 }
 
-/* Set each permanent attribute. Delete it where it is missing: Pacemaker may still have it. */
+/* Set each permanent attribute, and delete it where it is missing: Pacemaker may still have it. */
 static void add_permanent_attributes(struct hand_over *h, const struct value *all, struct value *to)
 {
     struct value names = TREE_ARRAY;
@@ -61,10 +61,10 @@ static void add_permanent_attributes(struct hand_over *h, const struct value *al
     }
 }
 
-/* Get the command that keeps the primary promoted. If its score is permanent, set that one: a
- * temporary score would hide the agent's later changes. */
-static struct value primary_score_command(struct arena *a, const struct value *all,
-                                          const struct value *probe)
+/* Build the command that keeps the primary promoted. If its promotion score is permanent, set the
+ * permanent attribute: a temporary score would hide the agent's later changes. */
+static struct value format_primary_score_command(struct arena *a, const struct value *all,
+                                                 const struct value *probe)
 {
     const char *name = arena_printf(a, SCORE_PREFIX "%s", value_text(probe, "resource"));
     const char *node = value_text(probe, "node");
@@ -91,7 +91,7 @@ struct value pacemaker_commands_show(struct hand_over *h)
     for (uint32_t i = 0; i < h->probes.len; i++)
         if (field_equals(&h->probes.pairs[i].value, "state", "promoted"))
             tree_append(r->arena, &commands,
-                        primary_score_command(r->arena, &all, &h->probes.pairs[i].value));
+                        format_primary_score_command(r->arena, &all, &h->probes.pairs[i].value));
     if (commands.len > 0)
         routine_print(r, "! if Pacemaker takes over, run these commands before you end its "
                          "maintenance mode, or it may demote a primary or promote a stale copy:");

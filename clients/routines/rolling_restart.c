@@ -22,7 +22,7 @@ static struct value read_roles(struct routine *r, const struct value *resource, 
 }
 
 /* Rate how many copies are promoted or can take over. Only the sum counts, because some agents pass
- * a single score from standby to standby. */
+ * a single promotion score from standby to standby. */
 static unsigned redundancy_score(const struct value *roles)
 {
     unsigned sum = 0;
@@ -33,8 +33,8 @@ static unsigned redundancy_score(const struct value *roles)
     return sum;
 }
 
-/* Get the running plain groups that need the set of `resource` on their own node. A promotion
- * stays with its copy, since a switchover is a risk of its own. */
+/* Get the running plain groups that have a same-node dependency on the set of `resource`. A
+ * promotion is left out, and stays with its copy, since a switchover is itself a risk. */
 static struct value read_colocated_groups(struct routine *r, const struct value *resource)
 {
     const char *set = value_text(resource, "group");
@@ -57,8 +57,8 @@ static bool is_on_node_of_copy(const struct value *group, const char *copy)
     return field_equals(group, "owner", strchr(copy, '@') + 1);
 }
 
-/* Move the groups that are colocated with the copy at `at` to a copy that has restarted, or else to
- * any. A group that the cluster refuses to move stops and starts with its copy. */
+/* Move the groups that are colocated with the copy at index `at` to a copy that has restarted, or
+ * else to any copy. A group that the cluster refuses to move stops and starts with its copy. */
 static struct setback move_colocated_groups(struct routine *r, const struct value *resource,
                                             const struct value *copies, uint32_t at)
 {
@@ -97,7 +97,7 @@ static struct setback await_health_check(struct routine *r, struct action *resta
         lasts = now == NULL || (field_equals(now, "state", "Online") &&
                                 value_number(now, "since_ms") == value_number(started, "since_ms"));
         waits = value_is_true(now, "awaits_check");
-        action_show_notice(r, restart, now);
+        print_wait_reason(r, restart, now);
         arena_release(&a);
     }
     return (struct setback){
@@ -139,7 +139,7 @@ static struct setback restart_copy(struct routine *r, const struct value *resour
 
 /* Get the running copies in restart order: those with colocated groups late, the promoted ones
  * last. A copy that may still run on a lost node is left out, since it cannot be restarted. */
-static struct value order_copies(struct routine *r, const struct value *resource)
+static struct value list_copies_in_restart_order(struct routine *r, const struct value *resource)
 {
     enum { FREE, FOLLOWED, PROMOTED };
     struct arena *a = r->arena;
@@ -164,7 +164,7 @@ static struct value order_copies(struct routine *r, const struct value *resource
 }
 
 /* Append the standbys that need a second restart: a standby cannot lower some limits before its
- * primary has. Its report of that may be late. */
+ * primary has. The standby may report that need with a delay. */
 static void add_second_restarts(struct routine *r, const struct value *resource,
                                 struct value *copies)
 {
@@ -184,7 +184,7 @@ struct routine_result rolling_restart_run(struct routine *r, const struct value 
 {
     struct arena *a = r->arena;
     const char *name = value_text(resource, "name");
-    struct value copies = order_copies(r, resource), left = TREE_ARRAY;
+    struct value copies = list_copies_in_restart_order(r, resource), left = TREE_ARRAY;
     struct routine_result result = {.document = tree_map_of(a, "name", tree_text(name))};
 
     if (copies.len == 0)

@@ -44,8 +44,8 @@ const char *routine_failure_text(struct routine *r, const struct setback *s, con
                         standing);
 }
 
-static struct setback setback_copy(struct routine *r, const char *reason, const char *text,
-                                   uint32_t code)
+static struct setback copy_step_failure(struct routine *r, const char *reason, const char *text,
+                                        uint32_t code)
 {
     struct arena *a = r->arena;
 
@@ -71,13 +71,13 @@ const struct value *routine_call(struct routine *r, struct call *call, struct ar
             : arena_printf(a, "%s%s%s", error_text(o->code), detail[0] != '\0' ? ": " : "", detail);
 
     if (!o->from_node || o->code == ERROR_TIMEOUT || code_is_transient(o->code))
-        r->halt = setback_copy(
+        r->halt = copy_step_failure(
             r, o->code == ERROR_TIMEOUT && r->deadline_ms != 0 ? "timeout" : "unreachable", text,
             o->code);
     else if (refusal != NULL)
-        *refusal = setback_copy(r, o->reason.word, text, o->code);
+        *refusal = copy_step_failure(r, o->reason.word, text, o->code);
     else if (r->halt.reason == NULL)
-        r->halt = setback_copy(r, o->reason.word, text, o->code);
+        r->halt = copy_step_failure(r, o->reason.word, text, o->code);
     return NULL;
 }
 
@@ -121,14 +121,14 @@ bool action_begin(struct routine *r, struct action *action)
     return action->index != 0;
 }
 
-/* Return whether the action waits for something that may never come, and note that. */
+/* Return whether an operation waits for something that may never come, and record that error. */
 static bool action_is_stuck(struct routine *r, struct action *action, const struct value *operation,
                             struct arena *a)
 {
     if (action->group == NULL || clock_boot_ms() - action->begun_ms < ROUTINE_PATIENCE_MS)
         return false;
     if (value_is_true(operation, "queued"))
-        action->setback = setback_copy(
+        action->setback = copy_step_failure(
             r, value_text(operation, "wait"),
             arena_printf(a, "the start is queued: %s", value_text(operation, "wait_text")),
             ERROR_IO_PENDING);
@@ -138,8 +138,8 @@ static bool action_is_stuck(struct routine *r, struct action *action, const stru
     return action->setback.reason != NULL;
 }
 
-/* Return whether an action whose outcome the node does not have is over, going by the state. */
-static bool action_is_over_by_state(struct routine *r, struct action *action, struct arena *a)
+/* Decide from the object's state whether an operation is over, if the node has no outcome. */
+static bool state_shows_action_is_over(struct routine *r, struct action *action, struct arena *a)
 {
     if (action->group == NULL)
         return !field_equals(routine_read(r, "node.get", action->name, a), "drain", "in-progress");
@@ -147,9 +147,9 @@ static bool action_is_over_by_state(struct routine *r, struct action *action, st
     if (!group_is_settled(a, group) || value_get_map(group, "operation") != NULL)
         return action_is_stuck(r, action, value_get_map(group, "operation"), a);
     if (find_unstopped_resource(group) != NULL)
-        action->setback =
-            setback_copy(r, "stayed-online", text_failed_stop(a, find_unstopped_resource(group)),
-                         ERROR_RESOURCE_FAILED);
+        action->setback = copy_step_failure(r, "stayed-online",
+                                            text_failed_stop(a, find_unstopped_resource(group)),
+                                            ERROR_RESOURCE_FAILED);
     else if (field_equals(group, "state", "Failed"))
         action->setback = (struct setback){"failed", "the group is Failed", ERROR_RESOURCE_FAILED};
     return true;
@@ -167,17 +167,17 @@ static bool action_is_over(struct routine *r, struct action *action, struct aren
     enum outcome_stage stage = outcome_stage(answer);
 
     if (stage == STAGE_MISSING || (action->group == NULL && !outcome_is_of_drain(answer)))
-        return action_is_over_by_state(r, action, a);
+        return state_shows_action_is_over(r, action, a);
     if (stage != STAGE_DECIDED)
         return action_is_stuck(r, action, answer, a);
     if (value_number(answer, "code") != 0)
         action->setback =
-            setback_copy(r, value_text(answer, "outcome"), value_text(answer, "message"),
-                         (uint32_t)value_number(answer, "code"));
+            copy_step_failure(r, value_text(answer, "outcome"), value_text(answer, "message"),
+                              (uint32_t)value_number(answer, "code"));
     return true;
 }
 
-void action_show_notice(struct routine *r, struct action *action, const struct value *resource)
+void print_wait_reason(struct routine *r, struct action *action, const struct value *resource)
 {
     const char *text = value_text(value_get(resource, "notice"), "text");
 
@@ -199,7 +199,7 @@ bool action_await(struct routine *r, struct action *action)
 
         over = action_is_over(r, action, &a);
         if (!over && action->notice != NULL)
-            action_show_notice(r, action, routine_read(r, "resource.get", action->name, &a));
+            print_wait_reason(r, action, routine_read(r, "resource.get", action->name, &a));
         arena_release(&a);
     }
     return r->halt.reason == NULL && action->setback.reason == NULL;
@@ -241,7 +241,7 @@ void routine_await_groups(struct routine *r, const struct value *before, bool sa
 {
     uint64_t idle_ms = 0;
 
-    /* A group that was passed may stop again with its provider, so go round until none waits. */
+    /* A group found running may stop again with its provider, so loop until all run in one pass. */
     for (uint32_t i = 0, passed = 0;
          passed < before->len && idle_ms < ROUTINE_PATIENCE_MS && r->halt.reason == NULL;) {
         struct arena a = {0};

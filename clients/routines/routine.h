@@ -13,10 +13,10 @@
 #include "clients/common/call.h"
 
 enum { ROUTINE_POLL_MS = 75, ROUTINE_LINE_BYTES = 2048 };
-/* How long to wait for something that no running operation promises, such as an agent's score. */
+/* How long to wait for what no running operation will bring about, such as a promotion score. */
 enum { ROUTINE_PATIENCE_MS = 10000 };
 
-/* Why a step has failed. `reason` is a fixed word; NULL: no failure. Texts are in `arena`. */
+/* Why a step has failed. `reason` is a fixed word, or NULL for no failure. Texts: in the arena. */
 struct setback {
     const char *reason, *text;
     uint32_t code;
@@ -25,12 +25,12 @@ struct setback {
 struct routine;
 
 struct routine_program {
-    /* Make `call`, release it and set its outcome. Returns the answer in `a`, or NULL. Reports
-     * nothing. */
+    /* Send the API call, release it and set its outcome. Returns the answer, allocated in the arena
+     * `a`, or NULL. Prints no error. */
     const struct value *(*call)(struct routine *r, struct call *call, struct arena *a);
-    /* While planning: make `call` likewise, but report a failure that it does not tolerate. */
+    /* Send an API call during planning, and report any error that the call does not tolerate. */
     bool (*read)(struct routine *r, struct call *call, const struct value **ret);
-    /* While planning: report why the routine does not begin. `about` may be NULL. */
+    /* Report, during planning, why the routine cannot begin. `about` may be NULL. */
     void (*refuse)(struct routine *r, const char *about, uint32_t code, const char *text,
                    const char *advice);
     /* Show a line of progress. A warning begins with "! ". */
@@ -39,7 +39,7 @@ struct routine_program {
     bool (*sleep)(struct routine *r, unsigned ms);
 };
 
-/* The program sets the first six members. */
+/* The state of a multi-step operation. The calling program sets the first six members. */
 struct routine {
     const struct routine_program *program;
     void *data; /* For the program. */
@@ -47,17 +47,17 @@ struct routine {
     uint64_t deadline_ms; /* By clock_boot_ms(); 0: none. */
     bool ignores_locks, waits_for_locks;
     struct setback halt;
-    /* If set, the first signal only prints this line, and does not halt the routine. */
+    /* If not NULL, the first signal only prints this text, and does not halt the routine. */
     const char *first_signal;
 };
 
 /* The result of a routine. It has failed if it is halted, or if `failure` has a reason. */
 struct routine_result {
-    struct value document; /* For programs; nil: the routine has not begun. */
+    struct value document; /* The result as JSON; nil: the routine has not begun. */
     const char *success;   /* The message to print unless the routine has failed. */
     struct setback failure;
     const char *about;    /* "group web"; may be NULL. */
-    const char *standing; /* A sentence that says how things stand after a failure. */
+    const char *standing; /* A sentence on the cluster's state after a failure. */
     const char *advice;
 };
 
@@ -73,54 +73,52 @@ enum {
     FLAG_FAILBACK_NOW = 0x1,
 };
 
-/* One changing call. The caller sets the first six members. */
+/* One API call that starts an operation. The caller sets the first six members. */
 struct action {
     const char *method, *name;
     const char *group; /* The group concerned; may be NULL. */
     const char *node;  /* May be NULL. */
     uint32_t flags;
-    const char *notice;       /* The last printed notice of resource `name`; NULL: print none. */
-    uint64_t index, begun_ms; /* Of the accepted call; 0: not accepted. */
+    const char *notice;       /* The resource's status text printed last; NULL: print none. */
+    uint64_t index, begun_ms; /* The accepted call's log index and time; 0: not accepted. */
     struct setback setback;
 };
 
-/* Get the `outcome` for JSON: "done", "failed", or the reason of the halt. */
+/* Get the routine's result for JSON output: "done", "failed", or why it was halted. */
 const char *routine_outcome(const struct routine *r, const struct setback *failure);
-/* Get the error message: the text of `s`, followed by the sentence `standing`. */
+/* Build an error message: the failure's text, then `standing`, a sentence on the present state. */
 const char *routine_failure_text(struct routine *r, const struct setback *s, const char *standing);
 
-/* Have the program show a line of progress. */
 void routine_print(struct routine *r, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /* Sleep for `ms`. Returns false if the routine is halted. */
 bool routine_sleep(struct routine *r, unsigned ms);
-/* Make `call` even after a halt, and release it. Returns the answer in `a`, or NULL. A refusal goes
- * to `refusal`; if that is NULL, or no node answers, the failure halts the routine. */
+/* Send an API call, even if the routine is halted, and release it. Returns the answer or NULL. A
+ * node's error goes to `refusal`; if that is NULL, or no node answers, the routine is halted. */
 const struct value *routine_call(struct routine *r, struct call *call, struct arena *a,
                                  struct setback *refusal);
-/* Read `method` into `a`. `name` may be NULL. A failure halts the routine, and gives NULL. */
+/* Send a read-only API call; `name` may be NULL. A failure halts the routine, and gives NULL. */
 const struct value *routine_read(struct routine *r, const char *method, const char *name,
                                  struct arena *a);
-/* Read group.get into `a`. Returns NULL if the group is gone, or no node answers. */
+/* Read a group into the arena `a`. Returns NULL if the group is gone, or no node answers. */
 const struct value *routine_read_group(struct routine *r, const char *name, struct arena *a);
 
-/* Make the call; `node.pause` drains. Returns whether the cluster has accepted it. */
+/* Send the action's API call (node.pause with a drain). Returns whether the cluster accepted it. */
 bool action_begin(struct routine *r, struct action *action);
-/* Wait for the outcome of an accepted call, and return whether it is done. If the group is still
- * queued, or may run on a lost node, after ROUTINE_PATIENCE_MS, give up with ERROR_IO_PENDING. */
+/* Wait for the outcome of an accepted API call, and return whether it succeeded. Give up with
+ * ERROR_IO_PENDING if the group is queued, or may run on a lost node, after ROUTINE_PATIENCE_MS. */
 bool action_await(struct routine *r, struct action *action);
-/* Show the notice with which `resource` explains a wait, if it is new. */
-void action_show_notice(struct routine *r, struct action *action, const struct value *resource);
+/* Print the status text with which a starting resource explains a wait, if the text is new. */
+void print_wait_reason(struct routine *r, struct action *action, const struct value *resource);
 
-/* Return whether an operation runs anywhere in the cluster. The answer is read into `a`. */
+/* Return whether an operation runs anywhere in the cluster. Allocates in the arena `a`. */
 bool any_operation_is_running(struct routine *r, struct arena *a);
-/* Return whether `state` is Online or PartialOnline. */
 bool state_is_running(const char *state);
-/* Return whether `group` runs as fully as it did in `before`. Both are answers about one group. */
+/* Return whether a group is Online, or in the same state as in its earlier snapshot `before`. */
 bool group_runs_as_before(const struct value *group, const struct value *before);
-/* Wait until each group of the array `before` runs as it did, and with `same_owner` where it did.
- * Gives up when no operation has run in the cluster for ROUTINE_PATIENCE_MS in total, or at once
- * for a group that has failed and does not recover. */
+/* Wait until each group of the array `before` runs as it did, and with `same_owner` on the same
+ * node. Gives up when no operation has run in the cluster for ROUTINE_PATIENCE_MS in total, or at
+ * once for a group that has failed and does not recover. */
 void routine_await_groups(struct routine *r, const struct value *before, bool same_owner);
 
 #endif

@@ -28,13 +28,13 @@ static unsigned dependency_depth(const struct schedule *s, struct scheduled_grou
     return g->depth;
 }
 
-static void add_after_providers(struct arena *a, struct scheduled_group *g, const struct value *all,
-                                const struct value *resource)
+static void add_resource_after_its_providers(struct arena *a, struct scheduled_group *g,
+                                             const struct value *all, const struct value *resource)
 {
     if (resource == NULL || tree_find_named(&g->resources, value_text(resource, "name")) != NULL)
         return;
     VALUE_EACH (provider, value_get(resource, "providers"))
-        add_after_providers(a, g, all, tree_find_named(all, text_value(a, provider)));
+        add_resource_after_its_providers(a, g, all, tree_find_named(all, text_value(a, provider)));
     tree_append(a, &g->resources, *resource);
 }
 
@@ -75,7 +75,7 @@ bool schedule_read(struct schedule *s)
         struct value all = tree_array_at(g->view, "resources");
         g->resources = TREE_ARRAY;
         VALUE_EACH (item, &all)
-            add_after_providers(a, g, &all, item);
+            add_resource_after_its_providers(a, g, &all, item);
         tree_put(a, &s->positions, g->name, tree_uint(i));
     }
     tree_sort(&s->positions);
@@ -86,7 +86,7 @@ bool schedule_read(struct schedule *s)
     return stop_record_read(&s->routine, &s->record);
 }
 
-bool schedule_desires(const struct scheduled_group *g, const struct value *resource)
+bool resource_is_desired_online(const struct scheduled_group *g, const struct value *resource)
 {
     bool inherits = field_equals(resource, "persistent", "inherited");
 
@@ -115,7 +115,7 @@ bool schedule_changed_since_stop(const struct schedule *s, const struct schedule
 bool schedule_keeps_offline(const struct schedule *s, const struct scheduled_group *g,
                             const struct value *object)
 {
-    if (value_get(s->status, "modes") == NULL) /* COMPAT(978ad1f4): the daemon does not know. */
+    if (value_get(s->status, "modes") == NULL) /* COMPAT(978ad1f4): no `at_cluster_start`. */
         return schedule_changed_since_stop(s, g) && field_equals(g->view, "state", "Offline") &&
                field_equals(g->view, "persistent", "Offline");
     if (object != g->view)
@@ -124,7 +124,7 @@ bool schedule_keeps_offline(const struct schedule *s, const struct scheduled_gro
            count_at_cluster_start(g->view, "stays-offline") == g->resources.len;
 }
 
-void schedule_announce(struct schedule *s, const char *verb)
+void schedule_print_groups(struct schedule *s, const char *verb)
 {
     enum { NAMED_MAX = 20 };
     const char *names = "";
@@ -156,7 +156,7 @@ struct scheduled_call *schedule_add(struct schedule *s, struct scheduled_group *
     return &s->calls[s->call_count++];
 }
 
-/* Within a batch, higher priorities go first: they get the capacity. */
+/* Within a batch, groups of higher priority go first, so that they get the nodes' capacity. */
 static int compare_calls(const void *left, const void *right)
 {
     const struct scheduled_call *a = left, *b = right;

@@ -55,7 +55,7 @@ static void write_step(struct sink *s, const char *verb, const char *name, struc
     sink_end(s);
 }
 
-/* Begin a write. The caller adds `count` steps to the sink that is returned. */
+/* Begin a registry write to the stop record. The caller adds `count` steps to the returned sink. */
 static struct sink *begin_write(struct call *call, uint64_t run, uint32_t count)
 {
     call_init(call, "registry.write", true);

@@ -199,7 +199,7 @@ int cli_call(struct cli *cli, struct call *call, const char *about, struct arena
     if (cli->refused != 0 && ((call->tolerates != NULL && call->tolerates(outcome.code)) ||
                               (call->explain != NULL && call->explain(cli, outcome.code))))
         return CLI_FAILED;
-    return outcome.code == 0 ? CLI_DONE : exit_status_report(cli, about, &outcome);
+    return outcome.code == 0 ? CLI_DONE : report_failed_call(cli, about, &outcome);
 }
 
 void cli_warn_of_silent_nodes(const struct cli *cli)

@@ -143,7 +143,7 @@ int params_group_set(struct cli *cli, struct call *call);    /* Also for group.c
 int params_group_change(struct cli *cli, struct call *call); /* Refuses to set nothing. */
 int params_resource_online(struct cli *cli, struct call *call);
 int params_resource_offline(struct cli *cli, struct call *call);
-int params_attribute_set(struct cli *cli, struct call *call);
+int build_attribute_set_params(struct cli *cli, struct call *call);
 
 /* ---------------------------------------------------------------- changes */
 

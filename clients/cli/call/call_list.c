@@ -1,4 +1,3 @@
-/* Reads lists, page by page. */
 #include <string.h>
 
 #include "clients/cli/call/call.h"
@@ -41,7 +40,7 @@ static int read_all_pages(struct cli *cli, const struct list_call *l, bool sets,
     return CLI_DONE;
 }
 
-/* COMPAT(level 3): older nodes refuse `sets`. So ask for them only if the list ends with copies. */
+/* COMPAT(level 3): older nodes refuse `sets`, so send it only if the list ends with a copy. */
 int cli_read_list(struct cli *cli, const struct list_call *l, const struct value **ret)
 {
     int status = read_all_pages(cli, l, false, ret);

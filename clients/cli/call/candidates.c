@@ -37,7 +37,6 @@ static const struct value *read_name_list(const struct candidates *c, const char
     return cli_read_list(c->cli, &call, &list) == CLI_DONE ? list : NULL;
 }
 
-/* Offer the text that each item of `list` has under `key`. */
 static void offer_each_field(const struct candidates *c, const struct value *list, const char *key)
 {
     VALUE_EACH (item, list) {
@@ -50,7 +49,7 @@ static void offer_each_field(const struct candidates *c, const struct value *lis
 /* Offer resources as NAME, or as GROUP/NAME once a slash has been typed. */
 static void offer_resources(const struct candidates *c)
 {
-    const char *slash = strrchr(c->prefix, '/'); /* The last slash: GROUP may contain some, too. */
+    const char *slash = strrchr(c->prefix, '/'); /* The group's name may contain slashes, too. */
     const struct value *list =
         read_name_list(c, "resource.list", slash != NULL ? slash + 1 : c->prefix);
 
@@ -70,7 +69,7 @@ static void offer_operations(const struct candidates *c)
         c->take(text_field(&c->cli->arena, operation, "id"), c->data);
 }
 
-void candidates_of_kind(const struct candidates *c, enum word_kind kind)
+void candidates_offer_names(const struct candidates *c, enum word_kind kind)
 {
     const struct value *list;
 
@@ -103,9 +102,9 @@ void candidates_of_kind(const struct candidates *c, enum word_kind kind)
         offer_each_field(c, read_stale(c, "invitation.list", NULL), "id");
         break;
     case WORD_ANYTHING:
-        candidates_of_kind(c, WORD_GROUP);
-        candidates_of_kind(c, WORD_NODE);
-        candidates_of_kind(c, WORD_RESOURCE);
+        candidates_offer_names(c, WORD_GROUP);
+        candidates_offer_names(c, WORD_NODE);
+        candidates_offer_names(c, WORD_RESOURCE);
         break;
     case WORD_NONE:
     case WORD_FILE: /* The shell completes files itself. */
@@ -114,13 +113,13 @@ void candidates_of_kind(const struct candidates *c, enum word_kind kind)
     }
 }
 
-void candidates_fence_devices(const struct candidates *c)
+void candidates_offer_fence_devices(const struct candidates *c)
 {
     offer_each_field(c, value_get_array(read_stale(c, "fence.list", NULL), "devices"), "name");
 }
 
 /* Offer the fence agents of the node that the command talks to. */
-void candidates_fence_agents(const struct candidates *c)
+void candidates_offer_fence_agents(const struct candidates *c)
 {
     offer_each_field(c, read_stale(c, "fence.agents", NULL), "name");
 }
@@ -140,7 +139,7 @@ static const struct value *read_registry_key(const struct candidates *c, const c
     return cli_call(c->cli, &call, NULL, &c->cli->arena, &result) == CLI_DONE ? result : NULL;
 }
 
-void candidates_registry_keys(const struct candidates *c)
+void candidates_offer_registry_keys(const struct candidates *c)
 {
     struct arena *a = &c->cli->arena;
     const char *last = strrchr(c->prefix, '\\'), *name;
@@ -151,15 +150,15 @@ void candidates_registry_keys(const struct candidates *c)
             c->take(arena_printf(a, "%s%s%s", parent, last != NULL ? "\\" : "", name), c->data);
 }
 
-void candidates_registry_values(const struct candidates *c, const char *key)
+void candidates_offer_registry_values(const struct candidates *c, const char *key)
 {
     offer_each_field(c, value_get_array(read_registry_key(c, key), "values"), "name");
 }
 
 /* ----------------------------------------------------------------- properties */
 
-/* Offer the properties of a type, except those in `set`. If `set` is NULL, also offer the
- * properties that all resources have. */
+/* Offer the property names of a resource type, except those in the map `set`. If `set` is NULL,
+ * also offer the properties that all resources have. */
 static void offer_type_properties(const struct candidates *c, const char *type,
                                   const struct value *set)
 {
@@ -179,11 +178,11 @@ static void offer_builtin_properties(const struct candidates *c)
 {
     struct property_info info;
 
-    for (unsigned i = 0; property_at(properties_noun(c->cli), NULL, i, &info); i++)
+    for (unsigned i = 0; property_at(properties_object_kind(c->cli), NULL, i, &info); i++)
         c->take(info.name, c->data);
 }
 
-void candidates_properties(const struct candidates *c)
+void candidates_offer_properties(const struct candidates *c)
 {
     const struct cli *cli = c->cli;
     const struct value *object, *properties;
@@ -213,15 +212,15 @@ void candidates_properties(const struct candidates *c)
         offer_type_properties(c, type, properties);
 }
 
-const struct measure *candidates_named_values(const struct candidates *c, const char *property)
+const struct measure *candidates_get_named_values(const struct candidates *c, const char *property)
 {
-    const char *noun = properties_noun(c->cli);
+    const char *noun = properties_object_kind(c->cli);
     struct property_info *info = arena_alloc(&c->cli->arena, sizeof *info);
 
     if (!property_find(noun, NULL, property, info)) {
         limit_lookup_time(c->cli);
         if (!property_may_need_type(property) ||
-            !property_find(noun, properties_type(c->cli), property, info))
+            !property_find(noun, properties_resource_type(c->cli), property, info))
             return NULL;
     }
     return info->measure.words != NULL ? &info->measure : NULL;

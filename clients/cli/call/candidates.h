@@ -16,17 +16,17 @@ struct candidates {
     void *data;
 };
 
-/* Find the names of `kind`: none if the cluster does not know such names. */
-void candidates_of_kind(const struct candidates *c, enum word_kind kind);
-void candidates_fence_devices(const struct candidates *c);
-void candidates_fence_agents(const struct candidates *c);
-/* Find the subkeys, as paths, of the key that the prefix names up to its last backslash. */
-void candidates_registry_keys(const struct candidates *c);
-void candidates_registry_values(const struct candidates *c, const char *key);
+/* Offer the names of all objects of `kind`; nothing for kinds that the cluster does not store. */
+void candidates_offer_names(const struct candidates *c, enum word_kind kind);
+void candidates_offer_fence_devices(const struct candidates *c);
+void candidates_offer_fence_agents(const struct candidates *c);
+/* Offer the subkeys' paths of the registry key that c->prefix names up to its last backslash. */
+void candidates_offer_registry_keys(const struct candidates *c);
+void candidates_offer_registry_values(const struct candidates *c, const char *key);
 /* Find the properties of the object that the command line is about. If the object does not exist
  * yet, find the properties that it will have. */
-void candidates_properties(const struct candidates *c);
+void candidates_offer_properties(const struct candidates *c);
 /* Get the names, such as "never", that this property takes in place of numbers; NULL: none. */
-const struct measure *candidates_named_values(const struct candidates *c, const char *property);
+const struct measure *candidates_get_named_values(const struct candidates *c, const char *property);
 
 #endif

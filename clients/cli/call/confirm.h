@@ -1,4 +1,4 @@
-/* The question before a command interrupts services or deletes something. */
+/* Asks for confirmation before a command interrupts services or deletes something. */
 #ifndef HOLDFAST_CLIENTS_CLI_CALL_CONFIRM_H
 #define HOLDFAST_CLIENTS_CLI_CALL_CONFIRM_H
 

@@ -39,8 +39,8 @@ static bool environment_has_hosts(struct cli *cli, const char *path)
            address_list_parse(path, PORT_DEFAULT, &cli->addresses) == 0;
 }
 
-/* Take the addresses of the login `name`, or (NULL) of the user's only one. Returns whether there
- * is such a login; if not, cli->no_login says why. */
+/* Use the node addresses of the saved login `name`, or (NULL) of the user's only login. Returns
+ * whether there is such a login; if not, cli->no_login says why. */
 static bool use_saved_login(struct cli *cli, const char *name)
 {
     char *why = NULL;

@@ -1,4 +1,4 @@
-/* Which nodes the command asks, and its connection to one of them. */
+/* Chooses the nodes that the command contacts, and connects to one of them. */
 #ifndef HOLDFAST_CLIENTS_CLI_CALL_CONNECT_H
 #define HOLDFAST_CLIENTS_CLI_CALL_CONNECT_H
 
@@ -16,9 +16,9 @@ int connect_choose_addresses(struct cli *cli);
 uint32_t connect_to_node(struct cli *cli, unsigned timeout_ms, unsigned besides, struct arena *a,
                          const char **ret_why);
 void cli_disconnect(struct cli *cli);
-/* Make the next call try the first of cli->addresses first, and list them all in cli->where. */
+/* Restart connection attempts at the first of cli->addresses, and list them all in cli->where. */
 void cli_reset_address_order(struct cli *cli);
-/* Add the addresses of `nodes`, the answer to node.list or NULL, to those that are asked. */
+/* Add the addresses of `nodes`, the answer to node.list or NULL, to cli->addresses. */
 void cli_learn_addresses(struct cli *cli, const struct value *nodes);
 
 #endif

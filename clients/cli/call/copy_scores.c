@@ -12,18 +12,17 @@ int64_t copy_score(const struct value *copy)
     return score[0] >= '0' && score[0] <= '9' ? strtoll(score, NULL, 10) : -1;
 }
 
-static bool is_standby(const struct value *copy)
+static bool copy_is_unpromoted(const struct value *copy)
 {
     return field_equals(copy, "role", "unpromoted");
 }
 
 bool copy_is_behind(const struct value *copy)
 {
-    return is_standby(copy) && copy_score(copy) < 0;
+    return copy_is_unpromoted(copy) && copy_score(copy) < 0;
 }
 
-/* Return whether two names are equal up to their "@NODE". */
-static bool have_same_original(const char *first, const char *second)
+static bool copy_names_have_same_base(const char *first, const char *second)
 {
     size_t len = strcspn(first, "@");
 
@@ -33,17 +32,18 @@ static bool have_same_original(const char *first, const char *second)
 bool copy_is_outscored(const struct value *resources, const struct value *copy)
 {
     VALUE_EACH (other, resources)
-        if (is_standby(other) && copy_score(other) > copy_score(copy) &&
-            have_same_original(value_text(other, "name"), value_text(copy, "name")))
+        if (copy_is_unpromoted(other) && copy_score(other) > copy_score(copy) &&
+            copy_names_have_same_base(value_text(other, "name"), value_text(copy, "name")))
             return true;
     return false;
 }
 
-static bool set_is_outscored(const struct value *resources, const char *set, const char *node)
+static bool other_standby_has_higher_score(const struct value *resources, const char *set,
+                                           const char *node)
 {
     VALUE_EACH (copy, resources)
-        if (is_standby(copy) && name_equal(value_text(copy, "owner"), node) &&
-            have_same_original(value_text(copy, "group"), set) &&
+        if (copy_is_unpromoted(copy) && name_equal(value_text(copy, "owner"), node) &&
+            copy_names_have_same_base(value_text(copy, "group"), set) &&
             copy_is_outscored(resources, copy))
             return true;
     return false;
@@ -60,7 +60,7 @@ bool failback_is_outscored(const struct value *groups, const struct value *resou
         if (!field_equals(p, "kind", "same-node"))
             continue;
         if (value_is_true(p, "implied")
-                ? set_is_outscored(resources, name, node)
+                ? other_standby_has_higher_score(resources, name, node)
                 : failback_is_outscored(groups, resources, tree_find_named(groups, name), node))
             return true;
     }

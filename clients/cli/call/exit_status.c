@@ -21,7 +21,7 @@ const char refused_node_remedy[] =
  * resources"), which says little alone. So put the meaning of the code before the message,
  * unless the message already begins with it. Leave the message out if it only repeats the name in
  * `about` ("group Demo"). */
-static const char *refusal_text(struct arena *a, const char *about, const struct call_outcome *o)
+static const char *format_error(struct arena *a, const char *about, const struct call_outcome *o)
 {
     const char *text = error_text(o->code);
     const char *name = about == NULL || strchr(about, ' ') == NULL ? "" : strchr(about, ' ') + 1;
@@ -47,10 +47,10 @@ static bool uses_default_socket(const struct cli *cli)
            (socket == NULL || socket[0] == '\0');
 }
 
-static const char *advice_if_unreachable(const struct cli *cli, uint32_t code)
+static const char *choose_advice_for_unreachable_node(const struct cli *cli, uint32_t code)
 {
     if (code == ERROR_ACCESS_DENIED && !cli->addresses.items[0].is_unix)
-        return ""; /* A login has refused the node, and its message has the remedy. */
+        return ""; /* The saved login distrusts the node, and the message has the remedy. */
     if (code != RPC_S_SERVER_UNAVAILABLE && code != RPC_S_CALL_FAILED)
         return NULL;
     if (!uses_default_socket(cli) || cli->login.folder[0] != '\0')
@@ -88,9 +88,8 @@ static bool has_verb(const struct command *c, const char *verb)
     return c->verb != NULL && strcmp(c->verb, verb) == 0;
 }
 
-/* Get advice that fits the command. Returns NULL to use the general advice from the table of
- * codes. */
-static const char *advice_for_command(struct cli *cli, const struct call_outcome *o)
+/* Get error advice specific to the command; NULL selects the error code's general advice. */
+static const char *choose_advice_for_command(struct cli *cli, const struct call_outcome *o)
 {
     const struct command *c = cli->command;
     struct arena *a = &cli->arena;
@@ -114,10 +113,10 @@ static const char *advice_for_command(struct cli *cli, const struct call_outcome
     case ERROR_BUSY:
     case ERROR_IO_DEVICE: /* The message has the remedy. */
         return strcmp(c->noun, "disk") == 0 ? "" : NULL;
-    case ERROR_NOT_ENOUGH_QUOTA: /* The general advice is about resources. */
+    case ERROR_NOT_ENOUGH_QUOTA: /* The error code's general advice fits only resources. */
         return strcmp(c->noun, "registry") == 0 ? "" : NULL;
     case ERROR_ACCESS_DENIED:
-        /* The general advice is to be root. That helps only on a Unix socket. */
+        /* The error code's general advice, to be root, helps only on a Unix socket. */
         return cli->addresses.items[0].is_unix ? NULL : "";
     case ERROR_INVALID_STATE:
         /* The general advice is to wait until the state is no longer Pending. That fits only groups
@@ -133,7 +132,7 @@ static const char *advice_for_command(struct cli *cli, const struct call_outcome
         return c->operand == WORD_NODE
                    ? arena_printf(a, "holdfast why %s", shell_operand(cli->operand).text)
                    : NULL;
-    case ERROR_CLUSTER_NODE_DRAIN_IN_PROGRESS: /* A drain may wait for a lock for days. */
+    case ERROR_CLUSTER_NODE_DRAIN_IN_PROGRESS: /* A drain may wait for a resource lock for days. */
         if (c->operand != WORD_NODE)
             return NULL;
         return arena_printf(a,
@@ -149,12 +148,12 @@ static const char *advice_for_command(struct cli *cli, const struct call_outcome
     }
 }
 
-static const char *advice_if_refused(struct cli *cli, const struct call_outcome *o)
+static const char *choose_advice_for_refusal(struct cli *cli, const struct call_outcome *o)
 {
     for (size_t i = 0; i < sizeof advice_by_reason / sizeof advice_by_reason[0]; i++)
         if (reason_is(&o->reason, advice_by_reason[i].reason))
             return advice_by_reason[i].advice;
-    return advice_for_command(cli, o);
+    return choose_advice_for_command(cli, o);
 }
 
 static void report_refusal(struct cli *cli, const char *about, const struct call_outcome *o)
@@ -162,15 +161,15 @@ static void report_refusal(struct cli *cli, const char *about, const struct call
     struct arena *a = &cli->arena;
     const char *text, *advice;
 
-    if (cli->quiet || !blockers_explain(cli, &o->reason, &text, &advice)) {
-        text = arena_printf(a, "%s%s", refusal_text(a, about, o),
-                            suggest_for_refusal(cli, about, o->code, &o->reason));
-        advice = advice_if_refused(cli, o);
+    if (cli->quiet || !explain_no_target_node(cli, &o->reason, &text, &advice)) {
+        text = arena_printf(a, "%s%s", format_error(a, about, o),
+                            suggest_correction_for_error(cli, about, o->code, &o->reason));
+        advice = choose_advice_for_refusal(cli, o);
     }
     cli_report_refusal(cli, about, o, text, advice);
 }
 
-int exit_status_report(struct cli *cli, const char *about, const struct call_outcome *o)
+int report_failed_call(struct cli *cli, const char *about, const struct call_outcome *o)
 {
     struct arena *a = &cli->arena;
 
@@ -193,6 +192,6 @@ int exit_status_report(struct cli *cli, const char *about, const struct call_out
     cli_report(cli, NULL, o->code,
                why[0] == '\0' ? arena_printf(a, "no cluster reached at %s", cli->where)
                               : arena_printf(a, "no cluster reached: %s", why),
-               advice_if_unreachable(cli, o->code));
+               choose_advice_for_unreachable_node(cli, o->code));
     return CLI_NO_CLUSTER;
 }

@@ -6,14 +6,14 @@
 
 enum { READ_BYTES = 1 << 16 };
 
-bool input_is_standard(const struct cli *cli)
+bool input_is_stdin(const struct cli *cli)
 {
     return strcmp(cli->operand, "-") == 0;
 }
 
 const char *input_name(const struct cli *cli)
 {
-    return input_is_standard(cli) ? "standard input" : cli->operand;
+    return input_is_stdin(cli) ? "standard input" : cli->operand;
 }
 
 /* Read all of `f`. Returns 0 or an errno. */
@@ -33,10 +33,10 @@ static int read_all(FILE *f, size_t bytes_max, struct bytes *text)
 int input_read(struct cli *cli, size_t bytes_max, const char *producer, struct bytes *text)
 {
     struct arena *a = &cli->arena;
-    FILE *f = input_is_standard(cli) ? cli->io->in : fopen(cli->operand, "re");
-    int error = f != NULL ? read_all(f, bytes_max, text) : input_is_standard(cli) ? EBADF : errno;
+    FILE *f = input_is_stdin(cli) ? cli->io->in : fopen(cli->operand, "re");
+    int error = f != NULL ? read_all(f, bytes_max, text) : input_is_stdin(cli) ? EBADF : errno;
 
-    if (f != NULL && !input_is_standard(cli))
+    if (f != NULL && !input_is_stdin(cli))
         fclose(f);
     if (error == 0)
         return CLI_DONE;

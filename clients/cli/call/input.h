@@ -5,11 +5,10 @@
 #include "base/bytes.h"
 #include "clients/cli/cli.h"
 
-bool input_is_standard(const struct cli *cli);
-/* Get the file's name for messages. */
+bool input_is_stdin(const struct cli *cli);
 const char *input_name(const struct cli *cli);
-/* Append the file to `text`. Returns CLI_DONE, or reports the failure and names `producer`, the
- * command that writes such files. */
+/* Append the input file to `text`. Returns CLI_DONE, or reports the failure and names `producer`,
+ * the command that writes such files. */
 int input_read(struct cli *cli, size_t bytes_max, const char *producer, struct bytes *text);
 
 #endif

@@ -11,11 +11,11 @@
 /* Why one node cannot take a group. */
 struct obstacle {
     const char *node;
-    const char *text;   /* "is paused"; NULL: there is no obstacle. */
+    const char *text;   /* Such as "is paused"; NULL: the node can take the group. */
     const char *remedy; /* NULL: none is known. */
 };
 
-/* One obstacle for each node but the group's owner. */
+/* Why a group cannot move: one reason for each node except the group's owner. */
 struct obstacles {
     struct obstacle *items;
     unsigned count;
@@ -23,8 +23,8 @@ struct obstacles {
 
 /* ----------------------------------------------------------------- obstacles */
 
-/* Find what keeps the node from taking any group. */
-static bool find_node_obstacle(struct arena *a, const struct value *node, struct obstacle *o)
+/* Find why the node cannot take any group at all, for example because it is paused. */
+static bool find_node_blocker(struct arena *a, const struct value *node, struct obstacle *o)
 {
     const char *resume = arena_printf(a, "`holdfast node resume %s`", shell_operand(o->node).text);
 
@@ -44,8 +44,8 @@ static bool find_node_obstacle(struct arena *a, const struct value *node, struct
     return o->text != NULL;
 }
 
-const char *blockers_refusal_remedy(struct arena *a, const char *group, const char *resource,
-                                    const char *nodes)
+const char *format_failed_start_remedy(struct arena *a, const char *group, const char *resource,
+                                       const char *nodes)
 {
     return arena_printf(a,
                         "fix what keeps %s from starting on %s, then `holdfast group online %s` "
@@ -54,9 +54,9 @@ const char *blockers_refusal_remedy(struct arena *a, const char *group, const ch
 }
 
 /* Find a resource of `group`, which may be NULL, that must not or cannot run on the node. With
- * `refusals`, a start that has failed there counts, too. */
-static bool find_resource_obstacle(struct arena *a, const struct value *group, bool refusals,
-                                   struct obstacle *o)
+ * `refusals`, also find a resource that has failed to start on the node. */
+static bool find_resource_blocker(struct arena *a, const struct value *group, bool refusals,
+                                  struct obstacle *o)
 {
     const struct value *resources = value_get_array(group, "resources");
 
@@ -67,13 +67,13 @@ static bool find_resource_obstacle(struct arena *a, const struct value *group, b
         if (possible != NULL && !value_has_str(possible, o->node) &&
             !value_is_true(r, "alternative")) {
             o->text = arena_printf(a, "is not a possible owner of %s", name);
-            /* A second "--" would be an operand. */
+            /* Only the first name may add "--": a second "--" would be read as an operand. */
             o->remedy = arena_printf(
                 a, "`holdfast resource owners %s add %s`", shell_operand(name).text,
                 name[0] == '-' ? shell_word(o->node).text : shell_operand(o->node).text);
         } else if (refusals && value_has_str(value_get_array(r, "refused"), o->node)) {
             o->text = arena_printf(a, "is the node where %s could not come online", name);
-            o->remedy = blockers_refusal_remedy(a, text_field(a, group, "name"), name, o->node);
+            o->remedy = format_failed_start_remedy(a, text_field(a, group, "name"), name, o->node);
         }
     }
     return o->text != NULL;
@@ -97,9 +97,9 @@ static const struct value *simulate_move(struct cli *cli, const char *group, con
     return value_next_item(value_get(cli_call_quietly(cli, &call), "replies"), NULL);
 }
 
-/* Find obstacles that depend on other groups or on the owner. Only the cluster's rules know these
- * obstacles, so simulate the move. */
-static void find_obstacle_by_dry_run(struct cli *cli, const struct value *group, struct obstacle *o)
+/* Find reasons against a move that depend on other groups or on the owner. Only the group manager
+ * knows these reasons, so simulate the move. */
+static void find_blocker_by_dry_run(struct cli *cli, const struct value *group, struct obstacle *o)
 {
     struct arena *a = &cli->arena;
     const struct value *reply = simulate_move(cli, text_field(a, group, "name"), o->node);
@@ -120,30 +120,30 @@ static void find_obstacle_by_dry_run(struct cli *cli, const struct value *group,
     else if (code == ERROR_INVALID_STATE)
         o->text = "has to wait, since the group is busy";
     /* Check failed starts last: from functional level 4 on they only explain a rollback. */
-    else if (!find_resource_obstacle(a, group, true, o) && code != 0 && code != ERROR_IO_PENDING)
+    else if (!find_resource_blocker(a, group, true, o) && code != 0 && code != ERROR_IO_PENDING)
         o->text = arena_printf(a, "is refused: %s", text_field(a, reply, "message"));
 }
 
-/* Find the first obstacle. Check for lasting obstacles first: resuming a node does not help if the
- * node is not a possible owner. */
-static struct obstacle find_first_obstacle(struct cli *cli, const struct value *group,
-                                           const struct value *node)
+/* Find the first reason why `node` cannot take `group`. Check for permanent reasons first: resuming
+ * a node does not help if the node is not a possible owner. */
+static struct obstacle find_first_move_blocker(struct cli *cli, const struct value *group,
+                                               const struct value *node)
 {
     struct arena *a = &cli->arena;
     struct obstacle o = {.node = text_field(a, node, "name")};
 
     if (value_is_true(node, "witness"))
         o.text = "is a witness";
-    else if (!find_resource_obstacle(a, group, false, &o) && !find_node_obstacle(a, node, &o) &&
+    else if (!find_resource_blocker(a, group, false, &o) && !find_node_blocker(a, node, &o) &&
              group != NULL)
-        find_obstacle_by_dry_run(cli, group, &o);
+        find_blocker_by_dry_run(cli, group, &o);
     return o;
 }
 
-/* For each node except `owner`, find what keeps it from taking `group`. If `group` is NULL, find
- * what keeps it from taking any group. Returns false if the nodes cannot be read. */
-static bool find_obstacles(struct cli *cli, const struct value *group, const char *owner,
-                           struct obstacles *ret)
+/* For each node except `owner`, find why the node cannot take `group`, or (NULL) any group. Returns
+ * false if the nodes cannot be read. */
+static bool find_blockers(struct cli *cli, const struct value *group, const char *owner,
+                          struct obstacles *ret)
 {
     const struct value *nodes = cli_read_quietly(cli, "node.list", NULL);
 
@@ -152,29 +152,28 @@ static bool find_obstacles(struct cli *cli, const struct value *group, const cha
     *ret = (struct obstacles){.items = arena_alloc(&cli->arena, nodes->len * sizeof *ret->items)};
     VALUE_EACH (node, nodes)
         if (!name_equal(text_field(&cli->arena, node, "name"), owner))
-            ret->items[ret->count++] = find_first_obstacle(cli, group, node);
+            ret->items[ret->count++] = find_first_move_blocker(cli, group, node);
     return true;
 }
 
 /* -------------------------------------------------------------------- output */
 
-static const char *obstacle_text(const struct obstacle *o)
+static const char *describe_move_blocker(const struct obstacle *o)
 {
     return o->text != NULL ? o->text : "could take the group now";
 }
 
-/* "n1 is paused; n2 is down" */
-static const char *list_obstacles(struct arena *a, const struct obstacles *all)
+static const char *join_blockers(struct arena *a, const struct obstacles *all)
 {
     const char *list = all->count == 0 ? "there is no other node" : "";
 
     for (unsigned i = 0; i < all->count; i++)
         list = arena_printf(a, "%s%s%s %s", list, i == 0 ? "" : "; ", all->items[i].node,
-                            obstacle_text(&all->items[i]));
+                            describe_move_blocker(&all->items[i]));
     return list;
 }
 
-/* "`holdfast node resume n1`, or start holdfastd on n2"; NULL: no remedy is known. */
+/* Join the remedies: "`holdfast node resume n1`, or start holdfastd on n2"; NULL if none. */
 static const char *list_remedies(struct arena *a, const struct obstacles *all)
 {
     enum { REMEDIES_MAX = 3 };
@@ -191,16 +190,15 @@ static const char *list_remedies(struct arena *a, const struct obstacles *all)
     return list;
 }
 
-static bool find_group_obstacles(struct cli *cli, const char *name, struct obstacles *ret)
+static bool find_group_blockers(struct cli *cli, const char *name, struct obstacles *ret)
 {
     const struct value *group = cli_read_quietly(cli, "group.get", name);
 
-    return group != NULL &&
-           find_obstacles(cli, group, text_field(&cli->arena, group, "owner"), ret);
+    return group != NULL && find_blockers(cli, group, text_field(&cli->arena, group, "owner"), ret);
 }
 
-bool blockers_explain(struct cli *cli, const struct reason *reason, const char **ret_text,
-                      const char **ret_advice)
+bool explain_no_target_node(struct cli *cli, const struct reason *reason, const char **ret_text,
+                            const char **ret_advice)
 {
     bool is_drain = reason_is(reason, "no-drain-target");
     const char *name = reason->subject, *remedies = NULL;
@@ -213,22 +211,22 @@ bool blockers_explain(struct cli *cli, const struct reason *reason, const char *
                                              : "no other node can take %s",
                                     text_clean(&cli->arena, name, strlen(name)));
     *ret_text = said;
-    if (is_drain ? find_obstacles(cli, NULL, name, &all) : find_group_obstacles(cli, name, &all)) {
-        *ret_text = arena_printf(&cli->arena, "%s: %s", said, list_obstacles(&cli->arena, &all));
+    if (is_drain ? find_blockers(cli, NULL, name, &all) : find_group_blockers(cli, name, &all)) {
+        *ret_text = arena_printf(&cli->arena, "%s: %s", said, join_blockers(&cli->arena, &all));
         remedies = list_remedies(&cli->arena, &all);
     }
     *ret_advice = remedies != NULL ? remedies : "holdfast cluster status";
     return true;
 }
 
-bool blockers_of_target(struct cli *cli, const char *name, const char *node, const char **ret_text,
-                        const char **ret_remedy)
+bool explain_ineligible_target_node(struct cli *cli, const char *name, const char *node,
+                                    const char **ret_text, const char **ret_remedy)
 {
     const struct value *target = cli_read_quietly(cli, "node.get", node);
     struct obstacle o = {.node = text_field(&cli->arena, target, "name")};
 
     if (target == NULL ||
-        !find_resource_obstacle(&cli->arena, cli_read_quietly(cli, "group.get", name), true, &o))
+        !find_resource_blocker(&cli->arena, cli_read_quietly(cli, "group.get", name), true, &o))
         return false;
     *ret_text = arena_printf(&cli->arena, "%s %s", o.node, o.text);
     *ret_remedy = o.remedy;
@@ -236,7 +234,7 @@ bool blockers_of_target(struct cli *cli, const char *name, const char *node, con
 }
 
 /* Get why a drain leaves a group although another node could take it: "app is locked; ", or "". */
-static const char *text_why_group_stays(struct arena *a, const struct value *group)
+static const char *describe_why_group_stays(struct arena *a, const struct value *group)
 {
     const struct value *placed = value_get_map(value_get_map(group, "placement"), "why");
 
@@ -251,16 +249,16 @@ static const char *text_why_group_stays(struct arena *a, const struct value *gro
                : "";
 }
 
-bool blockers_of_drain(struct cli *cli, const char *name, const char **ret_text,
-                       const char **ret_remedy)
+bool explain_undrained_group(struct cli *cli, const char *name, const char **ret_text,
+                             const char **ret_remedy)
 {
     struct arena *a = &cli->arena;
     const struct value *group = cli_read_quietly(cli, "group.get", name);
     struct obstacles all;
 
-    if (group == NULL || !find_obstacles(cli, group, text_field(a, group, "owner"), &all))
+    if (group == NULL || !find_blockers(cli, group, text_field(a, group, "owner"), &all))
         return false;
-    *ret_text = arena_printf(a, "%s%s", text_why_group_stays(a, group), list_obstacles(a, &all));
+    *ret_text = arena_printf(a, "%s%s", describe_why_group_stays(a, group), join_blockers(a, &all));
     *ret_remedy = list_remedies(a, &all);
     return true;
 }

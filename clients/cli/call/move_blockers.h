@@ -11,21 +11,21 @@
 /* Explain a refusal whose `reason` is that no other node can take a group, or the groups of the
  * node on the command line. *ret_text: "no other node can take web: n1 is paused; n2 is down".
  * Returns false for any other refusal. */
-bool blockers_explain(struct cli *cli, const struct reason *reason, const char **ret_text,
-                      const char **ret_advice);
+bool explain_no_target_node(struct cli *cli, const struct reason *reason, const char **ret_text,
+                            const char **ret_advice);
 
 /* Get why the group called `name` stays on a node whose drain has failed: "n1 is paused; n2 lacks
  * capacity". *ret_remedy is NULL if none is known. Returns false if the cluster does not answer. */
-bool blockers_of_drain(struct cli *cli, const char *name, const char **ret_text,
-                       const char **ret_remedy);
+bool explain_undrained_group(struct cli *cli, const char *name, const char **ret_text,
+                             const char **ret_remedy);
 
 /* Get which resource keeps the group called `name` off `node`: "n2 is not a possible owner of db".
  * Returns false if none does, or the cluster does not answer. */
-bool blockers_of_target(struct cli *cli, const char *name, const char *node, const char **ret_text,
-                        const char **ret_remedy);
+bool explain_ineligible_target_node(struct cli *cli, const char *name, const char *node,
+                                    const char **ret_text, const char **ret_remedy);
 
 /* Get the advice for making `nodes` eligible again after `resource` has failed to start there. */
-const char *blockers_refusal_remedy(struct arena *a, const char *group, const char *resource,
-                                    const char *nodes);
+const char *format_failed_start_remedy(struct arena *a, const char *group, const char *resource,
+                                       const char *nodes);
 
 #endif

@@ -1,4 +1,4 @@
-/* The table of options. commands.c says which command takes which. */
+/* The table of command-line options. commands.c lists the options that each command takes. */
 #include <string.h>
 
 #include "clients/cli/cli.h"
@@ -333,7 +333,7 @@ static const struct {
      "Apply even if affected resources may still run on a lost node." DATA_AT_RISK},
 };
 
-static bool lists_command(const char *list, const struct command *c)
+static bool command_is_in_list(const char *list, const struct command *c)
 {
     char name[64];
 
@@ -348,10 +348,10 @@ static bool lists_command(const char *list, const struct command *c)
     return false;
 }
 
-const char *option_help(const struct command *c, enum option_id id)
+const char *option_help_text(const struct command *c, enum option_id id)
 {
     for (size_t i = 0; c != NULL && i < sizeof command_helps / sizeof command_helps[0]; i++)
-        if (command_helps[i].id == id && lists_command(command_helps[i].commands, c))
+        if (command_helps[i].id == id && command_is_in_list(command_helps[i].commands, c))
             return command_helps[i].help;
     return option_specs[id].help;
 }

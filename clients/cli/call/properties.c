@@ -17,7 +17,7 @@ bool property_may_need_type(const char *name)
 }
 
 /* Get the short names of the types that have a property `name`: "dummy or process"; NULL: none. */
-static const char *types_with_property(struct arena *a, const char *name)
+static const char *list_types_with_property(struct arena *a, const char *name)
 {
     const char *list = NULL;
 
@@ -28,8 +28,8 @@ static const char *types_with_property(struct arena *a, const char *name)
     return list;
 }
 
-const char *property_owner_hint(struct arena *a, const char *noun, const char *verb,
-                                const char *name)
+const char *format_misplaced_property_hint(struct arena *a, const char *noun, const char *verb,
+                                           const char *name)
 {
     static const struct {
         const char *noun, *whose, *operand;
@@ -37,7 +37,7 @@ const char *property_owner_hint(struct arena *a, const char *noun, const char *v
                   {"group", "groups", " GROUP"},
                   {"node", "nodes", " NODE"},
                   {"cluster", "the cluster", ""}};
-    const char *types = types_with_property(a, name), *list = NULL;
+    const char *types = list_types_with_property(a, name), *list = NULL;
     struct property_info info;
 
     if (property_find(noun, NULL, name, &info)) /* The node or its functional level is too old. */
@@ -64,7 +64,7 @@ const struct measure *instruction_named_values(const char *type)
 
 /* -------------------------------------------------------- their values */
 
-/* Returns whether the property is an enumeration: each number that it allows has a name. */
+/* Returns whether the property is an enumeration: each allowed number has a name. */
 static bool has_only_named_values(const struct property_info *info)
 {
     uint64_t number = info->min;
@@ -97,14 +97,14 @@ const char *property_default_text(struct arena *a, const struct property_info *i
 
 /* -------------------------------------------------------- the command line */
 
-const char *properties_noun(const struct cli *cli)
+const char *properties_object_kind(const struct cli *cli)
 {
     /* `what-if set` is about a group. */
     return strcmp(cli->noun, "what-if") == 0 ? "group" : cli->noun;
 }
 
-/* A stale read is enough here, because a resource's type never changes. */
-const struct type *properties_type(struct cli *cli)
+/* A possibly outdated read is enough here, because a resource's type never changes. */
+const struct type *properties_resource_type(struct cli *cli)
 {
     const char *type = NULL;
 

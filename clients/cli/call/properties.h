@@ -13,8 +13,8 @@ bool property_may_need_type(const char *name);
 /* Get a hint that says which other objects have the property `name`, which `noun` lacks:
  * "; Priority is a property of groups (`holdfast group set GROUP`)". `verb` is "set" or "get".
  * Returns "" if no other object has it. */
-const char *property_owner_hint(struct arena *a, const char *noun, const char *verb,
-                                const char *name);
+const char *format_misplaced_property_hint(struct arena *a, const char *noun, const char *verb,
+                                           const char *name);
 /* Get the named values that --set takes for resources of `type`. NULL if the type is unknown. */
 const struct measure *instruction_named_values(const char *type);
 
@@ -28,7 +28,7 @@ const char *property_default_text(struct arena *a, const struct property_info *i
 /* One property of an object, as it is shown to people. */
 struct property_shown {
     const struct value_pair *pair;
-    bool missing;       /* Not in the node's answer: `pair` has the default. */
+    bool missing;       /* The node's answer lacks the property: `pair` has the default. */
     const char *value;  /* "180000 ms (3 min)" */
     const char *origin; /* "set", "default", "needed", "pending"; "": none of these. */
     const char *description;
@@ -40,11 +40,9 @@ struct property_field {
     const char *name, *description;
 };
 
-/* List all properties of `object`, an answer to NOUN.get, in the run's arena. Returns their
- * number. */
+/* List all properties of `object`, an answer to NOUN.get, in cli->arena. Returns their number. */
 unsigned properties_collect(struct cli *cli, const char *noun, const struct value *object,
                             const struct property_field *fields, struct property_shown **ret);
-/* Print a line for each property. */
 void properties_print(const struct cli *cli, struct arena *a, const char *indent,
                       const struct property_shown *list, unsigned count);
 
@@ -55,11 +53,11 @@ bool properties_print_pending(struct cli *cli, struct arena *a, const char *inde
 
 /* -------------------------------------------------------- the command line */
 
-/* Get the noun whose properties the command line is about. */
-const char *properties_noun(const struct cli *cli);
+/* Get the kind of object, such as "group", whose properties the command reads or sets. */
+const char *properties_object_kind(const struct cli *cli);
 /* Get the type of the resource that the command line is about; NULL if it is about no resource, or
  * the type is unknown. For an agent or a unit, the result is the generic type, such as ocf. */
-const struct type *properties_type(struct cli *cli);
+const struct type *properties_resource_type(struct cli *cli);
 
 /* Get the type of `resource`, an answer to resource.get; NULL if it is unknown. For an agent or a
  * unit, the node is asked for its metadata; without any, the result is the generic type. */

@@ -21,7 +21,7 @@ static bool secret_names_match(const struct value *shown, const struct setting *
            strncmp(shown->str, item->text, (size_t)(secret_value(item) - item->text)) == 0;
 }
 
-static bool changes_single_secrets(const struct cli *cli, const struct setting *all, unsigned count)
+static bool edits_single_secrets(const struct cli *cli, const struct setting *all, unsigned count)
 {
     bool some = false;
 
@@ -60,7 +60,7 @@ static int read_current_secrets(struct cli *cli, struct call *call, struct value
     return CLI_DONE;
 }
 
-/* Returns whether `s` may be a password in base64 that has lost its NAME: those end in = or ==. */
+/* Returns whether the setting may be a base64 password typed without NAME: those end in = or ==. */
 static bool is_nameless_secret(const struct setting *s, const struct value *present)
 {
     VALUE_EACH (shown, present)
@@ -77,9 +77,9 @@ static bool is_secret_given(const struct value *shown, const struct setting *all
     return false;
 }
 
-int secret_items_complete(struct cli *cli, struct call *call, struct setting **all, unsigned *count)
+int merge_secret_items(struct cli *cli, struct call *call, struct setting **all, unsigned *count)
 {
-    bool merges = changes_single_secrets(cli, *all, *count);
+    bool merges = edits_single_secrets(cli, *all, *count);
     struct value present = {.type = VALUE_ARRAY};
     int status = merges ? read_current_secrets(cli, call, &present) : CLI_DONE;
     struct setting *list = arena_alloc(&cli->arena, (*count + present.len + 1) * sizeof *list);

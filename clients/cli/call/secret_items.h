@@ -15,7 +15,6 @@
  * If items were read and the user has given no --expect, `call` expects the resource as it was
  * read. Its `tolerates` is then set: the caller repeats the call after a refusal that it tolerates.
  */
-int secret_items_complete(struct cli *cli, struct call *call, struct setting **all,
-                          unsigned *count);
+int merge_secret_items(struct cli *cli, struct call *call, struct setting **all, unsigned *count);
 
 #endif

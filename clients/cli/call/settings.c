@@ -164,14 +164,14 @@ static bool is_for_cluster(const struct setting *s)
 static bool find_info(struct cli *cli, const char *name, const struct type **type,
                       struct property_info *ret)
 {
-    const char *noun = properties_noun(cli);
+    const char *noun = properties_object_kind(cli);
 
     if (property_find(noun, NULL, name, ret))
         return true;
     if (strcmp(noun, "resource") != 0 || !property_may_need_type(name))
         return false;
     if (*type == NULL)
-        *type = properties_type(cli);
+        *type = properties_resource_type(cli);
     return *type != NULL && property_find(noun, *type, name, ret);
 }
 
@@ -277,7 +277,7 @@ int cli_add_properties(struct cli *cli, struct call *call)
 int settings_add(struct cli *cli, struct call *call, struct setting *all)
 {
     unsigned count = cli->rest_count;
-    int status = secret_items_complete(cli, call, &all, &count);
+    int status = merge_secret_items(cli, call, &all, &count);
     struct sink *s;
 
     if (status != CLI_DONE || count == 0)

@@ -10,7 +10,7 @@
 
 /* Get a hint at Holdfast's equivalent of Pacemaker's meta attribute `word`, or of its type `word`
  * such as "lsb:nginx", for the end of a message. Both functions return "" for any other word. */
-static const char *hint_for_meta_attribute(const char *word)
+static const char *get_meta_attribute_hint(const char *word)
 {
     static const struct {
         const char *name, *text;
@@ -32,7 +32,7 @@ static const char *hint_for_meta_attribute(const char *word)
     return "";
 }
 
-static const char *hint_for_agent_class(struct arena *a, const char *word)
+static const char *get_agent_class_hint(struct arena *a, const char *word)
 {
     static const char *const classes[] = {"lsb:", "service:"};
 
@@ -47,16 +47,17 @@ static const char *hint_for_agent_class(struct arena *a, const char *word)
     return "";
 }
 
-/* Get the unknown word of a refusal: its subject, or else the name in `about`. */
-static const char *unknown_word(const char *about, uint32_t code, const struct reason *r)
+/* Get the name that a node has refused as unknown: the error's subject, or the name in `about`. */
+static const char *get_unknown_name_from_error(const char *about, uint32_t code,
+                                               const struct reason *r)
 {
     if (r->subject[0] != '\0' || about == NULL || code == ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND)
         return r->subject;
     return strchr(about, ' ') == NULL ? about : strchr(about, ' ') + 1;
 }
 
-/* Compare a type's name with the unknown word. An agent also matches by its last part: IPaddr2. */
-static void consider_type_name(const char *candidate, void *nearest)
+/* Consider a resource type as a spelling suggestion. An agent's last part, IPaddr2, matches too. */
+static void consider_type_as_suggestion(const char *candidate, void *nearest)
 {
     struct nearest *n = nearest;
     const char *colon = strrchr(candidate, ':');
@@ -72,27 +73,27 @@ static void collect_candidates(const struct candidates *c, uint32_t code, const 
     const struct command *command = c->cli->command;
 
     if (code == ERROR_GROUP_NOT_FOUND)
-        candidates_of_kind(c, WORD_GROUP);
+        candidates_offer_names(c, WORD_GROUP);
     else if (code == ERROR_RESOURCE_NOT_FOUND)
-        candidates_of_kind(c, WORD_RESOURCE);
+        candidates_offer_names(c, WORD_RESOURCE);
     else if (code == ERROR_CLUSTER_NODE_NOT_FOUND)
-        candidates_of_kind(c, WORD_NODE);
+        candidates_offer_names(c, WORD_NODE);
     else if (code == ERROR_CLUSTER_NETWORK_NOT_FOUND)
-        candidates_of_kind(c, WORD_NETWORK);
+        candidates_offer_names(c, WORD_NETWORK);
     else if (code == ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND)
-        candidates_of_kind(c, WORD_TYPE);
+        candidates_offer_names(c, WORD_TYPE);
     else if (reason_is(r, "unknown-property"))
-        candidates_properties(c);
+        candidates_offer_properties(c);
     else if (code == ERROR_NOT_FOUND && command->operand == WORD_ANYTHING)
-        candidates_of_kind(c, WORD_ANYTHING);
+        candidates_offer_names(c, WORD_ANYTHING);
     else if (reason_is(r, "unknown-fence-agent"))
-        candidates_fence_agents(c);
+        candidates_offer_fence_agents(c);
     else if (code == ERROR_NOT_FOUND && strcmp(command->noun, "fence") == 0)
-        candidates_fence_devices(c);
+        candidates_offer_fence_devices(c);
 }
 
 /* Get a hint on renaming for a user who tried to set the property "name"; otherwise "". */
-static const char *hint_for_renaming(const struct cli *cli, const char *word)
+static const char *get_renaming_hint(const struct cli *cli, const char *word)
 {
     static const struct {
         const char *noun, *text;
@@ -112,19 +113,19 @@ static const char *hint_for_renaming(const struct cli *cli, const char *word)
 }
 
 /* Get a hint if `word`, which was refused as a property, is set in another way; else "". */
-static const char *hint_for_unknown_property(struct cli *cli, const char *word)
+static const char *get_unknown_property_hint(struct cli *cli, const char *word)
 {
-    const char *renaming = hint_for_renaming(cli, word), *alias = hint_for_meta_attribute(word);
+    const char *renaming = get_renaming_hint(cli, word), *alias = get_meta_attribute_hint(word);
 
     if (alias[0] != '\0')
         return alias;
-    return renaming[0] != '\0'
-               ? renaming
-               : property_owner_hint(&cli->arena, properties_noun(cli), "set", word);
+    return renaming[0] != '\0' ? renaming
+                               : format_misplaced_property_hint(
+                                     &cli->arena, properties_object_kind(cli), "set", word);
 }
 
 /* Get a hint if `word` names a resource instead of a group, or the reverse; otherwise "". */
-static const char *hint_for_wrong_kind(struct cli *cli, uint32_t code, const char *word)
+static const char *get_wrong_kind_hint(struct cli *cli, uint32_t code, const char *word)
 {
     struct nearest n = {.word = word};
     const struct candidates c = {.cli = cli, .prefix = "", .take = nearest_consider, .data = &n};
@@ -132,22 +133,22 @@ static const char *hint_for_wrong_kind(struct cli *cli, uint32_t code, const cha
 
     if (!is_group && code != ERROR_GROUP_NOT_FOUND)
         return "";
-    candidates_of_kind(&c, is_group ? WORD_GROUP : WORD_RESOURCE);
-    if (n.word[0] != '\0') /* nearest_consider() empties a word that exists. */
+    candidates_offer_names(&c, is_group ? WORD_GROUP : WORD_RESOURCE);
+    if (n.word[0] != '\0') /* nearest_consider() empties n.word on an exact match. */
         return "";
     return arena_printf(&cli->arena, "; %s is a %s", word, is_group ? "group" : "resource");
 }
 
-const char *suggest_for_refusal(struct cli *cli, const char *about, uint32_t code,
-                                const struct reason *r)
+const char *suggest_correction_for_error(struct cli *cli, const char *about, uint32_t code,
+                                         const struct reason *r)
 {
-    struct nearest n = {.word = unknown_word(about, code, r)};
+    struct nearest n = {.word = get_unknown_name_from_error(about, code, r)};
     bool is_type = code == ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND;
     const struct candidates c = {.cli = cli,
                                  .prefix = "",
-                                 .take = is_type ? consider_type_name : nearest_consider,
+                                 .take = is_type ? consider_type_as_suggestion : nearest_consider,
                                  .data = &n};
-    const char *alias = is_type ? hint_for_agent_class(&cli->arena, n.word) : "";
+    const char *alias = is_type ? get_agent_class_hint(&cli->arena, n.word) : "";
     uint64_t deadline_ms = cli->deadline_ms;
     unsigned timeout_ms = cli->timeout_ms;
     const char *other_kind;
@@ -157,13 +158,13 @@ const char *suggest_for_refusal(struct cli *cli, const char *about, uint32_t cod
     if (alias[0] != '\0')
         return alias;
     if (reason_is(r, "unknown-property")) {
-        const char *hint = hint_for_unknown_property(cli, n.word);
+        const char *hint = get_unknown_property_hint(cli, n.word);
         if (hint[0] != '\0')
             return hint;
     }
     cli->quiet = true;
     collect_candidates(&c, code, r);
-    other_kind = n.word[0] == '\0' ? "" : hint_for_wrong_kind(cli, code, n.word);
+    other_kind = n.word[0] == '\0' ? "" : get_wrong_kind_hint(cli, code, n.word);
     cli->quiet = false;
     cli->deadline_ms = deadline_ms;
     cli->timeout_ms = timeout_ms;

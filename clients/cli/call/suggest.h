@@ -6,9 +6,9 @@
 #include "base/format/spelling.h"
 #include "clients/cli/cli.h"
 
-/* Get the suggestion for a call that a node refused with `code` for `r`. If a name in the call
- * is unknown, this asks the cluster for the existing names. `about` is as in cli_report(). */
-const char *suggest_for_refusal(struct cli *cli, const char *about, uint32_t code,
-                                const struct reason *r);
+/* Get a "did you mean" hint for an API call that a node refused with `code` and reason `r`. For an
+ * unknown name, this asks the cluster for the existing names. `about` is as in cli_report(). */
+const char *suggest_correction_for_error(struct cli *cli, const char *about, uint32_t code,
+                                         const struct reason *r);
 
 #endif

@@ -8,7 +8,7 @@
 #include "clients/cli/output/output.h"
 
 /* Get what follows "uid:" or "gid:"; NULL if `name` has another form. */
-static const char *after_id_prefix(const char *name)
+static const char *skip_uid_or_gid_prefix(const char *name)
 {
     return strncmp(name, "uid:", 4) == 0 || strncmp(name, "gid:", 4) == 0 ? name + 4 : NULL;
 }
@@ -20,7 +20,7 @@ static bool is_digits(const char *text)
 
 int account_resolve_id(struct cli *cli, const char *name, const char **ret)
 {
-    const char *rest = after_id_prefix(name);
+    const char *rest = skip_uid_or_gid_prefix(name);
     const struct passwd *user;
     const struct group *group;
 
@@ -42,7 +42,7 @@ int account_resolve_id(struct cli *cli, const char *name, const char **ret)
 
 const char *account_name(const struct cli *cli, struct arena *a, const char *name)
 {
-    const char *rest = after_id_prefix(name), *found = NULL;
+    const char *rest = skip_uid_or_gid_prefix(name), *found = NULL;
     const struct passwd *user;
     const struct group *group;
 

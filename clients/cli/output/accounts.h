@@ -11,7 +11,7 @@
 int account_resolve_id(struct cli *cli, const char *name, const char **ret);
 /* Get "carol" for "uid:2003", and likewise for "gid:"; NULL if there is no such name. */
 const char *account_name(const struct cli *cli, struct arena *a, const char *name);
-/* Get "uid:2003 (carol)"; or `name` itself, if account_name() has nothing for it. */
+/* Format "uid:2003" as "uid:2003 (carol)"; returns `name` itself if no such account is known. */
 const char *account_text(const struct cli *cli, struct arena *a, const char *name);
 
 #endif

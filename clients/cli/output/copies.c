@@ -9,7 +9,7 @@ const char *text_copies(struct arena *a, const struct value *set)
                         all ? "all" : text_field(a, set, "copies"));
 }
 
-bool member_needs_no_row(const struct value *group)
+bool set_member_is_in_usual_state(const struct value *group)
 {
     const struct value *spare = value_get(group, "spare");
 

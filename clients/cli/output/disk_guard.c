@@ -1,4 +1,3 @@
-/* Prints what the node says about the guards of disks. */
 #include "clients/cli/output/disk_guard.h"
 
 #include "clients/cli/output/output.h"

@@ -7,8 +7,8 @@
 #include "base/value.h"
 
 void disk_guard_print(struct arena *a, const struct value *guard, FILE *out);
-/* Print the `disk_guard` or `disk_guards` of `object`, or those of its `resources`. `heading` comes
- * first, if there are any. */
+/* Print the disk protection (`disk_guard` or `disk_guards`) of `object` or of its `resources`.
+ * `heading` is printed first, unless there is nothing to print. */
 void disk_guards_print(struct arena *a, const struct value *object, const char *heading, FILE *out);
 
 #endif

@@ -11,8 +11,8 @@ enum { LOCK_TEXT_BYTES = 1024 };
  * min unless renewed)". */
 const char *text_lock(struct arena *a, const struct value *lock);
 
-/* Print on standard error that the command waits for `lock` (NULL: for none), unless `said` has
- * that text already. Keeps the text in `said`. */
+/* Print on standard error that the command waits for `lock` (NULL: for no lock), unless `said`, the
+ * text printed last, is the same. Updates `said`. */
 void lock_wait_print(const struct cli *cli, const char *lock, char said[LOCK_TEXT_BYTES]);
 
 #endif

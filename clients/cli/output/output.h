@@ -41,7 +41,7 @@ const char *text_failure(struct arena *a, const struct value *v);
 /* Returns whether the resource is Offline because it has stopped by itself. */
 bool resource_stopped_itself(const struct value *resource);
 /* Get what an operator can do about `resource`, whose end on `node` waits for something. */
-const char *text_obstacle_remedy(struct arena *a, const char *resource, const char *node);
+const char *text_failed_stop_remedy(struct arena *a, const char *resource, const char *node);
 /* Get the notice of a running resource, with "warning: " before a warning; "" if it has none. */
 const char *text_notice(struct arena *a, const struct value *resource);
 /* Get what is planned for a resource that failed: "starts again in 3.0 s, try 2 of 3"; "" if
@@ -192,7 +192,7 @@ const char *text_last_seen(struct arena *a, const struct value *seen);
 /* Add the cell with the access that an entry of access.list gives, or "denied". */
 void table_add_access(struct table *t, struct arena *a, const struct value *entry);
 /* Warn of the nodes in the field `unanswered`, which could not be asked whom they have seen. */
-void show_unanswered(const struct cli *cli, struct arena *a, const struct value *answer);
+void warn_of_unanswering_nodes(const struct cli *cli, struct arena *a, const struct value *answer);
 /* Print an event in one line; with --verbose also its command and candidates. */
 void show_event(const struct cli *cli, struct arena *a, const struct value *event);
 

@@ -2,7 +2,7 @@
 
 #include "clients/cli/output/output.h"
 
-const char *text_predicted(struct arena *a, const struct value *group)
+const char *text_predicted_placement(struct arena *a, const struct value *group)
 {
     const char *state = text_field(a, group, "state"), *owner = text_field(a, group, "owner");
 

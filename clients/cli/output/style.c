@@ -1,4 +1,4 @@
-/* Colours, only on a terminal. */
+/* Colours the output, but only on a terminal. */
 #include <string.h>
 
 #include "clients/cli/output/output.h"

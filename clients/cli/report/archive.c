@@ -73,8 +73,8 @@ void archive_add(struct archive *a, const char *name, const struct bytes *conten
     add_tar_entry(a, REGULAR_FILE, name, content->data, content->len);
 }
 
-/* NFS lacks RENAME_NOREPLACE, and FAT lacks links. */
-static bool move_into_place(const char *temporary, const char *path, bool replaces)
+/* Rename the file, or else link it: NFS lacks RENAME_NOREPLACE, and FAT lacks links. */
+static bool move_file_into_place(const char *temporary, const char *path, bool replaces)
 {
     if (replaces)
         return rename(temporary, path) == 0;
@@ -93,7 +93,7 @@ int archive_save(struct archive *a, const char *path, bool replaces)
     pthread_sigmask(SIG_BLOCK, &all, &before);
     int fd = mkostemp(temporary, O_CLOEXEC);
     if (fd < 0 || !file_write_all(fd, a->bytes.data, a->bytes.len) || fsync(fd) != 0 ||
-        !move_into_place(temporary, path, replaces))
+        !move_file_into_place(temporary, path, replaces))
         error = errno;
     if (fd >= 0) {
         close(fd);

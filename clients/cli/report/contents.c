@@ -54,8 +54,8 @@ static bool decompress_field(const struct value *record, const char *key, struct
            packed_decompress(packed, len, REPORT_FILE_BYTES_MAX, out);
 }
 
-/* All other files may hold free text from a program or a person, and so a password. */
-static bool is_free_of_secrets(const char *file)
+/* All other report files may hold free text from a program or a person, and so a password. */
+static bool file_is_free_of_secrets(const char *file)
 {
     return strcmp(file, "holdfast.conf") == 0 || strcmp(file, "machine.txt") == 0 ||
            strcmp(file, "state/node.metrics.json") == 0;
@@ -81,8 +81,8 @@ static bool is_unrequested_file(const struct bug_report *r, const struct value *
             value_get(record, "definition") != NULL);
 }
 
-static void add_record(struct bug_report *r, const char *node, const struct value *record,
-                       struct arena *a)
+static void add_node_record_to_archive(struct bug_report *r, const char *node,
+                                       const struct value *record, struct arena *a)
 {
     const char *file = value_text(record, "file");
     struct bytes content = BYTES_INIT;
@@ -92,7 +92,7 @@ static void add_record(struct bug_report *r, const char *node, const struct valu
         add_file(r,
                  arena_printf(a, "nodes/%s/%s", escape_file_name(a, node, ".-"),
                               escape_file_name(a, file, ".-~/")),
-                 &content, !is_free_of_secrets(file));
+                 &content, !file_is_free_of_secrets(file));
     } else if (file[0] != '\0') {
         add_missing(r, node, "unreadable", file, "The node has sent damaged data.");
     } else if (!r->has_definition && decompress_field(record, "definition", &content) &&
@@ -108,8 +108,8 @@ static void add_record(struct bug_report *r, const char *node, const struct valu
     bytes_release(&content);
 }
 
-/* Without a daemon, only the configuration file shows which nodes are missing. */
-static void add_peers_as_absent(struct bug_report *r, const struct value *head)
+/* If no daemon answers, only the configuration file shows which nodes the report lacks. */
+static void note_peers_as_unreached(struct bug_report *r, const struct value *head)
 {
     add_missing(
         r, NULL, "local-only", "nodes",
@@ -121,7 +121,8 @@ static void add_peers_as_absent(struct bug_report *r, const struct value *head)
                      tree_uint(ERROR_HOST_NODE_NOT_AVAILABLE));
 }
 
-static const struct value *next_record(const struct bytes *part, size_t *at, struct arena *a)
+static const struct value *read_next_node_record(const struct bytes *part, size_t *at,
+                                                 struct arena *a)
 {
     struct msgpack_scan scan = {0};
     const struct value *record;
@@ -134,16 +135,16 @@ static const struct value *next_record(const struct bytes *part, size_t *at, str
     return record;
 }
 
-void report_add_node_part(struct bug_report *r, const char *node, const struct bytes *part,
+void report_add_node_data(struct bug_report *r, const char *node, const struct bytes *part,
                           bool is_plain)
 {
     struct arena a = {0};
     size_t at = 0;
-    const struct value *record = next_record(part, &at, &a);
+    const struct value *record = read_next_node_record(part, &at, &a);
     bool selects = value_is_true(record, "selects");
 
     if (node == NULL && r->nodes.len == 0 && r->absent.len == 0)
-        add_peers_as_absent(r, record);
+        note_peers_as_unreached(r, record);
     if (node == NULL)
         node = value_text(record, "node");
     if (!value_has_str(&r->nodes, node)) {
@@ -158,9 +159,10 @@ void report_add_node_part(struct bug_report *r, const char *node, const struct b
                 r, node, "withheld", "state/resource.list.json",
                 "The node's release does not mask the arguments of commands. So this file is left "
                 "out, and the node's logs and events may quote arguments.");
-        for (; record != NULL && !value_is_true(record, "end"); record = next_record(part, &at, &a))
+        for (; record != NULL && !value_is_true(record, "end");
+             record = read_next_node_record(part, &at, &a))
             if (selects || !is_unrequested_file(r, record))
-                add_record(r, node, record, &a);
+                add_node_record_to_archive(r, node, record, &a);
         if (record == NULL)
             add_missing(
                 r, node, "interrupted", node,

@@ -19,11 +19,11 @@
 enum {
     POLL_MS = 50,
     ANSWER_MS = 10000,
-    DIAL_MS = 3000, /* Nodes connect to each other on demand. */
+    DIAL_MS = 3000, /* Allows for nodes connecting to each other on demand. */
     DEFINITION_BYTES_MAX = 3 << 20,
 };
 
-/* Make a call with a time limit of its own, so that a hung daemon leaves time for the rest. */
+/* Make an API call with a short timeout, so that a hung daemon leaves time for other sources. */
 static uint32_t call_with_own_timeout(struct bug_report *r, struct call *call, struct arena *a,
                                       const struct value **ret)
 {
@@ -108,7 +108,7 @@ static void add_transfer(struct bug_report *r, struct transfer *t, const char *n
         }
 }
 
-/* Store a chunk, and add the nodes that it lists: the contacted node may not know all members. */
+/* Store a chunk of report data, and add the nodes it lists: the contacted node may not know all. */
 static void store_chunk(struct bug_report *r, struct transfer *first, struct transfer *t,
                         const struct value *answer)
 {
@@ -169,7 +169,7 @@ static uint32_t request_chunk(struct bug_report *r, struct transfer *first, stru
 static void finish_transfer(struct bug_report *r, struct transfer *t, uint32_t code)
 {
     if (t->part.len > 0)
-        report_add_node_part(r, t->node, &t->part, t->is_plain);
+        report_add_node_data(r, t->node, &t->part, t->is_plain);
     else
         tree_put(&r->cli->arena, &r->absent, t->node,
                  tree_uint(code != 0 ? code : ERROR_GEN_FAILURE));
@@ -238,7 +238,7 @@ static bool write_collector_request(const struct bug_report *r, int fd)
     return written;
 }
 
-/* Returns the exit status, or -1. A killed collector is not reaped: a hung disk may block it. */
+/* Wait for `holdfastd --report`; get its exit status or -1. If killed, it may hang: do not reap. */
 static int await_collector(pid_t pid, uint64_t deadline_ms)
 {
     int status = -1;
@@ -272,7 +272,7 @@ uint32_t report_fetch_local(struct bug_report *r, const char *holdfastd, const c
     if (started && lseek(output, 0, SEEK_SET) == 0)
         file_load_fd(output, REPORT_PART_BYTES_MAX, &part);
     if (part.len > 0) {
-        report_add_node_part(r, NULL, &part, false);
+        report_add_node_data(r, NULL, &part, false);
         code = 0;
     }
     bytes_release(&part);

@@ -5,26 +5,26 @@
 #include "clients/cli/output/output.h"
 #include "clients/cli/report/archive.h"
 
-/* One run of the command. Texts and trees are in the arena of `cli`. */
+/* One run of `holdfast report`. Texts and trees are allocated in cli->arena. */
 struct bug_report {
     struct cli *cli;
-    const char *name;            /* Of the archive's top directory. */
-    uint64_t since_ms, until_ms; /* until_ms 0: the span has no end. */
+    const char *name;            /* The name of the archive's top directory. */
+    uint64_t since_ms, until_ms; /* The period covered. until_ms 0: no end. */
     uint64_t deadline_ms;        /* Of clock_boot_ms(). */
-    struct bytes definition;     /* Packed, and not yet redacted; empty: there is none. */
+    struct bytes definition;     /* Cluster definition: compressed, not redacted; may be empty. */
     struct archive archive;
     bool has_definition;  /* In the archive. */
-    struct value nodes;   /* The names of the nodes whose part is in the archive. */
-    struct value absent;  /* A map from the names of other nodes to why, as an error code. */
-    struct value missing; /* An array of {node, reason, subject, text}. */
+    struct value nodes;   /* The names of the nodes whose data is in the archive. */
+    struct value absent;  /* Maps the name of each node that sent nothing to an error code. */
+    struct value missing; /* What the report lacks: {node, reason, subject, text} each. */
     struct value review;  /* The files that may hold a password, as paths in the archive. */
 };
 
 /* Add the data that `node` has sent to the archive. `node` NULL: the data is this machine's, and
  * names its node. `is_plain`: the options --with-... have not reached the node. */
-void report_add_node_part(struct bug_report *r, const char *node, const struct bytes *part,
+void report_add_node_data(struct bug_report *r, const char *node, const struct bytes *part,
                           bool is_plain);
-/* Complete `missing`, add the manifest to the archive, and return the manifest. */
+/* Finish the list r->missing, add the manifest to the archive, and return the manifest. */
 struct value report_add_manifest(struct bug_report *r);
 
 /* Fetch the nodes' data, without printing errors. report_fetch_cluster() returns 0, or the error of

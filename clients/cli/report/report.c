@@ -1,4 +1,4 @@
-/* `holdfast report`: gathers the nodes' parts (api/report.h) into one archive. The nodes redact,
+/* `holdfast report`: gathers the nodes' data (api/report.h) into one archive. The nodes redact,
  * since only they know the secrets. The command adds nothing of its command line or environment. */
 #include <errno.h>
 #include <libgen.h>
@@ -59,7 +59,7 @@ static int report_bad_path(struct cli *cli, const char *path, int error)
     return CLI_FAILED;
 }
 
-/* Check the path before the nodes do any work. Even --force never replaces a device or a link. */
+/* Check the output path before the nodes do any work. Even --force replaces no device or link. */
 static int check_output_path(struct cli *cli, const char *path)
 {
     struct stat st;
@@ -74,8 +74,8 @@ static int check_output_path(struct cli *cli, const char *path)
     return CLI_DONE;
 }
 
-/* Read this machine's configuration file. Returns whether it belongs to the cluster that is meant:
- * it was named, or it has the socket that is asked. An invalid file leaves `socket` NULL. */
+/* Read this machine's configuration file. Returns whether the file belongs to the cluster to report
+ * on: --config names it, or it has the contacted socket. An invalid file leaves `socket` NULL. */
 static bool find_local_node(struct cli *cli, struct join *local)
 {
     const struct address *asked = &cli->addresses.items[0];

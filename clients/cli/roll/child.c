@@ -36,7 +36,7 @@ static bool program_exists(struct arena *a, const char *name)
     return false;
 }
 
-static bool command_mentions(const struct cli *cli, const char *text)
+static bool user_command_contains(const struct cli *cli, const char *text)
 {
     for (unsigned i = 0; i < cli->rest_count; i++)
         if (strstr(cli->rest[i], text) != NULL)
@@ -47,8 +47,8 @@ static bool command_mentions(const struct cli *cli, const char *text)
 int roll_check_command(struct cli *cli)
 {
     /* `roll -- reboot` would reboot this machine while another one is drained. */
-    if (!command_mentions(cli, "{node}") && !command_mentions(cli, "{address}") &&
-        !command_mentions(cli, "HOLDFAST_ROLL_"))
+    if (!user_command_contains(cli, "{node}") && !user_command_contains(cli, "{address}") &&
+        !user_command_contains(cli, "HOLDFAST_ROLL_"))
         return cli_usage(cli, "the command runs on this machine, so it must name the node with "
                               "{node} or {address}, as in `ssh {address} reboot`");
     if (!program_exists(&cli->arena, cli->rest[0]))
@@ -75,11 +75,11 @@ static char *replace_placeholder(struct arena *a, const char *text, const char *
     return arena_printf(a, "%s%s", head, text);
 }
 
-/* Refuse a value that needs quoting. Its placeholder may be inside a shell command, local or run by
- * ssh, so no quoting is right in all cases. */
+/* Refuse a node name or address that needs quoting. Its placeholder may be inside a shell command,
+ * local or run by ssh, so no quoting is right in all cases. */
 static bool check_shell_safe(struct roll *r, const char *placeholder, const char *text)
 {
-    if (!command_mentions(r->cli, placeholder) || strcmp(shell_operand(text).text, text) == 0)
+    if (!user_command_contains(r->cli, placeholder) || strcmp(shell_operand(text).text, text) == 0)
         return true;
     return roll_block(
         r, (struct roll_blocker){
@@ -88,7 +88,7 @@ static bool check_shell_safe(struct roll *r, const char *placeholder, const char
                "use \"$HOLDFAST_ROLL_NODE\" or \"$HOLDFAST_ROLL_ADDRESS\" within sh -c '...'"});
 }
 
-char **roll_command_for(struct roll *r, const struct value *node)
+char **expand_command(struct roll *r, const struct value *node)
 {
     struct arena *a = &r->poll;
     const char *name = value_text(node, "name"), *host = node_host(a, node);
@@ -108,7 +108,7 @@ static int shell_exit_status(int status)
     return WIFEXITED(status) ? WEXITSTATUS(status) : STATUS_SIGNALLED + WTERMSIG(status);
 }
 
-/* Reap the children that have exited, and return whether any is left. */
+/* Reap the child processes that have exited, and return whether any child is left. */
 static bool reap_children(pid_t command, int *ret_status)
 {
     int status;
@@ -182,7 +182,7 @@ static _Noreturn void subreaper_run(pid_t parent, const sigset_t *signals, const
 
 bool roll_child_start(struct roll *r, const struct value *node)
 {
-    char **words = roll_command_for(r, node);
+    char **words = expand_command(r, node);
     pid_t parent = getpid();
 
     if (words == NULL)

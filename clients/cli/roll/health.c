@@ -4,7 +4,7 @@
 #include "clients/cli/call/settle.h"
 #include "clients/cli/roll/private.h"
 
-/* The kinds of attention items that block a roll, besides all critical items. */
+/* The kinds of cluster warnings that block a roll, in addition to all critical warnings. */
 static const char blocking_kinds[] =
     "group-late,group-incomplete,group-unstartable,copies-missing,standby-unfit,maintenance,"
     "cluster-maintenance,refused-by,node-deviant,node-trouble,nodes-apart,network-lost,node-disk,"
@@ -22,7 +22,7 @@ bool comma_list_has(const char *list, const char *name)
     return false;
 }
 
-/* Return true if --ignore names the blocker's reason. Otherwise block the roll with it. */
+/* Return true if --ignore names the reason of blocker `f`. Otherwise block the roll with `f`. */
 static bool block_unless_ignored(struct roll *r, struct roll_blocker f)
 {
     if (comma_list_has(r->cli->options[OPTION_IGNORE], f.reason))
@@ -32,9 +32,9 @@ static bool block_unless_ignored(struct roll *r, struct roll_blocker f)
     return roll_block(r, f);
 }
 
-/* Build a blocker whose text is "KIND NAME REST", with the advice to run `holdfast why`. */
-static struct roll_blocker blocker_for(struct roll *r, const char *reason, const char *kind,
-                                       const struct value *object, const char *rest)
+/* Build a reason to block the roll: text "KIND NAME REST", and the advice to run `holdfast why`. */
+static struct roll_blocker make_blocker(struct roll *r, const char *reason, const char *kind,
+                                        const struct value *object, const char *rest)
 {
     const char *name = value_text(object, "name");
 
@@ -51,8 +51,8 @@ static bool node_is_healthy(struct roll *r, const struct value *node)
 
     if (roll_node_is_up(node))
         return !field_equals(node, "drain", "in-progress") ||
-               roll_block(r, blocker_for(r, "node-draining", "node", node, "is being drained"));
-    struct roll_blocker f = blocker_for(r, "node-down", "node", node, "is not up");
+               roll_block(r, make_blocker(r, "node-draining", "node", node, "is being drained"));
+    struct roll_blocker f = make_blocker(r, "node-down", "node", node, "is not up");
     /* A disk witness is down while it moves away from a drained node. */
     if (node == roll_current_node(r) || field_equals(value_get(r->status, "witness"), "node", name))
         return roll_block(r, f);
@@ -63,11 +63,11 @@ static bool node_is_healthy(struct roll *r, const struct value *node)
     return roll_block(r, f);
 }
 
-static bool attention_is_harmless(struct roll *r, const struct value *item)
+static bool cluster_warning_allows_roll(struct roll *r, const struct value *item)
 {
     const char *kind = value_text(item, "kind");
     struct value names = tree_array_at(item, "names");
-    /* A set may need the drained node to reach its number of copies. */
+    /* A group set may be short of copies only because a node is drained. */
     bool is_expected = field_equals(item, "kind", "copies-missing") &&
                        r->record.step != ROLL_RESUME &&
                        value_is_true(roll_current_node(r), "paused");
@@ -86,7 +86,7 @@ static bool group_is_not_pending(struct roll *r, const struct value *group)
 {
     return !field_equals(group, "state", "Pending") ||
            block_unless_ignored(
-               r, blocker_for(r, "group-pending", "group", group, "is starting or stopping"));
+               r, make_blocker(r, "group-pending", "group", group, "is starting or stopping"));
 }
 
 /* The agent ocf:heartbeat:pgsql gives only its synchronous standby a score. Its primary reports the
@@ -112,11 +112,11 @@ static bool copy_is_current(struct roll *r, const struct value *copy)
         (copy_is_outscored(&r->resources, copy) && standby_is_streaming(r, copy)))
         return true;
     const char *rest = arena_printf(&r->poll, "could not be promoted: its score is %s", score);
-    return block_unless_ignored(r, blocker_for(r, "copy-behind", "copy", copy, rest));
+    return block_unless_ignored(r, make_blocker(r, "copy-behind", "copy", copy, rest));
 }
 
-static bool all_pass(struct roll *r, const struct value *list,
-                     bool (*check)(struct roll *, const struct value *))
+static bool all_items_pass_check(struct roll *r, const struct value *list,
+                                 bool (*check)(struct roll *, const struct value *))
 {
     VALUE_EACH (item, list)
         if (!check(r, item))
@@ -124,17 +124,17 @@ static bool all_pass(struct roll *r, const struct value *list,
     return true;
 }
 
-bool roll_is_healthy(struct roll *r)
+bool roll_check_cluster_health(struct roll *r)
 {
-    return all_pass(r, &r->nodes, node_is_healthy) &&
-           all_pass(r, &r->groups, group_is_not_pending) &&
-           all_pass(r, &r->attention, attention_is_harmless) &&
-           all_pass(r, &r->resources, copy_is_current);
+    return all_items_pass_check(r, &r->nodes, node_is_healthy) &&
+           all_items_pass_check(r, &r->groups, group_is_not_pending) &&
+           all_items_pass_check(r, &r->attention, cluster_warning_allows_roll) &&
+           all_items_pass_check(r, &r->resources, copy_is_current);
 }
 
 /* A group that fails on an updated node is soon Online on another, and the cluster looks healthy.
  * So search the events: the same update would otherwise break the group on every node. */
-bool roll_had_no_failure(struct roll *r)
+bool no_resource_failed(struct roll *r)
 {
     const struct value *events =
         roll_call(r, "events.list", false,
@@ -150,8 +150,8 @@ bool roll_had_no_failure(struct roll *r)
         if (!is_changed || !event_is_failure(e))
             continue;
         struct roll_blocker f =
-            blocker_for(r, "resource-failed", "resource", e,
-                        arena_printf(&r->poll, "has failed on %s after the command", node));
+            make_blocker(r, "resource-failed", "resource", e,
+                         arena_printf(&r->poll, "has failed on %s after the command", node));
         f.severity = BLOCKER_FATAL;
         return block_unless_ignored(r, f);
     }
@@ -176,9 +176,9 @@ bool roll_check_quorum(struct roll *r, const struct value *node)
     if (left > voters / 2)
         return true;
     struct roll_blocker f =
-        blocker_for(r, "quorum-at-risk", "node", node,
-                    arena_printf(&r->poll, "is needed for quorum: %u of %u voters would be left",
-                                 left, voters));
+        make_blocker(r, "quorum-at-risk", "node", node,
+                     arena_printf(&r->poll, "is needed for quorum: %u of %u voters would be left",
+                                  left, voters));
     f.severity = BLOCKER_LASTING;
     f.advice = "bring the other voters back, or add a node or a witness";
     if (voters > 1 || standbys == 0 ||
@@ -201,14 +201,14 @@ static bool group_runs_on(const struct value *group, const struct value *node)
            !field_equals(group, "state", "Offline");
 }
 
-static bool block_on_unmoved_group(struct roll *r, const struct value *group,
-                                   const struct value *node)
+static bool block_roll_on_unmoved_group(struct roll *r, const struct value *group,
+                                        const struct value *node)
 {
     const char *why = value_text(group, "stays");
     struct roll_blocker f =
-        blocker_for(r, "group-stays", "group", group,
-                    arena_printf(&r->poll, "cannot leave %s%s%s", value_text(node, "name"),
-                                 why[0] != '\0' ? ": " : "", why));
+        make_blocker(r, "group-stays", "group", group,
+                     arena_printf(&r->poll, "cannot leave %s%s%s", value_text(node, "name"),
+                                  why[0] != '\0' ? ": " : "", why));
 
     f.severity = BLOCKER_LASTING;
     f.advice = arena_printf(
@@ -226,8 +226,8 @@ static bool group_survives_drain(struct roll *r, const struct value *group,
         return true;
     const char *name = value_text(node, "name");
     struct roll_blocker f =
-        blocker_for(r, "group-offline", "group", group,
-                    arena_printf(&r->poll, "would stop if %s were drained", name));
+        make_blocker(r, "group-offline", "group", group,
+                     arena_printf(&r->poll, "would stop if %s were drained", name));
 
     f.severity = BLOCKER_LASTING;
     f.advice = "take the group offline, or leave the node out with --nodes";
@@ -236,7 +236,7 @@ static bool group_survives_drain(struct roll *r, const struct value *group,
 
 bool roll_can_drain(struct roll *r, const struct value *node)
 {
-    /* Locks that the roll will wait for are no obstacle, so the dry run ignores them. */
+    /* The drain's dry run ignores resource locks if the roll will wait for them. */
     unsigned flags = cli_has(r->cli, OPTION_WAIT_FOR_LOCKS) ? 0 : PAUSE_REMAIN;
     const struct value *step =
         TREE_OF(TREE_PAIR("method", tree_text("node.pause")),
@@ -249,21 +249,21 @@ bool roll_can_drain(struct roll *r, const struct value *node)
     const struct value *answer =
         roll_call(r, "whatif.run", false, TREE_OF(TREE_PAIR("steps", steps)));
     struct value effects = tree_array_at(answer, "groups");
-    /* A dry run that has hit its limit proves nothing. The real drain is checked in any case. */
+    /* A dry run that has hit its size limit proves nothing. The real drain is checked anyway. */
     for (uint32_t i = 0;
          answer != NULL && !field_equals(answer, "end", "limit") && i < r->groups.len; i++) {
         const struct value *group = &r->groups.items[i];
         const struct value *after = tree_find_named(&effects, value_text(group, "name"));
 
         if (group_runs_on(group, node) && (after == NULL || group_runs_on(after, node)))
-            return block_on_unmoved_group(r, after != NULL ? after : group, node);
+            return block_roll_on_unmoved_group(r, after != NULL ? after : group, node);
         if (!group_survives_drain(r, group, after, node))
             return false;
     }
     return answer != NULL;
 }
 
-bool roll_awaits_no_lock(struct roll *r, const struct value *node)
+bool roll_check_no_lock_blocks_drain(struct roll *r, const struct value *node)
 {
     const char *lock = value_text(node, "drain_lock");
 
@@ -281,22 +281,22 @@ bool roll_awaits_no_lock(struct roll *r, const struct value *node)
 }
 
 /* An offline group that cannot move fails the drain, but loses nothing in a reboot. */
-bool roll_is_drained(struct roll *r, const struct value *node)
+bool roll_check_node_is_drained(struct roll *r, const struct value *node)
 {
     const struct value *witness = value_get_map(r->status, "witness");
 
     if (!value_is_true(node, "paused") && !value_is_true(node, "witness")) {
         struct roll_blocker f =
-            blocker_for(r, "node-resumed", "node", node, "was resumed meanwhile");
+            make_blocker(r, "node-resumed", "node", node, "was resumed meanwhile");
 
         f.severity = BLOCKER_FATAL;
         return roll_block(r, f);
     }
     VALUE_EACH (group, &r->groups)
         if (group_runs_on(group, node))
-            return block_on_unmoved_group(r, group, node);
+            return block_roll_on_unmoved_group(r, group, node);
     if (value_is_true(witness, "member") && field_equals(witness, "host", value_text(node, "name")))
-        return roll_block(r,
-                          blocker_for(r, "witness-moving", "node", node, "still runs the witness"));
+        return roll_block(
+            r, make_blocker(r, "witness-moving", "node", node, "still runs the witness"));
     return true;
 }

@@ -59,7 +59,7 @@ bool roll_read_cluster(struct roll *r)
     return answer != NULL;
 }
 
-/* Without `begin`, fence.watchdog only reports the boot id. A node refuses it for itself. */
+/* Without `begin`, fence.watchdog only reports a node's boot id, and only via another node. */
 const char *roll_read_boot_id(struct roll *r, const char *node)
 {
     struct cli *cli = r->cli;

@@ -28,34 +28,34 @@ enum { RESUME_FAILBACK_NONE = 0, RESUME_FAILBACK_NOW = 1 };
 
 enum roll_step { ROLL_CHOOSE, ROLL_DRAIN, ROLL_COMMAND, ROLL_RETURN, ROLL_RESUME };
 enum roll_until { UNTIL_REBOOT, UNTIL_RESTART, UNTIL_EXIT };
-/* The names of these values. Both lists end with NULL. */
+/* The names of the values of enum roll_step and enum roll_until. Both lists end with NULL. */
 extern const char *const roll_step_names[], *const roll_until_names[];
 
-/* The progress of a roll. Texts and trees are in the arena of struct cli, and never NULL. */
+/* The stored progress of a roll. Texts and trees are allocated in cli->arena, and never NULL. */
 struct roll_record {
     uint64_t begun_ms; /* Since 1970. */
     /* A short checksum of the command. The command may contain a secret, and is not stored. */
     uint64_t checksum;
     enum roll_until until;
     unsigned failback;          /* The flags of node.resume. */
-    struct value pending, done; /* Names. The current node is pending. */
+    struct value pending, done; /* Node names. The current node counts as pending. */
     bool takes_all;             /* No --nodes: a node that joins becomes pending. */
     struct value holder;        /* The process that runs the roll; nil: none does. */
-    uint64_t index;             /* The events up to this command have been searched for failures. */
+    uint64_t index;             /* Events up to this log index have been searched for failures. */
     enum roll_step step;
     struct roll_node {
         const char *name;     /* "" in ROLL_CHOOSE. */
-        const char *boot;     /* The boot id before the command; "" unless UNTIL_REBOOT. */
-        uint64_t incarnation; /* Before the command; 0: the command has never started. */
+        const char *boot;     /* The node's boot id before the command; "" unless UNTIL_REBOOT. */
+        uint64_t incarnation; /* The node's incarnation before the command; 0: never run. */
         bool was_paused;      /* The operator had paused the node. */
         bool was_avoided;     /* The node had AvoidPlacement, which a resume clears. */
-        bool is_local;        /* The holder runs on this node, and dies in its reboot. */
+        bool is_local;        /* The roll's process runs on this node, and dies in its reboot. */
         bool is_cut;          /* The command was cut off: only a reboot proves success. */
         bool stays_up;        /* The command has reported that no reboot or restart follows. */
     } node;
 };
 
-/* Why a roll cannot go on. The texts last until the next roll_read_cluster(). */
+/* Why a roll cannot go on. The texts are valid until the next roll_read_cluster(). */
 struct roll_blocker {
     enum { BLOCKER_TRANSIENT, BLOCKER_LASTING, BLOCKER_FATAL } severity;
     const char *reason, *subject, *text, *advice; /* `subject` and `advice` may be NULL. */
@@ -65,28 +65,28 @@ struct roll {
     struct cli *cli;
     uint64_t step_ms, settle_ms; /* --timeout and --settle. */
     char boot[BOOT_ID_BYTES];    /* Of this machine. */
-    const char *own_node;        /* The node on this machine, if it will be rebooted; or "". */
+    const char *own_node;        /* The local node's name, if it will be rebooted; or "". */
     sigset_t signals;            /* The signals that stop the roll. They are blocked. */
-    int signal;                  /* The signal that has arrived, or 0. */
-    uint64_t heartbeat_ms;       /* Of the last heartbeat, by clock_boot_ms(). */
+    int signal;                  /* The stop signal that has arrived, or 0. */
+    uint64_t heartbeat_ms;       /* The time of the last heartbeat, by clock_boot_ms(). */
     pid_t child;                 /* The subreaper of the running command, or 0. */
 
     struct roll_record record;
-    struct value stored; /* The record's bytes in the registry; nil if there is no roll. */
+    struct value stored; /* The roll record as stored in the registry; nil: no roll. */
 
-    struct arena poll; /* Holds the answers of one poll: a roll may take hours. */
+    struct arena poll; /* Holds only one poll's answers, since a roll may take hours. */
     const struct value *status;
     struct value nodes, groups, attention, resources; /* Arrays; `resources` only with sets. */
     struct roll_blocker blocker;
 };
 
-/* Each function below that returns bool and takes a non-const roll sets r->blocker on false. */
+/* Functions below that take a non-const roll and return false also set r->blocker to why. */
 
 /* --------------------------------------------------------------- report.c */
 
-/* Set r->blocker, and return false. */
+/* Record in r->blocker why the roll cannot go on, and return false. */
 bool roll_block(struct roll *r, struct roll_blocker blocker);
-/* Print a line of progress. `blocker` may be NULL. */
+/* Print a line of the roll's progress. `blocker` may be NULL. */
 void roll_print(struct roll *r, const char *event, const struct roll_blocker *blocker,
                 const char *text);
 /* Report r->blocker as the command's error. Returns `status`. */
@@ -94,12 +94,12 @@ int roll_report_error(struct roll *r, int status);
 
 /* -------------------------------------------------------------- observe.c */
 
-/* Make a call without reporting an error. Returns the answer in r->poll, or NULL with a blocker. */
+/* Call the API without printing errors. Returns the answer in r->poll, or sets r->blocker: NULL. */
 const struct value *roll_call(struct roll *r, const char *method, bool changing,
                               const struct value *params);
-/* Free the last poll, and read the state of the cluster. */
+/* Free the previous poll's answers, and read the state of the cluster. */
 bool roll_read_cluster(struct roll *r);
-/* Get the boot id of a node's machine. Returns NULL with a blocker if it is unknown. */
+/* Get the boot id of a node's machine. If it is unknown, sets r->blocker and returns NULL. */
 const char *roll_read_boot_id(struct roll *r, const char *node);
 /* Get the node that is being rolled, from the last poll; or NULL. */
 const struct value *roll_current_node(const struct roll *r);
@@ -109,45 +109,44 @@ bool roll_node_is_up(const struct value *node);
 
 /* Get the position of `name` in `names`, or -1. */
 int roll_name_index(const char *const names[], const char *name);
-/* Read r->stored and, unless that is nil, r->record. */
-bool roll_load(struct roll *r);
-/* Replace the record by `next` (NULL: delete it), unless another process has changed it. */
-bool roll_save(struct roll *r, const struct roll_record *next);
-/* Check that no other process has changed the record. */
+/* Read the roll's progress record from the registry into r->stored and, if any, r->record. */
+bool roll_load_record(struct roll *r);
+/* Replace the roll's record by `next` (NULL: delete it), unless another process has changed it. */
+bool roll_save_record(struct roll *r, const struct roll_record *next);
+/* Check that no other process has changed the roll's record in the registry. */
 bool roll_record_is_ours(struct roll *r);
 /* Write the roll's heartbeat to the registry, if it is due. May change r->blocker. */
 void roll_send_heartbeat(struct roll *r);
-/* Describe this process, as a record's holder. */
-struct value roll_describe_holder(struct roll *r);
+/* Describe this process (host, pid) for the roll's record, as the process that runs the roll. */
+struct value roll_describe_this_process(struct roll *r);
 /* Check that the process that held the roll has certainly exited. Needs roll_read_cluster(). */
-bool roll_holder_is_gone(struct roll *r);
+bool roll_owner_process_is_gone(struct roll *r);
 
 /* --------------------------------------------------------------- health.c */
 
 /* Return whether `name` is in the comma-separated `list`, which may be NULL. */
 bool comma_list_has(const char *list, const char *name);
 /* Check that the nodes, groups and copies of the last poll are healthy. */
-bool roll_is_healthy(struct roll *r);
+bool roll_check_cluster_health(struct roll *r);
 /* Check that the cluster would keep its quorum without `node`. */
 bool roll_check_quorum(struct roll *r, const struct value *node);
 /* Check by a dry run that a drain would leave nothing running on `node`, and stop no service. */
 bool roll_can_drain(struct roll *r, const struct value *node);
 /* With --wait-for-locks, check that no lock keeps a group on `node`, which is being drained. */
-bool roll_awaits_no_lock(struct roll *r, const struct value *node);
-bool roll_is_drained(struct roll *r, const struct value *node);
-/* Check that no resource has failed since the last check on a node that the command has changed. */
-bool roll_had_no_failure(struct roll *r);
+bool roll_check_no_lock_blocks_drain(struct roll *r, const struct value *node);
+bool roll_check_node_is_drained(struct roll *r, const struct value *node);
+/* Check that no resource has failed, since the last check, on a node that is already updated. */
+bool no_resource_failed(struct roll *r);
 
 /* ---------------------------------------------------------------- child.c */
 
-/* Check that the command exists and mentions the node. Returns CLI_DONE or reports CLI_USAGE. */
+/* Check that the user's command exists and names the node. Returns CLI_DONE or CLI_USAGE. */
 int roll_check_command(struct cli *cli);
-/* Get the command's arguments for `node`, in r->poll. Returns NULL with a blocker on failure. */
-char **roll_command_for(struct roll *r, const struct value *node);
+/* Expand the user's command for `node`, in r->poll. On failure sets r->blocker and returns NULL. */
+char **expand_command(struct roll *r, const struct value *node);
 bool roll_child_start(struct roll *r, const struct value *node);
 /* Get the command's exit status, as a shell shows it; -1 while it runs. */
 int roll_child_poll(struct roll *r);
-/* Terminate the command if it runs. */
 void roll_child_stop(struct roll *r);
 
 /* ---------------------------------------------------------------- steps.c */
@@ -156,8 +155,8 @@ void roll_child_stop(struct roll *r);
 const struct value *roll_next_node(const struct roll *r, const struct value *pending);
 /* Get the names of the machines that are not rolled yet: all, or those of `list` (--nodes). */
 struct value roll_remaining_nodes(const struct roll *r, struct arena *a, const char *list);
-struct value names_without(struct arena *a, const struct value *names, const char *name);
-/* Run the roll from its record, which this process holds. Returns an enum cli_exit. */
+struct value copy_names_except(struct arena *a, const struct value *names, const char *name);
+/* Run the roll from its stored record, which this process has claimed. Returns an enum cli_exit. */
 int roll_run(struct roll *r);
 
 #endif

@@ -104,7 +104,7 @@ static bool decode_record(struct arena *a, const struct value *data, struct roll
 
 /* --------------------------------------------------------------- registry */
 
-/* Read the record's bytes into r->poll; nil if there are none. */
+/* Read the roll's encoded record from the registry into r->poll; nil if there is no record. */
 static bool read_record_bytes(struct roll *r, struct value *ret)
 {
     const struct value reads = {.type = VALUE_ARRAY, .len = 1, .items = TREE_OF(PLACE)};
@@ -133,14 +133,14 @@ static bool use_stored_record(struct roll *r, const struct value *data)
                                                "holdfast cluster roll --abort --force"});
 }
 
-bool roll_load(struct roll *r)
+bool roll_load_record(struct roll *r)
 {
     struct value data;
 
     return read_record_bytes(r, &data) && use_stored_record(r, &data);
 }
 
-static bool block_on_takeover(struct roll *r)
+static bool block_roll_taken_by_other_process(struct roll *r)
 {
     return roll_block(r, (struct roll_blocker){BLOCKER_FATAL, "roll-taken", NULL,
                                                "another process has taken over or aborted the roll",
@@ -158,10 +158,10 @@ bool roll_record_is_ours(struct roll *r)
     struct value data;
 
     return read_record_bytes(r, &data) &&
-           (bytes_are_equal(&data, &r->stored) || block_on_takeover(r));
+           (bytes_are_equal(&data, &r->stored) || block_roll_taken_by_other_process(r));
 }
 
-bool roll_save(struct roll *r, const struct roll_record *next)
+bool roll_save_record(struct roll *r, const struct roll_record *next)
 {
     const struct value data = next != NULL ? encode_record(&r->poll, next) : TREE_NIL;
     const char *condition = r->stored.type == VALUE_NIL ? "absent" : "equal";
@@ -176,7 +176,7 @@ bool roll_save(struct roll *r, const struct roll_record *next)
     if (roll_call(r, "registry.write", true, TREE_OF(TREE_PAIR("steps", steps))) != NULL)
         return use_stored_record(r, &data);
     if (r->cli->refused == ERROR_CLUSTER_DATABASE_UPDATE_CONDITION_FAILED)
-        return block_on_takeover(r);
+        return block_roll_taken_by_other_process(r);
     /* The write may have been applied, and only its answer lost. If it is applied even later, this
      * process mistakes it for a takeover and stops, which is safe. */
     return read_record_bytes(r, &found) && bytes_are_equal(&found, &data) &&
@@ -185,7 +185,7 @@ bool roll_save(struct roll *r, const struct roll_record *next)
 
 /* ----------------------------------------------------------------- holder */
 
-/* The heartbeat is not in the record: an unanswered write to the record would stop the roll. */
+/* The roll's heartbeat has its own value: an unanswered write to the record would stop the roll. */
 void roll_send_heartbeat(struct roll *r)
 {
     uint64_t now_ms = clock_boot_ms();
@@ -212,7 +212,7 @@ static const char *pid_namespace_id(struct roll *r)
                         stat("/proc/self/ns/pid", &s) == 0 ? (unsigned long long)s.st_ino : 0);
 }
 
-struct value roll_describe_holder(struct roll *r)
+struct value roll_describe_this_process(struct roll *r)
 {
     struct arena *a = &r->cli->arena;
     char *host = arena_alloc(a, HOST_NAME_MAX + 2);
@@ -226,8 +226,8 @@ struct value roll_describe_holder(struct roll *r)
     return holder;
 }
 
-/* A claim on a roll never expires: a holder without heartbeats may still run the command. */
-bool roll_holder_is_gone(struct roll *r)
+/* A claim on a roll never expires: a process without heartbeats may still run the command. */
+bool roll_owner_process_is_gone(struct roll *r)
 {
     const struct value *holder = &r->record.holder;
     const struct roll_node *node = &r->record.node;

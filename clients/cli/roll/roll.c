@@ -9,7 +9,7 @@
 
 enum {
     ANSWER_MS = 10000, /* Timeout of one call. The next poll repeats most calls. */
-    ROLL_LEVEL = 3,    /* The first level with a registry. */
+    ROLL_LEVEL = 3,    /* The first functional level with a registry. */
 };
 
 static const char *const failback_names[] = {"none", "now", "policy", NULL};
@@ -65,7 +65,7 @@ static int show_roll_status(struct roll *r)
 {
     if (r->stored.type == VALUE_NIL)
         roll_print(r, "none", NULL, "none is under way");
-    else if (roll_holder_is_gone(r))
+    else if (roll_owner_process_is_gone(r))
         print_progress(r, "stopped", "the roll has stopped");
     else
         print_progress(r, "running", r->blocker.text);
@@ -74,7 +74,7 @@ static int show_roll_status(struct roll *r)
 
 static int abort_roll(struct roll *r)
 {
-    if (!roll_save(r, NULL))
+    if (!roll_save_record(r, NULL))
         return roll_report_error(r, CLI_FAILED);
     print_progress(r, "aborted", "the roll was given up");
     if (value_is_true(roll_current_node(r), "paused") && !r->record.node.was_paused)
@@ -87,7 +87,7 @@ static int abort_roll(struct roll *r)
     return CLI_DONE;
 }
 
-/* Set the pending nodes: all machines or those of --nodes, unless they are done. */
+/* List the nodes still to roll: all machines or those of --nodes, except finished nodes. */
 static int select_nodes(struct roll *r)
 {
     const char *list = r->cli->options[OPTION_NODES];
@@ -111,7 +111,7 @@ static int select_nodes(struct roll *r)
 
 /* Choose the step at which this process continues. If the command's exit status is unknown, the
  * command runs again, unless it has rebooted this machine and so killed the roll. */
-static void choose_resume_step(struct roll_record *record)
+static void choose_step_to_continue_at(struct roll_record *record)
 {
     if (record->step == ROLL_COMMAND) {
         record->step = record->node.is_local ? ROLL_RETURN : ROLL_DRAIN;
@@ -139,21 +139,21 @@ static int prepare_record(struct roll *r)
         return refuse_roll(r, "other-command", "an unfinished roll has run a different command",
                            "add --continue to run this one for the remaining nodes, or first run "
                            "`holdfast cluster roll --abort`");
-    if (checksum != record->checksum) /* This command may reboot, even if the last did not. */
+    if (checksum != record->checksum) /* A new command may reboot, even if the last did not. */
         record->until = UNTIL_REBOOT;
     record->checksum = checksum;
-    record->holder = roll_describe_holder(r);
+    record->holder = roll_describe_this_process(r);
     if (cli_has(cli, OPTION_UNTIL))
         record->until =
             (enum roll_until)roll_name_index(roll_until_names, cli->options[OPTION_UNTIL]);
     if (cli_has(cli, OPTION_FAILBACK))
         record->failback = (unsigned)roll_name_index(failback_names, cli->options[OPTION_FAILBACK]);
-    choose_resume_step(record);
+    choose_step_to_continue_at(record);
     record->node.is_local = strcmp(record->node.boot, r->boot) == 0;
     return is_new || record->takes_all || cli_has(cli, OPTION_NODES) ? select_nodes(r) : CLI_DONE;
 }
 
-static void find_own_node(struct roll *r)
+static void find_local_node_to_reboot(struct roll *r)
 {
     for (uint32_t i = 0; r->record.until == UNTIL_REBOOT && i < r->nodes.len; i++) {
         const char *name = value_text(&r->nodes.items[i], "name");
@@ -169,13 +169,13 @@ static void find_own_node(struct roll *r)
 /* Check all pending nodes, so that a roll that cannot finish does not begin. */
 static bool check_all_pending_nodes(struct roll *r)
 {
-    if (!roll_is_healthy(r) &&
+    if (!roll_check_cluster_health(r) &&
         (r->blocker.severity != BLOCKER_TRANSIENT || cli_has(r->cli, OPTION_DRY_RUN)))
         return false;
     VALUE_EACH (node, &r->nodes)
         if (value_has_str(&r->record.pending, value_text(node, "name")) &&
             (!roll_check_quorum(r, node) || !roll_can_drain(r, node) ||
-             roll_command_for(r, node) == NULL))
+             expand_command(r, node) == NULL))
             return false;
     return true;
 }
@@ -188,18 +188,18 @@ static int print_plan(struct roll *r)
 
     if (r->record.step > ROLL_COMMAND) {
         roll_print(r, "plan", NULL, "would be finished without running the command again");
-        left = names_without(a, &left, r->record.node.name);
+        left = copy_names_except(a, &left, r->record.node.name);
         node = NULL;
     }
     for (node = node != NULL ? node : roll_next_node(r, &left); node != NULL;
          node = roll_next_node(r, &left)) {
         const char *text = arena_printf(a, "would drain %s, and run:", text_group_count(a, node));
 
-        for (char **word = roll_command_for(r, node); word != NULL && *word != NULL; word++)
+        for (char **word = expand_command(r, node); word != NULL && *word != NULL; word++)
             text = arena_printf(a, strchr(*word, ' ') != NULL ? "%s '%s'" : "%s %s", text, *word);
         r->record.node.name = value_text(node, "name");
         roll_print(r, "plan", NULL, text);
-        left = names_without(a, &left, r->record.node.name);
+        left = copy_names_except(a, &left, r->record.node.name);
     }
     return CLI_DONE;
 }
@@ -216,7 +216,7 @@ static int claim_and_run_roll(struct roll *r)
         if (sigaction(signals[i], NULL, &action) == 0 && action.sa_handler != SIG_IGN) /* nohup */
             sigaddset(&r->signals, signals[i]);
     sigprocmask(SIG_BLOCK, &r->signals, &before);
-    bool holds = roll_save(r, &r->record);
+    bool holds = roll_save_record(r, &r->record);
     if (holds && continues)
         print_progress(r, "continued", "the roll continues");
     int status = holds ? roll_run(r) : roll_report_error(r, CLI_FAILED);
@@ -233,11 +233,11 @@ static int run_requested_action(struct roll *r)
         return roll_report_error(r, CLI_FAILED);
     if (!cli->addresses.items[0].is_unix)
         cli_learn_addresses(cli, &r->nodes);
-    if (!roll_load(r) && !(aborts && forces && r->stored.type != VALUE_NIL))
+    if (!roll_load_record(r) && !(aborts && forces && r->stored.type != VALUE_NIL))
         return roll_report_error(r, CLI_FAILED);
     if (cli->rest_count == 0 && (!aborts || r->stored.type == VALUE_NIL))
         return show_roll_status(r);
-    if (!forces && !roll_holder_is_gone(r))
+    if (!forces && !roll_owner_process_is_gone(r))
         return roll_report_error(r, CLI_FAILED);
     if (aborts)
         return abort_roll(r);
@@ -247,7 +247,7 @@ static int run_requested_action(struct roll *r)
     if ((r->stored.type == VALUE_NIL || cli_has(cli, OPTION_DRY_RUN)) &&
         !check_all_pending_nodes(r))
         return roll_report_error(r, CLI_FAILED);
-    find_own_node(r);
+    find_local_node_to_reboot(r);
     if (cluster_mode(r->status, "cluster-stopped") != NULL)
         roll_print(r, "cluster-stopped", NULL,
                    "the cluster is stopped and stays so until `holdfast cluster start`. The roll "

@@ -1,4 +1,4 @@
-/* The steps of a roll. Each is a function that is polled until it has entered the next step. */
+/* The steps of a roll. Each step's function is polled until the roll has entered the next step. */
 #include "base/clock.h"
 #include "base/error.h"
 #include "clients/cli/call/copy_scores.h"
@@ -9,29 +9,29 @@ enum {
     POLL_MS = 50,
     POLL_MS_MAX = 1000,
     PRINT_AFTER_MS = 2000, /* Shorter waits are not printed. */
-    LASTS_MS = 3000,       /* The shortest time after which a problem counts as lasting. */
-    /* A reboot that has cut the command off takes the node down within this time. */
+    LASTS_MS = 3000,       /* A problem must persist this long before it stops the roll. */
+    /* If a reboot has killed the user's command, the node goes down within this time. */
     CUT_MS = 120000,
     WAITING_DRAIN_LEVEL = 5,
     STATUS_STAYS_UP = 99,
     STATUS_SSH_FAILED = 255,
 };
 
-/* This process's state of the current step. Times are of clock_boot_ms(). */
+/* The in-memory state of the roll's current step. Times are from clock_boot_ms(). */
 struct step_state {
     uint64_t begun_ms;
     bool acted;      /* The drain was requested, or the command was started. */
-    int exit_status; /* Of the command, once it has exited. */
+    int exit_status; /* The exit status of the user's command, once it has exited. */
     bool unchanged;  /* At the last poll the node was up, and had not rebooted. */
 
-    uint64_t stable_since_ms; /* The cluster is healthy and unchanged since; 0: it is not. */
+    uint64_t stable_since_ms; /* Since when the cluster is healthy and unchanged; 0: it is not. */
     uint64_t changes; /* A number that differs after any change of a node or group. */
     struct {
         uint64_t last;
         unsigned count;
     } renewals[NODES_MAX];
 
-    char blocker_key[1024];    /* The reason and subject of the last blocker. */
+    char blocker_key[1024];    /* The reason and subject of what last blocked the roll. */
     uint64_t blocked_since_ms; /* When that blocker first appeared. */
     bool printed;
 };
@@ -71,7 +71,7 @@ struct value roll_remaining_nodes(const struct roll *r, struct arena *a, const c
     return names;
 }
 
-struct value names_without(struct arena *a, const struct value *names, const char *name)
+struct value copy_names_except(struct arena *a, const struct value *names, const char *name)
 {
     struct value rest = TREE_ARRAY;
 
@@ -81,27 +81,27 @@ struct value names_without(struct arena *a, const struct value *names, const cha
     return rest;
 }
 
-static bool wait_because(struct roll *r, const char *reason, const char *text, const char *advice)
+static bool defer_roll(struct roll *r, const char *reason, const char *text, const char *advice)
 {
     return roll_block(
         r, (struct roll_blocker){BLOCKER_TRANSIENT, reason, r->record.node.name, text, advice});
 }
 
-static bool stop_because(struct roll *r, const char *reason, const char *text, const char *advice)
+static bool fail_roll(struct roll *r, const char *reason, const char *text, const char *advice)
 {
     return roll_block(
         r, (struct roll_blocker){BLOCKER_FATAL, reason, r->record.node.name, text, advice});
 }
 
-static bool is_blocked_by(const struct roll *r, const char *reason)
+static bool roll_is_blocked_by(const struct roll *r, const char *reason)
 {
     return strcmp(r->blocker.reason, reason) == 0;
 }
 
-/* A dead node is Up until its lease expires. Wait for two renewals each: the first may be old. */
+/* A dead node is Up until its lease expires. Await two lease renewals per node: one may be old. */
 static bool all_leases_renewed(struct roll *r, struct step_state *t)
 {
-    /* An idle cluster records renewals only while node.list is polled. */
+    /* An idle cluster records lease renewals only while node.list is polled. */
     bool all = roll_call(r, "node.list", false, NULL) != NULL;
 
     for (uint32_t i = 0; i < r->nodes.len && i < NODES_MAX; i++) {
@@ -114,7 +114,7 @@ static bool all_leases_renewed(struct roll *r, struct step_state *t)
     return all;
 }
 
-/* Check that nothing has changed for --settle, and before a command that all nodes are alive. */
+/* Check that the cluster was stable for --settle and, before a command, that all nodes live. */
 static bool cluster_has_settled(struct roll *r, struct step_state *t)
 {
     bool groups_count = !comma_list_has(r->cli->options[OPTION_IGNORE], "group-pending");
@@ -131,10 +131,10 @@ static bool cluster_has_settled(struct roll *r, struct step_state *t)
     }
     return (now_ms - t->stable_since_ms >= r->settle_ms &&
             (r->record.step != ROLL_DRAIN || all_leases_renewed(r, t))) ||
-           wait_because(r, "settling",
-                        arena_printf(&r->poll, "the cluster must stay healthy for %s",
-                                     text_duration(&r->poll, r->settle_ms)),
-                        "`holdfast events` shows what keeps changing");
+           defer_roll(r, "settling",
+                      arena_printf(&r->poll, "the cluster must stay healthy for %s",
+                                   text_duration(&r->poll, r->settle_ms)),
+                      "`holdfast events` shows what keeps changing");
 }
 
 static bool resume_node(struct roll *r, unsigned failback)
@@ -157,7 +157,7 @@ static bool restore_avoid_placement(struct roll *r)
 }
 
 /* Only node.resume cancels a failback, and it needs a node that is paused or has AvoidPlacement. */
-static bool cancel_outscored_failback(struct roll *r)
+static bool cancel_failback_to_weaker_standby(struct roll *r)
 {
     const char *node = r->record.node.name;
 
@@ -190,7 +190,7 @@ static void clear_current_node(struct roll_record *record)
 
 /* ------------------------------------------------------------------ steps */
 
-static bool step_choose(struct roll *r)
+static bool run_choose_node_step(struct roll *r)
 {
     struct roll_record next = r->record;
 
@@ -198,13 +198,13 @@ static bool step_choose(struct roll *r)
         next.pending = roll_remaining_nodes(r, &r->poll, NULL);
     const struct value *node = roll_next_node(r, &next.pending);
     if (node == NULL)
-        return roll_save(r, NULL);
+        return roll_save_record(r, NULL);
     next.step = ROLL_DRAIN;
     next.node.name = value_text(node, "name");
     next.node.was_paused = value_is_true(node, "paused");
     node = roll_call(r, "node.get", false, TREE_OF(TREE_PAIR("name", tree_text(next.node.name))));
     next.node.was_avoided = value_number(value_get_map(node, "properties"), "AvoidPlacement") != 0;
-    return node != NULL && roll_is_healthy(r) && roll_save(r, &next);
+    return node != NULL && roll_check_cluster_health(r) && roll_save_record(r, &next);
 }
 
 /* The drain moves back a group that fails on its target, and skips or awaits a locked group. */
@@ -212,7 +212,7 @@ static unsigned drain_flags(const struct roll *r)
 {
     if (!cli_has(r->cli, OPTION_WAIT_FOR_LOCKS))
         return PAUSE_REMAIN;
-    /* COMPAT(level 4): the drain fails for a lock, and goes on when the lock has ended. */
+    /* COMPAT(level 4): a locked resource fails the drain, which is retried once it is unlocked. */
     return PAUSE_REMAIN |
            (value_number(r->status, "level") >= WAITING_DRAIN_LEVEL ? PAUSE_WAIT_FOR_LOCKS
                                                                     : PAUSE_RETRY);
@@ -233,22 +233,22 @@ static bool request_drain(struct roll *r, const struct value *node)
     return true;
 }
 
-static bool step_drain(struct roll *r, struct step_state *t, const struct value *node)
+static bool run_drain_step(struct roll *r, struct step_state *t, const struct value *node)
 {
     struct roll_record next = r->record;
 
-    if (!roll_had_no_failure(r) || (t->acted && !roll_awaits_no_lock(r, node)) ||
-        !roll_is_healthy(r) || !roll_check_quorum(r, node))
+    if (!no_resource_failed(r) || (t->acted && !roll_check_no_lock_blocks_drain(r, node)) ||
+        !roll_check_cluster_health(r) || !roll_check_quorum(r, node))
         return false;
     if (!t->acted && next.node.was_paused && !value_is_true(node, "paused")) {
         next.node.was_paused = false; /* The operator has resumed the node. */
-        return roll_save(r, &next);
+        return roll_save_record(r, &next);
     }
     if (!t->acted) {
         t->acted = request_drain(r, node);
-        return t->acted && wait_because(r, "node-draining", "the node is being drained", NULL);
+        return t->acted && defer_roll(r, "node-draining", "the node is being drained", NULL);
     }
-    if (!roll_is_drained(r, node) || !cluster_has_settled(r, t))
+    if (!roll_check_node_is_drained(r, node) || !cluster_has_settled(r, t))
         return false;
     next.node.boot = next.until == UNTIL_REBOOT ? roll_read_boot_id(r, next.node.name) : "";
     if (next.node.boot == NULL)
@@ -256,11 +256,11 @@ static bool step_drain(struct roll *r, struct step_state *t, const struct value 
     next.step = ROLL_COMMAND;
     next.node.incarnation = value_number(node, "incarnation");
     next.node.is_local = strcmp(next.node.boot, r->boot) == 0;
-    return roll_save(r, &next);
+    return roll_save_record(r, &next);
 }
 
-/* This step needs no answer from the cluster until the command has succeeded. */
-static bool step_command(struct roll *r, struct step_state *t)
+/* Run the user's command. This step needs no answer from the cluster until the command succeeds. */
+static bool run_command_step(struct roll *r, struct step_state *t)
 {
     struct roll_record next = r->record;
 
@@ -269,7 +269,8 @@ static bool step_command(struct roll *r, struct step_state *t)
                    next.node.is_local ? "running the command, which reboots this machine. Repeat "
                                         "the roll afterwards, so that it resumes the node"
                                       : "running the command");
-        if (!roll_child_start(r, roll_current_node(r))) /* As step_drain() has just observed it. */
+        if (!roll_child_start(
+                r, roll_current_node(r))) /* The node as run_drain_step() last read it. */
             return false;
         t->acted = true;
     }
@@ -278,7 +279,7 @@ static bool step_command(struct roll *r, struct step_state *t)
     if (r->child != 0) {
         if (roll_read_cluster(r) && !roll_record_is_ours(r) && r->blocker.severity == BLOCKER_FATAL)
             return false;
-        return wait_because(r, "command-running", "the command has not exited", "raise --timeout");
+        return defer_roll(r, "command-running", "the command has not exited", "raise --timeout");
     }
     next.step = ROLL_RETURN;
     next.node.stays_up = t->exit_status == STATUS_STAYS_UP && next.until != UNTIL_EXIT;
@@ -286,11 +287,11 @@ static bool step_command(struct roll *r, struct step_state *t)
         (next.until == UNTIL_REBOOT && t->exit_status == STATUS_SSH_FAILED) ||
         (next.node.is_local && (t->exit_status == 128 + SIGTERM || t->exit_status == 128 + SIGHUP));
     if (t->exit_status == 0 || next.node.stays_up || next.node.is_cut)
-        return roll_save(r, &next);
-    return stop_because(r, "command-failed",
-                        arena_printf(&r->poll, "the command for %s exited with status %d",
-                                     next.node.name, t->exit_status),
-                        NULL);
+        return roll_save_record(r, &next);
+    return fail_roll(r, "command-failed",
+                     arena_printf(&r->poll, "the command for %s exited with status %d",
+                                  next.node.name, t->exit_status),
+                     NULL);
 }
 
 static bool node_has_restarted(struct roll *r, struct step_state *t, const struct value *node)
@@ -302,9 +303,8 @@ static bool node_has_restarted(struct roll *r, struct step_state *t, const struc
     if (until == UNTIL_EXIT || before->stays_up || t->stable_since_ms != 0)
         return true;
     if (!roll_node_is_up(node))
-        return wait_because(r, "node-down",
-                            arena_printf(a, "node %s is not back yet", before->name),
-                            "check that the machine has booted, and that holdfastd runs there");
+        return defer_roll(r, "node-down", arena_printf(a, "node %s is not back yet", before->name),
+                          "check that the machine has booted, and that holdfastd runs there");
     if (value_number(node, "incarnation") != before->incarnation) {
         if (until == UNTIL_RESTART)
             return true;
@@ -316,27 +316,28 @@ static bool node_has_restarted(struct roll *r, struct step_state *t, const struc
     }
     t->unchanged = true;
     if (before->is_cut)
-        return (clock_boot_ms() - t->begun_ms < CUT_MS ? wait_because : stop_because)(
+        return (clock_boot_ms() - t->begun_ms < CUT_MS ? defer_roll : fail_roll)(
             r, "no-reboot",
             arena_printf(a, "the command lost its connection or had none, and %s has not rebooted",
                          before->name),
             "read the command's output");
-    return wait_because(r, until == UNTIL_REBOOT ? "no-reboot" : "no-restart",
-                        arena_printf(a, "node %s has not %sed; if that is expected, see --until",
-                                     before->name, roll_until_names[until]),
-                        "holdfast cluster roll --help");
+    return defer_roll(r, until == UNTIL_REBOOT ? "no-reboot" : "no-restart",
+                      arena_printf(a, "node %s has not %sed; if that is expected, see --until",
+                                   before->name, roll_until_names[until]),
+                      "holdfast cluster roll --help");
 }
 
-static bool step_return(struct roll *r, struct step_state *t, const struct value *node)
+static bool run_await_reboot_step(struct roll *r, struct step_state *t, const struct value *node)
 {
     struct roll_record next = r->record;
 
     next.step = ROLL_RESUME;
-    if (!node_has_restarted(r, t, node) || !roll_had_no_failure(r))
+    if (!node_has_restarted(r, t, node) || !no_resource_failed(r))
         return false;
-    /* Go on if another node is down: its groups may need this one. The next step awaits both. */
-    bool is_fit = roll_is_healthy(r) || (is_blocked_by(r, "node-down") && roll_node_is_up(node));
-    if (!is_fit || !cluster_has_settled(r, t) || !roll_save(r, &next))
+    /* Resume even if another node is down: its groups may need this node. The next step waits. */
+    bool is_fit = roll_check_cluster_health(r) ||
+                  (roll_is_blocked_by(r, "node-down") && roll_node_is_up(node));
+    if (!is_fit || !cluster_has_settled(r, t) || !roll_save_record(r, &next))
         return false;
     roll_print(r, "back", NULL,
                arena_printf(&r->poll, "up with version %s%s", text_field(&r->poll, node, "version"),
@@ -347,17 +348,17 @@ static bool step_return(struct roll *r, struct step_state *t, const struct value
 }
 
 /* Remove the current node from the pending ones. `is_done` is false if the node was evicted. */
-static bool finish_node(struct roll *r, bool is_done)
+static bool remove_node_from_pending(struct roll *r, bool is_done)
 {
     struct roll_record next = r->record;
     const struct roll_node node = next.node;
 
-    next.pending = names_without(&r->poll, &next.pending, node.name);
-    next.done = names_without(&r->poll, &next.done, node.name);
+    next.pending = copy_names_except(&r->poll, &next.pending, node.name);
+    next.done = copy_names_except(&r->poll, &next.done, node.name);
     if (is_done)
         tree_append(&r->poll, &next.done, tree_text(node.name));
     clear_current_node(&next);
-    if (!roll_save(r, &next))
+    if (!roll_save_record(r, &next))
         return false;
     r->record.node = node;
     if (is_done)
@@ -368,19 +369,19 @@ static bool finish_node(struct roll *r, bool is_done)
     return true;
 }
 
-static bool step_resume(struct roll *r, struct step_state *t, const struct value *node)
+static bool run_resume_step(struct roll *r, struct step_state *t, const struct value *node)
 {
     if (!t->acted && value_is_true(node, "paused") && !r->record.node.was_paused) {
         t->acted = resume_node(r, r->record.failback);
         if (t->acted)
             roll_print(r, "resume", NULL, "resumed");
-        return t->acted && wait_because(r, "node-resuming", "the node is being resumed", NULL);
+        return t->acted && defer_roll(r, "node-resuming", "the node is being resumed", NULL);
     }
     t->acted = true; /* From now on, a paused node was paused by the operator. */
-    return roll_had_no_failure(r) && roll_is_healthy(r) && cluster_has_settled(r, t) &&
+    return no_resource_failed(r) && roll_check_cluster_health(r) && cluster_has_settled(r, t) &&
            (value_is_true(node, "paused") ||
-            (cancel_outscored_failback(r) && restore_avoid_placement(r))) &&
-           finish_node(r, true);
+            (cancel_failback_to_weaker_standby(r) && restore_avoid_placement(r))) &&
+           remove_node_from_pending(r, true);
 }
 
 static bool poll_step(struct roll *r, struct step_state *t)
@@ -389,31 +390,31 @@ static bool poll_step(struct roll *r, struct step_state *t)
 
     t->unchanged = false;
     if (step == ROLL_COMMAND)
-        return step_command(r, t);
+        return run_command_step(r, t);
     if (!roll_read_cluster(r) || !roll_record_is_ours(r))
         return false;
     if (step == ROLL_CHOOSE)
-        return step_choose(r);
+        return run_choose_node_step(r);
     const struct value *node = roll_current_node(r);
     if (node == NULL)
-        return finish_node(r, false);
+        return remove_node_from_pending(r, false);
     if (step == ROLL_DRAIN)
-        return step_drain(r, t, node);
-    return step == ROLL_RETURN ? step_return(r, t, node) : step_resume(r, t, node);
+        return run_drain_step(r, t, node);
+    return step == ROLL_RETURN ? run_await_reboot_step(r, t, node) : run_resume_step(r, t, node);
 }
 
 /* ---------------------------------------------------------------- waiting */
 
-/* Print the blocker once it has lasted a while. Returns how long it has lasted. */
+/* Print what blocks the roll, once that has lasted a while. Returns the duration so far. */
 static uint64_t print_lasting_blocker(struct roll *r, struct step_state *t)
 {
     const struct roll_blocker *f = &r->blocker;
     const char *detail =
-        is_blocked_by(r, "group-locked") ? f->text : f->subject; /* Print each lock. */
+        roll_is_blocked_by(r, "group-locked") ? f->text : f->subject; /* Print each lock. */
     const char *key = arena_printf(&r->poll, "%s %s", f->reason, detail != NULL ? detail : "");
     uint64_t now_ms = clock_boot_ms();
 
-    if (!is_blocked_by(r, "settling"))
+    if (!roll_is_blocked_by(r, "settling"))
         t->stable_since_ms = 0;
     if (strcmp(key, t->blocker_key) != 0) {
         snprintf(t->blocker_key, sizeof t->blocker_key, "%s", key);
@@ -428,7 +429,7 @@ static uint64_t print_lasting_blocker(struct roll *r, struct step_state *t)
     return now_ms - t->blocked_since_ms;
 }
 
-/* Sleep for `ms`. Returns false with a blocker if a signal arrives. */
+/* Sleep for `ms`. If a signal arrives, sets r->blocker and returns false. */
 static bool sleep_unless_signalled(struct roll *r, uint64_t ms)
 {
     struct timespec time = {(time_t)(ms / 1000), (long)(ms % 1000) * 1000000};
@@ -437,7 +438,7 @@ static bool sleep_unless_signalled(struct roll *r, uint64_t ms)
     if (signal <= 0)
         return true;
     r->signal = signal;
-    return stop_because(r, "interrupted", "the roll was interrupted", NULL);
+    return fail_roll(r, "interrupted", "the roll was interrupted", NULL);
 }
 
 static int run_step(struct roll *r, struct step_state *t)
@@ -450,8 +451,8 @@ static int run_step(struct roll *r, struct step_state *t)
             return CLI_DONE;
         if (r->blocker.severity == BLOCKER_FATAL)
             break;
-        /* After the command a problem may clear as the node recovers. Before it, waiting would only
-         * keep a healthy node paused while the cluster needs it. */
+        /* After the user's command, a problem may clear as the node recovers. Before the command,
+         * waiting would only keep a healthy node paused while the cluster needs it. */
         uint64_t lasted_ms = print_lasting_blocker(r, t), now_ms = clock_boot_ms();
         if (r->blocker.severity == BLOCKER_LASTING && r->record.step <= ROLL_DRAIN &&
             lasted_ms >= LASTS_MS + r->settle_ms)
@@ -468,7 +469,7 @@ static int run_step(struct roll *r, struct step_state *t)
  * since that service may be unable to run elsewhere. */
 static bool undo_drain(struct roll *r)
 {
-    bool is_down = is_blocked_by(r, "group-offline") || is_blocked_by(r, "group-failed");
+    bool is_down = roll_is_blocked_by(r, "group-offline") || roll_is_blocked_by(r, "group-failed");
 
     if (!resume_node(r, is_down ? RESUME_FAILBACK_NOW : RESUME_FAILBACK_NONE) &&
         r->cli->refused != ERROR_CLUSTER_NODE_NOT_PAUSED)
@@ -476,7 +477,7 @@ static bool undo_drain(struct roll *r)
     return restore_avoid_placement(r);
 }
 
-/* Release the record, so that another process can continue, and report why the roll has stopped. */
+/* Give up the claim on the roll, so that another process can continue; report why it stopped. */
 static int stop_roll(struct roll *r, const struct step_state *t, int status)
 {
     const struct roll_blocker blocker = r->blocker;
@@ -485,7 +486,7 @@ static int stop_roll(struct roll *r, const struct step_state *t, int status)
     const char *state = "";
 
     roll_child_stop(r);
-    if (is_blocked_by(r, "roll-taken"))
+    if (roll_is_blocked_by(r, "roll-taken"))
         return roll_report_error(r, status);
     if ((next.step == ROLL_COMMAND && !shuts_down) || (t->unchanged && r->signal == 0))
         next.step = ROLL_DRAIN; /* The command must run again. */
@@ -497,7 +498,7 @@ static int stop_roll(struct roll *r, const struct step_state *t, int status)
     if (strcmp(blocker.reason, "resource-failed") == 0) /* Each failure stops the roll once. */
         next.index = value_number(roll_call(r, "cluster.get", false, NULL), "index");
     next.holder = TREE_NIL;
-    roll_save(r, &next); /* A failure leaves the record as a killed process would. */
+    roll_save_record(r, &next); /* If this fails, the record is as after a killed process. */
     r->blocker = blocker;
     roll_print(r, "stopped", &blocker,
                arena_printf(&r->poll,

@@ -27,18 +27,18 @@ struct drill {
     struct routine routine;
     const char *name, *about, *undo_command;
     const struct value *node;
-    const struct value *loss, *plan; /* whatif.run of the node's loss, and of the drain. */
+    const struct value *loss, *plan; /* Dry runs of the node's loss, and of its drain. */
     /* Parallel arrays: the affected running groups before the drill, and after the drain. */
     struct value before, away;
     struct value drained; /* Of drain_report_read(). */
     struct value groups;  /* All groups, before the drill. */
-    /* All resources before the drain, and after the resume. Empty if the node has no copies. */
+    /* All resources before the drain, and after the resume. Empty if no group set is affected. */
     struct value resources_before, resources;
     struct action drain, resume;
     const char *fence_fault; /* Why the node's fence devices would fail; NULL: nothing is known. */
     uint64_t settle_ms;
     struct failure_watch failures; /* Of `before`. */
-    bool is_cut_short;             /* A failure has ended the settling time early. */
+    bool is_cut_short;             /* A resource failure has ended the --settle time early. */
 };
 
 /* -------------------------------------------------------------- preparing */
@@ -69,13 +69,13 @@ static const struct value *find_group_in(const struct value *map, const char *li
     return tree_find_named(&items, value_text(group, "name"));
 }
 
-static bool is_on_node(const struct drill *d, const struct value *group)
+static bool is_on_drill_node(const struct drill *d, const struct value *group)
 {
     return name_equal(value_text(group, "owner"), d->name);
 }
 
 /* Refuse a node that is not simply Up: the final resume would undo a pause or a quarantine. */
-static int check_node(const struct drill *d, const struct value *status)
+static int check_node_can_be_drilled(const struct drill *d, const struct value *status)
 {
     const char *why = arena_printf(&d->cli->arena, "holdfast why %s", shell_operand(d->name).text);
 
@@ -114,14 +114,15 @@ static int find_affected_groups(struct drill *d, const struct value *status)
         const char *name = value_text(g, "name"), *state = value_text(g, "state");
         bool is_unsettled = !state_is_running(state) && strcmp(state, "Offline") != 0;
 
-        if (value_is_true(planned, "ends_maintenance") || (is_on_node(d, g) && is_unsettled))
+        if (value_is_true(planned, "ends_maintenance") || (is_on_drill_node(d, g) && is_unsettled))
             return refuse_drill(
                 d, ERROR_INVALID_STATE,
                 arena_printf(a, "group %s is %s", name,
                              is_unsettled ? state : "in maintenance, which a move ends"),
                 arena_printf(a, "holdfast why %s", shell_operand(name).text));
         if (state_is_running(state) && value_get(g, "members") == NULL &&
-            (is_on_node(d, g) || planned != NULL || find_group_in(d->loss, "groups", g) != NULL))
+            (is_on_drill_node(d, g) || planned != NULL ||
+             find_group_in(d->loss, "groups", g) != NULL))
             tree_append(a, &d->before, *g);
     }
     if (code != 0 && code != ERROR_IO_PENDING)
@@ -134,14 +135,14 @@ static int prepare_drill(struct drill *d)
 {
     const struct value_pair name = TREE_PAIR("name", tree_text(d->name));
     const struct value *cluster = NULL;
-    /* Locks that the drill will wait for are no obstacle, so the dry run ignores them. */
+    /* The drain's dry run ignores resource locks if the drill will wait for them. */
     uint32_t flags = cli_has(d->cli, OPTION_WAIT_FOR_LOCKS) ? 0 : d->drain.flags;
     int status = cli_read(d->cli, "node.get", d->name, d->about, &d->node);
 
     if (status == CLI_DONE)
         status = cli_read(d->cli, "cluster.status", NULL, d->about, &cluster);
     if (status == CLI_DONE)
-        status = check_node(d, cluster);
+        status = check_node_can_be_drilled(d, cluster);
     if (status == CLI_DONE)
         status =
             simulate_step(d, TREE_OF(TREE_PAIR("method", tree_text("node.down")), name), &d->loss);
@@ -158,11 +159,11 @@ static int prepare_drill(struct drill *d)
 static void test_fence_devices(struct drill *d)
 {
     if (d->before.len > 0 && value_is_true(d->node, "fenceable"))
-        d->fence_fault = drill_fence_fault(d->cli, d->name);
+        d->fence_fault = drill_find_fencing_problem(d->cli, d->name);
 }
 
 /* Get {state, owner, may_still_run, after_fencing} of `group`; nil if that is not known. */
-static struct value placement_of(struct arena *a, const struct value *group)
+static struct value get_placement(struct arena *a, const struct value *group)
 {
     if (value_get(group, "state") == NULL)
         return TREE_NIL;
@@ -173,7 +174,7 @@ static struct value placement_of(struct arena *a, const struct value *group)
     return place;
 }
 
-static bool lacks_fencing(const struct drill *d, const struct value *group)
+static bool group_needs_broken_fencing(const struct drill *d, const struct value *group)
 {
     return d->fence_fault != NULL &&
            value_is_true(find_group_in(d->loss, "groups", group), "needs_fencing");
@@ -185,11 +186,11 @@ static struct value predict_placement(const struct drill *d, const struct value 
     const struct value *effect = find_group_in(d->loss, "groups", group);
     struct arena *a = &d->cli->arena;
 
-    if (lacks_fencing(d, group))
-        return placement_of(a, TREE_OF(TREE_PAIR("state", tree_text("Offline")),
-                                       TREE_PAIR("owner", tree_find(group, "owner")),
-                                       TREE_PAIR("may_still_run", tree_bool(true))));
-    return placement_of(a, effect != NULL ? effect : group);
+    if (group_needs_broken_fencing(d, group))
+        return get_placement(a, TREE_OF(TREE_PAIR("state", tree_text("Offline")),
+                                        TREE_PAIR("owner", tree_find(group, "owner")),
+                                        TREE_PAIR("may_still_run", tree_bool(true))));
+    return get_placement(a, effect != NULL ? effect : group);
 }
 
 static const char *text_planned_move(const struct drill *d, const struct value *group)
@@ -223,8 +224,8 @@ static void print_prediction(const struct drill *d)
         const struct value after_loss = predict_placement(d, g);
 
         table_add(&t, text_field(a, g, "name"));
-        table_add(&t, text_predicted(a, g));
-        table_add(&t, text_predicted(a, &after_loss));
+        table_add(&t, text_predicted_placement(a, g));
+        table_add(&t, text_predicted_placement(a, &after_loss));
         table_add(&t, text_planned_move(d, g));
     }
     if (d->before.len > 0)
@@ -273,7 +274,7 @@ static void watch_moved_groups(struct drill *d)
 }
 
 /* Wait for the groups that the drain does not wait for, such as dependents on other nodes. */
-static void observe_after_drain(struct drill *d)
+static void observe_groups_after_drain(struct drill *d)
 {
     struct value expected = TREE_ARRAY;
     struct arena *a = &d->cli->arena;
@@ -289,7 +290,7 @@ static void observe_after_drain(struct drill *d)
     for (uint32_t i = 0; i < d->before.len && d->routine.halt.reason == NULL; i++) {
         const char *name = value_text(&d->before.items[i], "name");
 
-        tree_append(a, &d->away, placement_of(a, routine_read_group(&d->routine, name, a)));
+        tree_append(a, &d->away, get_placement(a, routine_read_group(&d->routine, name, a)));
     }
 }
 
@@ -313,7 +314,7 @@ static struct value read_resources(struct drill *d, struct arena *a)
     return list != NULL && list->type == VALUE_ARRAY ? *list : TREE_ARRAY;
 }
 
-static bool has_copies(const struct drill *d)
+static bool drill_affects_group_set(const struct drill *d)
 {
     VALUE_EACH (group, &d->before)
         if (value_get(group, "set") != NULL)
@@ -330,15 +331,15 @@ static unsigned count_lagging_copies(const struct value *resources)
     return count;
 }
 
-/* Return whether a copy on the node has lost its score in the drill. `group` NULL: in any group. */
+/* Return whether a copy of `group` (NULL: any) on the node has lost its promotion score. */
 static bool copy_has_fallen_behind(const struct drill *d, const struct value *resources,
                                    const char *group)
 {
-    /* Some agents give only one standby a score, and that may now be another. */
+    /* Some agents give only one standby a promotion score, perhaps now on another node. */
     if (count_lagging_copies(resources) <= count_lagging_copies(&d->resources_before))
         return false;
     VALUE_EACH (copy, resources)
-        if (is_on_node(d, copy) && copy_is_behind(copy) &&
+        if (is_on_drill_node(d, copy) && copy_is_behind(copy) &&
             (group == NULL || field_equals(copy, "group", group)) &&
             copy_score(tree_find_named(&d->resources_before, value_text(copy, "name"))) >= 0)
             return true;
@@ -363,9 +364,9 @@ static void await_copies_current(struct drill *d)
     d->resources = read_resources(d, &d->cli->arena);
 }
 
-static bool group_is_outscored(const struct drill *d, const struct value *before)
+static bool failback_has_better_standby(const struct drill *d, const struct value *before)
 {
-    return is_on_node(d, before) &&
+    return is_on_drill_node(d, before) &&
            failback_is_outscored(&d->groups, &d->resources, before, d->name);
 }
 
@@ -390,7 +391,7 @@ static void await_failback(struct drill *d)
     struct value returning = TREE_ARRAY;
 
     VALUE_EACH (group, &d->before)
-        if (!group_is_outscored(d, group))
+        if (!failback_has_better_standby(d, group))
             tree_append(&d->cli->arena, &returning, *group);
     routine_await_groups(&d->routine, &returning, true);
     if (returning.len == d->before.len || d->routine.halt.reason != NULL)
@@ -399,11 +400,11 @@ static void await_failback(struct drill *d)
     routine_await_groups(&d->routine, &d->before, false); /* A failback may be under way. */
 }
 
-static void move_away_and_back(struct drill *d)
+static void move_groups_away_and_back(struct drill *d)
 {
     struct routine *r = &d->routine;
 
-    if (has_copies(d))
+    if (drill_affects_group_set(d))
         d->resources_before = read_resources(d, &d->cli->arena);
     if (!action_begin(r, &d->drain))
         return;
@@ -412,14 +413,14 @@ static void move_away_and_back(struct drill *d)
                    cli_has(d->cli, OPTION_WAIT_FOR_LOCKS) ? " as its locks end" : "",
                    d->undo_command);
     action_await(r, &d->drain);
-    observe_after_drain(d);
+    observe_groups_after_drain(d);
     if (!action_begin(r, &d->resume))
         return;
     progress_print(d->cli, "%s is resumed; its groups move back", d->name);
-    if (has_copies(d))
+    if (drill_affects_group_set(d))
         await_copies_current(d);
     await_failback(d);
-    /* A failback reports no outcome, so give a service without a readiness check time to fail. */
+    /* A failback reports no result, so give a service without a readiness check time to fail. */
     routine_sleep(r, MOVE_WATCH_MS);
     failure_watch_update(&d->failures, r);
     if (value_number(value_get_map(d->node, "properties"), "AvoidPlacement") != 0)
@@ -429,7 +430,8 @@ static void move_away_and_back(struct drill *d)
 /* -------------------------------------------------------------- reporting */
 
 /* Get why a group that has moved in the drill would not run after a real loss; NULL: it would. */
-static const char *obstacle_to_failover(const struct drill *d, const struct value *before)
+static const char *explain_why_failover_would_fail(const struct drill *d,
+                                                   const struct value *before)
 {
     const struct value after = predict_placement(d, before);
     struct arena *a = &d->cli->arena;
@@ -439,7 +441,7 @@ static const char *obstacle_to_failover(const struct drill *d, const struct valu
         return NULL;
     if (value_get_bool(d->loss, "quorum", &quorum) && !quorum)
         return "it would stop after a real loss, because quorum would be lost";
-    if (lacks_fencing(d, before))
+    if (group_needs_broken_fencing(d, before))
         return arena_printf(a, "it would wait for an operator after a real loss, because %s",
                             d->fence_fault);
     if (value_is_true(&after, "may_still_run"))
@@ -448,17 +450,17 @@ static const char *obstacle_to_failover(const struct drill *d, const struct valu
     return arena_printf(a,
                         "it would not run again automatically after a real loss, but be %s: see "
                         "`holdfast what-if node-down %s`",
-                        text_predicted(a, &after), shell_operand(d->name).text);
+                        text_predicted_placement(a, &after), shell_operand(d->name).text);
 }
 
-/* Get the drill's verdict on a group. The code is 0 if the group has passed. */
-static struct setback assess_group(const struct drill *d, uint32_t i, const struct value *away,
-                                   const struct value *now)
+/* Decide whether a group has passed the drill. The result's code is 0 if it has. */
+static struct setback check_group_passed_drill(const struct drill *d, uint32_t i,
+                                               const struct value *away, const struct value *now)
 {
     const struct value *before = &d->before.items[i];
     const char *failure = d->failures.of[i].text;
     const struct value *stayed = find_group_in(&d->drained, "stayed", before);
-    bool is_copy = value_get(before, "set") != NULL && is_on_node(d, before);
+    bool is_copy = value_get(before, "set") != NULL && is_on_drill_node(d, before);
 
     if (d->resume.index == 0 || d->routine.halt.reason != NULL)
         return (struct setback){"unfinished", NULL, ERROR_OPERATION_ABORTED};
@@ -477,7 +479,7 @@ static struct setback assess_group(const struct drill *d, uint32_t i, const stru
         return (struct setback){"copy-behind", "it runs again, but could not be promoted yet",
                                 ERROR_OPERATION_ABORTED};
     bool is_back = name_equal(value_text(now, "owner"), value_text(before, "owner"));
-    if (!is_back && !group_is_outscored(d, before))
+    if (!is_back && !failback_has_better_standby(d, before))
         return (struct setback){
             "not-back",
             value_text(now, "drained_from")[0] != '\0'
@@ -489,7 +491,7 @@ static struct setback assess_group(const struct drill *d, uint32_t i, const stru
     if (!is_copy && !group_runs_as_before(away, before))
         return (struct setback){"down-while-away", "it did not run without the node",
                                 ERROR_RESOURCE_FAILED};
-    const char *obstacle = is_copy ? NULL : obstacle_to_failover(d, before);
+    const char *obstacle = is_copy ? NULL : explain_why_failover_would_fail(d, before);
     if (obstacle != NULL)
         return (struct setback){"would-not-fail-over", obstacle, ERROR_OPERATION_ABORTED};
     if (!is_back)
@@ -502,14 +504,15 @@ static struct setback assess_group(const struct drill *d, uint32_t i, const stru
         0};
 }
 
-static struct value group_result(struct drill *d, uint32_t i, const struct value *events)
+static struct value build_group_drill_result(struct drill *d, uint32_t i,
+                                             const struct value *events)
 {
     struct arena *a = &d->cli->arena;
     const struct value *before = &d->before.items[i];
     const struct value *away = i < d->away.len ? &d->away.items[i] : NULL;
     const struct value *now = routine_read_group(&d->routine, value_text(before, "name"), a);
     uint64_t id = value_number(before, "id"), back = d->resume.index;
-    struct setback verdict = assess_group(d, i, away, now);
+    struct setback verdict = check_group_passed_drill(d, i, away, now);
     struct value result = tree_map_of(a, "name", tree_find(before, "name"));
 
     tree_put(a, &result, "ok", tree_bool(verdict.code == 0));
@@ -517,11 +520,11 @@ static struct value group_result(struct drill *d, uint32_t i, const struct value
     tree_put(a, &result, "text", tree_text(verdict.text));
     tree_put(a, &result, "predicted", predict_placement(d, before));
     tree_put(a, &result, "away", tree_or_nil(away));
-    tree_put(a, &result, "now", placement_of(a, now));
+    tree_put(a, &result, "now", get_placement(a, now));
     tree_put(a, &result, "downtime_away_ms",
-             downtime_of(events, id, d->drain.index, back != 0 ? back : UINT64_MAX));
+             sum_downtime(events, id, d->drain.index, back != 0 ? back : UINT64_MAX));
     tree_put(a, &result, "downtime_back_ms",
-             back != 0 ? downtime_of(events, id, back, UINT64_MAX) : TREE_NIL);
+             back != 0 ? sum_downtime(events, id, back, UINT64_MAX) : TREE_NIL);
     return result;
 }
 
@@ -543,10 +546,10 @@ static void print_results(struct cli *cli, const struct value *results)
     table_init(&t, a, columns, 6);
     VALUE_EACH (g, results) {
         table_add(&t, text_field(a, g, "name"));
-        table_add(&t, text_predicted(a, value_get(g, "predicted")));
-        table_add(&t, text_predicted(a, value_get(g, "away")));
+        table_add(&t, text_predicted_placement(a, value_get(g, "predicted")));
+        table_add(&t, text_predicted_placement(a, value_get(g, "away")));
         table_add(&t, text_downtime(a, g, "downtime_away_ms"));
-        table_add(&t, text_predicted(a, value_get(g, "now")));
+        table_add(&t, text_predicted_placement(a, value_get(g, "now")));
         table_add(&t, text_downtime(a, g, "downtime_back_ms"));
     }
     fputc('\n', cli->io->out);
@@ -561,7 +564,7 @@ static void print_results(struct cli *cli, const struct value *results)
 }
 
 /* Get the commands to suggest for a group that has failed the drill. */
-static const char *advice_for_group(struct arena *a, const struct value *result,
+static const char *get_drill_advice(struct arena *a, const struct value *result,
                                     const struct value *before, const struct first_failure *failure)
 {
     const char *name = value_text(result, "name");
@@ -590,11 +593,11 @@ static int report_drill(struct drill *d)
     unsigned failed = 0;
 
     for (uint32_t i = 0; d->drain.index != 0 && i < d->before.len; i++) {
-        struct value result = group_result(d, i, &events);
+        struct value result = build_group_drill_result(d, i, &events);
 
         tree_append(a, &results, result);
         if (!value_is_true(&result, "ok") && r->halt.reason == NULL && failed++ == 0)
-            advice = advice_for_group(a, &result, &d->before.items[i], &d->failures.of[i]);
+            advice = get_drill_advice(a, &result, &d->before.items[i], &d->failures.of[i]);
     }
     if (d->resume.index != 0) {
         standing = r->halt.reason != NULL ? "The node is resumed, and its groups move back"
@@ -639,7 +642,7 @@ int run_cluster_drill(struct cli *cli)
     bool has_both = cli_has(cli, OPTION_TIMEOUT) && cli_has(cli, OPTION_SETTLE);
     int status = settle_time_parse(cli, has_both ? cli->timeout_ms : UINT64_MAX, &d.settle_ms);
 
-    /* COMPAT(978ad1f4): that drill had no settling time, so a script's --timeout allows none. */
+    /* COMPAT(978ad1f4): that release had no --settle, so scripts' --timeout excludes that time. */
     if (cli->deadline_ms != 0 && !has_both)
         cli->deadline_ms += d.settle_ms;
     if (cli_has(cli, OPTION_WAIT_FOR_LOCKS))
@@ -659,6 +662,6 @@ int run_cluster_drill(struct cli *cli)
         return status;
     routine_begin(&d.routine, cli);
     if (d.before.len > 0)
-        move_away_and_back(&d);
+        move_groups_away_and_back(&d);
     return report_drill(&d);
 }

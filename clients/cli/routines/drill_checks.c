@@ -71,9 +71,9 @@ void failure_watch_update(struct failure_watch *w, struct routine *r)
 
 /* ---------------------------------------------------------- fence devices */
 
-/* Get the first device of `level` that does not report "on"; NULL: all do. A device that reports
- * the running node as off controls another machine. */
-static const struct value *failing_device(const struct value *rows, uint64_t level)
+/* Get the first fence device of `level` that does not report "on"; NULL: all do. A device that
+ * reports the running node as off controls another machine. */
+static const struct value *find_failing_fence_device(const struct value *rows, uint64_t level)
 {
     VALUE_EACH (row, rows)
         if (value_number(row, "level") == level && !field_equals(row, "result", "on"))
@@ -81,7 +81,7 @@ static const struct value *failing_device(const struct value *rows, uint64_t lev
     return NULL;
 }
 
-const char *drill_fence_fault(struct cli *cli, const char *node)
+const char *drill_find_fencing_problem(struct cli *cli, const char *node)
 {
     struct arena *a = &cli->arena;
     const struct value *rows;
@@ -94,9 +94,10 @@ const char *drill_fence_fault(struct cli *cli, const char *node)
         return NULL;
     }
     VALUE_EACH (item, rows)
-        if (failing_device(rows, value_number(item, "level")) == NULL)
+        if (find_failing_fence_device(rows, value_number(item, "level")) == NULL)
             return NULL;
-    const struct value *row = failing_device(rows, value_number(&rows->items[0], "level"));
+    const struct value *row =
+        find_failing_fence_device(rows, value_number(&rows->items[0], "level"));
     const char *device = text_field(a, row, "device");
 
     if (field_equals(row, "result", "off"))
@@ -112,7 +113,7 @@ struct value downtime_read_events(struct routine *r, uint64_t index)
     struct value events = TREE_ARRAY;
     struct arena *a = r->arena;
 
-    /* Only an event from before `index` proves that none is missing. */
+    /* Read back to an event older than `index`: only that proves that no event is missing. */
     for (uint64_t before = 0;;) {
         struct setback refusal;
         struct call call;
@@ -140,7 +141,7 @@ struct value downtime_read_events(struct routine *r, uint64_t index)
     }
 }
 
-struct value downtime_of(const struct value *events, uint64_t id, uint64_t first, uint64_t end)
+struct value sum_downtime(const struct value *events, uint64_t id, uint64_t first, uint64_t end)
 {
     uint64_t sum_ms = 0, stopped_ms = 0;
 

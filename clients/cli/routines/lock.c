@@ -1,6 +1,6 @@
-/* `resource lock` and `resource unlock`. A lock for a command is short and renewed all the time, so
- * it expires soon after this process is killed. A service may have no permission except for its own
- * lock, so it reads nothing. */
+/* `resource lock` and `resource unlock`. A lock held while a command runs is short and renewed
+ * often, so it expires soon after this process is killed. A service that calls this may only be
+ * permitted to lock its own resource, so nothing else is read for a service. */
 #include <errno.h>
 #include <inttypes.h>
 #include <signal.h>
@@ -22,7 +22,7 @@
 
 enum {
     HOLD_MS = 30000, /* Longer than the election of a leader, or the restart of a daemon. */
-    RENEW_MS = 5000, /* Also the timeout of one call, during which signals wait. */
+    RENEW_MS = 5000, /* Also the timeout of an API call, which delays signals. */
     RETRY_MS = 1000,
     STARTING_MS = 10000, /* How long a service waits until its node can identify it. */
     STARTING_POLL_MS = 50,
@@ -36,8 +36,8 @@ struct held_lock {
     const char *name, *about;
     uint64_t id;       /* 0: no lock is held. */
     uint64_t until_ms; /* The lock lasts at least until this time of clock_boot_ms(). */
-    uint64_t end_ms;   /* When --for expires, with a command; UINT64_MAX: never. */
-    bool is_lost;      /* A warning that the command runs without the lock is printed. */
+    uint64_t end_ms;   /* When --for ends the lock of a running command; UINT64_MAX: never. */
+    bool is_lost;      /* The user was warned that the command runs without the lock. */
 };
 
 /* The command and its descendants. */
@@ -52,8 +52,8 @@ struct job {
 };
 
 /* Take or renew the lock h->id for `for_ms`, or release it if that is 0. Reports no errors. */
-static struct call_outcome call_lock(struct held_lock *h, uint64_t for_ms, struct arena *a,
-                                     const struct value **ret)
+static struct call_outcome request_lock_or_unlock(struct held_lock *h, uint64_t for_ms,
+                                                  struct arena *a, const struct value **ret)
 {
     uint64_t asked_ms = clock_boot_ms();
     struct call call;
@@ -81,7 +81,7 @@ static int call_lock_or_report(struct held_lock *h, uint64_t for_ms, const struc
     uint64_t give_up_ms = clock_boot_ms() + (h->cli->io->in_service ? STARTING_MS : 0);
     struct call_outcome o;
 
-    while ((o = call_lock(h, for_ms, &h->cli->arena, ret)).code != 0) {
+    while ((o = request_lock_or_unlock(h, for_ms, &h->cli->arena, ret)).code != 0) {
         if (o.code == ERROR_INVALID_FUNCTION) { /* COMPAT(978ad1f4) */
             cli_report(h->cli, h->about, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS,
                        "the node's version is too old for locks",
@@ -89,7 +89,7 @@ static int call_lock_or_report(struct held_lock *h, uint64_t for_ms, const struc
             return CLI_FAILED;
         }
         if (o.code != ERROR_NOT_READY || clock_boot_ms() >= give_up_ms)
-            return exit_status_report(h->cli, h->about, &o);
+            return report_failed_call(h->cli, h->about, &o);
         sleep_ms(STARTING_POLL_MS);
     }
     return CLI_DONE;
@@ -117,8 +117,8 @@ static const char *call_error_text(const struct call_outcome *o)
     return o->message[0] != '\0' ? o->message : error_text(o->code);
 }
 
-/* Renew the lock, or take a lost one again unless somebody has released it. Returns when to do so
- * next; UINT64_MAX: never. */
+/* Renew the resource lock, or retake a lost lock unless somebody has released it. Returns the time
+ * of the next renewal; UINT64_MAX: never. */
 static uint64_t renew_lock(struct held_lock *h, struct arena *a)
 {
     uint64_t now_ms = clock_boot_ms();
@@ -129,7 +129,7 @@ static uint64_t renew_lock(struct held_lock *h, struct arena *a)
         return UINT64_MAX;
     }
     uint64_t for_ms = h->end_ms - now_ms < HOLD_MS ? h->end_ms - now_ms : HOLD_MS;
-    struct call_outcome o = call_lock(h, for_ms, a, &answer);
+    struct call_outcome o = request_lock_or_unlock(h, for_ms, a, &answer);
 
     if (reason_is(&o.reason, "lock-released")) {
         print_warning(h, a,
@@ -142,7 +142,7 @@ static uint64_t renew_lock(struct held_lock *h, struct arena *a)
     if (o.code == ERROR_NOT_FOUND) {
         report_lock_lost(h, a, o.message);
         h->id = 0;
-        o = call_lock(h, for_ms, a, &answer);
+        o = request_lock_or_unlock(h, for_ms, a, &answer);
     }
     if (o.code == 0) {
         if (h->is_lost)
@@ -152,7 +152,7 @@ static uint64_t renew_lock(struct held_lock *h, struct arena *a)
     }
     if (clock_boot_ms() >= h->until_ms)
         report_lock_lost(h, a, arena_printf(a, "it could not be renewed: %s", call_error_text(&o)));
-    /* Another node may deny a caller that the first one knows by its uid. */
+    /* Retry at the first node: it may know the caller by uid, while other nodes deny access. */
     cli_disconnect(h->cli);
     h->cli->asked = 0;
     return clock_boot_ms() + RETRY_MS;
@@ -165,7 +165,7 @@ static void release_lock(struct held_lock *h)
 
     if (h->id == 0)
         return;
-    struct call_outcome o = call_lock(h, 0, a, &answer);
+    struct call_outcome o = request_lock_or_unlock(h, 0, a, &answer);
     if (o.code == 0 || h->is_lost)
         return;
     print_warning(h, a,
@@ -176,7 +176,7 @@ static void release_lock(struct held_lock *h)
                                call_error_text(&o)));
 }
 
-/* The command must not go on unprotected if this process is killed, so it then gets SIGTERM. */
+/* Start the user's command. It gets SIGTERM if this process dies, so it never runs unlocked. */
 static pid_t command_start(const struct cli *cli, const sigset_t *mask)
 {
     pid_t parent = getpid(), pid = fork();
@@ -251,9 +251,9 @@ static bool warn_of_orphans(const struct held_lock *h, struct job *j, struct are
     return true;
 }
 
-/* Keep the lock until the job has no process left. Once the lock is given up, wait only for the
- * command. */
-static void job_await(struct held_lock *h, struct job *j, const sigset_t *signals)
+/* Keep renewing the resource lock until the command and all its descendants have exited. Once the
+ * lock is given up, wait only for the command. */
+static void renew_lock_until_job_exits(struct held_lock *h, struct job *j, const sigset_t *signals)
 {
     uint64_t next_ms = clock_boot_ms() + RENEW_MS;
     bool has_warned = false;
@@ -297,7 +297,7 @@ static int run_command_under_lock(struct held_lock *h)
     job_init(&job, &cli->arena);
     job.command = command_start(cli, &before);
     if (job.command > 0)
-        job_await(h, &job, &signals);
+        renew_lock_until_job_exits(h, &job, &signals);
     else
         print_warning(h, &cli->arena,
                       arena_printf(&cli->arena, "cannot fork: %s", strerror(errno)));
@@ -315,7 +315,7 @@ static int run_command_under_lock(struct held_lock *h)
 
 /* ------------------------------------------------------------------ the verbs */
 
-/* A service without access cannot check the GROUP of GROUP/NAME. Its node checks NAME. */
+/* A service without read access cannot check the GROUP of GROUP/NAME; its node checks NAME. */
 static int resolve_resource_name(struct cli *cli, const char **ret_name)
 {
     const char *slash = strchr(cli->operand, '/');
@@ -394,7 +394,7 @@ int run_resource_lock(struct cli *cli)
     return run_command_under_lock(&h);
 }
 
-/* Read the resource; NULL: the caller may not, or there was no answer. */
+/* Read the resource; NULL if the caller has no permission, or there was no answer. */
 static const struct value *read_resource(const struct held_lock *h)
 {
     return h->cli->io->in_service ? NULL : cli_read_quietly(h->cli, "resource.get", h->name);
@@ -416,7 +416,6 @@ static bool has_releasable_lock(const struct value *resource)
 static const char driver_remedy[] =
     "Only the driver can release this lock; --ignore-locked overrides it";
 
-/* Report an unlock that has found no lock to release. */
 static int report_nothing_released(const struct held_lock *h, const struct value *answer,
                                    const struct value *resource)
 {

@@ -1,4 +1,4 @@
-/* Runs a routine of clients/routines/routine.h in the command.
+/* Runs a multi-step operation (clients/routines/routine.h) in the CLI.
  *
  * Between routine_begin() and routine_finish(), neither a signal nor --timeout kills the process.
  * They halt the routine, and only routine_finish() reports an error. */
@@ -8,12 +8,12 @@
 #include "clients/cli/call/call.h"
 #include "clients/routines/routine.h"
 
-/* Set up `r` for planning. Nothing has changed yet, so a signal may still kill the process. */
+/* Set up a routine for planning. Nothing has changed yet, so a signal may kill the process. */
 void routine_init(struct routine *r, struct cli *cli);
-/* Get the enum cli_exit of a plan that has failed. */
+/* Get the exit status (enum cli_exit) after the routine's planning has failed. */
 int routine_exit_status(const struct routine *r);
 
-/* Set up `r` for its changes, with or without routine_init() before. */
+/* Set up a routine to make changes, and block signals. Needs no routine_init() before. */
 void routine_begin(struct routine *r, struct cli *cli);
 /* Report why the routine was halted, or else `failure` if it has a reason. The texts are as in
  * struct routine_result. Returns an enum cli_exit. */

@@ -90,7 +90,7 @@ int run_cluster_start(struct cli *cli)
     return report_routine_result(cli, r, cluster_start_run(&s));
 }
 
-/* The probes of all resources are one call, which may take longer than others. */
+/* One API call probes all resources, so it may take longer than other calls. */
 static void extend_timeout_for_probes(struct cli *cli)
 {
     enum { PROBES_MS = 5 * 60 * 1000 };
@@ -134,7 +134,7 @@ int run_cluster_adopt(struct cli *cli)
     struct routine *r = &h.schedule.routine;
 
     cli->operand = cli->options[OPTION_CIB];
-    if (cli->operand != NULL && (h.expected = import_read_adoption(cli)) == NULL)
+    if (cli->operand != NULL && (h.expected = import_read_expected_services(cli)) == NULL)
         return CLI_FAILED;
     extend_timeout_for_probes(cli);
     routine_init(r, cli);

@@ -14,22 +14,22 @@ static const char ABOUT[] = "client file";
 
 /* What the holdfast-web of a node has answered. */
 struct server {
-    bool is_running; /* It has answered this request, not only an earlier one. */
+    bool is_running; /* The server has answered this query, not only an earlier one. */
     struct address listen;
     struct key_id key;
     bool is_issued;
-    const char *name; /* By which Windows can verify the certificate; "" if there is none. */
+    const char *name; /* The host name by which Windows can verify the certificate, or "". */
 };
 
 struct client_file {
     const char *nodes, *keys; /* Whole lines. */
     bool has_authority;
-    unsigned running; /* Listed servers that have answered now. */
+    unsigned running; /* How many listed web servers have answered this query. */
 };
 
 /* ------------------------------------------------------------------- asking */
 
-static int publish_question(struct cli *cli)
+static int publish_query_to_web_servers(struct cli *cli)
 {
     uint64_t question = request_new_client_id();
     const struct value *result;
@@ -48,7 +48,7 @@ static int publish_question(struct cli *cli)
 }
 
 /* Read what the holdfast-web of `node` has published among the registry's `values`. Returns false
- * if there is nothing. An answer to a later command's question is recent enough, too. */
+ * if there is nothing. An answer to a later command's query is recent enough, too. */
 static bool read_server_answer(const struct value *values, const struct value *node,
                                struct arena *a, struct server *ret)
 {
@@ -105,8 +105,8 @@ static int await_server_answers(struct cli *cli, const struct value *nodes,
 
 /* Choose where clients reach `server`. Returns false if it listens only on loopback, unless the
  * whole node does, as in a cluster on one machine. */
-static bool choose_address(const struct server *server, const struct value *node,
-                           struct address *ret)
+static bool choose_web_server_address(const struct server *server, const struct value *node,
+                                      struct address *ret)
 {
     struct address of_node = {0};
     const char *host = server->listen.host;
@@ -143,7 +143,7 @@ static const char *add_node_lines(struct client_file *f, const struct value *val
 
     if (!read_server_answer(values, node, a, &server))
         return "does not answer, so the node is left out";
-    if (!choose_address(&server, node, &address))
+    if (!choose_web_server_address(&server, node, &address))
         return "listens only on loopback, so the node is left out: set `listen` in section [web] "
                "of its holdfast.conf";
     add_unique_line(a, &f->nodes, "node", address_format(&address, text, sizeof text));
@@ -168,7 +168,7 @@ int client_file_build(struct cli *cli, const char **ret_text)
     if (status != CLI_DONE)
         return status;
     const struct value nodes = tree_array_at(cluster, "nodes");
-    if ((status = publish_question(cli)) != CLI_DONE ||
+    if ((status = publish_query_to_web_servers(cli)) != CLI_DONE ||
         (status = await_server_answers(cli, &nodes, &values)) != CLI_DONE)
         return status;
     const char *warnings = "";
@@ -179,7 +179,7 @@ int client_file_build(struct cli *cli, const char **ret_text)
             warnings = arena_printf(&cli->arena, "%swarning: holdfast-web on %s %s\n", warnings,
                                     value_text(node, "name"), warning);
     }
-    /* With --json, the report of a failure must be all that standard error has. */
+    /* With --json, standard error must hold nothing but the error report if the command fails. */
     if (f.running > 0 || !cli_has(cli, OPTION_JSON))
         fputs(warnings, cli->io->err);
     if (f.running == 0) {

@@ -4,8 +4,8 @@
 
 #include "clients/cli/cli.h"
 
-/* Ask each holdfast-web for its address and key, and get all lines of the file but that of the
- * token. Warns of each node that clients cannot use. Fails if they can use none. Returns as
+/* Ask each holdfast-web for its address and key, and build the client file except its token line.
+ * Warns of each node that clients cannot use, and fails if none is usable. Returns as
  * cli_call(). */
 int client_file_build(struct cli *cli, const char **ret_text);
 

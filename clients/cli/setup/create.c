@@ -24,7 +24,7 @@
 enum { ADDRESSES_MAX = 16, LOOK_UP_MS = 2000, POLL_MS = 50 };
 
 struct choice {
-    struct reachable all[ADDRESSES_MAX]; /* The first is the default of --address. */
+    struct reachable all[ADDRESSES_MAX]; /* The first address is the default of --address. */
     unsigned count;
 };
 
@@ -166,9 +166,9 @@ static int wait_for_daemon(struct join *j)
     return CLI_DONE;
 }
 
-/* Undo the changes. The order matters: if this is interrupted, no daemon starts on what is left.
- * Set aside all that the daemon has written, even if that is only its identity, as happens if the
- * daemon is stopped early. */
+/* Undo a failed `cluster create`. The order matters: if this is interrupted, no daemon starts on
+ * what is left. Set aside all that the daemon has written, even if that is only its identity, as
+ * happens if the daemon is stopped early. */
 static void undo_create(struct join *j)
 {
     join_stop(j);
@@ -227,7 +227,6 @@ static int print_created_json(const struct join *j, const struct choice *c, cons
                 TREE_PAIR("next", tree_text(next))));
 }
 
-/* Explain why this address was chosen, and how to choose another. */
 static void print_address_choice(const struct join *j, const struct choice *c)
 {
     FILE *out = j->cli->io->out;
@@ -243,7 +242,7 @@ static void print_address_choice(const struct join *j, const struct choice *c)
             j->config);
 }
 
-static const char *next_command(const struct join *j)
+static const char *suggest_next_command(const struct join *j)
 {
     struct arena *a = &j->cli->arena;
 
@@ -257,7 +256,7 @@ static const char *next_command(const struct join *j)
 
 static int print_created_cluster(struct join *j, const struct choice *c)
 {
-    const char *next = next_command(j);
+    const char *next = suggest_next_command(j);
     bool is_open = cli_has(j->cli, OPTION_OPEN);
     bool started = !cli_has(j->cli, OPTION_NO_START);
     FILE *out = j->cli->io->out;

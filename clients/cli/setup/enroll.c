@@ -38,8 +38,8 @@ static const char *read_token_text(struct cli *cli, FILE *from)
     return fgets(text, TOKEN_TEXT_BYTES_MAX + 2, from) != NULL ? text : "";
 }
 
-/* Take the token from `text`, which may be all that `invite` has printed, also with --json.
- * Returns NULL, or what is wrong. */
+/* Parse the token in `text`, which may be the whole output of `invite`, also with --json. Returns
+ * NULL, or an error message. */
 static const char *find_token(struct arena *a, const char *text, struct token *ret)
 {
     const char *fault = token_parse(text, ret);
@@ -72,7 +72,7 @@ int enrollment_read_token(struct enrollment *v, struct token *ret)
     } else if (cli->rest_count == 1 && strcmp(cli->rest[0], "-") == 0) {
         text = cli->io->in != NULL ? read_token_text(cli, cli->io->in) : "";
     } else {
-        for (unsigned i = 0; i < cli->rest_count; i++) /* A line break may have split it. */
+        for (unsigned i = 0; i < cli->rest_count; i++) /* A line break may split the token. */
             text = arena_printf(&cli->arena, "%s%s", text, cli->rest[i]);
     }
     const char *fault = find_token(&cli->arena, text, ret);
@@ -95,7 +95,7 @@ int enrollment_use_token(struct enrollment *v, const struct token *token)
 
 /* --------------------------------------------------------------------- calling */
 
-/* The outcome of asking one member. */
+/* The result of an enrollment call to one cluster member. */
 struct attempt {
     uint32_t code;
     const char *why;
@@ -130,7 +130,7 @@ static struct attempt call_one_member(struct enrollment *v, const struct call *c
     return t;
 }
 
-static bool is_retryable(uint32_t code)
+static bool enroll_error_is_retryable(uint32_t code)
 {
     return code == RPC_S_CALL_FAILED || code == ERROR_TIMEOUT || code == RPC_S_SERVER_TOO_BUSY ||
            code_is_transient(code);
@@ -155,8 +155,8 @@ static int report_enroll_error(const struct enrollment *v, uint32_t code, const 
     return CLI_NO_CLUSTER;
 }
 
-/* Try each member. Only an authenticated member's refusal is final at once: an address in the token
- * may belong to another cluster by now. */
+/* Call each cluster member in turn. Only an authenticated member's refusal is final at once: an
+ * address in the token may belong to another cluster by now. */
 static int call_members_in_turn(struct enrollment *v, const struct call *call, struct arena *a,
                                 const struct value **ret)
 {
@@ -172,7 +172,7 @@ static int call_members_in_turn(struct enrollment *v, const struct call *call, s
             struct attempt t = call_one_member(v, call, a, ret);
             if (t.code == 0)
                 return CLI_DONE;
-            if (t.is_authenticated && !is_retryable(t.code))
+            if (t.is_authenticated && !enroll_error_is_retryable(t.code))
                 return report_enroll_error(v, t.code, t.why);
             was_sent |= t.is_authenticated;
             refusal = t.code == ERROR_ACCESS_DENIED ? t.why : refusal;

@@ -127,7 +127,7 @@ static inline bool join_is_enrolling(const struct join *j)
 int join_find_credential(struct join *j);
 /* The guest's forms of join_ask_one() and join_read_member(). With a token and
  * without a file or --name, the node gets the name that was invited. */
-int join_ask_by_enrollment(struct join *j);
+int join_query_cluster_with_credential(struct join *j);
 int join_preview(struct join *j);
 /* Write the token into the folder; without a token, remove an old one. */
 int join_save_token(struct join *j);

@@ -200,7 +200,7 @@ static int find_member(struct join *j)
     const char *why = "";
 
     if (join_is_enrolling(j))
-        return join_ask_by_enrollment(j);
+        return join_query_cluster_with_credential(j);
     for (unsigned i = 0; i < j->seed_count && j->seed == NULL && !j->is_denied; i++)
         (void)join_ask_one(j, j->seeds[i], &why);
     /* A node that has joined needs no token to repeat the command. */
@@ -210,7 +210,7 @@ static int find_member(struct join *j)
         return CLI_DONE;
     if (j->is_denied) {
         int status = join_find_credential(j);
-        return status == CLI_DONE ? join_ask_by_enrollment(j) : status;
+        return status == CLI_DONE ? join_query_cluster_with_credential(j) : status;
     }
     cli_report(
         j->cli, j->about, RPC_S_SERVER_UNAVAILABLE, arena_printf(a, "no member answers: %s", why),

@@ -22,7 +22,7 @@ static const char *token_path(const struct join *j)
 
 /* ----------------------------------------------------------------- credentials */
 
-/* Take the token that an earlier run has left for the daemon. Returns false if there is none. */
+/* Load the join token that an earlier `node join` saved for the daemon. Returns false if none. */
 static bool load_saved_token(struct join *j)
 {
     char text[TOKEN_TEXT_BYTES_MAX + 1];
@@ -65,7 +65,7 @@ int join_find_credential(struct join *j)
 
 /* ---------------------------------------------------------------------- asking */
 
-/* Returns true, after a report, if the daemon would be started without [tls]. */
+/* Report an error and return true if the daemon would start without the required [tls] section. */
 static bool refuse_without_tls(const struct join *j)
 {
     if (j->tls.key != NULL || cli_has(j->cli, OPTION_NO_START))
@@ -107,7 +107,7 @@ int join_preview(struct join *j)
     return CLI_DONE;
 }
 
-int join_ask_by_enrollment(struct join *j)
+int join_query_cluster_with_credential(struct join *j)
 {
     struct address_list *members = &j->enrollment.members;
     char text[300];

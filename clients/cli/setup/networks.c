@@ -11,7 +11,7 @@
 
 enum { OFFER_WAIT_MS = 3000, POLL_MS = 50 };
 
-const char *networks_subnet_of(struct arena *a, const struct value *object)
+const char *format_subnet(struct arena *a, const struct value *object)
 {
     struct ip_address address;
 
@@ -28,7 +28,7 @@ static bool is_same_subnet(const char *first, const char *second)
     return ip_parse_subnet(first, &a) && ip_parse_subnet(second, &b) && ip_same_subnet(&a, &b);
 }
 
-int networks_begin_change(struct cli *cli, const char *subnet, bool adds, struct call *call)
+int networks_build_change_call(struct cli *cli, const char *subnet, bool adds, struct call *call)
 {
     const char *about = arena_printf(&cli->arena, "network %s", subnet);
     const char *next[CLUSTER_NETWORKS_MAX + 1];
@@ -82,7 +82,7 @@ int join_check_networks(struct join *j)
     return CLI_DONE;
 }
 
-/* Get the node's interfaces, which it reports a moment after it is up; NULL: not within `ms`. */
+/* Get the node's network interfaces, reported soon after it is up; NULL if not within `ms`. */
 static const struct value *read_interfaces(struct join *j, unsigned ms)
 {
     for (uint64_t until_ms = clock_boot_ms() + ms; clock_boot_ms() < until_ms; sleep_ms(POLL_MS)) {
@@ -116,7 +116,7 @@ static int add_network(struct join *j, const char *subnet)
     struct arena *a = &j->cli->arena;
     const struct value *answer;
     struct call call;
-    int status = networks_begin_change(j->cli, subnet, true, &call);
+    int status = networks_build_change_call(j->cli, subnet, true, &call);
 
     if (status == CLI_DONE)
         return cli_call(j->cli, &call,
@@ -131,7 +131,7 @@ static int add_given_subnet(struct join *j, const struct value *all, const char 
     bool has_address = false;
 
     VALUE_EACH (i, all) {
-        if (!is_same_subnet(networks_subnet_of(&j->cli->arena, i), subnet))
+        if (!is_same_subnet(format_subnet(&j->cli->arena, i), subnet))
             continue;
         if (value_is_true(i, "carries_cluster"))
             return CLI_DONE;
@@ -165,7 +165,7 @@ int join_add_networks(struct join *j)
     }
     for (uint32_t i = 0; status == CLI_DONE && i < all->len; i++)
         if (network_adds_redundancy(j, all, &all->items[i]))
-            status = add_network(j, networks_subnet_of(a, &all->items[i]));
+            status = add_network(j, format_subnet(a, &all->items[i]));
     return status;
 }
 
@@ -182,7 +182,7 @@ void join_show_networks(struct join *j)
         return;
     const struct value *all = read_interfaces(j, OFFER_WAIT_MS);
     VALUE_EACH (one, all) {
-        const char *subnet = networks_subnet_of(a, one), *adapter = text_field(a, one, "adapter");
+        const char *subnet = format_subnet(a, one), *adapter = text_field(a, one, "adapter");
 
         if (value_is_true(one, "carries_cluster"))
             used =

@@ -6,14 +6,14 @@
 #include "clients/cli/setup/join.h"
 
 /* Get the subnet of a network or an interface, as the API shows them: "10.0.1.0/24". */
-const char *networks_subnet_of(struct arena *a, const struct value *object);
+const char *format_subnet(struct arena *a, const struct value *object);
 /* Begin the call that adds `subnet`, or removes it. The call fails if another client has changed
  * the cluster's settings meanwhile. `call` is to be released, also on failure. */
-int networks_begin_change(struct cli *cli, const char *subnet, bool adds, struct call *call);
+int networks_build_change_call(struct cli *cli, const char *subnet, bool adds, struct call *call);
 
-/* For `cluster create` and `node join`. Check --networks before anything is changed. */
+/* Validate --networks of `cluster create` or `node join`, before anything is changed. */
 int join_check_networks(struct join *j);
-/* Once the node is up: add the networks of --networks. */
+/* Add the subnets of --networks to ClusterNetworks, once the node is up. */
 int join_add_networks(struct join *j);
 /* Print which further networks the node uses for cluster traffic, and suggest adding the others. */
 void join_show_networks(struct join *j);

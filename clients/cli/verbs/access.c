@@ -8,8 +8,8 @@
 #include "clients/cli/output/accounts.h"
 #include "clients/cli/output/output.h"
 
-/* Get the beginning of the key that `v` has under "key". */
-static const char *text_key_brief(struct arena *a, const struct value *v)
+/* Abbreviate the public key's fingerprint in an access entry, for display. */
+static const char *text_short_key_fingerprint(struct arena *a, const struct value *v)
 {
     const char *text = text_field(a, v, "key");
     struct key_id key;
@@ -36,7 +36,7 @@ void table_add_access(struct table *t, struct arena *a, const struct value *entr
         table_add(t, text_field(a, entry, "access"));
 }
 
-void show_unanswered(const struct cli *cli, struct arena *a, const struct value *answer)
+void warn_of_unanswering_nodes(const struct cli *cli, struct arena *a, const struct value *answer)
 {
     const struct value *nodes = value_get_array(answer, "unanswered");
 
@@ -71,11 +71,11 @@ static void show_access_entries(struct cli *cli, const struct value *answer)
         table_add_access(&t, a, e);
         table_add(&t, account_name(cli, a, text_field(a, e, "name")));
         table_add(&t, text_field(a, e, "by"));
-        table_add(&t, text_key_brief(a, e));
+        table_add(&t, text_short_key_fingerprint(a, e));
         table_add(&t, text_last_seen(a, value_get_map(e, "last_seen")));
     }
     table_print(&t, cli);
-    show_unanswered(cli, a, answer);
+    warn_of_unanswering_nodes(cli, a, answer);
     if (!value_is_true(answer, "secured"))
         fputs("! the cluster is open: unauthenticated TCP clients have full access: `holdfast "
               "cluster secure --check`\n",
@@ -180,7 +180,7 @@ int run_access_undeny(struct cli *cli)
     return change_access_entry(cli, "access.undeny", NULL, "not denied");
 }
 
-/* Warn of the entries of `list` to which `name` has granted access: they outlast its removal. */
+/* Warn of the accounts to which the user `name` has granted access: they keep it. */
 static void warn_of_access_granted_by(struct cli *cli, const struct value *list, const char *name)
 {
     struct arena *a = &cli->arena;
@@ -208,7 +208,7 @@ int run_access_remove(struct cli *cli)
     return status;
 }
 
-/* Get the id of the invitation that the operand means: its id, or the name for which it is open. */
+/* Get the id of the invitation that the operand names, by its id or by the invited name. */
 static int find_invitation(struct cli *cli, const char **ret)
 {
     struct arena *a = &cli->arena;
@@ -226,7 +226,7 @@ static int find_invitation(struct cli *cli, const char **ret)
             found++;
         }
     }
-    /* The node validates an id that is not listed. */
+    /* Pass on an id that is not listed: the node validates it. */
     if (found == 0 && cli->operand[strspn(cli->operand, "0123456789abcdef")] == '\0') {
         *ret = cli->operand;
         found = 1;

@@ -72,7 +72,7 @@ static int change_attribute(struct cli *cli, struct call *call, int status, cons
                                        .done = done});
 }
 
-int params_attribute_set(struct cli *cli, struct call *call)
+int build_attribute_set_params(struct cli *cli, struct call *call)
 {
     const char *sign = cli->rest_count == 1 ? strchr(cli->rest[0], '=') : NULL;
 
@@ -89,7 +89,7 @@ int run_attribute_set(struct cli *cli)
     struct call call;
 
     call_init(&call, "attribute.set", true);
-    return change_attribute(cli, &call, params_attribute_set(cli, &call), "set");
+    return change_attribute(cli, &call, build_attribute_set_params(cli, &call), "set");
 }
 
 static int delete_attribute(struct cli *cli, const char *name)
@@ -101,8 +101,8 @@ static int delete_attribute(struct cli *cli, const char *name)
     return change_attribute(cli, &call, CLI_DONE, "deleted");
 }
 
-/* attribute.delete succeeds for a missing attribute, as agents expect. From an operator that is a
- * typing error, so check first. */
+/* attribute.delete succeeds for a missing attribute, as agents expect. From an operator, a missing
+ * name is a typing error, so check first that the attribute exists. */
 int run_attribute_delete(struct cli *cli)
 {
     const struct value *answer = NULL;

@@ -145,7 +145,7 @@ static bool explain_move(struct cli *cli, uint32_t code)
     const char *to = cli->options[OPTION_TO], *text, *remedy;
 
     if (code != ERROR_HOST_NODE_NOT_RESOURCE_OWNER || to == NULL ||
-        !blockers_of_target(cli, cli->operand, to, &text, &remedy))
+        !explain_ineligible_target_node(cli, cli->operand, to, &text, &remedy))
         return explain_held(cli, code);
     cli_report(cli, arena_printf(&cli->arena, "group %s", cli->operand), code, text, remedy);
     return true;

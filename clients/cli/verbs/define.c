@@ -36,7 +36,7 @@ static const char *text_toml_value(struct arena *a, const struct value *v)
     return clean;
 }
 
-static const char *difference_remark(const struct planned *p, const struct difference *d)
+static const char *get_difference_suffix(const struct planned *p, const struct difference *d)
 {
     if (d->kind == DIFFERENCE_KEPT)
         return ": kept; --delete would delete it";
@@ -54,7 +54,7 @@ static void print_difference(struct cli *cli, const struct planned *p, const str
 
     fprintf(cli->io->out, "%s%s\n",
             style_text(cli, &a, kinds[d->kind].style, text_clean(&a, head, strlen(head))),
-            difference_remark(p, d));
+            get_difference_suffix(p, d));
     VALUE_EACH (setting, &d->settings) {
         fprintf(cli->io->out, "    %s = ", text_field(&a, setting, "name"));
         if (d->kind != DIFFERENCE_NEW)
@@ -64,8 +64,8 @@ static void print_difference(struct cli *cli, const struct planned *p, const str
     arena_release(&a);
 }
 
-static const char *placement_text(struct arena *a, const struct value *effect, const char *state,
-                                  const char *owner)
+static const char *format_state_and_owner(struct arena *a, const struct value *effect,
+                                          const char *state, const char *owner)
 {
     if (value_text(effect, state)[0] == '\0')
         return NULL;
@@ -74,7 +74,7 @@ static const char *placement_text(struct arena *a, const struct value *effect, c
     return arena_printf(a, "%s on %s", text_field(a, effect, state), text_field(a, effect, owner));
 }
 
-static void print_effects(struct cli *cli, const struct value *effects)
+static void print_group_effects(struct cli *cli, const struct value *effects)
 {
     static const struct column columns[] = {{.title = "GROUP"},
                                             {.title = "BEFORE"},
@@ -91,8 +91,8 @@ static void print_effects(struct cli *cli, const struct value *effects)
         const struct value *e = &effects->pairs[i].value;
 
         table_add(&t, text_field(a, e, "name"));
-        table_add(&t, placement_text(a, e, "state_before", "owner_before"));
-        table_add_styled(&t, placement_text(a, e, "state", "owner"),
+        table_add(&t, format_state_and_owner(a, e, "state_before", "owner_before"));
+        table_add_styled(&t, format_state_and_owner(a, e, "state", "owner"),
                          style_of_state(text_field(a, e, "state")));
         table_add(&t, text_field(a, e, "wait"));
     }
@@ -134,7 +134,7 @@ static void plan_print_warnings(struct cli *cli, const struct planned *p)
         fprintf(cli->io->err, "! %s\n", text_field(&cli->arena, item, "text"));
 }
 
-/* Prints nothing if there is no difference. */
+/* Print the planned changes; nothing if the definition equals the cluster's configuration. */
 static void plan_print(struct cli *cli, const struct planned *p)
 {
     unsigned counts[DIFFERENCE_KEPT + 1] = {0};
@@ -147,7 +147,7 @@ static void plan_print(struct cli *cli, const struct planned *p)
         counts[p->plan.differences[i].kind]++;
     }
     print_transitions(cli, &p->transitions);
-    print_effects(cli, &p->effects);
+    print_group_effects(cli, &p->effects);
     fprintf(out, "\n%u to create, %u to change, %u to delete", counts[DIFFERENCE_NEW],
             counts[DIFFERENCE_CHANGED], counts[DIFFERENCE_DELETED]);
     if (counts[DIFFERENCE_KEPT] > 0)
@@ -159,11 +159,11 @@ static void plan_print(struct cli *cli, const struct planned *p)
 
 /* ------------------------------------------------------------------ commands */
 
-/* The cluster as clients/definition/remote.h calls it, for one run of the command. */
+/* Adapts the CLI's cluster connection to the callbacks of clients/definition/remote.h. */
 struct connection {
     struct remote remote;
     struct cli *cli;
-    int status; /* The enum cli_exit of the failure. */
+    int status; /* The exit status (enum cli_exit) after a failed call. */
 };
 
 static bool on_remote_call(struct remote *r, struct remote_call *request, struct arena *a,
@@ -185,8 +185,8 @@ static bool on_remote_call(struct remote *r, struct remote_call *request, struct
     return c->status == CLI_DONE;
 }
 
-static void on_refusal(struct remote *r, const char *about, uint32_t code, const char *cause,
-                       const char *remedy)
+static void on_definition_error(struct remote *r, const char *about, uint32_t code,
+                                const char *cause, const char *remedy)
 {
     struct connection *c = r->data;
 
@@ -195,7 +195,7 @@ static void on_refusal(struct remote *r, const char *about, uint32_t code, const
     c->status = code == ERROR_TIMEOUT && r->outcome == NULL ? CLI_TIMED_OUT : CLI_FAILED;
 }
 
-static void on_warning(struct remote *r, const char *line)
+static void on_definition_warning(struct remote *r, const char *line)
 {
     const struct connection *c = r->data;
 
@@ -205,8 +205,8 @@ static void on_warning(struct remote *r, const char *line)
 static void connection_init(struct connection *c, struct cli *cli)
 {
     *c = (struct connection){.remote = {.call = on_remote_call,
-                                        .refuse = on_refusal,
-                                        .warn = on_warning,
+                                        .refuse = on_definition_error,
+                                        .warn = on_definition_warning,
                                         .data = c,
                                         .arena = &cli->arena,
                                         .stale = cli_has(cli, OPTION_STALE)},
@@ -279,13 +279,13 @@ int run_plan(struct cli *cli)
     return p.plan.difference_count > 0 ? CLI_DIFFERS : CLI_DONE;
 }
 
-/* Ask whether to go on, if somebody has seen the plan on a terminal, even a dumb one, and can
- * answer. */
+/* Ask for confirmation of `apply`, but only if the plan was shown on a terminal (even a dumb
+ * terminal) and a user can answer. */
 static int confirm_apply(struct cli *cli)
 {
     const struct cli_io *io = cli->io;
 
-    if (cli_has(cli, OPTION_YES) || input_is_standard(cli) || !isatty(fileno(io->out)) ||
+    if (cli_has(cli, OPTION_YES) || input_is_stdin(cli) || !isatty(fileno(io->out)) ||
         io->in == NULL || !isatty(fileno(io->in)))
         return CLI_DONE;
     return cli_confirm(cli, "Apply this?");
@@ -328,7 +328,7 @@ int run_apply(struct cli *cli)
     return CLI_DONE;
 }
 
-/* Plan the definition in which the group of the command line is absent. */
+/* Plan the deletion of the named group, as a definition that declares the group absent. */
 static int plan_deletion(struct connection *c, struct planned *p)
 {
     struct cli *cli = c->cli;

@@ -1,10 +1,10 @@
 /* `holdfast fence test NODE --watchdog`: makes the watchdog of a node reset it, and measures how
  * long that takes.
  *
- * From outside, only the node's answers show that it is up. The node's watchdog was last fed before
- * the first answer arrived. The node was still alive when we sent the last question that it
- * answered. So after the last feeding, the node ran for at least the time between these two
- * moments. If that time is too long, the reset was certainly too late. */
+ * From outside, only the node's answers show that it is up. The last watchdog keepalive came before
+ * the first answer arrived. The node was still alive when we sent the last query that it answered.
+ * So after the last keepalive, the node ran for at least the time between these two moments. If
+ * that time is too long, the reset was certainly too late. */
 #include <string.h>
 
 #include "base/clock.h"
@@ -23,7 +23,7 @@ struct watchdog_test {
     uint64_t back_ms;  /* First answer after the reset; 0: none yet. */
 };
 
-static bool explain_old_node(struct cli *cli, uint32_t code)
+static bool report_node_too_old_for_test(struct cli *cli, uint32_t code)
 {
     if (code != ERROR_INVALID_FUNCTION)
         return false;
@@ -42,7 +42,7 @@ static int begin_watchdog_test(struct cli *cli, struct watchdog_test *t)
     int status;
 
     call_init(&call, "fence.watchdog", false);
-    call.explain = explain_old_node; /* COMPAT(level 2) */
+    call.explain = report_node_too_old_for_test; /* COMPAT(level 2) */
     call.begins = true;
     call_str(&call, "name", cli->operand);
     call_true(&call, "begin");

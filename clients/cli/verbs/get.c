@@ -71,7 +71,7 @@ static int refuse_property(struct cli *cli, const char *kind, const struct prope
     const char *blank = cli->operand == NULL ? "" : " ";
     struct nearest nearest = {.word = wrong};
     struct arena *a = &cli->arena;
-    const char *hint = property_owner_hint(a, kind, "get", wrong);
+    const char *hint = format_misplaced_property_hint(a, kind, "get", wrong);
 
     for (unsigned i = 0; i < count; i++)
         nearest_consider(text_value(a, &all[i].pair->key), &nearest);

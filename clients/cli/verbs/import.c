@@ -1,4 +1,4 @@
-/* `import pacemaker`, and the part of it that `cluster adopt` repeats. */
+/* `import pacemaker`, and the reading of the CIB for `cluster adopt`. */
 #include <stdlib.h>
 
 #include "base/error.h"
@@ -15,11 +15,11 @@ static const char *sanitize_text(struct cli *cli, const char *text)
     return text_clean(&cli->arena, text, strlen(text));
 }
 
-/* Get the command of the hand-over; NULL: there is none. A CIB from a pipe cannot be read again, so
- * the command then carries what it needs. */
-static const char *hand_over_command(struct cli *cli, const struct imported *result)
+/* Build the `cluster adopt` command line to suggest; NULL if no takeover is possible. A CIB from a
+ * pipe cannot be read again, so the command line then includes the data as JSON. */
+static const char *format_adopt_command(struct cli *cli, const struct imported *result)
 {
-    char *path = input_is_standard(cli) ? NULL : realpath(cli->operand, NULL);
+    char *path = input_is_stdin(cli) ? NULL : realpath(cli->operand, NULL);
     struct arena *a = &cli->arena;
     struct bytes json = BYTES_INIT;
     const char *command;
@@ -64,7 +64,7 @@ static void print_report(struct cli *cli, const struct imported *result)
         fprintf(to, ", %u not needed%s", counts[FATE_NOT_NEEDED],
                 best == FATE_CHANGED ? " (--verbose lists all)" : "");
     fputs("\n", to);
-    const char *command = hand_over_command(cli, result);
+    const char *command = format_adopt_command(cli, result);
     if (command != NULL)
         fprintf(to,
                 "\nTo hand over, apply the definition, and try this command with --dry-run.\n"
@@ -74,7 +74,7 @@ static void print_report(struct cli *cli, const struct imported *result)
 
 static void print_definition(struct cli *cli, const struct imported *result)
 {
-    const struct value command = tree_text(hand_over_command(cli, result));
+    const struct value command = tree_text(format_adopt_command(cli, result));
     const struct value listed = {
         .type = VALUE_ARRAY, .items = &command, .len = command.type != VALUE_NIL};
     struct bytes text = BYTES_INIT;
@@ -123,7 +123,7 @@ int run_import_pacemaker(struct cli *cli)
     return result.counts[FATE_DROPPED] + result.counts[FATE_LEFT_OUT] > 0 ? CLI_DIFFERS : CLI_DONE;
 }
 
-static const struct value *parse_adoption(struct cli *cli, const struct bytes *text)
+static const struct value *parse_expected_services(struct cli *cli, const struct bytes *text)
 {
     struct imported *result = arena_alloc(&cli->arena, sizeof *result);
     const struct value *carried;
@@ -143,11 +143,11 @@ static const struct value *parse_adoption(struct cli *cli, const struct bytes *t
     return NULL;
 }
 
-const struct value *import_read_adoption(struct cli *cli)
+const struct value *import_read_expected_services(struct cli *cli)
 {
     struct bytes text = BYTES_INIT;
     bool is_read = input_read(cli, IMPORT_BYTES_MAX, "cibadmin --query", &text) == CLI_DONE;
-    const struct value *adoption = is_read ? parse_adoption(cli, &text) : NULL;
+    const struct value *adoption = is_read ? parse_expected_services(cli, &text) : NULL;
 
     bytes_release(&text);
     return adoption;

@@ -1,5 +1,5 @@
-/* `holdfast node invite` and `holdfast user invite`. The command makes the token itself: the
- * cluster gets only what it needs to check it (net/auth/proof.h). */
+/* `holdfast node invite` and `holdfast user invite`. The CLI generates the token itself: the
+ * cluster gets only what it needs to verify the token (net/auth/proof.h). */
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,16 +16,16 @@ enum { MEMBERS_IN_TOKEN = 3, VALID_DAYS_MAX = INVITATION_VALID_S_MAX / 86400 };
 struct invite {
     struct cli *cli;
     const char *about, *name;
-    const char *role; /* "node", "read" or "full"; NULL at first: what the user has. */
+    const char *role; /* "node", "read" or "full"; NULL: the user's present access. */
     uint64_t valid_ms;
     bool replaces;            /* A member has this name. */
-    const struct value *user; /* The entry of the user who has this name; NULL: none. */
-    bool ends_open;           /* An invitation for this name is open. */
+    const struct value *user; /* The access entry of an existing user of this name, or NULL. */
+    bool ends_open;           /* An unused invitation for this name exists, and is replaced. */
     struct token token;
     struct proof_keys keys;
 };
 
-static bool is_for_node(const struct invite *v)
+static bool invites_node(const struct invite *v)
 {
     return v->role != NULL && strcmp(v->role, "node") == 0;
 }
@@ -42,28 +42,28 @@ static void add_member_to_token(struct invite *v, const struct value *node)
     struct address_list *list = &v->token.members;
     const char *address = value_text(node, "client_address");
 
-    if (is_for_node(v) || address[0] == '\0')
+    if (invites_node(v) || address[0] == '\0')
         address = value_text(node, "address");
     if (list->count < MEMBERS_IN_TOKEN && address_parse(address, 0, &list->items[list->count]) == 0)
         list->count++;
 }
 
-/* Choose the members for the token: those that are not down come first. */
-static int choose_members(struct invite *v)
+/* Choose the node addresses to put into the token. Nodes that are not down come first. */
+static int choose_token_addresses(struct invite *v)
 {
     const struct value *nodes;
     bool any_up = false;
     int status = cli_read(v->cli, "node.list", NULL, v->about, &nodes);
 
     for (int down = 0; status == CLI_DONE && nodes->type == VALUE_ARRAY && down <= 1; down++) {
-        /* While no member is up, the node that answers may be an evicted one, and in no list. */
+        /* While no member is up, the answering node may be evicted, and missing from node.list. */
         if (down && !any_up)
             add_member_to_token(v, cli_read_quietly(v->cli, "identity.get", NULL));
         VALUE_EACH (n, nodes) {
             bool is_down = field_equals(n, "state", "Down");
 
             any_up |= !is_down;
-            if (is_for_node(v) && name_equal(value_text(n, "name"), v->name))
+            if (invites_node(v) && name_equal(value_text(n, "name"), v->name))
                 v->replaces = true;
             else if (is_down == down)
                 add_member_to_token(v, n);
@@ -77,7 +77,7 @@ static int choose_members(struct invite *v)
     return CLI_FAILED;
 }
 
-/* Find an existing user of this name, who keeps that access unless --read or --full is given. */
+/* Find an existing user of this name, whose access level stays unless --read or --full is given. */
 static int find_user(struct invite *v)
 {
     const struct value *list;
@@ -95,7 +95,7 @@ static bool has_open_invitation(const struct invite *v)
 {
     VALUE_EACH (one, cli_read_quietly(v->cli, "invitation.list", NULL))
         if (name_equal(value_text(one, "name"), v->name) && field_equals(one, "state", "open") &&
-            field_equals(one, "role", "node") == is_for_node(v))
+            field_equals(one, "role", "node") == invites_node(v))
             return true;
     return false;
 }
@@ -135,9 +135,9 @@ static int print_invitation(const struct invite *v, const char *token)
     const char *quote = strchr(token, '[') != NULL ? "'" : ""; /* Shells take [::1] as a pattern. */
     const char *token_word = arena_printf(a, "%s%s%s", quote, token, quote);
     const char *name = text_clean(a, v->name, strlen(v->name));
-    const char *next = !is_for_node(v) ? arena_printf(a, "holdfast login %s", token_word)
-                                       : arena_printf(a, "holdfast node join %s%s --wait",
-                                                      token_word, v->replaces ? " --replace" : "");
+    const char *next = !invites_node(v) ? arena_printf(a, "holdfast login %s", token_word)
+                                        : arena_printf(a, "holdfast node join %s%s --wait",
+                                                       token_word, v->replaces ? " --replace" : "");
 
     if (cli_has(v->cli, OPTION_JSON))
         return json_print_value(v->cli, TREE_OF(TREE_PAIR("name", tree_text(v->name)),
@@ -146,7 +146,7 @@ static int print_invitation(const struct invite *v, const char *token)
                                                 TREE_PAIR("valid_s", tree_uint(v->valid_ms / 1000)),
                                                 TREE_PAIR("token", tree_text(token)),
                                                 TREE_PAIR("next", tree_text(next))));
-    if (is_for_node(v))
+    if (invites_node(v))
         fprintf(v->cli->io->out, "On the machine that will %s %s", v->replaces ? "replace" : "be",
                 name);
     else
@@ -168,7 +168,7 @@ static int make_token(struct invite *v)
         cli_report(v->cli, v->about, code, "cannot generate a token", NULL);
         return CLI_FAILED;
     }
-    return choose_members(v);
+    return choose_token_addresses(v);
 }
 
 int cli_invite_node(struct cli *cli, const char *name, const char **ret_token)
@@ -204,7 +204,7 @@ static int run_invite(struct cli *cli, const char *noun, const char *role)
         return cli_usage(cli, "--valid %s: not a time from 1s to %dd, such as 10min or 2d", valid,
                          VALID_DAYS_MAX);
     int status = make_token(&v);
-    if (status == CLI_DONE && !is_for_node(&v))
+    if (status == CLI_DONE && !invites_node(&v))
         status = find_user(&v);
     if (status != CLI_DONE)
         return status;

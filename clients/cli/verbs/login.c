@@ -15,7 +15,7 @@
 #include "net/client/login_file.h"
 
 /* Check that the login can be saved, before the token is used up. The directory may not exist yet,
- * so check the nearest one above it that does. */
+ * so check its nearest existing ancestor. */
 static int check_login_writable(struct cli *cli)
 {
     struct arena *a = &cli->arena;
@@ -60,7 +60,7 @@ static int check_nothing_overwritten(struct cli *cli)
 }
 
 /* Enroll, and read the nodes' keys over the same, authenticated connection. */
-static int read_identity(struct enrollment *v, const struct value **ret)
+static int enroll_and_read_identity(struct enrollment *v, const struct value **ret)
 {
     enum { TRIES = 3, CALL_MS = 10000 };
     struct arena *a = &v->cli->arena;
@@ -69,7 +69,7 @@ static int read_identity(struct enrollment *v, const struct value **ret)
     struct call call;
 
     for (unsigned i = 0; i < TRIES && code != 0; i++) {
-        call_init(&call, "user.join", false); /* This call may be repeated with one key. */
+        call_init(&call, "user.join", false); /* Repeating user.join with the same key is safe. */
         int status = enrollment_call(v, &call, a, ret);
         if (status != CLI_DONE)
             return status;
@@ -140,14 +140,14 @@ int run_login(struct cli *cli)
     if (status == CLI_DONE && cli_has(cli, OPTION_FOLDER))
         status = check_nothing_overwritten(cli);
     if (status == CLI_DONE)
-        status = read_identity(&v, &identity);
+        status = enroll_and_read_identity(&v, &identity);
     if (status == CLI_DONE)
         status = save_login(&v, identity);
     enrollment_release(&v);
     return status;
 }
 
-/* Remove `nodes` first: without that file, the directory is not a login. */
+/* Delete a saved login, the file `nodes` first: without it, the directory is not a login. */
 static int remove_login(struct cli *cli, const struct login *l)
 {
     struct arena *a = &cli->arena;

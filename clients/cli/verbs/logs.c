@@ -1,4 +1,4 @@
-/* `holdfast resource logs`: what a service wrote, wherever it runs. */
+/* `holdfast resource logs`: prints a service's output, from whichever node runs it. */
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -13,7 +13,7 @@
 enum {
     LINES_PRESET = 20,
     POLL_MS = 250,
-    QUORUM_WAIT_MS = 2000, /* After this time a stale read is good enough. */
+    QUORUM_WAIT_MS = 2000, /* After this wait for quorum, read the node's local replica. */
 };
 
 int cli_read_logs(struct cli *cli, const char *resource, const char *node, unsigned lines,
@@ -35,7 +35,7 @@ int cli_read_logs(struct cli *cli, const char *resource, const char *node, unsig
     return cli_call(cli, &call, arena_printf(a, "resource %s", resource), a, ret);
 }
 
-/* Print the text, sanitized if the output is a terminal, so that it cannot control that. */
+/* Print log text; for a terminal, without control characters, which could take it over. */
 static void print_log_text(const struct cli *cli, struct arena *a, const char *text)
 {
     FILE *out = cli->io->out;
@@ -58,15 +58,15 @@ static void print_logs(const struct cli *cli, struct arena *a, const struct valu
         print_log_text(cli, a, text);
     } else if (!cli_has(cli, OPTION_FOLLOW)) {
         json_print_value(cli, logs);
-    } else if (text[0] != '\0') { /* One document a line, as with events. */
+    } else if (text[0] != '\0') { /* One JSON document per line, as with events. */
         json_print(cli->io->out, JSON_STYLE_COMPACT, logs);
     }
     fflush(cli->io->out);
 }
 
-/* After a failover, point to the log of the node on which the service failed: it has the cause. */
-static void point_to_failed_node(const struct cli *cli, struct arena *a, const char *name,
-                                 const struct value *logs)
+/* After a failover, suggest the log of the node where the service failed, which has the cause. */
+static void suggest_failed_nodes_log(const struct cli *cli, struct arena *a, const char *name,
+                                     const struct value *logs)
 {
     const struct value *failed = value_get_map(logs, "failed_on");
     const char *node = text_field(a, failed, "node");
@@ -95,8 +95,8 @@ static int read_resource_briefly(struct cli *cli, const char *words, const struc
     return status;
 }
 
-/* Check `words`, NAME or GROUP/NAME, and get the name of the resource. Without a quorum, go on as
- * with --stale: logs are needed most when the cluster is in trouble. */
+/* Resolve `words`, NAME or GROUP/NAME, to the name of a resource. Without quorum, go on as with
+ * --stale: logs are needed most when the cluster is in trouble. */
 static int find_resource(struct cli *cli, const char *words, const char **ret_name)
 {
     const struct value *resource = NULL;
@@ -164,6 +164,6 @@ int run_resource_logs(struct cli *cli)
     if (status != CLI_DONE)
         return status;
     print_logs(cli, &cli->arena, logs);
-    point_to_failed_node(cli, &cli->arena, name, logs);
+    suggest_failed_nodes_log(cli, &cli->arena, name, logs);
     return cli_has(cli, OPTION_FOLLOW) ? follow_logs(cli, name, count, logs) : CLI_DONE;
 }

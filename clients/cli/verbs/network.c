@@ -97,13 +97,12 @@ static bool is_only_cluster_network(struct arena *a, const struct value *list, c
     if (list->type != VALUE_ARRAY)
         return false;
     VALUE_EACH (item, list)
-        if (value_is_true(item, "carries_cluster") !=
-            name_equal(networks_subnet_of(a, item), subnet))
+        if (value_is_true(item, "carries_cluster") != name_equal(format_subnet(a, item), subnet))
             return false;
     return list->len > 0;
 }
 
-/* A subnet can be removed even if no node has an address in it any more. */
+/* Add a subnet to ClusterNetworks, or remove it, even if no node has an address in it any more. */
 static int change_cluster_networks(struct cli *cli, bool adds, const char *done)
 {
     const char *subnet = cli->operand, *about = arena_printf(&cli->arena, "network %s", subnet);
@@ -114,19 +113,19 @@ static int change_cluster_networks(struct cli *cli, bool adds, const char *done)
     int status = cli_read(cli, "network.list", NULL, about, &list);
 
     for (uint32_t i = 0; status == CLI_DONE && list->type == VALUE_ARRAY && i < list->len; i++)
-        is_known |= name_equal(networks_subnet_of(&cli->arena, &list->items[i]), subnet);
+        is_known |= name_equal(format_subnet(&cli->arena, &list->items[i]), subnet);
     if (status == CLI_DONE && !is_known)
         status = cli_read(cli, "network.get", cli->operand, about, &found);
     if (status != CLI_DONE)
         return status;
     if (!is_known)
-        subnet = networks_subnet_of(&cli->arena, found);
+        subnet = format_subnet(&cli->arena, found);
     if (adds && !cli_has(cli, OPTION_JSON) && is_only_cluster_network(&cli->arena, list, subnet))
         fprintf(cli->io->err,
                 "%s: warning: this adds no redundancy, because it is the cluster's only network. "
                 "Give a second adapter a subnet of its own, or bond the adapters\n",
                 about);
-    status = networks_begin_change(cli, subnet, adds, &call);
+    status = networks_build_change_call(cli, subnet, adds, &call);
     return cli_change(
         cli, &call, status,
         &(struct change){.kind = "network", .name = cli->operand, .doing = done, .done = done});

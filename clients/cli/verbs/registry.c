@@ -30,8 +30,8 @@ static const char *text_type(struct arena *a, uint64_t type)
                : arena_printf(a, "%" PRIu64, type);
 }
 
-/* Decode the texts in `data`, each of which ends with a NUL. False if they are not UTF-16. */
-static bool texts_decode(struct arena *a, const struct value *data, struct value *ret)
+/* Decode the NUL-terminated strings of a registry value. Returns false if they are not UTF-16. */
+static bool decode_utf16(struct arena *a, const struct value *data, struct value *ret)
 {
     *ret = TREE_ARRAY;
     for (size_t at = 0, len; at < data->len; at += len + PROPLIST_UTF16) {
@@ -46,8 +46,8 @@ static bool texts_decode(struct arena *a, const struct value *data, struct value
     return data->len % PROPLIST_UTF16 == 0;
 }
 
-/* Decode the data of `value` by its type into a number, a string or a list of strings. Returns nil
- * for other types, or if the data does not fit its type. */
+/* Decode a registry value's data by its type into a number, a string or a list of strings. Returns
+ * nil for other types, or if the data does not fit its type. */
 static struct value decode_value_data(struct arena *a, const struct value *value)
 {
     const struct value *data = value_get(value, "data");
@@ -61,7 +61,7 @@ static struct value decode_value_data(struct arena *a, const struct value *value
             meant.uint = meant.uint << 8 | data->bin[i];
         return meant;
     }
-    if ((type != SZ && type != EXPAND_SZ && type != MULTI_SZ) || !texts_decode(a, data, &meant))
+    if ((type != SZ && type != EXPAND_SZ && type != MULTI_SZ) || !decode_utf16(a, data, &meant))
         return TREE_NIL;
     if (type == MULTI_SZ)
         return meant;
@@ -144,8 +144,8 @@ int run_registry_get(struct cli *cli)
 
 /* ---------------------------------------------------------------- writing */
 
-/* Begin a step about the KEY and NAME of the command line. The caller calls sink_end(). */
-static void step_begin(const struct cli *cli, const char *verb, struct sink *s)
+/* Begin a registry.write step for the command line's KEY and NAME. The caller calls sink_end(). */
+static void begin_registry_write_step(const struct cli *cli, const char *verb, struct sink *s)
 {
     sink_map_begin(s);
     sink_kv_str(s, "do", verb);
@@ -165,7 +165,7 @@ static int write_registry(struct cli *cli, struct call *call, const char *done)
                                        .done = what});
 }
 
-/* Append the decimal or 0x number `text` as `size` bytes. False if it is none, or does not fit. */
+/* Append the decimal or hex number `text` as `size` bytes. False if it is invalid or too large. */
 static bool number_encode(const char *text, size_t size, struct bytes *out)
 {
     bool is_hex = text[0] == '0' && (text[1] == 'x' || text[1] == 'X');
@@ -181,7 +181,7 @@ static bool number_encode(const char *text, size_t size, struct bytes *out)
     return true;
 }
 
-static bool data_encode(const char *text, uint32_t type, struct bytes *out)
+static bool encode_registry_data(const char *text, uint32_t type, struct bytes *out)
 {
     if (type != SZ)
         return number_encode(text, type == DWORD ? 4 : 8, out);
@@ -201,7 +201,7 @@ int run_registry_set(struct cli *cli)
         return cli_usage(cli, "`registry set` needs KEY NAME VALUE");
     if (cli_has(cli, OPTION_DWORD) && cli_has(cli, OPTION_QWORD))
         return cli_usage(cli, "give --dword or --qword, not both");
-    if (!data_encode(cli->rest[2], type, &data)) {
+    if (!encode_registry_data(cli->rest[2], type, &data)) {
         bytes_release(&data);
         return cli_usage(cli, "`%s` is not %s", cli->rest[2],
                          type == SZ      ? "valid UTF-8"
@@ -211,7 +211,7 @@ int run_registry_set(struct cli *cli)
     call_init(&call, "registry.write", true);
     struct sink *s = call_value(&call, "steps");
     sink_array(s, 1);
-    step_begin(cli, "set", s);
+    begin_registry_write_step(cli, "set", s);
     sink_kv_uint(s, "type", type);
     sink_kv_bin(s, "data", data.data, data.len);
     sink_end(s);
@@ -219,7 +219,7 @@ int run_registry_set(struct cli *cli)
     return write_registry(cli, &call, "set");
 }
 
-/* The first step makes a mistyped name an error: a step that deletes ignores a missing name. */
+/* Check existence in a first step: a delete step alone would ignore a mistyped name. */
 int run_registry_delete(struct cli *cli)
 {
     bool of_value = cli->rest_count == 2;
@@ -233,9 +233,9 @@ int run_registry_delete(struct cli *cli)
     call.explain = explain_missing_key;
     struct sink *s = call_value(&call, "steps");
     sink_array(s, 2);
-    step_begin(cli, of_value ? "exists" : "key-exists", s);
+    begin_registry_write_step(cli, of_value ? "exists" : "key-exists", s);
     sink_end(s);
-    step_begin(cli, of_value ? "delete" : "delete-key", s);
+    begin_registry_write_step(cli, of_value ? "delete" : "delete-key", s);
     sink_end(s);
     return write_registry(cli, &call, "deleted");
 }

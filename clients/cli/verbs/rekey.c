@@ -9,8 +9,8 @@
 
 enum { POLL_US = 100000, TEXT_BYTES_MAX = 100 };
 
-/* Get the key that `node` currently presents; NULL: it has announced none. */
-static const char *current_key(const struct value *node)
+/* Get the fingerprint of the node's current public key; NULL if it has announced none. */
+static const char *get_current_node_key(const struct value *node)
 {
     const struct value *key = value_next_item(value_get(node, "keys"), NULL);
 
@@ -28,7 +28,7 @@ static int wait_for_key_rotation(struct cli *cli, const char *about, const char 
 
         if (status != CLI_DONE)
             return status;
-        const char *listed = current_key(node);
+        const char *listed = get_current_node_key(node);
         if (listed != NULL && strcmp(listed, key) == 0 && value_get_array(node, "keys")->len == 1)
             return CLI_DONE;
         if (clock_boot_ms() + 2 * POLL_US / 1000 >= until_ms)
@@ -50,7 +50,7 @@ int run_node_rekey(struct cli *cli)
 
     if (status != CLI_DONE)
         return status;
-    const char *old = current_key(node);
+    const char *old = get_current_node_key(node);
     call_init(&call, "node.rekey", false);
     call_str(&call, "name", cli->operand);
     call_str(&call, "replaces", old);

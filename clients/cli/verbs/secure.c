@@ -3,7 +3,7 @@
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 
-enum { DAY_MS = 24 * 3600 * 1000 }; /* Nodes remember their callers for this long. */
+enum { DAY_MS = 24 * 3600 * 1000 }; /* Nodes remember their API clients for one day. */
 
 static const char TLS_MISMATCH_REMEDY[] =
     "give all nodes certificates from the same CA, or remove [tls] from all nodes";
@@ -49,7 +49,7 @@ static void show_members_never_up(struct cli *cli, const struct value *check, co
             text_value(&cli->arena, addresses), are);
 }
 
-/* Print the callers that a secured cluster refuses. `are` is "would be" or "are now". */
+/* Print the clients that securing the cluster locks out. `are` is "would be" or "are now". */
 static void show_refused_clients(struct cli *cli, const struct value *check, const char *are)
 {
     const struct value *callers = value_get_array(check, "callers");
@@ -58,7 +58,7 @@ static void show_refused_clients(struct cli *cli, const struct value *check, con
     const char *period = watched_ms < DAY_MS ? text_duration(a, watched_ms) : "day";
     FILE *out = cli->io->out;
 
-    show_unanswered(cli, a, check);
+    warn_of_unanswering_nodes(cli, a, check);
     show_members_never_up(cli, check, are);
     if (callers == NULL || callers->len == 0) {
         fprintf(out, "No clients seen in the last %s %s refused.\n", period, are);
@@ -108,7 +108,7 @@ int run_cluster_secure(struct cli *cli)
 
     if (off && cli_has(cli, OPTION_CHECK))
         return cli_usage(cli, "give --check or --off, not both");
-    /* Check before the change: afterwards this caller itself may be refused. */
+    /* List the affected clients before securing: afterwards this client itself may be refused. */
     if (!off) {
         call_init(&call, "cluster.secure", false);
         call_true(&call, "check");

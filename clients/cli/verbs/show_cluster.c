@@ -65,7 +65,7 @@ void show_group_table(const struct cli *cli, struct arena *a, const struct value
     table_init(&t, a, columns, 7);
     t.outdated = cli->outdated;
     VALUE_EACH (group, groups)
-        if (!member_needs_no_row(group))
+        if (!set_member_is_in_usual_state(group))
             table_add_row(&t, cli, group);
     table_print(&t, cli);
 }
@@ -108,7 +108,7 @@ static const char *text_secured(const struct value *status)
 static void status_print_json(struct cli *cli, const struct value *status,
                               const struct warnings *warnings)
 {
-    struct value list = warnings_json(warnings, &cli->arena);
+    struct value list = warnings_to_json(warnings, &cli->arena);
 
     json_print_value(cli, tree_merge(&cli->arena, status, TREE_OF(TREE_PAIR("warnings", list))));
 }

@@ -17,7 +17,7 @@ static struct property_shown *find_property(struct property_shown *list, unsigne
     return NULL;
 }
 
-/* Get a list separated by commas, as `set` takes it. */
+/* Format a list value with commas between the items, as the `set` commands take it. */
 static const char *text_list(struct arena *a, const struct value *v)
 {
     const char *text = "-";
@@ -52,7 +52,8 @@ static void describe_property(struct arena *a, const struct property_info *info,
         p->value = text_list(a, v);
 }
 
-static const struct value_pair *default_pair(struct arena *a, const struct property_info *info)
+static const struct value_pair *make_default_property_pair(struct arena *a,
+                                                           const struct property_info *info)
 {
     struct value_pair *pair = arena_alloc(a, sizeof *pair);
 
@@ -73,9 +74,9 @@ static void add_property(struct arena *a, struct property_shown *list, unsigned 
         .pair = pair, .value = text_value(a, &pair->value), .origin = "", .description = ""};
 }
 
-static void add_fields(struct arena *a, const struct value *object,
-                       const struct property_field *fields, struct property_shown *list,
-                       unsigned *count)
+static void add_fields_as_properties(struct arena *a, const struct value *object,
+                                     const struct property_field *fields,
+                                     struct property_shown *list, unsigned *count)
 {
     for (; fields != NULL && fields->name != NULL; fields++) {
         for (uint32_t i = 0; object->type == VALUE_MAP && i < object->len; i++) {
@@ -97,14 +98,13 @@ static void add_unset_properties(struct arena *a, const char *noun, const struct
     for (unsigned i = 0; property_at(noun, type, i, &info) && info.own; i++) {
         if (find_property(list, *count, info.name) != NULL)
             continue;
-        add_property(a, list, count, default_pair(a, &info));
+        add_property(a, list, count, make_default_property_pair(a, &info));
         list[*count - 1].missing = true;
         describe_property(a, &info, &list[*count - 1]);
     }
 }
 
-/* Returns whether the property has a new value that takes effect only at the next start. */
-static bool is_pending(const struct value *object, const char *name)
+static bool property_change_is_pending(const struct value *object, const char *name)
 {
     const struct value *pending = value_get_map(object, "pending_properties");
 
@@ -137,16 +137,16 @@ unsigned properties_collect(struct cli *cli, const char *noun, const struct valu
         if (property_find(noun, type, key->str, &info))
             describe_property(a, &info, &(*ret)[count - 1]);
     }
-    add_fields(a, object, fields, *ret, &count);
+    add_fields_as_properties(a, object, fields, *ret, &count);
     add_unset_properties(a, noun, type, *ret, &count);
     for (unsigned i = 0; i < count; i++)
-        if (is_pending(object, (*ret)[i].pair->key.str))
+        if (property_change_is_pending(object, (*ret)[i].pair->key.str))
             (*ret)[i].origin = "pending";
     return count;
 }
 
 /* Get a property's value if it has several lines, like a script in CommandLine; else NULL. */
-static const char *multiline_text(const struct property_shown *p)
+static const char *get_multiline_value(const struct property_shown *p)
 {
     const struct value *v = &p->pair->value;
     const char *end = v->type == VALUE_STR ? strchr(v->str, '\n') : NULL;
@@ -158,7 +158,7 @@ static const char *multiline_text(const struct property_shown *p)
 static void print_multiline_property(const struct cli *cli, struct arena *a, const char *indent,
                                      const struct property_shown *p)
 {
-    const char *text = multiline_text(p);
+    const char *text = get_multiline_value(p);
 
     text += strspn(text, "\n");
     fprintf(cli->io->out, "%s%s:\n", indent, text_value(a, &p->pair->key));
@@ -189,7 +189,7 @@ bool properties_print_pending(struct cli *cli, struct arena *a, const char *inde
             p.value = "(not set)";
         else if (property_find("resource", type, name, &info))
             describe_property(a, &info, &p);
-        if (multiline_text(&p) != NULL)
+        if (get_multiline_value(&p) != NULL)
             print_multiline_property(cli, a, arena_printf(a, "%s  ", indent), &p);
         else
             fprintf(cli->io->out, "%s  %s  %s\n", indent, name, p.value);
@@ -208,12 +208,12 @@ void properties_print(const struct cli *cli, struct arena *a, const char *indent
     t.indent = indent;
     for (unsigned i = 0; i < count; i++) {
         table_add(&t, text_value(a, &list[i].pair->key));
-        table_add(&t, multiline_text(&list[i]) != NULL ? "(below)" : list[i].value);
+        table_add(&t, get_multiline_value(&list[i]) != NULL ? "(below)" : list[i].value);
         table_add(&t, list[i].origin);
         table_add(&t, list[i].description);
     }
     table_print(&t, cli);
     for (unsigned i = 0; i < count; i++)
-        if (multiline_text(&list[i]) != NULL)
+        if (get_multiline_value(&list[i]) != NULL)
             print_multiline_property(cli, a, indent, &list[i]);
 }

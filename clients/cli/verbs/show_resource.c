@@ -119,7 +119,7 @@ int run_resource_show(struct cli *cli)
     if (text_is_known(text_field(a, r, "obstacle"))) {
         pairs_add(&t, "being stopped", text_field(a, r, "obstacle"));
         pairs_add(&t, "to fix",
-                  text_obstacle_remedy(a, text_field(a, r, "name"), text_owner(a, r)));
+                  text_failed_stop_remedy(a, text_field(a, r, "name"), text_owner(a, r)));
     }
     if (value_is_true(r, "suspended"))
         pairs_add(&t, "suspended",

@@ -10,7 +10,7 @@
 
 static const char ENTRY_PREFIX[] = "token:";
 
-/* Get the name of a token without the prefix of its entry, under which events show it. */
+/* Get an API token's name without the prefix "token:", which access entries and events show. */
 static const char *strip_token_prefix(const char *name)
 {
     size_t len = strlen(ENTRY_PREFIX);
@@ -99,7 +99,7 @@ int run_token_list(struct cli *cli)
         fputs("no tokens\n", cli->io->out);
     else
         show_tokens(cli, a, &tokens);
-    show_unanswered(cli, a, answer);
+    warn_of_unanswering_nodes(cli, a, answer);
     return CLI_DONE;
 }
 

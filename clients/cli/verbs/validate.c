@@ -62,7 +62,7 @@ static void show_findings(struct cli *cli, const struct value *findings)
 }
 
 /* COMPAT(level 3) */
-static bool explain_old_node(struct cli *cli, uint32_t code)
+static bool report_node_too_old_to_validate(struct cli *cli, uint32_t code)
 {
     if (code != ERROR_INVALID_FUNCTION)
         return false;
@@ -77,7 +77,7 @@ int run_cluster_validate(struct cli *cli)
     struct call call;
 
     call_init(&call, "cluster.validate", false);
-    call.explain = explain_old_node;
+    call.explain = report_node_too_old_to_validate;
     int status = cli_call(cli, &call, NULL, &cli->arena, &answer);
     if (status != CLI_DONE)
         return status;

@@ -1,5 +1,5 @@
-/* The lines of `cluster status` that say what needs attention. The node decides that
- * (cluster.attention, docs/reference/attention.md), and the command prints it. */
+/* The warnings that `cluster status` prints. The node decides what needs attention
+ * (cluster.attention, docs/reference/attention.md), and the CLI prints it. */
 #ifndef HOLDFAST_CLIENTS_CLI_VERBS_WARNINGS_H
 #define HOLDFAST_CLIENTS_CLI_VERBS_WARNINGS_H
 
@@ -8,26 +8,26 @@
 struct warning {
     bool urgent;
     const char *text;   /* One line. */
-    const char *remedy; /* NULL: the text has it. */
+    const char *remedy; /* How to fix the problem; NULL: `text` says so. */
     const char *reaction; /* What Holdfast does about the problem; may be NULL. */
 };
 struct warnings {
-    struct arena *arena; /* That of the run: it has the items and their texts. */
+    struct arena *arena; /* The command's arena, which holds the items and their texts. */
     struct warning *items;
     unsigned count;
 };
 
-/* Ask the node what needs attention. `status` is its answer to cluster.status. */
+/* Ask the node for the cluster's warnings. `status` is the node's answer to cluster.status. */
 void warnings_read(struct warnings *w, struct cli *cli, const struct value *status);
 void warnings_print(const struct warnings *w, const struct cli *cli, struct arena *a);
-struct value warnings_json(const struct warnings *w, struct arena *a);
+struct value warnings_to_json(const struct warnings *w, struct arena *a);
 
 void warnings_add(struct warnings *w, struct warning one);
 /* Add `lost`, the warning that there is no quorum. Its remedy names the voters that do not answer,
  * if the node reports them. Further lines say how old `status` is. */
 void warnings_add_no_quorum(struct warnings *w, struct cli *cli, const struct value *status,
                             struct warning lost);
-/* Add what `status` itself shows, for a node that does not answer cluster.attention. */
+/* Derive the warnings from `status`, for a node that does not answer cluster.attention. */
 void warnings_add_from_status(struct warnings *w, struct cli *cli, const struct value *status);
 
 #endif

@@ -1,12 +1,12 @@
-/* COMPAT(level 2): warnings for a node of that release, which lacks cluster.attention: those
- * that its own command gave. Add no new ones here, but in node/explain/attention.h. */
+/* COMPAT(level 2): derives the warnings that the CLI of that release gave, since its nodes lack
+ * cluster.attention. Add new warnings to node/explain/attention.h, not here. */
 #include <string.h>
 
 #include "base/clock.h"
 #include "base/format/shell_quote.h"
 #include "clients/cli/verbs/warnings.h"
 
-static void add_urgent(struct warnings *w, const char *text, const char *remedy)
+static void add_urgent_warning(struct warnings *w, const char *text, const char *remedy)
 {
     warnings_add(w, (struct warning){.urgent = true, .text = text, .remedy = remedy});
 }
@@ -23,23 +23,24 @@ static void add_node_warnings(struct warnings *w, struct arena *a, const struct 
     uint64_t until_ms = value_number(node, "quarantined_until_ms");
 
     if (field_equals(node, "state", "Down"))
-        add_urgent(w, arena_printf(a, "node %s has been Down%s", name, text_for(a, node)), why);
+        add_urgent_warning(w, arena_printf(a, "node %s has been Down%s", name, text_for(a, node)),
+                           why);
     if (value_is_true(node, "disk_low"))
-        add_urgent(w,
-                   arena_printf(a, "node %s: its disk is full or too slow for the Raft log", name),
-                   "free some space in its data directory");
+        add_urgent_warning(
+            w, arena_printf(a, "node %s: its disk is full or too slow for the Raft log", name),
+            "free some space in its data directory");
     else if (node_log_waits(node))
-        add_urgent(w, arena_printf(a, "node %s: its Raft log is stalled", name),
-                   "check its disk, and TCP to and from the other nodes");
+        add_urgent_warning(w, arena_printf(a, "node %s: its Raft log is stalled", name),
+                           "check its disk, and TCP to and from the other nodes");
     if (field_equals(node, "drain", "in-progress"))
         add_notice(w, arena_printf(a, "node %s is being drained", name), NULL);
     if (field_equals(node, "drain", "failed"))
-        add_urgent(w, arena_printf(a, "node %s could not be drained", name), why);
+        add_urgent_warning(w, arena_printf(a, "node %s could not be drained", name), why);
     if (until_ms != 0)
-        add_urgent(w,
-                   arena_printf(a, "node %s is in quarantine, which ends %s", name,
-                                text_in(a, clock_wall_ms(), until_ms)),
-                   why);
+        add_urgent_warning(w,
+                           arena_printf(a, "node %s is in quarantine, which ends %s", name,
+                                        text_in(a, clock_wall_ms(), until_ms)),
+                           why);
 }
 
 static void add_quorum_warning(struct warnings *w, struct arena *a, const struct value *nodes)
@@ -67,10 +68,10 @@ static void add_group_warnings(struct warnings *w, struct arena *a, const struct
     bool desired = strcmp(text_persistent(a, group), "Online") == 0;
 
     if (strcmp(state, "Failed") == 0 || (desired && strcmp(state, "Offline") == 0))
-        add_urgent(w,
-                   arena_printf(a, "group %s has been %s%s%s", name, state, text_for(a, group),
-                                desired ? " and should be Online" : ""),
-                   why);
+        add_urgent_warning(w,
+                           arena_printf(a, "group %s has been %s%s%s", name, state,
+                                        text_for(a, group), desired ? " and should be Online" : ""),
+                           why);
     if (text_is_known(wait))
         add_notice(w, arena_printf(a, "group %s: its operation is queued: %s", name, wait), why);
 }
@@ -88,7 +89,7 @@ void warnings_add_from_status(struct warnings *w, struct cli *cli, const struct 
     if (status_quorum_is_lost(status))
         warnings_add_no_quorum(w, cli, status, lost);
     if (text_is_known(read_only))
-        add_urgent(w, arena_printf(a, "nothing can be changed: %s", read_only), NULL);
+        add_urgent_warning(w, arena_printf(a, "nothing can be changed: %s", read_only), NULL);
     VALUE_EACH (group, value_get(status, "groups"))
         add_group_warnings(w, a, group);
     VALUE_EACH (node, nodes)

@@ -22,7 +22,6 @@ static const struct value *read_voter_survey(struct cli *cli)
     return survey;
 }
 
-/* Returns whether `list`, which may be NULL, has an object with the `id` of `node`. */
 static bool list_has_node(const struct value *list, const struct value *node)
 {
     VALUE_EACH (item, list)
@@ -55,10 +54,10 @@ static const char *list_missing_voters(struct arena *a, const struct value *surv
     return members == NULL ? NULL : list;
 }
 
-/* Get the remedy for the voters that are missing; `otherwise` if these are not known. The advice to
- * give up their data comes last: they may be about to start. */
-static const char *remedy_for_missing_voters(struct cli *cli, const struct value *status,
-                                             const char *otherwise)
+/* Get the advice for restoring quorum; `otherwise` if the missing voters are not known. The advice
+ * to give up the missing voters' data comes last: they may be about to start. */
+static const char *format_missing_voters_remedy(struct cli *cli, const struct value *status,
+                                                const char *otherwise)
 {
     const struct value *refusals = value_get_array(status, "refused_by");
     const char *missing = list_missing_voters(&cli->arena, read_voter_survey(cli), refusals);
@@ -83,7 +82,7 @@ void warnings_add_no_quorum(struct warnings *w, struct cli *cli, const struct va
     const struct value *copy = value_get_map(status, "copy");
     struct arena *a = &cli->arena;
 
-    lost.remedy = remedy_for_missing_voters(cli, status, lost.remedy);
+    lost.remedy = format_missing_voters_remedy(cli, status, lost.remedy);
     warnings_add(w, lost);
     if (!replica_is_stale(copy))
         return;

@@ -46,7 +46,7 @@ static void show_reply(struct cli *cli, struct arena *a, const struct value *rep
     FILE *out = cli->io->out;
     const char *text = text_field(a, reply, "explanation"), *advice;
 
-    if (text_is_known(text) || blockers_explain(cli, &reason, &text, &advice)) {
+    if (text_is_known(text) || explain_no_target_node(cli, &reason, &text, &advice)) {
         fprintf(out, "the operation would be refused: %s (%u %s)\n", text, code,
                 text_field(a, reply, "name"));
         return;
@@ -57,7 +57,7 @@ static void show_reply(struct cli *cli, struct arena *a, const struct value *rep
         fprintf(out, "the operation would be refused: %s", text_field(a, reply, "message"));
     if (has_detail)
         fprintf(out, ": %s", detail);
-    fprintf(out, "%s (%u %s)\n", suggest_for_refusal(cli, NULL, code, &reason), code,
+    fprintf(out, "%s (%u %s)\n", suggest_correction_for_error(cli, NULL, code, &reason), code,
             text_field(a, reply, "name"));
 }
 
@@ -112,7 +112,8 @@ static void show_outcome(const struct cli *cli, struct arena *a, const struct va
         table_add(&t, text_field(a, g, "name"));
         table_add(&t, arena_printf(a, "%s on %s", text_field(a, g, "state_before"),
                                    text_field(a, g, "owner_before")));
-        table_add_styled(&t, text_predicted(a, g), style_of_state(text_state(a, g, "state")));
+        table_add_styled(&t, text_predicted_placement(a, g),
+                         style_of_state(text_state(a, g, "state")));
         table_add(&t, text_field(a, g, "wait"));
     }
     table_print(&t, cli);
@@ -288,7 +289,7 @@ static const struct simulated_call {
     {"set", "group.set", params_group_change},
     {"fail", "resource.fail", params_resource},
     {"restart", "resource.restart", params_restart},
-    {"attribute", "attribute.set", params_attribute_set},
+    {"attribute", "attribute.set", build_attribute_set_params},
 };
 
 int run_whatif_change(struct cli *cli)

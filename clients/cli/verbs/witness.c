@@ -27,11 +27,11 @@ struct setup {
     const char *hosts[2];        /* The answering node, and another one. */
     unsigned node_count;         /* Without the disk witness. */
     const char *down;            /* A node that is down, or NULL. */
-    /* The parameters of the steps; NULL until they are known. */
+    /* The parameters of the witness.step calls; NULL until they are known. */
     const char *disk, *uuid, *token, *address;
     uint32_t port;
     bool forgets;
-    const struct value *answer; /* Of the last step. */
+    const struct value *answer; /* The answer to the last witness.step call. */
 };
 
 static int refuse_change(const struct setup *s, const char *message, const char *advice)
@@ -66,7 +66,7 @@ static int read_status(struct setup *s)
     return CLI_DONE;
 }
 
-static int run_step(struct setup *s, unsigned host, const char *name)
+static int run_witness_step(struct setup *s, unsigned host, const char *name)
 {
     struct cli *cli = s->cli;
     struct call call;
@@ -90,12 +90,12 @@ static int run_step(struct setup *s, unsigned host, const char *name)
 static bool run_step_quietly(struct setup *s, unsigned host, const char *name)
 {
     s->cli->quiet = true;
-    int status = run_step(s, host, name);
+    int status = run_witness_step(s, host, name);
     s->cli->quiet = false;
     return status == CLI_DONE;
 }
 
-/* Set the registry value, which must not exist; or delete it if `text` is NULL. */
+/* Create the witness disk's registry value, which must not exist; delete it if `text` is NULL. */
 static int write_witness_setting(struct setup *s, const char *text)
 {
     const struct value *result;
@@ -129,7 +129,7 @@ static bool hosts_have_witness(struct setup *s, const char *uuid)
     return true;
 }
 
-static bool hosts_are_idle(struct setup *s)
+static bool no_witness_step_is_running(struct setup *s)
 {
     for (unsigned i = 0; i < 2; i++)
         if (run_step_quietly(s, i, "status") ? value_is_true(s->answer, "busy")
@@ -194,7 +194,7 @@ static int evict_witness(struct setup *s)
     return cli_call(s->cli, &call, ABOUT, &s->cli->arena, &result);
 }
 
-/* Remove the witness, even if its disk is dead. `is_inspected`: the disk works, and is reused. */
+/* Remove the witness, even if its disk is dead. With `is_inspected`, the disk is known to work. */
 static int remove_witness(const struct setup *from, bool is_inspected)
 {
     struct setup s = *from;
@@ -224,14 +224,14 @@ static int remove_witness(const struct setup *from, bool is_inspected)
 
 static int inspect_disk(struct setup *s)
 {
-    int status = run_step(s, 0, "inspect");
+    int status = run_witness_step(s, 0, "inspect");
 
     if (status != CLI_DONE)
         return status;
     const char *key = value_text(s->answer, "key");
     s->disk = value_text(s->answer, "disk");
     s->uuid = value_text(s->answer, "uuid");
-    status = run_step(s, 1, "inspect");
+    status = run_witness_step(s, 1, "inspect");
     if (status == CLI_DONE && strcmp(key, value_text(s->answer, "key")) != 0)
         return refuse_change(s, "the nodes have different files " WITNESS_NAME ".key",
                              "copy the witness's key and certificate from one node to the other");
@@ -243,17 +243,17 @@ static int test_port(struct setup *s)
     int status = CLI_DONE;
 
     for (unsigned i = 0; i < 2 && status == CLI_DONE; i++) {
-        status = run_step(s, i, "listen");
+        status = run_witness_step(s, i, "listen");
         if (status != CLI_DONE)
             break;
         s->address = value_text(s->answer, "address");
-        status = run_step(s, 1 - i, "dial");
+        status = run_witness_step(s, 1 - i, "dial");
     }
     return status;
 }
 
-/* Test the reservations, and format the disk. Each node takes the disk from the other one, which
- * must then fail to write. */
+/* Test the SCSI reservations, and format the witness disk. Each node takes the disk from the other
+ * node, which must then fail to write. */
 static int prepare_disk(struct setup *s)
 {
     static const struct {
@@ -264,7 +264,7 @@ static int prepare_disk(struct setup *s)
     int status = cli_invite_node(s->cli, WITNESS_NAME, &s->token);
 
     for (size_t i = 0; i < sizeof steps / sizeof steps[0] && status == CLI_DONE; i++) {
-        status = run_step(s, steps[i].host, steps[i].name);
+        status = run_witness_step(s, steps[i].host, steps[i].name);
         s->forgets |= status == CLI_DONE && value_is_true(s->answer, "forgets");
     }
     if (status != CLI_DONE)
@@ -290,7 +290,7 @@ static int install_witness(struct setup *s, bool is_same)
     return status;
 }
 
-static int check_cluster(const struct setup *s)
+static int check_cluster_suits_witness(const struct setup *s)
 {
     if (value_number(s->status, "level") < WITNESS_LEVEL)
         return refuse_change(s, "a witness disk needs functional level 4",
@@ -308,13 +308,13 @@ static int check_cluster(const struct setup *s)
 
 static int add_witness(struct setup *s)
 {
-    int status = check_cluster(s);
+    int status = check_cluster_suits_witness(s);
 
     if (s->port == 0)
         s->port = s->witness != NULL ? (uint32_t)value_number(s->witness, "port") : WITNESS_PORT;
     if (status == CLI_DONE)
-        status =
-            wait_until(s, hosts_are_idle, "an earlier `cluster witness` still waits for a disk");
+        status = wait_until(s, no_witness_step_is_running,
+                            "an earlier `cluster witness` still waits for a disk");
     if (status == CLI_DONE)
         status = inspect_disk(s);
     if (status != CLI_DONE)

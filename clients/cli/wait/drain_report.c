@@ -6,8 +6,8 @@
 #include "clients/cli/call/settle.h"
 #include "clients/cli/output/output.h"
 
-static struct value group_entry(struct arena *a, const struct value *group, const char *reason,
-                                const char *text)
+static struct value build_drain_report_entry(struct arena *a, const struct value *group,
+                                             const char *reason, const char *text)
 {
     struct value entry = tree_map_of(a, "name", tree_find(group, "name"));
 
@@ -26,9 +26,9 @@ static bool event_is_of_group(const struct value *event, const struct value *gro
            field_equals(event, "name", value_text(group, "name"));
 }
 
-/* A drain that fails records an event for each group that stays, just before its own event. */
-static struct value stayed_group_entry(struct arena *a, const struct value *group,
-                                       const struct value *events)
+/* Report a group left on the node. A failed drain logs an event for each, just before its own. */
+static struct value build_stayed_group_entry(struct arena *a, const struct value *group,
+                                             const struct value *events)
 {
     const char *text = value_text(group, "stays");
     bool has_failed = false;
@@ -38,34 +38,35 @@ static struct value stayed_group_entry(struct arena *a, const struct value *grou
 
         has_failed |= field_equals(e, "cause", "drain-failed");
         if (has_failed && event_is_of_group(e, group))
-            return group_entry(a, group, value_text(e, "cause"),
-                               text[0] != '\0' ? text : value_text(e, "cause_text"));
+            return build_drain_report_entry(a, group, value_text(e, "cause"),
+                                            text[0] != '\0' ? text : value_text(e, "cause_text"));
     }
-    return group_entry(a, group, "drain-failed", text);
+    return build_drain_report_entry(a, group, "drain-failed", text);
 }
 
-/* The cause of a stop is in the event with which the group became Pending. */
-static struct value stopped_group_entry(struct arena *a, const struct value *group,
-                                        const struct value *events)
+/* Report a stopped group. The cause is in the event with which the group became Pending. */
+static struct value build_stopped_group_entry(struct arena *a, const struct value *group,
+                                              const struct value *events)
 {
     for (uint32_t i = events != NULL ? events->len : 0; i-- > 0;) {
         const struct value *e = &events->items[i];
 
         if (event_is_of_group(e, group) && field_equals(e, "to", "Pending") &&
             !field_equals(e, "from", "Pending"))
-            return group_entry(a, group, value_text(e, "cause"), value_text(e, "cause_text"));
+            return build_drain_report_entry(a, group, value_text(e, "cause"),
+                                            value_text(e, "cause_text"));
     }
-    return group_entry(a, group, "drain", "");
+    return build_drain_report_entry(a, group, "drain", "");
 }
 
-/* Without events, a group that is Failed is assumed to have run before. */
-static struct value moved_group_entry(struct arena *a, const struct value *group,
-                                      const struct value *events)
+/* Report a moved group. If no events are known, a Failed group is assumed to have run before. */
+static struct value build_moved_group_entry(struct arena *a, const struct value *group,
+                                            const struct value *events)
 {
     const struct value *first = NULL, *failure = NULL;
 
     if (!field_equals(group, "state", "Failed"))
-        return group_entry(a, group, NULL, NULL);
+        return build_drain_report_entry(a, group, NULL, NULL);
     VALUE_EACH (e, events) {
         if (first == NULL && event_is_of_group(e, group))
             first = e;
@@ -74,8 +75,9 @@ static struct value moved_group_entry(struct arena *a, const struct value *group
     }
     const struct value *before = value_get(first, "from");
     if (events != NULL && !value_is_str(before, "Online") && !value_is_str(before, "PartialOnline"))
-        return group_entry(a, group, NULL, NULL);
-    return group_entry(a, group, "failed", failure != NULL ? event_failure_text(a, failure) : "");
+        return build_drain_report_entry(a, group, NULL, NULL);
+    return build_drain_report_entry(a, group, "failed",
+                                    failure != NULL ? event_failure_text(a, failure) : "");
 }
 
 static struct value read_stopped_groups(struct cli *cli, const struct value *listed,
@@ -97,7 +99,7 @@ static struct value read_stopped_groups(struct cli *cli, const struct value *lis
             value_number(g, "since_ms") < since_ms || value_get(g, "members") != NULL ||
             tree_find_named(listed, name) != NULL)
             continue;
-        tree_append(&cli->arena, &stopped, stopped_group_entry(&cli->arena, g, events));
+        tree_append(&cli->arena, &stopped, build_stopped_group_entry(&cli->arena, g, events));
     }
     return stopped;
 }
@@ -119,9 +121,9 @@ struct value drain_report_read(struct cli *cli, const char *node, const struct v
     }
     VALUE_EACH (g, groups) {
         if (name_equal(value_text(g, "owner"), node))
-            tree_append(a, &stayed, stayed_group_entry(a, g, events));
+            tree_append(a, &stayed, build_stayed_group_entry(a, g, events));
         else
-            tree_append(a, &moved, moved_group_entry(a, g, events));
+            tree_append(a, &moved, build_moved_group_entry(a, g, events));
     }
     tree_put(a, &report, "moved", groups != NULL ? moved : TREE_NIL);
     tree_put(a, &report, "stayed", groups != NULL ? stayed : TREE_NIL);
@@ -131,7 +133,7 @@ struct value drain_report_read(struct cli *cli, const char *node, const struct v
     return report;
 }
 
-const struct value *drain_report_outage(const struct value *report)
+const struct value *drain_report_find_failed_group(const struct value *report)
 {
     VALUE_EACH (group, value_get(report, "moved"))
         if (value_get(group, "reason") != NULL)

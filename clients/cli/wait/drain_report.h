@@ -1,4 +1,4 @@
-/* What a finished drain has done with each group. */
+/* Reports what a finished drain has done with each group. */
 #ifndef HOLDFAST_CLIENTS_CLI_WAIT_DRAIN_REPORT_H
 #define HOLDFAST_CLIENTS_CLI_WAIT_DRAIN_REPORT_H
 
@@ -14,7 +14,7 @@
 struct value drain_report_read(struct cli *cli, const char *node, const struct value *groups,
                                const struct value *outcome);
 /* Get the first moved group of `report` that ran before the drain and is Failed now, or NULL. */
-const struct value *drain_report_outage(const struct value *report);
+const struct value *drain_report_find_failed_group(const struct value *report);
 /* Print an indented line for each group. Only the first of many successful moves are listed. */
 void drain_report_print(struct cli *cli, const char *node, const struct value *report);
 

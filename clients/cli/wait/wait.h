@@ -8,7 +8,7 @@
 
 enum { WAIT_POLL_MS = 75 };
 
-/* A wait for one call. The caller sets the first five members. */
+/* The state of --wait for one operation. The caller sets the first five members. */
 struct wait {
     struct cli *cli;
     const struct change *change;
@@ -18,19 +18,18 @@ struct wait {
 
     enum outcome_stage stage;
     const struct value *outcome; /* The last answer of operation.get; may be NULL. */
-    uint64_t watched_ms;         /* When the check that a service stays Online began; 0: none. */
-    bool extended;               /* --timeout was extended for that check. */
-    unsigned turns;              /* Updates of the live line. */
+    uint64_t watched_ms;         /* When watching that a service stays Online began; 0: not yet. */
+    bool extended;               /* --timeout was extended to watch that a service stays Online. */
+    unsigned turns;              /* How often the progress line was redrawn. */
     uint64_t watched_run;        /* Private to wait_old.c. */
 };
 
-/* Read the outcome into `a`, and update `w`. Returns as cli_call(). */
+/* Read the operation's outcome into the arena `a`, and update `w`. Returns as cli_call(). */
 int wait_read_outcome(struct wait *w, struct arena *a);
-/* Return whether --timeout leaves no time for another poll. */
 bool wait_has_timed_out(const struct wait *w);
-/* Return whether `object` has the state and the owner that the call asked for. */
+/* Return whether the group or resource has the state and the owner that were requested. */
 bool wait_goal_is_reached(const struct wait *w, struct arena *a, const struct value *object);
-/* Get "0.2 s, then watched for 3.0 s". */
+/* Describe how long the wait took: "0.2 s, then watched for 3.0 s". */
 const char *wait_duration(const struct wait *w, struct arena *a);
 /* Wait for the outcome of the drain of `node`, and report it. Returns an enum cli_exit. */
 int cli_wait_drain(struct cli *cli, const char *node, uint64_t operation, uint64_t begun_ms);
@@ -40,6 +39,6 @@ int cli_wait_drain(struct cli *cli, const char *node, uint64_t operation, uint64
 enum { START_WATCH_MS = 3000, MOVE_WATCH_MS = 1000 };
 
 /* Return whether the operation on `object`, a group or resource, has finished. */
-bool wait_is_over_by_state(struct wait *w, struct arena *a, const struct value *object);
+bool wait_state_shows_operation_done(struct wait *w, struct arena *a, const struct value *object);
 
 #endif

@@ -18,14 +18,14 @@ struct drain {
     const struct value *node;
     /* The groups that the node owns or that have left it; NULL: not asked yet. */
     const struct value *left;
-    char lock[LOCK_TEXT_BYTES]; /* The lock that the drain waits for; "": none. */
-    /* The rest is used only with STAGE_MISSING. */
+    char lock[LOCK_TEXT_BYTES]; /* The resource lock that the drain waits for; "": none. */
+    /* The members below are used only if the node reports no outcome (STAGE_MISSING). */
     uint64_t changed; /* Index of the last change of a group that has left. */
-    uint64_t rest_ms; /* Since when all groups are settled after `changed`; 0: not yet. */
-    bool needs_proof; /* A group that left has a service that cannot report when it is ready. */
+    uint64_t rest_ms; /* Since when all moved groups are stable; 0: not yet. */
+    bool needs_proof; /* A moved group has a service without a readiness check. */
 };
 
-static bool is_on_other_node(const struct drain *d, const struct value *group)
+static bool group_is_on_other_node(const struct drain *d, const struct value *group)
 {
     return !name_equal(value_text(group, "owner"), d->name);
 }
@@ -41,7 +41,7 @@ static bool group_is_starting(const struct value *group)
 static const struct value *find_starting_group(const struct drain *d)
 {
     VALUE_EACH (group, d->left)
-        if (is_on_other_node(d, group) && group_is_starting(group))
+        if (group_is_on_other_node(d, group) && group_is_starting(group))
             return group;
     return NULL;
 }
@@ -50,7 +50,7 @@ static bool group_has_left(const struct drain *d, const char *group)
 {
     VALUE_EACH (item, d->left)
         if (field_equals(item, "name", group))
-            return is_on_other_node(d, item);
+            return group_is_on_other_node(d, item);
     return false;
 }
 
@@ -84,7 +84,7 @@ static bool moved_groups_are_stable(struct drain *d)
     VALUE_EACH (group, d->left) {
         uint64_t index = value_number(value_get_map(group, "why"), "index");
 
-        if (is_on_other_node(d, group) && index > changed)
+        if (group_is_on_other_node(d, group) && index > changed)
             changed = index;
     }
     if (d->rest_ms == 0 || changed != d->changed) {
@@ -125,7 +125,7 @@ static int read_drain(struct drain *d)
 }
 
 /* Get why a failed drain has left its first group behind: "; web stays: n2 is paused", or "". */
-static const char *text_why_group_stays(struct cli *cli, const struct value *report)
+static const char *describe_first_undrained_group(struct cli *cli, const struct value *report)
 {
     struct value stayed = tree_array_at(report, "stayed");
     const char *text, *remedy;
@@ -133,7 +133,7 @@ static const char *text_why_group_stays(struct cli *cli, const struct value *rep
     if (stayed.len == 0)
         return "";
     const char *name = text_field(&cli->arena, &stayed.items[0], "name");
-    return blockers_of_drain(cli, name, &text, &remedy)
+    return explain_undrained_group(cli, name, &text, &remedy)
                ? arena_printf(&cli->arena, "; %s stays: %s", name, text)
                : "";
 }
@@ -158,9 +158,9 @@ static int report_drain_failure(const struct drain *d, const char *staying)
     return CLI_FAILED;
 }
 
-/* Report a drain that has emptied the node, but whose groups do not all run. `group` is the entry
- * of one that is Failed; NULL: only the outcome knows. */
-static int report_drain_outage(const struct drain *d, const struct value *group)
+/* Report a drain that has emptied the node, but whose groups do not all run. `group` is the report
+ * entry of a Failed group; NULL: take the details from the operation's outcome. */
+static int report_group_down_after_drain(const struct drain *d, const struct value *group)
 {
     struct cli *cli = d->wait.cli;
     struct arena *a = &cli->arena;
@@ -193,7 +193,7 @@ static int report_drain_result(const struct drain *d)
         return report_drain_failure(d, "");
     struct value report = drain_report_read(cli, d->name, d->left, d->wait.outcome);
     /* COMPAT(level 4): the outcome is `done` even if a group has failed on its new node. */
-    const struct value *down = drain_report_outage(&report);
+    const struct value *down = drain_report_find_failed_group(&report);
     bool has_outage =
         is_done ? down != NULL : is_complete && field_equals(d->wait.outcome, "fault", "failed");
     if (cli_has(cli, OPTION_JSON)) {
@@ -206,8 +206,9 @@ static int report_drain_result(const struct drain *d)
     }
     fflush(cli->io->out);
     if (has_outage)
-        return report_drain_outage(d, down);
-    return is_done ? CLI_DONE : report_drain_failure(d, text_why_group_stays(cli, &report));
+        return report_group_down_after_drain(d, down);
+    return is_done ? CLI_DONE
+                   : report_drain_failure(d, describe_first_undrained_group(cli, &report));
 }
 
 static int report_drain_timeout(const struct drain *d)

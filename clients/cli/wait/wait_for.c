@@ -21,7 +21,7 @@
 
 enum {
     POLL_MS = 100,
-    /* A stop that failed longer ago than this has nothing to do with a wait that begins now. */
+    /* `wait` ignores a failed stop that is older than this. */
     STAYED_LATELY_MS = 10000,
 };
 
@@ -29,10 +29,9 @@ enum {
 struct goal {
     const char *method;
     const char *about; /* "group web"; "all nodes" */
-    const char *state; /* As the cluster writes it; NULL: nothing in progress. */
+    const char *state; /* The awaited state; NULL: wait until no operation is in progress. */
     const char *node, *not_node;
-    const char
-        *words; /* GROUP/NAME, until a node has reported where the name begins; NULL: none. */
+    const char *words; /* The operand GROUP/NAME, until a node has resolved it; or NULL. */
     const char *group; /* The group that the resource must be in; NULL: any. */
 };
 
@@ -41,17 +40,18 @@ static const char *const group_states[] = {"Online",  "Offline",       "Failed",
 static const char *const resource_states[] = {"Online", "Offline", "Failed", NULL};
 static const char *const node_states[] = {"Up", "Down", "Paused", NULL};
 
-const char *const *wait_states(const struct cli *cli)
+const char *const *wait_allowed_states(const struct cli *cli)
 {
     return cli->command->operand == WORD_GROUP      ? group_states
            : cli->command->operand == WORD_RESOURCE ? resource_states
                                                     : node_states;
 }
 
-/* Get the state to wait for from the command line. The default is the first of wait_states(). */
+/* Get the state to wait for from the command line. The default is the first of
+ * wait_allowed_states(). */
 static int parse_goal_state(struct cli *cli, const char **ret)
 {
-    const char *const *states = wait_states(cli);
+    const char *const *states = wait_allowed_states(cli);
     const char *all = states[0];
 
     *ret = states[0];
@@ -77,14 +77,14 @@ static bool runs_on_node(const struct value *object, const char *node)
     return name_equal(value_text(object, "owner"), node);
 }
 
-static bool is_on_goal_node(const struct goal *g, const struct value *object)
+static bool object_is_on_awaited_node(const struct goal *g, const struct value *object)
 {
     return (g->node == NULL || runs_on_node(object, g->node)) &&
            (g->not_node == NULL || !runs_on_node(object, g->not_node));
 }
 
 /* Count the operations, except queued starts of a set's spare members: those may wait for ever. */
-static unsigned count_in_progress(const struct value *operations)
+static unsigned count_operations_in_progress(const struct value *operations)
 {
     unsigned count = 0;
 
@@ -93,19 +93,19 @@ static unsigned count_in_progress(const struct value *operations)
     return count;
 }
 
-/* Returns whether `v`, an object or each object of a list, has the state that `g` asks for. */
+/* Returns whether the object `v`, or each object of the list `v`, has the awaited state. */
 static bool goal_is_reached(const struct goal *g, struct arena *a, const struct value *v)
 {
     if (g->state == NULL)
-        return count_in_progress(v) == 0;
+        return count_operations_in_progress(v) == 0;
     VALUE_EACH (item, v)
         if (!name_equal(text_field(a, item, "state"), g->state))
             return false;
     return v->type == VALUE_ARRAY ||
-           (name_equal(text_state(a, v, "state"), g->state) && is_on_goal_node(g, v));
+           (name_equal(text_state(a, v, "state"), g->state) && object_is_on_awaited_node(g, v));
 }
 
-/* Describe the present state: "Online on n2". For a list, name the objects that lag behind. */
+/* Describe the present state: "Online on n2". For a list, name the objects in other states. */
 static const char *describe_current_state(const struct goal *g, struct arena *a,
                                           const struct value *v)
 {
@@ -114,7 +114,7 @@ static const char *describe_current_state(const struct goal *g, struct arena *a,
     if (v == NULL)
         return "not known";
     if (g->state == NULL)
-        return arena_printf(a, "%u in progress", count_in_progress(v));
+        return arena_printf(a, "%u in progress", count_operations_in_progress(v));
     if (v->type != VALUE_ARRAY)
         return value_get(v, "owner") == NULL
                    ? text_field(a, v, "state")
@@ -136,7 +136,7 @@ static const char *goal_text(const struct goal *g, struct arena *a)
                         g->not_node != NULL ? g->not_node : "");
 }
 
-/* Split GROUP/NAME, once a node answers. */
+/* Split the operand GROUP/NAME into group and resource, which needs a node's answer. */
 static int resolve_resource_name(struct cli *cli, struct goal *g)
 {
     int status =
@@ -150,7 +150,7 @@ static int resolve_resource_name(struct cli *cli, struct goal *g)
 }
 
 /* Check that --not-node names a node: with a mistyped name, the wait would return at once. */
-static int check_not_node(struct cli *cli, const struct goal *g, struct arena *a)
+static int check_excluded_node_exists(struct cli *cli, const struct goal *g, struct arena *a)
 {
     const struct value *node;
     struct call call;
@@ -180,7 +180,7 @@ static int poll_object(struct cli *cli, struct goal *g, bool quiet, struct arena
     if (status == CLI_DONE)
         status = cli_check_group(cli, g->about, g->group, *ret);
     if (status == CLI_DONE && goal_is_reached(g, a, *ret))
-        status = check_not_node(cli, g, a);
+        status = check_excluded_node_exists(cli, g, a);
     cli->quiet = before;
     return status;
 }
@@ -188,8 +188,8 @@ static int poll_object(struct cli *cli, struct goal *g, bool quiet, struct arena
 /* ---------------------------------------------------------------- liveness */
 
 struct proof {
-    const struct value *first; /* node.list when the goal was first seen; NULL: not read yet. */
-    bool given;                /* The nodes concerned are alive. */
+    const struct value *first; /* The node list when the goal was first seen; NULL: not read. */
+    bool given;                /* The relevant nodes have proved to be alive. */
     const char *silent;        /* Name of a node that is not known to be alive; NULL: none. */
 };
 
@@ -203,7 +203,7 @@ static bool goal_needs_live_node(const struct goal *g)
 
 /* Returns whether `node` has the same lease as in the list `first`. COMPAT(level 2): returns false
  * for nodes of older versions, which do not report their renewals. */
-static bool has_same_lease(const struct value *node, const struct value *first)
+static bool node_has_not_renewed_lease(const struct value *node, const struct value *first)
 {
     for (uint32_t i = 0; value_get(node, "renewal") != NULL && i < first->len; i++) {
         const struct value *then = &first->items[i];
@@ -236,15 +236,16 @@ static void check_lease_renewals(struct cli *cli, struct proof *p, struct arena 
     VALUE_EACH (node, nodes) {
         const char *one = text_field(a, node, "name");
 
-        if ((v->type == VALUE_ARRAY || name_equal(one, name)) && has_same_lease(node, p->first))
+        if ((v->type == VALUE_ARRAY || name_equal(one, name)) &&
+            node_has_not_renewed_lease(node, p->first))
             p->silent = arena_strndup(&cli->arena, one, strlen(one));
     }
     p->given = p->silent == NULL;
 }
 
-/* Returns whether `v`, which has the desired state, can be trusted. After a lease renewal, trust
- * only the next poll: a node that has restarted has lost what it ran. If --timeout is too short to
- * see a renewal, do not fail: accept `v` with a warning. */
+/* Returns whether the desired state, which the object `v` shows, can be trusted. After a lease
+ * renewal, trust only the next poll: a node that has restarted has lost what it ran. If --timeout
+ * is too short to see a lease renewal, do not fail: accept the state with a warning. */
 static bool is_state_confirmed(struct cli *cli, const struct goal *g, struct proof *p,
                                struct arena *a, const struct value *v)
 {
@@ -262,7 +263,7 @@ static bool is_state_confirmed(struct cli *cli, const struct goal *g, struct pro
 
 /* ---------------------------------------------------------------- waiting */
 
-static bool has_timed_out(const struct cli *cli)
+static bool command_has_timed_out(const struct cli *cli)
 {
     return cli->deadline_ms != 0 && clock_boot_ms() >= cli->deadline_ms;
 }
@@ -278,7 +279,7 @@ static int print_goal_reached(struct cli *cli, const struct goal *g, struct aren
     return CLI_DONE;
 }
 
-/* Get the resource whose stop has just failed, and so keeps `v` from the goal; NULL: none. */
+/* Find a resource whose recent failed stop keeps the object from the awaited state; or NULL. */
 static const struct value *find_failed_stop(const struct goal *g, const struct value *v)
 {
     const struct value *r =
@@ -287,7 +288,7 @@ static const struct value *find_failed_stop(const struct goal *g, const struct v
     if (r == NULL || value_get_map(v, "operation") != NULL ||
         value_number(v, "since_ms") + STAYED_LATELY_MS < clock_wall_ms())
         return NULL;
-    return strcmp(g->state, "Offline") == 0 || !is_on_goal_node(g, v) ? r : NULL;
+    return strcmp(g->state, "Offline") == 0 || !object_is_on_awaited_node(g, v) ? r : NULL;
 }
 
 static int report_failed_stop(struct cli *cli, const struct goal *g, struct arena *a,
@@ -331,7 +332,7 @@ static int wait_for_goal(struct cli *cli, struct goal *g)
          * more, this time reporting the error. */
         if (status == CLI_FAILED && !code_is_transient(cli->refused))
             return poll_object(cli, g, false, &cli->arena, &v);
-        if (has_timed_out(cli)) {
+        if (command_has_timed_out(cli)) {
             cli_report(cli, g->about, ERROR_TIMEOUT,
                        arena_printf(&cli->arena, "still %s after %s; waited for: %s", last,
                                     text_duration(&cli->arena, cli->timeout_ms),

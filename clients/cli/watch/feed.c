@@ -19,10 +19,9 @@ enum {
     PING_MS = 1000,
     PING_TIMEOUT_MS = 3000,
     ANSWER_TIMEOUT_MS = 10000,
-    REFRESH_MS =
-        10000, /* Answers have durations in their texts, and facts that no event reports. */
-    UNSETTLED_MS = 2000, /* Replaces REFRESH_MS without quorum, or with an old forecast. */
-    PAUSE_MS_MIN = 100,  /* Between two answers; a large one gets twice the time that it took. */
+    REFRESH_MS = 10000,  /* Poll this often: not every change has an event, and ages grow. */
+    UNSETTLED_MS = 2000, /* The poll interval without quorum, or with an outdated forecast. */
+    PAUSE_MS_MIN = 100,  /* Between two queries, plus twice the time that the last one took. */
     RECONNECT_MS = 500,
 };
 
@@ -33,14 +32,14 @@ struct feed {
     int fd;
     const char *method;
     struct arena arena;         /* Holds `answer`. */
-    const struct value *answer; /* The last answer that was sent; NULL: none. */
+    const struct value *answer; /* The last answer sent to the parent process; NULL: none. */
     uint64_t answered_ms;
     bool changed;
     struct arena scratch; /* For one call. */
-    const char *why;      /* The message of the last failure, in `scratch`. */
+    const char *why;      /* The last error message, allocated in `scratch`. */
 };
 
-bool feed_seek_quorum(struct cli *cli)
+bool connect_to_quorate_node(struct cli *cli)
 {
     uint64_t deadline_ms = cli->deadline_ms, end_ms = clock_boot_ms() + ELECTION_MS;
     unsigned asked = cli->asked;
@@ -50,7 +49,7 @@ bool feed_seek_quorum(struct cli *cli)
         cli->deadline_ms = end_ms;
     bool found = cli_read_quietly(cli, "cluster.get", NULL) != NULL;
     cli->deadline_ms = deadline_ms;
-    if (!found) { /* Keep to one node: without quorum, each node has another view. */
+    if (!found) { /* Stay with the same node: without quorum, the nodes' states differ. */
         cli_disconnect(cli);
         cli->asked = asked;
         cli->reached = reached;
@@ -60,7 +59,7 @@ bool feed_seek_quorum(struct cli *cli)
 
 /* ----------------------------------------------------------------- follow */
 
-static void send_answer(struct feed *f, const char *lost)
+static void send_result_to_parent(struct feed *f, const char *lost)
 {
     struct message m;
     struct sink *s = message_begin_map(&m);
@@ -74,8 +73,8 @@ static void send_answer(struct feed *f, const char *lost)
     query_worker_send(f->fd, &m);
 }
 
-/* Make a stale read on this very connection. cli_call() would go on with another one, which follows
- * no events. */
+/* Read the node's local replica over the present connection. cli_call() might reconnect, and the
+ * new connection would not be subscribed to events. */
 static uint32_t read_on_connection(struct feed *f, const char *method, unsigned timeout_ms,
                                    struct arena *a, const struct value **ret)
 {
@@ -87,15 +86,15 @@ static uint32_t read_on_connection(struct feed *f, const char *method, unsigned 
     return code;
 }
 
-/* Look for quorum on a connection of its own. If another node has it, *ret_leave is set, and
- * the next connection goes there. */
+/* Search for a node with quorum, over a separate connection. If another node has quorum, *ret_leave
+ * is set, and the next connection goes there. */
 static bool find_node_with_quorum(struct feed *f, bool *ret_leave)
 {
     struct cli other = *f->cli;
 
     other.client = NULL;
     other.arena = (struct arena){0};
-    bool found = feed_seek_quorum(&other);
+    bool found = connect_to_quorate_node(&other);
     *ret_leave = other.asked != f->cli->asked;
     f->cli->asked = other.asked;
     cli_disconnect(&other);
@@ -103,7 +102,7 @@ static bool find_node_with_quorum(struct feed *f, bool *ret_leave)
     return found;
 }
 
-/* Wait until the answer may have changed, but at least `pause_ms`. */
+/* Wait until the query's result may have changed, but at least `pause_ms`. */
 static uint32_t await_change(struct feed *f, uint64_t pause_ms)
 {
     bool quorum = value_is_true(f->answer, "quorum"), current = true;
@@ -137,8 +136,8 @@ static uint32_t await_change(struct feed *f, uint64_t pause_ms)
     return 0;
 }
 
-/* Follow the connected node's events. Returns the error that stopped it; 0: another has quorum. */
-static uint32_t follow_node(struct feed *f)
+/* Repeat the query on each event of the node. Returns an error, or 0 if another node has quorum. */
+static uint32_t repeat_query_on_node_events(struct feed *f)
 {
     uint32_t code = read_on_connection(f, "events.follow", PING_TIMEOUT_MS, &f->scratch, NULL);
     bool leave = false, sought = false;
@@ -162,13 +161,13 @@ static uint32_t follow_node(struct feed *f)
         f->arena = a;
         f->answer = answer;
         f->answered_ms = clock_boot_ms();
-        send_answer(f, NULL);
+        send_result_to_parent(f, NULL);
         code = await_change(f, PAUSE_MS_MIN + 2 * (f->answered_ms - begun_ms));
     }
     return code;
 }
 
-static const char *failure_text(struct feed *f, uint32_t code)
+static const char *describe_connection_error(struct feed *f, uint32_t code)
 {
     char address[300];
     const char *why = f->why[0] != '\0' ? f->why : error_text(code);
@@ -183,7 +182,7 @@ static const char *failure_text(struct feed *f, uint32_t code)
     return arena_printf(&f->scratch, "%s: %s", address, why);
 }
 
-void feed_follow(struct cli *cli, int fd, const void *method)
+void stream_query_results(struct cli *cli, int fd, const void *method)
 {
     struct feed f = {.cli = cli, .fd = fd, .method = method};
 
@@ -192,9 +191,9 @@ void feed_follow(struct cli *cli, int fd, const void *method)
         uint32_t code = connect_to_node(cli, UINT_MAX, 0, &f.scratch, &f.why);
 
         if (code != 0) {
-            send_answer(&f, f.why[0] != '\0' ? f.why : error_text(code));
-        } else if ((code = follow_node(&f)) != 0) {
-            send_answer(&f, failure_text(&f, code));
+            send_result_to_parent(&f, f.why[0] != '\0' ? f.why : error_text(code));
+        } else if ((code = repeat_query_on_node_events(&f)) != 0) {
+            send_result_to_parent(&f, describe_connection_error(&f, code));
             cli->asked = (cli->asked + 1) % cli->addresses.count;
         }
         cli_disconnect(cli);
@@ -205,7 +204,7 @@ void feed_follow(struct cli *cli, int fd, const void *method)
 
 /* -------------------------------------------------------------------- why */
 
-void feed_send_why(struct cli *cli, int fd, const void *question)
+void run_why_query_in_worker(struct cli *cli, int fd, const void *question)
 {
     const struct why_question *q = question;
     struct message m;
@@ -219,7 +218,7 @@ void feed_send_why(struct cli *cli, int fd, const void *question)
         return;
     asking.io = &io;
     asking.asked = q->address;
-    asking.reached = false; /* Say at once if no node can be reached. */
+    asking.reached = false; /* Report at once if no node can be reached. */
     asking.deadline_ms = 0;
     asking.operand = q->name;
     asking.options[OPTION_STALE] = "";

@@ -1,4 +1,4 @@
-/* The tasks of the query workers of `holdfast watch`: keep an answer up to date, or run `why`. */
+/* The background queries of `holdfast watch`: keep a result up to date, or run `why`. */
 #ifndef HOLDFAST_CLIENTS_CLI_WATCH_FEED_H
 #define HOLDFAST_CLIENTS_CLI_WATCH_FEED_H
 
@@ -8,8 +8,8 @@
 extern const char feed_too_old[];
 
 /* Wait a moment for a node that has quorum; `cli` is then connected to it, and its replica is
- * current. Returns false if there is none. Reports nothing. */
-bool feed_seek_quorum(struct cli *cli);
+ * current. Returns false if there is none. Prints no errors. */
+bool connect_to_quorate_node(struct cli *cli);
 
 /* For query_worker_start(): make the read `method`, a string, again whenever an event has happened
  * or the quorum has come or gone, for ever and at whichever node answers. Each message is
@@ -18,13 +18,13 @@ bool feed_seek_quorum(struct cli *cli);
  *
  * `lost` is nil, or why no node answers; `answer` is then the last one, which is `age_ms` old, or
  * nil. `changed`: more than time has led to the answer. `address`: the position of its node. */
-void feed_follow(struct cli *cli, int fd, const void *method);
+void stream_query_results(struct cli *cli, int fd, const void *method);
 
 struct why_question {
     const char *kind, *name;
-    unsigned address; /* Position of the node to ask first. */
+    unsigned address; /* The index in cli->addresses of the node to ask first. */
 };
-/* For query_worker_start(): send, as one text, what `holdfast why` prints. */
-void feed_send_why(struct cli *cli, int fd, const void *question);
+/* For query_worker_start(): run `holdfast why`, and send its output to the parent process. */
+void run_why_query_in_worker(struct cli *cli, int fd, const void *question);
 
 #endif

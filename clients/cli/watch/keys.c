@@ -4,8 +4,8 @@
 
 #include "base/text.h"
 
-/* Get the key of an escape sequence, by what follows its `ESC [` or `ESC O`. */
-static uint32_t key_of_sequence(const uint8_t *rest, size_t len)
+/* Decode a keyboard escape sequence from the bytes that follow its `ESC [` or `ESC O`. */
+static uint32_t decode_escape_sequence(const uint8_t *rest, size_t len)
 {
     static const struct {
         const char *rest;
@@ -30,7 +30,7 @@ size_t key_read(const uint8_t *bytes, size_t len, bool final, uint32_t *ret_key)
             taken++;
         if (taken == len)
             return final ? len : 0;
-        *ret_key = key_of_sequence(bytes + 2, taken - 1);
+        *ret_key = decode_escape_sequence(bytes + 2, taken - 1);
         return taken + 1;
     }
     if (bytes[0] == KEY_ESCAPE && len == 1 && !final)

@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* A key is the code point of its character, or one of these. */
+/* A keypress is the code point of its character, or one of these special keys. */
 enum {
     KEY_TAB = '\t',
     KEY_ENTER = '\r',
@@ -24,8 +24,8 @@ enum {
     KEY_END,
 };
 
-/* Read the first key of `len` > 0 bytes, and return how many it takes. Returns 0 if they may be the
- * beginning of a longer key, unless `final` says that no more bytes have followed. */
+/* Decode the first keypress in `len` > 0 bytes, and return its length. Returns 0 if the bytes may
+ * begin a longer escape sequence or character, unless `final` says that no more have followed. */
 size_t key_read(const uint8_t *bytes, size_t len, bool final, uint32_t *ret_key);
 
 #endif

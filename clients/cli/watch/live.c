@@ -16,11 +16,11 @@
 
 enum {
     TICK_MS = 1000,      /* Redraw this often, so that ages stay current. */
-    SEQUENCE_MS = 100,   /* The bytes of one key come within this time. */
+    SEQUENCE_MS = 100,   /* All bytes of one keypress arrive within this time. */
     WHY_PAUSE_MS = 1000, /* Shortest interval between refreshes of the `why` view. */
 };
 
-/* cluster.risk has a worker of its own, so that a slow forecast never delays the overview. */
+/* cluster.risk has its own worker process, so that a slow forecast never delays the overview. */
 enum { WORKER_OVERVIEW, WORKER_RISK, WORKER_WHY, WORKER_COUNT };
 
 enum exit_cause { EXIT_NOT_YET, EXIT_REQUESTED, EXIT_TIMEOUT, EXIT_NO_WORKER };
@@ -30,11 +30,11 @@ struct live {
     struct terminal *terminal;
     struct screen screen;
     struct query_worker workers[WORKER_COUNT];
-    const struct value *first; /* The overview, until its feed has one. */
-    uint64_t answered_ms;      /* When the overview that is shown was made. */
+    const struct value *first; /* The overview to show until the worker sends its first. */
+    uint64_t answered_ms;      /* When the displayed overview was received from the node. */
     bool why_is_old;
     uint64_t why_asked_ms;
-    uint8_t typed[256]; /* Input that is not a complete key yet. */
+    uint8_t typed[256]; /* Keyboard input that is not a complete keypress yet. */
     size_t typed_len;
     uint64_t typed_ms;
     enum exit_cause exit_cause;
@@ -70,7 +70,7 @@ static void draw_screen(struct live *l)
     struct page p = current_page(l);
 
     copy_terminal_size(l);
-    struct sheet frame = screen_frame(&l->screen, &p, &a);
+    struct sheet frame = screen_render_frame(&l->screen, &p, &a);
     terminal_show(l->terminal, &frame, l->cli->io->colour ? PAINT_COLOUR : PAINT_NO_COLOUR,
                   l->screen.selected);
     arena_release(&a);
@@ -85,7 +85,7 @@ static void start_why_query(struct live *l)
 
     l->why_is_old = false;
     l->why_asked_ms = clock_boot_ms();
-    if (!query_worker_start(&l->workers[WORKER_WHY], l->cli, feed_send_why, &q))
+    if (!query_worker_start(&l->workers[WORKER_WHY], l->cli, run_why_query_in_worker, &q))
         l->screen.why.text = "Cannot start a process to query the cluster.";
 }
 
@@ -123,7 +123,7 @@ static void read_keys(struct live *l)
     handle_typed_keys(l, l->typed_len == sizeof l->typed);
 }
 
-/* Returns whether there is something new to show. */
+/* Read from a worker process, and return whether there is something new to show. */
 static bool read_worker_message(struct live *l, unsigned which)
 {
     struct query_worker *a = &l->workers[which];
@@ -142,7 +142,7 @@ static bool read_worker_message(struct live *l, unsigned which)
     return true;
 }
 
-/* Wait for one thing to happen, and act on it. Returns whether the screen may have changed. */
+/* Wait for a key, signal or worker message, and handle it. Returns whether to redraw the screen. */
 static bool handle_next_event(struct live *l, uint64_t until_ms)
 {
     struct pollfd fds[WORKER_COUNT + 2];
@@ -204,8 +204,9 @@ int watch_run_live(struct cli *cli, struct terminal *t, const struct value *over
                      .answered_ms = clock_boot_ms()};
 
     cli_disconnect(cli);
-    if (!query_worker_start(&l.workers[WORKER_OVERVIEW], cli, feed_follow, "cluster.overview") ||
-        !query_worker_start(&l.workers[WORKER_RISK], cli, feed_follow, "cluster.risk"))
+    if (!query_worker_start(&l.workers[WORKER_OVERVIEW], cli, stream_query_results,
+                            "cluster.overview") ||
+        !query_worker_start(&l.workers[WORKER_RISK], cli, stream_query_results, "cluster.risk"))
         l.exit_cause = EXIT_NO_WORKER;
     run_event_loop(&l);
     for (unsigned i = 0; i < WORKER_COUNT; i++)

@@ -5,8 +5,8 @@
 #include "clients/cli/cli.h"
 #include "clients/cli/watch/terminal.h"
 
-/* Show `overview`, and what follows it, on the open terminal `t` until the user or --timeout quits.
- * Closes `t`. Returns an enum cli_exit. */
+/* Show `overview` and its updates on the open terminal `t`, until the user quits or --timeout
+ * expires. Closes `t`. Returns an enum cli_exit. */
 int watch_run_live(struct cli *cli, struct terminal *t, const struct value *overview);
 
 #endif

@@ -1,4 +1,4 @@
-/* The head of the page, and which sections stand where in its body. */
+/* Draws the page header of `holdfast watch`, and arranges the sections of the page's body. */
 #include <inttypes.h>
 #include <limits.h>
 
@@ -7,10 +7,10 @@
 #include "clients/cli/watch/page_private.h"
 
 enum {
-    BESIDE_WIDTH_MIN = 130, /* From this width on, the stories get a column. */
+    BESIDE_WIDTH_MIN = 130, /* From this width on, the event summaries get their own column. */
     GAP = 3,
-    STORY_ROWS = 4, /* Rows reserved for the stories. */
-    /* Up to these numbers a cluster is small: its groups and nodes keep their names and cards. */
+    STORY_ROWS = 4, /* Rows reserved for the event summaries. */
+    /* Up to these numbers, the page shows each group by name and each node as a card. */
     FEW_GROUPS = 12,
     FEW_NODES = 6,
     NAMED_GROUPS_MAX = 60,
@@ -33,9 +33,9 @@ static void put_title_line(const struct page *p, struct sheet *s)
         text = arena_printf(s->arena, "%s · %s leads", text, leader);
     text = arena_printf(s->arena, "%s · index %" PRIu64, text, value_number(o, "index"));
     sheet_new_line(s, 0);
-    sheet_put_within(s, INK_STRONG, value_text(o, "name"), s->width / 3);
+    sheet_put_truncated(s, INK_STRONG, value_text(o, "name"), s->width / 3);
     unsigned kept = sheet_measure(s, state) + 1;
-    sheet_put_within(s, INK_FAINT, text, sheet_space(s) > kept ? sheet_space(s) - kept : 0);
+    sheet_put_truncated(s, INK_FAINT, text, sheet_space(s) > kept ? sheet_space(s) - kept : 0);
     sheet_put_right(s, p->lost != NULL ? INK_BAD : INK_FAINT, state);
 }
 
@@ -44,13 +44,14 @@ static void put_health_summary(const struct page *p, enum badge badge, const cha
 {
     sheet_new_line(s, 0);
     page_put_badge(p, badge, s);
-    sheet_wrap(s, 2, badge <= BADGE_WARNING ? badge_ink(badge) : INK_STRONG, text);
+    sheet_wrap(s, 2, badge <= BADGE_WARNING ? badge_text_style(badge) : INK_STRONG, text);
     sheet_new_line(s, 2);
 }
 
-static void put_counts_and_risk(const struct page *p, struct sheet *s)
+static void draw_counts_and_failure_forecast(const struct page *p, struct sheet *s)
 {
-    const struct value *counts = value_get(p->overview, "counts"), *risk = page_risk(p);
+    const struct value *counts = value_get(p->overview, "counts"),
+                       *risk = page_get_failure_forecast(p);
     uint64_t groups = value_number(counts, "groups"), nodes = value_number(counts, "nodes");
 
     sheet_wrap(s, 2, INK_PLAIN,
@@ -65,14 +66,14 @@ static void put_counts_and_risk(const struct page *p, struct sheet *s)
         sheet_put(s, INK_PLAIN, " · ");
     else
         sheet_new_line(s, 2);
-    page_put_badge(p, badge_of(risk), s);
+    page_put_badge(p, status_badge_of(risk), s);
     sheet_wrap(s, 4, INK_PLAIN, value_text(risk, "text"));
 }
 
 static void put_stale_notice(const struct page *p, struct sheet *s)
 {
     const struct value *o = p->overview;
-    const char *age = page_age(p, s->arena, value_get(o, "copy"), "as_of_ms");
+    const char *age = age_text(p, s->arena, value_get(o, "copy"), "as_of_ms");
 
     sheet_wrap(s, 2, INK_PLAIN,
                arena_printf(s->arena, "Below is what %s last knew%s%s%s.", value_text(o, "node"),
@@ -90,12 +91,12 @@ void page_put_head(const struct page *p, struct sheet *s)
         sheet_new_line(s, 2);
         sheet_wrap(s, 2, INK_PLAIN,
                    arena_printf(s->arena, "Below is what %s reported %s ago.",
-                                value_text(o, "node"), page_age(p, s->arena, o, "now_ms")));
+                                value_text(o, "node"), age_text(p, s->arena, o, "now_ms")));
         return;
     }
-    put_health_summary(p, badge_of(verdict), value_text(verdict, "text"), s);
+    put_health_summary(p, status_badge_of(verdict), value_text(verdict, "text"), s);
     if (value_is_true(o, "quorum"))
-        put_counts_and_risk(p, s);
+        draw_counts_and_failure_forecast(p, s);
     else if (value_is_true(o, "past"))
         sheet_wrap(
             s, 2, INK_PLAIN,
@@ -108,31 +109,31 @@ void page_put_head(const struct page *p, struct sheet *s)
 
 struct plan {
     enum density density;
-    unsigned open; /* Attention items shown in full. */
+    unsigned open; /* How many warnings are shown with their details. */
 };
 
 static struct sheet build_main_column(const struct page *p, struct plan plan,
                                       const struct sheet *like)
 {
-    struct sheet s = sheet_with_width(like, like->width);
+    struct sheet s = sheet_new_with_width(like, like->width);
 
-    page_put_attention(p, plan.open, &s);
+    page_put_warnings(p, plan.open, &s);
     sheet_new_line(&s, 0);
     page_put_nodes(p, plan.density, &s);
     return s;
 }
 
-static bool density_suits_cluster(const struct page *p, enum density density)
+static bool detail_level_suits_cluster(const struct page *p, enum density density)
 {
     uint64_t groups = value_number(value_get(p->overview, "counts"), "groups");
 
     if (density == DENSITY_COUNTS)
-        return field_items(p->overview, "nodes")->len > FEW_NODES;
+        return field_array_or_empty(p->overview, "nodes")->len > FEW_NODES;
     return density == DENSITY_TILES ? groups > FEW_GROUPS : groups <= NAMED_GROUPS_MAX;
 }
 
-/* Get the most detailed layout that takes at most `rows`, or else the least detailed one. Ignore
- * the selection, or the page would jump as it moves. */
+/* Choose the most detailed layout that takes at most `rows`, or else the least detailed layout.
+ * Ignore the selection, or the page would jump as the selection moves. */
 static struct plan choose_layout(const struct page *p, unsigned rows, const struct sheet *like)
 {
     static const struct plan plans[] = {
@@ -145,7 +146,7 @@ static struct plan choose_layout(const struct page *p, unsigned rows, const stru
 
     unselected.selected = NULL;
     for (size_t i = 0; i < sizeof plans / sizeof plans[0]; i++) {
-        if (!density_suits_cluster(p, plans[i].density))
+        if (!detail_level_suits_cluster(p, plans[i].density))
             continue;
         plan = plans[i];
         if (build_main_column(&unselected, plan, like).count <= rows)
@@ -157,17 +158,17 @@ static struct plan choose_layout(const struct page *p, unsigned rows, const stru
 void page_put_body(const struct page *p, unsigned rows, struct sheet *s)
 {
     bool beside = s->width >= BESIDE_WIDTH_MIN;
-    struct sheet stories = sheet_with_width(s, beside ? s->width / 3 : s->width);
-    struct sheet main = sheet_with_width(s, beside ? s->width - stories.width - GAP : s->width);
+    struct sheet stories = sheet_new_with_width(s, beside ? s->width / 3 : s->width);
+    struct sheet main = sheet_new_with_width(s, beside ? s->width - stories.width - GAP : s->width);
     unsigned top = s->count, kept = beside ? 0 : STORY_ROWS;
 
     if (p->find != NULL && p->find[0] != '\0') {
-        page_put_matches(p, s);
+        page_put_search_results(p, s);
         return;
     }
     main = build_main_column(p, choose_layout(p, rows > kept ? rows - kept : 0, &main), &main);
     sheet_paste(s, top, 0, &main);
-    page_put_stories(p, &stories);
+    page_put_event_summaries(p, &stories);
     if (beside)
         sheet_paste(s, top, main.width + GAP, &stories);
     else

@@ -5,21 +5,21 @@
 
 #include "clients/cli/watch/sheet.h"
 
-/* All pointers are borrowed, by the sheets as well. */
+/* The data to draw. All pointers are borrowed, and must outlive the rendered text. */
 struct page {
     const struct value *overview;
     const struct value *risk; /* NULL: not known. */
     uint64_t since_answer_ms; /* How long ago the overview came. */
     bool live;                /* The page is refreshed continuously. */
     const char *lost;         /* Why no node answers; NULL: one does. */
-    const char *find;         /* Show only names that contain this; NULL or "": all. */
-    const char *selected;     /* Id of a target; NULL: none. */
+    const char *find;         /* Show only names that contain this text; NULL or "": all. */
+    const char *selected;     /* The id of the selected item; NULL: none. */
 };
 
 /* Add the cluster's name, the answering node, the health summary, the counts and the risk. */
 void page_put_head(const struct page *p, struct sheet *s);
-/* Add what needs attention, what runs where, and the stories. Details are left out until the first
- * two sections and the first stories fit into `rows`; the sheet may still get longer. */
+/* Draw the warnings, what runs where, and the event summaries. Details are left out until the first
+ * two sections and the first summaries fit into `rows`; the output may still get longer. */
 void page_put_body(const struct page *p, unsigned rows, struct sheet *s);
 
 #endif

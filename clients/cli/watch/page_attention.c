@@ -1,11 +1,11 @@
-/* The attention section: each item, what Holdfast does about it, and what the operator can type. */
+/* Draws each warning, what Holdfast does about it, and the commands that the operator can run. */
 #include "base/format/shell_quote.h"
 #include "clients/cli/watch/page_private.h"
 
-/* Get the command line of an action. Commands are named as their calls are, and a parameter that is
- * true is the switch of its name; only `on` is a word. The only `flags` that an action has are
- * those of --force. */
-static const char *action_command_line(struct arena *a, const struct value *action)
+/* Build the `holdfast` command line for a suggested API call. Commands are named like the calls,
+ * and a parameter that is true becomes the option of that name; only `on` is an argument. The only
+ * `flags` that a suggested call has are those of --force. */
+static const char *format_suggested_command(struct arena *a, const struct value *action)
 {
     const struct value *params = value_get_map(action, "params");
     const char *method = value_text(action, "method"), *name = value_text(params, "name");
@@ -27,7 +27,7 @@ static const char *action_command_line(struct arena *a, const struct value *acti
     return arena_printf(a, "holdfast %s %s%s", verb, shell_operand(name).text, last_word);
 }
 
-static void put_attention_details(const struct value *item, struct sheet *s)
+static void draw_warning_details(const struct value *item, struct sheet *s)
 {
     const char *does = value_text(item, "does"), *advice = value_text(item, "advice");
 
@@ -41,7 +41,7 @@ static void put_attention_details(const struct value *item, struct sheet *s)
         sheet_wrap(s, 2, INK_PLAIN, advice);
     }
     VALUE_EACH (action, value_get(item, "actions")) {
-        const char *command = action_command_line(s->arena, action);
+        const char *command = format_suggested_command(s->arena, action);
 
         if (strstr(advice, arena_printf(s->arena, "`%s`", command)) != NULL)
             continue;
@@ -51,11 +51,11 @@ static void put_attention_details(const struct value *item, struct sheet *s)
     }
 }
 
-static void put_attention_item(const struct page *p, const struct value *item, bool open,
-                               struct sheet *s)
+static void draw_warning(const struct page *p, const struct value *item, bool open, struct sheet *s)
 {
-    const struct value *severity = value_get(item, "severity"), *names = field_items(item, "names");
-    const char *age = page_age(p, s->arena, item, "since_ms"), *title = value_text(item, "title");
+    const struct value *severity = value_get(item, "severity"),
+                       *names = field_array_or_empty(item, "names");
+    const char *age = age_text(p, s->arena, item, "since_ms"), *title = value_text(item, "title");
     struct target target = {.id = arena_printf(s->arena, "care %s", value_text(item, "key")),
                             .hint = title};
 
@@ -68,20 +68,20 @@ static void put_attention_item(const struct page *p, const struct value *item, b
         sheet_put(s, INK_FAINT, "· ");
     else
         page_put_badge(p, value_is_str(severity, "critical") ? BADGE_CRITICAL : BADGE_WARNING, s);
-    page_put_target(s, NULL, target, INK_STRONG, title, s->width);
+    page_put_item(s, NULL, target, INK_STRONG, title, s->width);
     if (age[0] != '\0')
         sheet_put(s, INK_FAINT, arena_printf(s->arena, "  for %s", age));
     if (open || (p->selected != NULL && strcmp(p->selected, target.id) == 0))
-        put_attention_details(item, s);
+        draw_warning_details(item, s);
 }
 
-void page_put_attention(const struct page *p, unsigned open, struct sheet *s)
+void page_put_warnings(const struct page *p, unsigned open, struct sheet *s)
 {
-    const struct value *items = field_items(p->overview, "attention");
+    const struct value *items = field_array_or_empty(p->overview, "attention");
 
     page_put_heading("Needs attention", s);
     for (uint32_t i = 0; i < items->len; i++)
-        put_attention_item(p, &items->items[i], i < open, s);
+        draw_warning(p, &items->items[i], i < open, s);
     if (items->len == 0) {
         sheet_new_line(s, 2);
         sheet_put(s, INK_PLAIN, p->lost != NULL ? "Not known." : "Nothing.");

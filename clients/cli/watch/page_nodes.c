@@ -10,8 +10,8 @@ enum {
     CARD_WIDTH_MIN = 24,
     CARD_WIDTH_MAX = 48,
     GAP = 3,
-    NAME_WIDTH_MAX = 24, /* Of a node in the grid. */
-    TILE_ROWS_MAX = 3,   /* Groups that would take more lines as tiles are only counted. */
+    NAME_WIDTH_MAX = 24, /* The widest node name in the grid. */
+    TILE_ROWS_MAX = 3,   /* If one character per group needs more rows, show only a count. */
     CARD_TROUBLES_MAX = 8,
     GRID_TROUBLES_MAX = 40,
     FOUND_MAX = 500,
@@ -31,31 +31,31 @@ struct places {
     unsigned count;
 };
 
-static const struct value *find_node_risk(const struct page *p, const char *node)
+static const struct value *find_node_failure_forecast(const struct page *p, const char *node)
 {
-    VALUE_EACH (risk, value_get(page_risk(p), "nodes"))
+    VALUE_EACH (risk, value_get(page_get_failure_forecast(p), "nodes"))
         if (field_equals(risk, "name", node))
-            return badge_of(risk) != BADGE_OFF ? risk : NULL;
+            return status_badge_of(risk) != BADGE_OFF ? risk : NULL;
     return NULL;
 }
 
 static struct places collect_node_views(const struct page *p, struct arena *a)
 {
-    const struct value *nodes = field_items(p->overview, "nodes");
-    const struct value *unplaced = field_items(p->overview, "unplaced");
+    const struct value *nodes = field_array_or_empty(p->overview, "nodes");
+    const struct value *unplaced = field_array_or_empty(p->overview, "unplaced");
     struct places places = {arena_alloc(a, (nodes->len + 1) * sizeof *places.all), 0};
 
     VALUE_EACH (n, nodes) {
         const char *name = value_text(n, "name");
 
-        places.all[places.count++] =
-            (struct place){n, name, field_items(n, "groups"), find_node_risk(p, name), {0}};
+        places.all[places.count++] = (struct place){
+            n, name, field_array_or_empty(n, "groups"), find_node_failure_forecast(p, name), {0}};
     }
     if (unplaced->len > 0)
         places.all[places.count++] = (struct place){.name = "no node", .groups = unplaced};
     for (struct place *at = places.all; at < places.all + places.count; at++)
         VALUE_EACH (group, at->groups)
-            at->badges[badge_of(group)]++;
+            at->badges[status_badge_of(group)]++;
     return places;
 }
 
@@ -64,7 +64,7 @@ static struct places collect_node_views(const struct page *p, struct arena *a)
 /* Get the state of a group or node, with its age: "Down for 4 s". */
 static const char *state_text(const struct page *p, struct arena *a, const struct value *v)
 {
-    const char *age = page_age(p, a, v, "since_ms");
+    const char *age = age_text(p, a, v, "since_ms");
 
     if (p->lost != NULL || age[0] == '\0' || !value_is_true(p->overview, "quorum"))
         return arena_printf(a, "%s%s", p->lost != NULL ? "last: " : "", value_text(v, "word"));
@@ -74,20 +74,20 @@ static const char *state_text(const struct page *p, struct arena *a, const struc
 static void put_node_name(const struct page *p, const struct place *at, unsigned most,
                           struct sheet *s)
 {
-    page_put_badge(p, at->node != NULL ? badge_of(at->node) : BADGE_CRITICAL, s);
+    page_put_badge(p, at->node != NULL ? status_badge_of(at->node) : BADGE_CRITICAL, s);
     if (at->node == NULL) {
-        sheet_put_within(s, INK_STRONG, at->name, most);
+        sheet_put_truncated(s, INK_STRONG, at->name, most);
         return;
     }
     struct target target = {.kind = "node", .name = at->name};
     target.hint =
         arena_printf(s->arena, "%s: %s%s%s", at->name, state_text(p, s->arena, at->node),
                      at->risk != NULL ? ". If it fails now: " : "", value_text(at->risk, "text"));
-    page_put_target(s, "at", target, INK_STRONG, at->name, most);
+    page_put_item(s, "at", target, INK_STRONG, at->name, most);
 }
 
-/* Get the columns for a name that leave space for `right` behind it, but at least half the line. */
-static unsigned space_before(const struct sheet *s, const char *right)
+/* Get the columns for a name, leaving room for the text `right`, but at least half the space. */
+static unsigned columns_left_for_name(const struct sheet *s, const char *right)
 {
     unsigned space = sheet_space(s), taken = sheet_measure(s, right) + 1;
 
@@ -101,21 +101,20 @@ static void put_group_name(const struct page *p, const struct place *at, const s
 
     target.hint = arena_printf(s->arena, "%s on %s: %s", target.name, at->name,
                                state_text(p, s->arena, group));
-    page_put_target(s, "at", target, INK_PLAIN, target.name, most);
+    page_put_item(s, "at", target, INK_PLAIN, target.name, most);
 }
 
-/* Add a line with a group's name, node and state, for lists without cards. */
 static void put_group_row(const struct page *p, const struct place *at, const struct value *group,
                           struct sheet *s)
 {
     unsigned column = MIN(s->width / 3, CARD_WIDTH_MAX);
-    enum badge badge = badge_of(group);
+    enum badge badge = status_badge_of(group);
 
     sheet_new_line(s, 0);
     page_put_badge(p, badge, s);
     put_group_name(p, at, group, column, s);
     sheet_skip_to(s, column + 3);
-    sheet_put(s, badge < BADGE_OK ? badge_ink(badge) : INK_FAINT,
+    sheet_put(s, badge < BADGE_OK ? badge_text_style(badge) : INK_FAINT,
               arena_printf(s->arena, "on %s: %s", at->name, state_text(p, s->arena, group)));
 }
 
@@ -127,10 +126,10 @@ static void put_omitted_count(unsigned count, const char *what, struct sheet *s)
     sheet_put(s, INK_FAINT, arena_printf(s->arena, "and %u more%s", count, what));
 }
 
-/* Add "If it fails now: ...". `lead` is the text before the colon. */
-static void put_risk(const struct value *risk, const char *lead, struct sheet *s)
+/* Draw the forecast "If it fails now: ..." for a node. `lead` is the subject, such as "If it". */
+static void draw_node_failure_forecast(const struct value *risk, const char *lead, struct sheet *s)
 {
-    bool warns = badge_of(risk) < BADGE_BUSY;
+    bool warns = status_badge_of(risk) < BADGE_BUSY;
 
     sheet_new_line(s, 2);
     sheet_wrap(s, 2, INK_FAINT, arena_printf(s->arena, "%s fails now:", lead));
@@ -142,13 +141,13 @@ static void put_risk(const struct value *risk, const char *lead, struct sheet *s
 
 /* ------------------------------------------------------------------ cards */
 
-/* Add a group's resources that need notice; with `all`, also the healthy ones. */
+/* Draw a group's resources that need attention; with `all`, also the healthy resources. */
 static void put_resources(const struct value *group, bool all, struct sheet *s)
 {
     unsigned shown = 0;
 
     VALUE_EACH (resource, value_get(group, "resources")) {
-        enum badge badge = badge_of(resource);
+        enum badge badge = status_badge_of(resource);
         const char *text = value_text(resource, "name");
         const char *replication = value_text(resource, "replication_text");
 
@@ -161,14 +160,14 @@ static void put_resources(const struct value *group, bool all, struct sheet *s)
         else if (!all && replication[0] == '\0' &&
                  (badge >= BADGE_BUSY || !field_equals(group, "word", "Failed")))
             continue;
-        if (badge < BADGE_OK || badge != badge_of(group))
+        if (badge < BADGE_OK || badge != status_badge_of(group))
             text =
                 arena_printf(s->arena, "%s%s", badge == BADGE_OK ? "" : badge_symbol(badge), text);
         if (shown++ == 0 || sheet_measure(s, text) + 1 > sheet_space(s))
             sheet_new_line(s, 4);
         else
             sheet_put(s, INK_PLAIN, " ");
-        sheet_put(s, badge < BADGE_OK ? badge_ink(badge) : INK_FAINT, text);
+        sheet_put(s, badge < BADGE_OK ? badge_text_style(badge) : INK_FAINT, text);
         if (replication[0] != '\0')
             sheet_wrap(s, 4, INK_FAINT, arena_printf(s->arena, " %s", replication));
     }
@@ -177,21 +176,21 @@ static void put_resources(const struct value *group, bool all, struct sheet *s)
 static void put_group(const struct page *p, const struct place *at, const struct value *group,
                       enum density density, struct sheet *s)
 {
-    enum badge badge = badge_of(group);
+    enum badge badge = status_badge_of(group);
     const char *right = value_text(group, "word");
 
     if (badge == BADGE_OFF)
         right = "Offline";
     else if (badge == BADGE_OK && strcmp(right, "Online") == 0)
-        right = p->lost != NULL ? "" : page_age(p, s->arena, group, "since_ms");
+        right = p->lost != NULL ? "" : age_text(p, s->arena, group, "since_ms");
     sheet_new_line(s, 2);
     page_put_badge(p, badge, s);
-    put_group_name(p, at, group, space_before(s, right), s);
-    sheet_put_right(s, badge < BADGE_OK ? badge_ink(badge) : INK_FAINT, right);
+    put_group_name(p, at, group, columns_left_for_name(s, right), s);
+    sheet_put_right(s, badge < BADGE_OK ? badge_text_style(badge) : INK_FAINT, right);
     put_resources(group, density == DENSITY_RESOURCES, s);
 }
 
-/* Add the groups of `at` that are healthy, without their names. */
+/* Draw one character for each healthy group of a node, without the groups' names. */
 static void put_healthy_tiles(const struct page *p, const struct place *at, struct sheet *s)
 {
     unsigned online = at->badges[BADGE_OK], offline = at->badges[BADGE_OFF];
@@ -211,13 +210,13 @@ static void put_healthy_tiles(const struct page *p, const struct place *at, stru
     }
 }
 
-static const char *node_card_note(const struct page *p, struct arena *a, const struct place *at)
+static const char *describe_node(const struct page *p, struct arena *a, const struct place *at)
 {
     const char *what = arena_printf(a, "%u group%s", at->groups->len, plural_s(at->groups->len));
 
-    if (at->node != NULL && badge_of(at->node) != BADGE_OK)
-        return badge_of(at->node) == BADGE_CRITICAL ? state_text(p, a, at->node)
-                                                    : value_text(at->node, "word");
+    if (at->node != NULL && status_badge_of(at->node) != BADGE_OK)
+        return status_badge_of(at->node) == BADGE_CRITICAL ? state_text(p, a, at->node)
+                                                           : value_text(at->node, "word");
     if (value_is_true(at->node, "witness"))
         what = "witness";
     return value_is_true(at->node, "leader") ? arena_printf(a, "%s · leads", what) : what;
@@ -226,22 +225,23 @@ static const char *node_card_note(const struct page *p, struct arena *a, const s
 static void put_node_card(const struct page *p, const struct place *at, enum density density,
                           struct sheet *s)
 {
-    const char *note = node_card_note(p, s->arena, at);
+    const char *note = describe_node(p, s->arena, at);
     enum badge end = density == DENSITY_TILES ? BADGE_OK : BADGE_COUNT;
     unsigned most = density == DENSITY_TILES ? CARD_TROUBLES_MAX : UINT_MAX, count = 0;
 
     sheet_new_line(s, 0);
-    put_node_name(p, at, space_before(s, note) - MIN(2, space_before(s, note)), s);
+    put_node_name(p, at, columns_left_for_name(s, note) - MIN(2, columns_left_for_name(s, note)),
+                  s);
     sheet_put_right(s, INK_FAINT, note);
     for (enum badge badge = 0; badge < end; badge++)
         for (uint32_t i = 0; at->badges[badge] > 0 && i < at->groups->len; i++)
-            if (badge_of(&at->groups->items[i]) == badge && count++ < most)
+            if (status_badge_of(&at->groups->items[i]) == badge && count++ < most)
                 put_group(p, at, &at->groups->items[i], density, s);
     put_omitted_count(count - MIN(count, most), " unhealthy", s);
     if (density == DENSITY_TILES)
         put_healthy_tiles(p, at, s);
     if (at->risk != NULL)
-        put_risk(at->risk, "If it", s);
+        draw_node_failure_forecast(at->risk, "If it", s);
 }
 
 static void put_node_cards(const struct page *p, struct places places, enum density density,
@@ -252,7 +252,7 @@ static void put_node_cards(const struct page *p, struct places places, enum dens
     unsigned width = MIN((s->width + GAP) / columns - GAP, CARD_WIDTH_MAX);
 
     for (unsigned i = 0; i < places.count; i++) {
-        struct sheet card = sheet_with_width(s, width);
+        struct sheet card = sheet_new_with_width(s, width);
 
         if (i > 0 && i % columns == 0)
             top = s->count + 1;
@@ -263,20 +263,19 @@ static void put_node_cards(const struct page *p, struct places places, enum dens
 
 /* ------------------------------------------------------------------- grid */
 
-/* Get "125", or "✖2/125" if two of these groups have failed. */
+/* Format a node's number of groups: "125", or "✖2/125" if two of them have failed. */
 static const char *group_count_text(struct arena *a, const struct place *at, enum ink *ret_ink)
 {
     enum badge worst = 0;
 
     while (worst < BADGE_OK && at->badges[worst] == 0)
         worst++;
-    *ret_ink = worst < BADGE_OK ? badge_ink(worst) : INK_FAINT;
+    *ret_ink = worst < BADGE_OK ? badge_text_style(worst) : INK_FAINT;
     if (worst == BADGE_OK)
         return arena_printf(a, "%u", at->groups->len);
     return arena_printf(a, "%s%u/%u", badge_symbol(worst), at->badges[worst], at->groups->len);
 }
 
-/* Add a line for each group that is not healthy, the worst first. */
 static void put_unhealthy_groups(const struct page *p, struct places places, struct sheet *s)
 {
     unsigned count = 0;
@@ -284,7 +283,7 @@ static void put_unhealthy_groups(const struct page *p, struct places places, str
     for (enum badge badge = 0; badge < BADGE_OK; badge++)
         for (const struct place *at = places.all; at < places.all + places.count; at++)
             for (uint32_t i = 0; at->badges[badge] > 0 && i < at->groups->len; i++)
-                if (badge_of(&at->groups->items[i]) == badge && count++ < GRID_TROUBLES_MAX)
+                if (status_badge_of(&at->groups->items[i]) == badge && count++ < GRID_TROUBLES_MAX)
                     put_group_row(p, at, &at->groups->items[i], s);
     put_omitted_count(count - MIN(count, GRID_TROUBLES_MAX), " unhealthy groups", s);
 }
@@ -306,7 +305,7 @@ static void put_node_grid(const struct page *p, struct places places, struct she
     unsigned columns = (s->width + GAP) / (width + GAP);
     top = s->count;
     for (unsigned i = 0; i < places.count; i++) {
-        struct sheet cell = sheet_with_width(s, width);
+        struct sheet cell = sheet_new_with_width(s, width);
         const char *count = group_count_text(s->arena, &places.all[i], &ink);
 
         sheet_new_line(&cell, 0);
@@ -314,11 +313,11 @@ static void put_node_grid(const struct page *p, struct places places, struct she
         sheet_put_right(&cell, ink, count);
         sheet_paste(s, top + i / columns, i % columns * (width + GAP), &cell);
     }
-    /* The head of the page names the nodes that quorum needs. */
+    /* Skip the nodes that quorum depends on: the page header already names them. */
     for (const struct place *at = places.all; at < places.all + places.count; at++)
-        if (at->risk != NULL && badge_of(at->risk) < BADGE_BUSY &&
+        if (at->risk != NULL && status_badge_of(at->risk) < BADGE_BUSY &&
             !value_is_true(at->risk, "stops_all"))
-            put_risk(at->risk, arena_printf(s->arena, "If %s", at->name), s);
+            draw_node_failure_forecast(at->risk, arena_printf(s->arena, "If %s", at->name), s);
 }
 
 void page_put_nodes(const struct page *p, enum density density, struct sheet *s)
@@ -342,10 +341,10 @@ static bool matches_search(const struct page *p, const struct value *v)
     return strcasestr(value_text(v, "name"), p->find) != NULL;
 }
 
-void page_put_matches(const struct page *p, struct sheet *s)
+void page_put_search_results(const struct page *p, struct sheet *s)
 {
     struct places places = collect_node_views(p, s->arena);
-    struct sheet list = sheet_with_width(s, s->width);
+    struct sheet list = sheet_new_with_width(s, s->width);
     unsigned count = 0;
 
     for (const struct place *at = places.all; at < places.all + places.count; at++) {
@@ -355,7 +354,7 @@ void page_put_matches(const struct page *p, struct sheet *s)
             sheet_new_line(&list, 0);
             put_node_name(p, at, s->width, &list);
             sheet_put(&list, INK_FAINT,
-                      arena_printf(s->arena, "  %s", node_card_note(p, s->arena, at)));
+                      arena_printf(s->arena, "  %s", describe_node(p, s->arena, at)));
         }
         VALUE_EACH (group, at->groups)
             if ((whole || matches_search(p, group)) && count++ < FOUND_MAX)

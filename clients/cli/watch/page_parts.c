@@ -11,7 +11,7 @@ static const struct {
     [BADGE_OFF] = {"off", "–", INK_FAINT},
 };
 
-const struct value *field_items(const struct value *v, const char *key)
+const struct value *field_array_or_empty(const struct value *v, const char *key)
 {
     static const struct value empty = {.type = VALUE_ARRAY};
     const struct value *list = value_get_array(v, key);
@@ -19,7 +19,7 @@ const struct value *field_items(const struct value *v, const char *key)
     return list != NULL ? list : &empty;
 }
 
-enum badge badge_of(const struct value *v)
+enum badge status_badge_of(const struct value *v)
 {
     const struct value *name = value_get(v, "mark");
 
@@ -34,7 +34,7 @@ const char *badge_symbol(enum badge badge)
     return badges[badge].sign;
 }
 
-enum ink badge_ink(enum badge badge)
+enum ink badge_text_style(enum badge badge)
 {
     return badges[badge].ink;
 }
@@ -44,7 +44,7 @@ void page_put_badge(const struct page *p, enum badge badge, struct sheet *s)
     if (p->lost != NULL && badge == BADGE_OK)
         sheet_put(s, INK_FAINT, "?");
     else
-        sheet_put(s, badge_ink(badge), badge_symbol(badge));
+        sheet_put(s, badge_text_style(badge), badge_symbol(badge));
     sheet_skip_to(s, s->width - sheet_space(s) + 1);
 }
 
@@ -61,8 +61,8 @@ void page_put_heading(const char *text, struct sheet *s)
     bytes_release(&rule);
 }
 
-void page_put_target(struct sheet *s, const char *place, struct target target, enum ink ink,
-                     const char *text, unsigned most)
+void page_put_item(struct sheet *s, const char *place, struct target target, enum ink ink,
+                   const char *text, unsigned most)
 {
     struct target *kept = arena_alloc(s->arena, sizeof *kept);
 
@@ -70,11 +70,11 @@ void page_put_target(struct sheet *s, const char *place, struct target target, e
     if (kept->id == NULL)
         kept->id = arena_printf(s->arena, "%s %s %s", place, target.kind, target.name);
     s->target = kept;
-    sheet_put_within(s, ink, text, most);
+    sheet_put_truncated(s, ink, text, most);
     s->target = NULL;
 }
 
-const char *page_age(const struct page *p, struct arena *a, const struct value *v, const char *key)
+const char *age_text(const struct page *p, struct arena *a, const struct value *v, const char *key)
 {
     uint64_t now_ms = value_number(p->overview, "now_ms") + p->since_answer_ms;
     uint64_t then_ms = value_number(v, key), age_ms = now_ms > then_ms ? now_ms - then_ms : 0;
@@ -86,7 +86,7 @@ const char *page_age(const struct page *p, struct arena *a, const struct value *
                           : text_duration(a, age_ms);
 }
 
-const struct value *page_risk(const struct page *p)
+const struct value *page_get_failure_forecast(const struct page *p)
 {
     bool holds = value_is_true(p->overview, "quorum") && value_is_true(p->risk, "quorum");
 

@@ -8,7 +8,7 @@
 /* Status badges, the worst first. */
 enum badge { BADGE_CRITICAL, BADGE_WARNING, BADGE_BUSY, BADGE_OK, BADGE_OFF, BADGE_COUNT };
 
-/* How groups that are healthy are shown. The others always have their names. */
+/* How much detail the page shows of healthy groups. Unhealthy groups are always named. */
 enum density {
     DENSITY_RESOURCES, /* A card for each node, with groups and their resources. */
     DENSITY_NAMES,     /* No resources. */
@@ -16,28 +16,28 @@ enum density {
     DENSITY_COUNTS,    /* No cards: a number for each node. */
 };
 
-/* Get the array under `key`, or an empty one. */
-const struct value *field_items(const struct value *v, const char *key);
-enum badge badge_of(const struct value *v);
+/* Get the array in the field `key` of a map, or an empty array. */
+const struct value *field_array_or_empty(const struct value *v, const char *key);
+enum badge status_badge_of(const struct value *v);
 
 const char *badge_symbol(enum badge badge); /* "✓" */
-enum ink badge_ink(enum badge badge);
+enum ink badge_text_style(enum badge badge);
 
 /* Add a status badge and a space. While no node answers, nothing is shown as healthy. */
 void page_put_badge(const struct page *p, enum badge badge, struct sheet *s);
 void page_put_heading(const char *text, struct sheet *s);
-/* Add the name of something that can be selected. `place` tells targets of equal names apart. */
-void page_put_target(struct sheet *s, const char *place, struct target target, enum ink ink,
-                     const char *text, unsigned most);
-/* Get how long ago the time under `key` was: "12 s"; "" if there is none. */
-const char *page_age(const struct page *p, struct arena *a, const struct value *v, const char *key);
-/* Get the answer of cluster.risk if it is to be shown; else NULL. */
-const struct value *page_risk(const struct page *p);
+/* Draw the name of a selectable item. `place` distinguishes items that have the same name. */
+void page_put_item(struct sheet *s, const char *place, struct target target, enum ink ink,
+                   const char *text, unsigned most);
+/* Format the age of the timestamp in the field `key`: "12 s"; "" if there is no timestamp. */
+const char *age_text(const struct page *p, struct arena *a, const struct value *v, const char *key);
+/* Get the forecast of node failures (cluster.risk); NULL without quorum or a connection. */
+const struct value *page_get_failure_forecast(const struct page *p);
 
-/* Show the first `open` attention items and the selected one in full, and the others by title. */
-void page_put_attention(const struct page *p, unsigned open, struct sheet *s);
+/* Draw the first `open` warnings and the selected warning in full, and the others by title. */
+void page_put_warnings(const struct page *p, unsigned open, struct sheet *s);
 void page_put_nodes(const struct page *p, enum density density, struct sheet *s);
-void page_put_matches(const struct page *p, struct sheet *s);
-void page_put_stories(const struct page *p, struct sheet *s);
+void page_put_search_results(const struct page *p, struct sheet *s);
+void page_put_event_summaries(const struct page *p, struct sheet *s);
 
 #endif

@@ -14,7 +14,7 @@ struct query_worker {
     int fd;    /* Readable when query_worker_read() has work. */
     struct bytes received;
     struct arena arena;
-    const struct value *latest; /* The newest message, in `arena`; NULL: none yet. */
+    const struct value *latest; /* The worker's newest message; NULL: none yet. */
 };
 
 /* Run `ask` in a child, with its own copy of `cli`, which must not be connected. Any earlier child
@@ -22,12 +22,12 @@ struct query_worker {
  */
 bool query_worker_start(struct query_worker *a, struct cli *cli,
                         void (*ask)(struct cli *, int fd, const void *), const void *data);
-/* In the child: send `m`, and release it. */
+/* In the worker process: send the message to the parent, and release it. */
 void query_worker_send(int fd, struct message *m);
-/* Read the pending messages. Returns whether `latest` has been replaced; the former one is then
- * freed. If the child has exited, `pid` becomes 0. */
+/* Read the worker's pending messages. Returns whether `latest` has been replaced; the former
+ * message is then freed. If the worker process has exited, `pid` becomes 0. */
 bool query_worker_read(struct query_worker *a);
-/* Kill the child; `latest` stays valid. */
+/* Kill the worker process; its last message, `latest`, stays valid. */
 void query_worker_stop(struct query_worker *a);
 void query_worker_release(struct query_worker *a);
 

@@ -6,20 +6,20 @@
 
 #include "clients/cli/watch/keys.h"
 
-/* A fixed head, a body that scrolls, and a last line for hints. */
+/* The screen layout: a fixed header, a body that scrolls, and a last line for hints. */
 struct layout {
     struct sheet head, body;
     unsigned rows; /* For the body. */
     unsigned *top; /* The first line that is shown. */
 };
 
-/* Where a target stands in the body. */
+/* The position of a selectable item in the page's body. */
 struct spot {
     const struct target *target; /* NULL: nowhere. */
     unsigned row, column;
 };
 
-static bool shows_why(const struct screen *s)
+static bool screen_shows_why_view(const struct screen *s)
 {
     return s->why.kind[0] != '\0';
 }
@@ -58,8 +58,8 @@ static struct layout lay_out_screen(struct screen *s, const struct page *page, s
     if (l.head.count > s->rows / 2)
         l.head.count = s->rows / 2;
     l.rows = s->rows - l.head.count - 1;
-    l.top = shows_why(s) ? &s->why.top : &s->top;
-    if (shows_why(s))
+    l.top = screen_shows_why_view(s) ? &s->why.top : &s->top;
+    if (screen_shows_why_view(s))
         put_why_text(s, &l.body);
     else
         page_put_body(&p, l.rows, &l.body);
@@ -70,7 +70,7 @@ static struct layout lay_out_screen(struct screen *s, const struct page *page, s
 
 /* -------------------------------------------------------------- selecting */
 
-static struct spot find_selected(const struct screen *s, const struct layout *l)
+static struct spot find_selected_item(const struct screen *s, const struct layout *l)
 {
     for (unsigned row = 0; row < l->body.count; row++) {
         const struct line *line = &l->body.lines[row];
@@ -83,17 +83,17 @@ static struct spot find_selected(const struct screen *s, const struct layout *l)
     return (struct spot){0};
 }
 
-static bool is_visible(const struct layout *l, struct spot spot)
+static bool item_is_on_screen(const struct layout *l, struct spot spot)
 {
     return spot.target != NULL && spot.row >= *l->top && spot.row < *l->top + l->rows;
 }
 
-/* Get how far `to` is from `from` for the arrow `key`; UINT_MAX: it lies in another direction. Up
- * and down keep to their column, left and right to their line, as far as they can. */
+/* Get the distance between two selectable items for an arrow key; UINT_MAX: wrong direction. Up and
+ * down prefer the same column, left and right the same line. */
 static unsigned selection_distance(struct spot from, struct spot to, uint32_t key)
 {
     int down = (int)to.row - (int)from.row, right = (int)to.column - (int)from.column;
-    enum { INDENTS = 4 }; /* Targets of one card begin within so many columns. */
+    enum { INDENTS = 4 }; /* The items of one node's card begin within this many columns. */
 
     if (key == KEY_TAB)
         return down > 0 || (down == 0 && right > 0) ? (unsigned)down * 1024 + to.column : UINT_MAX;
@@ -106,8 +106,8 @@ static unsigned selection_distance(struct spot from, struct spot to, uint32_t ke
     return (unsigned)(abs(down) + (abs(right) > INDENTS ? 64 + abs(right) : 0));
 }
 
-/* Find the next target for an arrow or Tab; the first visible one if the selection is hidden. */
-static struct spot find_next_target(const struct layout *l, struct spot from, uint32_t key)
+/* Find the item that an arrow or Tab selects; the first visible item if the selection is hidden. */
+static struct spot find_next_selectable_item(const struct layout *l, struct spot from, uint32_t key)
 {
     struct spot best = {0};
     unsigned least = UINT_MAX;
@@ -118,9 +118,9 @@ static struct spot find_next_target(const struct layout *l, struct spot from, ui
         for (unsigned i = 0; i < line->count; i++) {
             struct spot to = {line->spans[i].target, row, line->spans[i].column};
 
-            if (!is_visible(l, from) && is_visible(l, to))
+            if (!item_is_on_screen(l, from) && item_is_on_screen(l, to))
                 return to;
-            if (to.target != NULL && is_visible(l, from) &&
+            if (to.target != NULL && item_is_on_screen(l, from) &&
                 selection_distance(from, to, key) < least) {
                 least = selection_distance(from, to, key);
                 best = to;
@@ -135,12 +135,12 @@ static void scroll_by(const struct layout *l, int lines)
     *l->top = lines < 0 && (unsigned)-lines > *l->top ? 0 : (unsigned)((int)*l->top + lines);
 }
 
-/* Select the next target, and scroll it and its details into view. Without one, only scroll. */
+/* Select the next item, and scroll it and its details into view. If there is none, only scroll. */
 static void move_selection(struct screen *s, const struct page *page, const struct layout *l,
                            uint32_t key)
 {
     enum { MARGIN = 3 };
-    struct spot to = find_next_target(l, find_selected(s, l), key);
+    struct spot to = find_next_selectable_item(l, find_selected_item(s, l), key);
 
     if (to.target == NULL) {
         scroll_by(l, key == KEY_UP ? -1 : key == KEY_DOWN);
@@ -148,7 +148,7 @@ static void move_selection(struct screen *s, const struct page *page, const stru
     }
     snprintf(s->selected, sizeof s->selected, "%s", to.target->id);
     struct layout next = lay_out_screen(s, page, l->body.arena);
-    unsigned row = find_selected(s, &next).row, margin = next.rows > 4 * MARGIN ? MARGIN : 0;
+    unsigned row = find_selected_item(s, &next).row, margin = next.rows > 4 * MARGIN ? MARGIN : 0;
     if (row < s->top + margin)
         s->top = row > margin ? row - margin : 0;
     else if (row + margin >= s->top + next.rows)
@@ -163,7 +163,7 @@ static void reset_selection(struct screen *s)
     s->top = 0;
 }
 
-/* Returns false if `key` is not for the text that is being typed. */
+/* Edit the search text with a keypress. Returns false if `key` is no character or Backspace. */
 static bool type_into_search(struct screen *s, uint32_t key)
 {
     size_t len = strlen(s->find);
@@ -194,11 +194,11 @@ static uint32_t translate_vi_key(uint32_t key)
     return key;
 }
 
-static enum screen_action toggle_why(struct screen *s, const struct layout *l)
+static enum screen_action toggle_why_view(struct screen *s, const struct layout *l)
 {
-    const struct target *t = find_selected(s, l).target;
+    const struct target *t = find_selected_item(s, l).target;
 
-    if (shows_why(s)) {
+    if (screen_shows_why_view(s)) {
         s->why.kind[0] = '\0';
     } else if (t != NULL && t->kind != NULL) {
         snprintf(s->why.kind, sizeof s->why.kind, "%s", t->kind);
@@ -215,14 +215,14 @@ static enum screen_action handle_command_key(struct screen *s, const struct page
 {
     switch (key) {
     case 'q':
-        if (!shows_why(s))
+        if (!screen_shows_why_view(s))
             return SCREEN_QUITS;
-        return toggle_why(s, l);
+        return toggle_why_view(s, l);
     case KEY_ENTER:
-        return toggle_why(s, l);
+        return toggle_why_view(s, l);
     case KEY_ESCAPE:
     case '/':
-        if (!shows_why(s) || key == '/') {
+        if (!screen_shows_why_view(s) || key == '/') {
             s->find[0] = '\0';
             reset_selection(s);
         }
@@ -269,7 +269,7 @@ enum screen_action screen_handle_key(struct screen *s, const struct page *page, 
 
 static void put_footer(const struct screen *s, const struct layout *l, struct sheet *frame)
 {
-    struct spot spot = find_selected(s, l);
+    struct spot spot = find_selected_item(s, l);
     const char *keys = "↑↓ select · Enter why · / find · q quit", *more = "";
 
     if (*l->top + l->rows < l->body.count)
@@ -278,9 +278,9 @@ static void put_footer(const struct screen *s, const struct layout *l, struct sh
     if (s->typing) {
         sheet_put(frame, INK_STRONG, arena_printf(frame->arena, "Find: %s_", s->find));
         keys = "  Enter select · Esc cancel";
-    } else if (shows_why(s)) {
+    } else if (screen_shows_why_view(s)) {
         keys = "↑↓ scroll · Esc back";
-    } else if (is_visible(l, spot)) {
+    } else if (item_is_on_screen(l, spot)) {
         sheet_put(frame, INK_PLAIN, spot.target->hint);
         keys = spot.target->kind != NULL ? "  Enter why · Esc back" : "  Esc back";
     } else if (s->find[0] != '\0') {
@@ -292,7 +292,7 @@ static void put_footer(const struct screen *s, const struct layout *l, struct sh
         sheet_put_right(frame, INK_FAINT, more);
 }
 
-struct sheet screen_frame(struct screen *s, const struct page *page, struct arena *a)
+struct sheet screen_render_frame(struct screen *s, const struct page *page, struct arena *a)
 {
     struct layout l = lay_out_screen(s, page, a);
     struct sheet frame = l.head, shown = l.body;

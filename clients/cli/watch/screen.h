@@ -6,18 +6,18 @@
 #include "base/text.h"
 #include "clients/cli/watch/page.h"
 
-/* A zeroed struct with a size is a screen at the top of the page. */
+/* The state of the interactive view. Zeroed, with a size set, it shows the top of the page. */
 struct screen {
     unsigned columns, rows;
     bool ascii;
     unsigned top;                      /* First line of the body that is shown. */
-    char selected[2 * NAME_BYTES_MAX]; /* Id of a target; "": none. */
+    char selected[2 * NAME_BYTES_MAX]; /* The id of the selected item; "": none. */
     char find[NAME_BYTES_MAX + 1];
     bool typing; /* Keys go into `find`. */
     struct {
         char kind[16]; /* "": the page is shown, not the `why` view. */
         char name[NAME_BYTES_MAX + 1];
-        const char *text; /* The caller puts the answer here; borrowed. NULL: none yet. */
+        const char *text; /* The output of `why`, set by the caller; borrowed. NULL: none yet. */
         unsigned top;
     } why;
 };
@@ -28,9 +28,9 @@ enum screen_action {
     SCREEN_QUITS,
 };
 
-/* In both functions, `find` and `selected` of `page` are taken from the screen. */
+/* Both functions use the screen's search text and selection, not those of `page`. */
 enum screen_action screen_handle_key(struct screen *s, const struct page *page, uint32_t key);
-/* Get exactly `rows` lines, in `a`. */
-struct sheet screen_frame(struct screen *s, const struct page *page, struct arena *a);
+/* Render the screen as exactly s->rows lines, allocated in the arena `a`. */
+struct sheet screen_render_frame(struct screen *s, const struct page *page, struct arena *a);
 
 #endif

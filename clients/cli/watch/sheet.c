@@ -20,7 +20,7 @@ static const char *ascii_replacement(uint32_t c)
     return "?";
 }
 
-/* Get `text` without control characters, and in ASCII if the sheet needs that. */
+/* Strip control characters from `text`, and convert it to ASCII if the terminal needs that. */
 static const char *make_printable(const struct sheet *s, const char *text)
 {
     const char *clean = text_clean(s->arena, text, strlen(text));
@@ -28,7 +28,7 @@ static const char *make_printable(const struct sheet *s, const char *text)
 
     if (!s->ascii)
         return clean;
-    char *ascii = arena_alloc(s->arena, len + 1), *end = ascii; /* No sign gets longer. */
+    char *ascii = arena_alloc(s->arena, len + 1), *end = ascii; /* No replacement is longer. */
     for (size_t i = 0; i < len;) {
         uint32_t c;
 
@@ -55,7 +55,7 @@ static void line_add(struct arena *a, struct line *l, struct span span)
     l->width = span.column + span.width;
 }
 
-/* Add `text`, which is printable and fits. */
+/* Append `text` to the last line. The text must be printable, and fit. */
 static void append_text(struct sheet *s, enum ink ink, const char *text)
 {
     struct line *l = last_line(s);
@@ -64,7 +64,7 @@ static void append_text(struct sheet *s, enum ink ink, const char *text)
         line_add(s->arena, l, (struct span){text, l->width, text_width(text), ink, s->target});
 }
 
-struct sheet sheet_with_width(const struct sheet *s, unsigned width)
+struct sheet sheet_new_with_width(const struct sheet *s, unsigned width)
 {
     return (struct sheet){.arena = s->arena, .width = width, .ascii = s->ascii};
 }
@@ -94,7 +94,7 @@ unsigned sheet_measure(const struct sheet *s, const char *text)
     return text_width(make_printable(s, text));
 }
 
-/* Get at most `most` columns of the printable `text`. */
+/* Cut the printable `text` to at most `most` columns, with an ellipsis. */
 static const char *truncate_text(const struct sheet *s, const char *text, unsigned most)
 {
     const char *dots = make_printable(s, "…");
@@ -106,7 +106,7 @@ static const char *truncate_text(const struct sheet *s, const char *text, unsign
     return arena_printf(s->arena, "%s%s", text_fit(s->arena, text, most - text_width(dots)), dots);
 }
 
-void sheet_put_within(struct sheet *s, enum ink ink, const char *text, unsigned most)
+void sheet_put_truncated(struct sheet *s, enum ink ink, const char *text, unsigned most)
 {
     append_text(
         s, ink,
@@ -115,7 +115,7 @@ void sheet_put_within(struct sheet *s, enum ink ink, const char *text, unsigned 
 
 void sheet_put(struct sheet *s, enum ink ink, const char *text)
 {
-    sheet_put_within(s, ink, text, s->width);
+    sheet_put_truncated(s, ink, text, s->width);
 }
 
 void sheet_put_right(struct sheet *s, enum ink ink, const char *text)

@@ -1,4 +1,4 @@
-/* `holdfast stories`: what happened and why, a story for each cause. */
+/* `holdfast stories`: prints summaries of the events, grouped by their cause. */
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -9,19 +9,19 @@
 
 enum { STORIES_SHOWN = 20 };
 
-static void show_story(const struct cli *cli, struct arena *a, const struct value *story)
+static void print_event_summary(const struct cli *cli, struct arena *a, const struct value *story)
 {
-    const struct value *effects = field_items(story, "effects");
-    const struct value *events = field_items(story, "events");
+    const struct value *effects = field_array_or_empty(story, "effects");
+    const struct value *events = field_array_or_empty(story, "events");
     uint64_t id = value_number(story, "id"), count = value_number(story, "count");
     FILE *out = cli->io->out;
 
     fprintf(out, "%s  %s %s  (story %" PRIu64 ")\n", text_time(a, value_number(story, "latest_ms")),
-            badge_symbol(badge_of(story)), text_field(a, story, "title"), id);
+            badge_symbol(status_badge_of(story)), text_field(a, story, "title"), id);
     if (value_text(story, "text")[0] != '\0')
         fprintf(out, "    %s\n", text_field(a, story, "text"));
     VALUE_EACH (effect, effects)
-        fprintf(out, "    %s %s  %s\n", badge_symbol(badge_of(effect)),
+        fprintf(out, "    %s %s  %s\n", badge_symbol(status_badge_of(effect)),
                 text_field(a, effect, "group"), text_field(a, effect, "text"));
     if (count > effects->len)
         fprintf(out, "    and %" PRIu64 " more: `holdfast stories %" PRIu64 "`\n",
@@ -32,13 +32,12 @@ static void show_story(const struct cli *cli, struct arena *a, const struct valu
         show_event(cli, a, event);
 }
 
-/* Print one story, or a list of them with the oldest first. */
-static void show_stories(struct cli *cli, const struct value *answer)
+static void print_event_summaries(struct cli *cli, const struct value *answer)
 {
     if (answer->type != VALUE_ARRAY)
-        show_story(cli, &cli->arena, answer);
+        print_event_summary(cli, &cli->arena, answer);
     for (uint32_t i = answer->type == VALUE_ARRAY ? answer->len : 0; i-- > 0;)
-        show_story(cli, &cli->arena, &answer->items[i]);
+        print_event_summary(cli, &cli->arena, &answer->items[i]);
 }
 
 int run_stories(struct cli *cli)
@@ -58,5 +57,5 @@ int run_stories(struct cli *cli)
         call_uint(&call, "id", id);
     else
         call_uint(&call, "limit", limit != NULL ? strtoull(limit, NULL, 10) : STORIES_SHOWN);
-    return cli_show(cli, &call, NULL, show_stories);
+    return cli_show(cli, &call, NULL, print_event_summaries);
 }

@@ -9,8 +9,8 @@
 
 #include "base/memory.h"
 
-/* Switch to the alternate screen, hide the cursor, and stop wrapping. A terminal that takes a
- * character for wider than we do then spoils one line, and does not scroll. */
+/* Switch to the alternate screen, hide the cursor, and stop wrapping. If the terminal draws a
+ * character wider than expected, that then spoils one line, and does not scroll the screen. */
 #define ENTER_FULL_SCREEN "\033[?1049h\033[?25l\033[?7l"
 #define LEAVE_FULL_SCREEN "\033[m\033[?7h\033[?25h\033[?1049l"
 
@@ -79,7 +79,7 @@ bool terminal_open(struct terminal *t, int in, int out)
     sigset_t set;
 
     *t = (struct terminal){.in = in, .out = out};
-    /* Started in the background, wait here: the modes are now those of the shell's line editor. */
+    /* A background job waits here: until then, the terminal modes are the shell's own. */
     if (tcdrain(in) != 0 || tcgetattr(in, &t->modes_before) != 0)
         return false;
     sigemptyset(&set);

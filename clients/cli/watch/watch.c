@@ -15,8 +15,8 @@ enum {
     PRINTED_ROWS = 200,    /* A printed page omits details only beyond this length. */
 };
 
-/* COMPAT(level 2): that release knows history.get, but not its `detail`. */
-static bool explain_old_node(struct cli *cli, uint32_t code)
+/* COMPAT(level 2): that release has history.get, but not its parameter `detail`. */
+static bool report_node_too_old_for_watch(struct cli *cli, uint32_t code)
 {
     if (code != ERROR_INVALID_FUNCTION && code != ERROR_INVALID_PARAMETER)
         return false;
@@ -28,19 +28,19 @@ static bool explain_old_node(struct cli *cli, uint32_t code)
 
 static int read_past_overview(struct cli *cli, const struct value **ret)
 {
-    int status = cli_read_past(cli, "overview", explain_old_node, ret);
+    int status = cli_read_past(cli, "overview", report_node_too_old_for_watch, ret);
 
     if (status == CLI_DONE && *ret != NULL && value_get(*ret, "verdict") == NULL)
-        return explain_old_node(cli, ERROR_INVALID_FUNCTION) ? CLI_FAILED : status;
+        return report_node_too_old_for_watch(cli, ERROR_INVALID_FUNCTION) ? CLI_FAILED : status;
     return status;
 }
 
-static int read_current(struct cli *cli, const char *method, const struct value **ret)
+static int query_local_replica(struct cli *cli, const char *method, const struct value **ret)
 {
     struct call call;
 
     call_init(&call, method, false);
-    call.explain = explain_old_node;
+    call.explain = report_node_too_old_for_watch;
     call_true(&call, "stale");
     return cli_call(cli, &call, NULL, &cli->arena, ret);
 }
@@ -89,13 +89,13 @@ int run_watch(struct cli *cli)
         status = read_past_overview(cli, &page.overview);
         return status == CLI_DONE && page.overview != NULL ? print_page(cli, &page) : status;
     }
-    (void)feed_seek_quorum(cli); /* The page reports a missing quorum. */
-    status = read_current(cli, "cluster.overview", &page.overview);
+    (void)connect_to_quorate_node(cli); /* The page reports a missing quorum. */
+    status = query_local_replica(cli, "cluster.overview", &page.overview);
     if (status != CLI_DONE)
         return status;
     if (can_run_interactively(cli) &&
         terminal_open(&terminal, fileno(cli->io->in), fileno(cli->io->out)))
         return watch_run_live(cli, &terminal, page.overview);
-    status = read_current(cli, "cluster.risk", &page.risk);
+    status = query_local_replica(cli, "cluster.risk", &page.risk);
     return status == CLI_DONE ? print_page(cli, &page) : status;
 }

@@ -79,7 +79,7 @@ static void tell_status(const struct why_run *s)
     for (uint32_t i = 0; i < locks.len; i++)
         fprintf(s->out, "  %s is locked %s.\n", text_field(s->a, &locks.items[i], "resource"),
                 text_lock(s->a, &locks.items[i]));
-    if (!why_is_stale(s))
+    if (!why_answer_lacks_quorum(s))
         tell_locked_dependents(s, s->group, &seen);
     if (value_get(s->group, "providers") != NULL)
         fprintf(s->out, "The group depends on %s.\n", text_providers(s->a, s->group));
@@ -153,13 +153,13 @@ static void tell_place(const struct why_run *s)
     why_print_cause(s, value_get(placement, "why"), "  ");
     if (former != NULL) {
         why_print_lease_expiry(s, former);
-        why_print_trouble(s, former);
+        why_print_node_problem(s, former);
     }
     if (!value_is_str(value_get(node, "state"), "Up"))
         fprintf(s->out, "  %s is %s%s.\n", owner, text_field(s->a, node, "state"),
                 text_for(s->a, node));
     if (former == NULL || strcmp(text_field(s->a, former, "name"), owner) != 0)
-        why_print_trouble(s, node);
+        why_print_node_problem(s, node);
     if (candidates != NULL && candidates->len > 0) {
         fputs("  Candidate nodes at that time:\n", s->out);
         show_candidates(s->cli, s->a, candidates, "    ");
@@ -184,7 +184,8 @@ static void tell_set(const struct why_run *s)
     const char *name = text_field(s->a, s->group, "name");
 
     fprintf(s->out, "group %s: %s%s; desired state %s\n\nCopies: %s\n", name,
-            why_is_stale(s) ? "was " : "", why_style_state(s, text_state(s->a, s->group, "state")),
+            why_answer_lacks_quorum(s) ? "was " : "",
+            why_style_state(s, text_state(s->a, s->group, "state")),
             text_persistent(s->a, s->group), text_copies(s->a, s->group));
     show_members(s->cli, s->a, s->group);
     tell_status(s);
@@ -212,9 +213,9 @@ static void tell_group(struct why_run *s)
     if (text_is_known(resource))
         tell_named(s, resource);
     fprintf(s->out, "group %s: %s%s on %s%s; desired state %s\n",
-            text_field(s->a, s->group, "name"), why_is_stale(s) ? "was " : "",
+            text_field(s->a, s->group, "name"), why_answer_lacks_quorum(s) ? "was " : "",
             why_style_state(s, state), text_field(s->a, s->group, "owner"),
-            why_is_stale(s) ? "" : text_for(s->a, s->group), wanted);
+            why_answer_lacks_quorum(s) ? "" : text_for(s->a, s->group), wanted);
     if (value_get(s->group, "set") != NULL)
         tell_membership(s);
     else
@@ -226,9 +227,9 @@ static void tell_group(struct why_run *s)
     tell_operation(s);
     tell_unmet(s);
     why_print_resources(s, resource);
-    if (!why_is_stale(s))
+    if (!why_answer_lacks_quorum(s))
         disk_guards_print(s->a, s->group, "\nDisk guards:\n", s->out);
-    why_print_next(s);
+    why_print_next_actions(s);
 }
 
 /* Split the operand, which is NAME or GROUP/RESOURCE. A group's NAME may itself contain a slash. */
@@ -276,7 +277,7 @@ int why_print(struct cli *cli, const char *kind, const char *name)
         return json_print_value(cli, s.answer);
     value_get_uint(s.answer, "now_ms", &s.now_ms);
     s.group = value_get_map(s.answer, "group");
-    s.is = why_is_stale(&s) ? "was" : "is";
+    s.is = why_answer_lacks_quorum(&s) ? "was" : "is";
     replica_print(cli, s.a, value_get_map(s.answer, "copy"), s.out);
     tell_modes(&s);
     if (value_get(s.group, "copies") != NULL)

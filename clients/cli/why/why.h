@@ -23,7 +23,7 @@ struct why_timer {
     const char *text;
 };
 
-/* The node's answer, and how it is printed. */
+/* The state of one `holdfast why`: the node's answer, and the output settings. */
 struct why_run {
     struct cli *cli;
     struct arena *a;
@@ -31,7 +31,7 @@ struct why_run {
     const struct value *answer;
     const struct value *group;
     uint64_t now_ms; /* The cluster's time. */
-    const char *is;  /* "is"; "was" without quorum: the state may have changed. */
+    const char *is;  /* The verb to print: "is", or "was" if there is no quorum. */
     bool no_logs;    /* Logs cannot be read: the node is silent, or refuses this user. */
     struct why_timer timers[TIMERS_MAX];
     unsigned timer_count;
@@ -39,28 +39,27 @@ struct why_run {
 
 /* Colour the name of a state. */
 const char *why_style_state(const struct why_run *s, const char *state);
-/* Report the cause and the command behind a change, with a full stop: " because a client asked for
- * a move,\n  recorded at ..., 3 s ago (Raft log index 42).\n" */
+/* Print the cause of a state change, and when it was recorded, with a full stop: " because a client
+ * asked for a move,\n recorded at ..., 3 s ago (Raft log index 42).\n" */
 void why_print_cause(const struct why_run *s, const struct value *why, const char *indent);
-/* Report which client last asked something of the group or node, if that is known. */
+/* Print which client made the last request for the group or node, if that is known. */
 void why_print_last_request(const struct why_run *s);
 /* Returns whether the answer comes from a node without quorum. */
-bool why_is_stale(const struct why_run *s);
+bool why_answer_lacks_quorum(const struct why_run *s);
 
-/* Report what happens to the group automatically, and when. */
-void why_print_next(struct why_run *s);
+/* Print what the cluster will do with the group next, and when. */
+void why_print_next_actions(struct why_run *s);
 
 /* Find the group's resource called `name`; NULL if there is none. */
 const struct value *why_find_resource(const struct why_run *s, const char *name);
 void why_print_resource(struct why_run *s, const struct value *r);
-/* Describe the resources that have a problem or failed lately, except the one called `but`. */
+/* Describe the resources that have a problem or failed lately, except the resource named `but`. */
 void why_print_resources(struct why_run *s, const char *but);
 
-/* Describe the node that was asked for. */
 void why_print_node(const struct why_run *s);
-/* Print one fact about a node, also for a group's explanation: the trouble that the node reports,
+/* Print one fact about a node, also for a group's explanation: the problem that the node reports,
  * why it lost its last lease, or why its services could outlive Holdfast. */
-void why_print_trouble(const struct why_run *s, const struct value *node);
+void why_print_node_problem(const struct why_run *s, const struct value *node);
 void why_print_lease_expiry(const struct why_run *s, const struct value *node);
 void why_print_double_run_risk(const struct why_run *s, const struct value *node);
 /* Explain why the group called `group` stays on `node`, if the drain of that node has failed. */

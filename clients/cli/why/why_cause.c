@@ -8,7 +8,6 @@ const char *why_style_state(const struct why_run *s, const char *state)
     return style_text(s->cli, s->a, style_of_state(state), state);
 }
 
-/* " because a client asked for a move,\n  recorded at ..., 3 s ago (Raft log index 42).\n" */
 void why_print_cause(const struct why_run *s, const struct value *why, const char *indent)
 {
     const char *cause = text_field(s->a, why, "cause_text");
@@ -30,7 +29,7 @@ void why_print_last_request(const struct why_run *s)
                 text_command(s->a, by));
 }
 
-bool why_is_stale(const struct why_run *s)
+bool why_answer_lacks_quorum(const struct why_run *s)
 {
     return replica_is_stale(value_get_map(s->answer, "copy"));
 }

@@ -26,7 +26,7 @@ static int compare_timers(const void *x, const void *y)
 }
 
 /* Add a timer for each quarantine that keeps a node, even the owner, from taking the group. */
-static void add_quarantine_timers(struct why_run *s)
+static void add_quarantine_end_times(struct why_run *s)
 {
     const struct value *nowhere = value_get_map(s->group, "nowhere");
     const struct value *candidates = value_get_array(nowhere, "candidates");
@@ -55,8 +55,8 @@ static void add_owner_timers(struct why_run *s)
                            "the wait for %s after a cold start of the cluster "
                            "(ClusterGroupWaitDelay) expires, and another node takes the group",
                            owner));
-    /* The group may only be queued, since few groups fail over at a time. COMPAT(level 2): older
-     * daemons have no such queue, and send no `awaits_owner`. */
+    /* The group may just be waiting in the failover queue: only a few fail over at a time.
+     * COMPAT(level 2): older daemons have no such queue, and send no `awaits_owner`. */
     bool in_turn =
         value_get(s->group, "awaits_owner") != NULL && !value_is_true(s->group, "awaits_owner");
     add_timer(s, s->group, "rescue_at_ms",
@@ -69,7 +69,7 @@ static void add_owner_timers(struct why_run *s)
                   s->a,
                   "the TerminateBudget of %s on %s expires, and another node may start the group",
                   text_field(s->a, s->group, "ending_resource"), owner));
-    add_quarantine_timers(s);
+    add_quarantine_end_times(s);
 }
 
 static const char *text_retry(const struct why_run *s, const struct value *r)
@@ -114,7 +114,7 @@ static void add_group_timers(struct why_run *s)
     }
 }
 
-/* Report which resources are pending: they go on when their handler has answered. */
+/* Print the resources that are starting or stopping, and their timeouts. Returns their number. */
 static unsigned print_pending_resources(const struct why_run *s)
 {
     unsigned count = 0;
@@ -137,8 +137,8 @@ static unsigned print_pending_resources(const struct why_run *s)
     return count;
 }
 
-/* Get the resource whose TerminateBudget is awaited. For a copy, that is its original. */
-static const char *resource_with_budget(const struct why_run *s)
+/* Get the name of the resource whose TerminateBudget delays the failover, without "@NODE". */
+static const char *get_resource_delaying_failover(const struct why_run *s)
 {
     const char *name = text_field(s->a, s->group, "ending_resource");
 
@@ -169,7 +169,7 @@ static unsigned print_fencing_wait(const struct why_run *s)
                 "--help`), or lower the budget: `holdfast resource set %s TerminateBudget=TIME`\n"
                 "    (never below the time that the resource needs to stop; for an agent or a "
                 "script, lower StopTimeout instead)\n",
-                owner, shell_operand(resource_with_budget(s)).text);
+                owner, shell_operand(get_resource_delaying_failover(s)).text);
     return waits;
 }
 
@@ -184,7 +184,7 @@ static unsigned print_blocked_stop(const struct why_run *s)
 }
 
 /* Returns whether to suggest `group online`. An operator who has removed the cause need not wait
- * for the next planned event. Do not suggest the command if that event would come before the
+ * for the next scheduled retry. Do not suggest the command if that retry would come before the
  * operator has typed it. */
 static bool should_suggest_online(const struct why_run *s)
 {
@@ -198,12 +198,12 @@ static bool should_suggest_online(const struct why_run *s)
            (s->timer_count == 0 || s->timers[0].at_ms > s->now_ms + SOON_MS);
 }
 
-void why_print_next(struct why_run *s)
+void why_print_next_actions(struct why_run *s)
 {
     const struct value *operation = value_get_map(s->group, "operation");
     unsigned printed = 0;
 
-    if (why_is_stale(s)) {
+    if (why_answer_lacks_quorum(s)) {
         fputs("\nWhat comes next:\n"
               "  nothing happens until quorum is restored: `holdfast cluster status --stale`\n",
               s->out);

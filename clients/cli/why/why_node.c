@@ -9,8 +9,8 @@
 #include "clients/cli/call/move_blockers.h"
 #include "clients/cli/output/output.h"
 
-/* "  n1 reports now: its disk is full: ..." */
-void why_print_trouble(const struct why_run *s, const struct value *node)
+/* Print the node's own report of a problem: "n1 reports now: its disk is full: ...". */
+void why_print_node_problem(const struct why_run *s, const struct value *node)
 {
     const char *trouble = text_field(s->a, node, "trouble");
 
@@ -30,7 +30,7 @@ static void print_replica_problems(const struct why_run *s, const struct value *
 
 /* Get when the node lost its lease: ", at 2026-01-31 12:00:00.123, 5 min ago". If only the time of
  * the node's explanation is known, the text is ", before ...". */
-static const char *lease_expiry_time(const struct why_run *s, const struct value *expiry)
+static const char *format_lease_expiry_time(const struct why_run *s, const struct value *expiry)
 {
     uint64_t down_ms = value_number(expiry, "down_ms");
     uint64_t reported_ms = value_number(value_get_map(expiry, "why"), "stamp_ms");
@@ -90,7 +90,7 @@ void why_print_double_run_risk(const struct why_run *s, const struct value *node
 
 /* Get a line for each thing that went wrong in the node's last fencing, as far as its events are
  * kept: "  a level of its fence devices failed: pdu: off: timeout\n". */
-static const char *fencing_failures(const struct why_run *s, const struct value *node)
+static const char *format_fencing_failures(const struct why_run *s, const struct value *node)
 {
     const char *lines = "";
 
@@ -140,7 +140,7 @@ static void print_fencing(const struct why_run *s, const struct value *node)
     if (why == NULL)
         return;
     fprintf(s->out, "\nFencing: %s,\n  %s.\n%s", text_field(s->a, why, "cause_text"),
-            text_command(s->a, why), fencing_failures(s, node));
+            text_command(s->a, why), format_fencing_failures(s, node));
     if (field_equals(node, "fencing", "failed"))
         print_fencing_failed(s, node);
 }
@@ -203,14 +203,14 @@ static void print_node_groups(const struct why_run *s)
 
 static bool drain_has_failed(const struct why_run *s, const struct value *node)
 {
-    return field_equals(node, "drain", "failed") && !why_is_stale(s);
+    return field_equals(node, "drain", "failed") && !why_answer_lacks_quorum(s);
 }
 
 void why_print_drain_blockers(const struct why_run *s, const struct value *node, const char *group)
 {
     const char *text, *remedy;
 
-    if (!drain_has_failed(s, node) || !blockers_of_drain(s->cli, group, &text, &remedy))
+    if (!drain_has_failed(s, node) || !explain_undrained_group(s->cli, group, &text, &remedy))
         return;
     fprintf(s->out, "\nThe drain of %s could not move %s. Currently: %s.\n",
             text_field(s->a, node, "name"), group, text);
@@ -241,15 +241,15 @@ void why_print_node(const struct why_run *s)
     const char *state = text_field(s->a, node, "state");
 
     fprintf(s->out, "node %s: %s%s%s\n\nThe node %s %s", text_field(s->a, node, "name"),
-            why_is_stale(s) ? "was " : "", why_style_state(s, state),
-            why_is_stale(s) ? "" : text_for(s->a, node), s->is, state);
+            why_answer_lacks_quorum(s) ? "was " : "", why_style_state(s, state),
+            why_answer_lacks_quorum(s) ? "" : text_for(s->a, node), s->is, state);
     why_print_cause(s, value_get(node, "why"), "  ");
     why_print_last_request(s);
-    why_print_trouble(s, node);
+    why_print_node_problem(s, node);
     print_replica_problems(s, node);
     if (value_get_map(node, "lapse") != NULL) {
         fprintf(s->out, "\nLast lease expiry%s:\n",
-                lease_expiry_time(s, value_get_map(node, "lapse")));
+                format_lease_expiry_time(s, value_get_map(node, "lapse")));
         why_print_lease_expiry(s, node);
     }
     print_node_status(s, node);

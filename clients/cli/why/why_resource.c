@@ -21,7 +21,7 @@ static const char *desired_state(const struct why_run *s, const struct value *re
 
 /* Returns whether the resource failed within the last day, even if it works again: an operator may
  * ask why it was down last night. */
-static bool has_failed_lately(const struct why_run *s, const struct value *r)
+static bool resource_failed_in_last_day(const struct why_run *s, const struct value *r)
 {
     const uint64_t lately_ms = UINT64_C(24) * 3600 * 1000;
     uint64_t stamp_ms = value_number(value_get(r, "verdict"), "stamp_ms");
@@ -29,7 +29,6 @@ static bool has_failed_lately(const struct why_run *s, const struct value *r)
     return stamp_ms != 0 && stamp_ms + lately_ms > s->now_ms;
 }
 
-/* Returns whether settings of the resource are not in force yet. */
 static bool has_pending_properties(const struct value *r)
 {
     const struct value *pending = value_get_map(r, "pending_properties");
@@ -37,18 +36,17 @@ static bool has_pending_properties(const struct value *r)
     return pending != NULL && pending->len > 0;
 }
 
-/* Returns whether a client has taken this resource offline while its group should be Online. */
-static bool is_kept_offline(const struct why_run *s, const struct value *r)
+static bool resource_was_taken_offline(const struct why_run *s, const struct value *r)
 {
     return strcmp(text_persistent(s->a, r), "Offline") == 0 &&
            strcmp(text_persistent(s->a, s->group), "Online") == 0;
 }
 
-static bool needs_explanation(const struct why_run *s, const struct value *r)
+static bool resource_needs_explanation(const struct why_run *s, const struct value *r)
 {
     return strcmp(text_state(s->a, r, "state"), desired_state(s, r)) != 0 ||
-           is_kept_offline(s, r) || value_is_true(r, "locked") || value_is_true(r, "maintenance") ||
-           text_is_known(text_field(s->a, r, "refused")) ||
+           resource_was_taken_offline(s, r) || value_is_true(r, "locked") ||
+           value_is_true(r, "maintenance") || text_is_known(text_field(s->a, r, "refused")) ||
            text_is_known(text_field(s->a, r, "type_missing_on")) ||
            value_has_str(value_get_array(r, "status"), "embedded-failure") ||
            has_pending_properties(r) || find_unstopped_resource(r) != NULL ||
@@ -56,7 +54,7 @@ static bool needs_explanation(const struct why_run *s, const struct value *r)
            text_is_known(text_field(s->a, r, "obstacle"));
 }
 
-/* "The resource failed before, on n1: disk is gone (1117 ERROR_IO_DEVICE)." */
+/* Print "The resource failed before, on n1: disk is gone (1117 ERROR_IO_DEVICE)." */
 static void print_former_failure(const struct why_run *s, const struct value *r)
 {
     const char *name = text_field(s->a, r, "name");
@@ -65,7 +63,7 @@ static void print_former_failure(const struct why_run *s, const struct value *r)
         const char *text = text_failure(s->a, f);
         if (!name_equal(text_field(s->a, f, "resource"), name) || text[0] == '\0')
             continue;
-        const char *node = text_field(s->a, f, "node"); /* No name: it is no longer a member. */
+        const char *node = text_field(s->a, f, "node"); /* An evicted node has no name. */
         fprintf(s->out,
                 "    The resource failed before%s%s: %s.\n"
                 "    ",
@@ -101,7 +99,7 @@ const struct value *why_find_resource(const struct why_run *s, const char *name)
     return NULL;
 }
 
-/* If a dependency is a cause, print "The resource depends on a, b: a is Failed." */
+/* If a dependency is not Online, print "The resource depends on a, b: a is Failed." */
 static void print_offline_providers(const struct why_run *s, const struct value *r)
 {
     const char *list = "";
@@ -117,7 +115,7 @@ static void print_offline_providers(const struct why_run *s, const struct value 
         fprintf(s->out, "    The resource depends on %s: %s.\n", text_needs(s->a, r), list);
 }
 
-/* "db: Failed for 12 s, desired state Online: disk is gone (1117 ERROR_IO_DEVICE)" */
+/* Print "db: Failed for 12 s, desired state Online: disk is gone (1117 ERROR_IO_DEVICE)". */
 static void print_resource_state(const struct why_run *s, const struct value *r)
 {
     const char *state = text_state(s->a, r, "state"), *desired = desired_state(s, r);
@@ -146,7 +144,7 @@ static void print_recent_output(struct why_run *s, const struct value *r)
     const struct value *logs;
     const char *text = "";
 
-    if (s->no_logs || why_is_stale(s))
+    if (s->no_logs || why_answer_lacks_quorum(s))
         return;
     s->cli->quiet = true;
     s->no_logs = cli_read_logs(s->cli, text_field(s->a, r, "name"), NULL, LINES_SHOWN, NULL, s->a,
@@ -162,12 +160,12 @@ static void print_recent_output(struct why_run *s, const struct value *r)
     }
 }
 
-static bool is_starting(const struct value *r)
+static bool resource_is_starting(const struct value *r)
 {
     return field_equals(r, "state", "OnlinePending") && !value_is_true(r, "waits_turn");
 }
 
-static void print_readiness(const struct why_run *s, const struct value *r)
+static void print_readiness_condition(const struct why_run *s, const struct value *r)
 {
     static const struct {
         const char *property, *condition;
@@ -191,8 +189,7 @@ static void print_readiness(const struct why_run *s, const struct value *r)
     }
 }
 
-/* Warn if the resource's node is down, and may still be running or stopping the resource. */
-static void print_may_still_run(const struct why_run *s, const struct value *r)
+static void warn_if_resource_may_still_run(const struct why_run *s, const struct value *r)
 {
     uint64_t until_ms = value_number(r, "ending_at_ms");
 
@@ -204,7 +201,6 @@ static void print_may_still_run(const struct why_run *s, const struct value *r)
                 text_field(s->a, s->group, "owner"));
 }
 
-/* Report if the resource stayed online, has shut itself down, or cannot be terminated. */
 static void print_stop_problems(const struct why_run *s, const struct value *r)
 {
     const char *name = text_field(s->a, r, "name"), *failure = text_failure(s->a, r);
@@ -225,7 +221,7 @@ static void print_stop_problems(const struct why_run *s, const struct value *r)
         fprintf(s->out,
                 "    The resource is being stopped on %s, and %s.\n"
                 "    It cannot start anywhere until it has stopped. To fix: %s.\n",
-                owner, obstacle, text_obstacle_remedy(s->a, name, owner));
+                owner, obstacle, text_failed_stop_remedy(s->a, name, owner));
 }
 
 static void print_refused_nodes(const struct why_run *s, const struct value *r)
@@ -242,8 +238,8 @@ static void print_refused_nodes(const struct why_run *s, const struct value *r)
         fputs("    A start is still tried there if no other node is left to take the group.\n",
               s->out);
     fprintf(s->out, "    To fix: %s.\n",
-            blockers_refusal_remedy(s->a, text_field(s->a, s->group, "name"),
-                                    text_field(s->a, r, "name"), refused));
+            format_failed_start_remedy(s->a, text_field(s->a, s->group, "name"),
+                                       text_field(s->a, r, "name"), refused));
 }
 
 static void print_locks(const struct why_run *s, const struct value *r)
@@ -267,7 +263,7 @@ void why_print_resource(struct why_run *s, const struct value *r)
 
     print_resource_state(s, r);
     print_stop_problems(s, r);
-    if (is_kept_offline(s, r) && !resource_stopped_itself(r))
+    if (resource_was_taken_offline(s, r) && !resource_stopped_itself(r))
         fprintf(s->out,
                 "    The resource was taken offline on request: `holdfast resource online %s` "
                 "starts it again.\n",
@@ -277,11 +273,11 @@ void why_print_resource(struct why_run *s, const struct value *r)
                 text_field(s->a, r, "unused"));
     if (text_is_known(text_field(s->a, r, "role_text")))
         fprintf(s->out, "    Role: %s.\n", text_field(s->a, r, "role_text"));
-    print_may_still_run(s, r);
+    warn_if_resource_may_still_run(s, r);
     print_recovery_action(s, r);
-    if (is_starting(r))
-        print_readiness(s, r);
-    if (is_starting(r) || field_equals(r, "state", "Failed") ||
+    if (resource_is_starting(r))
+        print_readiness_condition(s, r);
+    if (resource_is_starting(r) || field_equals(r, "state", "Failed") ||
         text_is_known(text_field(s->a, r, "obstacle")))
         print_recent_output(s, r);
     if (strcmp(desired_state(s, r), "Online") == 0 && !field_equals(r, "state", "Online"))
@@ -304,17 +300,17 @@ void why_print_resource(struct why_run *s, const struct value *r)
                 text_field(s->a, r, "type_missing_on"), text_field(s->a, r, "type"));
 }
 
-/* Describe the resources that are in an unusual state now. If `past`, describe instead those
- * that are back to normal but failed within the last day. Leave out the one called `but`. Returns
- * how many there are. */
+/* Describe the resources that are in an unusual state now. If `past`, describe instead those that
+ * are back to normal but failed within the last day. Leave out the resource named `but`. Returns
+ * the number of resources described. */
 static unsigned print_resource_section(struct why_run *s, const char *but, bool past)
 {
     unsigned printed = 0;
 
     VALUE_EACH (r, value_get(s->group, "resources")) {
-        bool now = needs_explanation(s, r);
+        bool now = resource_needs_explanation(s, r);
         if (name_equal(text_field(s->a, r, "name"), but) ||
-            (past ? now || !has_failed_lately(s, r) : !now))
+            (past ? now || !resource_failed_in_last_day(s, r) : !now))
             continue;
         if (printed++ == 0)
             fputs(past ? "\nResources that failed in the last day, and have recovered:\n"
@@ -338,7 +334,7 @@ void why_print_resources(struct why_run *s, const char *but)
     else
         fprintf(s->out, "\nThe group's %s %s in the desired state.\n",
                 count == 1 ? "resource" : arena_printf(s->a, "%u resources", count),
-                count == 1        ? s->is
-                : why_is_stale(s) ? "were"
-                                  : "are");
+                count == 1                   ? s->is
+                : why_answer_lacks_quorum(s) ? "were"
+                                             : "are");
 }

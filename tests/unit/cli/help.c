@@ -30,7 +30,7 @@ Test(help, every_option_of_every_command_is_explained_in_sentences)
 {
     for (const struct command *c = commands; c < commands + command_count; c++) {
         for (unsigned id = 0; id < OPTION_COUNT; id++) {
-            const char *help = option_help(c, (enum option_id)id);
+            const char *help = option_help_text(c, (enum option_id)id);
 
             if (!option_specs[id].everywhere && !options_have(c->options, id))
                 continue;

@@ -82,7 +82,7 @@ static struct page large(void)
 static const char *shown(struct screen *s, const struct page *p)
 {
     struct arena a = {0};
-    struct sheet frame = screen_frame(s, p, &a);
+    struct sheet frame = screen_render_frame(s, p, &a);
     struct bytes all = BYTES_INIT;
 
     cr_assert_eq(frame.count, s->rows);
