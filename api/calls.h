@@ -13,23 +13,24 @@
 
 /* The permission that a call needs. cluster_access() says who has which (groupmgr/access.h). */
 enum right {
-    RIGHT_NONE, /* Every caller that can connect. The handler decides what to reveal. */
+    RIGHT_NONE, /* Every caller. The handler decides what to reveal. */
     RIGHT_READ,
-    RIGHT_OPERATE, /* Starts, stops and moves what is defined, and changes no definition. */
+    RIGHT_OPERATE, /* May start, stop and move objects, but not change their definitions. */
     RIGHT_FULL,
     RIGHT_DIRECT, /* Full access, but not through holdfast-web. */
-    RIGHT_WEB,    /* The user of holdfast-web, and those of RIGHT_LOCAL. */
+    RIGHT_WEB,    /* The system user of holdfast-web, and callers with RIGHT_LOCAL. */
     RIGHT_LOCAL,  /* Root and the daemon's user, on the Unix socket. */
     /* Calls between nodes. In a secured cluster, no access that a user has gives any of them. */
-    RIGHT_STRANGER, /* A caller that says which node it is, or wants to be. In an open cluster it
-                     * needs full access. In a secured one it needs a key that is no user's, and
-                     * the handler must check that key: keyring_check_peer(), or an invitation. */
-    RIGHT_KNOWN,    /* A node whose peer.hello was accepted. */
-    RIGHT_MEMBER,   /* A known node whose build and settings fit: peer_incompatibility(). */
+    /* A caller that claims to be a node, or wants to join as a node. In an open cluster the caller
+     * needs full access. In a secured cluster it needs a key that belongs to no user, and the
+     * handler must check that key: keyring_check_peer(), or an invitation. */
+    RIGHT_STRANGER,
+    RIGHT_KNOWN,  /* A node whose peer.hello was accepted. */
+    RIGHT_MEMBER, /* An accepted node with compatible build and settings: peer_incompatibility(). */
 };
 
 enum param_type {
-    PARAM_END, /* After the last parameter of a call. */
+    PARAM_END, /* Terminates the parameter list of a call. */
     PARAM_BOOL,
     PARAM_INTEGER, /* The handler checks its range. */
     PARAM_TEXT,
@@ -43,8 +44,8 @@ enum param_type {
 struct param {
     const char *name;
     enum param_type type;
-    /* UNUSED: the call ignores it. COMPAT(level 2): old clients may send it, and messages do not
-     * mention it. */
+    /* An UNUSED parameter is ignored. COMPAT(level 2): old clients may send such a parameter; error
+     * messages do not list it. */
     enum { OPTIONAL, REQUIRED, UNUSED } need;
 };
 
@@ -53,22 +54,22 @@ enum { PARAMS_MAX = 20 };
 struct method {
     const char *name;
     enum right right;
-    enum { READS, CHANGES, TELLS } does; /* TELLS: it is a notification. */
+    enum { READS, CHANGES, TELLS } does; /* TELLS: a notification, without a reply. */
     struct param params[PARAMS_MAX + 1];
-    /* The call becomes a command: it is applied once, and whatif.run can simulate it. */
+    /* The API call becomes a replicated command: applied once, and usable in whatif.run. */
     bool is_command;
     enum command_kind command;
     bool is_served; /* False: the call exists only as a step of whatif.run. */
-    /* The answer is about the caller's own permissions. Users of holdfast-web may ask for it. */
+    /* The reply describes the caller's own permissions, so web users may make the call. */
     bool describes_caller;
 };
 
-/* Get the row at `index`, or NULL after the last one. */
+/* Get the API method at `index` of the table, or NULL after the last method. */
 const struct method *method_at(size_t index);
 size_t method_index(const struct method *m);
-/* Get the row of a request (of a notification if `tells`), or NULL. */
+/* Find an API method by name (a notification if `tells`); NULL if there is none. */
 const struct method *method_find(const char *name, bool tells);
-/* Return whether this is a call between nodes. Later versions may send more parameters with it. */
+/* Return whether nodes call `m` on each other. Later versions may add parameters to such calls. */
 bool method_is_internal(const struct method *m);
 
 /* Parameters that clients may send with every call, even where they have no effect. Ends with
@@ -86,7 +87,6 @@ enum { PARAMS_FAULT_BYTES = 400 };
  * is nil counts as missing. */
 uint32_t method_check(const struct method *m, const struct value *params, const char *beside,
                       char fault[PARAMS_FAULT_BYTES]);
-/* Return whether parameter `key` is present and not nil. */
 bool param_is_given(const struct value *params, const char *key);
 
 #endif

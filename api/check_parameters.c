@@ -19,20 +19,20 @@ const char *param_type_text(enum param_type type)
     return texts[type];
 }
 
-static bool is_text(const struct value *v)
+static bool is_nul_free_string(const struct value *v)
 {
     return v->type == VALUE_STR && strlen(v->str) == v->len;
 }
 
-static bool all_items_are_texts(const struct value *v)
+static bool all_items_are_strings(const struct value *v)
 {
     for (uint32_t i = 0; i < v->len; i++)
-        if (!is_text(&v->items[i]))
+        if (!is_nul_free_string(&v->items[i]))
             return false;
     return true;
 }
 
-static bool has_type(const struct value *v, enum param_type type)
+static bool value_has_param_type(const struct value *v, enum param_type type)
 {
     /* Some languages do not distinguish an empty list from an empty map. */
     bool is_empty = (v->type == VALUE_ARRAY || v->type == VALUE_MAP) && v->len == 0;
@@ -43,13 +43,13 @@ static bool has_type(const struct value *v, enum param_type type)
     case PARAM_INTEGER:
         return v->type == VALUE_UINT || v->type == VALUE_INT;
     case PARAM_TEXT:
-        return is_text(v);
+        return is_nul_free_string(v);
     case PARAM_NAME:
-        return is_text(v) && v->len <= NAME_BYTES_MAX && name_is_valid(v->str);
+        return is_nul_free_string(v) && v->len <= NAME_BYTES_MAX && name_is_valid(v->str);
     case PARAM_BYTES:
         return v->type == VALUE_BIN;
     case PARAM_TEXTS:
-        return is_empty || (v->type == VALUE_ARRAY && all_items_are_texts(v));
+        return is_empty || (v->type == VALUE_ARRAY && all_items_are_strings(v));
     case PARAM_LIST:
         return is_empty || v->type == VALUE_ARRAY;
     case PARAM_MAP:
@@ -93,7 +93,7 @@ static uint32_t refuse_unknown_param(const struct method *m, const struct value 
 static uint32_t check_param_value(const struct method *m, const struct param *p,
                                   const struct value *v, char *fault)
 {
-    if (v->type == VALUE_NIL || p->need == UNUSED || has_type(v, p->type))
+    if (v->type == VALUE_NIL || p->need == UNUSED || value_has_param_type(v, p->type))
         return 0;
     snprintf(fault, PARAMS_FAULT_BYTES, "the parameter `%s` of %s must be %s", p->name, m->name,
              param_type_text(p->type));

@@ -6,8 +6,8 @@
 
 #include "groupmgr/registry.h"
 
-/* Get the parameter at `position` of an array; NULL: the call has fewer. */
-static const struct param *param_at(const struct method *m, uint32_t position)
+/* Get the method's parameter at `position`, skipping UNUSED ones; NULL if there are fewer. */
+static const struct param *param_at_position(const struct method *m, uint32_t position)
 {
     for (const struct param *p = m->params; p->type != PARAM_END; p++)
         if (p->need != UNUSED && position-- == 0)
@@ -15,7 +15,7 @@ static const struct param *param_at(const struct method *m, uint32_t position)
     return NULL;
 }
 
-static bool takes_bytes(const struct method *m, const struct value *key)
+static bool param_takes_bytes(const struct method *m, const struct value *key)
 {
     for (const struct param *p = m->params; p->type != PARAM_END; p++)
         if (p->type == PARAM_BYTES && value_is_str(key, p->name))
@@ -23,8 +23,8 @@ static bool takes_bytes(const struct method *m, const struct value *key)
     return false;
 }
 
-/* Copy a step of registry.write, with a string in `data` as bytes. */
-static struct value step_with_bytes(const struct value *step, struct arena *a)
+/* Copy one step of a registry.write call, converting a string in its `data` field to bytes. */
+static struct value convert_registry_step_data(const struct value *step, struct arena *a)
 {
     if (step->type != VALUE_MAP || step->len == 0)
         return *step;
@@ -38,27 +38,27 @@ static struct value step_with_bytes(const struct value *step, struct arena *a)
     return (struct value){.type = VALUE_MAP, .len = step->len, .pairs = pairs};
 }
 
-static struct value steps_with_bytes(const struct value *steps, struct arena *a)
+static struct value convert_registry_steps(const struct value *steps, struct arena *a)
 {
-    /* build_registry_write() refuses a longer list, which is not worth a copy. */
+    /* build_registry_write() refuses a list of too many steps, so do not copy such a list. */
     if (steps->type != VALUE_ARRAY || steps->len == 0 || steps->len > REGISTRY_STEPS_MAX)
         return *steps;
     struct value *items = arena_alloc(a, steps->len * sizeof *items);
 
     for (uint32_t i = 0; i < steps->len; i++)
-        items[i] = step_with_bytes(&steps->items[i], a);
+        items[i] = convert_registry_step_data(&steps->items[i], a);
     return (struct value){.type = VALUE_ARRAY, .len = steps->len, .items = items};
 }
 
 /* Convert a string to bytes where the call expects bytes. Libraries for the old MessagePack format
  * have one type for both, which decodes as a string. */
-static struct value_pair pair_with_bytes(const struct method *m, struct value key,
-                                         struct value value, struct arena *a)
+static struct value_pair convert_string_to_bytes(const struct method *m, struct value key,
+                                                 struct value value, struct arena *a)
 {
-    if (value.type == VALUE_STR && takes_bytes(m, &key))
+    if (value.type == VALUE_STR && param_takes_bytes(m, &key))
         value.type = VALUE_BIN;
     else if (strcmp(m->name, "registry.write") == 0 && value_is_str(&key, "steps"))
-        value = steps_with_bytes(&value, a);
+        value = convert_registry_steps(&value, a);
     return (struct value_pair){key, value};
 }
 
@@ -68,12 +68,12 @@ static struct value convert_named_params(const struct method *m, const struct va
     struct value_pair *pairs = map->len > 0 ? arena_alloc(a, map->len * sizeof *pairs) : NULL;
 
     for (uint32_t i = 0; i < map->len; i++)
-        pairs[i] = pair_with_bytes(m, map->pairs[i].key, map->pairs[i].value, a);
+        pairs[i] = convert_string_to_bytes(m, map->pairs[i].key, map->pairs[i].value, a);
     return (struct value){.type = VALUE_MAP, .len = map->len, .pairs = pairs};
 }
 
-/* Returns false if `array` has a value beyond the last parameter. A nil may stand there: some
- * clients send `[nil]` for no parameters. */
+/* Returns false if `array` has more values than the method has parameters. Extra nils are allowed:
+ * some clients send `[nil]` for no parameters. */
 static bool convert_positional_params(const struct method *m, const struct value *array,
                                       struct arena *a, struct value *ret)
 {
@@ -83,11 +83,11 @@ static bool convert_positional_params(const struct method *m, const struct value
     for (uint32_t i = 0; i < array->len; i++) {
         if (array->items[i].type == VALUE_NIL)
             continue;
-        const struct param *p = param_at(m, i);
+        const struct param *p = param_at_position(m, i);
         if (p == NULL)
             return false;
         struct value key = {.type = VALUE_STR, .len = (uint32_t)strlen(p->name), .str = p->name};
-        pairs[count++] = pair_with_bytes(m, key, array->items[i], a);
+        pairs[count++] = convert_string_to_bytes(m, key, array->items[i], a);
     }
     *ret = (struct value){.type = VALUE_MAP, .len = count, .pairs = pairs};
     return true;
@@ -117,8 +117,8 @@ void positional_explain(const struct method *m, char fault[PARAMS_FAULT_BYTES])
     }
     size_t len = (size_t)snprintf(fault, PARAMS_FAULT_BYTES,
                                   "too many parameters for %s; by position it takes:%s", m->name,
-                                  param_at(m, 0) == NULL ? " none" : "");
-    for (uint32_t i = 0; (p = param_at(m, i)) != NULL; i++) {
+                                  param_at_position(m, 0) == NULL ? " none" : "");
+    for (uint32_t i = 0; (p = param_at_position(m, i)) != NULL; i++) {
         len += (size_t)snprintf(fault + len, PARAMS_FAULT_BYTES - len, " %s", p->name);
         assert(len < PARAMS_FAULT_BYTES);
     }

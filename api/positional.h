@@ -12,11 +12,12 @@
 #include "api/calls.h"
 #include "base/value.h"
 
-/* Get the map that the array `params` stands for. It lives in `a`, and borrows from `params`.
- * Returns `params` itself if that is no array, or an array that `m` does not take. */
+/* Convert the parameter array `params` to a map, allocated in the arena `a` and borrowing from
+ * `params`. Returns `params` itself if it is no array, or an array that method `m` does not
+ * accept. */
 const struct value *positional_to_map(const struct method *m, const struct value *params,
                                       struct arena *a);
-/* Say why positional_to_map() has left an array for `m` as it was. */
+/* Write the reason why positional_to_map() could not convert the parameters of method `m`. */
 void positional_explain(const struct method *m, char fault[PARAMS_FAULT_BYTES]);
 
 #endif

@@ -1,12 +1,12 @@
-/* Where `holdfast cluster roll` keeps its progress in the registry. The daemon shows it. */
+/* The registry key in which `holdfast cluster roll` stores its progress, for the daemon to show. */
 #ifndef HOLDFAST_API_ROLL_H
 #define HOLDFAST_API_ROLL_H
 
 #define ROLL_KEY "Holdfast"
 #define ROLL_RECORD "Roll" /* JSON, as a string of the registry. */
-/* The process that runs the roll rewrites this value, which updates the time of the key. That
- * distinguishes a long step from a process that was killed. It allows nobody to take the roll
- * over. */
+/* The process that runs a rolling restart rewrites this registry value, which updates the key's
+ * write time. Readers can so distinguish a long step from a killed process. A missing heartbeat
+ * does not allow another process to take over. */
 #define ROLL_HEARTBEAT "RollHeartbeat"
 
 enum {

@@ -1,4 +1,4 @@
-/* What `holdfast cluster witness` and the daemon must agree on. */
+/* Constants of the disk witness, shared by `holdfast cluster witness` and the daemon. */
 #ifndef HOLDFAST_API_WITNESS_H
 #define HOLDFAST_API_WITNESS_H
 

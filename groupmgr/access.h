@@ -21,30 +21,30 @@ struct cluster;
 enum {
     ACCESS_ENTRIES_MAX = 1024,
     INVITATIONS_MAX = 256,
-    INVITATION_VALID_S = 3 * 3600, /* Unless the inviter says otherwise. */
+    INVITATION_VALID_S = 3 * 3600, /* Default; the inviter may choose another. */
     INVITATION_VALID_S_MAX = 30 * 86400,
     USER_NAME_BYTES_MAX = 64,
-    AUTHOR_GIDS_MAX = 1024, /* A command of an author beyond one of these two limits is refused. */
+    AUTHOR_GIDS_MAX = 1024, /* A command whose author exceeds either limit is refused. */
     AUTHOR_SUBJECT_BYTES_MAX = 1024,
     NODE_KEYS_MAX = 2, /* A node has two keys while it changes its key. */
 };
 
-/* Each level includes those before it. Only web users can have ACCESS_OPERATE. */
+/* Each access level includes the lower levels. Only web users can have ACCESS_OPERATE. */
 enum access { ACCESS_NONE, ACCESS_READ, ACCESS_OPERATE, ACCESS_FULL };
 
-/* Values of the cluster's property JoinSecret: what the cluster secret admits. */
+/* Values of the cluster property JoinSecret: when a node may join with the cluster secret. */
 enum join_secret { JOIN_SECRET_FOUNDING, JOIN_SECRET_ALWAYS };
 
 /* ------------------------------------------------------------------ authors */
 
 enum author_kind {
-    AUTHOR_CLUSTER, /* The cluster itself; also every command of a level below ACCESS_LEVEL. */
+    AUTHOR_CLUSTER, /* The cluster itself; below ACCESS_LEVEL, the author of every command. */
     AUTHOR_ROOT,    /* Root or the daemon's user, on a member's Unix socket. Never refused. */
     AUTHOR_UNIX,    /* Another user on a member's Unix socket. */
     AUTHOR_KEY,     /* A caller on TLS, with or without a key. */
     AUTHOR_PLAIN,   /* A caller on TCP without TLS. */
     AUTHOR_GUEST,   /* A caller that has proved an invitation or the cluster secret. */
-    AUTHOR_WEB,     /* The user of holdfast-web, for itself: reads, and writes the registry. */
+    AUTHOR_WEB,     /* holdfast-web's own system user: may read, and write the registry. */
     /* Web users, as holdfast-web has authenticated them. */
     AUTHOR_ACCOUNT,     /* By the password of an account. */
     AUTHOR_TOKEN,       /* By a token; `key` is its digest. */
@@ -54,11 +54,11 @@ enum author_kind {
 };
 const char *author_kind_name(enum author_kind kind); /* "root", "unix", "key", ... */
 
-/* A caller, as the node that it called has authenticated it. Pointers are borrowed. */
+/* A caller's identity, as authenticated by the node that got the call. Pointers are borrowed. */
 struct author {
     enum author_kind kind;
     uint32_t node;        /* The node that was called. */
-    const char *address;  /* From where the caller came; NULL: through the Unix socket. */
+    const char *address;  /* The caller's address; NULL on the Unix socket. */
     uint32_t uid;         /* AUTHOR_ROOT, AUTHOR_UNIX, AUTHOR_WEB, AUTHOR_ACCOUNT. */
     const uint32_t *gids; /* AUTHOR_UNIX, AUTHOR_ACCOUNT. */
     unsigned gid_count;
@@ -66,7 +66,7 @@ struct author {
     const char *subject; /* Subject of `key`, as certified by a CA; else NULL. */
     /* Only of web users. */
     const char *account; /* AUTHOR_ACCOUNT: its name. */
-    enum access role;    /* Given by holdfast-web, beside what the list grants. */
+    enum access role;    /* Role from holdfast-web, in addition to the access list's grants. */
     bool operates;       /* In a command: the call needs only ACCESS_OPERATE. */
 };
 
@@ -78,14 +78,14 @@ static inline bool author_is_web_user(const struct author *who)
 /* Return whether the access of `who` is independent of the access list. */
 bool author_bypasses_access_list(const struct author *who);
 
-/* Get what `who` may do. cluster_apply() asks the same of each command's author, so a call that is
- * in flight when its caller loses the permission is refused with ERROR_ACCESS_DENIED. */
+/* Get the access level of the caller `who`. cluster_apply() checks each command's author again, so
+ * a call in flight is refused with ERROR_ACCESS_DENIED if its caller loses the permission. */
 enum access cluster_access(const struct cluster *c, const struct author *who);
 enum access cluster_access_if_secured(const struct cluster *c, const struct author *who);
-/* Return whether an entry denies `who` all access, even to lock its own resource. */
+/* Return whether the access list denies `who` everything, even locking its own resource. */
 bool author_is_denied(const struct cluster *c, const struct author *who);
 
-/* In an authorship, a guest's name is followed by this text, its inviter and ")". */
+/* An invited caller is recorded as its name, this text, the inviter's name and ")". */
 #define AUTHOR_INVITED_BY " (invited by "
 
 struct author_text {
@@ -103,14 +103,14 @@ struct author_text author_refusal(const struct cluster *c, const struct author *
 
 struct access_entry {
     char *name;        /* "ops" (a user), "uid:1000", "gid:27", "subject:CN=ops", "token:ci". */
-    struct key_id key; /* Of a user; the digest of a token. */
+    struct key_id key; /* A user's key, or the digest of an API token. */
     enum access granted;
     bool denied;
-    char *by; /* The name of the author who made the grant or the invitation; or NULL. */
+    char *by; /* Name of the user who granted the access or invited; or NULL. */
 };
 
-/* A grant sets the level, up or down. A grant to a denied name is refused: only ACCESS_UNDENY,
- * which keeps the grant and the key, and ACCESS_REMOVE lift a denial. */
+/* A grant sets the access level, up or down. A grant to a denied name is refused: only
+ * ACCESS_UNDENY, which keeps the grant and the key, and ACCESS_REMOVE lift a denial. */
 enum access_change {
     ACCESS_GRANT_READ = 1,
     ACCESS_GRANT_FULL,
@@ -121,21 +121,20 @@ enum access_change {
 };
 
 bool cluster_is_secured(const struct cluster *c);
-/* Return whether an administrator has ever opened the cluster again. From then on the cluster's own
- * COMMAND_CLUSTER_SECURE is refused. */
+/* Return whether an administrator has ever switched the cluster from secured back to open. From
+ * then on the cluster cannot secure itself automatically (COMMAND_CLUSTER_SECURE). */
 bool cluster_was_opened(const struct cluster *c);
-/* Walk the entries by name. Start with NULL; NULL is the end. They are the items of one array. */
+/* Iterate over the access entries (one array) by name. Start with NULL; NULL is the end. */
 const struct access_entry *cluster_next_access_entry(const struct cluster *c,
                                                      const struct access_entry *after);
-/* Find an access entry by name; NULL: there is none. */
 const struct access_entry *cluster_access_entry(const struct cluster *c, const char *name);
 const struct access_entry *cluster_user_with_key(const struct cluster *c, const struct key_id *key);
-/* Call `visit` for each entry that names `who`: its key, subject, uid, or one of its groups. */
+/* Call `visit` for each access entry that matches the key, subject, uid or a gid of `who`. */
 typedef void (*access_entry_callback)(const struct access_entry *e, void *data);
 void cluster_for_each_author_entry(const struct cluster *c, const struct author *who,
                                    access_entry_callback visit, void *data);
-/* Get the index of the last command that changed an entry, a key of a node, or whether the cluster
- * is secured; 0: none has. As in a fencing token, the number of recoveries is in the high bits. */
+/* Get the log index of the last command that changed an access entry, a node's key, or whether the
+ * cluster is secured; 0: none. As in a fencing token, the high bits count recoveries. */
 uint64_t cluster_access_index(const struct cluster *c);
 
 /* ------------------------------------------------------------ keys of nodes */
@@ -149,7 +148,7 @@ struct node_keys {
 };
 
 const struct node_keys *cluster_node_keys(const struct cluster *c, uint32_t node); /* Or NULL. */
-/* Walk by node id. Start with NULL; NULL is the end. */
+/* Iterate over the nodes' keys by node id. Start with NULL; NULL is the end. */
 const struct node_keys *cluster_next_node_keys(const struct cluster *c,
                                                const struct node_keys *after);
 
@@ -162,28 +161,28 @@ struct invitation_id {
 };
 bool invitation_id_is_none(const struct invitation_id *id);
 
-/* The state's part of a token (net/auth/proof.h). It is not enough to join with. */
+/* The stored part of an invitation token (net/auth/proof.h); not enough to join the cluster. */
 struct invitation_secrets {
-    uint8_t guest_digest[32]; /* Digest of what the guest must show. */
-    uint8_t member_key[32];   /* With this, a member proves to the guest that it is one. */
+    uint8_t guest_digest[32]; /* Digest of the secret that the invited caller must present. */
+    uint8_t member_key[32];   /* Key with which a member proves itself to the invited caller. */
 };
 
 struct invitation {
     struct invitation_id id;
-    char *name; /* The only name that the guest may have. */
+    char *name; /* The only name that the invited node or user may take. */
     enum invitation_role role;
     struct invitation_secrets secrets;
     uint64_t until_ms;     /* On the clock of cluster_call_ms(). */
-    struct key_id used_by; /* Only this key may use it again: its answer may have been lost. */
-    struct author by;      /* The inviter. Losing full access revokes the invitation. */
-    char *by_name;         /* The inviter's name at that time: its key may be unlisted by now. */
+    struct key_id used_by; /* Only this key may reuse the invitation, after a lost reply. */
+    struct author by;      /* The inviter, whose loss of full access revokes the invitation. */
+    char *by_name;         /* The inviter's name when inviting; the key may be gone since. */
 };
 
 /* A name has at most one open invitation as a user, and one as a node: a new one revokes the old
  * one. Used and expired invitations are kept for a while, so that a refusal can say which it is. */
 const struct invitation *cluster_invitation(const struct cluster *c,
                                             const struct invitation_id *id); /* Or NULL. */
-/* Walk in order of creation. Start with NULL; NULL is the end. */
+/* Iterate over the invitations in order of creation. Start with NULL; NULL is the end. */
 const struct invitation *cluster_next_invitation(const struct cluster *c,
                                                  const struct invitation *after);
 

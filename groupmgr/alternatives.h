@@ -22,24 +22,24 @@ enum fit {
 
 enum fit resource_fit_on(const struct resource *r, const struct node *n);
 bool resource_is_alternative(const struct resource *r);
-/* Return whether `r` is an alternative that does not fit `n`. */
+/* Return whether `r` is a provider in an "or" dependency that cannot run on node `n`. */
 bool resource_is_unused_on(const struct resource *r, const struct node *n);
-/* Return whether `r` stays Offline because it does not fit the owner of its group. */
+/* Return whether `r` stays Offline as an "or" provider that cannot run on its group's owner. */
 bool resource_is_unused(const struct resource *r);
 
 bool group_has_alternatives(const struct group *g);
-/* Get the position of the first resource of `g` that is no alternative, and for which too few
- * alternatives fit `n`; resource_count if there is none. */
-unsigned group_first_without_alternative(const struct group *g, const struct node *n);
-/* Return whether a resource that is desired online would wait on `n` for alternatives that were
- * taken offline. */
+/* Get the position of the first required resource of `g` whose "or" dependency cannot be satisfied
+ * on node `n`; resource_count if there is none. */
+unsigned first_resource_lacking_provider(const struct group *g, const struct node *n);
+/* Return whether a resource that should be online would wait on node `n` for providers in an "or"
+ * dependency that were taken offline. */
 bool group_lacks_desired_alternative(const struct group *g, const struct node *n);
-/* Return whether the possible owners and the alternatives of `g` allow `n`. */
+/* Return whether the possible owners and the "or" dependencies of `g` allow node `n`. */
 bool group_is_allowed_on(const struct group *g, const struct node *n);
 
-/* For the state machine: schedule a recheck of `g`, or of all groups, because an alternative may
- * fit other nodes now. */
-void alternatives_review_group(struct cluster *c, const struct group *g, enum cause cause);
-void alternatives_review(struct cluster *c, enum cause cause);
+/* For the state machine: schedule a recheck of `g`, or of all groups, because the nodes on which a
+ * provider in an "or" dependency can run may have changed. */
+void recheck_group_alternatives(struct cluster *c, const struct group *g, enum cause cause);
+void recheck_all_alternatives(struct cluster *c, enum cause cause);
 
 #endif

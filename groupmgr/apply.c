@@ -49,7 +49,7 @@ static void timer_due(struct cluster *c, struct timer *t)
 {
     switch (t->kind) {
     case TIMER_FORMING:
-        cold_start_wait_due(c);
+        cold_start_on_wait_expired(c);
         break;
     case TIMER_PROBES:
         cluster_maintenance_end(c);
@@ -73,10 +73,10 @@ static void timer_due(struct cluster *c, struct timer *t)
         retry_due(c, t->record);
         break;
     case TIMER_UNMET:
-        requirements_due(c, t->record);
+        on_condition_delay_expired(c, t->record);
         break;
     case TIMER_DEAD_PORT:
-        dead_port_due(c, t->record);
+        on_dead_port_timer(c, t->record);
         break;
     case TIMER_REFUSALS:
         refusals_expire(c, t->record);
@@ -108,11 +108,11 @@ static void timers_run(struct cluster *c)
     c->command = COMMAND_TICK;
     while ((t = timer_first(c)) != NULL && *t->at_ms <= c->now_ms) {
         timer_set(c, t, 0);
-        effort_step(c, timer_group(t));
+        count_rule_step(c, timer_group(t));
         c->review_due = true;
         timer_due(c, t);
     }
-    effort_end_phase(c);
+    reset_rule_work_counters(c);
 }
 
 /* --------------------------------------------------------------- dispatch */
@@ -126,7 +126,7 @@ static command_handler *const handlers[COMMAND_KIND_END] = {
  * when it starts or stops something; the next round finds nothing more to do. */
 static void settle_touched(struct cluster *c)
 {
-    unconfirmed_recheck_lost_nodes(c);
+    recheck_groups_of_lost_nodes(c);
     dependencies_recheck_all(c);
     while (c->touched != NULL) {
         struct group_record *g = c->touched;
@@ -157,10 +157,10 @@ static bool settle_all(struct cluster *c)
     bool is_review_due = c->review_due;
 
     drains_recheck_locks(c);
-    sets_run(c); /* First, so that dependents see which members are about to start. */
+    reconcile_group_sets(c); /* First, so that dependents see which members are about to start. */
     do {
         settle_touched(c);
-        while ((c->queue_woken || c->room_freed) && effort_round(c)) {
+        while ((c->queue_woken || c->room_freed) && count_rule_round(c)) {
             bool freed = c->room_freed;
 
             c->room_freed = false;
@@ -171,19 +171,19 @@ static bool settle_all(struct cluster *c)
             queue_run(c);
             if (freed)
                 failed_groups_retry_failover(c);
-            give_way_run(c);
+            start_anti_affinity_moves(c);
             settle_touched(c);
         }
-    } while (
-        (unconfirmed_recheck_providers(c) || sets_run(c) || drains_run(c) || elections_run(c)) &&
-        effort_round(c));
+    } while ((recheck_lost_dependent_flags(c) || reconcile_group_sets(c) || drains_run(c) ||
+              elections_run(c)) &&
+             count_rule_round(c));
     if (is_review_due)
         dead_ports_update_all(c);
     bool cut_off = c->effort.cut_off;
     if (cut_off)
         wakes_forget(c);
     capacity_promises_clear(c);
-    effort_end_phase(c);
+    reset_rule_work_counters(c);
     c->review_due = c->unconfirmed_due = false;
     return !cut_off;
 }
@@ -214,7 +214,7 @@ static void answer_unconfirmed_offline(const struct cluster *c, struct reply *re
     const struct group_record *g = find_group(c, o->group);
     const struct node_record *owner = find_node(c, g->group.owner);
     const struct resource *lost =
-        c->level >= PROVED_STOPS_LEVEL ? call_unconfirmed_resource(c, o) : NULL;
+        c->level >= PROVED_STOPS_LEVEL ? find_unconfirmed_stop(c, o) : NULL;
 
     if (owner != NULL && group_may_still_run(g))
         reply->code = refuse(reply, ERROR_IO_PENDING, "it may still run on %s, which is down",
@@ -248,12 +248,12 @@ static void dispatch(struct cluster *c, const struct command *cmd, struct reply 
     unsigned first_event = cluster_change_count(c);
 
     c->command = cmd->kind;
-    reply->code = author_check(c, cmd, reply);
+    reply->code = check_caller_permission(c, cmd, reply);
     if (reply->code != 0)
         return;
-    reply->code = condition_check(c, cmd, reply);
+    reply->code = check_expected_changed_index(c, cmd, reply);
     if (reply->code == 0)
-        reply->code = management_check(c, cmd, reply);
+        reply->code = check_management_mode_allows(c, cmd, reply);
     if (reply->code == 0 && c->level >= DOUBLE_RUN_LEVEL && !cmd->risk_running_twice)
         reply->code = double_run_check(c, cmd, reply);
     if (reply->code == 0)
@@ -264,15 +264,15 @@ static void dispatch(struct cluster *c, const struct command *cmd, struct reply 
     c->review_due =
         cmd->kind != COMMAND_TICK && cmd->kind != COMMAND_PULSE && cmd->kind != COMMAND_REPORT;
     if (cmd->kind >= COMMAND_TICK && cmd->kind < COMMAND_KIND_END && handlers[cmd->kind] != NULL)
-        reply->code = apply_with_sets(c, cmd, handlers[cmd->kind], reply);
+        reply->code = apply_command_with_group_sets(c, cmd, handlers[cmd->kind], reply);
     else
         reply->code = refuse(reply, ERROR_INVALID_PARAMETER, "command %u", (unsigned)cmd->kind);
     INVARIANT(!is_refusal(reply->code) || cluster_change_count(c) == first_event);
     bool settled = settle_all(c);
     if (cluster_maintenance_try_finish(c))
         settled &= settle_all(c);
-    outcome_open(c, cmd, reply->code);
-    outcomes_decide_due(c, first_event);
+    track_call_outcome(c, cmd, reply->code);
+    decide_ready_outcomes(c, first_event);
     if (reply->code == ERROR_IO_PENDING && c->linked.count > 0)
         answer_dependents(c, reply);
     if (!settled)
@@ -336,7 +336,7 @@ void cluster_apply(struct cluster *c, uint64_t stamp_ms, const struct command *c
 
     timers_run(c);
     settle_all(c);
-    outcomes_decide_due(c, 0);
+    decide_ready_outcomes(c, 0);
     sessions_expire(c);
 
     if (cmd->client == 0)
@@ -344,8 +344,8 @@ void cluster_apply(struct cluster *c, uint64_t stamp_ms, const struct command *c
     else
         dispatch_once(c, cmd, ret);
     registry_end_command(c);
-    agenda_renew_some(c);
-    queue_update_sleepers(c);
+    move_lists_update_batch(c);
+    recheck_sleeping_groups(c);
     if (cmd->kind == COMMAND_PULSE)
         digests_renew_backlog(c);
     else

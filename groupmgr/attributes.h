@@ -13,20 +13,20 @@
 struct command;
 
 enum {
-    ATTRIBUTES_MAX = 256, /* Written ones of a node or the cluster; as many in the property. */
+    ATTRIBUTES_MAX = 256, /* Per node or cluster; the property may have as many. */
     ATTRIBUTE_VALUE_BYTES_MAX = 1024,
     ATTRIBUTE_INFINITY = 1000000,
-    CONDITIONS_MAX = 32, /* In Requires, and in Prefers. */
+    CONDITIONS_MAX = 32, /* Limit for each of the properties Requires and Prefers. */
     /* COMPAT(level 4): a replica ignores the `if_value` of an ATTRIBUTE_SET. */
     CONDITIONAL_SET_LEVEL = 5,
 };
 
-/* The value of an attribute whose name begins like this is shown only to drivers. */
+/* Attributes whose names have this prefix are secret: only resource drivers see their values. */
 #define ATTRIBUTE_SECRET_PREFIX "holdfast-secret-"
 
 enum attribute_lifetime {
     ATTRIBUTE_FOREVER,
-    ATTRIBUTE_REBOOT, /* Until the incarnation of its node is over. */
+    ATTRIBUTE_REBOOT, /* Kept until the node's incarnation ends. */
 };
 
 struct attribute {
@@ -36,9 +36,9 @@ struct attribute {
     uint64_t since_ms; /* When the value last changed. */
 };
 
-/* Get the value in effect: that of ATTRIBUTE_REBOOT, else that of ATTRIBUTE_FOREVER, else NULL. */
+/* Get an attribute's value in effect: the ATTRIBUTE_REBOOT value, else _FOREVER, else NULL. */
 const char *cluster_attribute(const struct cluster *c, uint32_t node, const char *name);
-/* Get the value of one lifetime, or NULL. ATTRIBUTE_FOREVER falls back on the node's property. */
+/* Get an attribute's value for `lifetime`, or NULL. _FOREVER falls back on the node's property. */
 const char *cluster_attribute_with_lifetime(const struct cluster *c, uint32_t node,
                                             const char *name, enum attribute_lifetime lifetime);
 /* Get the written attributes, ordered by name and lifetime; NULL after the last. */
@@ -51,8 +51,8 @@ const char *group_unmet_requirement(const struct group *g, const struct node *n)
 
 /* ----------------------------------------------- syntax; needs no cluster */
 
-/* Get the length of the name with which `text` begins. A name has no space, control character or
- * any of "=!<>,". */
+/* Get the length of the attribute name at the start of `text`. A name has no space, control
+ * character or any of "=!<>,". */
 size_t attribute_name_length(const char *text);
 bool attribute_name_is_valid(const char *name);
 bool attribute_value_is_valid(const char *value);
@@ -61,7 +61,7 @@ bool attribute_number(const char *text, int64_t *ret);
 
 /* A condition is NAME, or NAME with one of = != < <= > >= and a value. */
 bool attribute_condition_is_valid(const char *condition);
-/* Return whether a valid condition holds if its attribute has `value`; NULL: it is missing. */
+/* Return whether a valid condition is true for an attribute with `value` (NULL: not set). */
 bool attribute_condition_holds(const char *condition, const char *value);
 
 #endif

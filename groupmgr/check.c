@@ -79,7 +79,7 @@ static const char *nodes_fault(const struct cluster *c)
         MUST(i == 0 || c->nodes[i - 1]->node.id < n->node.id);
         MUST(n->node.state != NODE_JOINING);
         MUST(n->node.level_min <= n->node.level_max);
-        MUST(n->node.id <= c->node_id_max && departed_find(c, n->node.id) == NULL);
+        MUST(n->node.id <= c->node_id_max && departed_node_find(c, n->node.id) == NULL);
         MUST(n->node.incarnation > 0 && n->node.incarnation <= c->index);
         MUST(!n->node.leaving || node_is_up(n));
         MUST(n->node.suspicion == 0 || (node_is_up(n) && n->node.life.direct));
@@ -99,7 +99,7 @@ static const char *nodes_fault(const struct cluster *c)
     /* Snapshots do not hold these marks: a node that starts from a snapshot would miss the work
      * that they ask for. */
     MUST(c->touched == NULL && !c->room_freed && !c->queue_woken);
-    MUST(c->forming_until_ms == 0 || (hosts_up(c) > 0 && up < hosts_count(c)));
+    MUST(c->forming_until_ms == 0 || (count_hosts_up(c) > 0 && up < hosts_count(c)));
     return fault;
 }
 
@@ -181,7 +181,7 @@ static const char *expressions_fault(const struct group_record *g)
     const char *fault = NULL;
 
     for (unsigned i = 0; fault == NULL && i < g->group.resource_count; i++)
-        fault = resource_expression_fault(resource_record(g->group.resources[i]));
+        fault = validate_dependency_expression(resource_record(g->group.resources[i]));
     return fault;
 }
 
@@ -238,7 +238,7 @@ static const char *resource_fault(const struct cluster *c, const struct resource
     MUST(resource_runs(r) || (res->obstacle == NULL && res->notice == NULL));
     MUST(resource_runs(r) || res->unsuspendable == NULL);
     MUST((!res->continues && res->lease_loss_action != LEASE_LOSS_CONTINUE) ||
-         continuation_obstacle(group_definition(res->group), res->type) == NULL);
+         why_cannot_run_without_lease(group_definition(res->group), res->type) == NULL);
     MUST(!res->notice_warns || res->notice != NULL);
     MUST(res->was_persistent == 0 || g->group.operation.kind != OPERATION_NONE);
     MUST(res->was_persistent <= 3 && res->persistent >= -1 && res->persistent <= 1);
@@ -258,7 +258,7 @@ static const char *resource_fault(const struct cluster *c, const struct resource
     if (fault == NULL)
         fault = maintenance_fault(c, res);
     if (fault == NULL)
-        fault = locks_fault(r);
+        fault = verify_resource_locks(r);
     if (fault == NULL)
         fault = owners_fault(c, res);
     return fault != NULL ? fault : providers_fault(r);
@@ -383,13 +383,13 @@ static const char *group_fault(const struct cluster *c, const struct group_recor
     if (fault == NULL)
         fault = plans_fault(c, g);
     if (fault == NULL)
-        fault = disks_fault(c, g);
+        fault = verify_disk_fencing_state(c, g);
     if (fault == NULL)
         fault = tried_fault(c, &g->group);
     if (fault == NULL)
         fault = operation_fault(c, g);
     if (fault == NULL)
-        fault = dependencies_fault(g);
+        fault = verify_group_dependencies(g);
     for (unsigned i = 0; fault == NULL && i < g->group.resource_count; i++)
         fault = resource_fault(c, resource_record(g->group.resources[i]));
     for (unsigned i = 1; i < g->group.resource_count; i++)
@@ -452,7 +452,7 @@ const char *cluster_fault(const struct cluster *c)
     const struct group_record *g;
 
     if (fault == NULL)
-        fault = sets_fault(c);
+        fault = verify_group_sets(c);
     for (g = NULL; (g = next_set_or_group(c, g)) != NULL;) {
         if (fault == NULL)
             fault = group_is_set(&g->group) ? originals_fault(c, g) : group_fault(c, g);
@@ -461,7 +461,7 @@ const char *cluster_fault(const struct cluster *c)
         groups++;
     }
     if (fault == NULL)
-        fault = waiting_fault(c);
+        fault = verify_queue_lists(c);
     if (fault == NULL)
         fault = set_fault(&c->failed);
     if (fault == NULL)
@@ -473,21 +473,21 @@ const char *cluster_fault(const struct cluster *c)
     if (fault == NULL)
         fault = events_fault(c);
     if (fault == NULL)
-        fault = node_types_fault(c);
+        fault = node_types_check_invariants(c);
     if (fault == NULL)
-        fault = descriptions_fault(c);
+        fault = verify_type_descriptions(c);
     if (fault == NULL)
         fault = access_fault(c);
     if (fault == NULL)
-        fault = networks_fault(c);
+        fault = verify_all_networks(c);
     if (fault == NULL)
-        fault = attributes_fault(c);
+        fault = verify_attributes(c);
     if (fault == NULL)
-        fault = requirements_fault(c);
+        fault = verify_requirement_timers(c);
     if (fault == NULL)
-        fault = registry_fault(c);
+        fault = verify_registry(c);
     if (fault == NULL)
-        fault = steps_fault(c);
+        fault = verify_roles_and_steps(c);
     if (fault != NULL)
         return fault;
     MUST(!c->maintenance.on || c->maintenance.probes_until_ms == 0);
@@ -512,13 +512,13 @@ void cluster_check(const struct cluster *c)
     if (fault == NULL)
         fault = account_fault(c);
     if (fault == NULL)
-        fault = agenda_fault(c);
+        fault = verify_move_lists(c);
     if (fault == NULL)
-        fault = queue_sleep_fault(c);
+        fault = verify_sleeping_groups(c);
     if (fault == NULL)
-        fault = announcements_fault(c);
+        fault = verify_announced_group_states(c);
     if (fault == NULL)
-        fault = unconfirmed_fault(c);
+        fault = verify_lost_dependent_flags(c);
     if (fault == NULL)
         return;
     fprintf(stderr, "cluster at index %llu: this must hold: %s\n", (unsigned long long)c->index,

@@ -13,27 +13,27 @@ enum claim_kind { CLAIM_DISK, CLAIM_VOLUME_GROUP, CLAIM_ADDRESS, CLAIM_GUEST, CL
 
 struct claim {
     enum claim_kind kind;
-    const char *name; /* As it was given. Borrowed; only `len` bytes count. */
+    const char *name; /* As configured. Borrowed; only `len` bytes count. */
     size_t len;       /* 0: there is no claim. */
-    /* The rest is equal for all spellings of one name, such as LABEL=a and /dev/disk/by-label/a. */
+    /* The members below are equal for all spellings, such as LABEL=a and /dev/disk/by-label/a. */
     unsigned scheme;
     const char *key;
     size_t key_len;
     uint8_t ipv6[16];
 };
 
-/* Get the property by which a resource of `type` claims something; NULL: it has none. */
+/* Get the property that names the disk, address, VM or unit of a resource of `type`; or NULL. */
 const char *claim_property(const char *type);
 /* Return whether a resource of `type` is a file system, a disk or a volume group. */
 bool type_is_storage(const char *type);
-bool type_is_guest(const char *type);
-/* Return whether the two types are the same, or make the same kind of claim. */
+bool type_is_virtual_machine(const char *type);
+/* Return whether two resource types are equal, or use the same kind of object, such as disks. */
 bool claim_types_overlap(const char *type, const char *other);
-/* Get the claim of a resource of `type` whose claim_property() is `text`. */
+/* Get the disk, address, VM or unit that `text`, the claim_property() of a `type`, names. */
 struct claim claim_from_text(const char *type, const char *text);
-/* Order claims; 0: they are about the same thing. */
+/* Compare two claims for sorting; 0: both name the same disk, address, VM or unit. */
 int claim_compare(const struct claim *a, const struct claim *b);
-/* Get the warning that `resource` of `group` has the claim, too. */
+/* Format the warning that `resource` of `group` uses the same disk, address, VM or unit. */
 const char *claim_warning(struct arena *a, const struct claim *claim, const char *resource,
                           const char *group);
 /* Get why a resource of `type` with these properties must run on one node only, such as "an address

@@ -16,24 +16,24 @@
 
 #define CLUSTER_STOP_KEY "Holdfast\\ClusterStop"
 
-/* Return whether the desired state of `r` is Online, also if its group is a spare. */
+/* Return whether the desired state of `r` is Online, even in a standby member of a group set. */
 bool resource_is_desired(const struct resource *r);
-/* Return whether `r` was taken offline after the stop, so that `cluster start` leaves it alone. */
+/* Return whether `r` was taken offline after `cluster stop`, so that `cluster start` skips it. */
 bool resource_is_kept_offline(const struct resource *r);
 /* Return whether resource_is_kept_offline() holds for all resources of `g`. */
 bool group_is_kept_offline(const struct group *g);
-/* Return whether the stop has taken `r` offline, and `cluster start` would bring it online. */
+/* Return whether `cluster stop` took `r` offline, and `cluster start` would bring it online. */
 bool resource_awaits_cluster_start(const struct resource *r);
 bool group_awaits_cluster_start(const struct group *g);
 
 struct cluster_stop {
     uint64_t since_ms;
-    unsigned waiting; /* Groups and sets that await the start. */
-    bool is_partial;  /* Something should be online all the same. */
+    unsigned waiting; /* Number of groups and sets that await `cluster start`. */
+    bool is_partial;  /* Some resource should be online despite the stop. */
 };
 
-/* Return whether the cluster is stopped, wholly or in part. A record alone does not show that:
- * operators may have started the groups manually. */
+/* Return whether the cluster is stopped, wholly or in part. The registry record of `cluster stop`
+ * alone does not prove that: operators may have started the groups manually. */
 bool cluster_is_stopped(const struct cluster *c, struct cluster_stop *ret);
 
 #endif

@@ -1,12 +1,12 @@
-/* Disk fencing as the replicated state knows it: what guards a resource's disk, and what the loss
- * of its node means. Pure queries; rules/recovery/lost_disk.h has the invariants. */
+/* Disk fencing in the replicated state: how a resource's disk is protected, and what the loss of
+ * its node means. Pure queries; rules/recovery/lost_disk.h has the invariants. */
 #ifndef HOLDFAST_GROUPMGR_DISK_FENCING_H
 #define HOLDFAST_GROUPMGR_DISK_FENCING_H
 
 #include "groupmgr/groupmgr.h"
 
-/* A bit of disk_state.flags that no report can set, and that outlasts starts: the last test has
- * failed. The disk is still reserved, but that counts as the guard `wait`. */
+/* Bit of disk_state.flags: the last disk fencing test failed. No report can set the bit, and starts
+ * keep it. The disk is still reserved, but its protection counts as `wait`. */
 enum { DISK_TEST_FAILED = 1 << 30 };
 
 /* Return whether the type of `r` has the private property DiskFencing. */
@@ -19,20 +19,20 @@ bool resource_must_reserve(const struct resource *r);
 /* Get the upper 16 bits of the reservation keys of `r`: neither 0 nor 0xFFFF, which is the witness
  * disk's. Returns 0 for other types and below DISK_FENCING_LEVEL. */
 uint16_t resource_disk_tag(const struct resource *r);
-/* Get the guard of the next start; UNKNOWN if the node will choose it. */
+/* Get the disk protection for the next start of `r`; UNKNOWN if the node will choose it. */
 enum disk_guard resource_next_guard(const struct resource *r);
 
 /* Return whether the owner may be writing to the disk of `r`. */
 bool resource_uses_disk(const struct resource *r);
-/* Get the guard that counts if the owner is lost now; UNKNOWN unless resource_uses_disk(). */
+/* Get the disk protection in effect if the owner is lost now; UNKNOWN unless `r` uses its disk. */
 enum disk_guard resource_guard(const struct resource *r);
-/* Get the first resource for which `g` would wait if its owner were lost now; NULL: none. After the
- * loss, see group.fencing_resource. */
+/* Get the first disk resource that would make `g` wait for fencing if its owner were lost now;
+ * NULL: none. After the loss, see group.fencing_resource. */
 const struct resource *group_disk_needing_fencing(const struct group *g);
 
 /* Get a lost node that may still have the disk of `r` in use; NULL: none. */
 const struct node *resource_lost_writer(const struct resource *r);
-/* Return whether a test or release has the disk, so that `r` cannot start. */
+/* Return whether a fencing test or a reservation release locks the disk, so `r` cannot start. */
 bool resource_disk_is_locked(const struct resource *r);
 /* Check whether the disk of `r` may be tested or released: no resource with its Device uses it, or
  * may still do so on a lost node. Returns 0, or an error code with detail. Visits all resources. */

@@ -16,12 +16,13 @@
 /* Return whether `r` was lost with its node, and is not known to have stopped there. */
 bool resource_may_still_run(const struct resource *r);
 
-/* Check whether `cmd` could make a resource run twice, at any level and whether or not the command
- * accepts that. Returns 0 or the code of the refusal. Changes no state, but uses scratch marks. The
- * cost grows with the resources of the command's group, and of the groups that wait. */
+/* Check whether `cmd` could make a resource run twice, regardless of the functional level and of
+ * `risk_running_twice`. Returns 0 or an error code. Changes no state, but uses scratch marks. The
+ * cost grows with the resources of the command's group, and of the groups that wait for a lost
+ * node. */
 uint32_t double_run_check(struct cluster *c, const struct command *cmd, struct reply *ret);
-/* Get a resource that may still run, and that could be the same service or disk as the resource
- * that `cmd` creates or gives a claim, although no claim says so. NULL: there is none. */
+/* Get a resource that may still run on a lost node, and that could be the same service or disk as
+ * the resource that `cmd` creates or configures, although no property shows that. NULL: none. */
 const struct resource *double_run_suspect(const struct cluster *c, const struct command *cmd);
 
 #endif

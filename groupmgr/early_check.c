@@ -7,7 +7,7 @@ uint32_t cluster_early_check(struct cluster *c, const struct command *cmd, struc
 {
     uint32_t code = 0;
 
-    /* The repeat of a call gets the first reply, whatever has happened since. */
+    /* A repeated API call gets its first reply again, whatever has happened since. */
     if (cmd->client != 0 && cluster_knows_call(c, cmd->client, cmd->seq))
         return 0;
     if (c->level < DOUBLE_RUN_LEVEL && !cmd->risk_running_twice)

@@ -11,9 +11,9 @@ struct event {
     enum command_kind command;
     enum object_kind object;
     uint64_t id;       /* Id of the object. */
-    char *name;        /* Name of the object; struct event_log says who owns it. */
+    char *name;        /* Name of the object; for ownership see struct event_log. */
     uint32_t node;     /* Owner (of a group, resource or interface), or the node itself. */
-    uint32_t from, to; /* States of that kind of object; equal for other changes. */
+    uint32_t from, to; /* Old and new state of the object; equal for other changes. */
     enum cause cause;
     uint32_t about;     /* The node that `cause` speaks of; 0: no node, or not known. */
     uint64_t operation; /* Id of the group's operation that runs, waits or just finished; else 0. */
@@ -21,15 +21,15 @@ struct event {
     char *text;         /* Details, such as a handler's message; may be NULL. */
     struct candidate *candidates; /* Candidates of a placement; else NULL. */
     unsigned candidate_count;
-    /* The author of the command. If the command is the cluster's own and carries on a client's
-     * operation or drain, the author of that. NULL: the cluster, or below ACCESS_LEVEL. */
+    /* The author of the command. If the cluster issued the command to continue a client's operation
+     * or drain, that client. NULL: the cluster itself, or below ACCESS_LEVEL. */
     const struct authorship *by;
 };
 
 /* Get the name of `e->from` or `e->to`; "?" if the object has no states. */
 const char *event_state_name(const struct event *e, uint32_t state);
-/* Return whether the group's event `e`, the last that names an operation, says that another
- * operation has taken its place. */
+/* Return whether the group event `e`, the last event of an operation, says that another operation
+ * has replaced that operation. */
 bool event_replaces_operation(const struct event *e);
 
 #endif

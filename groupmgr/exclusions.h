@@ -4,8 +4,8 @@
 
 #include "groupmgr/groupmgr.h"
 
-/* Get, for each node but the owner of `g`, the first rule that keeps it from taking `g` now;
- * PLACEMENT_CHOSEN if none does. Returns the number of these nodes. */
+/* Get, for each node but the owner of `g`, the first placement rule that excludes the node now;
+ * PLACEMENT_CHOSEN if no rule does. Returns the number of nodes. */
 unsigned group_exclusions(const struct cluster *c, const struct group *g,
                           struct candidate ret[NODES_MAX]);
 

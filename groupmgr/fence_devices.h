@@ -13,14 +13,13 @@ struct fence_value {
  * (base/secret.h). */
 struct fence_device {
     char *name;
-    struct fence_value *values; /* `agent`, Fence... and the agent's own, in the order set. */
+    struct fence_value *values; /* Parameters, in the order in which they were set. */
     unsigned value_count;
 };
-/* Get the agent of the device; never NULL. */
 const char *fence_device_agent(const struct fence_device *d);
 /* Get FenceTimeout (ms, of one call), FenceRetries or FenceDelay (ms) by its name. */
 uint32_t fence_device_number(const struct fence_device *d, const char *name);
-/* Return whether `name` is a parameter for the cluster, not for the agent. */
+/* Return whether the cluster itself, not the fence agent, uses the device parameter `name`. */
 bool fence_value_is_for_cluster(const char *name);
 
 /* One device of a fence level, and its outlet for the node ("": none is given). */
@@ -32,7 +31,7 @@ struct fence_item {
  * each of these devices reports that it is off. False if `n` has no such level. */
 bool fence_level_items(const struct node *n, unsigned level,
                        struct fence_item ret[FENCE_ITEMS_MAX], unsigned *ret_count);
-/* Get the lowest level of `n` above `after`; 0: none. */
+/* Get the lowest fence level of node `n` above `after`; 0: none. */
 unsigned fence_level_next(const struct node *n, unsigned after);
 
 #endif

@@ -13,43 +13,43 @@
 #include "groupmgr/objects.h"
 
 enum {
-    LOCKS_PER_HOLDER_MAX = 8, /* Of one resource, for each enum lock_holder. */
+    LOCKS_PER_HOLDER_MAX = 8, /* Per resource, for each enum lock_holder. */
     LOCK_REASON_BYTES_MAX = 200,
     LOCK_MS_MAX = 7 * 24 * 3600 * 1000,
 };
 
 const char *lock_holder_name(enum lock_holder holder); /* "driver", "service", "operator" */
 
-/* Return whether `r` is locked. An original has no locks of its own: check its copies. */
+/* Return whether `r` is locked. A resource of a group set has no locks itself: check its copies. */
 static inline bool resource_is_locked(const struct resource *r)
 {
     return r->lock_count > 0;
 }
 
-/* Get since when `r` has had some lock without a break; 0: it has none, or the level is too low. */
+/* Get the time since which `r` has been locked; 0: unlocked, or the functional level is too low. */
 uint64_t resource_locked_since_ms(const struct resource *r);
-/* Get the lock that the owner has reported; NULL: none. */
+/* Get the lock that the resource's driver has reported; NULL: none. */
 const struct resource_lock *resource_driver_lock(const struct resource *r);
-/* Get a locked resource that forbids a stop of `g`, which may be a set: one of its own, the copy
- * that it has promoted, or one of a group that would stop with it. NULL: none. */
+/* Get a locked resource that forbids a stop of the group or set `g`: a resource of `g`, the copy
+ * that `g` has promoted, or a resource of a group that would stop with `g`. NULL: none. */
 const struct resource *group_stop_locked_by(const struct group *g);
 /* Return whether the drain of `n` is in progress, and waits for locked groups. */
 bool drain_waits_for_locks(const struct node *n);
 /* Return whether the drain of `n` leaves locked groups alone, for now or permanently. */
 bool drain_heeds_locks(const struct node *n);
-/* Get a timer whose job is running, and would stop with `g`; NULL: none. A run cannot go on
- * elsewhere and is not repeated, so each drain waits for it, whatever its flags, unless the node is
- * shutting down. */
+/* Get a timer resource whose job is running and would stop with `g`; NULL: none. A job cannot
+ * continue on another node and is not repeated, so every drain waits for the job, whatever the
+ * drain's flags, unless the node is shutting down. */
 const struct resource *group_running_job(const struct group *g);
-/* Get the timer that a drain of the owner of `g` waits for; NULL: none. */
+/* Get the timer resource whose running job delays the drain of the owner of `g`; NULL: none. */
 const struct resource *drain_awaited_job(const struct group *g);
-/* Return whether `r` is a timer that stops for a drain, of its node or a provider's, which must not
- * interrupt a run. */
+/* Return whether `r` is a timer resource that stops for a drain (of its node or of a provider's
+ * node), and must let its running job finish first. */
 bool drain_lets_job_finish(const struct resource *r);
-/* Get the timer whose run must end before `r` begins one; NULL: none. Runs that always overlap
- * would hold up a drain or a queued move for ever. So runs that begin during that wait are
- * serialized, and the group leaves in the first gap between them. An earlier run, which may be
- * long, delays none. */
+/* Get the timer resource whose job must finish before `r` starts a job; NULL: none. Jobs that
+ * always overlap would block a drain or a queued move for ever. So jobs that start during that wait
+ * are serialized, and the group moves in the first gap. An older job, which may be long, delays no
+ * other. */
 const struct resource *timer_blocking_job(const struct resource *r);
 bool resource_is_timer(const struct resource *r);
 

@@ -19,11 +19,11 @@ enum { MANAGEMENT_LEVEL = 5 }; /* COMPAT(level 4): the cluster always manages it
 
 enum management { MANAGEMENT_MANAGED, MANAGEMENT_RELEASED, MANAGEMENT_ADOPTING, MANAGEMENT_COUNT };
 
-/* The flags of CLUSTER_MAINTENANCE that ask for a mode are this plus the mode. */
+/* CLUSTER_MAINTENANCE selects a management mode by flags equal to this value plus the mode. */
 enum { MAINTENANCE_FOR_MANAGEMENT = 2 };
 
 enum management cluster_management(const struct cluster *c);
-/* Return whether `g` should be online, and was released instead. */
+/* Return whether `g` should be online, but was released from the cluster's management. */
 bool group_is_released(const struct group *g);
 
 static inline bool cluster_is_released(const struct cluster *c)

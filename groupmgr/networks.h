@@ -15,7 +15,7 @@ enum {
     HARDWARE_BYTES_MAX = 59, /* The 20 bytes of InfiniBand, as text. */
 };
 
-/* The numbers are those of Windows. */
+/* The numeric values of these enums match the Windows cluster API. */
 enum network_state { NETWORK_UNAVAILABLE, NETWORK_DOWN, NETWORK_PARTITIONED, NETWORK_UP };
 enum interface_state {
     INTERFACE_UNAVAILABLE,
@@ -39,21 +39,20 @@ struct ip_text {
     char text[52];
 };
 
-/* Read "10.0.0.80" or "2001:db8::80". A slash and what follows it are ignored: the prefix is the
- * whole address. */
+/* Parse an IP address: "10.0.0.80" or "2001:db8::80". A slash and what follows are ignored: the
+ * prefix length is always that of a single host. */
 bool ip_parse(const char *text, struct ip_address *ret);
-/* Read "10.0.0.0/24". The bits after the prefix must be zero, and there must be some. */
+/* Parse a subnet such as "10.0.0.0/24". There must be host bits, and they must be zero. */
 bool ip_parse_subnet(const char *text, struct ip_address *ret);
 struct ip_text ip_format(const struct ip_address *a);        /* "10.0.0.80" */
 struct ip_text ip_format_subnet(const struct ip_address *a); /* "10.0.0.0/24" */
 struct ip_address ip_subnet(const struct ip_address *a);     /* With zeros after the prefix. */
 bool ip_same_subnet(const struct ip_address *a, const struct ip_address *b);
-/* Return whether the subnet of `subnet` contains the address of `a`. */
 bool ip_contains(const struct ip_address *subnet, const struct ip_address *a);
 
 /* ---------------------------------------------------------------- objects */
 
-/* The best sign of life from outside the cluster on an interface. Snapshots store the numbers. */
+/* The best evidence that an interface reaches machines outside the cluster. Stored in snapshots. */
 enum interface_hearing {
     HEARING_UNKNOWN,
     HEARING_NOTHING,
@@ -68,11 +67,11 @@ struct interface_facts {
     char hardware[HARDWARE_BYTES_MAX + 1]; /* "": the adapter has no hardware address. */
     struct ip_address address;
     bool has_link;        /* The adapter is up and has a carrier. */
-    bool carries_cluster; /* This is the node's configured address. */
+    bool carries_cluster; /* The interface has the node's configured address. */
     /* Since PATHS_LEVEL. */
     bool is_isolated;   /* No other node answers over this interface. */
     uint32_t unreached; /* A node that answers only over other interfaces; 0: none. */
-    /* Since DEAD_PORT_LEVEL; known only for one that has a floating IP and reaches no node. */
+    /* Since DEAD_PORT_LEVEL; known only if the interface has a floating IP and reaches no node. */
     enum interface_hearing hearing;
 };
 struct interface_list {
@@ -82,14 +81,14 @@ struct interface_list {
 
 bool interface_facts_are_valid(const struct interface_facts *f);
 bool interface_facts_equal(const struct interface_facts *a, const struct interface_facts *b);
-/* Find the item that is the same interface as `f`: it has the same adapter and subnet. */
+/* Find the list item for the same interface as `f`: same adapter and same subnet. */
 const struct interface_facts *interface_list_find(const struct interface_list *list,
                                                   const struct interface_facts *f);
 
 struct net_interface {
     uint64_t id;      /* Networks and interfaces share one sequence of ids. None is used twice. */
     char *name;       /* "n1 - eth0", and "n1 - eth0 (2)" with `ordinal` 2. */
-    uint32_t ordinal; /* Among the node's interfaces on this adapter, from 1. */
+    uint32_t ordinal; /* Number among the node's interfaces on this adapter, from 1. */
     uint32_t node;
     struct network *network;
     struct interface_facts facts;
@@ -108,7 +107,7 @@ struct network {
     uint32_t role; /* enum network_role. */
 };
 
-/* Look-ups by name (without case) or GUID; NULL if there is none. */
+/* Find a network or interface by name (ignoring case) or GUID; NULL if there is none. */
 const struct network *cluster_network_by_name(const struct cluster *c, const char *name);
 const struct net_interface *cluster_interface_by_name(const struct cluster *c, const char *name);
 /* Get the networks by id: position 0 to cluster_network_count() - 1. */
@@ -116,19 +115,19 @@ unsigned cluster_network_count(const struct cluster *c);
 const struct network *cluster_network_at(const struct cluster *c, unsigned position);
 /* Get the narrowest network that contains the address; NULL if none does. */
 const struct network *cluster_network_of(const struct cluster *c, const struct ip_address *a);
-/* Return whether `n` is among the ClusterNetworks, and its Role allows that. */
+/* Return whether ClusterNetworks lists the network `n`, and its Role allows cluster traffic. */
 bool network_is_chosen(const struct cluster *c, const struct network *n);
 /* Return whether the nodes connect over this interface, or over any interface of this network. */
 bool interface_carries_cluster(const struct cluster *c, const struct net_interface *i);
 bool network_carries_cluster(const struct cluster *c, const struct network *n);
-/* Get the interface by which `n` takes part in a network: the one with its configured address, or
- * else the oldest. NULL: it has none there. */
+/* Get the interface of node `n` in the network `in`: the interface with the node's configured
+ * address, or else the oldest. NULL: the node has no interface there. */
 const struct net_interface *node_interface_in(const struct node *n, const struct network *in);
 
-/* The type of the resources that have an address in a network. */
+/* The resource type of floating IP addresses. */
 #define ADDRESS_TYPE "IP Address"
 enum { LINK_TIMEOUT_MS_DEFAULT = 10000 };
-/* Get the private property `name` of `r` if it is a text; else "". */
+/* Get the private property `name` of `r` if it is a string; else "". */
 const char *resource_private_text(const struct resource *r, const char *name);
 
 #endif

@@ -7,9 +7,9 @@
 #include "groupmgr/objects.h"
 
 enum {
-    OUTCOMES_KEPT = 4096, /* Outcomes of finished calls; the oldest is dropped first. */
-    /* Time for which a service that cannot report when it is ready must stay Online before the call
-     * is done. It is shorter after a move, since the service ran before. */
+    OUTCOMES_KEPT = 4096, /* Limit for finished API calls; the oldest is dropped first. */
+    /* Time for which a service without readiness notification must stay Online before the API call
+     * counts as done. The time is shorter after a move, since the service ran before. */
     OUTCOME_START_PROOF_MS = 3000,
     OUTCOME_MOVE_PROOF_MS = 1000,
 };
@@ -23,16 +23,16 @@ enum outcome_result {
 };
 const char *outcome_result_name(enum outcome_result r); /* "done" */
 
-/* Faults during a call, in ascending order of severity. The outcome keeps the first fault of the
- * most severe kind. */
+/* Kinds of failure during an API call, in ascending order of severity. The call's result keeps the
+ * first failure of the most severe kind. */
 enum fault_kind {
     FAULT_NONE,
     FAULT_ENDED,  /* A resource stopped on its own. */
     FAULT_FAILED, /* A resource failed. A restart or failover may still fix that. */
     FAULT_STAYED, /* A resource could not be stopped, and runs on. */
-    /* The following are final: the call fails whatever state is reached. */
-    FAULT_STOP,       /* A resource has stopped, but not as instructed. */
-    FAULT_STATE_LOST, /* A resource runs, but without the state that it was to resume. */
+    /* The kinds below are final: the API call fails whatever state the group reaches. */
+    FAULT_STOP,       /* A resource stopped, but not as its stop instructions asked. */
+    FAULT_STATE_LOST, /* A resource runs, but could not resume its saved state. */
 };
 const char *fault_kind_name(enum fault_kind k); /* "state-lost"; FAULT_NONE: "". */
 
@@ -48,33 +48,33 @@ struct outcome {
     uint64_t id; /* Index of the call's command. */
     enum command_kind call;
     uint64_t group;    /* Id; 0 for a drain. */
-    uint64_t resource; /* Id; 0: the call is for the whole group. */
+    uint64_t resource; /* Resource id; 0: the API call is for the whole group. */
     char *name;        /* Name of the group, or of the drained node, at the time of the call. */
-    uint32_t target;   /* Node that the call named; else 0. */
-    uint32_t source;   /* Node that must be left, by a drain or a move without a target; else 0. */
+    uint32_t target;   /* Target node that the API call named; else 0. */
+    uint32_t source;   /* Node that a drain or a move without a target must leave; else 0. */
     uint64_t since_ms;
     const struct authorship *by;
 
     enum outcome_result result;
-    uint32_t code; /* 0 while open, and if done. */
+    uint32_t code; /* Error code; 0 while undecided, and on success. */
     /* Why the call's operation finished, or what aborted the call; CAUSE_NONE while it runs. */
     enum cause cause;
     struct outcome_fault fault;
-    uint32_t owner;         /* Of the group, when the call finished. */
-    enum group_state state; /* Likewise. */
-    uint64_t ended_ms;      /* When the result was reached, before any wait for a proof. */
+    uint32_t owner;         /* The group's owner when the API call finished. */
+    enum group_state state; /* The group's state at that time. */
+    uint64_t ended_ms;      /* When the result was reached, before the wait for stability. */
     uint64_t decided_ms;
 };
 
-/* Find the outcome of the call with this index. NULL: that command was no such call, it was
- * refused, or its outcome is no longer kept. Below KEPT_OUTCOMES_LEVEL, snapshots have no outcomes:
- * a replica then knows only those of the calls that it has applied itself. */
+/* Find the result of the API call with log index `id`. NULL: that command has no outcome, was
+ * refused, or is too old. Below KEPT_OUTCOMES_LEVEL, snapshots have no outcomes: a replica then
+ * knows only the outcomes of calls that it has applied itself. */
 const struct outcome *cluster_outcome(const struct cluster *c, uint64_t id);
-/* Get the kind of operation that the call asks for; a drain asks for moves. */
+/* Get the kind of operation that the API call requested; a drain requests moves. */
 enum operation_kind outcome_operation_kind(const struct outcome *o);
 
-/* Return whether `r` runs without the state that it was to resume, and no client has acknowledged
- * that yet by an online call. `status_code` and `status_text` have the details. */
+/* Return whether `r` runs but could not resume its saved state, and no client has acknowledged that
+ * yet by an online call. `status_code` and `status_text` have the details. */
 bool resource_has_lost_state(const struct resource *r);
 
 #endif

@@ -18,46 +18,44 @@
 #define PROMOTION_TYPE "Promotion"
 #define PROMOTION_OF "Of"
 #define POSTGRESQL_TYPE "PostgreSQL"
-/* With the name of an original, these are attributes of nodes. */
+/* Prefixes of node attributes; the name of the promotable resource follows. */
 #define SCORE_PREFIX "master-"
 #define OUTDATED_PREFIX "outdated-"
 
 /* ------------------------------------------------------------------- roles */
 
-/* Return whether `r` has PROMOTION_TYPE. */
 bool resource_is_promotion(const struct resource *r);
-/* Return whether the type of `r`, which may be NULL, sees to it that a deposed primary cannot
- * commit. Such a primary is killed or suspended when its lease expires, so no failover waits for a
+/* Return whether the type of `r` (may be NULL) itself ensures that a former primary cannot commit.
+ * Such a primary is killed or suspended when its lease expires, so no failover waits for a
  * demote. */
 bool resource_fences_old_primary(const struct resource *r);
-/* Get the original that `r` promotes; NULL if `r` is no promotion, or has no `Of` yet. */
+/* Get the set's resource that `r` promotes; NULL if `r` is no Promotion, or has no `Of` yet. */
 const struct resource *promotion_original(const struct resource *r);
-/* Get the copy of that original on the owner of `r`; NULL: there is none. */
+/* Get the copy that the Promotion resource `r` promotes on its owner node; NULL: none. */
 const struct resource *promotion_copy(const struct resource *r);
-/* Get the promotion of an original, or of a copy's original; NULL: none. If the promotion is in a
- * set, this is an original, too. */
+/* Get the Promotion resource for a set's resource or for one of its copies; NULL: none. If the
+ * Promotion is itself in a set, the result is its definition, not a copy. */
 const struct resource *resource_promotion(const struct resource *r);
-/* Get the promotion that the node of `copy` owns, in any state; NULL: none. */
+/* Get the Promotion resource for `copy` on the same node, in any state; NULL: none. */
 const struct resource *copy_promotion(const struct resource *copy);
 /* Return whether `copy` has been promoted, and not been demoted since. */
 bool copy_is_promoted(const struct resource *copy);
 /* Get a copy that was promoted manually, and so keeps the cluster in maintenance; NULL: none. Its
  * node has answered the probe with REPORT_FOUND_PROMOTED. */
 const struct resource *cluster_manual_primary(const struct cluster *c);
-/* Get the score of a node for an original; false if it has none. */
+/* Get a node's promotion score for the resource `original`; false if the node has no score. */
 bool promotion_score(const struct resource *original, uint32_t node, int64_t *ret);
-/* Return whether the node's data is marked as outdated, which overrules its score. */
+/* Return whether the node's data is marked as outdated, which overrules its promotion score. */
 bool promotion_is_outdated(const struct resource *original, uint32_t node);
-/* Return whether the start of `copy` may leave it promoted, if it finds it so. The node then
- * reports REPORT_FOUND_PROMOTED before REPORT_ONLINE. Otherwise the start must demote it. The
- * answer is fixed once the start is no longer held. */
+/* Return whether the start of `copy` may leave an already promoted instance promoted. The node then
+ * reports REPORT_FOUND_PROMOTED before REPORT_ONLINE. Otherwise the start must demote the instance.
+ * The answer is fixed once the start may proceed. */
 bool copy_may_stay_promoted(const struct resource *copy);
 /* Return whether the start of `copy` may run it as a primary, to recover it from a crash: no other
  * copy has been promoted since, or will be before that start is over. */
 bool copy_may_recover(const struct resource *copy);
-/* Get the last primary, if `g` does not run for lack of it: other copies run, but may lack its
- * writes. `*ret_best` then gets the one with the highest score. NULL: `g` does not wait for that.
- */
+/* Get the last primary, if `g` waits for that copy because the running copies may lack its writes.
+ * `*ret_best` then gets the running copy with the highest score. NULL: `g` does not wait. */
 const struct resource *group_awaited_primary(const struct group *g,
                                              const struct resource **ret_best);
 /* Get a set whose copies must start before a node is chosen for `g`; NULL: none. */
@@ -67,14 +65,14 @@ const struct group *group_awaited_copies(const struct group *g);
 struct copy_meta {
     unsigned clone; /* Position among the copies, from 0. */
     unsigned clone_max;
-    unsigned promoted_max; /* 0: the original has no promotion. */
+    unsigned promoted_max; /* 0: the resource is not promotable. */
 };
 struct copy_meta copy_meta(const struct resource *copy);
 
 /* ------------------------------------------------------------------- steps */
 
-/* The lists of a notification. The first four are also the actions of steps, in the order in which
- * they are taken. They name the whole plan; the others name the roles before that plan. */
+/* The lists of copies in a clone notification. The first four are also the actions, in execution
+ * order, and cover the whole plan. The other lists give the roles of the copies before the plan. */
 enum step_list {
     STEP_DEMOTE,
     STEP_STOP,
@@ -94,25 +92,25 @@ const char *step_phase_name(enum step_phase phase); /* "pre" */
 struct copy_step {
     enum step_phase phase;
     enum step_list action;
-    uint32_t number; /* Differs for each notification of an original; never 0 in a step. */
+    uint32_t number; /* Differs for each notification of a resource; never 0 in a step. */
 };
 
-/* Get the step of an original, of a copy's original, or of the one that a promotion promotes. */
+/* Get the current action and notification phase for a set's resource, its copy or Promotion. */
 struct copy_step resource_step(const struct resource *r);
 /* Return whether the node must not yet begin the pending start or stop of `r`. */
 bool resource_waits_for_step(const struct resource *r);
 /* Return whether `copy` must be notified of resource_step(). The node then reports REPORT_NOTIFIED,
  * whatever the agent has answered. Only copies that have reported REPORT_LISTENS are notified. */
 bool copy_needs_notification(const struct resource *copy);
-/* Get the copies in a list, by node id, for a notification or an action that is due now. `r` is as
- * for resource_step(). Returns their number. */
+/* Get the copies in one notification list, by node id, for the notification or action that is due
+ * now. `r` is as for resource_step(). Returns the number of copies. */
 unsigned step_list_get(const struct resource *r, enum step_list list,
                        const struct resource *ret[NODES_MAX]);
-/* Get a copy or promotion that the present step of `r` waits for; NULL: none. */
+/* Get a copy or Promotion whose action or notification the copies of `r` wait for; NULL: none. */
 const struct resource *step_awaited_resource(const struct resource *r);
 
-/* Steps leave no events. Get the ids of the resources that the last command has stopped holding, or
- * has given a notification. They are borrowed until the next command. */
+/* Get the ids of the resources that the last command has allowed to start or stop, or has given a
+ * notification; no event reports that. The array is borrowed until the next command. */
 const uint64_t *cluster_step_changes(const struct cluster *c, unsigned *ret_count);
 
 #endif

@@ -6,12 +6,12 @@
 #include "base/format/units.h"
 #include "groupmgr/objects.h"
 
-/* A common property, which is set by name and is a member of its object. */
+/* Describes a common property: clients set it by name, and its object stores it in a member. */
 struct common_property {
     const char *name;
     enum property_type type;
     uint32_t min, max, preset; /* DWORD. */
-    bool or_minus_one;         /* DWORD: 0xFFFFFFFF too, which may be written "-1". */
+    bool or_minus_one;         /* DWORD: also allows 0xFFFFFFFF, which may be written "-1". */
     bool is_signed;            /* DWORD: two's complement, -max to max. */
 };
 /* Get the common property at `position`, from 0; NULL beyond the last. */
@@ -32,7 +32,7 @@ struct common_meaning {
     const char *text;       /* A short description. */
     struct measure measure; /* DWORD. */
 };
-/* Get the meaning of a common property; never NULL. */
+/* Get the description of a common property for users; never NULL. */
 const struct common_meaning *common_meaning(enum object_kind object, const char *name);
 const struct common_meaning *fence_meaning(const char *name);
 

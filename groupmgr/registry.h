@@ -18,20 +18,20 @@ enum {
     REGISTRY_VALUE_BYTES_MAX = 256 << 10,
     REGISTRY_ENTRIES_MAX = 65536,  /* Keys and values, without the root. */
     REGISTRY_BYTES_MAX = 16 << 20, /* All names and all data. */
-    REGISTRY_STEPS_MAX = 1024,     /* Of one command. */
-    REGISTRY_CHANGES_MAX = 2048,   /* Of one command: a step may create many parents. */
+    REGISTRY_STEPS_MAX = 1024,     /* Limit per write command. */
+    REGISTRY_CHANGES_MAX = 2048,   /* Limit per command: one step may create many parent keys. */
     /* ERROR_KEY_DELETED: the key belongs to an object that does not exist. */
     REGISTRY_NO_SUCH_OBJECT = 1018,
 };
 
-/* The action of a step. Logs contain these numbers. */
+/* The action of one step of a registry write. The Raft log stores these numbers. */
 enum registry_verb {
     REGISTRY_CREATE_KEY = 1,
     REGISTRY_DELETE_KEY,
     REGISTRY_DELETE_EMPTY_KEY,
     REGISTRY_SET,
     REGISTRY_DELETE,
-    /* Conditions. The last four fail if there is no such value. */
+    /* Conditions on a registry write. The last four fail if the value does not exist. */
     REGISTRY_KEY_EXISTS,
     REGISTRY_KEY_ABSENT,
     REGISTRY_EXISTS,
@@ -44,7 +44,7 @@ enum registry_verb {
 };
 const char *registry_verb_name(enum registry_verb verb); /* "create-key" */
 
-/* A step of a command, or a change that a command has made. */
+/* One step of a registry write, or one change that a write has made. */
 struct registry_step {
     enum registry_verb verb;
     const char *key;   /* NULL: the root. */
@@ -68,13 +68,13 @@ struct registry_value {
 
 struct registry_key {
     const char *name;
-    uint64_t written_ms; /* When it was created, or a value or subkey was last set or deleted. */
+    uint64_t written_ms; /* When the key was created, or a value or subkey was set or deleted. */
     struct registry_key **subkeys; /* Ascending by name_compare(), like `values`. */
     struct registry_value **values;
     unsigned subkey_count, value_count;
 };
 
-/* Get what is wrong with the path of a key; NULL if it is valid. */
+/* Validate the path of a registry key: returns an error text, or NULL if the path is valid. */
 const char *registry_path_fault(const char *path);
 /* Find a registry key or value; NULL if there is none. `key` may be NULL. */
 const struct registry_key *cluster_registry_key(const struct cluster *c, const char *path);
@@ -84,9 +84,9 @@ char *registry_key_path(const struct registry_key *key);
 
 /* Get how many commands have changed the registry. Equal on all nodes. */
 uint64_t cluster_registry_number(const struct cluster *c);
-/* Return whether the last cluster_apply() has changed the registry. *ret gets the changes in order,
- * with names as they are stored: REGISTRY_CREATE_KEY, _DELETE_KEY, _SET and _DELETE. It has no
- * items if the change has no such list: the key of a replaced node has got the node's new id. */
+/* Return whether the last cluster_apply() changed the registry. *ret gets the changes in order,
+ * with names as stored: REGISTRY_CREATE_KEY, _DELETE_KEY, _SET and _DELETE. The list is empty if
+ * the change was that the registry key of a replaced node got the node's new id. */
 bool cluster_registry_changes(const struct cluster *c, struct registry_steps *ret);
 
 #endif

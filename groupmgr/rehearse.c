@@ -108,7 +108,7 @@ static void play_score(struct play *p, const struct resource *r, const struct no
     struct reply reply;
 
     if (resource_promotion(r) == NULL ||
-        (!resource_has_agent(r) && !resource_fences_old_primary(r)) ||
+        (!resource_is_ocf_agent(r) && !resource_fences_old_primary(r)) ||
         promotion_score(r->original, owner->id, &(int64_t){0}))
         return;
     char *name = xasprintf(SCORE_PREFIX "%s", r->original->name);

@@ -120,9 +120,9 @@ static bool departed_read(struct cluster *c, const struct value *v)
     fields_begin(&r, v);
     id = read_u32(&r, "id");
     removed = read_bool(&r, "removed");
-    if (!fields_end(&r) || id == 0 || id > c->node_id_max || departed_find(c, id) != NULL)
+    if (!fields_end(&r) || id == 0 || id > c->node_id_max || departed_node_find(c, id) != NULL)
         return false;
-    departed_add(c, id, removed);
+    departed_node_add(c, id, removed);
     return true;
 }
 
@@ -147,8 +147,8 @@ static bool cluster_read_all(struct cluster *c, const struct value *v)
     c->maintenance.by = authorship_read(c, &r, "maintenance_by");
     c->management = (enum management)read_uint(&r, "management", MANAGEMENT_COUNT - 1);
     c->epoch = read_number(&r, "epoch", 1);
-    c->settings.changed_index = changed_index_read(c, &r, "changed");
-    c->settings.removed_index = changed_index_read(c, &r, "removed");
+    c->settings.changed_index = read_changed_index(c, &r, "changed");
+    c->settings.removed_index = read_changed_index(c, &r, "removed");
     commons_read(OBJECT_CLUSTER, &c->settings, &r);
     c->events.total = read_uint(&r, "events_total", UINT64_MAX);
     c->copy_ids = read_uint(&r, "copy_ids", UINT64_MAX / 2);
@@ -165,7 +165,7 @@ static bool cluster_read_all(struct cluster *c, const struct value *v)
     accounts_make(c);
     again = r;
     return fields_end(&r) && items_read(c, &again, "resources", providers_read) &&
-           items_read(c, &again, "groups", group_providers_read) && promotions_link(c) &&
+           items_read(c, &again, "groups", group_providers_read) && link_all_promotions(c) &&
            cluster_fault(c) == NULL;
 }
 
@@ -188,8 +188,8 @@ uint32_t cluster_read(const struct value *v, struct cluster **ret)
         cluster_free(c);
         return ERROR_INVALID_DATA;
     }
-    agenda_renew(c); /* Renew the agendas now, so that the loop thread need not do it. */
-    sets_restored(c);
+    move_lists_update(c); /* Renew the agendas now, so that the loop thread need not do it. */
+    schedule_sets_after_restore(c);
     *ret = c;
     return 0;
 }

@@ -12,18 +12,18 @@
 
 #include "groupmgr/objects.h"
 
-/* One command makes many members and copies, so their ids are no indexes of commands. They are
- * counted from here. */
+/* First id for set members and their resources. One command creates many of them, so their ids
+ * cannot be log indexes. */
 #define COPY_ID_MIN (UINT64_C(1) << TOKEN_INDEX_BITS)
 
-enum { SET_NAME_BYTES_MAX = 128 }; /* Of a set or an original: "@NODE" is appended. */
+enum { SET_NAME_BYTES_MAX = 128 }; /* For a set and its resources: "@NODE" is appended. */
 
 static inline bool group_is_set(const struct group *g)
 {
     return g->copies != 0;
 }
 
-/* Get the group that clients configure: the set of a member, else `g`. */
+/* Get the group that clients configure: the set if `g` is a set member, else `g`. */
 static inline const struct group *group_definition(const struct group *g)
 {
     return g->set != NULL ? g->set : g;
@@ -35,7 +35,7 @@ static inline const struct resource *resource_definition(const struct resource *
     return r->original != NULL ? r->original : r;
 }
 
-/* Return whether the desired state of `g` is Online, and it is no spare. */
+/* Return whether the desired state of `g` is Online, and `g` is no standby member of a set. */
 static inline bool group_should_run(const struct group *g)
 {
     return g->persistent_online && g->spare == CAUSE_NONE;
@@ -43,7 +43,7 @@ static inline bool group_should_run(const struct group *g)
 
 /* Walk all sets in order of creation. Start with NULL; NULL is the end. */
 const struct group *cluster_next_set(const struct cluster *c, const struct group *after);
-/* Find the member or the copy on a node; NULL: there is none. */
+/* Find a set's member, or a resource's copy, on a node; NULL: there is none. */
 struct group *group_member_on(const struct group *set, uint32_t node);
 struct resource *resource_copy_on(const struct resource *original, uint32_t node);
 /* Get the copy of `original` in a member of its set. */

@@ -58,7 +58,7 @@ uint32_t node_status(const struct cluster *c, const struct node *n)
 
 /* Return whether the group waits to start only because of enforced anti-affinity: without that
  * rule, a node could take it. */
-static bool anti_affinity_conflict(const struct group_record *g)
+static bool group_is_blocked_by_anti_affinity(const struct group_record *g)
 {
     const struct cluster *c = g->cluster;
     const struct operation *op = &g->group.operation;
@@ -71,8 +71,7 @@ static bool anti_affinity_conflict(const struct group_record *g)
     return !placement_exists(c, g, &q) && placement_exists(c, g, &regardless);
 }
 
-/* Return whether `r` is locked, or a copy of it. */
-static bool is_shown_as_locked(const struct resource *r)
+static bool resource_or_copy_is_locked(const struct resource *r)
 {
     for (unsigned i = 0; i < r->group->member_count; i++)
         if (resource_is_locked(resource_copy_in(r, r->group->members[i])))
@@ -86,7 +85,7 @@ uint32_t group_status(const struct group *g)
     uint32_t status = g->preempted ? GROUP_STATUS_PREEMPTED : 0;
 
     for (unsigned i = 0; i < g->resource_count; i++) {
-        status |= is_shown_as_locked(g->resources[i]) ? GROUP_STATUS_LOCKED_MODE : 0;
+        status |= resource_or_copy_is_locked(g->resources[i]) ? GROUP_STATUS_LOCKED_MODE : 0;
         status |= g->resources[i]->embedded_failure ? GROUP_STATUS_EMBEDDED_FAILURE : 0;
     }
     if (g->start_at_ms != 0 || (op->queued && op->kind != OPERATION_MOVE))
@@ -95,13 +94,13 @@ uint32_t group_status(const struct group *g)
         status |= GROUP_STATUS_WAITING_IN_QUEUE_FOR_MOVE;
     if (op->queued && op->wait == CAUSE_WAITS_FOR_CAPACITY)
         status |= GROUP_STATUS_PHYSICAL_RESOURCES_LACKING;
-    if (anti_affinity_conflict(group_record(g)))
+    if (group_is_blocked_by_anti_affinity(group_record(g)))
         status |= GROUP_STATUS_OFFLINE_DUE_TO_ANTIAFFINITY_CONFLICT;
     return status;
 }
 
 uint32_t resource_status(const struct resource *r)
 {
-    return (is_shown_as_locked(r) ? RESOURCE_STATUS_LOCKED_MODE : 0) |
+    return (resource_or_copy_is_locked(r) ? RESOURCE_STATUS_LOCKED_MODE : 0) |
            (r->embedded_failure ? RESOURCE_STATUS_EMBEDDED_FAILURE : 0);
 }

@@ -11,26 +11,26 @@
 #include "groupmgr/state/nodes/departed.h"
 #include "groupmgr/state/refuse.h"
 
-/* Get the access that the author of `cmd` needs. The called node says whether ACCESS_OPERATE
- * suffices for a web user's call. That is trusted like the author itself. */
-static enum access access_needed(const struct command *cmd)
+/* Get the access level that `cmd` needs. The node that got the call says whether ACCESS_OPERATE
+ * suffices for a web user, and is trusted in this as it is for the caller's identity. */
+static enum access access_needed_for_command(const struct command *cmd)
 {
     if (cmd->by.kind == AUTHOR_WEB && cmd->kind == COMMAND_REGISTRY_WRITE)
         return ACCESS_READ;
     return author_is_web_user(&cmd->by) && cmd->by.operates ? ACCESS_OPERATE : ACCESS_FULL;
 }
 
-/* Return whether a service locks or unlocks its own resource. */
-static bool is_own_lock(const struct command *cmd)
+static bool service_locks_own_resource(const struct command *cmd)
 {
     return (cmd->kind == COMMAND_RESOURCE_LOCK || cmd->kind == COMMAND_RESOURCE_UNLOCK) &&
            cmd->lock.by_service && cmd->by.kind == AUTHOR_UNIX;
 }
 
-uint32_t author_check(const struct cluster *c, const struct command *cmd, struct reply *reply)
+uint32_t check_caller_permission(const struct cluster *c, const struct command *cmd,
+                                 struct reply *reply)
 {
     const struct author *by = &cmd->by;
-    enum access needed = access_needed(cmd);
+    enum access needed = access_needed_for_command(cmd);
 
     if (c->level < ACCESS_LEVEL)
         return command_is_of_access(cmd->kind) ? cluster_level_check(c, cmd, reply) : 0;
@@ -44,11 +44,12 @@ uint32_t author_check(const struct cluster *c, const struct command *cmd, struct
         (cmd->kind == COMMAND_NODE_JOIN || cmd->kind == COMMAND_USER_JOIN ||
          cmd->kind == COMMAND_NODE_KEYS))
         return 0;
-    if (is_own_lock(cmd) && !author_is_denied(c, by))
+    if (service_locks_own_resource(cmd) && !author_is_denied(c, by))
         needed = ACCESS_NONE;
     if (cluster_access(c, by) < needed)
         return refuse(reply, ERROR_ACCESS_DENIED, "%s", author_refusal(c, by, needed).text);
-    if (c->access.secured && departed_find(c, by->node) != NULL && !access_allows_evicted_nodes(c))
+    if (c->access.secured && departed_node_find(c, by->node) != NULL &&
+        !access_allows_evicted_nodes(c))
         return refuse(reply, ERROR_ACCESS_DENIED, "node %u was evicted: call a member", by->node);
     return 0;
 }
@@ -77,7 +78,7 @@ static uint32_t access_set_check(const struct cluster *c, const struct command *
                                  struct reply *reply)
 {
     uint32_t change = cmd->access.change, number = 0;
-    enum entry_form form = entry_form_from_name(cmd->name, &number);
+    enum entry_form form = classify_entry_name(cmd->name, &number);
     bool grants = change == ACCESS_GRANT_READ || change == ACCESS_GRANT_FULL;
 
     if (!grants && change != ACCESS_DENY && change != ACCESS_REMOVE && change != ACCESS_UNDENY)
@@ -114,11 +115,11 @@ static void lift_entry_denial(struct cluster *c, struct access_entry *e)
 {
     if (!e->denied)
         return;
-    access_event(c, CAUSE_ACCESS_CHANGED, "%s is no longer denied", e->name);
+    access_add_event(c, CAUSE_ACCESS_CHANGED, "%s is no longer denied", e->name);
     e->denied = false;
     if (e->granted == ACCESS_NONE)
         entry_remove(c, e);
-    access_changed(c);
+    access_record_change(c);
 }
 
 static const char *access_level_text(enum access level)
@@ -132,7 +133,7 @@ static uint32_t token_check(const struct cluster *c, const struct command *cmd, 
 {
     uint32_t number, code;
 
-    if (entry_form_from_name(cmd->name, &number) != ENTRY_TOKEN)
+    if (classify_entry_name(cmd->name, &number) != ENTRY_TOKEN)
         return refuse(reply, ERROR_INVALID_NAME,
                       "the name of a token has 1 to %u bytes, without colon or blank",
                       (unsigned)USER_NAME_BYTES_MAX);
@@ -155,10 +156,10 @@ static uint32_t token_create(struct cluster *c, const struct command *cmd, struc
     struct access_entry *e = entry_insert(c, cmd->name);
     e->key = cmd->access.digest;
     e->granted = (enum access)cmd->access.role;
-    entry_set_by(e, author_name(c, &cmd->by).text);
-    access_event(c, CAUSE_ACCESS_CHANGED, "%s is created, and %s", e->name,
-                 access_level_text(e->granted));
-    access_changed(c);
+    entry_set_grantor(e, author_name(c, &cmd->by).text);
+    access_add_event(c, CAUSE_ACCESS_CHANGED, "%s is created, and %s", e->name,
+                     access_level_text(e->granted));
+    access_record_change(c);
     return 0;
 }
 
@@ -180,24 +181,24 @@ uint32_t apply_access_set(struct cluster *c, const struct command *cmd, struct r
     if (e == NULL)
         e = entry_insert(c, cmd->name);
     if (change == ACCESS_REMOVE) {
-        access_event(c, CAUSE_ACCESS_CHANGED, "%s is removed", e->name);
+        access_add_event(c, CAUSE_ACCESS_CHANGED, "%s is removed", e->name);
         entry_remove(c, e);
         level = ACCESS_NONE;
     } else if (change == ACCESS_DENY) {
         if (e->denied)
             return 0;
-        access_event(c, CAUSE_ACCESS_CHANGED, "%s is denied", e->name);
+        access_add_event(c, CAUSE_ACCESS_CHANGED, "%s is denied", e->name);
         e->denied = true;
         level = ACCESS_NONE;
     } else {
         if (e->granted == level)
             return 0;
-        access_event(c, CAUSE_ACCESS_CHANGED, "%s %s", e->name, access_level_text(level));
+        access_add_event(c, CAUSE_ACCESS_CHANGED, "%s %s", e->name, access_level_text(level));
         e->granted = level;
-        entry_set_by(e, author_name(c, &cmd->by).text);
+        entry_set_grantor(e, author_name(c, &cmd->by).text);
     }
-    invitations_revoke_above(c, cmd->name, level);
-    access_changed(c);
+    revoke_invitations_above_access(c, cmd->name, level);
+    access_record_change(c);
     return 0;
 }
 
@@ -206,8 +207,8 @@ uint32_t apply_access_set(struct cluster *c, const struct command *cmd, struct r
 uint32_t key_check(const struct cluster *c, const struct author *by, const struct key_id *key,
                    uint32_t node, const struct access_entry *user, struct reply *reply)
 {
-    const struct access_entry *has_user = entry_with_key(c, key);
-    uint32_t has_node = node_with_key(c, key);
+    const struct access_entry *has_user = entry_find_by_key(c, key);
+    uint32_t has_node = node_id_by_key(c, key);
 
     if (key_id_is_none(key))
         return refuse(reply, ERROR_INVALID_PARAMETER, "no key is given");
@@ -267,15 +268,15 @@ void node_keys_register(struct cluster *c, const struct node_keys *keys)
     bool two = !key_id_is_none(&keys->keys[1]);
     char number[sizeof "node 4294967295"];
 
-    INVARIANT(!node_is_gone(c, keys->node) && entry_with_key(c, &keys->keys[0]) == NULL);
+    INVARIANT(!node_is_gone(c, keys->node) && entry_find_by_key(c, &keys->keys[0]) == NULL);
     if (had != NULL && memcmp(had->keys, keys->keys, sizeof had->keys) == 0)
         return;
     node_keys_set(c, keys);
     snprintf(number, sizeof number, "node %u", keys->node);
-    access_event(c, CAUSE_KEYS_CHANGED, "%s has %s%s%s", n != NULL ? n->name : number,
-                 key_id_brief(&keys->keys[0]).text, two ? " and " : "",
-                 two ? key_id_brief(&keys->keys[1]).text : "");
-    access_changed(c);
+    access_add_event(c, CAUSE_KEYS_CHANGED, "%s has %s%s%s", n != NULL ? n->name : number,
+                     key_id_brief(&keys->keys[0]).text, two ? " and " : "",
+                     two ? key_id_brief(&keys->keys[1]).text : "");
+    access_record_change(c);
 }
 
 uint32_t apply_node_keys(struct cluster *c, const struct command *cmd, struct reply *reply)
@@ -292,8 +293,8 @@ uint32_t apply_node_keys(struct cluster *c, const struct command *cmd, struct re
 
 /* ----------------------------------------------------------------- secure */
 
-static uint32_t secure_check(const struct cluster *c, const struct command *cmd,
-                             struct reply *reply)
+static uint32_t cluster_secure_command_check(const struct cluster *c, const struct command *cmd,
+                                             struct reply *reply)
 {
     if (cmd->secure.on > 1)
         return refuse(reply, ERROR_INVALID_PARAMETER, "on %u", cmd->secure.on);
@@ -303,8 +304,8 @@ static uint32_t secure_check(const struct cluster *c, const struct command *cmd,
                       "cluster secure --off` there");
     if (cmd->secure.on == 0 || c->access.secured)
         return 0;
-    /* The initial members propose this command until they see it applied. A late copy must not undo
-     * what an administrator has decided since. */
+    /* The initial members propose this command until they see it applied. A late duplicate must not
+     * secure a cluster that an administrator has opened since. */
     if (cmd->by.kind == AUTHOR_CLUSTER)
         return c->access.opened ? refuse(reply, ERROR_INVALID_STATE, "it was opened on purpose")
                                 : 0;
@@ -328,14 +329,14 @@ static uint32_t secure_check(const struct cluster *c, const struct command *cmd,
 
 uint32_t apply_cluster_secure(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
-    uint32_t code = secure_check(c, cmd, reply);
+    uint32_t code = cluster_secure_command_check(c, cmd, reply);
     bool on = cmd->secure.on != 0;
 
     if (code != 0 || on == c->access.secured)
         return code;
     c->access.secured = on;
     c->access.opened |= !on;
-    access_event(c, CAUSE_ACCESS_CHANGED, "the cluster is %s", on ? "secured" : "open");
-    access_changed(c);
+    access_add_event(c, CAUSE_ACCESS_CHANGED, "the cluster is %s", on ? "secured" : "open");
+    access_record_change(c);
     return 0;
 }

@@ -4,19 +4,19 @@
 
 #include "groupmgr/state/record.h"
 
-/* Check that the author of `cmd` may give it now: 0, or refuses. An enrolling client may give the
- * commands by which it joins; their handlers check its invitation. */
-uint32_t author_check(const struct cluster *c, const struct command *cmd, struct reply *reply);
+/* Check that the author of `cmd` has the permission for it: 0, or an error code. An enrolling
+ * client may send the commands by which it joins; their handlers check its invitation. */
+uint32_t check_caller_permission(const struct cluster *c, const struct command *cmd,
+                                 struct reply *reply);
 
-/* Check that `key` is a key, that an enrolling client brings its own, and that nobody has it but
- * the node `node` or the user `user` (0, NULL: nobody at all). Returns 0, or refuses. */
+/* Check that `key` is set, that an enrolling client presents its own key, and that no node or user
+ * has the key except `node` or `user` (0, NULL: no exception). Returns 0, or an error code. */
 uint32_t key_check(const struct cluster *c, const struct author *by, const struct key_id *key,
                    uint32_t node, const struct access_entry *user, struct reply *reply);
-/* Check that there is space for one more access entry: 0, or refuses. */
 uint32_t entry_limit_check(const struct cluster *c, struct reply *reply);
-/* Check that `e` may be granted access. */
+/* Check that the access entry `e` is not denied, and so may get a grant. */
 uint32_t entry_grant_check(const struct access_entry *e, struct reply *reply);
-/* Give a node these keys, and record an event. */
+/* Store the public keys of a node, and record an event. */
 void node_keys_register(struct cluster *c, const struct node_keys *keys);
 
 #endif

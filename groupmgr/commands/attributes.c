@@ -19,19 +19,20 @@ void attributes_on_node_settings(struct cluster *c, struct node_record *n,
     for (unsigned i = 0; i < properties->count; i++) {
         if (!name_equal(properties->items[i].name, "Attributes"))
             continue;
-        attributes_drop_shadowing(n);
-        elections_note_attribute(c, NULL);
+        drop_attributes_hiding_property(n);
+        election_on_attribute_change(c, NULL);
         return;
     }
 }
 
-static const struct attribute *stored_attribute(const struct cluster *c, const struct command *cmd)
+static const struct attribute *find_attribute_of_command(const struct cluster *c,
+                                                         const struct command *cmd)
 {
     return attribute_find(c, find_node_by_name(c, cmd->attribute.node), cmd->name,
                           cmd->attribute.lifetime);
 }
 
-/* Of two nodes that outdate each other, only the first succeeds. So one stays promotable. */
+/* If two nodes mark each other as outdated, only the first succeeds, so one stays promotable. */
 static bool writer_is_outdated(const struct cluster *c, const struct node_record *n,
                                const struct command *cmd)
 {
@@ -56,11 +57,12 @@ static uint32_t attribute_set_check(const struct cluster *c, const struct node_r
         return refuse(reply, ERROR_INVALID_DATA, "a node that has %s cannot set it for %s",
                       cmd->name, n->node.name);
     if (cmd->attribute.if_value != NULL &&
-        strcmp(stored_attribute(c, cmd) != NULL ? stored_attribute(c, cmd)->value : "",
+        strcmp(find_attribute_of_command(c, cmd) != NULL ? find_attribute_of_command(c, cmd)->value
+                                                         : "",
                cmd->attribute.if_value) != 0)
         return refuse(reply, ERROR_INVALID_DATA,
                       "%s does not have the value in `if_value`: read it again", cmd->name);
-    if (stored_attribute(c, cmd) == NULL &&
+    if (find_attribute_of_command(c, cmd) == NULL &&
         (n != NULL ? n->attributes : c->attributes).count == ATTRIBUTES_MAX)
         return refuse(reply, ERROR_NOT_ENOUGH_QUOTA,
                       "%s has %d attributes: remove some with `holdfast attribute delete`",
@@ -90,7 +92,8 @@ static uint32_t attribute_write_check(const struct cluster *c, const struct comm
     if (cmd->kind == COMMAND_ATTRIBUTE_SET)
         return attribute_set_check(c, n, cmd, reply);
     if (n != NULL && cmd->attribute.lifetime == ATTRIBUTE_FOREVER &&
-        stored_attribute(c, cmd) == NULL && attribute_configured(n, cmd->name) != NULL)
+        find_attribute_of_command(c, cmd) == NULL &&
+        attribute_from_node_property(n, cmd->name) != NULL)
         return refuse(reply, ERROR_INVALID_PARAMETER,
                       "%s is in the property Attributes of %s: change it with `holdfast node set`",
                       cmd->name, n->node.name);
@@ -101,7 +104,7 @@ bool attribute_write_is_noop(const struct cluster *c, const struct command *cmd)
 {
     if (attribute_write_check(c, cmd, &(struct reply){0}) != 0)
         return false;
-    const struct attribute *a = stored_attribute(c, cmd);
+    const struct attribute *a = find_attribute_of_command(c, cmd);
     if (cmd->kind == COMMAND_ATTRIBUTE_DELETE)
         return a == NULL ||
                (cmd->attribute.value != NULL && strcmp(a->value, cmd->attribute.value) != 0);
@@ -113,12 +116,12 @@ uint32_t apply_attribute_write(struct cluster *c, const struct command *cmd, str
     struct node_record *n = find_node_by_name(c, cmd->attribute.node);
     uint32_t code = attribute_write_check(c, cmd, reply);
 
-    /* An operator's score confirms a copy even if its value does not change. */
+    /* A promotion score from an operator confirms a copy's data even if the value is unchanged. */
     if (code == 0 && cmd->kind == COMMAND_ATTRIBUTE_SET)
-        last_primary_note_attribute(c, n, cmd->name, cmd->attribute.writer);
+        last_primary_on_attribute_set(c, n, cmd->name, cmd->attribute.writer);
     if (code != 0 || attribute_write_is_noop(c, cmd))
         return code;
-    bool *was_met = n != NULL ? requirements_capture(c, n) : NULL;
+    bool *was_met = n != NULL ? save_requirement_results(c, n) : NULL;
     if (cmd->kind == COMMAND_ATTRIBUTE_DELETE)
         attribute_remove(c, n, cmd->name, cmd->attribute.lifetime);
     else
@@ -130,10 +133,10 @@ uint32_t apply_attribute_write(struct cluster *c, const struct command *cmd, str
                                           .since_ms = c->now_ms});
     if (n == NULL)
         return 0;
-    /* Some agents write at every health check, which would displace all other events. */
+    /* Record no event for agents: some write at every health check, and would flood the events. */
     if (cmd->attribute.writer == 0)
         node_note(c, n, CAUSE_CONFIGURED, cmd->name);
     requirements_apply_changes(c, n, was_met);
-    elections_note_attribute(c, cmd->name);
+    election_on_attribute_change(c, cmd->name);
     return 0;
 }

@@ -47,23 +47,23 @@ uint32_t apply_cluster_init(struct cluster *c, const struct command *cmd, struct
     event_name_free(&c->events, c->name);
     c->name = xstrdup(cmd->name);
     if (c->node_count > 0 && cluster_level_possible(c) < level)
-        level = cluster_level_possible(c); /* Members may know only lower levels. */
+        level = cluster_level_possible(c); /* Nodes may support only lower levels. */
     if (level > c->level)
-        level_enter(c, level);
+        enter_functional_level(c, level);
     if (cmd->cluster.secured && c->level >= ACCESS_LEVEL) {
         c->access.secured = true;
-        access_event(c, CAUSE_ACCESS_CHANGED, "the cluster begins secured");
-        access_changed(c);
+        access_add_event(c, CAUSE_ACCESS_CHANGED, "the cluster begins secured");
+        access_record_change(c);
     }
     return 0;
 }
 
-/* Get a working network that `n` would lose with these ClusterNetworks, if it kept none. Without an
- * interface, the configured address is missing if the cluster has its subnet, or else behind NAT.
- */
-static const struct network *last_working_network_lost(const struct cluster *c,
-                                                       const struct node *n,
-                                                       const struct strings *subnets)
+/* Get a network that `n` would lose with these ClusterNetworks, if no working one would remain. A
+ * configured address on no interface counts as failed if the cluster has its subnet, else as behind
+ * NAT. */
+static const struct network *find_last_network_to_be_lost(const struct cluster *c,
+                                                          const struct node *n,
+                                                          const struct strings *subnets)
 {
     const struct network *lost = NULL;
     struct ip_address own;
@@ -95,7 +95,7 @@ static uint32_t subnets_check(const struct cluster *c, const struct strings *sub
                           "the Role of %.100s is none: set it to cluster or all first", n->name);
     }
     for (unsigned i = 0; i < c->node_count; i++) {
-        const struct network *last = last_working_network_lost(c, &c->nodes[i]->node, subnets);
+        const struct network *last = find_last_network_to_be_lost(c, &c->nodes[i]->node, subnets);
 
         if (last != NULL)
             return refuse(reply, ERROR_CLUSTER_LAST_INTERNAL_NETWORK,
@@ -105,7 +105,7 @@ static uint32_t subnets_check(const struct cluster *c, const struct strings *sub
     return 0;
 }
 
-/* Check ClusterNetworks, if it is among the checked properties `list`. */
+/* Check ClusterNetworks, if the validated properties in `list` set it. */
 static uint32_t cluster_networks_check(const struct cluster *c, const struct property_list *list,
                                        struct reply *reply)
 {
@@ -141,9 +141,9 @@ uint32_t apply_cluster_set(struct cluster *c, const struct command *cmd, struct 
     if (c->settings.utc_offset_min != offset_min && c->level >= REPLAN_LEVEL)
         failbacks_replan(c);
     if (c->forming_until_ms == 0)
-        rescue_stranded(c); /* Groups may have waited for a fencing that is no longer required. */
+        rescue_stranded(c); /* Groups may wait for fencing that is no longer required. */
     room_freed(c);          /* Rules of anti-affinity or preemption may have been relaxed. */
-    e.text = (char *)(uintptr_t)settings_text(c, cmd, &set);
+    e.text = (char *)(uintptr_t)list_changed_setting_names(c, cmd, &set);
     event_record(c, &e);
     return 0;
 }

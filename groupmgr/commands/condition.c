@@ -14,7 +14,8 @@ static uint32_t check_changed_index(const struct command *cmd, const char *name,
                   cmd->expect);
 }
 
-uint32_t condition_check(const struct cluster *c, const struct command *cmd, struct reply *reply)
+uint32_t check_expected_changed_index(const struct cluster *c, const struct command *cmd,
+                                      struct reply *reply)
 {
     const struct node_record *n;
     const struct group_record *g;

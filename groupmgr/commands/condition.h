@@ -1,5 +1,5 @@
-/* Commands that count only if the settings are still those that the client has read: `expect`.
- * The log orders all commands, so of two editors who have read the same, one is refused. */
+/* Optimistic locking: a command with `expect` applies only if the settings are unchanged since the
+ * client read them. The log orders all commands, so of two concurrent editors one is refused. */
 #ifndef HOLDFAST_GROUPMGR_COMMANDS_CONDITION_H
 #define HOLDFAST_GROUPMGR_COMMANDS_CONDITION_H
 
@@ -7,6 +7,7 @@
 
 /* Check `cmd->expect` before the command's handler runs: 0, or refuses. The handler reports a
  * missing object. */
-uint32_t condition_check(const struct cluster *c, const struct command *cmd, struct reply *reply);
+uint32_t check_expected_changed_index(const struct cluster *c, const struct command *cmd,
+                                      struct reply *reply);
 
 #endif

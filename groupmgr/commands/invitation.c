@@ -29,7 +29,7 @@ static enum access access_of_invitation_role(enum invitation_role role)
 
 /* ------------------------------------------------------- create and revoke */
 
-static struct invitation *oldest_used_or_expired(const struct cluster *c)
+static struct invitation *oldest_spent_invitation(const struct cluster *c)
 {
     for (unsigned at = 0; at < c->access.invitation_count; at++)
         if (is_used(&c->access.invitations[at]) || is_expired(c, &c->access.invitations[at]))
@@ -37,7 +37,7 @@ static struct invitation *oldest_used_or_expired(const struct cluster *c)
     return NULL;
 }
 
-/* Find the open invitation that the new one `cmd` takes the place of; NULL: there is none. */
+/* Find the unused invitation that the new invitation in `cmd` replaces; NULL: there is none. */
 static struct invitation *find_replaced_invitation(const struct cluster *c,
                                                    const struct command *cmd)
 {
@@ -51,14 +51,14 @@ static struct invitation *find_replaced_invitation(const struct cluster *c,
     return NULL;
 }
 
-static uint32_t guest_name_check(const struct cluster *c, const struct command *cmd,
-                                 struct reply *reply)
+static uint32_t check_invitee_name(const struct cluster *c, const struct command *cmd,
+                                   struct reply *reply)
 {
     uint32_t number;
 
     if (cmd->invite.role == INVITE_NODE)
         return name_is_valid(cmd->name) ? 0 : refuse(reply, ERROR_INVALID_NAME, "name of the node");
-    if (entry_form_from_name(cmd->name, &number) != ENTRY_USER)
+    if (classify_entry_name(cmd->name, &number) != ENTRY_USER)
         return refuse(reply, ERROR_INVALID_NAME,
                       "a user's name has at most %u bytes, no colon and no blank, and is not root, "
                       "cluster or anonymous",
@@ -82,12 +82,12 @@ static uint32_t invitation_create_check(const struct cluster *c, const struct co
                       cmd->by.node);
     if (invitation_find(c, &cmd->invite.id) != NULL)
         return refuse(reply, ERROR_ALREADY_EXISTS, "there is an invitation with this id");
-    if (c->access.invitation_count == INVITATIONS_MAX && oldest_used_or_expired(c) == NULL &&
+    if (c->access.invitation_count == INVITATIONS_MAX && oldest_spent_invitation(c) == NULL &&
         find_replaced_invitation(c, cmd) == NULL)
         return refuse(reply, ERROR_NOT_ENOUGH_QUOTA,
                       "%u invitations are open: `holdfast access revoke` makes room",
                       (unsigned)INVITATIONS_MAX);
-    return guest_name_check(c, cmd, reply);
+    return check_invitee_name(c, cmd, reply);
 }
 
 static void invitations_prune(struct cluster *c)
@@ -99,7 +99,7 @@ static void invitations_prune(struct cluster *c)
             invitation_remove(c, i);
     }
     if (c->access.invitation_count == INVITATIONS_MAX)
-        invitation_remove(c, oldest_used_or_expired(c));
+        invitation_remove(c, oldest_spent_invitation(c));
 }
 
 uint32_t apply_invitation_create(struct cluster *c, const struct command *cmd, struct reply *reply)
@@ -125,14 +125,14 @@ uint32_t apply_invitation_create(struct cluster *c, const struct command *cmd, s
         .by_name = maker.text,
     };
     if (former != NULL) {
-        access_event(c, CAUSE_INVITATION_REVOKED, "for %s: there is a new one", former->name);
+        access_add_event(c, CAUSE_INVITATION_REVOKED, "for %s: there is a new one", former->name);
         invitation_remove(c, former);
     }
     invitations_prune(c);
     invitation_insert(c, &i);
     struct arena a = {0};
-    access_event(c, CAUSE_INVITED, "%s, %s, for %s", i.name, as[i.role],
-                 text_duration(&a, valid_ms));
+    access_add_event(c, CAUSE_INVITED, "%s, %s, for %s", i.name, as[i.role],
+                     text_duration(&a, valid_ms));
     arena_release(&a);
     return 0;
 }
@@ -150,12 +150,12 @@ uint32_t apply_invitation_revoke(struct cluster *c, const struct command *cmd, s
                       "the invitation was used: `holdfast %s %s` shuts its guest out",
                       i->role == INVITE_NODE ? "node evict" : "access remove",
                       shell_word(i->name).text);
-    access_event(c, CAUSE_INVITATION_REVOKED, "for %s", i->name);
+    access_add_event(c, CAUSE_INVITATION_REVOKED, "for %s", i->name);
     invitation_remove(c, i);
     return 0;
 }
 
-void invitations_revoke_above(struct cluster *c, const char *name, enum access most)
+void revoke_invitations_above_access(struct cluster *c, const char *name, enum access most)
 {
     for (unsigned at = c->access.invitation_count; at-- > 0;) {
         struct invitation *i = &c->access.invitations[at];
@@ -164,7 +164,8 @@ void invitations_revoke_above(struct cluster *c, const char *name, enum access m
             access_of_invitation_role(i->role) <= most)
             continue;
         if (!is_expired(c, i))
-            access_event(c, CAUSE_INVITATION_REVOKED, "for %s: that user has lost access", i->name);
+            access_add_event(c, CAUSE_INVITATION_REVOKED, "for %s: that user has lost access",
+                             i->name);
         invitation_remove(c, i);
     }
 }
@@ -221,19 +222,18 @@ uint32_t apply_user_join(struct cluster *c, const struct command *cmd, struct re
     bool replaces = !key_id_is_none(&former) && !key_id_equal(&former, key);
     e->key = *key;
     e->granted = access_of_invitation_role(i->role);
-    entry_set_by(e, i->by_name);
+    entry_set_grantor(e, i->by_name);
     invitation_use(c, i, key);
-    access_event(c, CAUSE_ACCESS_CHANGED, "%s has logged in with %s%s%s, and %s", e->name,
-                 key_id_brief(key).text, replaces ? " in the place of " : "",
-                 replaces ? key_id_brief(&former).text : "",
-                 e->granted == ACCESS_FULL ? "has full access" : "may read");
-    access_changed(c);
+    access_add_event(c, CAUSE_ACCESS_CHANGED, "%s has logged in with %s%s%s, and %s", e->name,
+                     key_id_brief(key).text, replaces ? " in the place of " : "",
+                     replaces ? key_id_brief(&former).text : "",
+                     e->granted == ACCESS_FULL ? "has full access" : "may read");
+    access_record_change(c);
     return 0;
 }
 
-/* Check a NODE_JOIN that brings no invitation to a secured cluster. */
-static uint32_t uninvited_check(const struct cluster *c, const struct command *cmd,
-                                struct reply *reply)
+static uint32_t check_join_without_invitation(const struct cluster *c, const struct command *cmd,
+                                              struct reply *reply)
 {
     /* A join without an author was accepted while the cluster was still open. */
     if (cmd->by.kind == AUTHOR_CLUSTER ||
@@ -244,7 +244,8 @@ static uint32_t uninvited_check(const struct cluster *c, const struct command *c
     return 0;
 }
 
-uint32_t admission_check(const struct cluster *c, const struct command *cmd, struct reply *reply)
+uint32_t check_node_join_credentials(const struct cluster *c, const struct command *cmd,
+                                     struct reply *reply)
 {
     const struct key_id *key = &cmd->join.key;
     const struct node *namesake = cluster_node_by_name(c, cmd->name);
@@ -252,23 +253,23 @@ uint32_t admission_check(const struct cluster *c, const struct command *cmd, str
     uint32_t id = namesake != NULL ? namesake->id : 0, code = 0;
     bool invited = !invitation_id_is_none(&cmd->join.invitation);
     bool same_disk = namesake != NULL && strcmp(namesake->disk, cmd->join.disk) == 0;
-    bool listed = same_disk && node_with_key(c, key) == id;
+    bool listed = same_disk && node_id_by_key(c, key) == id;
 
     if (c->level < ACCESS_LEVEL || (!c->access.secured && !invited && key_id_is_none(key)))
         return 0;
     if (invited)
         code = invitation_use_check(c, i, true, key, listed, reply);
     else if (c->access.secured && !listed)
-        code = uninvited_check(c, cmd, reply);
+        code = check_join_without_invitation(c, cmd, reply);
     if (code != 0)
         return code;
     if (i != NULL && !name_equal(i->name, cmd->name))
         return refuse(reply, ERROR_ACCESS_DENIED,
                       "the invitation is for %.80s: give this machine that name, or invite %.80s",
                       i->name, cmd->name);
-    /* Every reader knows the id of a member's directory, so that id proves nothing. */
+    /* Any reader knows the id of a node's data directory, so that id proves nothing. */
     if (same_disk && !listed && cluster_node_keys(c, id) != NULL)
-        code = invited ? vacate_check(c, find_node(c, id), reply)
+        code = invited ? check_node_can_be_replaced(c, find_node(c, id), reply)
                        : refuse(reply, ERROR_ACCESS_DENIED,
                                 "%.100s has another key: `holdfast node invite` admits a new one",
                                 cmd->name);
@@ -283,6 +284,6 @@ void admission_register_key(struct cluster *c, const struct command *cmd, uint32
         return;
     if (i != NULL)
         invitation_use(c, i, &cmd->join.key);
-    if (node_with_key(c, &cmd->join.key) != id)
+    if (node_id_by_key(c, &cmd->join.key) != id)
         node_keys_register(c, &(struct node_keys){.node = id, .keys = {cmd->join.key}});
 }

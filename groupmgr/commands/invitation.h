@@ -11,12 +11,14 @@
 
 #include "groupmgr/state/record.h"
 
-/* Remove the unused invitations that would give the user `name` more than `most`. */
-void invitations_revoke_above(struct cluster *c, const char *name, enum access most);
+/* Remove the unused invitations that would give the user `name` more access than `most`. */
+void revoke_invitations_above_access(struct cluster *c, const char *name, enum access most);
 
-/* For a NODE_JOIN whose name and disk are valid: admission_check() checks its key, invitation and
- * author, and returns 0 or refuses. admission_register_key() then lists the key for node `id`. */
-uint32_t admission_check(const struct cluster *c, const struct command *cmd, struct reply *reply);
+/* For a NODE_JOIN whose name and disk are valid: check_node_join_credentials() checks its key,
+ * invitation and author, and returns 0 or refuses. admission_register_key() then lists the key for
+ * node `id`. */
+uint32_t check_node_join_credentials(const struct cluster *c, const struct command *cmd,
+                                     struct reply *reply);
 void admission_register_key(struct cluster *c, const struct command *cmd, uint32_t id);
 
 #endif

@@ -76,7 +76,7 @@ uint32_t apply_cluster_maintenance(struct cluster *c, const struct command *cmd,
         return refuse(reply, ERROR_CLUSTER_UPGRADE_INCOMPLETE, "functional level %u", c->level);
     if (c->level >= MANAGEMENT_LEVEL && cmd->maintenance.on >= MAINTENANCE_FOR_MANAGEMENT &&
         cmd->maintenance.on < MAINTENANCE_FOR_MANAGEMENT + MANAGEMENT_COUNT)
-        return management_enter(
+        return change_management_mode(
             c, (enum management)(cmd->maintenance.on - MAINTENANCE_FOR_MANAGEMENT), reply);
     if (!begin && cmd->maintenance.on != MAINTENANCE_END)
         return refuse(reply, ERROR_INVALID_PARAMETER, "flags 0x%x", cmd->maintenance.on);

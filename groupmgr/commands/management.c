@@ -7,8 +7,8 @@
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/resources/role.h"
 
-/* A node that is down would keep its drop-ins, and a stop under way would become a release. */
-static uint32_t release_check(const struct cluster *c, struct reply *reply)
+/* A down node would keep its systemd drop-ins, and a running stop would leave its service up. */
+static uint32_t check_services_can_be_released(const struct cluster *c, struct reply *reply)
 {
     uint32_t code = 0;
 
@@ -24,8 +24,8 @@ static uint32_t release_check(const struct cluster *c, struct reply *reply)
     return code;
 }
 
-/* Forget the last primaries. The other manager may have promoted any copy, and an outdated record
- * would get that copy demoted. */
+/* Forget which copies were primary last. The other cluster manager may have promoted any copy, and
+ * an outdated record would get that copy demoted. */
 static void forget_primaries(struct cluster *c)
 {
     for (struct group_record *g = c->groups; g != NULL; g = g->next)
@@ -33,7 +33,7 @@ static void forget_primaries(struct cluster *c)
             const struct resource *r = g->group.resources[i];
 
             if (role_has(r, ROLE_HISTORY) && !resource_runs(resource_record(r)))
-                role_change(r, ROLE_HISTORY, 0);
+                role_change_flags(r, ROLE_HISTORY, 0);
         }
 }
 
@@ -54,7 +54,7 @@ static uint32_t refuse_while_released(struct reply *reply)
                   "takes them back");
 }
 
-uint32_t management_enter(struct cluster *c, enum management next, struct reply *reply)
+uint32_t change_management_mode(struct cluster *c, enum management next, struct reply *reply)
 {
     static const char *const texts[] = {[MANAGEMENT_MANAGED] = "the services are managed",
                                         [MANAGEMENT_RELEASED] = "the services are released",
@@ -64,7 +64,7 @@ uint32_t management_enter(struct cluster *c, enum management next, struct reply 
         return 0;
     if (next == MANAGEMENT_MANAGED && cluster_is_released(c))
         return refuse_while_released(reply);
-    uint32_t code = next == MANAGEMENT_RELEASED ? release_check(c, reply) : 0;
+    uint32_t code = next == MANAGEMENT_RELEASED ? check_services_can_be_released(c, reply) : 0;
     if (code != 0)
         return code;
     if (cluster_is_released(c))
@@ -78,7 +78,8 @@ uint32_t management_enter(struct cluster *c, enum management next, struct reply 
     return 0;
 }
 
-uint32_t management_check(const struct cluster *c, const struct command *cmd, struct reply *reply)
+uint32_t check_management_mode_allows(const struct cluster *c, const struct command *cmd,
+                                      struct reply *reply)
 {
     bool ends_maintenance = cmd->kind == COMMAND_CLUSTER_MAINTENANCE && cmd->maintenance.on == 0;
     bool starts = cmd->kind == COMMAND_GROUP_ONLINE || cmd->kind == COMMAND_RESOURCE_ONLINE ||

@@ -4,8 +4,9 @@
 
 #include "groupmgr/state/record.h"
 
-uint32_t management_enter(struct cluster *c, enum management next, struct reply *reply);
-/* Check that the present mode allows `cmd`, which may be any command. */
-uint32_t management_check(const struct cluster *c, const struct command *cmd, struct reply *reply);
+uint32_t change_management_mode(struct cluster *c, enum management next, struct reply *reply);
+/* Check that the cluster's management mode allows `cmd`, which may be any command. */
+uint32_t check_management_mode_allows(const struct cluster *c, const struct command *cmd,
+                                      struct reply *reply);
 
 #endif

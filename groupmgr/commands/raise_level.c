@@ -21,9 +21,9 @@
 #include "groupmgr/state/settings/property.h"
 #include "groupmgr/state/transition.h"
 
-/* Refuse a level. Name the nodes that do not know the level, as many as fit into the reply's
- * detail. */
-static uint32_t refuse_for_nodes(const struct cluster *c, uint32_t level, struct reply *reply)
+/* Refuse a functional level, and name as many of the nodes that lack it as fit into the reply. */
+static uint32_t refuse_level_naming_old_nodes(const struct cluster *c, uint32_t level,
+                                              struct reply *reply)
 {
     char names[128] = "";
     size_t len = 0;
@@ -49,7 +49,7 @@ static uint32_t refuse_for_nodes(const struct cluster *c, uint32_t level, struct
 /* Put a higher level in force. This level may introduce common properties that resources have so
  * far stored as private properties. Convert these properties: a snapshot with such private
  * properties would not be accepted. */
-void level_enter(struct cluster *c, uint32_t level)
+void enter_functional_level(struct cluster *c, uint32_t level)
 {
     bool retries_change = c->level < EARLY_RETRY_LEVEL && level >= EARLY_RETRY_LEVEL;
     bool disks_change = c->level < DISK_FENCING_LEVEL && level >= DISK_FENCING_LEVEL;
@@ -63,11 +63,11 @@ void level_enter(struct cluster *c, uint32_t level)
     if (c->level < CALL_UNTIL_LEVEL && level >= CALL_UNTIL_LEVEL)
         sessions_refresh(c);
     if (c->level < KEPT_OUTCOMES_LEVEL && level >= KEPT_OUTCOMES_LEVEL)
-        outcomes_make_local(c);
+        outcomes_exclude_from_snapshots(c);
     if (c->level < KEPT_OFFLINE_LEVEL && level >= KEPT_OFFLINE_LEVEL)
-        cluster_stop_migrate(c);
+        migrate_kept_offline_flags(c);
     c->level = level;
-    all_settings_changed(c);
+    mark_all_settings_changed(c);
     DL_FOREACH(c->groups, g)
     {
         if (level >= HELD_MOVE_LEVEL && group_runs(g))
@@ -83,22 +83,22 @@ void level_enter(struct cluster *c, uint32_t level)
         if (gains_suspension)
             r->resource.lease_loss_action = LEASE_LOSS_STOP;
         if (disks_change)
-            disk_migrate(c, r);
+            upgrade_disk_fencing_setting(c, r);
         if (gains_locks)
-            locks_migrate(c, r);
+            upgrade_driver_lock(c, r);
         if (gains_locks && r->resource.state == RESOURCE_OFFLINE_PENDING)
             r->resource.stop_call = resource_stop_instructions(&r->resource).call;
-        if (r->resource.operation != 0) /* A guest may have been saved at the former level. */
+        if (r->resource.operation != 0) /* A VM may have been saved at the former level. */
             state_paths_add(c, r);
         if (level >= RETRY_FAILED_LEVEL && r->resource.state != RESOURCE_FAILED)
             timer_set(c, &r->retry, 0);
-        digest_touch(c, &r->tracked); /* Levels differ in how the digest is made. */
+        digest_touch(c, &r->tracked); /* The digest format depends on the level. */
     }
-    alternatives_review(c, CAUSE_LEVEL_RAISED);
+    recheck_all_alternatives(c, CAUSE_LEVEL_RAISED);
     if (retries_change)
-        retries_migrate(c);
+        upgrade_retry_state(c);
     if (gains_backoff)
-        retries_migrate_default(c);
+        upgrade_default_retry_period(c);
     if (gains_locks) /* Locked groups can be preempted now. */
         room_freed(c);
 }
@@ -115,12 +115,12 @@ uint32_t apply_cluster_level(struct cluster *c, const struct command *cmd, struc
         return refuse(reply, ERROR_INVALID_PARAMETER,
                       "the functional level is %u, and never goes down", c->level);
     if (level > possible && level != c->level)
-        return refuse_for_nodes(c, level, reply);
+        return refuse_level_naming_old_nodes(c, level, reply);
     if (level == c->level)
         return 0;
     snprintf(text, sizeof text, "functional level %u, was %u", level, c->level);
     e.text = text;
-    level_enter(c, level);
+    enter_functional_level(c, level);
     event_record(c, &e);
     return 0;
 }

@@ -4,7 +4,7 @@
 
 #include "groupmgr/state/record.h"
 
-/* Put `level` in force, when the cluster is created or its level is raised. */
-void level_enter(struct cluster *c, uint32_t level);
+/* Put the functional level `level` in force, when the cluster is created or upgraded. */
+void enter_functional_level(struct cluster *c, uint32_t level);
 
 #endif

@@ -25,7 +25,7 @@ struct transaction {
     struct cluster *cluster;
     struct reply *reply;
     unsigned position;         /* Of the present step. */
-    struct registry_step step; /* The present step, without NULL for a name. */
+    struct registry_step step; /* The current step, with "" in place of NULL names. */
     struct journal_entry *journal; /* The latest first. */
     struct arena arena;
 };
@@ -85,7 +85,7 @@ static uint32_t create_key(struct transaction *w, struct key_record **ret)
     for (const char *path = w->step.key; path[0] != '\0';) {
         struct key_record *parent = k;
 
-        path = path_next(path, name);
+        path = split_first_path_component(path, name);
         k = key_find(parent, name);
         if (k != NULL)
             continue;
@@ -221,8 +221,7 @@ static uint32_t registry_step_execute(struct transaction *w)
     }
 }
 
-/* Refuse the step that was just done if the registry or the command has become too large through
- * it. */
+/* Refuse the step just applied if it made the registry, or the command's change list, too large. */
 static uint32_t registry_limits_check(struct transaction *w, uint64_t bytes_before)
 {
     const struct registry *r = &w->cluster->registry;

@@ -39,7 +39,6 @@ void fencing_begin(struct cluster *c, struct node_record *n, bool power_on);
 void fencing_confirm(struct cluster *c, struct node_record *n, enum cause cause, const char *text);
 /* Record that no device could power `n` off; `text` says why. */
 void fencing_fail(struct cluster *c, struct node_record *n, const char *text);
-/* Return whether a node other than `n` is up. */
 bool another_node_is_up(const struct cluster *c, const struct node_record *n);
 
 #endif

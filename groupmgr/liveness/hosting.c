@@ -14,9 +14,9 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
 
-void node_for_groups(struct cluster *c, struct node_record *n,
-                     void (*act)(struct cluster *, struct group_record *, enum cause),
-                     enum cause cause)
+void node_for_each_group(struct cluster *c, struct node_record *n,
+                         void (*act)(struct cluster *, struct group_record *, enum cause),
+                         enum cause cause)
 {
     unsigned count;
     struct group_record **groups = node_groups_by_priority(n, &count);
@@ -39,9 +39,9 @@ void node_mark_down(struct cluster *c, struct node_record *n, enum cause cause)
     node_enter(c, n, NODE_DOWN, cause);
 }
 
-/* If `g` was parked, start it, because its owner can host groups again. Leave other groups as they
- * are. */
-static void group_unpark(struct cluster *c, struct group_record *g, enum cause cause)
+/* Start `g` if it was waiting for a node, because its owner can host groups again. */
+static void start_group_if_waiting_for_node(struct cluster *c, struct group_record *g,
+                                            enum cause cause)
 {
     /* Groups that failed on this node need this too: see group_park(). */
     placement_nowhere_forget(c, g);
@@ -57,14 +57,14 @@ void node_on_able_to_host(struct cluster *c, struct node_record *n, enum cause c
 {
     if (!node_can_host(n))
         return;
-    node_for_groups(c, n, group_unpark, cause);
+    node_for_each_group(c, n, start_group_if_waiting_for_node, cause);
     if (c->forming_until_ms == 0)
         rescue_stranded(c);
     drains_retry(c);
     queue_wake(c);
     failed_groups_retry_failover(c);
-    retries_on_host(c, n, cause);
-    if (cause != CAUSE_RESUMED) /* At a resume the operator says which groups come back. */
+    retry_sooner_on_node_up(c, n, cause);
+    if (cause != CAUSE_RESUMED) /* At a resume, the operator chooses the failback. */
         failback_consider(c, n);
 }
 

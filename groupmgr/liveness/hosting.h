@@ -8,9 +8,9 @@
 void node_declare_down(struct cluster *c, struct node_record *n, enum cause cause);
 /* Call `act` for each group that `n` owns, the highest priority first. `act` may take
  * groups away from `n`. */
-void node_for_groups(struct cluster *c, struct node_record *n,
-                     void (*act)(struct cluster *, struct group_record *, enum cause),
-                     enum cause cause);
+void node_for_each_group(struct cluster *c, struct node_record *n,
+                         void (*act)(struct cluster *, struct group_record *, enum cause),
+                         enum cause cause);
 /* Call this when `n`, which is up, can host no more groups for now. Groups that a drain took from
  * `n` no longer come back automatically, unless `n` is paused: then they come back when it is
  * resumed. */

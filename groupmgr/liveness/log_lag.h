@@ -18,8 +18,8 @@
 
 #include "groupmgr/state/record.h"
 
-/* Record the log state that `n` reports with a renewal request (enum renewal_flags), and act on it.
- * `n` is up. True if its lease may be renewed. */
+/* Record the Raft log lag that the up node `n` reports with a lease renewal (enum renewal_flags),
+ * and act on it. True if the node's lease may be renewed. */
 bool log_lag_update(struct cluster *c, struct node_record *n, uint32_t flags);
 
 #endif

@@ -8,9 +8,8 @@
 
 #include "groupmgr/state/record.h"
 
-/* Record the NODE_DOWN `cmd` that declared `n` down. */
 void lease_loss_record(struct cluster *c, struct node_record *n, const struct command *cmd);
-/* Record the reason that `n` reports in the NODE_UP `cmd`, if it reports one. */
+/* Record why node `n` lost its lease, if its NODE_UP command `cmd` gives a reason. */
 void lease_loss_record_reason(struct cluster *c, struct node_record *n, const struct command *cmd);
 
 #endif

@@ -5,11 +5,11 @@
 
 #include "groupmgr/state/record.h"
 
-/* Count that `n` has left the cluster without notice. */
+/* Count an unannounced departure of node `n` towards QuarantineThreshold. */
 void quarantine_count(struct cluster *c, struct node_record *n);
 /* Put `n`, which comes up, in quarantine if it left too often and other nodes can host. */
 void quarantine_consider(struct cluster *c, struct node_record *n);
-/* Lift all quarantines if no node can host any more. */
+/* Lift all quarantines if no node is left that can host groups. */
 void quarantine_review(struct cluster *c);
 /* Lift the quarantine of `n`, without moving any group yet. `n` can then host groups, unless it is
  * also paused, for example. */

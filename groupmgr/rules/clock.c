@@ -14,7 +14,7 @@ uint64_t cluster_setback_ms(const struct cluster *c)
     return c->level >= CLOCK_BACK_LEVEL ? SETBACK_MS_MIN : UINT64_MAX;
 }
 
-/* Limit each of `moments` to the present time. Returns whether any of them was in the future. */
+/* Clamp each timestamp in `moments` to the current time. Returns whether any was in the future. */
 static bool clamp_times_to_now(const struct cluster *c, uint64_t *const moments[], size_t count)
 {
     bool changed = false;

@@ -31,7 +31,7 @@ static void apply_to_all_resources(struct cluster *c, void (*act)(struct resourc
     }
 }
 
-static void enter_cluster_maintenance(struct resource *r)
+static void put_resource_in_maintenance(struct resource *r)
 {
     r->owes_probe = false;
     if (r->state == RESOURCE_ONLINE && !r->maintenance)
@@ -43,7 +43,7 @@ void cluster_maintenance_begin(struct cluster *c)
     INVARIANT(c->level >= MAINTENANCE_LEVEL && !c->maintenance.on);
     timer_set(c, &c->probes, 0);
     c->maintenance = (struct maintenance){.on = true, .since_ms = c->now_ms, .by = c->by};
-    apply_to_all_resources(c, enter_cluster_maintenance);
+    apply_to_all_resources(c, put_resource_in_maintenance);
     record_maintenance_event(c, CAUSE_MAINTENANCE_BEGUN, NULL);
 }
 
@@ -52,7 +52,7 @@ static void ask_for_probe(struct resource *r)
     if (r->state != RESOURCE_ONLINE || !r->with_cluster)
         return;
     r->maintenance = r->with_cluster = false;
-    /* A copy is not checked while its promotion is itself in maintenance. */
+    /* Do not probe a copy while its Promotion resource is separately in maintenance. */
     const struct resource *p = r->original != NULL ? copy_promotion(r) : NULL;
     r->owes_probe = p == NULL || !p->maintenance || p->with_cluster || role_has(r, ROLE_MANUAL);
 }
@@ -66,27 +66,27 @@ void cluster_maintenance_probe(struct cluster *c)
     record_maintenance_event(c, CAUSE_MAINTENANCE_PROBES, NULL);
 }
 
-void cluster_maintenance_note_probe(struct cluster *c, struct resource_record *r)
+void maintenance_record_probe(struct cluster *c, struct resource_record *r)
 {
     if (r->resource.owes_probe && role_has(&r->resource, ROLE_MANUAL)) {
-        role_change(&r->resource, ROLE_MANUAL, 0);
-        role_wake(r->resource.original);
+        role_change_flags(&r->resource, ROLE_MANUAL, 0);
+        schedule_role_update(r->resource.original);
     }
     r->resource.owes_probe = false;
     digest_touch(c, &r->tracked);
 }
 
-void cluster_maintenance_note_primary(struct cluster *c, struct resource_record *copy)
+void maintenance_on_manual_primary(struct cluster *c, struct resource_record *copy)
 {
     const struct resource *r = &copy->resource;
 
     if (r->original == NULL || resource_promotion(r) == NULL || copy_is_promoted(r))
         return;
-    role_change(r, 0, ROLE_MANUAL);
-    role_wake(r->original);
+    role_change_flags(r, 0, ROLE_MANUAL);
+    schedule_role_update(r->original);
     timer_set(c, &c->probes, 0);
     c->maintenance.on = true;
-    apply_to_all_resources(c, enter_cluster_maintenance);
+    apply_to_all_resources(c, put_resource_in_maintenance);
     record_maintenance_event(c, CAUSE_FOUND_PROMOTED, r->name);
 }
 
@@ -107,14 +107,14 @@ bool cluster_maintenance_try_finish(struct cluster *c)
     return true;
 }
 
-/* A resource that is starting under running dependents stays covered until the start is over. */
-static void group_recover(struct cluster *c, struct group_record *g)
+/* A resource that starts under running dependents stays in maintenance until it has started. */
+static void recover_group_after_maintenance(struct cluster *c, struct group_record *g)
 {
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         struct resource *r = g->group.resources[i];
         bool was_covered = r->with_cluster && r->state == RESOURCE_FAILED;
 
-        cluster_maintenance_note_probe(c, resource_record(r));
+        maintenance_record_probe(c, resource_record(r));
         if (was_covered)
             r->maintenance = r->with_cluster = false;
         digest_touch(c, &resource_record(r)->tracked);
@@ -127,9 +127,9 @@ static void group_recover(struct cluster *c, struct group_record *g)
 static void recover_all_groups(struct cluster *c)
 {
     for (struct group_record *g = c->groups; g != NULL; g = g->next)
-        group_recover(c, g);
+        recover_group_after_maintenance(c, g);
     failbacks_replan(c);
-    room_freed(c); /* Also places the groups of lost nodes. */
+    room_freed(c); /* This also places the groups of lost nodes. */
 }
 
 void cluster_maintenance_end(struct cluster *c)

@@ -18,18 +18,17 @@
 
 #include "groupmgr/state/record.h"
 
-/* Begin the maintenance, or return to it from probing. */
+/* Begin cluster maintenance, or return to it from the final probing. */
 void cluster_maintenance_begin(struct cluster *c);
 /* Order the owners to probe all resources. The maintenance must be on. */
 void cluster_maintenance_probe(struct cluster *c);
-/* Note that the owner has checked `r`. */
-void cluster_maintenance_note_probe(struct cluster *c, struct resource_record *r);
-/* Go back to the maintenance, because the check has found `copy` promoted manually. */
-void cluster_maintenance_note_primary(struct cluster *c, struct resource_record *copy);
-/* End the maintenance if it has only waited for probes, and none is left. Returns whether it has
- * ended. Call it when a command has settled. */
+void maintenance_record_probe(struct cluster *c, struct resource_record *r);
+/* Return to cluster maintenance, because a probe has found `copy` promoted manually. */
+void maintenance_on_manual_primary(struct cluster *c, struct resource_record *copy);
+/* End cluster maintenance if all final probes are done. Returns whether maintenance has ended. Call
+ * this when a command has settled. */
 bool cluster_maintenance_try_finish(struct cluster *c);
-/* End the maintenance, and recover from what has happened in it. */
+/* End cluster maintenance, and recover from the failures that happened during it. */
 void cluster_maintenance_end(struct cluster *c);
 
 #endif

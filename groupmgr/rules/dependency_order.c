@@ -220,10 +220,10 @@ static void start(struct cluster *c, struct resource_record *r)
 static void stop(struct cluster *c, struct resource_record *r)
 {
     if (r->plan_cause == CAUSE_PROVIDER_STOPS)
-        inherited_stop_update(c, group_record(r->resource.group));
+        inherit_stop_instructions(c, group_record(r->resource.group));
     if (c->level >= PROVED_STOPS_LEVEL)
         r->resource.stop_call = resource_stop_instructions(&r->resource).call;
-    outcomes_note_missed_stop(c, r, MISS_OTHER_STOP);
+    fail_calls_missing_instructions(c, r, MISS_OTHER_STOP);
     resource_enter(c, r, RESOURCE_OFFLINE_PENDING, r->plan_cause);
 }
 
@@ -284,21 +284,21 @@ void group_settle(struct cluster *c, struct group_record *g)
     bool was_failed = g->group.state == GROUP_FAILED;
 
     do {
-        effort_step(c, g);
+        count_rule_step(c, g);
         unused_alternatives_update(c, g);
         if (is_linked)
             dependencies_reconcile(c, g);
         walk(c, g);
     } while ((is_linked && dependencies_reconcile(c, g)) || follow_up(c, g));
-    inherited_stop_drop_unused(c, g);
-    unconfirmed_update_group(c, g);
+    drop_unused_stop_instructions(c, g);
+    update_lost_dependent_flag(c, g);
     group_update_state(c, g);
     if (!was_failed)
         failure_recheck_new(c, g);
     if (g->group.requirements.len > 0 || g->group.unmet_at_ms != 0)
         requirements_update_timer(c, g);
     dead_port_update_timer(c, g);
-    rivals_wake(c, g);
-    roles_wake_group(g);
+    wake_conflicting_groups(c, g);
+    schedule_group_role_updates(g);
     drain_progress(c, g);
 }

@@ -11,13 +11,13 @@
 #include "groupmgr/state/record.h"
 
 void plan_set(struct cluster *c, struct resource_record *r, enum plan plan, enum cause cause);
-/* Plan to stop all that runs; forget every planned start and restart. */
+/* Plan to stop all running resources of `g`; cancel every planned start and restart. */
 void plan_stop_all(struct cluster *c, struct group_record *g, enum cause cause);
 /* Plan to start each resource that is desired online but is not Online; forget every planned
  * stop. */
 void plan_start_desired(struct cluster *c, struct group_record *g, enum cause cause);
-/* When a stop is undone: if `r` stays stopped because its owner lacks its type or may not own it,
- * let `r` wait for that as for a provider. A start would fail, and drive the group away. */
+/* For an undone stop: if the group's owner lacks the type of `r` or is not its possible owner, make
+ * `r` wait as for a missing provider. Starting `r` would fail and cause a failover. */
 void plan_await_owner(struct cluster *c, struct resource_record *r);
 /* True if the planned stop or start of `r` may happen now. */
 bool resource_may_stop(const struct resource_record *r);
@@ -31,8 +31,8 @@ bool provider_wait_is_over(const struct cluster *c, const struct resource_record
  * pending, or while a resource that the operation applies to has a start, stop or restart
  * planned. */
 bool operation_is_busy(const struct group_record *g);
-/* Start and stop what dependencies allow now, finish the operation if it is done, begin the next
- * one, and update the group's state. Idempotent. */
+/* Run the starts and stops that dependencies allow now, finish the operation if it is done, begin
+ * the next operation, and update the group's state. Idempotent. */
 void group_settle(struct cluster *c, struct group_record *g);
 
 #endif

@@ -18,8 +18,8 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
 
-static bool any_resource(const struct group_record *g,
-                         bool (*holds)(const struct resource_record *))
+static bool any_resource_matches(const struct group_record *g,
+                                 bool (*holds)(const struct resource_record *))
 {
     for (unsigned i = 0; i < g->group.resource_count; i++)
         if (holds(resource_record(g->group.resources[i])))
@@ -29,7 +29,7 @@ static bool any_resource(const struct group_record *g,
 
 /* ------------------------------------------------------------------- stops */
 
-static bool keeps_running(const struct resource_record *r)
+static bool resource_keeps_running(const struct resource_record *r)
 {
     return resource_runs(r) && (r->plan & PLAN_STOP) == 0;
 }
@@ -37,30 +37,31 @@ static bool keeps_running(const struct resource_record *r)
 static bool must_stop_for_provider(const struct group_record *g)
 {
     return group_runs(g) && (group_broken_dependency(g) != NULL || group_lacks_score(g)) &&
-           (!operation_runs(&g->group.operation) || any_resource(g, keeps_running));
+           (!operation_runs(&g->group.operation) ||
+            any_resource_matches(g, resource_keeps_running));
 }
 
-/* A running operation goes on, so the stops that it has planned keep their instructions. */
-static void stop_for_provider(struct cluster *c, struct group_record *g)
+/* A running operation continues, so the stops that it has planned keep their stop instructions. */
+static void stop_group_for_provider(struct cluster *c, struct group_record *g)
 {
     const struct group_dependency *d = group_broken_dependency(g);
     enum cause cause = d != NULL ? broken_dependency_cause(g, d) : CAUSE_SCORE_LOST;
 
-    if (d == NULL && !operation_runs(&g->group.operation) && election_move_from_unscored(c, g))
+    if (d == NULL && !operation_runs(&g->group.operation) && move_group_to_node_with_score(c, g))
         return;
     if (!operation_runs(&g->group.operation)) {
         operation_begin(c, g, OPERATION_OFFLINE, cause);
-        ready_copy_note_stop(g);
+        allow_move_after_provider_stop(g);
     }
     group_note(c, g, cause, d != NULL ? d->group->name : NULL);
     if (cause == CAUSE_PROVIDER_STOPS) {
-        inherited_stop_update(c, g);
+        inherit_stop_instructions(c, g);
         group_note_interruption(c, g);
     }
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         struct resource_record *r = resource_record(g->group.resources[i]);
 
-        if (keeps_running(r))
+        if (resource_keeps_running(r))
             plan_set(c, r, resource_should_run(r) ? PLAN_CYCLE : PLAN_STOP, cause);
     }
 }
@@ -72,12 +73,12 @@ static bool has_start_planned(const struct resource_record *r)
     return (r->plan & PLAN_START) != 0;
 }
 
-/* A service often fails before its provider's failure is noticed. It must not then wait for its
- * retry when the provider is back. */
+/* Retries count as planned starts: a service often fails before its provider's failure is noticed,
+ * and must not wait for its retry timer once the provider is back. */
 static bool has_start_or_retry_planned(const struct resource_record *r)
 {
     const struct group_record *g = group_record(r->resource.group);
-    /* The retry of a spare starts nothing: it only clears the failure. */
+    /* In a standby member of a set, a retry starts nothing: it only clears the failure. */
     bool retry_starts = g->group.spare == CAUSE_NONE || g->cluster->level < SET_OPERATION_LEVEL;
 
     return has_start_planned(r) || r->resource.restart_at_ms != 0 ||
@@ -92,13 +93,13 @@ static bool must_queue_for_provider(const struct group_record *g)
         return false;
     if (group_stops_for_provider(g) || group_lacks_score(g))
         return true;
-    return any_resource(g, has_start_or_retry_planned) &&
+    return any_resource_matches(g, has_start_or_retry_planned) &&
            provider_missing_on(g, g->owner,
-                               op->resource == 0 && any_resource(g, has_start_planned)) != NULL;
+                               op->resource == 0 && any_resource_matches(g, has_start_planned)) !=
+               NULL;
 }
 
-/* Return whether all that is left of the running operation is to start the group. */
-static bool operation_can_wait(const struct group *g)
+static bool only_start_remains_of_operation(const struct group *g)
 {
     const struct operation *op = &g->operation;
 
@@ -118,9 +119,9 @@ static void drop_planned_starts(struct cluster *c, struct group_record *g)
     plan_stop_all(c, g, CAUSE_WAITS_FOR_PROVIDER);
 }
 
-/* Finish the running operation, whose starts will not happen. The move of a group that was waiting
- * already has done all that it could. */
-static void operation_give_up(struct cluster *c, struct group_record *g)
+/* End the running operation, whose starts cannot happen for lack of a provider. A move of a group
+ * that was already waiting to start counts as successful. */
+static void end_operation_without_starts(struct cluster *c, struct group_record *g)
 {
     struct operation *op = &g->group.operation;
     bool has_moved = op->kind == OPERATION_MOVE && g->group.next.kind == OPERATION_ONLINE;
@@ -137,25 +138,25 @@ static void queue_start_for_provider(struct cluster *c, struct group_record *g)
 {
     struct operation *op = &g->group.operation;
     struct decision d;
-    bool leaves = ready_copy_find(c, g, &d);
+    bool leaves = find_ready_copy_node(c, g, &d);
 
     drop_planned_starts(c, g);
     queue_wake(c); /* The providers may be on another node, or back already. */
-    if (operation_can_wait(&g->group)) {
-        /* The operation keeps its id, so a client waits on until the group is Online. */
+    if (only_start_remains_of_operation(&g->group)) {
+        /* The operation keeps its id, so a client keeps waiting until the group is Online. */
         op->flags = op->kind == OPERATION_ONLINE     ? op->flags
                     : operation_ignores_affinity(op) ? GROUP_ONLINE_IGNORE_AFFINITY_RULE
                                                      : 0;
         op->kind = OPERATION_ONLINE;
         op->target = 0;
-        /* A cause that names a node would name the wrong one by the time of the start. */
+        /* Replace a cause that refers to a node: the group may have another node by its start. */
         if (op->cause != CAUSE_REQUESTED_ONLINE && op->cause != CAUSE_REQUESTED_MOVE)
             op->cause = CAUSE_PROVIDER_BACK;
         queue_put(c, g, CAUSE_WAITS_FOR_PROVIDER);
         return;
     }
     if (operation_runs(op))
-        operation_give_up(c, g);
+        end_operation_without_starts(c, g);
     if (op->kind == OPERATION_ONLINE || !group_has_resource_to_start(g))
         return;
     if (leaves) {
@@ -167,7 +168,7 @@ static void queue_start_for_provider(struct cluster *c, struct group_record *g)
     queue_put(c, g, CAUSE_WAITS_FOR_PROVIDER);
 }
 
-bool group_returns_in_place(const struct cluster *c, const struct group_record *g)
+bool group_may_restart_on_paused_owner(const struct cluster *c, const struct group_record *g)
 {
     const struct node *n = &g->owner->node;
     const struct question q = {.target = g->owner, .back = true};
@@ -182,26 +183,26 @@ bool group_returns_in_place(const struct cluster *c, const struct group_record *
 
 static bool announcement_is_current(const struct group_record *g)
 {
-    struct announcement now = group_announcement(g);
+    struct announcement now = summarize_group_for_dependents(g);
 
     return memcmp(&now, &g->announced, sizeof now) == 0;
 }
 
-static void touch_group_with_work(struct cluster *c, struct group_record *g)
+static void recheck_group_if_work_is_due(struct cluster *c, struct group_record *g)
 {
-    if (!g->touched &&
-        (!announcement_is_current(g) || must_stop_for_provider(g) || must_queue_for_provider(g) ||
-         any_resource(g, resource_may_stop) || any_resource(g, resource_may_start) ||
-         (operation_runs(&g->group.operation) && !operation_is_busy(g))))
+    if (!g->touched && (!announcement_is_current(g) || must_stop_for_provider(g) ||
+                        must_queue_for_provider(g) || any_resource_matches(g, resource_may_stop) ||
+                        any_resource_matches(g, resource_may_start) ||
+                        (operation_runs(&g->group.operation) && !operation_is_busy(g))))
         group_touch(c, g, CAUSE_REPORTED);
 }
 
-static void recheck_linked_group(struct cluster *c, struct group_record *g)
+static void recheck_group_with_dependencies(struct cluster *c, struct group_record *g)
 {
-    touch_group_with_work(c, g);
+    recheck_group_if_work_is_due(c, g);
     if (g->group.operation.queued &&
         (!group_is_queued_for_provider(g) || group_awaited_provider(&g->group) == NULL)) {
-        queue_note_group(g);
+        queue_on_group_changed(g);
         queue_wake(c);
     }
 }
@@ -210,7 +211,7 @@ static void recheck_linked_group(struct cluster *c, struct group_record *g)
  * rules that place groups: their timers would cause the next recheck. */
 void dependent_recheck(struct cluster *c, struct group_record *g)
 {
-    recheck_linked_group(c, g);
+    recheck_group_with_dependencies(c, g);
     if (g->group.provider_count == 0)
         return;
     failback_progress(c, g);
@@ -220,7 +221,7 @@ void dependent_recheck(struct cluster *c, struct group_record *g)
     }
 }
 
-/* A walk finds only the members on the present owner of `g`. */
+/* group_next_dependent() finds only the set members on the current owner of `g`. */
 static void recheck_members_on_former_owner(struct cluster *c, const struct group_record *g,
                                             uint32_t node)
 {
@@ -228,10 +229,10 @@ static void recheck_members_on_former_owner(struct cluster *c, const struct grou
 
     for (unsigned i = 0; (d = group_dependent_at(&g->group, i)) != NULL; i++)
         if (group_is_set(d) && group_member_on(d, node) != NULL)
-            dependent_recheck(c, group_instance_for(d, node));
+            dependent_recheck(c, group_or_member_on_node(d, node));
 }
 
-static void announce_group_change(struct cluster *c, struct group_record *g)
+static void notify_dependents_and_providers(struct cluster *c, struct group_record *g)
 {
     struct group_walk up = {.from = &g->group}, down = up;
     uint32_t changed = g->announced.flags, owner = g->announced.owner;
@@ -240,7 +241,7 @@ static void announce_group_change(struct cluster *c, struct group_record *g)
 
     if (announcement_is_current(g))
         return;
-    g->announced = group_announcement(g);
+    g->announced = summarize_group_for_dependents(g);
     changed ^= g->announced.flags;
     digest_touch(c, &g->tracked);
     while ((other = group_next_dependent(&down)) != NULL)
@@ -248,52 +249,52 @@ static void announce_group_change(struct cluster *c, struct group_record *g)
     if (owner != g->group.owner)
         recheck_members_on_former_owner(c, g, owner);
     while ((changed & awaited) != 0 && (other = group_next_provider(&up)) != NULL)
-        touch_group_with_work(c, group_record(other));
-    /* Once one member serves, the others need not wait for the dependents of the set. */
+        recheck_group_if_work_is_due(c, group_record(other));
+    /* Once one member of a set is usable, the others need not wait for the set's dependents. */
     for (unsigned i = 0;
          g->group.set != NULL && (changed & (ANNOUNCED_SERVES | ANNOUNCED_STOPS)) != 0 &&
          node_is_up(g->owner) && i < g->group.set->member_count;
          i++)
-        touch_group_with_work(c, group_instance(g->group.set, i));
+        recheck_group_if_work_is_due(c, group_or_member_at(g->group.set, i));
     if ((changed & ANNOUNCED_SERVES) != 0 || owner != g->group.owner)
-        unconfirmed_on_provider_change(c);
-    /* The lock may have held up a move or a drain of any provider, however indirect. */
+        schedule_lost_dependent_check(c);
+    /* The group's lock may have blocked a move or a drain of any direct or indirect provider. */
     if ((changed & (ANNOUNCED_LOCKED | ANNOUNCED_RUNS)) != 0)
         queue_wake(c);
     if ((changed & ANNOUNCED_LOCKED) != 0)
         drains_retry(c);
 }
 
-/* In maintenance a provider's wait may end while `g` runs on, which no announcement shows. */
+/* In maintenance, a provider may stop waiting for `g` although the state of `g` is unchanged. */
 static void wake_providers(struct cluster *c, const struct group_record *g)
 {
     struct group_walk w = {.from = &g->group};
 
     for (const struct group *p; (p = group_next_provider(&w)) != NULL;)
-        touch_group_with_work(c, group_record(p));
+        recheck_group_if_work_is_due(c, group_record(p));
 }
 
 bool dependencies_reconcile(struct cluster *c, struct group_record *g)
 {
     if (!group_has_dependency_links(g) && g->announced.owner == 0 && !group_stops_for_provider(g))
         return false;
-    announce_group_change(c, g);
+    notify_dependents_and_providers(c, g);
     if (cluster_in_maintenance(c) && c->level >= PROVED_STOPS_LEVEL)
         wake_providers(c, g);
     if (must_stop_for_provider(g))
-        stop_for_provider(c, g);
+        stop_group_for_provider(c, g);
     else if (must_queue_for_provider(g))
         queue_start_for_provider(c, g);
     else
         return false;
-    announce_group_change(c, g);
+    notify_dependents_and_providers(c, g);
     return true;
 }
 
-/* Return whether `g` needs no recheck: it has no providers, and it serves or is an idle spare. Only
- * a change of its own resources alters that, which touches it. Most members are so, and reading all
- * their resources would take most of the time of a node's loss. */
-static bool needs_no_recheck(const struct cluster *c, const struct group_record *g)
+/* Return whether `g` needs no recheck: it has no providers, and is Online or an idle standby. Only
+ * a change of its own resources alters that, and schedules it anyway. Most set members are like
+ * this, and reading all their resources would dominate the time to handle a node's loss. */
+static bool group_can_skip_recheck(const struct cluster *c, const struct group_record *g)
 {
     const struct group *group = &g->group;
     uint32_t flags = g->announced.flags;
@@ -313,24 +314,25 @@ void dependencies_recheck_all(struct cluster *c)
     struct group_record *g;
 
     for (unsigned i = 0; c->review_due && i < c->linked.count; i++)
-        for (unsigned k = 0; (g = group_instance(&c->linked.groups[i]->group, k)) != NULL; k++) {
-            if (!needs_no_recheck(c, g))
-                recheck_linked_group(c, g);
+        for (unsigned k = 0; (g = group_or_member_at(&c->linked.groups[i]->group, k)) != NULL;
+             k++) {
+            if (!group_can_skip_recheck(c, g))
+                recheck_group_with_dependencies(c, g);
             if (k == 0)
-                roles_wake_group(c->linked.groups[i]);
+                schedule_group_role_updates(c->linked.groups[i]);
         }
     c->review_due = false;
 }
 
-const char *dependencies_fault(const struct group_record *g)
+const char *verify_group_dependencies(const struct group_record *g)
 {
     MUST(!must_stop_for_provider(g));
-    /* COMPAT(level 4): the retry of a spare counts as a start, but only the next review sees it. */
+    /* COMPAT(level 4): a standby member's retry counts as a start, but only at the next recheck. */
     MUST(g->group.spare != CAUSE_NONE || !must_queue_for_provider(g));
     return NULL;
 }
 
-const char *announcements_fault(const struct cluster *c)
+const char *verify_announced_group_states(const struct cluster *c)
 {
     for (const struct group_record *g = c->groups; g != NULL; g = g->next)
         MUST(announcement_is_current(g));

@@ -19,18 +19,18 @@
 
 #include "groupmgr/rules/providers.h"
 
-/* Apply these rules to `g`, which is being settled. Returns true if its plans have changed. */
+/* Apply the rules for group dependencies while settling `g`. Returns true if its plans changed. */
 bool dependencies_reconcile(struct cluster *c, struct group_record *g);
-/* Wake all rules that may have found no node for `g`. */
+/* Retry the start, failback or drain of `g` after one of its provider groups has changed. */
 void dependent_recheck(struct cluster *c, struct group_record *g);
-/* If `review_due` is set, touch the linked groups that have something to do. */
+/* If `review_due` is set, schedule each group with group dependencies that has work to do. */
 void dependencies_recheck_all(struct cluster *c);
-/* Return whether the queued start of `g` may happen on its owner although that is paused. A pause
- * without a drain keeps what runs on the node, also across a restart of a provider. */
-bool group_returns_in_place(const struct cluster *c, const struct group_record *g);
-/* Between commands: returns the invariant that does not hold, or NULL. */
-const char *dependencies_fault(const struct group_record *g);
-/* Likewise. The next review repairs this fault, so it is no reason to refuse a snapshot. */
-const char *announcements_fault(const struct cluster *c);
+/* Return whether the queued start of `g` may run on its paused owner. A pause without a drain keeps
+ * the node's groups running there, even across a restart of a provider group. */
+bool group_may_restart_on_paused_owner(const struct cluster *c, const struct group_record *g);
+/* Between commands, check the invariants of group dependencies: a violation, or NULL. */
+const char *verify_group_dependencies(const struct group_record *g);
+/* Check that each group's `announced` is current. This repairs itself, so snapshots may fail it. */
+const char *verify_announced_group_states(const struct cluster *c);
 
 #endif

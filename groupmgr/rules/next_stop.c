@@ -34,15 +34,15 @@ struct stop_instructions resource_stop_instructions(const struct resource *r)
 {
     const struct inherited_stop *inherited = &group_record(r->group)->inherited;
 
-    if (resource_inherits_stop(resource_record(r)) && inherited->call != 0)
+    if (stop_uses_provider_instructions(resource_record(r)) && inherited->call != 0)
         return (struct stop_instructions){inherited->call, inherited->instructions,
                                           inherited->instructions_len};
     return operation_instructions_apply(r) ? instructions_of_operation(&r->group->operation)
                                            : (struct stop_instructions){0};
 }
 
-/* Only calls for a whole group are queued. */
-static bool is_queued_stop(const struct operation *op)
+/* Only API calls for a whole group are queued, so the resource need not be checked. */
+static bool operation_is_queued_stop(const struct operation *op)
 {
     return op->queued && (op->kind == OPERATION_OFFLINE || op->kind == OPERATION_MOVE);
 }
@@ -54,9 +54,9 @@ struct stop_instructions resource_next_instructions(const struct resource *r)
 
     if (planned.len > 0 || operation_instructions_apply(r))
         return planned;
-    if (is_queued_stop(&g->operation))
+    if (operation_is_queued_stop(&g->operation))
         return instructions_of_operation(&g->operation);
-    return is_queued_stop(&g->next) ? instructions_of_operation(&g->next) : planned;
+    return operation_is_queued_stop(&g->next) ? instructions_of_operation(&g->next) : planned;
 }
 
 bool resource_stop_heeds_locks(const struct resource *r)

@@ -18,8 +18,8 @@
 
 /* ------------------------------------------------- optional or mandatory */
 
-/* Return whether an operation with this cause may fail. The list names the optional stops, so that
- * a stop with a new cause is mandatory by default. */
+/* Return whether a resource may refuse a stop with this cause. The optional causes are listed, so
+ * that a stop with a new cause is mandatory by default. */
 static bool cause_allows_refused_stop(enum cause cause)
 {
     return cause == CAUSE_REQUESTED_OFFLINE || cause == CAUSE_REQUESTED_MOVE ||
@@ -28,8 +28,8 @@ static bool cause_allows_refused_stop(enum cause cause)
            cause == CAUSE_PROVIDER_STOPS;
 }
 
-/* Return whether `r` must stop for a provider, while its group runs an operation of its own. */
-static bool stops_for_provider_during_operation(const struct resource_record *r)
+/* Return whether `r` must stop for a provider group while its own group runs another operation. */
+static bool stop_is_for_provider_mid_operation(const struct resource_record *r)
 {
     const struct group_record *g = group_record(r->resource.group);
 
@@ -37,15 +37,14 @@ static bool stops_for_provider_during_operation(const struct resource_record *r)
            g->group.operation.cause != CAUSE_PROVIDER_STOPS && !operation_is_leaving(g);
 }
 
-/* Return whether the stop of `r` is planned for the group's operation or beside it, and without
- * force. */
-static bool stops_for_operation(const struct resource_record *r)
+/* Return whether `r` has an unforced stop planned, for its group's operation or for a provider. */
+static bool stop_belongs_to_operation(const struct resource_record *r)
 {
     enum cause cause = r->plan_cause;
 
     return (r->plan & PLAN_STOP) != 0 && !r->resource.terminate &&
            (cause == r->resource.group->operation.cause || cause == CAUSE_CANCELLED ||
-            cause == CAUSE_STAYED_ONLINE || stops_for_provider_during_operation(r));
+            cause == CAUSE_STAYED_ONLINE || stop_is_for_provider_mid_operation(r));
 }
 
 static bool stop_is_optional(const struct resource *r)
@@ -53,30 +52,30 @@ static bool stop_is_optional(const struct resource *r)
     const struct group_record *g = group_record(r->group);
     const struct operation *op = &g->group.operation;
     bool is_optional = (op->kind != OPERATION_FAILOVER && cause_allows_refused_stop(op->cause)) ||
-                       stops_for_provider_during_operation(resource_record(r));
+                       stop_is_for_provider_mid_operation(resource_record(r));
 
     return g->cluster->level >= OUTCOMES_LEVEL && operation_runs(op) && is_optional &&
-           stops_for_operation(resource_record(r)) && !r->fail_requested &&
+           stop_belongs_to_operation(resource_record(r)) && !r->fail_requested &&
            !g->owner->node.leaving && resource_possible_on(r, g->group.owner);
 }
 
 /* Return whether `r` was added to a running group and has never been started. Undoing a call must
  * not start it: the dependents of its group would have to wait for that. */
-static bool has_never_run(const struct resource *r)
+static bool resource_has_never_run(const struct resource *r)
 {
     return r->operation == 0 && r->state == RESOURCE_OFFLINE && !resource_will_start(r) &&
            group_record(r->group)->cluster->level >= PROVED_STOPS_LEVEL &&
            (group_record(r->group)->announced.flags & ANNOUNCED_HAS_SERVED) != 0;
 }
 
-/* Return whether the provider `g` would serve again at once if its operation were undone. A spare
- * would not: its set has decided that it stops. */
-static bool provider_can_stay(const struct group *g)
+/* Return whether the provider group `g` would be usable at once if its operation were undone. False
+ * for a standby member: its set has decided to stop it. */
+static bool provider_can_stay_online(const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++) {
         const struct resource *r = g->resources[i];
 
-        if (has_never_run(r))
+        if (resource_has_never_run(r))
             continue;
         if (r->state != RESOURCE_ONLINE ||
             (resource_record(r)->plan != PLAN_NONE && !stop_is_optional(r)))
@@ -88,18 +87,18 @@ static bool provider_can_stay(const struct group *g)
     return g->operation.code == 0;
 }
 
-/* Return whether `g` can stay, or another member of its set that waits for the same dependent. */
-static bool provider_is_replaced_or_stays(const struct group *g, const struct group_search *s)
+/* Return whether `g`, or a member of its set that awaits the same dependent, can stay online. */
+static bool provider_or_peer_can_stay_online(const struct group *g, const struct group_search *s)
 {
     const struct group_record *one;
 
-    for (unsigned i = 0; (one = group_instance(group_definition(g), i)) != NULL; i++)
-        if (group_set_has(&s->by_id, one) && provider_can_stay(&one->group))
+    for (unsigned i = 0; (one = group_or_member_at(group_definition(g), i)) != NULL; i++)
+        if (group_set_has(&s->by_id, one) && provider_can_stay_online(&one->group))
             return true;
     return false;
 }
 
-static bool providers_can_stay(const struct group_record *g)
+static bool all_providers_can_stay_online(const struct group_record *g)
 {
     struct group_search s = search_stopping_providers(g);
     bool can = true;
@@ -108,7 +107,7 @@ static bool providers_can_stay(const struct group_record *g)
         const struct group_record *one = s.found.groups[i];
         const struct group *definition = group_definition(&one->group);
 
-        can = i == 0 || provider_is_replaced_or_stays(&one->group, &s);
+        can = i == 0 || provider_or_peer_can_stay_online(&one->group, &s);
         for (unsigned k = 0; k < definition->provider_count; k++)
             can &= dependency_holds(one, &definition->providers[k]) ||
                    broken_dependency_cause(one, &definition->providers[k]) == CAUSE_PROVIDER_STOPS;
@@ -121,23 +120,23 @@ bool resource_may_stay(const struct resource *r)
 {
     const struct group_record *g = group_record(r->group);
 
-    return stop_is_optional(r) && (group_broken_dependency(g) == NULL || providers_can_stay(g));
+    return stop_is_optional(r) &&
+           (group_broken_dependency(g) == NULL || all_providers_can_stay_online(g));
 }
 
 /* ---------------------------------------------------------------- staying */
 
-/* Return whether `r` is Online and has not begun the stop that the operation has planned. */
-static bool awaits_stop(const struct resource_record *r)
+static bool resource_awaits_stop(const struct resource_record *r)
 {
-    return r->resource.state == RESOURCE_ONLINE && stops_for_operation(r);
+    return r->resource.state == RESOURCE_ONLINE && stop_belongs_to_operation(r);
 }
 
-/* Return whether `r` supports its dependents once the operation is undone. Valid after
- * mark_resources_without_providers(). */
-static bool supports_after_undo(const struct resource_record *r)
+/* Return whether the dependents of `r` can keep running once the group's operation is undone. Valid
+ * after mark_resources_without_providers(). */
+static bool provider_is_usable_after_undo(const struct resource_record *r)
 {
     return resource_supports_dependents(r) ||
-           (awaits_stop(r) && r->visit != group_record(r->resource.group)->cluster->visit);
+           (resource_awaits_stop(r) && r->visit != group_record(r->resource.group)->cluster->visit);
 }
 
 /* Mark the resources that must stop even if the operation is undone, since they have lost a
@@ -152,8 +151,8 @@ static void mark_resources_without_providers(struct cluster *c, struct group_rec
         for (unsigned i = 0; i < g->group.resource_count; i++) {
             struct resource_record *r = resource_record(g->group.resources[i]);
 
-            if (r->visit == c->visit || !awaits_stop(r) ||
-                resource_dependencies_hold(r, supports_after_undo))
+            if (r->visit == c->visit || !resource_awaits_stop(r) ||
+                resource_dependencies_hold(r, provider_is_usable_after_undo))
                 continue;
             r->visit = c->visit;
             marked = true;
@@ -162,7 +161,7 @@ static void mark_resources_without_providers(struct cluster *c, struct group_rec
 }
 
 /* Restore the desired states from before the operation. A resource that a client has forced offline
- * meanwhile stays desired offline: that was a call of its own. */
+ * meanwhile stays desired offline: that was a separate API call. */
 static void undo_desired_states(struct cluster *c, struct group_record *g)
 {
     const struct operation *op = &g->group.operation;
@@ -187,13 +186,13 @@ static void plan_resource_undo(struct cluster *c, struct resource_record *r)
     uint64_t only = res->group->operation.resource;
     bool back = resource_should_run(r) && resource_may_start_here(r);
 
-    if (has_never_run(res))
+    if (resource_has_never_run(res))
         return;
-    if (awaits_stop(r) && r->visit != c->visit)
+    if (resource_awaits_stop(r) && r->visit != c->visit)
         plan_set(c, r, PLAN_NONE, CAUSE_NONE);
-    else if (awaits_stop(r))
+    else if (resource_awaits_stop(r))
         plan_set(c, r, back ? PLAN_CYCLE : PLAN_STOP, CAUSE_PROVIDER_FAILED);
-    else if (stops_for_operation(r))
+    else if (stop_belongs_to_operation(r))
         plan_set(c, r, back ? PLAN_CYCLE : PLAN_STOP, CAUSE_STAYED_ONLINE);
     else if (back && resource_runs(r) && r->plan == PLAN_STOP)
         plan_set(c, r, PLAN_CYCLE, r->plan_cause);
@@ -203,7 +202,7 @@ static void plan_resource_undo(struct cluster *c, struct resource_record *r)
         plan_await_owner(c, r);
 }
 
-static bool is_refused_by_lock(const struct cluster *c, uint32_t code)
+static bool stop_was_refused_by_lock(const struct cluster *c, uint32_t code)
 {
     return code == ERROR_CLUSTER_RESOURCE_LOCKED_STATUS && c->level >= LOCKS_LEVEL;
 }
@@ -219,28 +218,28 @@ static void operation_undo(struct cluster *c, struct group_record *g, uint32_t c
         operation_target(c, g, g->owner);
     for (unsigned i = 0; i < g->group.resource_count; i++)
         plan_resource_undo(c, resource_record(g->group.resources[i]));
-    /* A drain or failback would otherwise try again at once, and for ever. A drain that heeds locks
-     * is held up by the lock itself, and may go on when that ends. */
+    /* Give up the drain or failback, which would otherwise retry at once and for ever. A drain that
+     * respects locks is blocked by the lock itself, and may continue when the lock ends. */
     if (op->cause == CAUSE_DRAIN && g->owner->node.drain != DRAIN_NOT_INITIATED &&
-        !(is_refused_by_lock(c, code) &&
+        !(stop_was_refused_by_lock(c, code) &&
           (drain_heeds_locks(&g->owner->node) || drain_awaited_job(&g->group) != NULL)))
         g->group.drain_failed = true;
     if (op->cause == CAUSE_FAILBACK)
         failback_forget(c, g);
 }
 
-/* Give up the stops that were planned beside the group's own operation, which goes on. */
+/* Cancel the stops planned for a provider group; the group's own operation continues. */
 static void undo_provider_stops(struct cluster *c, struct group_record *g)
 {
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         struct resource_record *r = resource_record(g->group.resources[i]);
 
-        if (stops_for_provider_during_operation(r) && awaits_stop(r))
+        if (stop_is_for_provider_mid_operation(r) && resource_awaits_stop(r))
             plan_resource_undo(c, r);
     }
 }
 
-static void set_operation_undo(struct cluster *c, struct group_record *set, uint32_t code)
+static void undo_operation_of_set(struct cluster *c, struct group_record *set, uint32_t code)
 {
     struct operation *op = &set->group.operation;
 
@@ -250,7 +249,8 @@ static void set_operation_undo(struct cluster *c, struct group_record *set, uint
     for (unsigned i = 0; i < set->group.member_count; i++) {
         struct group_record *m = group_record(set->group.members[i]);
 
-        if (!member_runs_part(m) || m->group.operation.code != 0 || m->group.spare != CAUSE_NONE)
+        if (!member_runs_set_operation(m) || m->group.operation.code != 0 ||
+            m->group.spare != CAUSE_NONE)
             continue;
         mark_resources_without_providers(c, m);
         operation_undo(c, m, code);
@@ -258,15 +258,15 @@ static void set_operation_undo(struct cluster *c, struct group_record *set, uint
     }
 }
 
-/* Undo the operation of `g`, and the call for its set if that operation is a part of one. Call
+/* Undo the operation of `g`, and the operation of its set if `g` runs a part of that. Call
  * mark_resources_without_providers() first. */
-static void call_undo(struct cluster *c, struct group_record *g, uint32_t code)
+static void undo_group_and_set_operation(struct cluster *c, struct group_record *g, uint32_t code)
 {
     const struct group *set = g->group.set;
 
     operation_undo(c, g, code);
-    if (set != NULL && member_runs_part(g) && set->operation.code == 0)
-        set_operation_undo(c, group_record(set), code);
+    if (set != NULL && member_runs_set_operation(g) && set->operation.code == 0)
+        undo_operation_of_set(c, group_record(set), code);
 }
 
 /* Undo the operations of the providers that wait for `g` to stop. */
@@ -277,11 +277,11 @@ static void undo_provider_operations(struct cluster *c, struct group_record *g, 
     for (unsigned i = 1; i < s.found.count; i++) {
         struct group_record *p = s.found.groups[i];
 
-        /* Of a set's members, some may be undone already, and some cannot stay. */
-        if (p->group.set != NULL && !provider_can_stay(&p->group))
+        /* Skip set members that are already undone, or that cannot stay online. */
+        if (p->group.set != NULL && !provider_can_stay_online(&p->group))
             continue;
         mark_resources_without_providers(c, p);
-        call_undo(c, p, code);
+        undo_group_and_set_operation(c, p, code);
         group_touch(c, p, CAUSE_STAYED_ONLINE);
     }
     group_search_release(&s);
@@ -291,14 +291,14 @@ void resource_on_stop_refused(struct cluster *c, struct resource_record *r, uint
                               const char *text)
 {
     struct group_record *g = group_record(r->resource.group);
-    bool is_for_provider = stops_for_provider_during_operation(r);
+    bool is_for_provider = stop_is_for_provider_mid_operation(r);
     bool undone = !is_for_provider && (g->group.operation.cancelled || g->group.operation.stayed);
 
     INVARIANT(c->level >= OUTCOMES_LEVEL && r->resource.state == RESOURCE_OFFLINE_PENDING);
     mark_resources_without_providers(c, g);
     if (!resource_may_stay(&r->resource) ||
-        !resource_dependencies_hold(r,
-                                    undone ? resource_supports_dependents : supports_after_undo)) {
+        !resource_dependencies_hold(r, undone ? resource_supports_dependents
+                                              : provider_is_usable_after_undo)) {
         if (r->resource.terminate)
             return;
         r->resource.terminate = true;
@@ -308,13 +308,13 @@ void resource_on_stop_refused(struct cluster *c, struct resource_record *r, uint
     INVARIANT(!r->resource.terminate && !g->owner->node.leaving);
     resource_enter_outcome(c, r, CAUSE_STAYED_ONLINE, code, text);
     plan_set(c, r, PLAN_NONE, CAUSE_NONE);
-    if (is_refused_by_lock(c, code))
+    if (stop_was_refused_by_lock(c, code))
         driver_lock_update(c, r, true, text);
     if (is_for_provider)
         undo_provider_stops(c, g);
     else if (!undone)
-        call_undo(c, g, code);
-    outcomes_note_dependent(c, r, FAULT_STAYED, code, text);
+        undo_group_and_set_operation(c, g, code);
+    record_dependent_stop_fault(c, r, FAULT_STAYED, code, text);
     undo_provider_operations(c, g, code);
 }
 
@@ -340,8 +340,8 @@ void resource_on_self_stop(struct cluster *c, struct resource_record *r, const c
     const struct group *g = r->resource.group;
 
     INVARIANT(c->level >= OUTCOMES_LEVEL && resource_runs(r));
-    if ((r->plan & PLAN_STOP) != 0) { /* A stop was planned anyway: go on with the plan. */
-        outcomes_note_missed_stop(c, r, MISS_EXITED);
+    if ((r->plan & PLAN_STOP) != 0) { /* The resource was planned to stop anyway. */
+        fail_calls_missing_instructions(c, r, MISS_EXITED);
         resource_enter_outcome(c, r, CAUSE_ENDED_ITSELF, 0, text);
         return;
     }

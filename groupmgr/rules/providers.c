@@ -22,7 +22,6 @@ static bool is_start_only(const struct group_dependency *d)
     return group_dependency_kind(d) == GROUP_DEPENDENCY_START_ONLY;
 }
 
-/* Get a dependency of `g` or of its set; NULL after the last. */
 static const struct group_dependency *dependency_at(const struct group_record *g, unsigned i)
 {
     const struct group *definition = group_definition(&g->group);
@@ -42,8 +41,8 @@ static bool is_needed_only_by_promotions(const struct group *g)
     return group_dependent_at(g, 0) != NULL;
 }
 
-/* Return whether the group serves without `r`, which nothing is going to start. */
-static bool is_not_needed_to_serve(const struct resource *r)
+/* Return whether the group is usable for its dependents although `r` stays Offline. */
+static bool group_is_usable_without(const struct resource *r)
 {
     if (r->state != RESOURCE_OFFLINE || resource_will_start(r) || resource_promotion(r) != NULL)
         return false;
@@ -52,11 +51,11 @@ static bool is_not_needed_to_serve(const struct resource *r)
         return true;
     if (r->persistent == 0)
         return is_needed_only_by_promotions(r->group);
-    /* With providers, it may be the service itself, whose first start their failure prevented. */
+    /* A resource with providers may be the service itself, never started because they failed. */
     return r->operation == 0 && r->provider_count == 0 && r->group->persistent_online;
 }
 
-static bool provider_serves(const struct group_record *g)
+static bool provider_is_usable(const struct group_record *g)
 {
     bool served = (g->announced.flags & ANNOUNCED_SERVES) != 0, any = false;
 
@@ -66,7 +65,7 @@ static bool provider_serves(const struct group_record *g)
         bool has_just_stopped = res->state == RESOURCE_OFFLINE && res->operation != 0 &&
                                 res->why.index == g->cluster->index;
 
-        if (is_not_needed_to_serve(res))
+        if (group_is_usable_without(res))
             continue;
         if (served ? resource_supports_dependents(r) : resource_stays_online(r))
             any = true;
@@ -80,7 +79,7 @@ static bool provider_serves(const struct group_record *g)
 /* After a power cut the state still shows groups as Online on nodes that have not come back. */
 static bool provider_is_available(const struct group_record *g)
 {
-    return provider_serves(g) && !group_owner_is_presumed_down(g->cluster, g);
+    return provider_is_usable(g) && !group_owner_is_presumed_down(g->cluster, g);
 }
 
 bool group_stops_for_provider(const struct group_record *g)
@@ -97,7 +96,7 @@ bool group_is_queued_for_provider(const struct group_record *g)
     return g->group.operation.wait == CAUSE_WAITS_FOR_PROVIDER;
 }
 
-static bool starts_with_its_providers(const struct group_record *g)
+static bool group_waits_for_providers(const struct group_record *g)
 {
     return group_is_queued_for_provider(g) || group_stops_for_provider(g);
 }
@@ -106,7 +105,7 @@ static bool provider_is_starting(const struct group_record *g)
 {
     const struct group *group = &g->group;
 
-    if (starts_with_its_providers(g)) /* The announcement avoids a search of the whole graph. */
+    if (group_waits_for_providers(g)) /* The cached flag avoids a graph search. */
         return (g->announced.flags & ANNOUNCED_COMING) != 0;
     if (!node_is_up(g->owner))
         return group->set == NULL && group_is_to_start(g) &&
@@ -127,19 +126,19 @@ static bool provider_is_available_or_starting(const struct group_record *g)
     return provider_is_available(g) || provider_is_starting(g);
 }
 
-static bool stops_for_recovery(const struct resource_record *r)
+static bool stop_is_for_recovery(const struct resource_record *r)
 {
     return r->plan_cause == CAUSE_FAILOVER || r->plan_cause == CAUSE_SCORE_LOST ||
            r->plan_cause == CAUSE_PROVIDER_FAILED || r->plan_cause == CAUSE_PROVIDER_ENDED ||
            r->plan_cause == CAUSE_PROVIDER_LOST || r->plan_cause == CAUSE_DEAD_PORT;
 }
 
-static bool stops_gracefully(const struct group_record *g)
+static bool group_stops_gracefully(const struct group_record *g)
 {
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         const struct resource_record *r = resource_record(g->group.resources[i]);
 
-        if ((r->plan & PLAN_STOP) != 0 && !stops_for_recovery(r))
+        if ((r->plan & PLAN_STOP) != 0 && !stop_is_for_recovery(r))
             return true;
     }
     return false;
@@ -150,35 +149,35 @@ static uint32_t group_destination_node(const struct group_record *g)
     return operation_is_leaving(g) ? g->group.operation.target : g->group.owner;
 }
 
-struct announcement group_announcement(const struct group_record *g)
+struct announcement summarize_group_for_dependents(const struct group_record *g)
 {
     if (!group_has_dependency_links(g))
         return (struct announcement){0};
-    bool coming = starts_with_its_providers(g) ? group_providers_are_coming(&g->group)
+    bool coming = group_waits_for_providers(g) ? group_providers_are_coming(&g->group)
                                                : provider_is_starting(g);
-    uint32_t service = provider_serves(g) ? ANNOUNCED_SERVES | ANNOUNCED_HAS_SERVED
-                                          : g->announced.flags & ANNOUNCED_HAS_SERVED;
+    uint32_t service = provider_is_usable(g) ? ANNOUNCED_SERVES | ANNOUNCED_HAS_SERVED
+                                             : g->announced.flags & ANNOUNCED_HAS_SERVED;
 
     return (struct announcement){
         .flags = service | (coming ? ANNOUNCED_COMING : 0u) |
                  (group_runs(g) ? ANNOUNCED_RUNS : 0u) |
                  (group_locked_resource(g, false) != NULL ? ANNOUNCED_LOCKED : 0u) |
-                 (stops_gracefully(g) ? ANNOUNCED_STOPS : 0u),
+                 (group_stops_gracefully(g) ? ANNOUNCED_STOPS : 0u),
         .owner = g->group.owner,
         .destination = group_destination_node(g)};
 }
 
-/* Return whether `holds` is true of a group that could fulfil `d` on `node`; 0: on any node. */
-static bool any_provider(const struct group_dependency *d, uint32_t node,
-                         bool (*holds)(const struct group_record *))
+/* Return whether `holds` is true of a group that could satisfy `d` on `node` (0: any node). */
+static bool any_provider_matches(const struct group_dependency *d, uint32_t node,
+                                 bool (*holds)(const struct group_record *))
 {
     const struct group_record *p;
 
     if (is_same_node(d) && node != 0) {
-        p = group_instance_for(d->group, node);
+        p = group_or_member_on_node(d->group, node);
         return p != NULL && p->group.owner == node && holds(p);
     }
-    for (unsigned i = 0; (p = group_instance(d->group, i)) != NULL; i++)
+    for (unsigned i = 0; (p = group_or_member_at(d->group, i)) != NULL; i++)
         if (holds(p))
             return true;
     return false;
@@ -188,11 +187,11 @@ static bool any_provider(const struct group_dependency *d, uint32_t node,
 
 bool dependency_holds(const struct group_record *g, const struct group_dependency *d)
 {
-    /* In maintenance a Failed provider keeps its dependents, but not when it leaves. */
+    /* In maintenance, dependents keep running when a provider fails, but not when it moves away. */
     if (cluster_in_maintenance(g->cluster) && is_same_node(d) && d->group->copies == 0 &&
         group_destination_node(group_record(d->group)) != g->group.owner)
         return false;
-    if (is_start_only(d) || any_provider(d, g->group.owner, provider_serves))
+    if (is_start_only(d) || any_provider_matches(d, g->group.owner, provider_is_usable))
         return true;
     return cluster_in_maintenance(g->cluster) && !d->implied &&
            broken_dependency_cause(g, d) == CAUSE_PROVIDER_LOST;
@@ -210,8 +209,8 @@ const struct group_dependency *group_broken_dependency(const struct group_record
 
 enum cause broken_dependency_cause(const struct group_record *g, const struct group_dependency *d)
 {
-    return any_provider(d, g->group.owner, stops_gracefully) ? CAUSE_PROVIDER_STOPS
-                                                             : CAUSE_PROVIDER_LOST;
+    return any_provider_matches(d, g->group.owner, group_stops_gracefully) ? CAUSE_PROVIDER_STOPS
+                                                                           : CAUSE_PROVIDER_LOST;
 }
 
 struct group_search search_stopping_providers(const struct group_record *g)
@@ -223,7 +222,8 @@ struct group_search search_stopping_providers(const struct group_record *g)
         struct group_walk w = {.from = &s.found.groups[i]->group};
 
         for (const struct group *p; (p = group_next_provider(&w)) != NULL;)
-            if ((stops_gracefully(group_record(p)) || call_awaits_dependent(group_record(p))) &&
+            if ((group_stops_gracefully(group_record(p)) ||
+                 call_awaits_dependent(group_record(p))) &&
                 !dependency_holds(s.found.groups[i], w.dependency))
                 group_search_add(&s, p);
     }
@@ -232,11 +232,11 @@ struct group_search search_stopping_providers(const struct group_record *g)
 
 static bool dependency_allows_start(const struct group_dependency *d, uint32_t node)
 {
-    return any_provider(d, node, provider_is_available) ||
-           (is_start_only(d) && !any_provider(d, node, provider_is_starting));
+    return any_provider_matches(d, node, provider_is_available) ||
+           (is_start_only(d) && !any_provider_matches(d, node, provider_is_starting));
 }
 
-/* Get the only node on which `g` can be; 0: it is not a member. */
+/* Get the node to which a set member is bound; 0 if `g` is no set member. */
 static uint32_t member_node_id(const struct group *g)
 {
     return g->set != NULL ? g->owner : 0;
@@ -258,19 +258,19 @@ const struct group *provider_missing_on(const struct group_record *g, const stru
     return NULL;
 }
 
-static bool providers_are_coming_on(const struct group_record *g, uint32_t node)
+static bool providers_will_be_online_on(const struct group_record *g, uint32_t node)
 {
     const struct group_dependency *d;
 
     for (unsigned i = 0; (d = dependency_at(g, i)) != NULL; i++)
-        if (!is_start_only(d) && !any_provider(d, node, provider_is_available_or_starting))
+        if (!is_start_only(d) && !any_provider_matches(d, node, provider_is_available_or_starting))
             return false;
     return true;
 }
 
 bool group_providers_are_coming(const struct group *g)
 {
-    return providers_are_coming_on(group_record(g), member_node_id(g));
+    return providers_will_be_online_on(group_record(g), member_node_id(g));
 }
 
 const struct group *group_awaited_provider(const struct group *group)
@@ -284,8 +284,8 @@ const struct group *group_awaited_provider(const struct group *group)
     for (unsigned i = 0; (d = dependency_at(g, i)) != NULL; i++)
         if (!group_dependency_is_met(group, d))
             return d->group;
-    /* Otherwise all dependents of a set would go to the member that happens to start first. */
-    if (group_may_own(g, g->owner) && providers_are_coming_on(g, group->owner))
+    /* Wait for the local provider, or all dependents would go to the first member to start. */
+    if (node_may_own_group(g, g->owner) && providers_will_be_online_on(g, group->owner))
         return missing;
     return group_awaited_copies(&g->group);
 }
@@ -294,7 +294,7 @@ static bool dependency_allows_node(const struct group_dependency *d, uint32_t no
 {
     if (!is_same_node(d))
         return true;
-    return d->group->copies != 0 ? any_provider(d, node, provider_is_available)
+    return d->group->copies != 0 ? any_provider_matches(d, node, provider_is_available)
                                  : group_destination_node(group_record(d->group)) == node;
 }
 
@@ -321,15 +321,15 @@ const struct group *group_same_node_provider(const struct group_record *g)
 
 /* ---------------------------------------------------------------- providers */
 
-/* Return whether the provider of `d` has to wait for `g`. In maintenance a dependent may run on
- * without its provider, but a stop that is planned anyway must finish first.
- * COMPAT(level 4): a maintenance ends that wait. */
-static bool is_awaited_by_provider(const struct group_record *g, const struct group_dependency *d)
+/* Return whether the provider of dependency `d` must wait for `g` to stop. In maintenance a
+ * dependent may keep running without its provider, but a stop that is planned anyway must finish
+ * first. COMPAT(level 4): maintenance ends that wait. */
+static bool provider_waits_for_group(const struct group_record *g, const struct group_dependency *d)
 {
     if (!dependency_holds(g, d))
         return true;
     if (!cluster_in_maintenance(g->cluster) || g->cluster->level < PROVED_STOPS_LEVEL ||
-        is_start_only(d) || any_provider(d, g->group.owner, provider_serves))
+        is_start_only(d) || any_provider_matches(d, g->group.owner, provider_is_usable))
         return false;
     for (unsigned i = 0; i < g->group.resource_count; i++)
         if ((resource_record(g->group.resources[i])->plan & PLAN_STOP) != 0)
@@ -337,25 +337,25 @@ static bool is_awaited_by_provider(const struct group_record *g, const struct gr
     return false;
 }
 
-/* Get a dependent that has lost `g` and still runs; with `local`, on the owner of `g`. */
-static const struct group *stopping_dependent(const struct group_record *g, bool local)
+/* Get a dependent that still runs although `g` is unavailable; if `local`, on the same node. */
+static const struct group *find_stopping_dependent(const struct group_record *g, bool local)
 {
     struct group_walk w = {.from = &g->group};
     const struct group *d;
 
     while ((d = group_next_dependent(&w)) != NULL)
         if ((d->owner == g->group.owner || (!local && !is_same_node(w.dependency))) &&
-            group_runs(group_record(d)) && is_awaited_by_provider(group_record(d), w.dependency))
+            group_runs(group_record(d)) && provider_waits_for_group(group_record(d), w.dependency))
             break;
     return d;
 }
 
 bool group_awaits_local_dependent(const struct group_record *g)
 {
-    return stopping_dependent(g, true) != NULL;
+    return find_stopping_dependent(g, true) != NULL;
 }
 
-static bool has_changed_since(const struct group *g, uint64_t index)
+static bool any_resource_changed_since(const struct group *g, uint64_t index)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
         if (g->resources[i]->why.index >= index)
@@ -373,11 +373,11 @@ bool call_awaits_dependent(const struct group_record *g)
         (op->cause != CAUSE_REQUESTED_OFFLINE && op->cause != CAUSE_REQUESTED_RESTART &&
          op->cause != CAUSE_REQUESTED_MOVE))
         return false;
-    if (!node_is_up(g->owner) || !has_changed_since(&g->group, op->id))
-        return false; /* A member that was stopped already does not count. */
+    if (!node_is_up(g->owner) || !any_resource_changed_since(&g->group, op->id))
+        return false; /* Ignore a member that was stopped before this call. */
     while ((d = group_next_dependent(&w)) != NULL)
         if ((d->owner == g->group.owner || !is_same_node(w.dependency)) &&
-            group_runs(group_record(d)) && stops_gracefully(group_record(d)) &&
+            group_runs(group_record(d)) && group_stops_gracefully(group_record(d)) &&
             !dependency_holds(group_record(d), w.dependency))
             return true;
     return false;
@@ -385,7 +385,7 @@ bool call_awaits_dependent(const struct group_record *g)
 
 const struct group *group_awaited_dependent(const struct group *g)
 {
-    return stopping_dependent(group_record(g), !stops_gracefully(group_record(g)));
+    return find_stopping_dependent(group_record(g), !group_stops_gracefully(group_record(g)));
 }
 
 bool dependencies_allow_stop(const struct resource_record *r)
@@ -393,7 +393,7 @@ bool dependencies_allow_stop(const struct resource_record *r)
     const struct group_record *g = group_record(r->resource.group);
 
     return !group_has_dependency_links(g) || r->resource.terminate ||
-           stopping_dependent(g, stops_for_recovery(r)) == NULL;
+           find_stopping_dependent(g, stop_is_for_recovery(r)) == NULL;
 }
 
 bool dependencies_allow_start(const struct resource_record *r)
@@ -411,31 +411,31 @@ bool dependencies_allow_start(const struct resource_record *r)
            (group_runs(g) || !call_awaits_dependent(g));
 }
 
-static bool serves_outside_search(const struct group *provider, const struct group_search *s)
+static bool has_other_usable_member(const struct group *provider, const struct group_search *s)
 {
     const struct group_record *p;
 
-    for (unsigned i = 0; (p = group_instance(provider, i)) != NULL; i++)
-        if (provider_serves(p) && !group_set_has(&s->by_id, p))
+    for (unsigned i = 0; (p = group_or_member_at(provider, i)) != NULL; i++)
+        if (provider_is_usable(p) && !group_set_has(&s->by_id, p))
             return true;
     return false;
 }
 
-/* Find `g` or its members, and then the running groups that would stop with them. */
-static struct group_search search_stopped_with(const struct group_record *g)
+/* List `g` or its members, and then the running groups that would stop with them. */
+static struct group_search list_groups_stopped_with(const struct group_record *g)
 {
     struct group_search s = {0};
 
     for (unsigned i = 0;
-         group_dependent_at(&g->group, 0) != NULL && group_instance(&g->group, i) != NULL; i++)
-        group_search_add(&s, &group_instance(&g->group, i)->group);
+         group_dependent_at(&g->group, 0) != NULL && group_or_member_at(&g->group, i) != NULL; i++)
+        group_search_add(&s, &group_or_member_at(&g->group, i)->group);
     for (unsigned i = 0; i < s.found.count; i++) {
         struct group_walk w = {.from = &s.found.groups[i]->group};
 
         for (const struct group *d; (d = group_next_dependent(&w)) != NULL;)
             if (!is_start_only(w.dependency) && group_runs(group_record(d)) &&
                 (is_same_node(w.dependency) ? d->owner == w.from->owner
-                                            : !serves_outside_search(w.dependency->group, &s)))
+                                            : !has_other_usable_member(w.dependency->group, &s)))
                 group_search_add(&s, d);
     }
     return s;
@@ -443,7 +443,7 @@ static struct group_search search_stopped_with(const struct group_record *g)
 
 const struct resource *dependents_locked_resource(const struct group_record *g)
 {
-    struct group_search s = search_stopped_with(g);
+    struct group_search s = list_groups_stopped_with(g);
     const struct resource *locked = NULL;
 
     for (unsigned i = 1; i < s.found.count && locked == NULL; i++)
@@ -456,7 +456,7 @@ const struct resource *group_stop_locked_by(const struct group *g)
 {
     const struct group_record *one;
 
-    for (unsigned i = 0; (one = group_instance(g, i)) != NULL; i++)
+    for (unsigned i = 0; (one = group_or_member_at(g, i)) != NULL; i++)
         if (group_locked_resource(one, true) != NULL)
             return group_locked_resource(one, true);
     return dependents_locked_resource(group_record(g));
@@ -464,7 +464,7 @@ const struct resource *group_stop_locked_by(const struct group *g)
 
 const struct group **groups_stopped_with(const struct group *g, unsigned *ret_count)
 {
-    struct group_search s = search_stopped_with(group_record(g));
+    struct group_search s = list_groups_stopped_with(group_record(g));
     const struct group **groups = xcalloc(s.found.count + 1, sizeof(const struct group *));
 
     *ret_count = 0;
@@ -474,19 +474,19 @@ const struct group **groups_stopped_with(const struct group *g, unsigned *ret_co
     return groups;
 }
 
-struct group_search search_unserved_dependents(const struct group_record *g)
+struct group_search list_dependents_without_provider(const struct group_record *g)
 {
     struct group_search s = {0};
 
-    for (unsigned i = 0; group_instance(&g->group, i) != NULL; i++)
-        group_search_add(&s, &group_instance(&g->group, i)->group);
+    for (unsigned i = 0; group_or_member_at(&g->group, i) != NULL; i++)
+        group_search_add(&s, &group_or_member_at(&g->group, i)->group);
     for (unsigned i = 0; i < s.found.count; i++) {
         struct group_walk w = {.from = &s.found.groups[i]->group};
 
         for (const struct group *d; (d = group_next_dependent(&w)) != NULL;)
             if ((!is_same_node(w.dependency) || w.from->set == NULL || d->owner == w.from->owner) &&
                 !group_set_has(&s.by_id, group_record(d)) && !is_start_only(w.dependency) &&
-                !any_provider(w.dependency, d->owner, provider_serves))
+                !any_provider_matches(w.dependency, d->owner, provider_is_usable))
                 group_search_add(&s, d);
     }
     return s;
@@ -494,7 +494,7 @@ struct group_search search_unserved_dependents(const struct group_record *g)
 
 const struct group *group_running_dependent(const struct group_record *g)
 {
-    struct group_search s = search_stopped_with(g);
+    struct group_search s = list_groups_stopped_with(g);
     unsigned own = group_is_set(&g->group) ? g->group.member_count : 1;
     const struct group *d = s.found.count > own ? &s.found.groups[own]->group : NULL;
 
@@ -502,9 +502,9 @@ const struct group *group_running_dependent(const struct group_record *g)
     return d;
 }
 
-bool group_is_needed_here(const struct group_record *g)
+bool group_has_local_dependent(const struct group_record *g)
 {
-    struct group_search s = search_stopped_with(g);
+    struct group_search s = list_groups_stopped_with(g);
     bool needed = false;
 
     for (unsigned i = 1; i < s.found.count; i++)
@@ -513,9 +513,9 @@ bool group_is_needed_here(const struct group_record *g)
     return needed;
 }
 
-bool group_is_needed_elsewhere(const struct group_record *g)
+bool group_has_remote_dependent(const struct group_record *g)
 {
-    struct group_search s = search_stopped_with(g);
+    struct group_search s = list_groups_stopped_with(g);
     bool needed = false;
 
     for (unsigned i = 1; i < s.found.count; i++)
@@ -526,7 +526,7 @@ bool group_is_needed_elsewhere(const struct group_record *g)
 
 bool group_is_protected_from(const struct group_record *victim, const struct group_record *g)
 {
-    struct group_search s = search_stopped_with(victim);
+    struct group_search s = list_groups_stopped_with(victim);
     bool needed =
         group_depends_transitively(group_definition(&g->group), group_definition(&victim->group));
 
@@ -540,13 +540,13 @@ bool group_is_protected_from(const struct group_record *victim, const struct gro
     return needed;
 }
 
-/* Count what keeps `dependent` from `n`, if all groups in `moving` went there. The reasons count
- * separately, since one that holds on every node must not hide the others. */
-static unsigned count_dependent_obstacles(const struct group *dependent,
-                                          const struct node_record *n,
-                                          const struct group_search *moving)
+/* Count the reasons why `dependent` could not run on `n` if all groups in `moving` went there.
+ * Reasons count separately, since a reason that holds on every node must not hide the others. */
+static unsigned count_reasons_against_node(const struct group *dependent,
+                                           const struct node_record *n,
+                                           const struct group_search *moving)
 {
-    const struct group_record *g = group_instance_for(dependent, n->node.id);
+    const struct group_record *g = group_or_member_on_node(dependent, n->node.id);
     const struct question q = {.ignore_providers = true};
     bool apart = false;
 
@@ -560,7 +560,7 @@ static unsigned count_dependent_obstacles(const struct group *dependent,
            (placement_exclusion(g->cluster, g, n, &q) != PLACEMENT_CHOSEN);
 }
 
-unsigned dependents_obstacles_on(const struct group_record *g, const struct node_record *n)
+unsigned count_blocked_dependents(const struct group_record *g, const struct node_record *n)
 {
     struct group_search s = {0};
     unsigned obstacles = 0;
@@ -576,7 +576,7 @@ unsigned dependents_obstacles_on(const struct group_record *g, const struct node
                 group_search_add(&s, d);
     }
     for (unsigned i = 1; i < s.found.count; i++)
-        obstacles += count_dependent_obstacles(&s.found.groups[i]->group, n, &s);
+        obstacles += count_reasons_against_node(&s.found.groups[i]->group, n, &s);
     group_search_release(&s);
     return obstacles;
 }
@@ -598,8 +598,9 @@ uint32_t group_depend_check(const struct cluster *c, const struct group_record *
     if (g->group.provider_count == PROVIDERS_MAX && group_dependency_on(&g->group, d.group) == NULL)
         return refuse(reply, ERROR_DEPENDENCY_TREE_TOO_COMPLEX, "%s has %d providers already", name,
                       PROVIDERS_MAX);
-    for (unsigned i = 0; !is_start_only(&d) && (one = group_instance(&g->group, i)) != NULL; i++)
-        if (group_runs(one) && !any_provider(&d, one->group.owner, provider_serves))
+    for (unsigned i = 0; !is_start_only(&d) && (one = group_or_member_at(&g->group, i)) != NULL;
+         i++)
+        if (group_runs(one) && !any_provider_matches(&d, one->group.owner, provider_is_usable))
             return refuse(reply, ERROR_INVALID_STATE,
                           "%s would have to stop, because %s is not Online%s%s. Bring %s online%s "
                           "first, or take %s offline",

@@ -51,8 +51,8 @@ void operation_drop(struct cluster *c, struct group_record *g, enum cause cause,
     if (g->group.operation.kind == OPERATION_NONE)
         return;
     /* A spare can start in place of a member, but nothing else can stop as the call has asked. */
-    if (member_runs_part(g) && g->group.operation.kind != OPERATION_ONLINE)
-        outcomes_note_dropped_part(c, g, cause);
+    if (member_runs_set_operation(g) && g->group.operation.kind != OPERATION_ONLINE)
+        record_member_left_set_call(c, g, cause);
     operation_tell_end(c, g, cause, code);
     operation_clear(g);
     desired_commit(c, g);
@@ -126,7 +126,7 @@ static uint32_t operation_failure(const struct group_record *g)
         set_state_summary(&g->group).state != GROUP_FAILED)
         return 0;
     const struct group_record *one;
-    for (unsigned k = 0; (one = group_instance(&g->group, k)) != NULL; k++) {
+    for (unsigned k = 0; (one = group_or_member_at(&g->group, k)) != NULL; k++) {
         for (unsigned i = 0; i < one->group.resource_count; i++) {
             const struct resource *r = one->group.resources[i];
 
@@ -295,9 +295,10 @@ static struct node_record *transfer_host(struct cluster *c, struct group_record 
     q.ignore_affinity = operation_ignores_affinity(&g->group.operation);
     if (target != NULL && transfer_may_take(c, g, target) && transfer_may_start_on(g, target)) {
         /* Agents revise their scores during a demote. */
-        bool is_outscored = g->group.operation.kind == OPERATION_FAILOVER
-                                ? target != g->owner && election_finds_better(c, g, target, &d)
-                                : election_redirects_move(c, g, &d);
+        bool is_outscored =
+            g->group.operation.kind == OPERATION_FAILOVER
+                ? target != g->owner && find_node_with_higher_score(c, g, target, &d)
+                : election_redirects_move(c, g, &d);
         if (!is_outscored)
             return target;
         d.why = why.index != 0 ? why : d.why;
@@ -310,7 +311,7 @@ static struct node_record *transfer_host(struct cluster *c, struct group_record 
 
 void transfer_arrive(struct cluster *c, struct group_record *g)
 {
-    INVARIANT(operation_is_leaving(g) && !group_has_pending(g));
+    INVARIANT(operation_is_leaving(g) && !group_has_pending_resource(g));
 
     struct node_record *host = transfer_host(c, g);
     enum cause cause = g->group.operation.cause;

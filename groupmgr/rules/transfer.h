@@ -34,10 +34,8 @@ void group_change_owner(struct cluster *c, struct group_record *g, struct node_r
 bool transfer_return(struct cluster *c, struct group_record *g);
 /* Abandon the group's running and queued operations; record `cause` and `code`. */
 void operation_drop(struct cluster *c, struct group_record *g, enum cause cause, uint32_t code);
-/* True if the operation asks for anti-affinity to be ignored. */
 bool operation_ignores_affinity(const struct operation *op);
-/* Settle the group and get the code that a call returns: 0, or ERROR_IO_PENDING while
- * an operation runs. */
+/* Settle the group and get the API call's code: 0, or ERROR_IO_PENDING while an operation runs. */
 uint32_t operation_outcome(struct cluster *c, struct group_record *g);
 
 #endif

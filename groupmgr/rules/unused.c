@@ -24,7 +24,7 @@ static bool group_runs_or_starts(const struct group_record *g)
     return false;
 }
 
-/* Return whether `g` is idle after a failure. Another alternative may be what it has lacked. */
+/* Return whether `g` is stopped after a failure, which another "or" provider may now fix. */
 static bool group_has_failed_on_owner(const struct group_record *g)
 {
     return g->group.state == GROUP_FAILED && group_is_quiescent(g) && node_is_up(g->owner) &&
@@ -51,7 +51,7 @@ void unused_alternatives_update(struct cluster *c, struct group_record *g)
 {
     const struct node *owner = &g->owner->node;
     bool may_mark = group_has_alternatives(&g->group) &&
-                    group_first_without_alternative(&g->group, owner) == g->group.resource_count;
+                    first_resource_lacking_provider(&g->group, owner) == g->group.resource_count;
     bool had_failed = may_mark && group_has_failed_on_owner(g);
 
     for (unsigned i = 0; i < g->group.resource_count; i++) {

@@ -12,8 +12,8 @@
 
 #include "groupmgr/state/record.h"
 
-/* Update which alternatives of `g` are unused. An alternative that has begun to fit joins a group
- * that runs, and starts one that has failed. */
+/* Update which providers in "or" dependencies of `g` are unused on its owner. A provider that has
+ * become usable starts if the group runs, and restarts a group that has failed. */
 void unused_alternatives_update(struct cluster *c, struct group_record *g);
 
 #endif

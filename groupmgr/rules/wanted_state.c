@@ -45,7 +45,7 @@ static void member_restore(struct cluster *c, struct group_record *m, bool whole
         r->set_undo = 0;
         digest_touch(c, &r->tracked);
     }
-    desired_state_changed(c, m);
+    record_desired_state_change(c, m);
     room_need_less(c, m);
     group_touch(c, m, m->group.set->operation.stayed ? CAUSE_STAYED_ONLINE : CAUSE_CANCELLED);
 }
@@ -74,14 +74,14 @@ void desired_set(struct cluster *c, struct resource_record *r, int persistent)
     if (persistent == 1)
         group_release_hold(c, group_record(r->resource.group));
     if (persistent == 0)
-        cluster_stop_note_offline(c, r);
+        update_kept_offline_on_offline(c, r);
     set_undo_follow(c, r->resource.group, &r->tracked, &r->set_undo, r->resource.persistent);
     if (r->resource.persistent == persistent)
         return;
     if (r->resource.was_persistent == 0)
         r->resource.was_persistent = wanted_as_former(r->resource.persistent);
     r->resource.persistent = persistent;
-    desired_state_changed(c, group_record(r->resource.group));
+    record_desired_state_change(c, group_record(r->resource.group));
     room_need_less(c, group_record(r->resource.group));
     account_follow_wanted(group_record(r->resource.group));
     digest_touch(c, &r->tracked);
@@ -91,7 +91,7 @@ static void set_all(struct cluster *c, struct group_record *g, bool online, bool
 {
     set_undo_follow(c, &g->group, &g->tracked, &g->set_undo, g->group.persistent_online);
     if (g->group.persistent_online != online)
-        desired_state_changed(c, g);
+        record_desired_state_change(c, g);
     g->group.persistent_online = online;
     group_release_hold(c, g);
     room_need_less(c, g); /* Resources that are not wanted need no capacity. */
@@ -103,7 +103,7 @@ static void set_all(struct cluster *c, struct group_record *g, bool online, bool
 
 void desired_set_online(struct cluster *c, struct group_record *g, const struct command *cmd)
 {
-    bool keeps_offline = command_follows_cluster_stop(c, cmd);
+    bool keeps_offline = command_is_from_cluster_start(c, cmd);
 
     for (unsigned i = 0; keeps_offline && i < g->group.resource_count; i++)
         if (resource_is_kept_offline(g->group.resources[i]))
@@ -114,14 +114,14 @@ void desired_set_online(struct cluster *c, struct group_record *g, const struct 
 void desired_set_offline(struct cluster *c, struct group_record *g)
 {
     for (unsigned i = 0; i < g->group.resource_count; i++)
-        cluster_stop_note_offline(c, resource_record(g->group.resources[i]));
+        update_kept_offline_on_offline(c, resource_record(g->group.resources[i]));
     set_all(c, g, false, false);
 }
 
 bool online_is_overruled_by_offline(struct cluster *c, struct group_record *g,
                                     struct resource_record *r, const struct command *cmd)
 {
-    if (!command_follows_cluster_stop(c, cmd))
+    if (!command_is_from_cluster_start(c, cmd))
         return false;
     if (r == NULL)
         return group_is_kept_offline(&g->group);
@@ -140,7 +140,7 @@ void desired_restore(struct cluster *c, struct group_record *g, const struct ope
      * never do. */
     if (op->cause != CAUSE_REQUESTED_ONLINE && op->cause != CAUSE_REQUESTED_OFFLINE)
         return;
-    desired_state_changed(c, g);
+    record_desired_state_change(c, g);
     if (op->resource == 0)
         g->group.persistent_online = op->was_persistent_online;
     room_need_less(c, g);

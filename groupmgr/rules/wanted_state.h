@@ -13,15 +13,15 @@ void desired_set(struct cluster *c, struct resource_record *r, int persistent);
  * `cluster start` skips the resources that are kept offline. */
 void desired_set_online(struct cluster *c, struct group_record *g, const struct command *cmd);
 void desired_set_offline(struct cluster *c, struct group_record *g);
-/* Return whether `cmd`, an online of `g` or else of its resource `r`, belongs to `cluster start`
- * and must not happen, because it would undo a later offline (cluster_stop.h). */
+/* Return whether `cmd`, an online of `g` or of its resource `r`, comes from `cluster start` and
+ * must be refused because it would undo a later offline (cluster_stop.h). */
 bool online_is_overruled_by_offline(struct cluster *c, struct group_record *g,
                                     struct resource_record *r, const struct command *cmd);
-/* Undo the changes that the client's operation `op` made, because it is cancelled. */
+/* Restore the desired states that the client's cancelled operation `op` has changed. */
 void desired_restore(struct cluster *c, struct group_record *g, const struct operation *op);
-/* Let the present setting of the member `g` outlast the undoing of a call for its set. */
+/* Keep the current desired state of the member `g` even if an API call for its set is undone. */
 void desired_exempt_from_undo(struct cluster *c, struct group_record *g);
-/* Forget the former desired states, because the call is over. */
+/* Forget the saved desired states, because the API call can no longer be undone. */
 void desired_commit(struct cluster *c, struct group_record *g);
 
 #endif

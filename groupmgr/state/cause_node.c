@@ -6,13 +6,12 @@
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/transition.h"
 
-/* Return whether `g` has had its owner since the command `index`, or longer. */
-static bool has_owner_since(const struct group *g, uint64_t index)
+static bool owner_unchanged_since_index(const struct group *g, uint64_t index)
 {
     return (g->token & ((UINT64_C(1) << TOKEN_INDEX_BITS) - 1)) <= index;
 }
 
-/* Return whether the cause holds for the present owner. */
+/* Return whether `cause`, such as a drain or an expired lease, refers to the group's owner. */
 static bool cause_applies_to_owner(const struct group *g, enum cause cause, uint64_t index)
 {
     const struct node *owner = &group_record(g)->owner->node;
@@ -33,7 +32,7 @@ static bool cause_applies_to_owner(const struct group *g, enum cause cause, uint
     case CAUSE_NODE_UP: /* Otherwise the former owner came up, and could not keep the group. */
         return g->placement.why.cause != cause || owner->incarnation > g->placement.why.index;
     default:
-        return has_owner_since(g, index);
+        return owner_unchanged_since_index(g, index);
     }
 }
 
@@ -44,7 +43,7 @@ uint32_t group_cause_node(const struct group *g, enum cause cause, uint64_t inde
     bool led_here = p->why.cause == cause ||
                     (p->why.cause == CAUSE_FAILOVER && cause == CAUSE_CANNOT_ONLINE_HERE);
 
-    for (unsigned i = 0; i < g->member_count; i++) /* A set has the cause of one of its members. */
+    for (unsigned i = 0; i < g->member_count; i++) /* A set takes its cause from a member. */
         if (g->members[i]->why.index == index && g->members[i]->why.cause == cause)
             return group_cause_node(g->members[i], cause, index);
     if (operation_runs(op) && op->cause == cause && op->source != g->owner && op->id <= index)

@@ -33,11 +33,11 @@ void cluster_free(struct cluster *c)
 {
     if (c == NULL)
         return;
-    events_release(&c->events); /* Do this first: events use the names of the other objects. */
+    events_release(&c->events); /* Free events first: they use the names of other objects. */
     records_release(c);
     fence_devices_release(c);
     descriptions_release(c);
-    access_release(c);
+    access_lists_free(c);
     registry_release(c);
     networks_release(c);
     outcomes_release(c);
@@ -72,7 +72,7 @@ const struct settings *cluster_settings(const struct cluster *c)
     return &c->settings;
 }
 
-/* The public object of a record; NULL if `record` is NULL. */
+/* Get the public struct inside a private record; NULL if `record` is NULL. */
 #define PUBLIC(record, member) ((record) != NULL ? &(record)->member : NULL)
 
 const struct node *cluster_node(const struct cluster *c, uint32_t id)

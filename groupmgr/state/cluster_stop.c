@@ -8,8 +8,8 @@
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/resources/members.h"
 
-static const struct registry_value *stop_record_value(const struct group *g, const char *word,
-                                                      uint64_t id)
+static const struct registry_value *read_cluster_stop_record(const struct group *g,
+                                                             const char *word, uint64_t id)
 {
     const struct registry_key *key =
         cluster_registry_key(group_record(g)->cluster, CLUSTER_STOP_KEY);
@@ -26,7 +26,7 @@ bool resource_is_desired(const struct resource *r)
     return r->persistent < 0 ? r->group->persistent_online : r->persistent > 0;
 }
 
-static bool has_desired_resource(const struct group *g)
+static bool any_resource_desired_online(const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
         if (resource_is_desired(g->resources[i]))
@@ -34,10 +34,9 @@ static bool has_desired_resource(const struct group *g)
     return false;
 }
 
-/* Return whether a desired state in `g` has changed since the stop. */
-static bool changed_since_stop(const struct group *g)
+static bool desired_state_changed_since_stop(const struct group *g)
 {
-    const struct registry_value *seen = stop_record_value(g, "seen", g->id);
+    const struct registry_value *seen = read_cluster_stop_record(g, "seen", g->id);
     uint64_t index = 0;
 
     if (seen == NULL)
@@ -49,12 +48,12 @@ static bool changed_since_stop(const struct group *g)
 
 bool resource_is_kept_offline(const struct resource *r)
 {
-    if (stop_record_value(r->group, "seen", r->group->id) == NULL || resource_is_desired(r))
+    if (read_cluster_stop_record(r->group, "seen", r->group->id) == NULL || resource_is_desired(r))
         return false;
-    /* COMPAT(level 4): without `kept_offline`, only a change of the desired state shows an
-     * offline. */
+    /* COMPAT(level 4): without `kept_offline`, only a changed desired state reveals an offline
+     * call. */
     if (group_record(r->group)->cluster->level < KEPT_OFFLINE_LEVEL)
-        return changed_since_stop(r->group) && !has_desired_resource(r->group);
+        return desired_state_changed_since_stop(r->group) && !any_resource_desired_online(r->group);
     return resource_record(r)->kept_offline;
 }
 
@@ -68,14 +67,14 @@ bool group_is_kept_offline(const struct group *g)
 
 static bool stop_record_has_resource(const struct resource *r)
 {
-    return stop_record_value(r->group, "resource", r->id) != NULL ||
+    return read_cluster_stop_record(r->group, "resource", r->id) != NULL ||
            (!r->group->persistent_online &&
-            stop_record_value(r->group, "group", r->group->id) != NULL);
+            read_cluster_stop_record(r->group, "group", r->group->id) != NULL);
 }
 
 bool resource_awaits_cluster_start(const struct resource *r)
 {
-    /* The start of an original leaves out a member that is offline in a set that is online. */
+    /* Starting a set's resource skips a member that is offline while its set is online. */
     bool follows_set = r->original != NULL &&
                        (r->group->persistent_online || !r->original->group->persistent_online);
 
@@ -102,8 +101,8 @@ bool group_is_released(const struct group *g)
            group_awaits_cluster_start(g);
 }
 
-/* A resource that a stop by resources has left desired lacks a provider, and cannot run. */
-static bool has_desired_root(const struct group *g)
+/* Ignore dependents: after a stop by single resources they may be desired online, but not run. */
+static bool root_resource_desired_online(const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
         if (g->resources[i]->provider_count == 0 && resource_is_desired(g->resources[i]))
@@ -111,9 +110,9 @@ static bool has_desired_root(const struct group *g)
     return false;
 }
 
-bool cluster_stop_holds_new_members(const struct cluster *c, const struct group *set)
+bool cluster_stop_blocks_new_members(const struct cluster *c, const struct group *set)
 {
-    return c->level >= KEPT_OFFLINE_LEVEL && has_desired_root(set) &&
+    return c->level >= KEPT_OFFLINE_LEVEL && root_resource_desired_online(set) &&
            group_awaits_cluster_start(set);
 }
 
@@ -129,10 +128,10 @@ bool cluster_is_stopped(const struct cluster *c, struct cluster_stop *ret)
         ret->waiting += group_awaits_cluster_start(set);
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;) {
         ret->waiting += g->set == NULL && group_awaits_cluster_start(g);
-        ret->is_partial |= has_desired_root(g);
-        any_has_changed |= changed_since_stop(g);
+        ret->is_partial |= root_resource_desired_online(g);
+        any_has_changed |= desired_state_changed_since_stop(g);
     }
-    /* A stop that was ended manually leaves its record, and a later offline must not revive it. */
+    /* Manual starts leave the record of `cluster stop`; a later offline must not revive it. */
     return ret->waiting > 0 || (!ret->is_partial && !any_has_changed);
 }
 
@@ -146,20 +145,20 @@ static void set_kept_offline(struct cluster *c, struct resource_record *r, bool 
     digest_touch(c, &r->tracked);
 }
 
-void cluster_stop_note_offline(struct cluster *c, struct resource_record *r)
+void update_kept_offline_on_offline(struct cluster *c, struct resource_record *r)
 {
     const struct group *g = r->resource.group;
 
     if (c->level < KEPT_OFFLINE_LEVEL)
         return;
-    /* The stop's own call keeps the flag of an offline that has come just before it. */
-    if (stop_record_value(g, "seen", g->id) != NULL)
+    /* The offline call of `cluster stop` keeps the flag that an offline just before it has set. */
+    if (read_cluster_stop_record(g, "seen", g->id) != NULL)
         set_kept_offline(c, r, true);
     else if (resource_is_desired(&r->resource))
         set_kept_offline(c, r, false);
 }
 
-void cluster_stop_note_created(struct cluster *c, struct resource_record *r)
+void keep_new_resource_offline(struct cluster *c, struct resource_record *r)
 {
     const struct group *g = r->resource.group;
 
@@ -171,7 +170,7 @@ void cluster_stop_note_created(struct cluster *c, struct resource_record *r)
     set_kept_offline(c, r, true);
 }
 
-void cluster_stop_migrate(struct cluster *c)
+void migrate_kept_offline_flags(struct cluster *c)
 {
     for (struct group_record *g = NULL; (g = next_set_or_group(c, g)) != NULL;)
         for (unsigned i = 0; i < g->group.resource_count; i++)
@@ -184,13 +183,13 @@ uint32_t cluster_stop_online_flag(const struct cluster *c)
     return c->level >= KEPT_OFFLINE_LEVEL ? ONLINE_AFTER_CLUSTER_STOP : 0;
 }
 
-bool command_follows_cluster_stop(const struct cluster *c, const struct command *cmd)
+bool command_is_from_cluster_start(const struct cluster *c, const struct command *cmd)
 {
     return (cmd->operate.flags & cluster_stop_online_flag(c)) != 0;
 }
 
-/* Use only the flags `kept_offline`, since the record may be deleted before an outcome is
- * decided. */
+/* Use only the `kept_offline` flags: the record of `cluster stop` may be deleted before the API
+ * call's result is decided. */
 bool resource_is_left_offline(const struct resource *r)
 {
     bool has_kept_offline = false, may_start = resource_is_desired(r);
@@ -205,7 +204,7 @@ bool resource_is_left_offline(const struct resource *r)
     return has_kept_offline;
 }
 
-uint32_t refuse_kept_offline(struct reply *reply, const char *name)
+uint32_t refuse_start_of_kept_offline(struct reply *reply, const char *name)
 {
     return refuse(reply, ERROR_CANCELLED, "%s was taken offline after the stop of the cluster",
                   name);

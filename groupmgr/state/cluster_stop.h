@@ -5,23 +5,23 @@
 #include "groupmgr/cluster_stop.h"
 #include "groupmgr/state/record.h"
 
-/* Note that the present command takes `r` offline. Call this before the desired state changes. */
-void cluster_stop_note_offline(struct cluster *c, struct resource_record *r);
-/* Let the new resource `r` stay offline with its group, if that is kept offline as a whole. */
-void cluster_stop_note_created(struct cluster *c, struct resource_record *r);
+/* Update `kept_offline` for a command that takes `r` offline, before the desired state changes. */
+void update_kept_offline_on_offline(struct cluster *c, struct resource_record *r);
+/* Keep the new resource `r` offline at `cluster start`, if the rest of its group stays offline. */
+void keep_new_resource_offline(struct cluster *c, struct resource_record *r);
 /* Return whether `set` must get no member before `cluster start`. A set that was stopped member by
  * member is still desired online, so a new member would start at once. */
-bool cluster_stop_holds_new_members(const struct cluster *c, const struct group *set);
-/* Flag what was taken offline below KEPT_OFFLINE_LEVEL. Call this before that level is entered. */
-void cluster_stop_migrate(struct cluster *c);
+bool cluster_stop_blocks_new_members(const struct cluster *c, const struct group *set);
+/* Set `kept_offline` on resources that are already kept offline, before KEPT_OFFLINE_LEVEL. */
+void migrate_kept_offline_flags(struct cluster *c);
 /* Get ONLINE_AFTER_CLUSTER_STOP, or 0 at a level that lacks this flag. */
 uint32_t cluster_stop_online_flag(const struct cluster *c);
-/* Return whether `cmd`, an online, belongs to `cluster start`. */
-bool command_follows_cluster_stop(const struct cluster *c, const struct command *cmd);
-/* Return whether an online of `cluster start` has left `r` Offline: it is kept offline, or needs
- * one that is. */
+/* Return whether the online command `cmd` was sent by `cluster start`. */
+bool command_is_from_cluster_start(const struct cluster *c, const struct command *cmd);
+/* Return whether `cluster start` has left `r` Offline, because `r` or a resource that it needs was
+ * taken offline after the stop. */
 bool resource_is_left_offline(const struct resource *r);
-/* Refuse an online of `cluster start` for the object `name`. */
-uint32_t refuse_kept_offline(struct reply *reply, const char *name);
+/* Refuse to let `cluster start` start the object `name`, taken offline after the stop. */
+uint32_t refuse_start_of_kept_offline(struct reply *reply, const char *name);
 
 #endif

@@ -172,11 +172,11 @@ static void member_write(struct field_writer *w, const struct field *f, const vo
         break;
     case INTERFACES:
         maps_write(w, f->key, interfaces->items, interfaces->count, sizeof *interfaces->items,
-                   interface_facts_fields);
+                   write_interface_facts);
         break;
     case STEPS:
         maps_write(w, f->key, steps->items, steps->count, sizeof *steps->items,
-                   registry_step_fields);
+                   write_registry_step_fields);
         break;
     }
 }

@@ -90,16 +90,16 @@ static void group_note_change(struct cluster *c, struct group_record *g)
 {
     if (c->sets != NULL && group_is_set(group_definition(&g->group)))
         group_record(group_definition(&g->group))->set_woken = c->sets_woken = true;
-    agenda_invalidate_group(c, g);
+    move_lists_invalidate_group(c, g);
     victim_invalidate(c, g);
-    queue_note_group(g);
+    queue_on_group_changed(g);
 }
 
 /* Note the change for all that is derived from the object. */
 static void tracked_note(struct cluster *c, struct tracked *t)
 {
     if (t->kind == TRACKED_NODE)
-        agenda_invalidate_nodes(c);
+        move_lists_invalidate_nodes(c);
     else if (t->kind == TRACKED_GROUP)
         group_note_change(c, (struct group_record *)RECORD_OF(t, group_record));
     else if (t->kind == TRACKED_RESOURCE)
@@ -159,7 +159,7 @@ void cluster_reread(struct cluster *c)
 
     if (c->rereads % DOUBTING_CALLS == 0)
         c->access.digested = false;
-    registry_reread(c, c->rereads % DOUBTING_CALLS, DOUBTING_CALLS);
+    registry_recompute_digests(c, c->rereads % DOUBTING_CALLS, DOUBTING_CALLS);
     if (c->networks.count > 0)
         network_record(c->networks.items[c->rereads % c->networks.count])->digested = false;
     if (c->node_count > 0)

@@ -20,17 +20,16 @@ static inline uint64_t digest_mix(uint64_t x)
     return x ^ (x >> 33);
 }
 
-/* Note that the object has changed, or is new. */
+/* Mark the digest of a changed or new object as out of date. */
 void digest_touch(struct cluster *c, struct tracked *t);
-/* Remove an object from the digest before the object is deleted. */
 void digest_forget(struct cluster *c, struct tracked *t);
 /* Make cluster_reread() continue after `g`, which is about to be removed. */
 void reread_forget_group(struct cluster *c, const struct group_record *g);
-/* Renew as many digests as a command has made out of date, up to a limit, so that few are left for
- * the next cluster_digest(). `dirty_before` is `dirty_count` from before the command. */
+/* Recompute as many object digests as a command has invalidated, up to a limit, so that few are
+ * left for the next cluster_digest(). `dirty_before` is `dirty_count` from before the command. */
 void digests_renew_after_command(struct cluster *c, unsigned dirty_before);
-/* Renew a portion of the digests that a very large command, such as a node's death, has left. Only
- * pulses call this: one loop iteration may apply a hundred other commands. */
+/* Recompute some of the digests that a very large command, such as a node's loss, has invalidated.
+ * Only lease renewals call this: one loop iteration may apply a hundred other commands. */
 void digests_renew_backlog(struct cluster *c);
 
 #endif

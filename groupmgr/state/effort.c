@@ -2,33 +2,33 @@
 
 #include "groupmgr/state/transition.h"
 
-/* In a phase that terminates, a group takes a few steps, and one for each of its timers. The bound
- * for one group finds a small loop early, however large the cluster is. Below PREEMPTED_ONCE_LEVEL,
- * any group may loop a thousand times before queue.c stops that. */
+/* Without an endless loop, a group takes a few rule evaluations, and one per timer. The limit per
+ * group finds a small loop early, however large the cluster is. Below PREEMPTED_ONCE_LEVEL, any
+ * group may loop a thousand times before queue.c stops that. */
 enum { STEPS_SPARE = 20000, STEPS_OF_OBJECT = 32, ROUNDS_OF_GROUP = 4 };
 
-static uint64_t group_steps_max(const struct group_record *g)
+static uint64_t group_step_limit(const struct group_record *g)
 {
     return STEPS_SPARE + (uint64_t)STEPS_OF_OBJECT * g->group.resource_count;
 }
 
-static uint64_t phase_steps_max(const struct cluster *c)
+static uint64_t phase_step_limit(const struct cluster *c)
 {
     uint64_t spare = c->level < PREEMPTED_ONCE_LEVEL ? c->group_count + 1 : 4;
 
     return spare * STEPS_SPARE + (uint64_t)STEPS_OF_OBJECT * (c->group_count + c->resource_count);
 }
 
-static void cut_off(struct effort *e)
+static void cut_off_looping_rules(struct effort *e)
 {
-    /* What runs after a cut-off is needed for a legal state. If even that does not finish, stopping
+    /* The rules that run after a cut-off are needed for a legal state. If even they loop, aborting
      * is better than hanging, or than writing snapshots that cannot be read. */
     assert(!e->cut_off);
     *e = (struct effort){
         .period = e->period + 1, .stepped = true, .cut_off = true, .group = e->group};
 }
 
-void effort_step(struct cluster *c, struct group_record *g)
+void count_rule_step(struct cluster *c, struct group_record *g)
 {
     struct effort *e = &c->effort;
 
@@ -37,18 +37,18 @@ void effort_step(struct cluster *c, struct group_record *g)
         g->effort = (struct group_effort){.period = e->period};
     if (g != NULL && !e->cut_off)
         e->group = g->group.id;
-    if (++e->steps > phase_steps_max(c) || (g != NULL && ++g->effort.steps > group_steps_max(g)))
-        cut_off(e);
+    if (++e->steps > phase_step_limit(c) || (g != NULL && ++g->effort.steps > group_step_limit(g)))
+        cut_off_looping_rules(e);
 }
 
-bool effort_round(struct cluster *c)
+bool count_rule_round(struct cluster *c)
 {
     struct effort *e = &c->effort;
     bool goes_on = !e->cut_off || e->stepped || c->touched != NULL;
 
     e->stepped = false;
     if (++e->rounds > STEPS_SPARE + (uint64_t)ROUNDS_OF_GROUP * c->group_count)
-        cut_off(e);
+        cut_off_looping_rules(e);
     return goes_on;
 }
 
@@ -57,7 +57,7 @@ static void record_cut_off_event(struct cluster *c)
     static const char text[] =
         "The cluster's rules did not come to an end, and were cut off. Queued operations and "
         "failbacks wait for the next change. This is a fault in Holdfast: please report it.";
-    /* Older builds cannot read a snapshot with an event of the new cause. */
+    /* Older builds cannot read a snapshot that contains CAUSE_RULES_CUT_OFF. */
     enum cause cause = c->level >= CUT_OFF_CAUSE_LEVEL ? CAUSE_RULES_CUT_OFF : CAUSE_NONE;
     struct group_record *g = find_group(c, c->effort.group);
 
@@ -67,7 +67,7 @@ static void record_cut_off_event(struct cluster *c)
         node_note(c, c->nodes[0], cause, text);
 }
 
-void effort_end_phase(struct cluster *c)
+void reset_rule_work_counters(struct cluster *c)
 {
     if (c->effort.cut_off)
         record_cut_off_event(c);

@@ -20,13 +20,13 @@
 struct cluster;
 struct group_record;
 
-/* Part of the cluster. */
+/* Counters that limit the work of one command; part of the cluster. */
 struct effort {
-    uint64_t period; /* Number of the present count; a phase and a cut each begin a new one. */
+    uint64_t period; /* Number of the counting period; each phase and cut-off begins one. */
     uint64_t steps, rounds;
-    bool stepped;   /* Since the last round. */
+    bool stepped;   /* A rule has run since the last round. */
     bool cut_off;   /* Never set between commands. */
-    uint64_t group; /* Id of the group of the last step before the cut; 0: none. */
+    uint64_t group; /* Id of the group processed last before the cut-off; 0: none. */
 };
 
 /* Part of each group. */
@@ -34,12 +34,12 @@ struct group_effort {
     uint64_t period, steps;
 };
 
-/* Count a step of the rules for `g`; NULL: for a node or the cluster. */
-void effort_step(struct cluster *c, struct group_record *g);
-/* Count a round of the rules that check all groups. Returns false if the phase was cut off and
- * has nothing left to finish. */
-bool effort_round(struct cluster *c);
-/* Finish a phase, and record the event if it was cut off. */
-void effort_end_phase(struct cluster *c);
+/* Count one rule evaluation against the work limit. `g` is NULL for a node or the cluster. */
+void count_rule_step(struct cluster *c, struct group_record *g);
+/* Count one round of the rules that check all groups. Returns false if the command's phase has
+ * exceeded its work limit and has nothing left to finish. */
+bool count_rule_round(struct cluster *c);
+/* Reset the work counters after a phase of a command; record an event if it hit the limit. */
+void reset_rule_work_counters(struct cluster *c);
 
 #endif

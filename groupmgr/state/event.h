@@ -5,8 +5,8 @@
 
 #include "groupmgr/state/record.h"
 
-/* Record a change. `text` and `candidates` (may be NULL) are copied; `name` is borrowed from the
- * object. The author of the present command, if it has one, takes the place of `by`. */
+/* Record an event. `text` and `candidates` (may be NULL) are copied; `name` is borrowed from the
+ * object. The author of the current command, if there is one, replaces `by`. */
 void event_record(struct cluster *c, const struct event *e);
 /* Reserve memory for the events of one command, `count` at most. Call this whenever that maximum
  * grows. */

@@ -1,4 +1,4 @@
-/* Groups in an order that the caller keeps. Private to groupmgr.
+/* An array of groups, in an order that the caller maintains. Private to groupmgr.
  *
  * Callers that work through a list remove groups from its beginning. This costs as little as adding
  * a group at the end, since a removal moves only the shorter side of the list. */
@@ -14,7 +14,7 @@ struct group_list {
     unsigned size;
 };
 
-/* Insert `g` at place `at`, from 0 to count. */
+/* Insert group `g` at index `at`, from 0 to count. */
 void group_list_insert(struct group_list *list, unsigned at, struct group_record *g);
 void group_list_remove(struct group_list *list, unsigned at);
 void group_list_release(struct group_list *list);

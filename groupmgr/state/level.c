@@ -36,7 +36,7 @@ uint32_t property_level(enum object_kind object, const char *name)
 }
 
 /* Get the kind of object whose properties a command sets; false if it sets none. */
-static bool configured_object_kind(enum command_kind kind, enum object_kind *ret)
+static bool object_kind_set_by_command(enum command_kind kind, enum object_kind *ret)
 {
     switch (kind) {
     case COMMAND_CLUSTER_SET:
@@ -58,7 +58,7 @@ static bool configured_object_kind(enum command_kind kind, enum object_kind *ret
     }
 }
 
-/* Refuse unless `level` is in force. `what` ends with its verb: "the registry needs". */
+/* Refuse the command below functional level `level`. `what` is like "the registry needs". */
 static uint32_t require_level(const struct cluster *c, uint32_t level, const char *what,
                               struct reply *reply)
 {
@@ -70,7 +70,7 @@ static uint32_t require_level(const struct cluster *c, uint32_t level, const cha
                   what, level);
 }
 
-static bool sets_lease_loss_continue(const struct property *p)
+static bool property_is_lease_loss_continue(const struct property *p)
 {
     return p->name != NULL && name_equal(p->name, "LeaseLossAction") && p->type == PROPERTY_DWORD &&
            p->dword == LEASE_LOSS_CONTINUE;
@@ -91,14 +91,14 @@ uint32_t cluster_level_check(const struct cluster *c, const struct command *cmd,
         return require_level(c, PERSISTENT_LEVEL, "PersistentState needs", reply);
     if (cmd->kind == COMMAND_NODE_PAUSE && (cmd->pause.flags & NODE_PAUSE_WAIT_FOR_LOCKS) != 0)
         return require_level(c, LOCKS_LEVEL, "waiting for locks needs", reply);
-    if (!configured_object_kind(cmd->kind, &object))
+    if (!object_kind_set_by_command(cmd->kind, &object))
         return 0;
     for (unsigned i = 0; i < cmd->settings.properties.count; i++) {
         const char *name = cmd->settings.properties.items[i].name;
         uint32_t since = name != NULL ? property_level(object, name) : LEVEL_MIN;
 
         if (c->level < STATELESS_COPIES_LEVEL &&
-            sets_lease_loss_continue(&cmd->settings.properties.items[i]))
+            property_is_lease_loss_continue(&cmd->settings.properties.items[i]))
             return require_level(c, STATELESS_COPIES_LEVEL, "LeaseLossAction=continue needs",
                                  reply);
         if (since > c->level)

@@ -36,33 +36,33 @@ struct level_range;
 struct node_record;
 struct reply;
 
-/* The first level of each feature or changed rule. The comment says what holds below that level,
- * and the uses of the constant lead to the code that keeps it so. Even a new text needs a level,
- * since replies and events are part of the state. */
+/* The functional level that introduced each feature or changed rule. Each comment describes the
+ * behaviour below that level; search for the constant to find the code. Even a new message text
+ * needs a level, since replies and events are part of the state. */
 enum {
     RENEWAL_FLAGS_LEVEL = 2, /* COMPAT(level 1): renewals have no flags. */
 
-    ACCESS_LEVEL = 3,          /* COMPAT(level 2): no keys, permissions or authors (access.h). */
-    CALL_UNTIL_LEVEL = 3,      /* COMPAT(level 2): commands have no `until_ms`. */
-    CAUSE_NODE_LEVEL = 3,      /* COMPAT(level 2): a cause does not name its node. */
-    CHANGED_LEVEL = 3,         /* COMPAT(level 2): no `changed_index` and no `expect`. */
-    CLOCK_BACK_LEVEL = 3,      /* COMPAT(level 2): the cluster's time never goes back. */
-    CLUSTER_RENAME_LEVEL = 3,  /* COMPAT(level 2): CLUSTER_INIT does not rename a cluster. */
-    DIGEST_VOTE_LEVEL = 3,     /* COMPAT(level 2): a replica is compared only with the leader's. */
-    EPOCH_TOKENS_LEVEL = 3,    /* COMPAT(level 2): fencing tokens lack the epoch. */
-    FAILED_WAITS_LEVEL = 3,    /* COMPAT(level 2): a group that failed on its owner is parked. */
-    FAST_SHUTDOWN_LEVEL = 3,   /* COMPAT(level 2): a stopping node has a fixed limit of moves. */
-    FENCE_UPDATE_LEVEL = 3,    /* COMPAT(level 2): each given fence parameter counts as new. */
-    GUID_LEVEL = 3,            /* COMPAT(level 2): a GUID does not stand for a name. */
-    EXPIRY_TIME_LEVEL = 3,     /* COMPAT(level 2): the time of a lease expiry is not stored. */
-    LEASE_RESTART_LEVEL = 3,   /* COMPAT(level 2): a stop after a lost lease counts as a failure. */
-    LIFE_FACTS_LEVEL = 3,      /* COMPAT(level 2): no struct life_facts. */
-    MAJORITY_ENDS_LEVEL = 3,   /* COMPAT(level 2): nodes do not know peer.majority_ends. */
-    MONITOR_KILLED_LEVEL = 3,  /* COMPAT(level 2): no CAUSE_LAPSE_MONITOR_KILLED. */
-    NETWORKS_LEVEL = 3,        /* COMPAT(level 2): no networks. */
-    OUTCOMES_LEVEL = 3,        /* COMPAT(level 2): no REPORT_STAYS_ONLINE, _ENDED or _OBSTACLE. */
-    PERSISTENT_LEVEL = 3,      /* COMPAT(level 2): *_SET cannot change the desired state. */
-    PREEMPTED_TOO_LEVEL = 3,   /* COMPAT(level 2): a cancel requeues a preempted group at once. */
+    ACCESS_LEVEL = 3,         /* COMPAT(level 2): no keys, permissions or authors (access.h). */
+    CALL_UNTIL_LEVEL = 3,     /* COMPAT(level 2): commands have no `until_ms`. */
+    CAUSE_NODE_LEVEL = 3,     /* COMPAT(level 2): the cause of an event names no node. */
+    CHANGED_LEVEL = 3,        /* COMPAT(level 2): no `changed_index` and no `expect`. */
+    CLOCK_BACK_LEVEL = 3,     /* COMPAT(level 2): the cluster's time never goes back. */
+    CLUSTER_RENAME_LEVEL = 3, /* COMPAT(level 2): CLUSTER_INIT does not rename a cluster. */
+    DIGEST_VOTE_LEVEL = 3,    /* COMPAT(level 2): a replica is compared only with the leader's. */
+    EPOCH_TOKENS_LEVEL = 3,   /* COMPAT(level 2): fencing tokens lack the epoch. */
+    FAILED_WAITS_LEVEL = 3,   /* COMPAT(level 2): a group that failed stays Offline on its owner. */
+    FAST_SHUTDOWN_LEVEL = 3,  /* COMPAT(level 2): a stopping node has a fixed limit of moves. */
+    FENCE_UPDATE_LEVEL = 3,   /* COMPAT(level 2): an unchanged fence parameter counts as changed. */
+    GUID_LEVEL = 3,           /* COMPAT(level 2): objects cannot be addressed by GUID. */
+    EXPIRY_TIME_LEVEL = 3,    /* COMPAT(level 2): the time of a lease expiry is not stored. */
+    LEASE_RESTART_LEVEL = 3,  /* COMPAT(level 2): a stop after a lost lease counts as a failure. */
+    LIFE_FACTS_LEVEL = 3,     /* COMPAT(level 2): no struct life_facts. */
+    MAJORITY_ENDS_LEVEL = 3,  /* COMPAT(level 2): nodes do not know peer.majority_ends. */
+    MONITOR_KILLED_LEVEL = 3, /* COMPAT(level 2): no CAUSE_LAPSE_MONITOR_KILLED. */
+    NETWORKS_LEVEL = 3,       /* COMPAT(level 2): no networks. */
+    OUTCOMES_LEVEL = 3,       /* COMPAT(level 2): no REPORT_STAYS_ONLINE, _ENDED or _OBSTACLE. */
+    PERSISTENT_LEVEL = 3,     /* COMPAT(level 2): *_SET cannot change the desired state. */
+    PREEMPTED_TOO_LEVEL = 3,  /* COMPAT(level 2): a cancel requeues a preempted group at once. */
     PROPERTY_DIGEST_LEVEL = 3, /* COMPAT(level 2): private properties have no separate digest. */
     REGISTRY_LEVEL = 3,        /* COMPAT(level 2): no registry. */
     RENAME_LEVEL = 3,          /* COMPAT(level 2): groups and resources cannot be renamed. */
@@ -123,7 +123,7 @@ enum {
     NOTICE_LEVEL = 4,        /* COMPAT(level 3): no REPORT_NOTICE. */
     SUSPENSION_LEVEL = 4,    /* COMPAT(level 3): every resource has LeaseLossAction=stop. */
     PROMOTION_LEVEL = 4,     /* COMPAT(level 3): no promotions, and no steps of copies. */
-    REST_LEVEL = 4,          /* COMPAT(level 3): pulses never pause, and have only renewals. */
+    REST_LEVEL = 4,          /* COMPAT(level 3): lease renewal rounds never pause or carry more. */
     PATHS_LEVEL = 4,         /* COMPAT(level 3): no ClusterNetworks; nothing is Unreachable. */
     SETS_LEVEL = 4,          /* COMPAT(level 3): no Copies, and so no group sets. */
     STATE_PATHS_LEVEL = 4,   /* COMPAT(level 3): former values of StatePath are not stored. */
@@ -133,12 +133,12 @@ enum {
     DOUBLE_RUN_LEVEL = 4,
     /* COMPAT(level 3): no early retries (retry.h), and refusals never expire (refused_nodes.h). */
     EARLY_RETRY_LEVEL = 4,
-    /* COMPAT(level 3): a failover that replaces an offline or restart drops its instructions. */
+    /* COMPAT(level 3): a failover that replaces an offline or restart drops stop instructions. */
     KEPT_INSTRUCTIONS_LEVEL = 4,
-    /* COMPAT(level 3): the state has no outcomes of calls (outcome_store.h), and a resource does
-     * not keep the code of a start or stop that deviated from its instructions. */
+    /* COMPAT(level 3): the state has no results of API calls (outcome_store.h), and a resource does
+     * not keep the error code of a start or stop that deviated from the call's instructions. */
     KEPT_OUTCOMES_LEVEL = 4,
-    /* COMPAT(level 3): groups that lack capacity at the same time all count on the first victim. */
+    /* COMPAT(level 3): all groups that lack capacity at once count on one preempted group. */
     OWN_VICTIMS_LEVEL = 4,
     /* COMPAT(level 3): a node can lose its place as a possible owner, or the resource's type, while
      * a start is planned there, and the resource still starts. */
@@ -146,33 +146,33 @@ enum {
     /* COMPAT(level 3): no dependencies between groups. */
     GROUP_DEPENDENCIES_LEVEL = 4,
 
-    /* COMPAT(level 4): an offline of a stopped group leaves no trace (cluster_stop.h). */
+    /* COMPAT(level 4): an offline call after `cluster stop` is not recorded (cluster_stop.h). */
     KEPT_OFFLINE_LEVEL = 5,
     /* COMPAT(level 4): only drivers lock, without a reason. No drain waits for a lock, and a lock
      * can hold up a failover that needs the group to leave. */
     LOCKS_LEVEL = 5,
-    /* COMPAT(level 4): a change of a check or of its interval waits for the next start. */
+    /* COMPAT(level 4): a changed health check or check interval takes effect at the next start. */
     LIVE_CHECKS_LEVEL = 5,
     /* COMPAT(level 4): a resource that has crashed waits for RetryPeriodOnFailure, whose default is
      * an hour, and every failure counts: retry.h. */
     BACKOFF_LEVEL = 5,
-    /* COMPAT(level 4): instructions do not reach dependent groups, and nothing records which ones a
-     * stop has carried. */
+    /* COMPAT(level 4): stop instructions do not reach dependent groups, and nothing records which
+     * instructions a stop has followed. */
     PROVED_STOPS_LEVEL = 5,
     /* COMPAT(level 4): a drain is done even if a group that it has moved no longer runs. */
     SERVED_DRAIN_LEVEL = 5,
-    /* COMPAT(level 4): a set has no operation and no events, and its calls are not undone. */
+    /* COMPAT(level 4): a group set has no operation or events, and its calls are not undone. */
     SET_OPERATION_LEVEL = 5,
     /* COMPAT(level 4): a group is Offline, not Pending, while its offline waits for fencing. */
     UNCONFIRMED_LEVEL = 5,
-    /* COMPAT(level 4): each provider of an "or" is started on every node: alternatives.h. */
+    /* COMPAT(level 4): each provider in an "or" dependency starts on every node: alternatives.h. */
     ALTERNATIVES_LEVEL = 5,
-    /* COMPAT(level 4): only a lost carrier bears on groups, and interfaces have no `hearing`. */
+    /* COMPAT(level 4): only a lost carrier moves groups, not a link that reaches nobody. */
     DEAD_PORT_LEVEL = 5,
     /* COMPAT(level 4): a group waits for the restart of the copy on its node, and there is neither
      * LeaseLossAction=continue nor SameFiles. */
     STATELESS_COPIES_LEVEL = 5,
-    /* COMPAT(level 4): nothing records the last primary, and scores never get old. */
+    /* COMPAT(level 4): nothing records the last primary, and promotion scores never expire. */
     LAST_PRIMARY_LEVEL = 5,
 };
 
@@ -181,8 +181,8 @@ enum {
 uint32_t level_check_node(const struct cluster *c, const char *name,
                           const struct level_range *known, struct reply *reply);
 void node_store_levels(struct node_record *n, const struct level_range *known);
-/* Get the highest level that the node knows. If the node last came up with a build from before
- * functional levels existed, the result is 1. */
+/* Get the highest functional level that the node supports. The result is 1 if the node last came up
+ * with a build from before functional levels existed. */
 uint32_t node_level_max(const struct node_record *n);
 
 #endif

@@ -6,7 +6,7 @@
 #include "groupmgr/state/access/authorship.h"
 #include "groupmgr/state/digest.h"
 
-/* The open outcomes of one group. */
+/* The undecided API calls of one group. */
 struct open_calls {
     uint64_t group;
     struct outcome_record *first;
@@ -44,7 +44,7 @@ bool resource_has_lost_state(const struct resource *r)
 
 /* -------------------------------------------------------------- snapshots */
 
-static void outcome_fields(const void *object, struct field_writer *w)
+static void write_outcome_fields(const void *object, struct field_writer *w)
 {
     const struct outcome_record *record = object;
     const struct outcome *o = &record->outcome;
@@ -87,10 +87,10 @@ void outcomes_write(const struct cluster *c, struct field_writer *w)
     if (c->level < KEPT_OUTCOMES_LEVEL ||
         !field_array(w, "outcomes", HASH_CNT(by_id, store->by_id) - store->local_count))
         return;
-    DL_FOREACH(store->decided, o) fields_write(o, outcome_fields, w->s);
+    DL_FOREACH(store->decided, o) fields_write(o, write_outcome_fields, w->s);
     for (o = store->open; o != NULL; o = o->next)
         if (!o->local)
-            fields_write(o, outcome_fields, w->s);
+            fields_write(o, write_outcome_fields, w->s);
 }
 
 static void outcome_read_call(struct cluster *c, struct field_reader *r, struct outcome *ret)
@@ -166,7 +166,7 @@ bool outcomes_read(struct cluster *c, struct field_reader *r)
     for (uint32_t i = 0; i < count; i++)
         if (c->level < KEPT_OUTCOMES_LEVEL || !outcome_read(c, &items[i]))
             return false;
-    outcomes_update_proof_deadline(c);
+    update_stability_deadline(c);
     return true;
 }
 
@@ -182,7 +182,7 @@ static void outcome_update_digest(struct cluster *c, struct outcome_record *o)
     if (c->level < KEPT_OUTCOMES_LEVEL || o->local)
         return;
     digest_sink_begin(&d);
-    fields_write(o, outcome_fields, &d.sink);
+    fields_write(o, write_outcome_fields, &d.sink);
     c->outcomes->sum -= o->digest;
     o->digest = digest_mix(digest_sink_end(&d));
     c->outcomes->sum += o->digest;
@@ -190,7 +190,8 @@ static void outcome_update_digest(struct cluster *c, struct outcome_record *o)
 
 /* ---------------------------------------------------------------- records */
 
-static struct open_calls *open_calls_find(const struct outcome_store *store, uint64_t group)
+static struct open_calls *find_open_calls_of_group(const struct outcome_store *store,
+                                                   uint64_t group)
 {
     struct open_calls *calls;
 
@@ -198,9 +199,9 @@ static struct open_calls *open_calls_find(const struct outcome_store *store, uin
     return calls;
 }
 
-struct outcome_record *outcomes_of_group(const struct cluster *c, uint64_t group)
+struct outcome_record *first_open_call_of(const struct cluster *c, uint64_t group)
 {
-    const struct open_calls *calls = open_calls_find(c->outcomes, group);
+    const struct open_calls *calls = find_open_calls_of_group(c->outcomes, group);
 
     return calls != NULL ? calls->first : NULL;
 }
@@ -217,7 +218,7 @@ struct outcome_record *outcome_insert(struct cluster *c, const struct outcome *o
 {
     struct outcome_store *store = c->outcomes;
     struct outcome_record *record = xcalloc(1, sizeof *record);
-    struct open_calls *calls = open_calls_find(store, o->group);
+    struct open_calls *calls = find_open_calls_of_group(store, o->group);
 
     INVARIANT(cluster_outcome(c, o->id) == NULL);
     INVARIANT(store->open == NULL || store->open->prev->outcome.id < o->id);
@@ -235,7 +236,7 @@ struct outcome_record *outcome_insert(struct cluster *c, const struct outcome *o
 
 static void remove_from_open_list(struct outcome_store *store, struct outcome_record *o)
 {
-    struct open_calls *calls = open_calls_find(store, o->outcome.group);
+    struct open_calls *calls = find_open_calls_of_group(store, o->outcome.group);
 
     assert(calls != NULL && calls->first != NULL);
     DL_DELETE(store->open, o);
@@ -256,8 +257,7 @@ static void move_to_decided_list(struct outcome_store *store, struct outcome_rec
     store->decided_count += !o->local;
 }
 
-/* Free the first outcome of one of the two lists of decided ones. */
-static void free_first_decided(struct outcome_store *store, struct outcome_record **list)
+static void free_oldest_decided_outcome(struct outcome_store *store, struct outcome_record **list)
 {
     struct outcome_record *o = *list;
 
@@ -273,10 +273,10 @@ static void free_first_decided(struct outcome_store *store, struct outcome_recor
     free(o);
 }
 
-static void free_decided_list(struct outcome_store *store, struct outcome_record **list)
+static void free_decided_outcomes(struct outcome_store *store, struct outcome_record **list)
 {
     while (*list != NULL)
-        free_first_decided(store, list);
+        free_oldest_decided_outcome(store, list);
 }
 
 void outcome_update(struct cluster *c, struct outcome_record *o)
@@ -287,14 +287,14 @@ void outcome_update(struct cluster *c, struct outcome_record *o)
     if (o->outcome.result == OUTCOME_OPEN)
         return;
     if (store->decided_count == OUTCOMES_KEPT && !o->local) {
-        free_first_decided(store, &store->decided);
-        free_decided_list(store, &store->decided_local);
+        free_oldest_decided_outcome(store, &store->decided);
+        free_decided_outcomes(store, &store->decided_local);
     }
     move_to_decided_list(store, o);
     INVARIANT(store->decided_count <= OUTCOMES_KEPT);
 }
 
-void outcomes_update_proof_deadline(struct cluster *c)
+void update_stability_deadline(struct cluster *c)
 {
     struct outcome_store *store = c->outcomes;
     const struct outcome_record *o;
@@ -314,7 +314,7 @@ uint64_t outcomes_next_deadline(const struct cluster *c)
     return proof_ms > c->turned_ms ? proof_ms - c->turned_ms : 1;
 }
 
-void outcomes_make_local(struct cluster *c)
+void outcomes_exclude_from_snapshots(struct cluster *c)
 {
     struct outcome_store *store = c->outcomes;
 
@@ -339,7 +339,7 @@ void outcomes_release(struct cluster *c)
 
     while (store->open != NULL)
         move_to_decided_list(store, store->open);
-    free_decided_list(store, &store->decided);
-    free_decided_list(store, &store->decided_local);
+    free_decided_outcomes(store, &store->decided);
+    free_decided_outcomes(store, &store->decided_local);
     free(store);
 }

@@ -15,30 +15,30 @@
 enum call_phase {
     CALL_WAITS, /* The call's operation is queued. */
     CALL_RUNS,
-    CALL_SETTLES, /* The operation has finished; a recovery or a proof may be under way. */
+    CALL_SETTLES, /* The operation has finished; recovery or a stability wait may follow. */
 };
 
-/* A group at one point of the present command. */
+/* A group's state and owner at one point during the current command. */
 struct group_moment {
-    unsigned position; /* Number of the command's events before that point. */
+    unsigned position; /* Number of events that the command had recorded by then. */
     enum group_state state;
-    uint32_t owner; /* 0: there is no such point. */
+    uint32_t owner; /* Node id; 0: this struct is unset. */
 };
 
 struct outcome_record {
     struct outcome outcome;
-    bool local; /* See the invariant above. */
-    /* The rest of the state of an open outcome. */
+    bool local; /* Kept out of snapshots and digests: see above. */
+    /* Progress of an API call whose result is not decided yet. */
     enum call_phase phase;
     bool forced;       /* The call asked for termination. */
     bool instructed;   /* The call has instructions. */
-    bool stopping;     /* The call's resource has yet to stop; or its online moves the group. */
-    bool in_doubt;     /* The requested state has not been seen since the last fault. */
-    bool lost_part;    /* A member has dropped out of its set's operation, which goes on. */
+    bool stopping;     /* The resource has yet to stop, or an online call moves the group. */
+    bool in_doubt;     /* The requested state was not seen since the last failure. */
+    bool lost_part;    /* A member has left its set's operation, which continues. */
     uint64_t proof_ms; /* cluster_call_ms() until which the services must stay Online; 0: none. */
 
     /* Valid only within one command. */
-    bool noted; /* In the list `noted` of the store. */
+    bool noted; /* The record is in the store's list `noted`. */
     bool lost;  /* The group's owner was lost. */
     bool terminated; /* The forced stop has finished. Another operation may restart the resource. */
     struct {
@@ -47,12 +47,12 @@ struct outcome_record {
         enum cause cause;
         bool gives_way;
         bool has_moved;       /* This event or an earlier one was a step of a move. */
-    } last;                   /* The last event that named the call's operation. */
+    } last;                   /* The last event of the API call's operation. */
     struct group_moment rest; /* When the group ceased to be Pending after the operation. */
     struct outcome_record *next_noted;
 
-    uint64_t digest;                    /* As counted in the store's sum. */
-    struct outcome_record *prev, *next; /* Among the open ones, or among the decided ones. */
+    uint64_t digest;                    /* This record's share of the store's `sum`. */
+    struct outcome_record *prev, *next; /* Links in the open or decided list. */
     struct outcome_record *next_of_group;
     UT_hash_handle by_id;
 };
@@ -66,27 +66,27 @@ struct outcome_store {
     unsigned local_count;                 /* Open and decided. */
     unsigned instructed_count;            /* Of the open ones. */
     struct open_calls *by_group;
-    struct outcome_record *noted, *noted_last; /* To be checked before the command ends. */
-    uint64_t proof_ms;                         /* Earliest end of a proof; 0: none. */
+    struct outcome_record *noted, *noted_last; /* Records to check before the command ends. */
+    uint64_t proof_ms;                         /* Earliest end of a stability wait; 0: none. */
     uint64_t sum;                              /* Of the digests. */
 };
 
 void outcomes_init(struct cluster *c);
 void outcomes_release(struct cluster *c);
-/* Make all outcomes local. Call this once, on entering KEPT_OUTCOMES_LEVEL. */
-void outcomes_make_local(struct cluster *c);
+/* Exclude all existing call results from snapshots. Call once, on entering KEPT_OUTCOMES_LEVEL. */
+void outcomes_exclude_from_snapshots(struct cluster *c);
 
-/* Add an open outcome, whose id is higher than all others. Takes the strings of `o`. */
+/* Add the record of an undecided API call, with the highest id so far. Takes the strings of `o`. */
 struct outcome_record *outcome_insert(struct cluster *c, const struct outcome *o);
-/* Get the first open outcome of the group with this id (0: of the drains); `next_of_group` leads to
- * the others, by id. */
-struct outcome_record *outcomes_of_group(const struct cluster *c, uint64_t group);
-/* Update the store after a change of `o`. If `o` has got a result, it moves to the decided ones,
- * and the oldest of these may be freed. */
+/* Get the first undecided API call of the group with this id (0: the drains). `next_of_group` links
+ * the group's other calls, by id. */
+struct outcome_record *first_open_call_of(const struct cluster *c, uint64_t group);
+/* Update the store after a change of the call record `o`. A record with a result moves to the
+ * decided list, and the oldest record of that list may be freed. */
 void outcome_update(struct cluster *c, struct outcome_record *o);
-/* Compute the store's `proof_ms` again. */
-void outcomes_update_proof_deadline(struct cluster *c);
-/* Get the stamp at which the first proof ends; UINT64_MAX: none is under way. */
+/* Recompute the earliest time at which an API call's wait for stable services ends. */
+void update_stability_deadline(struct cluster *c);
+/* Get the time at which the first wait for stable services ends; UINT64_MAX: no call waits. */
 uint64_t outcomes_next_deadline(const struct cluster *c);
 
 uint64_t outcomes_digest(const struct cluster *c);

@@ -46,7 +46,7 @@ unsigned hosts_count(const struct cluster *c)
     return hosts;
 }
 
-unsigned hosts_up(const struct cluster *c)
+unsigned count_hosts_up(const struct cluster *c)
 {
     unsigned up = 0;
 
@@ -60,7 +60,7 @@ bool node_is_vacant(const struct cluster *c, const struct node_record *n)
     return c->level >= REPLACE_LEVEL && n->node.disk[0] == '\0';
 }
 
-bool group_has_pending(const struct group_record *g)
+bool group_has_pending_resource(const struct group_record *g)
 {
     for (unsigned i = 0; i < g->group.resource_count; i++)
         if (resource_is_pending(resource_record(g->group.resources[i])))
@@ -89,7 +89,7 @@ bool group_is_idle(const struct group_record *g)
 
 bool group_is_quiescent(const struct group_record *g)
 {
-    return !operation_runs(&g->group.operation) && !group_has_pending(g);
+    return !operation_runs(&g->group.operation) && !group_has_pending_resource(g);
 }
 
 bool group_has_resource_to_start(const struct group_record *g)
@@ -154,7 +154,7 @@ bool group_awaits_owner(const struct cluster *c, const struct group *g)
            (c->now_ms < g->rescue_at_ms && g->rescue_at_ms - c->now_ms > g->turn_ms);
 }
 
-unsigned group_first_not_possible_on(const struct group_record *g, const struct node_record *n)
+unsigned first_resource_not_allowed_on(const struct group_record *g, const struct node_record *n)
 {
     unsigned i = 0;
 
@@ -165,7 +165,7 @@ unsigned group_first_not_possible_on(const struct group_record *g, const struct 
     return i;
 }
 
-unsigned group_first_without_type(const struct group_record *g, const struct node_record *n)
+unsigned first_resource_of_missing_type(const struct group_record *g, const struct node_record *n)
 {
     unsigned i = 0;
 
@@ -199,7 +199,7 @@ bool group_possible_on(const struct group_record *g, const struct node_record *n
     if (g->group.set != NULL && g->owner != n)
         return false;
     return group_is_allowed_on(&g->group, &n->node) &&
-           group_first_without_type(g, n) == g->group.resource_count;
+           first_resource_of_missing_type(g, n) == g->group.resource_count;
 }
 
 bool node_meets_requirements(const struct node_record *n, const struct group_record *g)
@@ -208,7 +208,7 @@ bool node_meets_requirements(const struct node_record *n, const struct group_rec
            first_unmet_condition(&g->group.requirements, n) == NULL;
 }
 
-bool group_may_own(const struct group_record *g, const struct node_record *n)
+bool node_may_own_group(const struct group_record *g, const struct node_record *n)
 {
     return node_can_host(n) && group_possible_on(g, n) && node_meets_requirements(n, g);
 }
@@ -222,7 +222,7 @@ struct node_record *failback_target(const struct cluster *c, const struct group_
 
         if (n == g->owner)
             return NULL;
-        if (group_may_own(g, n))
+        if (node_may_own_group(g, n))
             return n;
     }
     return NULL;

@@ -17,7 +17,7 @@ static inline bool resource_is_pending(const struct resource_record *r)
 }
 
 /* True if the desired state of the resource is Online, by its own setting or else the group's.
- * Always false in a spare. */
+ * Always false in a standby member of a group set. */
 static inline bool resource_should_run_somewhere(const struct resource_record *r)
 {
     if (r->resource.group->spare != CAUSE_NONE)
@@ -26,7 +26,7 @@ static inline bool resource_should_run_somewhere(const struct resource_record *r
                                       : r->resource.persistent == 1;
 }
 
-/* True if the resource should run on the present owner: an unused alternative should not. */
+/* True if the resource should run on the current owner; false for an unused "or" provider. */
 static inline bool resource_should_run(const struct resource_record *r)
 {
     return !r->is_unused && resource_should_run_somewhere(r);
@@ -34,11 +34,9 @@ static inline bool resource_should_run(const struct resource_record *r)
 
 /* Get the group's state from its operation and the states of its resources. */
 enum group_state group_state_of(const struct group_record *g);
-bool group_has_pending(const struct group_record *g);
+bool group_has_pending_resource(const struct group_record *g);
 bool group_runs(const struct group_record *g);
-/* True if a resource of the group is desired online but is not Online. */
 bool group_has_resource_to_start(const struct group_record *g);
-/* True if groups may be given to `n`. */
 bool node_can_host(const struct node_record *n);
 /* True if all resources of the group are Offline and none has a start planned: a move only changes
  * the owner. */
@@ -48,7 +46,6 @@ bool group_is_quiescent(const struct group_record *g);
 /* Get the node that the group should fail back to: the first preferred owner that can own the group
  * now. Only nodes that come before the present owner in the list count. NULL if there is none. */
 struct node_record *failback_target(const struct cluster *c, const struct group_record *g);
-/* True while the node is being fenced. */
 static inline bool node_is_being_fenced(const struct node_record *n)
 {
     return n->node.fencing.state == FENCING_UNDER_WAY;
@@ -66,39 +63,37 @@ bool node_is_vacant(const struct cluster *c, const struct node_record *n);
 unsigned hosts_count(const struct cluster *c);
 bool node_list_contains(uint32_t node, const uint32_t *nodes, unsigned count);
 /* Count the nodes that are up and may own groups. */
-unsigned hosts_up(const struct cluster *c);
+unsigned count_hosts_up(const struct cluster *c);
 /* Get the position of the first resource of `g` that does not have `n` among its possible owners;
- * resource_count if there is no such resource. Alternatives do not count. */
-unsigned group_first_not_possible_on(const struct group_record *g, const struct node_record *n);
-/* True if the possible owners and the alternatives of `g` allow `n`, and `n` has the types that `g`
- * uses there, whatever the state of `n`. */
+ * resource_count if there is none. Optional providers in "or" dependencies do not count. */
+unsigned first_resource_not_allowed_on(const struct group_record *g, const struct node_record *n);
+/* True if the possible owners and "or" dependencies of `g` allow node `n`, and `n` has the resource
+ * types that `g` uses there, whatever the state of `n`. */
 bool group_possible_on(const struct group_record *g, const struct node_record *n);
 /* True if the attributes of `n` meet the Requires of `g`. */
 bool node_meets_requirements(const struct node_record *n, const struct group_record *g);
 /* True if `n` is a possible owner of the group, meets its Requires, and can host groups now. */
-bool group_may_own(const struct group_record *g, const struct node_record *n);
+bool node_may_own_group(const struct group_record *g, const struct node_record *n);
 /* Get the position of the first resource whose type `n` lacks; resource_count if there is none. */
-unsigned group_first_without_type(const struct group_record *g, const struct node_record *n);
-/* Return whether the group's owner is a possible owner of `r`, and has its type. */
+unsigned first_resource_of_missing_type(const struct group_record *g, const struct node_record *n);
+/* Return whether the group's owner is a possible owner of `r`, and has the resource's type. */
 bool resource_may_start_here(const struct resource_record *r);
-/* Return whether `r` must not start where its group is: its possible owners were changed after it
- * had failed there, or the node has lost its type. */
+/* Return whether `r` must not start on its group's owner: the possible owners were changed after
+ * `r` had failed there, or the node no longer has the resource's type. */
 bool resource_is_excluded_here(const struct resource_record *r);
-/* Return whether `r` is starting for an early retry, which nothing else has taken over. */
+/* Return whether `r` is starting only because of an early retry after a failure (retry.h). */
 bool resource_is_retried_early(const struct resource_record *r);
 
 /* True if the group's owner is down and may still run one of its resources. No other node may then
  * take the group. */
 bool group_may_still_run(const struct group_record *g);
-/* Return whether resource_may_still_run() is true of a resource of `g`. */
 bool group_has_unconfirmed_stop(const struct group_record *g);
 /* Return whether `r` may still run on its lost node although its desired state is Offline. It is
  * then shown as pending: rules/calls/unconfirmed.h. */
 bool resource_is_unconfirmed_offline(const struct resource *r);
 
-/* Return whether FencingRequired is set for `n` or for the cluster. */
 bool node_requires_fencing(const struct cluster *c, const struct node *n);
-/* Like node_awaits_fencing(), but a wait for a disk does not count. */
+/* Like node_awaits_fencing(), but ignores groups that wait for fencing only because of a disk. */
 bool all_groups_await_fencing(const struct cluster *c, const struct node *n);
 
 #endif

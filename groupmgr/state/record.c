@@ -101,14 +101,14 @@ static void node_free(struct cluster *c, struct node_record *n)
     free(n->node.client_address);
     free(n->node.disk);
     free(n->node.fence_levels.text);
-    type_set_drop(n->node.types);
+    type_set_unref(n->node.types);
     free(n->node.interfaces);
     attribute_store_release(&n->attributes);
     commons_release(OBJECT_NODE, &n->node);
     free(n->groups);
     group_list_release(&n->preferring);
     group_list_release(&n->drained);
-    agenda_release(&n->agenda);
+    move_lists_free(&n->agenda);
     offers_release(n);
     group_list_release(&n->victims);
     free(n);
@@ -122,7 +122,7 @@ void node_remove(struct cluster *c, struct node_record *n)
     assert(n->group_count == 0 && n->preferring.count == 0 && n->drained.count == 0);
     account_forget_node(c, n);
     networks_forget_node(c, n);
-    registry_forget(c, OBJECT_NODE, n->node.id);
+    registry_delete_object_key(c, OBJECT_NODE, n->node.id);
     timer_set(c, &n->quarantine, 0);
     digest_forget(c, &n->tracked);
     while (c->nodes[at] != n)
@@ -130,7 +130,7 @@ void node_remove(struct cluster *c, struct node_record *n)
     c->node_count--;
     memmove(&c->nodes[at], &c->nodes[at + 1], (c->node_count - at) * sizeof c->nodes[0]);
     domains_update(c);
-    agenda_forget_node(c, n);
+    move_lists_remove_node(c, n);
     node_free(c, n);
 }
 
@@ -406,7 +406,7 @@ void group_remove(struct cluster *c, struct group_record *g)
 {
     assert(g->group.resource_count == 0); /* Each caller has just checked or emptied the group. */
     group_untouch(c, g);
-    group_unlink(c, g);
+    group_remove_all_dependencies(c, g);
     operation_clear(g);
     group_unindex(c, g);
     timer_set(c, &g->rescue, 0);
@@ -416,11 +416,11 @@ void group_remove(struct cluster *c, struct group_record *g)
     timer_set(c, &g->dead_port, 0);
     timer_set(c, &g->refusals, 0);
     account_forget_group(c, g);
-    registry_forget(c, OBJECT_GROUP, g->group.id);
+    registry_delete_object_key(c, OBJECT_GROUP, g->group.id);
     group_unbook(g);
     digest_forget(c, &g->tracked);
     reread_forget_group(c, g);
-    agenda_forget_group(c, g);
+    move_lists_remove_group(c, g);
     HASH_DELETE(by_id, c->groups_by_id, g);
     HASH_DELETE(by_name, c->groups_by_name, g);
     if (c->first_member == g)
@@ -506,7 +506,7 @@ static void resource_free(struct cluster *c, struct resource_record *r)
     free(r->resource.obstacle);
     free(r->resource.notice);
     free(r->resource.unsuspendable);
-    locks_release(&r->resource);
+    locks_free(&r->resource);
     free(r->role);
     free(r->former_claim);
     disk_state_release(&r->resource.disk);
@@ -573,12 +573,12 @@ void resource_remove(struct cluster *c, struct resource_record *r)
     timer_set(c, &r->retry, 0);
     timer_set(c, &r->unlock, 0);
     refusals_clear(c, r);
-    if (step_original_of(&r->resource) != NULL) /* Its step may have waited for `r`. */
-        role_wake(step_original_of(&r->resource));
-    registry_forget(c, OBJECT_RESOURCE, r->resource.id);
+    if (clone_definition_of(&r->resource) != NULL) /* Its step may have waited for `r`. */
+        schedule_role_update(clone_definition_of(&r->resource));
+    registry_delete_object_key(c, OBJECT_RESOURCE, r->resource.id);
     last_run_forget(c, r);
     digest_forget(c, &r->tracked);
-    agenda_invalidate_group(c, group_record(g));
+    move_lists_invalidate_group(c, group_record(g));
     HASH_DELETE(by_id, c->resources_by_id, r);
     HASH_DELETE(by_name, c->resources_by_name, r);
     c->resource_count--;

@@ -34,21 +34,21 @@
 enum { SESSIONS_OF_NODES = 2 * NODES_MAX };
 
 struct session *session_find(const struct cluster *c, uint64_t client);
-/* Check whether this copy of a call may still be applied: 0, or RPC_S_CALL_FAILED_DNE. */
+/* Check that this attempt of an API call has not expired: 0, or RPC_S_CALL_FAILED_DNE. */
 uint32_t session_check_time(const struct cluster *c, const struct command *cmd,
                             struct reply *reply);
-/* Forget each call whose copies have all expired. */
+/* Remove the client sessions whose API call can no longer be retried. */
 void sessions_expire(struct cluster *c);
 /* Keep sessions from aging when the cluster's time jumps ahead by `ms`. Call this before the
  * jump. */
 void sessions_skip_time_jump(struct cluster *c, uint64_t ms);
-/* Count all sessions as just used. */
+/* Reset the idle time of all client sessions. */
 void sessions_refresh(struct cluster *c);
-/* Make space for the new session of `cmd`; false if every session was in use a moment ago. */
+/* Make space for a new client session for `cmd`; false if all sessions were used too recently. */
 bool session_admit(struct cluster *c, const struct command *cmd);
 struct session *session_insert(struct cluster *c, uint64_t client);
 void session_remove(struct cluster *c, struct session *s);
-/* Make `s` the session that was used last. */
+/* Mark `s` as the most recently used client session. */
 void session_use(struct cluster *c, struct session *s);
 
 #endif

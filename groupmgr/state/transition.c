@@ -218,7 +218,8 @@ static void retry_delay_follow(const struct cluster *c, struct resource_record *
         resource_forget_failures(r);
 }
 
-/* Note how long a lost node may keep the resource frozen, with its locks: rules/recovery/retry.h. */
+/* Note how long a lost node may keep the resource frozen, with its locks:
+ * rules/recovery/retry.h. */
 static void lingering_follow(const struct cluster *c, struct resource *res, enum cause cause)
 {
     if (c->level >= SUSPENSION_LEVEL && resource_runs(resource_record(res)) &&
@@ -262,17 +263,17 @@ static void resource_move(struct cluster *c, struct resource_record *r, enum res
     lingering_follow(c, res, cause);
     handover_follow(c, r, next);
     if (next == RESOURCE_ONLINE_PENDING)
-        role_before_restart(res);
+        clear_stale_standby_flag(res);
     res->state = next;
     res->why = why_now(c, cause);
     res->since_ms = c->now_ms;
-    continuation_update(c, r, from);
+    update_continue_flag(c, r, from);
     if (resource_is_pending(r))
         res->operation = c->index;
     if (next == RESOURCE_ONLINE_PENDING) {
         res->budget_ms = res->terminate_budget_ms;
         res->fenced_by_self = res->self_fencing != 0;
-        disk_record_start(c, r);
+        record_disk_fencing_for_start(c, r);
     }
     /* Clear the marks that the handler or an operator has set when the resource stops or fails. */
     if (next != RESOURCE_ONLINE) {
@@ -280,12 +281,12 @@ static void resource_move(struct cluster *c, struct resource_record *r, enum res
         locks_clear(c, r);
     }
     /* On a lost node the resource may run on, with the settings that are forgotten below. */
-    claim_forget(r);
+    forget_preserved_claim(r);
     if (res->in_force_count > 0 && (cause == CAUSE_NODE_LEASE_EXPIRED || cause == CAUSE_RECOVERED))
-        claim_preserve(c, r);
+        preserve_running_claim(c, r);
     if (!resource_runs(r)) {
         res->terminate = false;
-        in_force_forget(res);
+        running_values_clear(res);
         free(res->obstacle);
         free(res->notice);
         free(res->unsuspendable);
@@ -518,7 +519,7 @@ void operation_clear(struct group_record *g)
     INVARIANT((g->waiter.state != WAITER_NONE) ==
               (g->group.operation.queued && g->group.copies == 0));
     if (g->waiter.state != WAITER_NONE)
-        queue_unlink(g);
+        queue_remove_group(g);
     g->ended_by = g->group.operation.by;
     g->ended_index = g->cluster->index;
     free(g->group.operation.instructions);

@@ -7,7 +7,7 @@
 #include "groupmgr/state/record.h"
 
 void node_enter(struct cluster *c, struct node_record *n, enum node_state next, enum cause cause);
-/* Record an event of `cause` about `n` while its state stays. `text` is copied and may be NULL. */
+/* Record an event about node `n` without a change of state. `text` is copied and may be NULL. */
 void node_note(struct cluster *c, struct node_record *n, enum cause cause, const char *text);
 void resource_enter(struct cluster *c, struct resource_record *r, enum resource_state next,
                     enum cause cause);
@@ -17,7 +17,7 @@ void resource_enter_reported(struct cluster *c, struct resource_record *r, enum 
                              uint32_t code, const char *text);
 /* Clear resource_has_lost_state(), because a client has asked for `r` to be online. */
 void resource_acknowledge(struct cluster *c, struct resource_record *r);
-/* Let the backoff of `r` begin again at its shortest delay. The caller touches the digest. */
+/* Reset the restart backoff of `r` to its shortest delay. The caller calls digest_touch(). */
 void resource_forget_failures(struct resource_record *r);
 /* As resource_enter() to Failed, with the reason. `text` is copied and may be NULL. */
 void resource_enter_failed(struct cluster *c, struct resource_record *r, enum cause cause,
@@ -27,13 +27,12 @@ void resource_enter_failed(struct cluster *c, struct resource_record *r, enum ca
 void resource_enter_outcome(struct cluster *c, struct resource_record *r, enum cause cause,
                             uint32_t code, const char *text);
 void resource_note(struct cluster *c, struct resource_record *r, enum cause cause);
-/* Record that settings of `r` were set. `text` is from settings_text(). */
+/* Record an event that settings of `r` were set. `text` is from list_changed_setting_names(). */
 void resource_note_settings(struct cluster *c, struct resource_record *r, const char *text);
-/* Like resource_note_settings(), for any cause. */
+/* Record an event about resource `r` with any cause and text, without a change of state. */
 void resource_note_text(struct cluster *c, struct resource_record *r, enum cause cause,
                         const char *text);
 void group_note(struct cluster *c, struct group_record *g, enum cause cause, const char *text);
-/* Record an event about the operation `op` of the group. */
 void group_note_operation(struct cluster *c, struct group_record *g, const struct operation *op,
                           enum cause cause, uint32_t code);
 /* Record an event about the group's new owner, with the decision that led to it. */
@@ -42,12 +41,12 @@ void group_note_owner(struct cluster *c, struct group_record *g, enum cause caus
 /* Record an event that no node can take the group, with the reason for each node
  * (group.nowhere). */
 void group_note_nowhere(struct cluster *c, struct group_record *g);
-/* Build a struct why from `cause` and the command that is being applied. */
+/* Build the record of why something changed, from `cause` and the current command. */
 struct why why_now(const struct cluster *c, enum cause cause);
 /* Set the group's state by group_state_of(), and record an event if its state or its operation has
  * changed. */
 void group_update_state(struct cluster *c, struct group_record *g);
-/* Schedule the group to be settled, because of `cause`. */
+/* Schedule group_settle() for the group before the command ends, because of `cause`. */
 void group_touch(struct cluster *c, struct group_record *g, enum cause cause);
 /* Remove the group's operation without an event. */
 void operation_clear(struct group_record *g);
@@ -57,7 +56,7 @@ void group_release_hold(struct cluster *c, struct group_record *g);
 /* Clear the group's `preempted` flag once the group is being started again, or is no longer desired
  * online. */
 void preempted_update(struct cluster *c, struct group_record *g);
-/* Forget what the node reported about its log: the incarnation that reported it has ended. */
+/* Forget the Raft log lag that the node reported: the incarnation that reported it has ended. */
 void log_lag_forget(struct node_record *n);
 /* Give the group a new fencing token: the index of the present command in the low TOKEN_INDEX_BITS,
  * the number of recoveries in the bits above. Invariant: the token is higher than all earlier

@@ -22,7 +22,7 @@ static void add_property(const struct property *p, struct sink *s)
 static void add_commons(enum object_kind kind, const void *object, struct sink *s)
 {
     size_t count;
-    const struct common *table = common_table(kind, &count);
+    const struct common *table = common_property_table(kind, &count);
 
     for (const struct common *common = table; common < table + count; common++) {
         const void *member = (const char *)object + common->offset;

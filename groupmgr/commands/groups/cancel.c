@@ -170,7 +170,7 @@ static const struct resource *starting_locked(const struct group_record *g)
 {
     const struct group_record *one;
 
-    for (unsigned i = 0; (one = group_instance(&g->group, i)) != NULL; i++) {
+    for (unsigned i = 0; (one = group_or_member_at(&g->group, i)) != NULL; i++) {
         for (unsigned k = 0; k < one->group.resource_count; k++) {
             const struct resource *r = one->group.resources[k];
 
@@ -227,7 +227,8 @@ static uint32_t cancel_set(struct cluster *c, struct group_record *set, struct r
         struct group_record *m = group_record(set->group.members[i]);
         const struct operation *own = &m->group.operation;
 
-        if (!member_has_part(m, id)) /* The cluster may have begun a start for the same reason. */
+        if (!member_is_in_set_operation(
+                m, id)) /* The cluster may have begun a start for the same reason. */
             drop_unwanted_starts(c, m);
         else if (own->queued || own->id != id)
             cancel_waiting(c, m);
@@ -237,7 +238,7 @@ static uint32_t cancel_set(struct cluster *c, struct group_record *set, struct r
     /* Settle no member before all are planned, or their dependents would follow each step. */
     for (unsigned i = 0; i < set->group.member_count; i++)
         if (operation_outcome(c, group_record(set->group.members[i])) == ERROR_IO_PENDING &&
-            member_has_part(group_record(set->group.members[i]), id))
+            member_is_in_set_operation(group_record(set->group.members[i]), id))
             code = ERROR_IO_PENDING;
     return code;
 }

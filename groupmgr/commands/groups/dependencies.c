@@ -179,7 +179,7 @@ static uint32_t idle_check(const struct resource_record *r, struct reply *reply)
 {
     const struct group_record *g = group_record(r->resource.group);
 
-    if (operation_runs(&g->group.operation) || group_has_pending(g))
+    if (operation_runs(&g->group.operation) || group_has_pending_resource(g))
         return refuse(reply, ERROR_INVALID_STATE, "%s is pending", g->group.name);
     return 0;
 }
@@ -190,7 +190,7 @@ static void shape_set(struct cluster *c, struct resource_record *r, const struct
     struct resource *res = &r->resource;
 
     /* The group may lose its last alternatives. */
-    alternatives_review_group(c, res->group, CAUSE_CONFIGURED);
+    recheck_group_alternatives(c, res->group, CAUSE_CONFIGURED);
     while (res->provider_count > 0)
         dependency_remove(r, resource_record(res->providers[res->provider_count - 1]));
     for (unsigned i = 0; i < e->count; i++)
@@ -203,11 +203,11 @@ static void shape_set(struct cluster *c, struct resource_record *r, const struct
         memcpy(res->expression, e->tokens, e->len * sizeof *e->tokens);
         res->expression_len = e->len;
     }
-    assert(resource_expression_fault(r) == NULL);
+    assert(validate_dependency_expression(r) == NULL);
     resource_settings_changed(c, r);
     resource_note(c, r, CAUSE_CONFIGURED);
     group_touch(c, group_record(res->group), CAUSE_CONFIGURED);
-    alternatives_review_group(c, res->group, CAUSE_CONFIGURED);
+    recheck_group_alternatives(c, res->group, CAUSE_CONFIGURED);
 }
 
 /* Get the copy of the original `r` in the set's member `at`, and its version of `shape`. */

@@ -12,7 +12,7 @@
 #include "groupmgr/state/resources/resource_claim.h"
 #include "groupmgr/state/transition.h"
 
-static bool shares_disk(const struct resource *r, const struct resource *other)
+static bool resources_share_disk(const struct resource *r, const struct resource *other)
 {
     const struct claim own = claim_for_next_start(resource_record(r));
     const struct claim held = claim_of_current_run(resource_record(other));
@@ -21,7 +21,7 @@ static bool shares_disk(const struct resource *r, const struct resource *other)
            disk_matches_device(r, other->disk.reserved);
 }
 
-static uint32_t disk_user_check(const struct resource *r, struct reply *ret)
+static uint32_t refuse_if_disk_in_use(const struct resource *r, struct reply *ret)
 {
     const struct node *lost = resource_lost_writer(r);
 
@@ -43,8 +43,8 @@ uint32_t disk_idle_check(const struct resource *r, struct reply *ret)
 
     for (const struct group_record *g = c->groups; g != NULL; g = g->next)
         for (unsigned i = 0; code == 0 && i < g->group.resource_count; i++)
-            if (shares_disk(r, g->group.resources[i]))
-                code = disk_user_check(g->group.resources[i], ret);
+            if (resources_share_disk(r, g->group.resources[i]))
+                code = refuse_if_disk_in_use(g->group.resources[i], ret);
     return code;
 }
 

@@ -19,10 +19,10 @@
 struct inquiry {
     struct cluster *c;
     const struct command *cmd;
-    const struct group_record *waiting; /* The conflicting group, which waits; NULL: none. */
-    const struct resource *resource;    /* Its conflicting resource; NULL: the whole group. */
-    struct claim claim; /* What that resource shares with one of the command; len 0: nothing. */
-    const struct node *lost; /* Where the resource may still run; NULL: on its owner. */
+    const struct group_record *waiting; /* The group that waits for a lost node; or NULL. */
+    const struct resource *resource;    /* The conflicting resource; NULL: the whole group. */
+    struct claim claim;      /* The disk, address, VM or unit in conflict; len 0: none. */
+    const struct node *lost; /* Node that may still run the resource; NULL: its owner. */
 };
 
 /* ---------------------------------------- commands that end or evade a wait */
@@ -32,7 +32,7 @@ static bool may_run_on_lost_node(const struct resource *r)
     return resource_may_still_run(r) || copy_continues_on_lost_node(r);
 }
 
-/* The owner of `g` is down. */
+/* The caller must have checked that the owner of `g` is down. */
 static bool group_may_run_on_lost_node(const struct group_record *g)
 {
     return group_may_still_run(g) ||
@@ -45,7 +45,7 @@ static void record_conflict(struct inquiry *q, const struct resource *r)
     q->resource = r;
 }
 
-/* Record `r` or one of its copies as the conflict, if that may still run. */
+/* Record a conflict if `r`, or one of its copies, may still run on a lost node. */
 static void check_resource_and_copies(struct inquiry *q, const struct resource *r)
 {
     assert(r->group != NULL);
@@ -67,8 +67,7 @@ static void check_named_resource(struct inquiry *q)
         check_resource_and_copies(q, &r->resource);
 }
 
-/* Record `r` as the conflict if only its reservation keeps a lost node from writing
- * (lost_disk.h). */
+/* Record a conflict if only the disk reservation of `r` fences a lost node (lost_disk.h). */
 static void check_lost_reservation(struct inquiry *q, const struct resource *r)
 {
     if (q->waiting != NULL || r == NULL || r->disk.lost_count == 0)
@@ -94,7 +93,7 @@ static void check_group_copies(struct inquiry *q)
         check_resource_and_copies(q, g->group.resources[i]);
 }
 
-/* A resource takes along all that dependencies connect it to, so its whole group counts. */
+/* Moving a resource also moves all resources linked to it, so check its whole group. */
 static void check_resource_move(struct inquiry *q)
 {
     const struct resource_record *r = find_resource_by_name(q->c, q->cmd->name);
@@ -103,9 +102,9 @@ static void check_resource_move(struct inquiry *q)
         q->waiting = group_record(r->resource.group);
 }
 
-/* The order of a node's groups differs between replicas, so name the oldest. A node that is to be
- * replaced keeps its groups: vacate_check() covers that case, also for a join, without an
- * override. */
+/* Report the oldest group, since the order of a node's groups differs between replicas. A node that
+ * is to be replaced keeps its groups: check_node_can_be_replaced() covers that case, also for a
+ * join, without an override. */
 static void check_node_eviction(struct inquiry *q)
 {
     const struct node_record *n = find_node_by_name(q->c, q->cmd->name);
@@ -116,12 +115,11 @@ static void check_node_eviction(struct inquiry *q)
         if (group_may_run_on_lost_node(n->groups[i]) &&
             (q->waiting == NULL || n->groups[i]->group.id < q->waiting->group.id))
             q->waiting = n->groups[i];
-    check_lost_reservation(q, disk_reserved_against(q->c, n));
+    check_lost_reservation(q, find_disk_fencing_node(q->c, n));
     q->lost = &n->node;
 }
 
-/* Store the FencingRequired that the command sets, if it does, in `copy` of the cluster's settings
- * or of a node. */
+/* Apply the command's FencingRequired, if any, to the scratch cluster or node settings `copy`. */
 static void preview_fencing_required(const struct inquiry *q, enum object_kind object, void *copy)
 {
     const struct common *common = common_find(object, "FencingRequired", q->c->level);
@@ -135,8 +133,8 @@ static void preview_fencing_required(const struct inquiry *q, enum object_kind o
             common_set(common, copy, &list->items[i]);
 }
 
-/* Return whether the command lets the groups of `n` go on without its fencing. */
-static bool waives_fencing(const struct inquiry *q, const struct node_record *n)
+/* Return whether the command would let the groups of node `n` fail over without fencing. */
+static bool command_waives_fencing(const struct inquiry *q, const struct node_record *n)
 {
     struct settings settings = q->c->settings;
     struct node node = n->node;
@@ -151,15 +149,14 @@ static bool waives_fencing(const struct inquiry *q, const struct node_record *n)
     return (settings.fencing_required | node.fencing_required) == 0;
 }
 
-/* The members of a set are meant to run side by side. `own` may be NULL. */
-static bool is_same_definition(const struct group_record *g, const struct group_record *own)
+/* Members of one set are meant to run side by side, so they never conflict. `own` may be NULL. */
+static bool is_same_group_or_set(const struct group_record *g, const struct group_record *own)
 {
     return own != NULL && group_definition(&g->group) == group_definition(&own->group);
 }
 
-/* Record the oldest resource that may still run on `n` as the conflict, unless an older one is
- * recorded. With `like`, only a resource of that type or kind of claim counts, and none of the
- * group `own`. */
+/* Record the oldest resource that may still run on node `n` as the conflict, unless an older one is
+ * recorded. With `like`, count only resources of a similar type, outside the group `own`. */
 static void check_resources_on_node(struct inquiry *q, const struct node_record *n,
                                     const char *like, const struct group_record *own)
 {
@@ -169,7 +166,7 @@ static void check_resources_on_node(struct inquiry *q, const struct node_record 
         for (unsigned k = 0; group_may_still_run(g) && k < g->group.resource_count; k++) {
             const struct resource *r = g->group.resources[k];
 
-            if (!is_same_definition(g, own) && resource_may_still_run(r) &&
+            if (!is_same_group_or_set(g, own) && resource_may_still_run(r) &&
                 (q->resource == NULL || r->id < q->resource->id) &&
                 (like == NULL || claim_types_overlap(like, r->type)))
                 record_conflict(q, r);
@@ -180,7 +177,7 @@ static void check_resources_on_node(struct inquiry *q, const struct node_record 
 static void check_fencing_waiver(struct inquiry *q)
 {
     for (unsigned i = 0; i < q->c->node_count; i++)
-        if (waives_fencing(q, q->c->nodes[i]))
+        if (command_waives_fencing(q, q->c->nodes[i]))
             check_resources_on_node(q, q->c->nodes[i], NULL, NULL);
 }
 
@@ -191,8 +188,8 @@ static int compare_claims(const void *a, const void *b)
     return claim_compare(a, b);
 }
 
-/* Record a resource of `g` that may still hold one of the sorted `claims` as the conflict, unless
- * an older one is recorded. */
+/* Record a conflict if a resource of `g` may still use a disk, address, VM or unit in the sorted
+ * `claims`. The oldest such resource is kept. */
 static void check_claim_holders(struct inquiry *q, const struct group_record *g,
                                 const struct claim *claims, unsigned count)
 {
@@ -209,8 +206,8 @@ static void check_claim_holders(struct inquiry *q, const struct group_record *g,
     }
 }
 
-/* Look for one of `claims` in the groups that wait. Those of `own` do not count: all resources of a
- * group wait together. */
+/* Search the groups of lost nodes for a disk, address, VM or unit in `claims`. Skip the group
+ * `own`: all resources of a group wait for the lost node together. */
 static void check_claims_on_lost_nodes(struct inquiry *q, const struct group_record *own,
                                        struct claim *claims, unsigned count)
 {
@@ -221,18 +218,19 @@ static void check_claims_on_lost_nodes(struct inquiry *q, const struct group_rec
         const struct node_record *n = q->c->nodes[i];
 
         for (unsigned k = 0; !node_is_up(n) && k < n->group_count; k++)
-            if (!is_same_definition(n->groups[k], own) && group_may_run_on_lost_node(n->groups[k]))
+            if (!is_same_group_or_set(n->groups[k], own) &&
+                group_may_run_on_lost_node(n->groups[k]))
                 check_claim_holders(q, n->groups[k], claims, count);
     }
 }
 
 typedef bool starts_fn(const struct cluster *c, const struct resource_record *r);
 
-/* Check the claims of the resources of `g` that the command `starts`. A resource that already runs
- * with its claim is no conflict. */
+/* Check that no lost node may still use the disks, addresses, VMs or units of the resources of `g`
+ * that the command `starts`. A resource that already runs with them is no conflict. */
 static void check_started_claims(struct inquiry *q, const struct group_record *g, starts_fn *starts)
 {
-    if (g == NULL || hosts_up(q->c) == hosts_count(q->c))
+    if (g == NULL || count_hosts_up(q->c) == hosts_count(q->c))
         return;
     struct claim *claims = xcalloc(g->group.resource_count + 1, sizeof *claims);
     unsigned count = 0;
@@ -249,36 +247,36 @@ static void check_started_claims(struct inquiry *q, const struct group_record *g
     free(claims);
 }
 
-static bool starts_all(const struct cluster *c, const struct resource_record *r)
+static bool select_every_resource(const struct cluster *c, const struct resource_record *r)
 {
     (void)c, (void)r;
     return true;
 }
 
-static bool starts_desired(const struct cluster *c, const struct resource_record *r)
+static bool select_if_desired_online(const struct cluster *c, const struct resource_record *r)
 {
     (void)c;
     return resource_should_run_somewhere(r);
 }
 
-static bool starts_marked(const struct cluster *c, const struct resource_record *r)
+static bool select_if_marked(const struct cluster *c, const struct resource_record *r)
 {
     return r->visit == c->visit;
 }
 
-static bool starts_marked_or_desired(const struct cluster *c, const struct resource_record *r)
+static bool select_if_marked_or_desired(const struct cluster *c, const struct resource_record *r)
 {
-    return starts_marked(c, r) || resource_should_run_somewhere(r);
+    return select_if_marked(c, r) || resource_should_run_somewhere(r);
 }
 
 static void check_group_online_claims(struct inquiry *q)
 {
-    check_started_claims(q, find_group_by_name(q->c, q->cmd->name), starts_all);
+    check_started_claims(q, find_group_by_name(q->c, q->cmd->name), select_every_resource);
 }
 
 static void check_group_move_claims(struct inquiry *q)
 {
-    check_started_claims(q, find_group_by_name(q->c, q->cmd->name), starts_desired);
+    check_started_claims(q, find_group_by_name(q->c, q->cmd->name), select_if_desired_online);
 }
 
 static void check_group_set_claims(struct inquiry *q)
@@ -299,7 +297,7 @@ static void check_resource_online_claims(struct inquiry *q)
     q->c->visit++;
     mark_needed_providers(q->c, r);
     check_started_claims(q, group_record(r->resource.group),
-                         may_move ? starts_marked_or_desired : starts_marked);
+                         may_move ? select_if_marked_or_desired : select_if_marked);
 }
 
 static void check_restart_claims(struct inquiry *q)
@@ -310,7 +308,7 @@ static void check_restart_claims(struct inquiry *q)
         return;
     q->c->visit++;
     mark_lost_dependents(q->c, r);
-    check_started_claims(q, group_record(r->resource.group), starts_marked);
+    check_started_claims(q, group_record(r->resource.group), select_if_marked);
 }
 
 static void check_created_claim(struct inquiry *q)
@@ -362,10 +360,10 @@ static const struct rule rules[COMMAND_KIND_END] = {
 #include "groupmgr/commands.def"
 };
 
-/* Get how much of `text` a reply shows: whole characters only. */
-static int shown_len(const char *text, size_t len)
+/* Get how many bytes of `text` fit into an error message, without splitting a UTF-8 character. */
+static int truncated_name_len(const char *text, size_t len)
 {
-    enum { SHOWN_BYTES_MAX = 36 }; /* Leaves space in a reply for the remedy. */
+    enum { SHOWN_BYTES_MAX = 36 }; /* Leaves space in the reply for the advice. */
 
     if (len > SHOWN_BYTES_MAX)
         len = SHOWN_BYTES_MAX;
@@ -388,14 +386,14 @@ uint32_t double_run_check(struct cluster *c, const struct command *cmd, struct r
     if (q.claim.len > 0 && strcmp(q.claim.name, name) == 0) /* Avoid "nginx ... with nginx". */
         q.claim.len = 0;
     const char *claim = q.claim.len > 0 ? q.claim.name : "";
-    /* The calls for settings have no override option: `fence confirm` does all that it would do. */
+    /* Changes of settings have no override option: `fence confirm` has the same effect. */
     const char *option = rule.ask != check_fencing_waiver ? "; --risk-running-twice overrides" : "";
     return refuse(
         ret, rule.code,
         "%.*s may still run on %.*s%s%.*s, and this could make it run twice: wait, or say "
         "with `fence confirm` that the node is off%s",
-        shown_len(name, strlen(name)), name, shown_len(node, strlen(node)), node,
-        q.claim.len > 0 ? " with " : "", shown_len(claim, q.claim.len), claim, option);
+        truncated_name_len(name, strlen(name)), name, truncated_name_len(node, strlen(node)), node,
+        q.claim.len > 0 ? " with " : "", truncated_name_len(claim, q.claim.len), claim, option);
 }
 
 const struct resource *double_run_suspect(const struct cluster *c, const struct command *cmd)

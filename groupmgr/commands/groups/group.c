@@ -77,7 +77,7 @@ static struct group_record *group_create(struct cluster *c, const struct command
     return g;
 }
 
-/* Create a set. sets_run() gives it its members. */
+/* Create a set. reconcile_group_sets() gives it its members. */
 static uint32_t set_create(struct cluster *c, const struct command *cmd)
 {
     struct group_record *set = group_insert(c, c->index, cmd->name, NULL);
@@ -135,7 +135,7 @@ uint32_t apply_group_delete(struct cluster *c, const struct command *cmd, struct
         member_remove(c, member);
     }
     operation_drop(c, g, CAUSE_DELETED, ERROR_OPERATION_ABORTED);
-    group_name_freed(c);
+    record_group_name_freed(c);
     group_note(c, g, CAUSE_DELETED, NULL);
     group_remove(c, g);
     return 0;
@@ -173,13 +173,13 @@ uint32_t apply_group_set(struct cluster *c, const struct command *cmd, struct re
     if (code == 0)
         code = commons_check(c, OBJECT_GROUP, &cmd->settings.properties, reply);
     if (code == 0)
-        code = persistent_check(c, g, cmd, reply);
+        code = check_desired_state_change(c, g, cmd, reply);
     if (code != 0)
         return code;
-    persistent_set_group(c, g, cmd);
+    store_group_desired_state(c, g, cmd);
     if (!command_sets_only_desired_state(cmd))
         group_configure(c, g, cmd);
     group_settings_changed(c, g);
-    group_note(c, g, CAUSE_CONFIGURED, settings_text(c, cmd, &(struct phrase){0}));
+    group_note(c, g, CAUSE_CONFIGURED, list_changed_setting_names(c, cmd, &(struct phrase){0}));
     return 0;
 }

@@ -1,5 +1,5 @@
-/* Locks and unlocks a resource for an operator, or for the resource's own service. A call for an
- * original acts on its copies, whose locks then have the same id. */
+/* Locks and unlocks a resource for an operator, or for the resource's own service. A call for a
+ * resource of a group set acts on all its copies, whose locks then have the same id. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -10,10 +10,10 @@
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/resources/group_graph.h"
 
-/* Get the copies of the original `r`, or else `r` itself; NULL after the last. */
+/* Get copy `i` of a set's resource `r`, or else `r` itself; NULL after the last. */
 static struct resource_record *resource_instance_at(const struct resource_record *r, unsigned i)
 {
-    const struct group_record *g = group_instance(r->resource.group, i);
+    const struct group_record *g = group_or_member_at(r->resource.group, i);
 
     if (g == NULL)
         return NULL;
@@ -89,9 +89,9 @@ static uint32_t lockable_check(const struct resource_record *r, enum lock_holder
     return 0;
 }
 
-/* All copies that run must be able to take the lock, so that it promises the same for each. */
-static uint32_t instances_lockable_check(const struct resource_record *r, enum lock_holder holder,
-                                         struct reply *reply)
+/* Every running copy must be lockable, so that the lock protects all copies alike. */
+static uint32_t check_all_copies_lockable(const struct resource_record *r, enum lock_holder holder,
+                                          struct reply *reply)
 {
     const struct resource_record *one;
     uint32_t code = 0;
@@ -142,7 +142,7 @@ uint32_t apply_resource_lock(struct cluster *c, const struct command *cmd, struc
         return refuse(reply, ERROR_INVALID_PARAMETER,
                       "a lock needs a reason: one line of UTF-8, of at most %d bytes",
                       LOCK_REASON_BYTES_MAX);
-    code = instances_lockable_check(r, lock_holder_of_command(cmd), reply);
+    code = check_all_copies_lockable(r, lock_holder_of_command(cmd), reply);
     for (unsigned i = 0; code == 0 && (one = resource_instance_at(r, i)) != NULL; i++)
         if (resource_runs(one))
             lock_extend(c, one, lock_take(c, one, lock_holder_of_command(cmd), reason),

@@ -67,7 +67,7 @@ static uint32_t lock_check(const struct group_record *g, const struct command *c
     if ((cmd->operate.flags & GROUP_OFFLINE_IGNORE_RESOURCE_STATUS) != 0)
         return 0;
     return refuse_if_locked(stops ? group_stop_locked_by(&g->group)
-                                  : call_locked_resource(&g->group, false, false),
+                                  : find_lock_blocking_call(&g->group, false, false),
                             reply);
 }
 
@@ -144,7 +144,7 @@ uint32_t apply_group_online(struct cluster *c, const struct command *cmd, struct
 
     assert(code != 0 || g != NULL);
     if (code == 0 && online_is_overruled_by_offline(c, g, NULL, cmd))
-        code = refuse_kept_offline(reply, g->group.name);
+        code = refuse_start_of_kept_offline(reply, g->group.name);
     if (code == 0)
         code = group_operable_check(g, reply);
     if (code != 0)
@@ -157,7 +157,7 @@ uint32_t apply_group_online(struct cluster *c, const struct command *cmd, struct
     waits |= cmd->operate.target == NULL && group_awaited_provider(&g->group) != NULL;
     waits |= code != 0 && cmd->operate.target == NULL && !group_runs(g) &&
              (requirements_exclude_a_node(c, g) || scores_exclude_a_node(c, g) ||
-              displacement_node(c, g, &(struct question){0}) != NULL);
+              node_to_preempt_on(c, g, &(struct question){0}) != NULL);
     /* An adoption keeps wanting what the former manager could not place. */
     waits |= code != 0 && cmd->operate.target == NULL && !group_runs(g) &&
              c->management == MANAGEMENT_ADOPTING &&
@@ -223,7 +223,7 @@ static bool offline_interrupts(const struct cluster *c, const struct group_recor
         const struct resource_record *r = resource_record(g->group.resources[i]);
 
         if (is_tried_again(r) ||
-            (op->cause == CAUSE_FAILOVER && retry_backs_off(r) && r->retry_waited_ms > 0))
+            (op->cause == CAUSE_FAILOVER && retry_uses_backoff(r) && r->retry_waited_ms > 0))
             return true;
     }
     return g->group.set != NULL;

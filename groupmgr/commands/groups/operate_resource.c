@@ -52,7 +52,7 @@ static uint32_t lock_check(const struct group *g, const struct command *cmd, str
     if (command_ignores_locks(group_record(g)->cluster, cmd))
         return 0;
     bool stops = cmd->kind != COMMAND_RESOURCE_ONLINE;
-    const struct resource *locked = call_locked_resource(g, stops, true);
+    const struct resource *locked = find_lock_blocking_call(g, stops, true);
 
     return refuse_if_locked(
         locked == NULL && stops ? dependents_locked_resource(group_record(g)) : locked, reply);
@@ -113,7 +113,7 @@ uint32_t apply_resource_online(struct cluster *c, const struct command *cmd, str
         return code;
     g = group_record(r->resource.group);
     if (online_is_overruled_by_offline(c, g, r, cmd))
-        return refuse_kept_offline(reply, r->resource.name);
+        return refuse_start_of_kept_offline(reply, r->resource.name);
     code = group_operable_check(g, reply);
     if (code == 0)
         code = online_host(c, g, cmd, reply, &d);

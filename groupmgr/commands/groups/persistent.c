@@ -11,8 +11,8 @@
 
 /* Refuse to change the desired state while anything is under way. An operation or a restart has
  * made its plans by the former setting, and a cancel would bring that setting back. */
-uint32_t persistent_check(const struct cluster *c, const struct group_record *g,
-                          const struct command *cmd, struct reply *reply)
+uint32_t check_desired_state_change(const struct cluster *c, const struct group_record *g,
+                                    const struct command *cmd, struct reply *reply)
 {
     const struct operation *op = &g->group.operation;
 
@@ -43,14 +43,13 @@ bool command_sets_only_desired_state(const struct command *cmd)
            !cmd->settings.has_owners;
 }
 
-/* Update the plans and timers of a resource after its desired state was set. */
 static void finish_resource_change(struct cluster *c, struct resource_record *r, bool was_desired)
 {
     r->set_undo = 0;
     digest_touch(c, &r->tracked);
     if (resource_should_run(r) == was_desired)
         return;
-    /* A wait for a provider, or a retry, belongs to a start by the former setting. */
+    /* Cancel any wait for a provider, and any retry: they served the former desired state. */
     r->waits = false;
     timer_set(c, &r->retry, 0);
 }
@@ -66,7 +65,7 @@ static void finish_group_change(struct cluster *c, struct group_record *g)
     digest_touch(c, &g->tracked);
 }
 
-void persistent_set_group(struct cluster *c, struct group_record *g, const struct command *cmd)
+void store_group_desired_state(struct cluster *c, struct group_record *g, const struct command *cmd)
 {
     bool was_online = g->group.persistent_online;
 
@@ -74,10 +73,10 @@ void persistent_set_group(struct cluster *c, struct group_record *g, const struc
         return;
     for (unsigned i = 0; i < g->group.resource_count; i++)
         if (cmd->settings.persistent != PERSISTENT_ONLINE)
-            cluster_stop_note_offline(c, resource_record(g->group.resources[i]));
+            update_kept_offline_on_offline(c, resource_record(g->group.resources[i]));
     g->group.persistent_online = cmd->settings.persistent == PERSISTENT_ONLINE;
     desired_exempt_from_undo(c, g);
-    desired_state_changed(c, g); /* The resources' own `changed_index` does not reflect this. */
+    record_desired_state_change(c, g); /* The resources' `changed_index` does not show this. */
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         struct resource *r = g->group.resources[i];
         bool was_desired = r->persistent < 0 ? was_online : r->persistent == 1;
@@ -88,8 +87,8 @@ void persistent_set_group(struct cluster *c, struct group_record *g, const struc
     finish_group_change(c, g);
 }
 
-void persistent_set_resource(struct cluster *c, struct resource_record *r,
-                             const struct command *cmd)
+void store_resource_desired_state(struct cluster *c, struct resource_record *r,
+                                  const struct command *cmd)
 {
     bool online = cmd->settings.persistent == PERSISTENT_ONLINE,
          was_desired = resource_should_run(r);
@@ -97,7 +96,7 @@ void persistent_set_resource(struct cluster *c, struct resource_record *r,
     if (cmd->settings.persistent == PERSISTENT_KEEP)
         return;
     if (!online)
-        cluster_stop_note_offline(c, r);
+        update_kept_offline_on_offline(c, r);
     r->resource.persistent = online == r->resource.group->persistent_online ? -1 : online;
     finish_resource_change(c, r, was_desired);
     finish_group_change(c, group_record(r->resource.group));

@@ -6,16 +6,17 @@
 
 #include "groupmgr/state/record.h"
 
-/* Check `cmd->settings.persistent` for `g`, or for a resource of it: 0, or refuses. */
-uint32_t persistent_check(const struct cluster *c, const struct group_record *g,
-                          const struct command *cmd, struct reply *reply);
+/* Validate a command's PersistentState for `g` or one of its resources: 0, or an error code. */
+uint32_t check_desired_state_change(const struct cluster *c, const struct group_record *g,
+                                    const struct command *cmd, struct reply *reply);
 /* Return whether the command sets nothing but the desired state. Such a command must not make
  * groups look for other nodes or for capacity, as other settings do. */
 bool command_sets_only_desired_state(const struct command *cmd);
 /* Set the desired state, if the command has one. The setting of a group replaces those of its
  * resources, as an online or offline of the group does. */
-void persistent_set_group(struct cluster *c, struct group_record *g, const struct command *cmd);
-void persistent_set_resource(struct cluster *c, struct resource_record *r,
-                             const struct command *cmd);
+void store_group_desired_state(struct cluster *c, struct group_record *g,
+                               const struct command *cmd);
+void store_resource_desired_state(struct cluster *c, struct resource_record *r,
+                                  const struct command *cmd);
 
 #endif

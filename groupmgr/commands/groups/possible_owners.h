@@ -4,7 +4,6 @@
 
 #include "groupmgr/state/record.h"
 
-/* Check `owners` as possible owners of `r`: 0, or an error code with detail. */
 uint32_t owners_check(const struct cluster *c, const struct resource_record *r,
                       const struct name_list *owners, struct reply *reply);
 /* Set the possible owners of `r`, which owners_check() has accepted. */

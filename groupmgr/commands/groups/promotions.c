@@ -21,9 +21,9 @@ static uint32_t promotable_original_check(const struct group_record *g, const ch
     if (found == NULL)
         return refuse(reply, ERROR_RESOURCE_NOT_FOUND, "%s, which Of names", of);
     const struct resource *original = &found->resource;
-    if (promotion_obstacle(original) != NULL)
+    if (why_not_promotable(original) != NULL)
         return refuse(reply, ERROR_INVALID_PARAMETER, "%s %s", original->name,
-                      promotion_obstacle(original));
+                      why_not_promotable(original));
     if (resource_promotion(original) != NULL)
         return refuse(reply, ERROR_OBJECT_ALREADY_EXISTS, "%s has the promotion %s already",
                       original->name, resource_promotion(original)->name);
@@ -38,7 +38,8 @@ static uint32_t promotable_original_check(const struct group_record *g, const ch
     if (original->group == &g->group)
         return refuse(reply, ERROR_CIRCULAR_DEPENDENCY,
                       "a promotion needs another group than the copies of %s", original->name);
-    for (unsigned i = 0; resource_has_agent(original) && (copy = copy_at(original, i)) != NULL; i++)
+    for (unsigned i = 0; resource_is_ocf_agent(original) && (copy = copy_at(original, i)) != NULL;
+         i++)
         if (resource_runs(resource_record(copy)))
             return refuse(reply, ERROR_RESOURCE_ONLINE,
                           "the agent must know at its start that it can be promoted: take %s "
@@ -53,7 +54,7 @@ static bool promotion_is_in_use(const struct resource *p)
     return resource_runs(resource_record(p)) || resource_will_start(p) || p->restart_at_ms != 0;
 }
 
-/* Check that no copy is promoted, or may be, for the promotion `p`. */
+/* Check that the Promotion resource `p` has no copy that is promoted, or may be. */
 static uint32_t promotion_unused_check(const struct resource *p, struct reply *reply)
 {
     const struct resource *original = promotion_original(p), *copy;
@@ -68,8 +69,10 @@ static uint32_t promotion_unused_check(const struct resource *p, struct reply *r
 
 /* Check the property `Of` of a promotion; `r` is NULL for a new one. `Of` may be missing: the
  * Windows API sets that later. */
-static uint32_t of_property_check(const struct command *cmd, const struct group_record *g,
-                                  const struct resource_record *r, struct reply *reply)
+static uint32_t check_promotion_target_property(const struct command *cmd,
+                                                const struct group_record *g,
+                                                const struct resource_record *r,
+                                                struct reply *reply)
 {
     uint32_t code = resource_properties_check(g->cluster, r, &cmd->settings.properties, reply);
     const char *of = code == 0 ? promotion_original_name(&cmd->settings.properties) : NULL;
@@ -86,17 +89,17 @@ static uint32_t of_property_check(const struct command *cmd, const struct group_
                   r->resource.name, old->name);
 }
 
-/* Refuse to start a promotion without a score: that would stop what already runs in the group. */
+/* Refuse to start a Promotion on a node without a promotion score: the whole group would stop. */
 static uint32_t promotion_start_check(const struct resource *p, struct reply *reply)
 {
     struct phrase why;
 
     if (promotion_original(p) == NULL || resource_runs(resource_record(p)) ||
-        !group_runs(group_record(p->group)) || promotion_exclusion(p) == PLACEMENT_CHOSEN)
+        !group_runs(group_record(p->group)) || rule_blocking_promotion(p) == PLACEMENT_CHOSEN)
         return 0;
     return refuse(reply, ERROR_NODE_CANT_HOST_RESOURCE, "%s cannot start: %s %s", p->name,
                   group_record(p->group)->owner->node.name,
-                  placement_rule_text(promotion_exclusion(p), NULL, &why));
+                  placement_rule_text(rule_blocking_promotion(p), NULL, &why));
 }
 
 static uint32_t promotion_command_check(const struct command *cmd, const struct resource *r,
@@ -108,7 +111,8 @@ static uint32_t promotion_command_check(const struct command *cmd, const struct 
         return 0;
     if (cmd->kind == COMMAND_RESOURCE_SET)
         return resource_is_promotion(r)
-                   ? of_property_check(cmd, group_record(r->group), resource_record(r), reply)
+                   ? check_promotion_target_property(cmd, group_record(r->group),
+                                                     resource_record(r), reply)
                    : 0;
     if (resource_promotion(r) != NULL)
         return refuse(reply, ERROR_DEPENDENT_RESOURCE_EXISTS,
@@ -117,8 +121,8 @@ static uint32_t promotion_command_check(const struct command *cmd, const struct 
     return cmd->kind == COMMAND_RESOURCE_DELETE ? promotion_unused_check(r, reply) : 0;
 }
 
-/* Slots are assigned without regard to data: the only copy with every commit could end up as a
- * spare. */
+/* A set picks its running members without regard to data, so a limit could stop the only current
+ * copy. */
 static uint32_t postgresql_copies_check(const struct group_record *g, uint32_t copies,
                                         struct reply *reply)
 {
@@ -140,8 +144,9 @@ static uint32_t promotion_create_check(const struct cluster *c, const struct com
         return 0;
     if (c->level >= CONDITIONAL_SET_LEVEL && name_equal(cmd->settings.type, POSTGRESQL_TYPE))
         return postgresql_copies_check(g, g->group.copies, reply);
-    return name_equal(cmd->settings.type, PROMOTION_TYPE) ? of_property_check(cmd, g, NULL, reply)
-                                                          : 0;
+    return name_equal(cmd->settings.type, PROMOTION_TYPE)
+               ? check_promotion_target_property(cmd, g, NULL, reply)
+               : 0;
 }
 
 uint32_t promotions_check(const struct cluster *c, const struct command *cmd, struct reply *reply)
@@ -189,7 +194,7 @@ uint32_t promotion_move_check(const struct resource_record *r, const struct grou
 
 /* ----------------------------------------------------------------- changes */
 
-/* Let `g` depend on the set of `original` exactly if it promotes a resource of that set. */
+/* Make `g` depend on the set of `original` if and only if `g` promotes a resource of that set. */
 static void update_implied_dependency(struct cluster *c, struct group *g,
                                       const struct resource *original)
 {
@@ -205,7 +210,7 @@ static void update_implied_dependency(struct cluster *c, struct group *g,
 
 void promotion_attach(struct cluster *c, struct resource_record *r)
 {
-    if (promotion_original(&r->resource) != NULL || !promotion_link(c, r))
+    if (promotion_original(&r->resource) != NULL || !link_promotion_to_target(c, r))
         return;
     const struct resource *original = promotion_original(&r->resource);
 

@@ -40,7 +40,7 @@ uint32_t apply_group_rename(struct cluster *c, const struct command *cmd, struct
     snprintf(was, sizeof was, "name was %s", g->group.name);
     group_rename(c, g, cmd->rename.new_name);
     group_settings_changed(c, g);
-    group_name_freed(c);
+    record_group_name_freed(c);
     group_note(c, g, CAUSE_RENAMED, was);
     return 0;
 }
@@ -67,7 +67,7 @@ uint32_t apply_resource_rename(struct cluster *c, const struct command *cmd, str
     resource_rename(c, r, cmd->rename.new_name);
     resource_settings_changed(c, r);
     for (unsigned i = 0; i < r->dependent_count; i++)
-        resource_settings_changed(c, r->dependents[i]); /* A dependent's expression has the name. */
+        resource_settings_changed(c, r->dependents[i]); /* Their expressions have the name. */
     resource_note_text(c, r, CAUSE_RENAMED, was);
     return 0;
 }

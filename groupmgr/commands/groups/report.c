@@ -61,7 +61,7 @@ static void report_end(struct cluster *c, struct resource_record *r, enum resour
 
     if (next == RESOURCE_OFFLINE && report->code == 0 && cluster_is_released(c))
         disk_clear_reserved(c, r);
-    outcomes_note_report(c, r, report, text);
+    apply_report_to_open_calls(c, r, report, text);
     resource_enter_reported(c, r, next, keeps_code ? report->code : 0, text);
 }
 
@@ -177,7 +177,7 @@ static void report_count(struct cluster *c, struct resource_record *r, const str
         else if (resource_runs(r)) /* The resource ended without a request. */
             report_failure(c, r, CAUSE_FAILED, report, ERROR_RESOURCE_NOT_ONLINE);
         else
-            continuation_clear(c, r);
+            clear_runs_without_lease(c, r);
         break;
     case REPORT_FAILED:
     case REPORT_CANNOT_ONLINE_HERE:
@@ -211,18 +211,18 @@ static void report_count(struct cluster *c, struct resource_record *r, const str
         report_suspension(c, r, report);
         break;
     case REPORT_PROBED:
-        cluster_maintenance_note_probe(c, r);
+        maintenance_record_probe(c, r);
         break;
     case REPORT_LISTENS:
     case REPORT_NOTIFIED:
-        steps_report(&r->resource, report);
+        handle_notification_report(&r->resource, report);
         break;
     case REPORT_FOUND_PROMOTED:
     case REPORT_STOPPED_BY_DEMOTE:
         if (report->event == REPORT_FOUND_PROMOTED && r->resource.owes_probe)
-            cluster_maintenance_note_primary(c, r);
+            maintenance_on_manual_primary(c, r);
         else
-            election_report(c, r, report->event);
+            on_promotion_report(c, r, report->event);
         break;
     case REPORT_STARTABLE:
     case REPORT_EVENT_END:

@@ -54,7 +54,7 @@ uint32_t apply_resource_create(struct cluster *c, const struct command *cmd, str
     r = resource_insert(c, c->index, cmd->name, find_group_by_name(c, cmd->settings.group));
     free(r->resource.type);
     r->resource.type = xstrdup(cmd->settings.type);
-    description_use(c, r->resource.type);
+    type_description_ref(c, r->resource.type);
     description_store(c, r->resource.type, cmd->settings.described.data,
                       cmd->settings.described.len);
     r->resource.since_ms = c->now_ms;
@@ -62,7 +62,7 @@ uint32_t apply_resource_create(struct cluster *c, const struct command *cmd, str
     resource_properties_set(c, r, &cmd->settings.properties);
     disk_assign_group_tag(c, r);
     promotion_attach(c, r);
-    cluster_stop_note_created(c, r);
+    keep_new_resource_offline(c, r);
     resource_settings_changed(c, r);
     resource_note(c, r, CAUSE_CREATED);
     group_touch(c, group_record(r->resource.group), CAUSE_CREATED);
@@ -116,7 +116,7 @@ static void resource_delete(struct cluster *c, struct resource_record *r)
     group_touch(c, g, CAUSE_DELETED);
     if (r->resource.disk.reserved != NULL) /* The release that follows must not hit a new start. */
         group_take_token(c, g);
-    description_unuse(c, r->resource.type);
+    type_description_unref(c, r->resource.type);
     promotion_detach(c, r);
     resource_remove(c, r);
     room_need_less(c, g);
@@ -152,11 +152,11 @@ static bool properties_change(const struct cluster *c, struct resource_record *r
 
     if (!resource_runs(r))
         return resource_properties_set(c, r, list);
-    in_force_save(c, r, list);
+    running_values_save(c, r, list);
     state_paths_add(c, r);
     for_handler = resource_properties_set(c, r, list);
     state_paths_add(c, r);
-    in_force_prune(c, r);
+    running_values_prune(c, r);
     return for_handler;
 }
 
@@ -175,16 +175,16 @@ uint32_t apply_resource_set(struct cluster *c, const struct command *cmd, struct
     if (code == 0 && c->level >= PLANNED_START_LEVEL)
         code = planned_start_check(c, cmd, reply);
     if (code == 0)
-        code = persistent_check(c, group_record(r->resource.group), cmd, reply);
+        code = check_desired_state_change(c, group_record(r->resource.group), cmd, reply);
     if (code != 0)
         return code;
-    persistent_set_resource(c, r, cmd);
+    store_resource_desired_state(c, r, cmd);
     if (cmd->settings.has_owners)
         owners_set(c, r, &cmd->settings.owners);
     description_store(c, r->resource.type, cmd->settings.described.data,
                       cmd->settings.described.len);
     if (resource_may_still_run(&r->resource) || copy_continues_on_lost_node(&r->resource))
-        claim_preserve(c, r);
+        preserve_running_claim(c, r);
     disk_on_settings_change(r, &cmd->settings.properties);
     const struct resource old = r->resource;
     for_handler = properties_change(c, r, &cmd->settings.properties);
@@ -192,10 +192,10 @@ uint32_t apply_resource_set(struct cluster *c, const struct command *cmd, struct
     if (!command_sets_only_desired_state(cmd)) {
         refusals_clear(c, r); /* With new settings, the handler may accept nodes that it refused. */
         room_need_less(c, group_record(r->resource.group));
-        alternatives_review_group(c, r->resource.group, CAUSE_CONFIGURED);
+        recheck_group_alternatives(c, r->resource.group, CAUSE_CONFIGURED);
     }
     resource_settings_changed(c, r);
-    resource_note_settings(c, r, settings_text(c, cmd, &(struct phrase){0}));
+    resource_note_settings(c, r, list_changed_setting_names(c, cmd, &(struct phrase){0}));
     recovery_replan(c, r, &old);
     /* A running handler keeps the settings that it was started with. */
     return for_handler && resource_runs(r) ? ERROR_RESOURCE_PROPERTIES_STORED : 0;

@@ -1,4 +1,4 @@
-/* The refusals that group sets add to the commands for groups and resources. */
+/* Extra checks that commands for groups and resources need for group sets. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -39,7 +39,8 @@ static struct stem name_before_at_sign(const char *name)
     return stem;
 }
 
-static uint32_t plain_name_check(const struct set_call *call, const char *name, bool of_resource)
+static uint32_t check_name_not_reserved(const struct set_call *call, const char *name,
+                                        bool of_resource)
 {
     struct stem stem = name_before_at_sign(name);
     const struct resource_record *r = of_resource ? find_resource_called(call->c, stem.text) : NULL;
@@ -54,10 +55,10 @@ static uint32_t plain_name_check(const struct set_call *call, const char *name, 
 static uint32_t copy_name_conflict_check(const struct set_call *call, const char *name,
                                          bool of_resource, bool has_copies)
 {
-    if (!name_is_valid(name)) /* The handler refuses it. */
+    if (!name_is_valid(name)) /* The command's handler refuses an invalid name. */
         return 0;
     if (!has_copies)
-        return plain_name_check(call, name, of_resource);
+        return check_name_not_reserved(call, name, of_resource);
     if (strchr(name, '@') != NULL || strlen(name) > SET_NAME_BYTES_MAX)
         return refuse(call->reply, ERROR_INVALID_NAME,
                       "copies are named NAME@NODE: choose a name without @, of at most %u bytes",
@@ -86,8 +87,8 @@ static uint32_t set_create_check(const struct set_call *call)
     return copy_name_conflict_check(call, call->cmd->name, false, is_set);
 }
 
-/* Each copy of a timer has a last run of its own. */
-static uint32_t refuse_timer(const struct set_call *call)
+/* Each copy of a timer resource records its own last run, so a standby would repeat the job. */
+static uint32_t refuse_timer_with_copy_limit(const struct set_call *call)
 {
     return refuse(call->reply, ERROR_INVALID_PARAMETER,
                   "with a limit of copies, a spare would repeat a timer's last run: use "
@@ -101,13 +102,14 @@ static uint32_t copies_change_check(const struct set_call *call)
 
     for (unsigned i = 0; group_is_set(g) && copies < g->copies && i < g->resource_count; i++)
         if (resource_is_timer(g->resources[i]))
-            return refuse_timer(call);
+            return refuse_timer_with_copy_limit(call);
     if ((copies != 0) == group_is_set(g)) {
         uint32_t code =
             copies != g->copies ? continuation_check_set(g, "a limit of copies", call->reply) : 0;
 
-        return code != 0 ? code
-                         : refuse_if_locked(surplus_locked_resource(call->g, copies), call->reply);
+        return code != 0
+                   ? code
+                   : refuse_if_locked(lock_blocking_fewer_copies(call->g, copies), call->reply);
     }
     if (group_is_set(g))
         return refuse(call->reply, ERROR_INVALID_PARAMETER,
@@ -117,7 +119,7 @@ static uint32_t copies_change_check(const struct set_call *call)
                   "%s was created without copies: create a new group with --copies", g->name);
 }
 
-/* Refuse an original that must run only once, with the properties that the command gives it. */
+/* Refuse to put a resource into a set if, with the command's properties, it must run only once. */
 static uint32_t exclusive_resource_check(const struct set_call *call)
 {
     const struct property_list *given = &call->cmd->settings.properties;
@@ -132,9 +134,9 @@ static uint32_t exclusive_resource_check(const struct set_call *call)
     if (call->c->level >= TIMER_UNIT_LEVEL && call->g->group.copies != COPIES_ALL &&
         claim_from_properties(type, given, &unit) && unit.len > 0 && unit.kind == CLAIM_UNIT &&
         unit_is_timer(unit.name))
-        return refuse_timer(call);
+        return refuse_timer_with_copy_limit(call);
     struct property *items = xcalloc(given->count + kept + 1, sizeof *items);
-    for (unsigned i = 0; i < given->count; i++) /* The first property of a name counts. */
+    for (unsigned i = 0; i < given->count; i++) /* The given properties come first, and so win. */
         items[count++] = given->items[i];
     for (unsigned i = 0; i < kept; i++)
         items[count++] = r->properties[i];
@@ -154,20 +156,20 @@ static uint32_t lease_loss_continue_check(const struct set_call *call)
     struct resource trial = call->r != NULL ? call->r->resource : (struct resource){0};
     const char *type = call->r != NULL ? trial.type : call->cmd->settings.type;
 
-    property_apply_to_trial(call->c, given, OBJECT_RESOURCE, "LeaseLossAction", &trial);
-    property_apply_to_trial(call->c, given, OBJECT_RESOURCE, "SelfFencing", &trial);
+    apply_property_to_scratch(call->c, given, OBJECT_RESOURCE, "LeaseLossAction", &trial);
+    apply_property_to_scratch(call->c, given, OBJECT_RESOURCE, "SelfFencing", &trial);
     if (trial.lease_loss_action != LEASE_LOSS_CONTINUE || type == NULL)
         return 0;
     const char *obstacle = trial.self_fencing != 0
                                ? "with SelfFencing the watchdog resets a node that has no lease"
-                               : continuation_obstacle(&call->g->group, type);
+                               : why_cannot_run_without_lease(&call->g->group, type);
     if (obstacle == NULL)
         return 0;
     return refuse(call->reply, ERROR_INVALID_PARAMETER,
                   "LeaseLossAction=continue is not possible: %s. Use auto", obstacle);
 }
 
-/* Check a change of the definition against the state of one member. */
+/* Check a change of a group set's definition against the state of one member. */
 static uint32_t member_state_check(const struct set_call *call, const struct group_record *m)
 {
     enum command_kind kind = call->cmd->kind;
@@ -177,7 +179,7 @@ static uint32_t member_state_check(const struct set_call *call, const struct gro
         return refuse(call->reply, ERROR_INVALID_STATE, "%s runs: take it offline first",
                       m->group.name);
     if (kind == COMMAND_GROUP_SET || kind == COMMAND_RESOURCE_SET)
-        return persistent_check(call->c, m, call->cmd, call->reply);
+        return check_desired_state_change(call->c, m, call->cmd, call->reply);
     if (kind == COMMAND_RESOURCE_RENAME &&
         resource_runs(resource_record(resource_copy_in(&call->r->resource, &m->group))))
         return refuse(call->reply, ERROR_RESOURCE_ONLINE, "%s: take it offline first",
@@ -216,17 +218,17 @@ bool command_begins_operation(const struct command *cmd)
            cmd->kind == COMMAND_RESOURCE_RESTART;
 }
 
-bool command_terminates(const struct command *cmd)
+bool command_is_forced_offline(const struct command *cmd)
 {
     return cmd->kind == COMMAND_RESOURCE_OFFLINE &&
            (cmd->operate.flags & RESOURCE_OFFLINE_FORCE_WITH_TERMINATION) != 0;
 }
 
-/* Return whether a call for `set` or a member may be made while the set has an operation. An
- * operator must be able to stop copies that do not start, but an offline keeps its instructions. */
+/* Return whether `cmd` may interrupt the running operation of `set`. An operator must be able to
+ * stop copies that do not start, but a running offline keeps its stop instructions. */
 static bool command_interrupts_set(const struct command *cmd, const struct group *set)
 {
-    return command_terminates(cmd) ||
+    return command_is_forced_offline(cmd) ||
            (cmd->kind == COMMAND_GROUP_OFFLINE && set->operation.kind != OPERATION_OFFLINE);
 }
 
@@ -244,7 +246,7 @@ static uint32_t set_operation_check(const struct set_call *call)
         return refuse(call->reply, ERROR_INVALID_PARAMETER,
                       "each node has its own copy: bring %s@%s online", set, cmd->operate.target);
     if (cmd->kind == COMMAND_GROUP_CANCEL && g->spare != CAUSE_NONE && group_runs(call->g) &&
-        !member_runs_part(call->g))
+        !member_runs_set_operation(call->g))
         return refuse(call->reply, ERROR_INVALID_STATE,
                       "%s must stop: its node is drained, or the set has enough copies", g->name);
     if (cmd->kind == COMMAND_GROUP_CANCEL && group_is_set(g) &&
@@ -261,7 +263,7 @@ static uint32_t set_operation_check(const struct set_call *call)
     return group_idle_check(group_record(group_definition(g)), call->reply);
 }
 
-uint32_t set_call_check(const struct set_call *call)
+uint32_t check_group_set_command(const struct set_call *call)
 {
     const struct command *cmd = call->cmd;
     uint32_t code = 0;

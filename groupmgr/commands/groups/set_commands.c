@@ -9,8 +9,8 @@
 #include "groupmgr/state/settings/common_property.h"
 #include "groupmgr/state/settings/property.h"
 
-void property_apply_to_trial(const struct cluster *c, const struct property_list *list,
-                             enum object_kind object, const char *name, void *trial)
+void apply_property_to_scratch(const struct cluster *c, const struct property_list *list,
+                               enum object_kind object, const char *name, void *trial)
 {
     const struct common *common = common_find(object, name, c->level);
     struct reply unread;
@@ -29,21 +29,21 @@ uint32_t copies_from_properties(const struct cluster *c, const struct property_l
 {
     struct group trial = {.copies = otherwise};
 
-    property_apply_to_trial(c, list, OBJECT_GROUP, "Copies", &trial);
+    apply_property_to_scratch(c, list, OBJECT_GROUP, "Copies", &trial);
     return trial.copies;
 }
 
-static bool command_sets_continue(const struct cluster *c, const struct command *cmd)
+static bool command_sets_lease_loss_continue(const struct cluster *c, const struct command *cmd)
 {
     struct resource trial = {0};
 
     if (cmd->kind == COMMAND_RESOURCE_CREATE || cmd->kind == COMMAND_RESOURCE_SET)
-        property_apply_to_trial(c, &cmd->settings.properties, OBJECT_RESOURCE, "LeaseLossAction",
-                                &trial);
+        apply_property_to_scratch(c, &cmd->settings.properties, OBJECT_RESOURCE, "LeaseLossAction",
+                                  &trial);
     return trial.lease_loss_action == LEASE_LOSS_CONTINUE;
 }
 
-uint32_t set_call_forward(const struct set_call *call, const struct group *member)
+uint32_t run_handler_for_member(const struct set_call *call, const struct group *member)
 {
     struct command cmd = *call->cmd;
     struct reply unread = {0};
@@ -52,7 +52,7 @@ uint32_t set_call_forward(const struct set_call *call, const struct group *membe
     return call->handler(call->c, &cmd, &unread);
 }
 
-/* Set the members or copies like their definition, except for Copies and owners. */
+/* Apply the settings of a set or its resource to all members, except Copies and owner lists. */
 static uint32_t forward_settings_to_members(const struct set_call *call)
 {
     const struct property_list *given = &call->cmd->settings.properties;
@@ -71,19 +71,20 @@ static uint32_t forward_settings_to_members(const struct set_call *call)
     each.cmd = &cmd;
     bool matters = count > 0 || cmd.settings.persistent != PERSISTENT_KEEP;
     for (unsigned i = 0; matters && i < call->g->group.member_count; i++)
-        if (set_call_forward(&each, call->g->group.members[i]) == ERROR_RESOURCE_PROPERTIES_STORED)
+        if (run_handler_for_member(&each, call->g->group.members[i]) ==
+            ERROR_RESOURCE_PROPERTIES_STORED)
             code = ERROR_RESOURCE_PROPERTIES_STORED;
     for (unsigned i = 0; call->r != NULL && i < call->g->group.member_count; i++) {
         struct resource *copy = resource_copy_in(&call->r->resource, call->g->group.members[i]);
 
-        continuation_update(call->c, resource_record(copy), copy->state);
+        update_continue_flag(call->c, resource_record(copy), copy->state);
     }
     free(items);
     return code;
 }
 
 /* The handlers for deletions and dependencies update the members on their own. */
-static uint32_t set_configure(const struct set_call *call)
+static uint32_t configure_group_set(const struct set_call *call)
 {
     enum command_kind kind = call->cmd->kind;
     uint32_t code = call->handler(call->c, call->cmd, call->reply);
@@ -99,8 +100,8 @@ static uint32_t set_configure(const struct set_call *call)
         if (kind == COMMAND_RESOURCE_CREATE) {
             const struct group *m = &member->group;
 
-            copy_insert(call->c, member, set->resources[set->resource_count - 1]);
-            cluster_stop_note_created(call->c,
+            create_resource_copy(call->c, member, set->resources[set->resource_count - 1]);
+            keep_new_resource_offline(call->c,
                                       resource_record(m->resources[m->resource_count - 1]));
         } else if (kind == COMMAND_GROUP_RENAME || kind == COMMAND_RESOURCE_RENAME) {
             member_update_names(call->c, member);
@@ -142,9 +143,9 @@ static bool find_command_objects(struct set_call *call)
     return operates;
 }
 
-/* Return whether the call only sets the desired state Online in a spare. An online cannot do that
- * while the set has enough copies. */
-static bool enables_spare(const struct set_call *call)
+/* Return whether the command only sets the desired state of a standby member to Online. An online
+ * command cannot do that while the set has enough running copies. */
+static bool command_enables_spare_member(const struct set_call *call)
 {
     const struct command *cmd = call->cmd;
 
@@ -153,25 +154,26 @@ static bool enables_spare(const struct set_call *call)
            cmd->settings.persistent == PERSISTENT_ONLINE;
 }
 
-uint32_t apply_with_sets(struct cluster *c, const struct command *cmd, command_handler *handler,
-                         struct reply *reply)
+uint32_t apply_command_with_group_sets(struct cluster *c, const struct command *cmd,
+                                       command_handler *handler, struct reply *reply)
 {
     struct set_call call = {.c = c, .cmd = cmd, .handler = handler, .reply = reply};
 
     if (c->sets == NULL && cmd->kind != COMMAND_GROUP_CREATE && cmd->kind != COMMAND_GROUP_SET &&
-        !command_sets_continue(c, cmd))
+        !command_sets_lease_loss_continue(c, cmd))
         return handler(c, cmd, reply);
     bool operates = find_command_objects(&call);
-    uint32_t code =
-        call.g != NULL && !operates && !enables_spare(&call) ? refuse_if_member(call.g, reply) : 0;
+    uint32_t code = call.g != NULL && !operates && !command_enables_spare_member(&call)
+                        ? refuse_if_member(call.g, reply)
+                        : 0;
 
     if (code == 0)
-        code = set_call_check(&call);
+        code = check_group_set_command(&call);
     if (code != 0)
         return code;
     if (call.g != NULL && group_is_set(&call.g->group) && cmd->kind != COMMAND_GROUP_CANCEL)
-        return operates ? set_operate(&call) : set_configure(&call);
+        return operates ? start_or_stop_group_set(&call) : configure_group_set(&call);
     if (call.g != NULL && call.g->group.spare != CAUSE_NONE && command_brings_online(c))
-        return spare_online(&call);
+        return bring_spare_member_online(&call);
     return handler(c, cmd, reply);
 }

@@ -5,14 +5,14 @@
 
 #include "groupmgr/commands/handlers.h"
 
-/* Apply any command through its `handler`, with all that sets add to it. */
-uint32_t apply_with_sets(struct cluster *c, const struct command *cmd, command_handler *handler,
-                         struct reply *reply);
+/* Apply a command through its `handler`, with the checks and forwarding that group sets need. */
+uint32_t apply_command_with_group_sets(struct cluster *c, const struct command *cmd,
+                                       command_handler *handler, struct reply *reply);
 /* Get the value of Copies that `list` sets; `otherwise` if it sets none, or an invalid value. */
 uint32_t copies_from_properties(const struct cluster *c, const struct property_list *list,
                                 uint32_t otherwise);
 
-/* The rest is for the files set_*.c. */
+/* The declarations below are only for the files set_*.c. */
 
 /* A command with the objects that it names. */
 struct set_call {
@@ -20,25 +20,25 @@ struct set_call {
     const struct command *cmd;
     command_handler *handler;
     struct reply *reply;
-    struct group_record *g;    /* The group, or that of the resource; NULL: none. */
+    struct group_record *g;    /* The named group, or the named resource's group; or NULL. */
     struct resource_record *r; /* NULL: none. */
 };
 
 /* Return whether `cmd` is an online, offline or restart, and so begins an operation of a set. */
 bool command_begins_operation(const struct command *cmd);
 /* Return whether `cmd` is a forced offline, which no running operation prevents. */
-bool command_terminates(const struct command *cmd);
-/* Refuse what would break a set, or makes no sense for a set or a member. Changes nothing. */
-uint32_t set_call_check(const struct set_call *call);
-/* Run the handler for a member of the call's set, or for its copy of the call's resource. */
-uint32_t set_call_forward(const struct set_call *call, const struct group *member);
-/* Apply an online, offline, restart or maintenance to a set or an original. */
-uint32_t set_operate(const struct set_call *call);
-/* Apply an online to a spare or a resource of it. */
-uint32_t spare_online(const struct set_call *call);
-/* Set the numeric common property `name` in `trial`, an object, if `list` has a valid value for it.
- */
-void property_apply_to_trial(const struct cluster *c, const struct property_list *list,
-                             enum object_kind object, const char *name, void *trial);
+bool command_is_forced_offline(const struct command *cmd);
+/* Refuse a command that would break a group set, or does not apply to sets. Changes nothing. */
+uint32_t check_group_set_command(const struct set_call *call);
+/* Run the command's handler for one member of the set, or for the member's copy of the resource. */
+uint32_t run_handler_for_member(const struct set_call *call, const struct group *member);
+/* Apply an online, offline, restart or maintenance command to a group set or its resource. */
+uint32_t start_or_stop_group_set(const struct set_call *call);
+/* Apply an online command to a standby member of a set, or to one of its resources. */
+uint32_t bring_spare_member_online(const struct set_call *call);
+/* Copy the numeric common property `name` from `list`, if valid, into the scratch object
+ * `trial`. */
+void apply_property_to_scratch(const struct cluster *c, const struct property_list *list,
+                               enum object_kind object, const char *name, void *trial);
 
 #endif

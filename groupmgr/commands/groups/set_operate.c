@@ -1,4 +1,4 @@
-/* Starts and stops a group set, one of its originals, or a spare. */
+/* Starts and stops a group set, one of its resources, or a standby member. */
 #include "groupmgr/commands/groups/set_commands.h"
 #include "groupmgr/rules/calls/locking.h"
 #include "groupmgr/rules/dependency_order.h"
@@ -16,12 +16,12 @@
 #include "groupmgr/state/resources/members.h"
 #include "groupmgr/state/transition.h"
 
-static bool is_accepted(uint32_t code)
+static bool code_means_accepted(uint32_t code)
 {
     return code == 0 || code == ERROR_IO_PENDING || code == ERROR_CLUSTER_GROUP_QUEUED;
 }
 
-/* Get the call's resource in the set or in a member. */
+/* Get the resource that the command names, or its copy if `g` is a member of the set. */
 static struct resource_record *call_resource_in_group(const struct set_call *call,
                                                       const struct group_record *g)
 {
@@ -38,14 +38,14 @@ static void apply_to_members(const struct set_call *call,
 
 /* ----------------------------------------------------------------- checks */
 
-/* Return whether the call, an online, must leave the set or the member `g` as it is. */
+/* Return whether `cluster start` must skip the set or member `g`, which was taken offline later. */
 static bool set_online_is_overruled(const struct set_call *call, struct group_record *g)
 {
     return online_is_overruled_by_offline(
         call->c, g, call->r != NULL ? call_resource_in_group(call, g) : NULL, call->cmd);
 }
 
-/* The handlers check flags and instructions before they look for their object. */
+/* Run the handler without a name: handlers check flags and instructions before the name. */
 static uint32_t check_flags_and_instructions(const struct set_call *call)
 {
     struct command nameless = *call->cmd;
@@ -56,7 +56,7 @@ static uint32_t check_flags_and_instructions(const struct set_call *call)
 }
 
 /* One busy member must not keep a client from starting or stopping the whole set. */
-static bool tolerates_busy(const struct set_call *call, const struct group *m)
+static bool command_allows_busy_member(const struct set_call *call, const struct group *m)
 {
     const struct command *cmd = call->cmd;
 
@@ -64,10 +64,10 @@ static bool tolerates_busy(const struct set_call *call, const struct group *m)
         return true;
     if (cmd->kind == COMMAND_GROUP_ONLINE || cmd->kind == COMMAND_GROUP_OFFLINE)
         return m->operation.cause != CAUSE_REQUESTED_OFFLINE;
-    return command_terminates(cmd);
+    return command_is_forced_offline(cmd);
 }
 
-/* Get a locked resource that forbids the call in the member `m`; NULL: none. */
+/* Get a locked resource that forbids the command in the set member `m`; NULL: none. */
 static const struct resource *member_locked_resource(const struct set_call *call,
                                                      const struct group_record *m)
 {
@@ -79,8 +79,8 @@ static const struct resource *member_locked_resource(const struct set_call *call
         c->visit++;
         (stops ? mark_lost_dependents : mark_needed_providers)(c, call_resource_in_group(call, m));
     }
-    const struct resource *locked = call_locked_resource(&m->group, stops, marked);
-    if (locked == NULL && stops && m == group_instance(&call->g->group, 0))
+    const struct resource *locked = find_lock_blocking_call(&m->group, stops, marked);
+    if (locked == NULL && stops && m == group_or_member_at(&call->g->group, 0))
         locked = dependents_locked_resource(call->g);
     return locked;
 }
@@ -100,10 +100,10 @@ static uint32_t member_operable_check(const struct set_call *call, const struct 
     }
     if (restarts && r->state == RESOURCE_ONLINE && !node_has_type_of(&m->owner->node, r))
         return target_lacks_type(m->owner, r, call->reply);
-    return tolerates_busy(call, &m->group) ? 0 : group_operable_check(m, call->reply);
+    return command_allows_busy_member(call, &m->group) ? 0 : group_operable_check(m, call->reply);
 }
 
-static uint32_t set_operate_check(const struct set_call *call)
+static uint32_t check_group_set_start_or_stop(const struct set_call *call)
 {
     const struct command *cmd = call->cmd;
     const struct group *set = &call->g->group;
@@ -121,7 +121,7 @@ static uint32_t set_operate_check(const struct set_call *call)
     if (code != 0)
         return code;
     if (command_brings_online(call->c) && set_online_is_overruled(call, call->g))
-        return refuse_kept_offline(call->reply, cmd->name);
+        return refuse_start_of_kept_offline(call->reply, cmd->name);
     if (command_brings_online(call->c) && !has_host)
         return refuse(call->reply, ERROR_HOST_NODE_NOT_AVAILABLE,
                       "no possible owner of %s can run a copy now", set->name);
@@ -139,8 +139,7 @@ static uint32_t set_operate_check(const struct set_call *call)
 
 /* ------------------------------------------------------------------ steps */
 
-/* Record the desired state Online in the set or a member. */
-static void desire_online(const struct set_call *call, struct group_record *g)
+static void set_desired_state_online(const struct set_call *call, struct group_record *g)
 {
     struct cluster *c = call->c;
     bool persists =
@@ -151,7 +150,7 @@ static void desire_online(const struct set_call *call, struct group_record *g)
     if (call->r == NULL) {
         desired_set_online(c, g, call->cmd);
     } else if (persists && (g->group.persistent_online || !call->g->group.persistent_online)) {
-        c->visit++; /* The condition leaves out a member that a client has taken offline. */
+        c->visit++; /* Members that a client has taken offline are skipped. */
         mark_needed_providers(c, call_resource_in_group(call, g));
         for (unsigned i = 0; i < g->group.resource_count; i++)
             if (resource_record(g->group.resources[i])->visit == c->visit)
@@ -162,14 +161,14 @@ static void desire_online(const struct set_call *call, struct group_record *g)
         desired_commit(c, g);
     for (unsigned i = 0; g->group.spare != CAUSE_NONE && i < g->group.resource_count; i++) {
         timer_set(c, &resource_record(g->group.resources[i])->retry, 0);
-        spare_retry_due(c, resource_record(g->group.resources[i]));
+        clear_spare_member_failure(c, resource_record(g->group.resources[i]));
     }
 }
 
-/* A member whose start would be refused now waits in the queue instead. */
+/* If the start of a set member is refused now, queue the start instead. */
 static void member_start(const struct set_call *call, struct group_record *m)
 {
-    if (!group_is_wanted(m) || is_accepted(set_call_forward(call, &m->group)))
+    if (!group_is_wanted(m) || code_means_accepted(run_handler_for_member(call, &m->group)))
         return;
     if (node_can_host(m->owner) && group_is_quiescent(m) && !m->group.operation.queued)
         group_start(call->c, m, OPERATION_ONLINE, CAUSE_REQUESTED_ONLINE);
@@ -197,7 +196,7 @@ static void member_stop(const struct set_call *call, struct group_record *m)
 
 static void forward_call_to_member(const struct set_call *call, struct group_record *m)
 {
-    set_call_forward(call, &m->group);
+    run_handler_for_member(call, &m->group);
 }
 
 static void original_set_desired_offline(const struct set_call *call, bool permanently)
@@ -216,8 +215,8 @@ static uint32_t settle_members_for_reply(const struct set_call *call)
     for (unsigned i = 0; i < call->g->group.member_count; i++) {
         struct group_record *m = group_record(call->g->group.members[i]);
 
-        /* A member of a lost node changes its state with its desired state alone. Its event needs a
-         * cause from this command: an older one is not in snapshots. */
+        /* The state of a lost node's member changes with its desired state alone. The event needs a
+         * cause from this command, since older causes are not in snapshots. */
         if (!m->touched && call->c->level >= UNCONFIRMED_LEVEL)
             group_touch(call->c, m, call->g->group.operation.cause);
         group_settle(call->c, m);
@@ -249,23 +248,23 @@ static void set_operation_begin(const struct set_call *call)
     set->group.operation.resource = call->r != NULL ? call->r->resource.id : 0;
 }
 
-uint32_t set_operate(const struct set_call *call)
+uint32_t start_or_stop_group_set(const struct set_call *call)
 {
     const struct command *cmd = call->cmd;
-    uint32_t code = set_operate_check(call);
+    uint32_t code = check_group_set_start_or_stop(call);
 
     if (code != 0)
         return code;
-    /* A termination goes on beside the running operation, and is not undone with it. */
+    /* A forced offline runs beside the current operation, and is not undone with that operation. */
     bool joins_running_operation =
-        command_terminates(cmd) && operation_runs(&call->g->group.operation);
+        command_is_forced_offline(cmd) && operation_runs(&call->g->group.operation);
 
     if (call->c->level >= SET_OPERATION_LEVEL && command_begins_operation(cmd) &&
         !joins_running_operation)
         set_operation_begin(call);
     if (command_brings_online(call->c)) {
-        desire_online(call, call->g);
-        apply_to_members(call, desire_online);
+        set_desired_state_online(call, call->g);
+        apply_to_members(call, set_desired_state_online);
         set_assign_slots_for_call(call->c, call->g);
         apply_to_members(call, member_start);
     } else if (cmd->kind == COMMAND_GROUP_OFFLINE) {
@@ -282,7 +281,7 @@ uint32_t set_operate(const struct set_call *call)
     return cmd->kind == COMMAND_RESOURCE_MAINTENANCE ? 0 : settle_members_for_reply(call);
 }
 
-uint32_t spare_online(const struct set_call *call)
+uint32_t bring_spare_member_online(const struct set_call *call)
 {
     struct group_record *holder;
     enum cause spare = call->g->group.spare;
@@ -294,7 +293,7 @@ uint32_t spare_online(const struct set_call *call)
             call->g->group.set->copies, call->g->group.set->name);
     member_set_spare(call->c, call->g, CAUSE_NONE);
     uint32_t code = call->handler(call->c, call->cmd, call->reply);
-    if (!is_accepted(code))
+    if (!code_means_accepted(code))
         member_set_spare(call->c, call->g, spare);
     else if (holder != NULL)
         member_withdraw_slot(call->c, holder);

@@ -247,7 +247,7 @@ void node_depart(struct cluster *c, struct node_record *n, struct node_record *l
     INVARIANT(!node_is_up(n));
     groups_inherit(c, n, last, cause);
     node_forget(c, id);
-    departed_add(c, id, false);
+    departed_node_add(c, id, false);
     node_remove(c, n);
     access_forget_node(c, id);
 }
@@ -257,7 +257,7 @@ void members_on_removal(struct cluster *c)
     if (c->forming_until_ms != 0) {
         cold_start_update_wait(c, false);
         if (c->forming_until_ms == 0)
-            cold_start_wait_due(c);
+            cold_start_on_wait_expired(c);
     }
     quarantine_review(c);
 }
@@ -268,15 +268,15 @@ void members_on_removal(struct cluster *c)
  * key. */
 static uint32_t founder_evict(struct cluster *c, uint32_t id, struct reply *reply)
 {
-    if (c->level < ACCESS_LEVEL || id > NODES_MAX || departed_find(c, id) != NULL)
+    if (c->level < ACCESS_LEVEL || id > NODES_MAX || departed_node_find(c, id) != NULL)
         return refuse(reply, ERROR_CLUSTER_NODE_NOT_FOUND, "founder %u", id);
     if (find_node(c, id) != NULL)
         return refuse(reply, ERROR_INVALID_STATE, "it has come up meanwhile: try again");
-    node_id_note(c, id);
-    departed_add(c, id, false);
-    access_event(c, CAUSE_ACCESS_CHANGED, "founder %u has never been up, and is evicted", id);
+    mark_node_id_used(c, id);
+    departed_node_add(c, id, false);
+    access_add_event(c, CAUSE_ACCESS_CHANGED, "founder %u has never been up, and is evicted", id);
     access_forget_node(c, id);
-    access_changed(c); /* Even without a key: the cluster secret must not claim this id. */
+    access_record_change(c); /* Even without a key: the cluster secret must not claim this id. */
     return 0;
 }
 

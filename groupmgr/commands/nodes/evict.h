@@ -12,8 +12,7 @@ void node_retire(struct cluster *c, struct node_record *n, enum cause cause);
  * at least a possible owner. */
 void node_depart(struct cluster *c, struct node_record *n, struct node_record *last,
                  enum cause cause);
-/* Call this after members were removed: it ends any quarantine or wait of a cold start that is no
- * longer needed. */
+/* After nodes were removed, end any quarantine or cold start wait that is no longer needed. */
 void members_on_removal(struct cluster *c);
 
 #endif

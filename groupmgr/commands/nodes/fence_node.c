@@ -22,8 +22,8 @@ static uint32_t automatic_fencing_check(const struct node_record *n, const struc
         return refuse(reply, ERROR_INVALID_STATE, "%s has renewed its lease", n->node.name);
     if (!node_is_up(n) && n->node.fencing.state != FENCING_FAILED)
         return refuse(reply, ERROR_INVALID_STATE, "%s is down", n->node.name);
-    /* Only a suspected node shows in the log that it is alive. */
-    return node_is_up(n) ? suspicion_check(n, n->node.suspicion, reply) : 0;
+    /* Direct lease renewals bypass the Raft log, so the node must be suspected first. */
+    return node_is_up(n) ? check_node_is_suspected(n, n->node.suspicion, reply) : 0;
 }
 
 uint32_t apply_fence_node(struct cluster *c, const struct command *cmd, struct reply *reply)
@@ -97,7 +97,7 @@ uint32_t apply_fence_attempt(struct cluster *c, const struct command *cmd, struc
     return 0;
 }
 
-/* Note whether the node was powered on again. No decision depends on this result. */
+/* Record whether the fenced node was powered on again. No decision depends on this result. */
 static uint32_t apply_power_on_result(struct cluster *c, struct node_record *n, bool is_on,
                                       const char *text, struct reply *reply)
 {
@@ -122,7 +122,7 @@ uint32_t apply_fence_result(struct cluster *c, const struct command *cmd, struct
         return refuse(reply, ERROR_INVALID_STATE, "%s is in another life", n->node.name);
     if (result == FENCE_RESULT_ON || result == FENCE_RESULT_NOT_ON)
         return apply_power_on_result(c, n, result == FENCE_RESULT_ON, text, reply);
-    /* An `attempt` of 0 means that there was no level to try. */
+    /* An `attempt` of 0 means that the node had no fence level to try. */
     if (!node_is_being_fenced(n) || n->node.fencing.attempt != cmd->fence_result.attempt)
         return refuse(reply, ERROR_INVALID_STATE, "another attempt to fence %s has begun, or none",
                       n->node.name);

@@ -32,7 +32,7 @@ static const char *property_as_text(const struct property *p, char number[16])
     return number;
 }
 
-/* Check the parameters of a device. The refusal never contains a value, which may be a password. */
+/* Validate a fence device's parameters. Errors never quote a value, which may be a password. */
 static uint32_t device_parameters_check(const struct cluster *c, const struct fence_device *d,
                                         const struct property_list *values, struct reply *reply)
 {

@@ -19,7 +19,7 @@ uint64_t lease_patience_ms(uint32_t lease_ms)
 
 bool incarnation_supersedes(const struct life_facts *next, const struct life_facts *former)
 {
-    if (next->boot == 0) /* The node reports nothing: its build lacks level 3. */
+    if (next->boot == 0) /* The node's build is too old to report its boot. */
         return true;
     /* One kernel runs both incarnations. If they share the data directory, the directory's locks
      * prove that the former incarnation has ended, even if they run in different containers. */
@@ -35,7 +35,7 @@ bool node_may_run_elsewhere(const struct cluster *c, const struct node *n,
     const struct node_record *record = find_node(c, n->id);
 
     if (c->level < LIFE_FACTS_LEVEL || incarnation_supersedes(next, &n->life) ||
-        (n->life.boot == 0 && !node_is_up(record))) /* The last incarnation reported no facts. */
+        (n->life.boot == 0 && !node_is_up(record))) /* The old incarnation reported no boot id. */
         return false;
     return node_is_up(record) || node_next_ending_ms(c, n) != 0 || node_awaits_fencing(c, n);
 }
@@ -78,12 +78,12 @@ void incarnation_store_facts(struct cluster *c, struct node_record *n,
     digest_touch(c, &n->tracked);
 }
 
-static bool incarnation_facts_are_empty(const struct life_facts *life)
+static bool node_reported_no_facts(const struct life_facts *life)
 {
     return life->lease_ms == 0 && life->machine == 0 && life->boot == 0 && life->folder == 0;
 }
 
-/* Note that the daemon was restarted, to explain why something was slow just then. */
+/* Record an event that the daemon was restarted, which explains delays at that time. */
 static void record_daemon_restart(struct cluster *c, struct node_record *n, uint32_t silent_ms)
 {
     char text[64];
@@ -103,7 +103,7 @@ uint32_t apply_node_life(struct cluster *c, const struct command *cmd, struct re
     if (c->level < LIFE_FACTS_LEVEL)
         return refuse(reply, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS, "needs functional level %u",
                       (unsigned)LIFE_FACTS_LEVEL);
-    if (incarnation_facts_are_empty(&cmd->node_life.life)) {
+    if (node_reported_no_facts(&cmd->node_life.life)) {
         record_daemon_restart(c, n, cmd->node_life.silent_ms);
         return 0;
     }
@@ -118,7 +118,7 @@ uint32_t apply_node_life(struct cluster *c, const struct command *cmd, struct re
         digest_touch(c, &n->tracked);
         return 0;
     }
-    if (n->node.life.lease_ms != 0) /* Leases of the former length may still run. */
+    if (n->node.life.lease_ms != 0) /* Leases of the former length may still be valid. */
         return refuse(reply, ERROR_INVALID_STATE, "%s has said it", n->node.name);
     incarnation_store_facts(c, n, &cmd->node_life.life, cmd->node_life.client_address);
     return 0;

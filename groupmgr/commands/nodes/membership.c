@@ -23,7 +23,7 @@
 
 bool cluster_departed(const struct cluster *c, uint32_t id, bool *ret_removed)
 {
-    const struct departed *d = departed_find(c, id);
+    const struct departed *d = departed_node_find(c, id);
 
     if (d != NULL && ret_removed != NULL)
         *ret_removed = d->removed;
@@ -60,7 +60,7 @@ static uint32_t join_check(const struct cluster *c, const struct command *cmd, s
         return refuse(reply, ERROR_INVALID_PARAMETER, "%s names no address or no disk", cmd->name);
     code = level_check_node(c, cmd->name, &cmd->join.levels, reply);
     if (code == 0)
-        code = admission_check(c, cmd, reply);
+        code = check_node_join_credentials(c, cmd, reply);
     if (code != 0)
         return code;
     /* A node that asks again, because the answer was lost, gets the same answer. */
@@ -74,7 +74,7 @@ static uint32_t join_check(const struct cluster *c, const struct command *cmd, s
         code = replace_check(c, namesake, cmd, reply);
         /* A node that came up without naming a disk looks vacant, but is not to be replaced. */
         if (code == 0 && (!node_is_vacant(c, namesake) || node_is_up(namesake)))
-            code = vacate_check(c, namesake, reply);
+            code = check_node_can_be_replaced(c, namesake, reply);
         return code;
     }
     if (namesake != NULL)
@@ -90,7 +90,7 @@ static uint32_t join_check(const struct cluster *c, const struct command *cmd, s
 
 static struct node_record *member_new(struct cluster *c, uint32_t id, const char *name)
 {
-    node_id_note(c, id);
+    mark_node_id_used(c, id);
     struct node_record *n = node_insert(c, id, name);
     outdated_copy_to_new_node(c, n);
     node_settings_changed(c, n);
@@ -136,7 +136,7 @@ uint32_t apply_node_join(struct cluster *c, const struct command *cmd, struct re
 
 uint32_t apply_node_removed(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
-    struct departed *d = departed_find(c, cmd->node_removed.node);
+    struct departed *d = departed_node_find(c, cmd->node_removed.node);
 
     if (d == NULL)
         return refuse(reply, ERROR_CLUSTER_NODE_NOT_FOUND, "node %u was not evicted",

@@ -23,7 +23,7 @@ static uint32_t network_find(const struct cluster *c, const struct command *cmd,
     return code;
 }
 
-/* Check the Role that the checked properties `list` would give to `n`. */
+/* Validate the Role that the properties in `list` would give to the network `n`. */
 static uint32_t role_check(const struct cluster *c, const struct network *n,
                            const struct property_list *list, struct reply *reply)
 {
@@ -54,7 +54,7 @@ uint32_t apply_network_set(struct cluster *c, const struct command *cmd, struct 
         return code;
     commons_set(c, OBJECT_NETWORK, n, &cmd->settings.properties);
     cluster_settings_changed(c);
-    network_note(c, n, CAUSE_CONFIGURED, settings_text(c, cmd, &(struct phrase){0}));
+    network_note(c, n, CAUSE_CONFIGURED, list_changed_setting_names(c, cmd, &(struct phrase){0}));
     return 0;
 }
 

@@ -29,7 +29,7 @@ static uint32_t interface_list_check(const struct cluster *c, const struct inter
     return 0;
 }
 
-/* Get the position of the interface that `f` describes; interface_count if `n` has none such. */
+/* Get the position of the interface of node `n` that `f` describes; interface_count if none. */
 static unsigned interface_position(const struct node *n, const struct interface_facts *f)
 {
     unsigned k = 0;
@@ -83,7 +83,7 @@ static void interface_update(struct cluster *c, struct net_interface *i,
         interface_note(c, i, CAUSE_CONFIGURED, text + strlen(", "));
     bool reach_changed = was.unreached != f->unreached || was.is_isolated != f->is_isolated ||
                          was.hearing != f->hearing;
-    if (reach_changed) /* That may change no state, and then has no event. */
+    if (reach_changed) /* The state may stay the same, so no event resets the digest. */
         network_record(i->network)->digested = false;
     if (reach_changed && was.has_link == f->has_link) {
         interface_update_state(c, i, CAUSE_REACH_CHANGED);
@@ -93,7 +93,7 @@ static void interface_update(struct cluster *c, struct net_interface *i,
     }
 }
 
-static bool any_is_isolated(const struct cluster *c)
+static bool any_node_is_isolated(const struct cluster *c)
 {
     for (unsigned i = 0; i < c->node_count; i++)
         if (node_is_isolated(&c->nodes[i]->node))
@@ -101,19 +101,19 @@ static bool any_is_isolated(const struct cluster *c)
     return false;
 }
 
-/* Recheck placements after a report of `n`. The report also decides whether the isolated interfaces
- * of other nodes are dead ports. */
+/* Recheck placements after node `n` has reported its interfaces. The report also decides whether
+ * the isolated interfaces of other nodes count as dead switch ports. */
 static void recheck_placements(struct cluster *c, struct node_record *n, bool any_was_isolated)
 {
     if (c->level < DEAD_PORT_LEVEL)
         return;
     drain_wake(n);
-    if (!any_was_isolated && !any_is_isolated(c))
+    if (!any_was_isolated && !any_node_is_isolated(c))
         return;
     dead_ports_update_node(c, n);
     for (unsigned i = 0; i < c->node_count; i++)
         drain_wake(c->nodes[i]);
-    digest_touch(c, &n->tracked); /* Drains and failbacks cache what nodes can take. */
+    digest_touch(c, &n->tracked); /* Invalidate the drain and failback caches. */
     room_freed(c);
 }
 
@@ -123,7 +123,7 @@ uint32_t apply_node_interfaces(struct cluster *c, const struct command *cmd, str
     struct node_record *n = find_node(c, cmd->node_interfaces.node);
     uint64_t left[NODE_INTERFACES_MAX]; /* Ids of the networks that have lost an interface. */
     unsigned left_count = 0;
-    bool any_was_isolated = any_is_isolated(c);
+    bool any_was_isolated = any_node_is_isolated(c);
     uint64_t id_max = c->networks.id_max;
     uint32_t code = cluster_level_check(c, cmd, reply);
 
@@ -149,9 +149,9 @@ uint32_t apply_node_interfaces(struct cluster *c, const struct command *cmd, str
         else
             interface_add(c, n, &list->items[k]);
         if (!was_up && n->node.interfaces[at]->state == INTERFACE_UP)
-            retries_on_link(c, n, n->node.interfaces[at]);
+            retry_sooner_on_link_up(c, n, n->node.interfaces[at]);
     }
-    /* Update the networks last, so that one survives if its address has only moved to another
+    /* Update the networks last, so that a network survives if its address moved to another
      * adapter. */
     for (unsigned k = 0; k < n->node.interface_count; k++)
         network_update_state(c, n->node.interfaces[k]->network, CAUSE_LINK_CHANGED);
@@ -159,7 +159,7 @@ uint32_t apply_node_interfaces(struct cluster *c, const struct command *cmd, str
         if (find_network(c, left[k]) != NULL)
             network_update_state(c, find_network(c, left[k]), CAUSE_LINK_CHANGED);
     if (left_count > 0 || c->networks.id_max != id_max)
-        alternatives_review(c, CAUSE_LINK_CHANGED);
+        recheck_all_alternatives(c, CAUSE_LINK_CHANGED);
     recheck_placements(c, n, any_was_isolated);
     return 0;
 }

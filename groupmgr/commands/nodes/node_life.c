@@ -56,7 +56,7 @@ static uint32_t node_up_check(const struct cluster *c, const struct command *cmd
     if (known != NULL && node_is_being_fenced(known))
         return refuse(reply, ERROR_INVALID_STATE, "%s is being fenced: it can come back after that",
                       known->node.name);
-    if (departed_find(c, cmd->node_up.node) != NULL)
+    if (departed_node_find(c, cmd->node_up.node) != NULL)
         return refuse(reply, ERROR_CLUSTER_NODE_NOT_MEMBER, "node %u was evicted",
                       cmd->node_up.node);
     code = level_check_node(c, cmd->name, &cmd->node_up.levels, reply);
@@ -120,10 +120,10 @@ uint32_t apply_node_up(struct cluster *c, const struct command *cmd, struct repl
         n = node_insert(c, cmd->node_up.node, cmd->name);
         outdated_copy_to_new_node(c, n);
     }
-    node_id_note(c, cmd->node_up.node);
+    mark_node_id_used(c, cmd->node_up.node);
     if (node_is_up(n)) {
         node_mark_down(c, n, CAUSE_NODE_RESTARTED);
-        node_for_groups(c, n, group_on_owner_gone, CAUSE_NODE_RESTARTED);
+        node_for_each_group(c, n, group_on_owner_gone, CAUSE_NODE_RESTARTED);
     }
     node_begin(c, n, cmd);
     node_store_levels(n, &cmd->node_up.levels);
@@ -133,11 +133,11 @@ uint32_t apply_node_up(struct cluster *c, const struct command *cmd, struct repl
 
     if (cold_start)
         cold_start_begin(c);
-    cold_start_note_lease(c, n);
+    cold_start_on_lease_granted(c, n);
     if (node_can_host(n))
         groups_restore(c, n);
     else
-        node_for_groups(c, n, group_rescue, CAUSE_NODE_UP);
+        node_for_each_group(c, n, group_rescue, CAUSE_NODE_UP);
     cold_start_update_wait(c, cold_start);
     node_on_able_to_host(c, n, CAUSE_NODE_UP);
     /* Do this even if the node cannot host groups: the wait for other owners may be over. */
@@ -204,7 +204,7 @@ uint32_t apply_node_down(struct cluster *c, const struct command *cmd, struct re
     if (cause == CAUSE_NODE_LEASE_EXPIRED)
         code = incarnation_check_lease_expired(c, n, cmd, reply);
     if (code == 0 && cause == CAUSE_NODE_LEASE_EXPIRED)
-        code = suspicion_check(n, cmd->node_down.suspicion, reply);
+        code = check_node_is_suspected(n, cmd->node_down.suspicion, reply);
     if (code != 0)
         return code;
 
@@ -230,7 +230,7 @@ static void note_heard(struct cluster *c, const struct renewal *heard)
     if ((heard->flags & RENEWAL_OLD) == 0) {
         if (!log_lag_update(c, n, heard->flags))
             return;
-        cold_start_note_lease(c, n);
+        cold_start_on_lease_granted(c, n);
     }
     n->node.heard_seq = heard->seq;
 }
@@ -259,7 +259,7 @@ uint32_t apply_pulse(struct cluster *c, const struct command *cmd, struct reply 
             continue;
         n->node.renewed_seq = renewal->seq;
         suspicion_clear(c, n);
-        cold_start_note_lease(c, n);
+        cold_start_on_lease_granted(c, n);
     }
     return 0;
 }

@@ -9,9 +9,9 @@
 uint32_t node_incarnation_check(const struct node_record *n, uint32_t id, uint64_t incarnation,
                                 struct reply *reply);
 
-/* Refuse a command that treats `n` as unresponsive if `n` renews its lease directly, unless `named`
- * is the suspicion in force. */
-uint32_t suspicion_check(const struct node_record *n, uint64_t named, struct reply *reply);
+/* For a node that renews its lease outside the Raft log: refuse to treat `n` as unresponsive unless
+ * `named` is the index of the NODE_SUSPECT command in force. */
+uint32_t check_node_is_suspected(const struct node_record *n, uint64_t named, struct reply *reply);
 /* Let the voters grant leases to `n` again: a renewal of `n` through the log was accepted. */
 void suspicion_clear(struct cluster *c, struct node_record *n);
 

@@ -22,11 +22,11 @@ uint32_t apply_node_set(struct cluster *c, const struct command *cmd, struct rep
     code = commons_check(c, OBJECT_NODE, &cmd->settings.properties, reply);
     if (code != 0)
         return code;
-    bool *was_met = requirements_capture(c, n);
+    bool *was_met = save_requirement_results(c, n);
     commons_set(c, OBJECT_NODE, &n->node, &cmd->settings.properties);
     node_settings_changed(c, n);
     node_configured(c, n);
-    node_note(c, n, CAUSE_CONFIGURED, settings_text(c, cmd, &(struct phrase){0}));
+    node_note(c, n, CAUSE_CONFIGURED, list_changed_setting_names(c, cmd, &(struct phrase){0}));
     attributes_on_node_settings(c, n, &cmd->settings.properties);
     requirements_apply_changes(c, n, was_met);
     if (c->forming_until_ms == 0 || c->level < WAIT_GOES_ON_LEVEL)

@@ -1,7 +1,6 @@
-/* Applies a node's report of its resource types. A type that it loses stops nothing: what runs
- * there goes on, but is not started there again. A type that it gains may end waits. It causes no
- * failback, since the node has not come back, and an administrator may have moved groups away from
- * it. */
+/* Applies a node's report of its resource types. Losing a type stops nothing: its resources keep
+ * running, but do not start there again. Gaining a type may unblock groups, but causes no failback:
+ * the node has not come back, and an administrator may have moved groups away from it. */
 #include "groupmgr/state/nodes/node_types.h"
 
 #include <stdio.h>
@@ -13,7 +12,7 @@
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/transition.h"
 
-/* Append to `text` what `one` has and `other` lacks: "gained a and 2 more". */
+/* Append to `text` the resource types that `one` has and `other` lacks: "gained a and 2 more". */
 static void describe_type_difference(char *text, size_t size, const char *verb,
                                      const struct type_set *one, const struct type_set *other)
 {
@@ -78,7 +77,7 @@ uint32_t apply_node_types(struct cluster *c, const struct command *cmd, struct r
     if (set != NULL && set == n->node.types)
         return 0;
 
-    before = type_set_hold(n->node.types);
+    before = type_set_ref(n->node.types);
     node_types_set(c, n, set != NULL ? set : type_set_new(names));
     if (before == NULL) /* A node's first report is not worth an event. */
         return 0;
@@ -86,7 +85,7 @@ uint32_t apply_node_types(struct cluster *c, const struct command *cmd, struct r
     describe_type_difference(text, sizeof text, "lost", before, n->node.types);
     node_note(c, n, CAUSE_TYPES_CHANGED, text);
     retry_with_gained_types(c, n, before);
-    type_set_drop(before);
+    type_set_unref(before);
     room_freed(c); /* Groups that wait for a node are retried. */
     return 0;
 }

@@ -12,8 +12,8 @@ static bool is_outdated_attribute(const struct attribute *a)
            strncmp(a->name, OUTDATED_PREFIX, strlen(OUTDATED_PREFIX)) == 0;
 }
 
-static void outdated_copy(struct cluster *c, const struct attribute_store *from,
-                          struct node_record *to)
+static void copy_outdated_attributes(struct cluster *c, const struct attribute_store *from,
+                                     struct node_record *to)
 {
     for (unsigned i = 0; i < from->count; i++)
         if (is_outdated_attribute(&from->items[i]))
@@ -34,11 +34,11 @@ uint32_t outdated_save_to_cluster(struct cluster *c, struct node_record *n, stru
                       "the cluster has too many attributes to record that %s is outdated: remove "
                       "some with `holdfast attribute delete`",
                       n->node.name);
-    outdated_copy(c, &n->attributes, NULL);
+    copy_outdated_attributes(c, &n->attributes, NULL);
     return 0;
 }
 
 void outdated_copy_to_new_node(struct cluster *c, struct node_record *n)
 {
-    outdated_copy(c, &c->attributes, n);
+    copy_outdated_attributes(c, &c->attributes, n);
 }

@@ -8,10 +8,10 @@
 
 #include "groupmgr/state/record.h"
 
-/* Copy the attributes of `n`, which is about to be evicted, to the cluster. Returns 0, or refuses
- * without a change if they do not fit. */
+/* Copy the outdated-RESOURCE attributes of `n` to the cluster before the node's eviction. Returns
+ * 0, or an error code without any change if they do not fit. */
 uint32_t outdated_save_to_cluster(struct cluster *c, struct node_record *n, struct reply *reply);
-/* Copy the cluster's attributes to `n`, which is new. */
+/* Copy the cluster's outdated-RESOURCE attributes to the new node `n`. */
 void outdated_copy_to_new_node(struct cluster *c, struct node_record *n);
 
 #endif

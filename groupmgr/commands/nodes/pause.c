@@ -15,14 +15,13 @@ enum {
                   NODE_PAUSE_RETRY_DRAIN_ON_FAILURE,
 };
 
-static uint32_t avoid_placement(struct cluster *c, struct node_record *n)
+static uint32_t mark_node_avoid_placement(struct cluster *c, struct node_record *n)
 {
     n->node.avoid_placement = 1;
     node_note(c, n, CAUSE_CONFIGURED, NULL);
     return 0;
 }
 
-/* Find the node that a client names; it must be up. */
 static uint32_t find_up_node(const struct cluster *c, const struct command *cmd,
                              struct reply *reply, struct node_record **ret)
 {
@@ -93,7 +92,7 @@ uint32_t apply_node_pause(struct cluster *c, const struct command *cmd, struct r
     if (code != 0)
         return code;
     if ((cmd->pause.flags & NODE_PAUSE_AVOID_PLACEMENT) != 0)
-        return avoid_placement(c, n);
+        return mark_node_avoid_placement(c, n);
 
     if (!n->node.paused) {
         failback_drop_primaries(c, n);

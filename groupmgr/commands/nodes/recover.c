@@ -161,7 +161,7 @@ uint32_t apply_cluster_recover(struct cluster *c, const struct command *cmd, str
     take_back(c, self, cmd->recover.disk);
     for (unsigned i = 0; i < c->node_count; i++)
         life_end(c, c->nodes[i], c->nodes[i] != self || c->level < REPLACE_LEVEL);
-    node_for_groups(c, self, group_end, CAUSE_RECOVERED);
+    node_for_each_group(c, self, group_end, CAUSE_RECOVERED);
     if (c->level >= REPLACE_LEVEL)
         others_leave(c, self);
     while (c->level < REPLACE_LEVEL && (n = other_than(c, self)) != NULL)
@@ -170,7 +170,7 @@ uint32_t apply_cluster_recover(struct cluster *c, const struct command *cmd, str
         c->departed[i].removed = true; /* The raft configuration has no other node. */
     for (unsigned i = 0; c->level >= EPOCH_TOKENS_LEVEL && i < self->group_count; i++)
         group_take_token(c, self->groups[i]); /* The lost nodes may have used later tokens. */
-    all_settings_changed(c);
+    mark_all_settings_changed(c);
     members_on_removal(c);
     queue_wake(c);
     return 0;

@@ -29,7 +29,8 @@ bool cluster_is_vacant(const struct cluster *c, uint32_t id)
 
 /* ----------------------------------------------------------------- vacant */
 
-uint32_t vacate_check(const struct cluster *c, const struct node_record *n, struct reply *reply)
+uint32_t check_node_can_be_replaced(const struct cluster *c, const struct node_record *n,
+                                    struct reply *reply)
 {
     if (node_is_up(n))
         return refuse(reply, ERROR_CANT_EVICT_ACTIVE_NODE, "%s is up: stop it first", n->node.name);
@@ -51,7 +52,7 @@ uint32_t vacate_check(const struct cluster *c, const struct node_record *n, stru
                           "%s may still run copies with LeaseLossAction=continue: power it off, "
                           "and run `holdfast fence confirm`",
                           n->node.name);
-    if (disk_reserved_against(c, n) != NULL)
+    if (find_disk_fencing_node(c, n) != NULL)
         return refuse(reply, ERROR_CANT_EVICT_ACTIVE_NODE,
                       "%s may still have a shared disk in use: switch it off, and say so with "
                       "`fence confirm`",
@@ -79,7 +80,7 @@ void node_make_vacant(struct cluster *c, struct node_record *n, const char *text
 
 uint32_t node_vacate(struct cluster *c, struct node_record *n, struct reply *reply)
 {
-    uint32_t code = vacate_check(c, n, reply);
+    uint32_t code = check_node_can_be_replaced(c, n, reply);
 
     if (code == 0)
         node_make_vacant(c, n, "its data is lost: it is to come back empty");
@@ -142,7 +143,7 @@ static void group_replace_node_id(struct cluster *c, struct group_record *g, uin
     placement_replace_node_id(&group->placement, old, next);
     placement_replace_node_id(&group->nowhere, old, next);
     placement_replace_node_id(&g->planned, old, next);
-    tried_nodes_remove(c, g, old); /* The group may be tried on the empty node again. */
+    tried_nodes_remove(c, g, old); /* The replaced node deserves another try. */
     digest_touch(c, &g->tracked);
     for (unsigned i = 0; i < group->resource_count; i++) {
         struct resource *r = group->resources[i];
@@ -162,7 +163,7 @@ void node_replace(struct cluster *c, struct node_record *n, uint32_t next)
 
     INVARIANT(node_is_vacant(c, n) && cluster_node_keys(c, old) == NULL);
     INVARIANT(next > c->node_id_max && !node_is_up(n) && !node_is_being_fenced(n));
-    refusals_forget(c, n); /* An empty node may host what the old one refused. */
+    refusals_forget(c, n); /* The new node may run what the old node could not. */
     node_types_set(c, n, NULL);
     registry_renumber_node(c, old, next);
     DL_FOREACH(c->groups, g) group_unindex(c, g);
@@ -182,8 +183,8 @@ void node_replace(struct cluster *c, struct node_record *n, uint32_t next)
         group_replace_node_id(c, g, old, next);
         group_index(c, g);
     }
-    departed_add(c, old, false);
-    node_id_note(c, next);
+    departed_node_add(c, old, false);
+    mark_node_id_used(c, next);
     queue_wake(c);
 }
 

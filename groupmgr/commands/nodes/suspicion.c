@@ -7,8 +7,8 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
 
-/* A fencing that is given up before its first attempt has not touched the node, and must not cost
- * the node its lease. */
+/* Fencing that is abandoned before its first attempt has not touched the node, so it must not block
+ * the node's lease renewals. */
 static bool fencing_attempt_has_begun(const struct node_record *n)
 {
     return node_is_being_fenced(n) && n->node.fencing.level != 0;
@@ -42,7 +42,7 @@ uint32_t apply_node_suspect(struct cluster *c, const struct command *cmd, struct
     return 0;
 }
 
-uint32_t suspicion_check(const struct node_record *n, uint64_t named, struct reply *reply)
+uint32_t check_node_is_suspected(const struct node_record *n, uint64_t named, struct reply *reply)
 {
     if (!n->node.life.direct || named == SUSPICION_ASSUMED ||
         (named != 0 && named == n->node.suspicion))

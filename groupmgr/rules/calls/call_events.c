@@ -1,4 +1,4 @@
-/* Records what the events of a command mean for the open outcomes of calls. */
+/* Applies a command's events to the API calls whose results are still undecided. */
 #include "groupmgr/rules/calls/call_watch.h"
 
 static void apply_resource_event(struct outcome_record *o, const struct resource *r,
@@ -10,7 +10,7 @@ static void apply_resource_event(struct outcome_record *o, const struct resource
         outcome_record_fault(o, FAULT_STOP, r, e->node, e->code, e->text);
     if (e->from == e->to || is_drain(&o->outcome))
         return;
-    /* Only below KEPT_INSTRUCTIONS_LEVEL does the call's stop get the cause of a failover. */
+    /* Only below KEPT_INSTRUCTIONS_LEVEL can a requested stop have the cause CAUSE_FAILOVER. */
     if (o->instructed && o->stopping && r->id == o->outcome.resource &&
         e->to == RESOURCE_OFFLINE_PENDING && e->cause == CAUSE_FAILOVER)
         outcome_record_fault(o, FAULT_STOP, r, e->node, ERROR_OPERATION_ABORTED,
@@ -31,9 +31,9 @@ static void apply_resource_event(struct outcome_record *o, const struct resource
     }
 }
 
-/* An operation's id is the index of its command. So an operation that a timer begins just before a
- * call has the call's id, too. Return whether `e` says that the call has replaced such a one.
- * COMPAT(level 4): the call is taken for cancelled. */
+/* Return whether the event `e` says that the API call has replaced an operation with the same id.
+ * An operation's id is its command's index, so an operation that a timer begins just before the
+ * call has the call's id. COMPAT(level 4): the call is mistaken for cancelled. */
 static bool replaces_operation_with_same_id(const struct cluster *c, const struct event *e)
 {
     return c->level >= PROVED_STOPS_LEVEL && e->index == e->operation && e->code == ERROR_CANCELLED;
@@ -52,17 +52,17 @@ static void apply_group_event(const struct cluster *c, struct outcome_record *o,
     o->last.has_moved |= e->cause == CAUSE_REQUESTED_MOVE;
 }
 
-/* Note where the call's operation, or a recovery after it, has finished. A drain or a queued move
- * may begin to stop the group within the same command. */
-static void record_end_of_pending(struct outcome_record *o, const struct event *e,
-                                  unsigned position)
+/* Record the group's state at the end of the API call's operation, or of a recovery after it. A
+ * drain or a queued move may begin to stop the group within the same command. */
+static void record_state_after_operation(struct outcome_record *o, const struct event *e,
+                                         unsigned position)
 {
     if (e->from == GROUP_PENDING && e->to != GROUP_PENDING &&
         (e->operation == o->outcome.id || (o->phase == CALL_SETTLES && o->rest.owner == 0)))
         o->rest = (struct group_moment){position, (enum group_state)e->to, e->node};
 }
 
-/* A drain is aborted if its node is lost while it still has groups. */
+/* A drain is aborted if its node is lost while the node still has groups. */
 static void apply_drained_node_event(struct outcome_record *o, const struct event *e)
 {
     if (e->id != o->outcome.source || o->phase != CALL_RUNS)
@@ -86,8 +86,8 @@ void outcomes_apply_event(struct cluster *c, unsigned position)
     if (r != NULL)
         g = r->group;
     if (g == NULL && (e->object == OBJECT_GROUP || e->object == OBJECT_NODE)) {
-        /* The group was deleted, or the event is one of a node. */
-        for (o = outcomes_of_group(c, e->object == OBJECT_GROUP ? e->id : 0); o != NULL;
+        /* The event is about a deleted group, or about a node. */
+        for (o = first_open_call_of(c, e->object == OBJECT_GROUP ? e->id : 0); o != NULL;
              o = o->next_of_group) {
             outcome_schedule_check(c, o);
             if (is_drain(&o->outcome))
@@ -98,16 +98,16 @@ void outcomes_apply_event(struct cluster *c, unsigned position)
     }
     /* A drain may have waited for this group until it was deleted or moved away. */
     if (e->object == OBJECT_GROUP)
-        for (o = outcomes_of_group(c, 0); o != NULL; o = o->next_of_group)
+        for (o = first_open_call_of(c, 0); o != NULL; o = o->next_of_group)
             outcome_schedule_check(c, o);
-    for (o = g != NULL ? outcome_next_for_group(c, g, NULL) : NULL; o != NULL;
-         o = outcome_next_for_group(c, g, o)) {
+    for (o = g != NULL ? next_open_call_for_group(c, g, NULL) : NULL; o != NULL;
+         o = next_open_call_for_group(c, g, o)) {
         outcome_schedule_check(c, o);
         if (r != NULL) {
             apply_resource_event(o, r, e);
         } else if (g->id == o->outcome.group) {
             apply_group_event(c, o, e);
-            record_end_of_pending(o, e, position);
+            record_state_after_operation(o, e, position);
         }
     }
 }

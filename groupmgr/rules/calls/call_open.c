@@ -1,21 +1,21 @@
-/* Opens the outcome of a call that was accepted. */
+/* Creates the record that tracks the result of an accepted API call. */
 #include "groupmgr/rules/calls/call_outcome.h"
 #include "groupmgr/rules/calls/call_watch.h"
 #include "groupmgr/rules/calls/stop_proof.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/sets.h"
 
-/* Open outcomes of one group. Calls that change nothing could otherwise pile up while the group
- * waits, for fencing say. */
+/* Limit on undecided API calls per group. Calls that change nothing could otherwise pile up while
+ * the group waits, for example for fencing. */
 enum { OPEN_OF_GROUP_MAX = 16 };
 
-/* Abort the oldest outcome of the group whose operation has finished, if too many are open. */
-static void abort_oldest_if_too_many(struct cluster *c, uint64_t group)
+/* If the group has too many undecided API calls, abort the oldest whose operation has finished. */
+static void abort_oldest_call_if_too_many(struct cluster *c, uint64_t group)
 {
     struct outcome_record *oldest = NULL;
     unsigned count = 0;
 
-    for (struct outcome_record *o = outcomes_of_group(c, group); o != NULL; o = o->next_of_group) {
+    for (struct outcome_record *o = first_open_call_of(c, group); o != NULL; o = o->next_of_group) {
         if (o->local)
             continue;
         count++;
@@ -28,12 +28,12 @@ static void abort_oldest_if_too_many(struct cluster *c, uint64_t group)
     outcome_schedule_check(c, oldest);
 }
 
-static struct outcome_record *open_outcome_record(struct cluster *c, const struct command *cmd,
-                                                  struct outcome *call, const char *name)
+static struct outcome_record *create_outcome_record(struct cluster *c, const struct command *cmd,
+                                                    struct outcome *call, const char *name)
 {
     struct outcome_record *o;
 
-    abort_oldest_if_too_many(c, call->group);
+    abort_oldest_call_if_too_many(c, call->group);
     call->id = c->index;
     call->call = cmd->kind;
     call->name = xstrdup(name);
@@ -45,23 +45,22 @@ static struct outcome_record *open_outcome_record(struct cluster *c, const struc
     return o;
 }
 
-/* If an online finds its services running, let it wait for the proof period of the call that
- * started them. */
-static void inherit_proof_deadline(const struct cluster *c, struct outcome_record *o)
+/* An online call that finds its services already running must still wait until they count as
+ * stable, so take the deadline from the call that started them. */
+static void inherit_stability_deadline(const struct cluster *c, struct outcome_record *o)
 {
-    for (const struct outcome_record *earlier = outcomes_of_group(c, o->outcome.group);
+    for (const struct outcome_record *earlier = first_open_call_of(c, o->outcome.group);
          earlier != o; earlier = earlier->next_of_group)
         if (!earlier->local && earlier->proof_ms > o->proof_ms)
             o->proof_ms = earlier->proof_ms;
 }
 
-/* COMPAT(level 4): a call for a set takes the place of earlier calls that asked for something else.
- */
-static void open_legacy_set_outcome(struct cluster *c, struct outcome_record *o)
+/* COMPAT(level 4): an API call for a group set replaces earlier calls of another kind. */
+static void track_legacy_set_call(struct cluster *c, struct outcome_record *o)
 {
     o->phase = CALL_SETTLES;
     o->stopping = !call_is_online(&o->outcome);
-    for (struct outcome_record *earlier = outcomes_of_group(c, o->outcome.group); earlier != o;
+    for (struct outcome_record *earlier = first_open_call_of(c, o->outcome.group); earlier != o;
          earlier = earlier->next_of_group) {
         if (earlier->outcome.result != OUTCOME_OPEN ||
             outcome_operation_kind(&earlier->outcome) == outcome_operation_kind(&o->outcome))
@@ -72,8 +71,8 @@ static void open_legacy_set_outcome(struct cluster *c, struct outcome_record *o)
     }
 }
 
-static void open_group_outcome(struct cluster *c, const struct command *cmd, const struct group *g,
-                               const struct resource *r)
+static void track_group_call(struct cluster *c, const struct command *cmd, const struct group *g,
+                             const struct resource *r)
 {
     const struct operation *op = g->next.id == c->index ? &g->next : &g->operation;
     struct outcome call = {.group = g->id, .resource = r != NULL ? r->id : 0, .owner = g->owner};
@@ -84,7 +83,7 @@ static void open_group_outcome(struct cluster *c, const struct command *cmd, con
         call.target = find_node_by_name(c, cmd->operate.target)->node.id;
     else if (cmd->kind == COMMAND_GROUP_MOVE && op->id == c->index)
         call.source = op->source;
-    o = open_outcome_record(c, cmd, &call, g->name);
+    o = create_outcome_record(c, cmd, &call, g->name);
     o->forced = cmd->kind == COMMAND_RESOURCE_OFFLINE &&
                 (cmd->operate.flags & RESOURCE_OFFLINE_FORCE_WITH_TERMINATION) != 0;
     o->instructed = cmd->operate.instructions.len > 0;
@@ -93,15 +92,15 @@ static void open_group_outcome(struct cluster *c, const struct command *cmd, con
         o->stopping =
             call_is_online(&call) ? operation_is_leaving(group_record(g)) : r != NULL && !o->forced;
     else if (c->level < SET_OPERATION_LEVEL)
-        open_legacy_set_outcome(c, o);
-    /* At lower levels a replica may lack the earlier call. */
+        track_legacy_set_call(c, o);
+    /* Below KEPT_OUTCOMES_LEVEL a replica may not know the earlier API call. */
     if (call_is_online(&call) && op->id != c->index && c->level >= KEPT_OUTCOMES_LEVEL)
-        inherit_proof_deadline(c, o);
+        inherit_stability_deadline(c, o);
     if (call_is_offline(&call) && o->instructed)
-        outcome_check_lost_resources(c, o, &cmd->operate.instructions);
+        fail_call_if_resource_lost(c, o, &cmd->operate.instructions);
 }
 
-void outcome_open(struct cluster *c, const struct command *cmd, uint32_t code)
+void track_call_outcome(struct cluster *c, const struct command *cmd, uint32_t code)
 {
     const struct resource *r;
     const struct node *n;
@@ -112,19 +111,19 @@ void outcome_open(struct cluster *c, const struct command *cmd, uint32_t code)
     case COMMAND_GROUP_ONLINE:
     case COMMAND_GROUP_OFFLINE:
     case COMMAND_GROUP_MOVE:
-        open_group_outcome(c, cmd, cluster_group_by_name(c, cmd->name), NULL);
+        track_group_call(c, cmd, cluster_group_by_name(c, cmd->name), NULL);
         break;
     case COMMAND_RESOURCE_ONLINE:
     case COMMAND_RESOURCE_OFFLINE:
     case COMMAND_RESOURCE_RESTART:
         r = cluster_resource_by_name(c, cmd->name);
-        open_group_outcome(c, cmd, r->group, r);
+        track_group_call(c, cmd, r->group, r);
         break;
     case COMMAND_NODE_PAUSE:
         n = cluster_node_by_name(c, cmd->name);
         if (cmd->pause.drain)
-            open_outcome_record(c, cmd, &(struct outcome){.source = n->id, .owner = n->id},
-                                n->name);
+            create_outcome_record(c, cmd, &(struct outcome){.source = n->id, .owner = n->id},
+                                  n->name);
         break;
     default:
         break;

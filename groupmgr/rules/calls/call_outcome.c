@@ -32,18 +32,18 @@ void outcome_decide(struct cluster *c, struct outcome_record *record, enum outco
     record->proof_ms = 0;
 }
 
-/* Fail `o`, which has not reached the requested state. */
-static void decide_failed(struct cluster *c, struct outcome_record *o)
+/* Fail the API call `o`, whose group has not reached the requested state. */
+static void mark_call_failed(struct cluster *c, struct outcome_record *o)
 {
-    uint32_t code = outcome_has_right_owner(&o->outcome) ? ERROR_RESOURCE_FAILED
-                                                         : ERROR_HOST_NODE_NOT_AVAILABLE;
+    uint32_t code = group_is_on_requested_node(&o->outcome) ? ERROR_RESOURCE_FAILED
+                                                            : ERROR_HOST_NODE_NOT_AVAILABLE;
 
     outcome_decide(c, o, OUTCOME_FAILED,
                    o->outcome.fault.kind != FAULT_NONE ? o->outcome.fault.code : code);
 }
 
-/* Decide `o` by the events so far, since its group begins another operation. */
-static void decide_early(struct cluster *c, struct outcome_record *o)
+/* Decide the API call `o` from the events so far, since its group begins another operation. */
+static void decide_superseded_call(struct cluster *c, struct outcome_record *o)
 {
     bool is_for_set = c->level >= SET_OPERATION_LEVEL && o->outcome.owner == 0;
     bool is_unfinished = is_for_set && o->outcome.ended_ms == 0;
@@ -51,18 +51,17 @@ static void decide_early(struct cluster *c, struct outcome_record *o)
 
     if (is_unfinished || is_unknown)
         outcome_decide(c, o, OUTCOME_ABORTED, ERROR_OPERATION_ABORTED);
-    else if (!o->in_doubt && (is_for_set || outcome_has_right_owner(&o->outcome)))
+    else if (!o->in_doubt && (is_for_set || group_is_on_requested_node(&o->outcome)))
         outcome_decide(c, o, OUTCOME_DONE, 0);
     else
-        decide_failed(c, o);
+        mark_call_failed(c, o);
 }
 
-/* The call's operation has ended in this command. */
 static void on_call_operation_finished(struct cluster *c, struct outcome_record *o)
 {
     uint32_t code = o->last.code;
 
-    /* Another operation has moved the group while the call waited, and without its instructions. */
+    /* Another operation moved the group while this call was queued, without its instructions. */
     if (code == 0 && o->instructed && o->outcome.call == COMMAND_GROUP_MOVE &&
         o->phase == CALL_WAITS && !o->last.has_moved && o->last.node != o->outcome.owner)
         code = ERROR_OPERATION_ABORTED;
@@ -75,8 +74,8 @@ static void on_call_operation_finished(struct cluster *c, struct outcome_record 
     if (o->last.node != 0)
         o->outcome.owner = o->last.node;
     o->outcome.cause = o->last.cause != CAUSE_NONE ? o->last.cause : CAUSE_OPERATION_ENDED;
-    /* An operation that finishes in this way has nothing Failed. Only a resource that has stopped
-     * on its own may be missing. */
+    /* An operation that finishes normally leaves no resource Failed. Only a resource that has
+     * stopped on its own may be missing. */
     o->in_doubt = o->last.gives_way || o->outcome.fault.kind == FAULT_ENDED;
     o->lost = code != 0 && cause_ends_lives(o->last.cause);
     /* A handler may report ERROR_OPERATION_ABORTED, too: that is a failure. */
@@ -88,8 +87,7 @@ static void on_call_operation_finished(struct cluster *c, struct outcome_record 
         outcome_decide(c, o, OUTCOME_FAILED, code);
 }
 
-/* Return whether `r`, or a copy of it, is being terminated. */
-static bool is_terminating(const struct resource *r)
+static bool resource_is_terminating(const struct resource *r)
 {
     for (unsigned i = 0; i < r->group->member_count; i++)
         if (resource_copy_in(r, r->group->members[i])->terminate)
@@ -97,18 +95,17 @@ static bool is_terminating(const struct resource *r)
     return r->terminate;
 }
 
-/* Record whether `g` has the state that `o` requested. Once it has, only a fault changes that: a
- * resource that is moved into the group does not. */
-static void compare_with_request(struct outcome_record *o, const struct group_record *g,
-                                 const struct group_moment *at)
+/* Record whether `g` has the state that the API call `o` requested. Once reached, only a failure
+ * changes the answer; a resource that is moved into the group does not. */
+static void compare_state_with_request(struct outcome_record *o, const struct group_record *g,
+                                       const struct group_moment *at)
 {
     o->outcome.owner = at->owner;
     o->outcome.state = at->state;
     if (o->in_doubt || o->outcome.ended_ms == 0)
-        o->in_doubt = !o->terminated && !outcome_group_is_as_requested(&o->outcome, g, at);
+        o->in_doubt = !o->terminated && !group_has_requested_state(&o->outcome, g, at);
 }
 
-/* Check a call whose operation has finished. */
 static void check_finished_call(struct cluster *c, struct outcome_record *o,
                                 const struct group_record *g)
 {
@@ -118,36 +115,36 @@ static void check_finished_call(struct cluster *c, struct outcome_record *o,
         operation_runs(other) && (other->cause == CAUSE_FAILOVER || other->cause == CAUSE_ELECTION);
 
     if (o->outcome.resource != 0 && (r == NULL || r->group != &g->group)) {
-        decide_early(c, o);
+        decide_superseded_call(c, o);
         return;
     }
-    if (o->forced && r != NULL) { /* Another operation may go on beside a termination. */
-        if (is_terminating(r) && !o->terminated)
+    if (o->forced && r != NULL) { /* Another operation may run during a forced offline. */
+        if (resource_is_terminating(r) && !o->terminated)
             return;
     } else if (operation_runs(other) && !recovers) {
         if (o->rest.owner != 0)
-            compare_with_request(o, g, &o->rest);
-        decide_early(c, o);
+            compare_state_with_request(o, g, &o->rest);
+        decide_superseded_call(c, o);
         return;
-    } else if (outcome_awaits_group_or_set(&o->outcome, g)) {
+    } else if (call_waits_for_group_or_set(&o->outcome, g)) {
         o->outcome.ended_ms = 0;
         return;
     }
     o->outcome.owner = g->group.owner;
-    if (call_is_offline(&o->outcome) && call_unconfirmed_resource(c, &o->outcome) != NULL) {
-        o->in_doubt |= c->level >= PROVED_STOPS_LEVEL; /* A following call must not make it done. */
+    if (call_is_offline(&o->outcome) && find_unconfirmed_stop(c, &o->outcome) != NULL) {
+        o->in_doubt |= c->level >= PROVED_STOPS_LEVEL; /* No later call may complete it. */
         return;
     }
-    compare_with_request(
+    compare_state_with_request(
         o, g, &(struct group_moment){cluster_change_count(c), g->group.state, g->group.owner});
     if (o->outcome.ended_ms == 0)
         o->outcome.ended_ms = c->now_ms;
-    /* Wait for the proof on the wrong node, too: the failure will say that it runs there. */
+    /* Wait for stability even on the wrong node: the error will say that the group runs there. */
     if (o->proof_ms != 0 && !(group_is_set(&g->group) && o->in_doubt) &&
         (r != NULL ? r->state != RESOURCE_FAILED : g->group.state != GROUP_FAILED))
         return;
     if (o->in_doubt)
-        decide_failed(c, o);
+        mark_call_failed(c, o);
     else
         outcome_decide(c, o, OUTCOME_DONE, 0);
 }
@@ -172,20 +169,20 @@ static void check_legacy_set_call(struct cluster *c, struct outcome_record *o,
                                   const struct group *set)
 {
     o->outcome.state = set->state;
-    if (!o->lost && outcome_awaits_group_or_set(&o->outcome, group_record(set))) {
+    if (!o->lost && call_waits_for_group_or_set(&o->outcome, group_record(set))) {
         o->outcome.ended_ms = 0;
         return;
     }
     if (o->in_doubt || o->outcome.ended_ms == 0)
-        o->in_doubt = !outcome_set_is_as_requested(&o->outcome, set);
+        o->in_doubt = !set_has_requested_state(&o->outcome, set);
     if (o->outcome.ended_ms == 0)
         o->outcome.ended_ms = c->now_ms;
     if (o->lost || o->in_doubt || o->proof_ms == 0)
         outcome_decide_for_set(c, o);
 }
 
-/* Return whether `op` is the operation of the call `o`. A start that the cluster has queued on its
- * own may have the same id. COMPAT(level 4): the call waits for that start. */
+/* Return whether `op` is the operation of the API call `o`. A start that the cluster has queued
+ * automatically may have the same id. COMPAT(level 4): the call waits for that start. */
 static bool is_operation_of_call(const struct cluster *c, const struct outcome_record *o,
                                  const struct operation *op)
 {
@@ -195,17 +192,17 @@ static bool is_operation_of_call(const struct cluster *c, const struct outcome_r
     return op->id == o->outcome.id && (!is_automatic || c->level < PROVED_STOPS_LEVEL);
 }
 
-/* An offline cannot reach a copy that runs on without a lease, even if its node was lost before. */
-static void note_continuing_copy(struct outcome_record *o, const struct group_record *g)
+/* An offline call cannot stop a copy that runs without a lease, even on a node lost earlier. */
+static void abort_call_if_copy_still_runs(struct outcome_record *o, const struct group_record *g)
 {
     const struct group_record *one;
 
-    for (unsigned i = 0; (one = group_instance(&g->group, i)) != NULL; i++)
+    for (unsigned i = 0; (one = group_or_member_at(&g->group, i)) != NULL; i++)
         for (unsigned k = 0; k < one->group.resource_count; k++) {
             const struct resource *r = one->group.resources[k];
 
             if (!r->continues || !cause_ends_lives(r->why.cause) ||
-                !outcome_depends_on(&o->outcome, r))
+                !call_depends_on_resource(&o->outcome, r))
                 continue;
             o->lost = true;
             o->outcome.cause = r->why.cause;
@@ -231,7 +228,7 @@ static void check_group_call(struct cluster *c, struct outcome_record *o)
     }
     if (o->phase != CALL_SETTLES && op != NULL && is_operation_of_call(c, o, op)) {
         if (!op->queued && (o->phase == CALL_WAITS || op->id == c->index))
-            outcome_check_begun_stops(c, o);
+            fail_call_if_already_stopping(c, o);
         o->phase = op->queued ? CALL_WAITS : CALL_RUNS;
         return;
     }
@@ -240,16 +237,16 @@ static void check_group_call(struct cluster *c, struct outcome_record *o)
     if (o->outcome.result != OUTCOME_OPEN)
         return;
     if (g != NULL && !o->lost && call_is_offline(&o->outcome))
-        note_continuing_copy(o, g);
+        abort_call_if_copy_still_runs(o, g);
     if (o->lost)
         outcome_decide(c, o, OUTCOME_ABORTED, ERROR_OPERATION_ABORTED);
     else if (g == NULL)
-        decide_early(c, o);
+        decide_superseded_call(c, o);
     else
         check_finished_call(c, o, g);
 }
 
-/* Find a resource of `g`, which has nothing under way, that should run and does not. */
+/* Find a resource of the settled group `g` that should run but does not. */
 static const struct resource *find_resource_not_running(const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++) {
@@ -262,7 +259,7 @@ static const struct resource *find_resource_not_running(const struct group *g)
     return NULL;
 }
 
-/* Fail the drain `o` if `g` is down. Returns whether it has done so. */
+/* Fail the drain `o` and return true if a resource of `g` should run but does not. */
 static bool fail_drain_if_group_down(struct cluster *c, struct outcome_record *o,
                                      const struct group *g)
 {
@@ -278,15 +275,15 @@ static bool fail_drain_if_group_down(struct cluster *c, struct outcome_record *o
     return true;
 }
 
-/* The copies on the drained node are meant to stop. */
-static bool was_interrupted(const struct outcome *o, const struct group_record *g)
+/* Ignore set members on the drained node: they are meant to stop. */
+static bool drain_interrupted_group(const struct outcome *o, const struct group_record *g)
 {
     return g->interrupted >= o->id &&
            (g->group.set == NULL || (g->group.spare == CAUSE_NONE && g->group.owner != o->source));
 }
 
-/* Fail the drain `o` if a group that ran on `n`, or was interrupted, is down now. Returns whether
- * it has done so. */
+/* Fail the drain `o` and return true if a group that ran on node `n`, or that the drain
+ * interrupted, is down now. */
 static bool fail_drain_on_outage(struct cluster *c, struct outcome_record *o,
                                  const struct node_record *n)
 {
@@ -295,7 +292,7 @@ static bool fail_drain_on_outage(struct cluster *c, struct outcome_record *o,
             fail_drain_if_group_down(c, o, &n->drained.groups[i]->group))
             return true;
     for (const struct group_record *g = c->groups; g != NULL; g = g->next)
-        if (was_interrupted(&o->outcome, g) && fail_drain_if_group_down(c, o, &g->group))
+        if (drain_interrupted_group(&o->outcome, g) && fail_drain_if_group_down(c, o, &g->group))
             return true;
     return false;
 }
@@ -317,17 +314,17 @@ static void check_drain_call(struct cluster *c, struct outcome_record *o)
         outcome_decide(c, o, OUTCOME_FAILED, ERROR_OPERATION_ABORTED);
         return;
     }
-    /* The groups that were created last tend to arrive last. */
+    /* Check the newest groups first: they tend to finish moving last. */
     for (unsigned i = n != NULL ? n->drained.count : 0; i-- > 0;) {
         const struct group_record *g = n->drained.groups[i];
 
-        if (drain_has_moved(&o->outcome, &g->group) && outcome_awaits_group(&o->outcome, g)) {
+        if (drain_has_moved(&o->outcome, &g->group) && call_waits_for_group(&o->outcome, g)) {
             o->outcome.ended_ms = 0;
             return;
         }
     }
     for (const struct group_record *g = c->groups; g != NULL; g = g->next) {
-        if (was_interrupted(&o->outcome, g) && outcome_awaits_group(&o->outcome, g)) {
+        if (drain_interrupted_group(&o->outcome, g) && call_waits_for_group(&o->outcome, g)) {
             o->outcome.ended_ms = 0;
             return;
         }
@@ -340,9 +337,9 @@ static void check_drain_call(struct cluster *c, struct outcome_record *o)
         outcome_decide(c, o, OUTCOME_DONE, 0);
 }
 
-/* Schedule a check of the outcomes that may be decided without an event of their own group: those
- * whose proof has finished, and with `all`, every one whose operation has finished. */
-static void schedule_finished_calls(struct cluster *c, bool all)
+/* Schedule a check of the API calls that can be decided without an event of their group: calls
+ * whose stability wait has ended, and with `all`, every call whose operation has finished. */
+static void recheck_finished_calls(struct cluster *c, bool all)
 {
     uint64_t now_ms = cluster_call_ms(c);
     struct outcome_record *o;
@@ -360,15 +357,15 @@ static void schedule_finished_calls(struct cluster *c, bool all)
 
 /* A call for a set also waits for the delayed starts of members. Such a delay ends without an event
  * if nothing is left to start. */
-static void schedule_set_calls(struct cluster *c)
+static void recheck_group_set_calls(struct cluster *c)
 {
     for (const struct group_record *set = c->sets; set != NULL; set = set->next)
-        for (struct outcome_record *o = outcomes_of_group(c, set->group.id); o != NULL;
+        for (struct outcome_record *o = first_open_call_of(c, set->group.id); o != NULL;
              o = o->next_of_group)
             outcome_schedule_check(c, o);
 }
 
-void outcomes_decide_due(struct cluster *c, unsigned first)
+void decide_ready_outcomes(struct cluster *c, unsigned first)
 {
     struct outcome_store *store = c->outcomes;
     bool all = false, proofs = store->proof_ms != 0 && store->proof_ms <= cluster_call_ms(c);
@@ -380,14 +377,14 @@ void outcomes_decide_due(struct cluster *c, unsigned first)
         outcomes_apply_event(c, i);
         all |= e->object == OBJECT_NODE || e->object == OBJECT_CLUSTER ||
                e->command == COMMAND_RESOURCE_DELETE || e->command == COMMAND_RESOURCE_MOVE;
-        /* An offline may wait for a lost dependent. */
+        /* An offline call may be waiting for a dependent group on a lost node. */
         all |= c->level >= PROVED_STOPS_LEVEL &&
                (e->cause == CAUSE_ENDED || e->command == COMMAND_GROUP_UNDEPEND);
     }
     if (all || proofs)
-        schedule_finished_calls(c, all);
+        recheck_finished_calls(c, all);
     if (store->open != NULL && c->command == COMMAND_PULSE)
-        schedule_set_calls(c);
+        recheck_group_set_calls(c);
     while (store->noted != NULL) {
         struct outcome_record *o = store->noted;
 
@@ -401,5 +398,5 @@ void outcomes_decide_due(struct cluster *c, unsigned first)
         outcome_update(c, o);
     }
     if (proofs)
-        outcomes_update_proof_deadline(c);
+        update_stability_deadline(c);
 }

@@ -16,11 +16,11 @@
 #include "groupmgr/outcomes.h"
 #include "groupmgr/state/record.h"
 
-/* Follow the events of the present command from position `first` on, and decide what can be
- * decided. Call this after all groups are settled. */
-void outcomes_decide_due(struct cluster *c, unsigned first);
-/* Open the outcome of `cmd`, which was just applied and answered with `code`, if it is a call that
- * has one. Call this before outcomes_decide_due() for its events. */
-void outcome_open(struct cluster *c, const struct command *cmd, uint32_t code);
+/* Process the current command's events from position `first`, and decide the results of API calls
+ * where possible. Call this after all groups are settled. */
+void decide_ready_outcomes(struct cluster *c, unsigned first);
+/* Start tracking the result of `cmd`, just applied with the reply `code`, if this kind of API call
+ * has an outcome. Call this before decide_ready_outcomes() for the command's events. */
+void track_call_outcome(struct cluster *c, const struct command *cmd, uint32_t code);
 
 #endif

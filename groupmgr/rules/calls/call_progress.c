@@ -7,12 +7,12 @@
 #include "groupmgr/state/cluster_stop.h"
 #include "groupmgr/state/predicates.h"
 
-bool outcome_has_right_owner(const struct outcome *o)
+bool group_is_on_requested_node(const struct outcome *o)
 {
     return (o->target == 0 || o->owner == o->target) && o->owner != o->source;
 }
 
-bool outcome_awaits_group(const struct outcome *o, const struct group_record *g)
+bool call_waits_for_group(const struct outcome *o, const struct group_record *g)
 {
     if (!group_is_quiescent(g))
         return true;
@@ -22,16 +22,15 @@ bool outcome_awaits_group(const struct outcome *o, const struct group_record *g)
         const struct resource *r = g->group.resources[i];
 
         if ((r->restart_at_ms != 0 || (resource_record(r)->plan & PLAN_START) != 0) &&
-            outcome_depends_on(o, r))
+            call_depends_on_resource(o, r))
             return true;
     }
     return false;
 }
 
-/* Return whether the call `o` for a set must wait for this member. */
-static bool member_is_awaited(const struct outcome *o, const struct group_record *m)
+static bool call_waits_for_member(const struct outcome *o, const struct group_record *m)
 {
-    if (outcome_awaits_group(o, m))
+    if (call_waits_for_group(o, m))
         return true;
     if (!call_is_online(o))
         return call_is_offline(o) && group_has_unconfirmed_stop(m);
@@ -40,16 +39,15 @@ static bool member_is_awaited(const struct outcome *o, const struct group_record
     return member_start_is_awaited(m);
 }
 
-bool outcome_awaits_group_or_set(const struct outcome *o, const struct group_record *g)
+bool call_waits_for_group_or_set(const struct outcome *o, const struct group_record *g)
 {
     for (unsigned i = 0; i < g->group.member_count; i++)
-        if (member_is_awaited(o, group_record(g->group.members[i])))
+        if (call_waits_for_member(o, group_record(g->group.members[i])))
             return true;
-    return outcome_awaits_group(o, g);
+    return call_waits_for_group(o, g);
 }
 
-/* Return whether `o` is an online that has rightly not started `r`: cluster_stop.h,
- * unused_connections.h. */
+/* Return whether the online call `o` rightly left `r` Offline: see cluster_stop.h and unused.h. */
 static bool online_skips_resource(const struct outcome *o, const struct resource *r)
 {
     if (resource_is_unused(r))
@@ -58,7 +56,7 @@ static bool online_skips_resource(const struct outcome *o, const struct resource
            resource_is_left_offline(r);
 }
 
-bool outcome_set_is_as_requested(const struct outcome *o, const struct group *set)
+bool set_has_requested_state(const struct outcome *o, const struct group *set)
 {
     enum resource_state asked = call_is_offline(o) ? RESOURCE_OFFLINE : RESOURCE_ONLINE;
     unsigned reached = 0, restarted = 0;
@@ -70,8 +68,8 @@ bool outcome_set_is_as_requested(const struct outcome *o, const struct group *se
         for (unsigned k = 0; k < m->resource_count; k++) {
             const struct resource *r = m->resources[k];
 
-            all &= r->original->id > o->id || !outcome_depends_on(o, r) || r->state == asked ||
-                   online_skips_resource(o, r);
+            all &= r->original->id > o->id || !call_depends_on_resource(o, r) ||
+                   r->state == asked || online_skips_resource(o, r);
             touched |= r->operation >= o->id && m->spare == CAUSE_NONE;
         }
         reached += all;
@@ -97,14 +95,14 @@ static enum resource_state resource_state_at_moment(const struct resource *r,
     return r->state;
 }
 
-bool outcome_group_is_as_requested(const struct outcome *o, const struct group_record *g,
-                                   const struct group_moment *at)
+bool group_has_requested_state(const struct outcome *o, const struct group_record *g,
+                               const struct group_moment *at)
 {
     enum resource_state asked = call_is_offline(o) ? RESOURCE_OFFLINE : RESOURCE_ONLINE;
 
     if (group_is_set(&g->group))
-        return outcome_set_is_as_requested(o, &g->group);
-    if (!outcome_has_right_owner(o))
+        return set_has_requested_state(o, &g->group);
+    if (!group_is_on_requested_node(o))
         return false;
     if (at->state == (call_is_offline(o) ? GROUP_OFFLINE : GROUP_ONLINE))
         return true;
@@ -117,8 +115,8 @@ bool outcome_group_is_as_requested(const struct outcome *o, const struct group_r
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         const struct resource *r = g->group.resources[i];
 
-        /* A resource that was created after the call is not started by it. */
-        if (resource_definition(r)->id < o->id && outcome_depends_on(o, r) &&
+        /* An API call does not start a resource that was created after the call. */
+        if (resource_definition(r)->id < o->id && call_depends_on_resource(o, r) &&
             resource_state_at_moment(r, at) != asked && !online_skips_resource(o, r))
             return false;
     }

@@ -5,7 +5,7 @@
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/state/predicates.h"
 
-static bool is_or_depends_on(struct cluster *c, const struct resource *r, uint64_t id)
+static bool resource_is_or_depends_on(struct cluster *c, const struct resource *r, uint64_t id)
 {
     if (r->id == id || resource_definition(r)->id == id)
         return true;
@@ -13,7 +13,7 @@ static bool is_or_depends_on(struct cluster *c, const struct resource *r, uint64
         return false;
     resource_record(r)->visit = c->visit;
     for (unsigned i = 0; i < r->provider_count; i++)
-        if (is_or_depends_on(c, r->providers[i], id))
+        if (resource_is_or_depends_on(c, r->providers[i], id))
             return true;
     return false;
 }
@@ -23,10 +23,10 @@ bool outcome_affects_resource(const struct outcome *o, const struct resource *r)
     struct cluster *c = group_record(r->group)->cluster;
 
     c->visit++;
-    return o->resource == 0 || is_or_depends_on(c, r, o->resource);
+    return o->resource == 0 || resource_is_or_depends_on(c, r, o->resource);
 }
 
-bool outcome_depends_on(const struct outcome *o, const struct resource *r)
+bool call_depends_on_resource(const struct outcome *o, const struct resource *r)
 {
     if (o->resource == 0 || o->resource == r->id || o->resource == resource_definition(r)->id)
         return true;
@@ -84,24 +84,24 @@ bool resource_stops_for_call(const struct outcome_record *o, const struct resour
            outcome_affects_resource(&o->outcome, r);
 }
 
-struct outcome_record *outcome_next_for_group(const struct cluster *c, const struct group *g,
-                                              const struct outcome_record *after)
+struct outcome_record *next_open_call_for_group(const struct cluster *c, const struct group *g,
+                                                const struct outcome_record *after)
 {
     bool drains = after != NULL && is_drain(&after->outcome);
-    struct outcome_record *o = after != NULL ? after->next_of_group : outcomes_of_group(c, g->id);
+    struct outcome_record *o = after != NULL ? after->next_of_group : first_open_call_of(c, g->id);
 
     if (o == NULL && g->set != NULL && (after == NULL || after->outcome.group == g->id))
-        o = outcomes_of_group(c, g->set->id);
+        o = first_open_call_of(c, g->set->id);
     if (!drains && (o != NULL || (g->drained_from == 0 && g->spare != CAUSE_COPY_DRAINED)))
         return o;
     if (!drains)
-        o = outcomes_of_group(c, 0);
+        o = first_open_call_of(c, 0);
     while (o != NULL && !drain_has_moved(&o->outcome, g))
         o = o->next_of_group;
     return o;
 }
 
-static void begin_proof_period(struct cluster *c, struct outcome_record *o)
+static void begin_stability_wait(struct cluster *c, struct outcome_record *o)
 {
     bool moves = outcome_operation_kind(&o->outcome) == OPERATION_MOVE;
     uint64_t ms = moves ? OUTCOME_MOVE_PROOF_MS : OUTCOME_START_PROOF_MS;
@@ -110,10 +110,10 @@ static void begin_proof_period(struct cluster *c, struct outcome_record *o)
     o->proof_ms = now_ms < UINT64_MAX - ms ? now_ms + ms : UINT64_MAX;
 }
 
-/* COMPAT(level 3): return whether the owner of `r` runs 0.1.0, and would report
- * REPORT_CODE_UNPROVED if it knew that code. The names are those of that release, so they never
- * change. */
-static bool is_unproved_on_old_node(const struct resource *r)
+/* COMPAT(level 3): return whether the owner of `r` runs release 0.1.0, which cannot report
+ * REPORT_CODE_UNPROVED, and `r` has no readiness check. The names below are fixed by that
+ * release. */
+static bool old_node_cannot_confirm_readiness(const struct resource *r)
 {
     static const char *const readiness_properties[] = {
         "ReadyCommand", "ReadyTcp", "ReadyHttp", "ReadyNotify", "OneShot", "WaitUntilHealthy"};
@@ -136,16 +136,16 @@ static bool is_unproved_on_old_node(const struct resource *r)
 static void record_start_report(struct cluster *c, struct outcome_record *o,
                                 const struct resource *r, uint32_t code, const char *text)
 {
-    if (code == REPORT_CODE_UNPROVED || (code == 0 && is_unproved_on_old_node(r))) {
-        if (!call_is_offline(&o->outcome) && outcome_depends_on(&o->outcome, r))
-            begin_proof_period(c, o);
+    if (code == REPORT_CODE_UNPROVED || (code == 0 && old_node_cannot_confirm_readiness(r))) {
+        if (!call_is_offline(&o->outcome) && call_depends_on_resource(&o->outcome, r))
+            begin_stability_wait(c, o);
     } else if (code != 0) {
         outcome_record_fault(o, FAULT_STATE_LOST, r, r->group->owner, code, text);
     }
 }
 
-void outcomes_note_dependent(struct cluster *c, const struct resource_record *r,
-                             enum fault_kind kind, uint32_t code, const char *text)
+void record_dependent_stop_fault(struct cluster *c, const struct resource_record *r,
+                                 enum fault_kind kind, uint32_t code, const char *text)
 {
     const struct group *g = r->resource.group;
     struct group_search s = search_stopping_providers(group_record(g));
@@ -153,8 +153,8 @@ void outcomes_note_dependent(struct cluster *c, const struct resource_record *r,
     for (unsigned i = 1; i < s.found.count; i++) {
         const struct group *p = &s.found.groups[i]->group;
 
-        for (struct outcome_record *o = outcome_next_for_group(c, p, NULL); o != NULL;
-             o = outcome_next_for_group(c, p, o)) {
+        for (struct outcome_record *o = next_open_call_for_group(c, p, NULL); o != NULL;
+             o = next_open_call_for_group(c, p, o)) {
             if (o->phase != CALL_RUNS)
                 continue;
             outcome_schedule_check(c, o);
@@ -164,16 +164,16 @@ void outcomes_note_dependent(struct cluster *c, const struct resource_record *r,
     group_search_release(&s);
 }
 
-void outcomes_note_report(struct cluster *c, const struct resource_record *r,
-                          const struct report *report, const char *text)
+void apply_report_to_open_calls(struct cluster *c, const struct resource_record *r,
+                                const struct report *report, const char *text)
 {
     const struct resource *res = &r->resource;
 
     if (report->event != REPORT_ONLINE && (report->code != 0 || res->terminate))
-        outcomes_note_dependent(c, r, FAULT_STOP, report->code,
-                                report->code != 0 ? text : "it was terminated");
-    for (struct outcome_record *o = outcome_next_for_group(c, res->group, NULL); o != NULL;
-         o = outcome_next_for_group(c, res->group, o)) {
+        record_dependent_stop_fault(c, r, FAULT_STOP, report->code,
+                                    report->code != 0 ? text : "it was terminated");
+    for (struct outcome_record *o = next_open_call_for_group(c, res->group, NULL); o != NULL;
+         o = next_open_call_for_group(c, res->group, o)) {
         /* The cluster may start a group automatically while a client's call to start it is
          * queued. */
         if (o->phase == CALL_WAITS && !call_is_online(&o->outcome))
@@ -188,10 +188,10 @@ void outcomes_note_report(struct cluster *c, const struct resource_record *r,
     }
 }
 
-void outcomes_note_dropped_part(struct cluster *c, const struct group_record *member,
-                                enum cause cause)
+void record_member_left_set_call(struct cluster *c, const struct group_record *member,
+                                 enum cause cause)
 {
-    for (struct outcome_record *o = outcomes_of_group(c, member->group.set->id); o != NULL;
+    for (struct outcome_record *o = first_open_call_of(c, member->group.set->id); o != NULL;
          o = o->next_of_group) {
         if (o->outcome.id != member->group.operation.id || o->lost_part)
             continue;

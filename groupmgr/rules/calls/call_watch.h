@@ -1,21 +1,21 @@
-/* Finds the open calls that a change of a resource concerns, and keeps its fault for them. Also
- * declares what the files call_*.c share. call_outcome.h decides the calls. */
+/* Finds the undecided API calls that a resource's change affects, and records failures in them.
+ * Also declares what the files call_*.c share. call_outcome.h decides the calls. */
 #ifndef HOLDFAST_GROUPMGR_RULES_CALL_WATCH_H
 #define HOLDFAST_GROUPMGR_RULES_CALL_WATCH_H
 
 #include "groupmgr/state/outcome_store.h"
 
-/* Note a report that finishes the start or the stop of `r`, before it is applied. Events cannot
- * carry what the report's code says, since they are part of the state of the lower levels. */
-void outcomes_note_report(struct cluster *c, const struct resource_record *r,
-                          const struct report *report, const char *text);
-/* Note a fault in the stop of `r` for the calls that stop the providers of its group. */
-void outcomes_note_dependent(struct cluster *c, const struct resource_record *r,
-                             enum fault_kind kind, uint32_t code, const char *text);
-/* Abort the call for the set of `member`, once its operation has finished: the member's part is
- * about to be dropped because of `cause`. */
-void outcomes_note_dropped_part(struct cluster *c, const struct group_record *member,
-                                enum cause cause);
+/* Pass the owner's report of a finished start or stop of `r` to the API calls, before applying it.
+ * Events cannot carry the report's code, since that would change the state at lower levels. */
+void apply_report_to_open_calls(struct cluster *c, const struct resource_record *r,
+                                const struct report *report, const char *text);
+/* Record a failed stop of `r` in the API calls that are stopping the providers of its group. */
+void record_dependent_stop_fault(struct cluster *c, const struct resource_record *r,
+                                 enum fault_kind kind, uint32_t code, const char *text);
+/* Make the API call for the set of `member` end as aborted once its operation finishes: the
+ * member's share of the operation is about to be dropped because of `cause`. */
+void record_member_left_set_call(struct cluster *c, const struct group_record *member,
+                                 enum cause cause);
 
 /* ------------------------------------------- for call_*.c and stop_proof.c */
 
@@ -34,46 +34,45 @@ static inline bool is_drain(const struct outcome *o)
     return o->call == COMMAND_NODE_PAUSE;
 }
 
-/* Return whether `o` is a call for the whole group, for `r`, or for something that `r` depends on.
- */
+/* Return whether the API call `o` is for the whole group, for `r`, or for a provider of `r`. */
 bool outcome_affects_resource(const struct outcome *o, const struct resource *r);
-/* Return whether the result of `o` depends on the state of `r`. */
-bool outcome_depends_on(const struct outcome *o, const struct resource *r);
-/* Schedule a check of `o` before the command ends. */
+/* Return whether the result of the API call `o` depends on the state of resource `r`. */
+bool call_depends_on_resource(const struct outcome *o, const struct resource *r);
+/* Schedule a check of the API call `o` before the command ends. */
 void outcome_schedule_check(struct cluster *c, struct outcome_record *o);
-/* Record a fault of `r` in `o`, if it is more severe than the recorded one. */
+/* Record a failure of `r` in the API call `o`, if it is more severe than the recorded failure. */
 void outcome_record_fault(struct outcome_record *o, enum fault_kind kind, const struct resource *r,
                           uint32_t node, uint32_t code, const char *text);
-/* Return whether `r` stops on `node` because the call wants it to. Its group may have another owner
+/* Return whether `r` stops on `node` because of the API call `o`. The group may have another owner
  * by now, and a failover may have replaced the call's operation. */
 bool resource_stops_for_call(const struct outcome_record *o, const struct resource *r,
                              uint32_t node);
-/* Walk the open outcomes to which a change of `g` matters: those of `g` and of its set, then the
- * drain that has moved or stopped it. Start with NULL; NULL is the end. */
-struct outcome_record *outcome_next_for_group(const struct cluster *c, const struct group *g,
-                                              const struct outcome_record *after);
+/* Iterate over the undecided API calls that a change of `g` affects: calls for `g` and its set,
+ * then the drain that has moved or stopped `g`. Start with NULL; NULL is the end. */
+struct outcome_record *next_open_call_for_group(const struct cluster *c, const struct group *g,
+                                                const struct outcome_record *after);
 /* Return whether `o` is a drain of the node that `g` is or was drained from. An earlier call may
  * have begun that move. */
 bool drain_has_moved(const struct outcome *o, const struct group *g);
 
-/* Apply the event at `position` of the present command to the open outcomes that it concerns. */
+/* Apply the current command's event at `position` to the undecided API calls that it affects. */
 void outcomes_apply_event(struct cluster *c, unsigned position);
 
-/* Give `o` its result. A fault that nothing fixes comes before any other result, except that of a
- * lost owner. */
+/* Set the result of an API call. A final failure (FAULT_STOP or worse) overrides `result`, unless
+ * the group's owner was lost. */
 void outcome_decide(struct cluster *c, struct outcome_record *record, enum outcome_result result,
                     uint32_t code);
-/* COMPAT(level 4): a set has no operation, so its call is decided by its members alone. */
+/* COMPAT(level 4): a set has no operation, so only its members' states decide an API call. */
 void outcome_decide_for_set(struct cluster *c, struct outcome_record *o);
 
-/* Return whether the group's owner is the call's target, if it has one, and not its source. */
-bool outcome_has_right_owner(const struct outcome *o);
-/* Return whether the cluster is about to start or stop something of `g` that matters to `o`. */
-bool outcome_awaits_group(const struct outcome *o, const struct group_record *g);
-bool outcome_awaits_group_or_set(const struct outcome *o, const struct group_record *g);
-/* Return whether the set now, or the group at the point `at`, has the state that `o` requested. */
-bool outcome_set_is_as_requested(const struct outcome *o, const struct group *set);
-bool outcome_group_is_as_requested(const struct outcome *o, const struct group_record *g,
-                                   const struct group_moment *at);
+/* Return whether the group is on the API call's target node, if any, and has left the source. */
+bool group_is_on_requested_node(const struct outcome *o);
+/* Return whether a start or stop in `g` that affects the API call `o` is planned or running. */
+bool call_waits_for_group(const struct outcome *o, const struct group_record *g);
+bool call_waits_for_group_or_set(const struct outcome *o, const struct group_record *g);
+/* Return whether the set (now) or the group (at `at`) has the state that the API call requested. */
+bool set_has_requested_state(const struct outcome *o, const struct group *set);
+bool group_has_requested_state(const struct outcome *o, const struct group_record *g,
+                               const struct group_moment *at);
 
 #endif

@@ -9,18 +9,18 @@
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
 
-bool resource_inherits_stop(const struct resource_record *r)
+bool stop_uses_provider_instructions(const struct resource_record *r)
 {
     uint64_t call = group_record(r->resource.group)->inherited.call;
 
-    /* The owner may not have read the order yet, so a later plan must not change its instructions
-     * or flags. */
+    /* The owner may not have read the stop order yet, so keep its instructions and flags
+     * unchanged. */
     if (r->resource.state == RESOURCE_OFFLINE_PENDING && call != 0 && r->resource.stop_call == call)
         return true;
     return (r->plan & PLAN_STOP) != 0 && r->plan_cause == CAUSE_PROVIDER_STOPS;
 }
 
-/* Get what the stop of `r` passes on to dependents: a drain spares only the timers among them. */
+/* Return whether the stop of `r` respects its dependents' locks, apart from running timer jobs. */
 static bool call_heeds_locks(const struct resource_record *r)
 {
     const struct group_record *g = group_record(r->resource.group);
@@ -39,17 +39,17 @@ bool stop_heeds_locks(const struct resource_record *r)
            (r->plan_cause != CAUSE_REQUESTED_OFFLINE && drain_lets_job_finish(&r->resource));
 }
 
-static bool inherited_stop_is_in_use(const struct group_record *g)
+static bool stop_instructions_are_in_use(const struct group_record *g)
 {
     for (unsigned i = 0; i < g->group.resource_count; i++)
-        if (resource_inherits_stop(resource_record(g->group.resources[i])))
+        if (stop_uses_provider_instructions(resource_record(g->group.resources[i])))
             return true;
     return false;
 }
 
-void inherited_stop_drop_unused(struct cluster *c, struct group_record *g)
+void drop_unused_stop_instructions(struct cluster *c, struct group_record *g)
 {
-    if ((g->inherited.call == 0 && !g->inherited.heeds_locks) || inherited_stop_is_in_use(g))
+    if ((g->inherited.call == 0 && !g->inherited.heeds_locks) || stop_instructions_are_in_use(g))
         return;
     free(g->inherited.instructions);
     g->inherited = (struct inherited_stop){0};
@@ -59,12 +59,12 @@ void inherited_stop_drop_unused(struct cluster *c, struct group_record *g)
 /* The instructions and flags with which the providers of a group are to stop. */
 struct stop_terms {
     bool any, heed_locks;
-    bool has_kept_call; /* The call from which the group has its instructions is among them. */
+    bool has_kept_call; /* The group's current instructions are from a provider's call. */
     struct stop_instructions first;
 };
 
-static void stop_terms_add_provider(struct stop_terms *t, const struct group *provider,
-                                    uint64_t kept_call)
+static void collect_provider_instructions(struct stop_terms *t, const struct group *provider,
+                                          uint64_t kept_call)
 {
     for (unsigned i = 0; i < provider->resource_count; i++) {
         const struct resource *r = provider->resources[i];
@@ -81,20 +81,21 @@ static void stop_terms_add_provider(struct stop_terms *t, const struct group *pr
     }
 }
 
-void inherited_stop_update(struct cluster *c, struct group_record *g)
+void inherit_stop_instructions(struct cluster *c, struct group_record *g)
 {
     struct inherited_stop *heir = &g->inherited;
     struct stop_terms own = {0}, passed_on = {0};
 
     if (c->level < PROVED_STOPS_LEVEL)
         return;
-    inherited_stop_drop_unused(c, g);
+    drop_unused_stop_instructions(c, g);
     struct group_search s = search_stopping_providers(g);
     for (unsigned i = 1; i < s.found.count; i++)
-        stop_terms_add_provider(group_stops_for_provider(s.found.groups[i]) ? &passed_on : &own,
-                                &s.found.groups[i]->group, heir->call);
+        collect_provider_instructions(group_stops_for_provider(s.found.groups[i]) ? &passed_on
+                                                                                  : &own,
+                                      &s.found.groups[i]->group, heir->call);
     group_search_release(&s);
-    /* The instructions that an intermediate provider has inherited may be left over from a
+    /* Prefer directly requested stops: an intermediate provider may hold the stop instructions of a
      * cancelled call. */
     const struct stop_terms *t = own.any ? &own : &passed_on;
 

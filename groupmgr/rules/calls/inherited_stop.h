@@ -1,21 +1,22 @@
-/* Passes the instructions and the flag of a call on to the dependent groups that it stops.
+/* Passes an API call's stop instructions and its flag for locks on to the dependent groups that the
+ * call stops.
  *
- * A dependent keeps its own copy of them. Its stop goes on if the call is cancelled, and a guest
- * that was to be saved must not be turned off then. */
+ * Each dependent group keeps a copy. Its stop continues if the call is cancelled, and a VM that was
+ * to be saved must not be powered off then. */
 #ifndef HOLDFAST_GROUPMGR_RULES_INHERITED_STOP_H
 #define HOLDFAST_GROUPMGR_RULES_INHERITED_STOP_H
 
 #include "groupmgr/state/record.h"
 
-/* Let `g` inherit from the providers that wait for its stop. Call this before planning that stop,
- * and again before each resource begins it. Instructions that are in use are replaced only if their
- * call is over and another has given some. */
-void inherited_stop_update(struct cluster *c, struct group_record *g);
-/* Forget the inherited instructions of `g` if no stop uses them any more. */
-void inherited_stop_drop_unused(struct cluster *c, struct group_record *g);
-/* Return whether the planned or pending stop of `r` uses the instructions that its group has
- * inherited. */
-bool resource_inherits_stop(const struct resource_record *r);
+/* Copy stop instructions to `g` from the provider groups that wait for `g` to stop. Call this
+ * before planning the stop, and again before each resource begins to stop. Instructions in use are
+ * replaced only if their API call is over and another call has given new ones. */
+void inherit_stop_instructions(struct cluster *c, struct group_record *g);
+/* Free the stop instructions that `g` got from a provider group, if no stop uses them any more. */
+void drop_unused_stop_instructions(struct cluster *c, struct group_record *g);
+/* Return whether the planned or pending stop of `r` uses stop instructions from a provider
+ * group. */
+bool stop_uses_provider_instructions(const struct resource_record *r);
 /* Return whether a lock would have prevented the planned stop of `r`. */
 bool stop_heeds_locks(const struct resource_record *r);
 

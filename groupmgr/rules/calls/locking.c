@@ -83,7 +83,7 @@ const struct resource *group_locked_resource(const struct group_record *g, bool 
     return locked;
 }
 
-const struct resource *call_locked_resource(const struct group *g, bool stops, bool marked)
+const struct resource *find_lock_blocking_call(const struct group *g, bool stops, bool marked)
 {
     const struct cluster *c = group_record(g)->cluster;
     const struct resource *locked = NULL;
@@ -102,7 +102,7 @@ const struct resource *call_locked_resource(const struct group *g, bool stops, b
 
 uint32_t refuse_if_locked(const struct resource *locked, struct reply *reply)
 {
-    /* Released programs take the detail for the name of the resource. */
+    /* Released clients expect the error detail to be just the resource's name. */
     return locked != NULL ? refuse(reply, ERROR_CLUSTER_RESOURCE_LOCKED_STATUS, "%s", locked->name)
                           : 0;
 }
@@ -143,7 +143,7 @@ bool start_heeds_locks(const struct group_record *g)
         return false;
     if (op->queued && op->cause == CAUSE_REQUESTED_ONLINE)
         return (op->flags & GROUP_ONLINE_IGNORE_RESOURCE_STATUS) == 0;
-    /* A spare asks for capacity before it has an operation. */
+    /* A standby member of a set asks for capacity before it has an operation. */
     if (set == NULL || (op->kind != OPERATION_NONE && op->cause != CAUSE_COPY_NEEDED))
         return false;
     return set->operation.id == g->cluster->index || !set_has_lost_a_copy(set);

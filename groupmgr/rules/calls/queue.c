@@ -32,7 +32,7 @@ void queue_put(struct cluster *c, struct group_record *g, enum cause wait)
     INVARIANT(operation_runs(op) && wait != CAUSE_NONE);
     op->queued = true;
     op->wait = wait;
-    queue_link(c, g);
+    queue_add_group(c, g);
     group_note_operation(c, g, op, wait, 0);
     g->shown_operation = op->id;
     group_touch(c, g, wait);
@@ -53,7 +53,7 @@ void queue_promote(struct cluster *c, struct group_record *g)
     INVARIANT(g->group.operation.kind == OPERATION_NONE && g->group.next.queued);
     g->group.operation = g->group.next;
     memset(&g->group.next, 0, sizeof g->group.next);
-    queue_link(c, g);
+    queue_add_group(c, g);
     g->shown_operation = g->group.operation.id;
     digest_touch(c, &g->tracked);
 }
@@ -61,7 +61,7 @@ void queue_promote(struct cluster *c, struct group_record *g)
 void queue_set_aside(struct group_record *g)
 {
     INVARIANT(g->group.operation.queued && g->group.next.kind == OPERATION_NONE);
-    queue_unlink(g);
+    queue_remove_group(g);
     g->group.next = g->group.operation;
     g->group.next.wait = CAUSE_WAITS_FOR_PENDING;
     memset(&g->group.operation, 0, sizeof g->group.operation);
@@ -85,8 +85,8 @@ static bool queue_begin(struct cluster *c, struct group_record *g, const struct 
     const struct authorship *asked = g->group.asked;
     enum cause cause = waited.cause;
 
-    INVARIANT(!c->effort.cut_off && !group_has_pending(g));
-    queue_unlink(g);
+    INVARIANT(!c->effort.cut_off && !group_has_pending_resource(g));
+    queue_remove_group(g);
     memset(op, 0, sizeof *op);
     g->shown_operation = 0;
     if (d->host != g->owner) {
@@ -150,7 +150,7 @@ static uint32_t queue_target(struct cluster *c, struct group_record *g, struct d
     struct node_record *target = find_node(c, op->target);
     struct reply unread;
 
-    if (group_returns_in_place(c, g) && !election_prefers_another(c, g)) {
+    if (group_may_restart_on_paused_owner(c, g) && !another_node_has_higher_score(c, g)) {
         decision_for_host(c, g->owner, ret);
         return 0;
     }
@@ -208,7 +208,7 @@ static enum cause queue_judge(struct cluster *c, struct group_record *g, struct 
     uint32_t code;
 
     c->queue.tries++;
-    if (group_has_pending(g))
+    if (group_has_pending_resource(g))
         return CAUSE_WAITS_FOR_PENDING;
     if (op->kind != OPERATION_MOVE && group_awaited_provider(&g->group) != NULL)
         return CAUSE_WAITS_FOR_PROVIDER;
@@ -248,7 +248,7 @@ bool queue_try(struct cluster *c, struct group_record *g)
                     preempt_for_queued(c, g);
     queue_keep(c, g, wait);
     if (!preempts && queued_start_displaces(c, g) && !displacement_is_deferred(c, g))
-        displace_for(c, g, &(struct question){0});
+        preempt_conflicting_groups(c, g, &(struct question){0});
     return false;
 }
 
@@ -284,7 +284,7 @@ static struct turn *awake_sorted(struct cluster *c, unsigned *ret_count)
     unsigned count = 0;
 
     while (c->queue.restless != NULL) /* After this try they may be able to sleep. */
-        queue_note_group(c->queue.restless);
+        queue_on_group_changed(c->queue.restless);
     DL_FOREACH2(c->queue.changed, g, waiter.next)
     {
         turns[count++] = (struct turn){queue_rank_of(g), g};
@@ -314,14 +314,14 @@ void queue_run(struct cluster *c)
         return;
     c->queue_woken = false;
     c->queue_runs++;
-    walk = sleepers_walk(c);
+    walk = begin_blocked_group_pass(c);
     awake = awake_sorted(c, &count);
     for (unsigned i = 0; i <= count; i++) {
-        while ((g = sleepers_next(c, &walk, i < count ? &awake[i].rank : NULL)) != NULL)
+        while ((g = wake_next_unblocked_group(c, &walk, i < count ? &awake[i].rank : NULL)) != NULL)
             turn_take(c, g);
         if (i < count)
             turn_take(c, awake[i].group);
     }
     free(awake);
-    queue_sleep(c);
+    put_blocked_groups_to_sleep(c);
 }

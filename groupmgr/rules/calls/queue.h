@@ -22,7 +22,6 @@ enum cause queue_obstacle(struct cluster *c, struct group_record *g);
 /* Queue the operation that the caller has stored in group.next: it waits until the running one
  * finishes. */
 void queue_put_next(struct cluster *c, struct group_record *g);
-/* Make group.next the group's operation, because the running one has finished. */
 void queue_promote(struct cluster *c, struct group_record *g);
 /* Move the queued operation to group.next, to make way for one that is about to begin. */
 void queue_set_aside(struct group_record *g);

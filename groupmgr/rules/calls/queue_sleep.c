@@ -17,10 +17,9 @@
 
 /* ---------------------------------------------------------------- premises */
 
-/* Store the present placement inputs of a node in `p`. Returns whether they differ from the former
- * ones. */
-static bool node_inputs_refresh(const struct cluster *c, const struct node_record *n,
-                                struct node_inputs *p)
+/* Store the current placement inputs of a node in `p`. Returns whether they have changed. */
+static bool refresh_node_placement_inputs(const struct cluster *c, const struct node_record *n,
+                                          struct node_inputs *p)
 {
     struct node_inputs was = *p;
 
@@ -35,7 +34,7 @@ static bool node_inputs_refresh(const struct cluster *c, const struct node_recor
            p->holds_groups != was.holds_groups;
 }
 
-static bool queue_inputs_refresh(const struct cluster *c, struct queue_inputs *p)
+static bool refresh_queue_placement_inputs(const struct cluster *c, struct queue_inputs *p)
 {
     const struct settings *s = &c->settings;
     bool differ = p->level != c->level || p->node_count != c->node_count ||
@@ -49,7 +48,7 @@ static bool queue_inputs_refresh(const struct cluster *c, struct queue_inputs *p
     p->never_preempt_priority = s->never_preempt_priority;
     p->preemptor_priority = s->preemptor_priority;
     for (unsigned i = 0; i < c->node_count; i++)
-        differ |= node_inputs_refresh(c, c->nodes[i], &p->nodes[i]);
+        differ |= refresh_node_placement_inputs(c, c->nodes[i], &p->nodes[i]);
     return differ;
 }
 
@@ -57,21 +56,20 @@ static bool queue_inputs_refresh(const struct cluster *c, struct queue_inputs *p
 
 enum { CACHED_QUANTITIES = 4 };
 
-/* The cluster and its changes, cached for the checks of many sleepers. Valid until something
- * changes. */
+/* Cached capacity data for checking many blocked groups. Valid until the cluster changes. */
 struct capacity_scan {
     const struct cluster *c;
     const struct node_record *by_slot[NODES_MAX];
     uint64_t giving_way;    /* Nodes on which groups are being preempted. */
     uint32_t lowest_victim; /* victims_lowest_priority() */
     uint64_t changed;       /* Nodes to check. */
-    /* For each bit of class_bits(), the nodes on which such a class has changed. */
+    /* Per bit of affinity_class_mask(): the nodes where such an anti-affinity class changed. */
     uint64_t changed_by_class[64];
-    /* The most capacity on any changed node, for the first few quantities that were asked for. */
+    /* The largest free capacity on any changed node, for the first few quantities queried. */
     struct need max_free[CACHED_QUANTITIES];
 };
 
-static void scan_begin(const struct cluster *c, struct capacity_scan *ret)
+static void capacity_scan_begin(const struct cluster *c, struct capacity_scan *ret)
 {
     *ret = (struct capacity_scan){.c = c, .lowest_victim = victims_lowest_priority(c)};
     for (unsigned i = 0; i < c->node_count; i++) {
@@ -82,7 +80,8 @@ static void scan_begin(const struct cluster *c, struct capacity_scan *ret)
     }
 }
 
-static void scan_add_changes(struct capacity_scan *v, const struct capacity_changes *changes)
+static void capacity_scan_add_changes(struct capacity_scan *v,
+                                      const struct capacity_changes *changes)
 {
     for (unsigned i = 0; i < v->c->node_count; i++) {
         const struct node_record *n = v->c->nodes[i];
@@ -93,34 +92,33 @@ static void scan_add_changes(struct capacity_scan *v, const struct capacity_chan
     }
 }
 
-static void scan_add_all_nodes(struct capacity_scan *v)
+static void capacity_scan_add_all_nodes(struct capacity_scan *v)
 {
     for (unsigned i = 0; i < v->c->node_count; i++)
         v->changed |= node_bit(v->c->nodes[i]);
     memset(v->changed_by_class, 0xff, sizeof v->changed_by_class);
 }
 
-/* Get the node of the lowest bit. `nodes &= nodes - 1` then takes it out of the set. */
 static const struct node_record *first_node_in_mask(const struct capacity_scan *v, uint64_t nodes)
 {
     return v->by_slot[__builtin_ctzll(nodes)];
 }
 
-static const struct need *sleeper_needs(const struct sleeper *s)
+static const struct need *queued_group_needs(const struct sleeper *s)
 {
     return s->need_count <= sizeof s->few_needs / sizeof s->few_needs[0] ? s->few_needs
                                                                          : s->group->needs;
 }
 
-static bool sleeper_meets_rival(const struct sleeper *s, const struct node_record *n)
+static bool anti_affinity_excludes_node(const struct sleeper *s, const struct node_record *n)
 {
     if (s->class != NULL)
         return s->class->counts[n->slot] > 0;
     return class_list_count_others(&s->group->apart, s->group, n) > 0;
 }
 
-/* Return whether `g` has a rival on `n` that is not being preempted already. */
-static bool has_unpreempted_rival(const struct group_record *g, const struct node_record *n)
+/* Return whether anti-affinity puts `g` in conflict with a group on `n` that is not preempted. */
+static bool node_has_unpreempted_conflict(const struct group_record *g, const struct node_record *n)
 {
     for (unsigned i = 0; i < n->group_count; i++) {
         const struct group_record *other = n->groups[i];
@@ -131,16 +129,16 @@ static bool has_unpreempted_rival(const struct group_record *g, const struct nod
     return false;
 }
 
-static bool sleeper_outranks_rivals(const struct sleeper *s, const struct node_record *n)
+static bool group_outranks_conflicting_groups(const struct sleeper *s, const struct node_record *n)
 {
     if (s->class != NULL && s->class->tops[n->slot] > s->displacement_priority_limit)
         return false;
     return s->displacement_priority_limit > 0 &&
            class_list_top_priority(&s->group->apart, n) < s->displacement_priority_limit &&
-           has_unpreempted_rival(s->group, n);
+           node_has_unpreempted_conflict(s->group, n);
 }
 
-/* Get an amount of `quantity` that no changed node has more capacity for. */
+/* Get an upper bound on the free amount of `quantity` on any changed node. */
 static uint64_t scan_max_free_capacity(struct capacity_scan *v, struct quantity *quantity)
 {
     for (struct need *cached = v->max_free; cached < v->max_free + CACHED_QUANTITIES; cached++) {
@@ -158,11 +156,11 @@ static uint64_t scan_max_free_capacity(struct capacity_scan *v, struct quantity 
     return UINT64_MAX;
 }
 
-/* Get those of the changed `nodes` on which the sleeper's needs fit. */
+/* Get the subset of the changed `nodes` that have enough free capacity for the queued group. */
 static uint64_t nodes_with_capacity(struct capacity_scan *v, const struct sleeper *s,
                                     uint64_t nodes)
 {
-    const struct need *needs = sleeper_needs(s);
+    const struct need *needs = queued_group_needs(s);
     uint64_t fit = 0;
 
     for (unsigned i = 0; i < s->need_count; i++)
@@ -174,8 +172,8 @@ static uint64_t nodes_with_capacity(struct capacity_scan *v, const struct sleepe
     return fit;
 }
 
-/* Find out again which of the changed nodes have no capacity for the group, or keep it away. */
-static void sleeper_update(struct capacity_scan *v, struct sleeper *s)
+/* Recompute which changed nodes exclude the queued group by capacity or anti-affinity. */
+static void refresh_excluded_nodes(struct capacity_scan *v, struct sleeper *s)
 {
     uint64_t changed = s->able & v->changed, recount = 0;
 
@@ -185,14 +183,14 @@ static void sleeper_update(struct capacity_scan *v, struct sleeper *s)
         recount |= v->changed_by_class[__builtin_ctzll(bits)] & changed;
     s->apart &= ~recount;
     for (; recount != 0; recount &= recount - 1)
-        if (sleeper_meets_rival(s, first_node_in_mask(v, recount)))
+        if (anti_affinity_excludes_node(s, first_node_in_mask(v, recount)))
             s->apart |= node_bit(first_node_in_mask(v, recount));
 }
 
-/* The result of a try, as far as capacity and anti-affinity decide it, apart from preemption. */
+/* Whether a queued group could be placed, by capacity and anti-affinity, without preemption. */
 enum prospect { PROSPECT_NO_NODE, PROSPECT_NO_CAPACITY, PROSPECT_FITS };
 
-static enum prospect sleeper_prospect(const struct sleeper *s)
+static enum prospect predict_placement_result(const struct sleeper *s)
 {
     uint64_t allowed = s->ignores_affinity ? s->able : s->able & ~s->apart;
 
@@ -201,20 +199,19 @@ static enum prospect sleeper_prospect(const struct sleeper *s)
     return (allowed & ~s->full) != 0 ? PROSPECT_FITS : PROSPECT_NO_CAPACITY;
 }
 
-/* Return whether one of `nodes` would have capacity if the possible victims below `priority`
- * went. */
+/* Return whether preempting the groups below `priority` frees enough capacity on one of `nodes`. */
 static bool preemption_frees_enough(const struct capacity_scan *v, const struct sleeper *s,
                                     uint64_t nodes, uint32_t priority)
 {
     for (; nodes != 0; nodes &= nodes - 1)
-        if (preemption_suffices(sleeper_needs(s), s->need_count, first_node_in_mask(v, nodes),
+        if (preemption_suffices(queued_group_needs(s), s->need_count, first_node_in_mask(v, nodes),
                                 priority))
             return true;
     return false;
 }
 
-/* Return whether preempt_for_queued() may do something for the sleeper. */
-static bool sleeper_may_preempt(const struct capacity_scan *v, struct sleeper *s)
+/* Return whether preempt_for_queued() may act for this blocked group. */
+static bool queued_group_may_preempt(const struct capacity_scan *v, struct sleeper *s)
 {
     uint64_t nodes = s->preempts_on & ~s->apart, emptying = nodes & v->giving_way;
 
@@ -222,9 +219,9 @@ static bool sleeper_may_preempt(const struct capacity_scan *v, struct sleeper *s
         if (v->c->promised.count >= QUEUED_PROMISES_MAX)
             return false;
         if (preemption_frees_enough(v, s, emptying & v->c->promising, 0))
-            return true; /* The group may be promised that capacity. */
+            return true; /* Capacity being freed may be promised to this group. */
         if (preemption_frees_enough(v, s, emptying & ~v->c->promising, 0))
-            return false; /* The group waits for that capacity. */
+            return false; /* The group waits for capacity that is being freed. */
         if (preemption_frees_enough(v, s, nodes & s->unchecked, s->preempts_below))
             return true;
     }
@@ -232,14 +229,14 @@ static bool sleeper_may_preempt(const struct capacity_scan *v, struct sleeper *s
     return false;
 }
 
-/* Return whether a try may preempt or displace groups. This follows displacement_is_deferred(). */
-static bool sleeper_may_stop_others(const struct capacity_scan *v, struct sleeper *s)
+/* Return whether a retry of the queued group may preempt others, as displacement_is_deferred(). */
+static bool queued_group_may_stop_others(const struct capacity_scan *v, struct sleeper *s)
 {
     uint64_t rivals = s->displacement_priority_limit > 0 ? s->apart & s->unchecked : 0;
 
-    if (sleeper_may_preempt(v, s))
+    if (queued_group_may_preempt(v, s))
         return true;
-    if (rivals == 0 || s->unchecked != 0) /* In the latter case preemption is deferred, too. */
+    if (rivals == 0 || s->unchecked != 0) /* Unchecked nodes mean that preemption is deferred. */
         return false;
     if (s->preempts_below > 0 &&
         (v->c->promised.count >= QUEUED_PROMISES_MAX ||
@@ -248,13 +245,13 @@ static bool sleeper_may_stop_others(const struct capacity_scan *v, struct sleepe
         return false;
     }
     for (; rivals != 0; rivals &= rivals - 1)
-        if (sleeper_outranks_rivals(s, first_node_in_mask(v, rivals)))
+        if (group_outranks_conflicting_groups(s, first_node_in_mask(v, rivals)))
             return true;
     return false;
 }
 
-/* Get the nodes that only capacity or anti-affinity can keep from taking the queued operation of
- * `g`. */
+/* Get the nodes that could take the queued operation of `g`, ignoring capacity and
+ * anti-affinity. */
 static uint64_t eligible_nodes_for_queued(const struct cluster *c, const struct group_record *g)
 {
     const struct operation *op = &g->group.operation;
@@ -268,9 +265,9 @@ static uint64_t eligible_nodes_for_queued(const struct cluster *c, const struct 
     return placement_able_nodes(c, g, &q);
 }
 
-/* Describe `g` as a sleeper. Returns false if it must stay awake. */
-static bool sleeper_from_group(struct cluster *c, struct capacity_scan *v, struct group_record *g,
-                               struct sleeper *s)
+/* Summarize in `s` what blocks the queued group `g`. False if every pass must retry `g`. */
+static bool summarize_blocked_group(struct cluster *c, struct capacity_scan *v,
+                                    struct group_record *g, struct sleeper *s)
 {
     const struct operation *op = &g->group.operation;
 
@@ -281,104 +278,106 @@ static bool sleeper_from_group(struct cluster *c, struct capacity_scan *v, struc
         return false;
     if (op->wait == CAUSE_WAITS_FOR_PENDING || op->wait == CAUSE_WAITS_FOR_PROVIDER)
         return true;
-    if (group_has_dependency_links(g)) /* Its placement depends on other groups. */
+    if (group_has_dependency_links(g)) /* Other groups affect this group's placement. */
         return false;
     s->able = eligible_nodes_for_queued(c, g);
     if (s->able == 0)
         return true;
-    /* These cases are rare and brief, and a sleeper cannot describe them. Whether a group that is
-     * neither desired online nor running needs capacity depends on the command:
+    /* Keep the group awake in these rare, brief cases, which struct sleeper cannot express. Whether
+     * a group that is neither desired online nor running needs capacity depends on the command:
      * group_will_run(). */
     if ((!group_is_wanted(g) && !group_runs(g)) || g->share.toward != NULL ||
         (g->share.at != NULL && (s->able & node_bit(g->share.at)) != 0) ||
         (op->target != 0 && op->kind != OPERATION_MOVE))
         return false;
     s->need_count = g->need_count;
-    for (unsigned i = 0; sleeper_needs(s) == s->few_needs && i < g->need_count; i++)
+    for (unsigned i = 0; queued_group_needs(s) == s->few_needs && i < g->need_count; i++)
         s->few_needs[i] = g->needs[i];
     s->class = g->apart.count == 1 ? g->apart.items[0] : NULL;
     s->ignores_affinity = operation_ignores_affinity(op);
-    s->classes = c->settings.enforced_anti_affinity != 0 ? class_bits(&g->apart) : 0;
+    s->classes = c->settings.enforced_anti_affinity != 0 ? affinity_class_mask(&g->apart) : 0;
     if (op->wait == CAUSE_WAITS_FOR_CAPACITY && op->kind != OPERATION_MOVE) {
         s->preempts_below = preempts_below(c, g);
         s->preempts_on = placement_able_nodes(c, g, &(struct question){0});
     }
     s->displacement_priority_limit =
         queued_start_displaces(c, g) ? displacement_priority_limit(c, g) : 0;
-    sleeper_update(v, s);
-    return !sleeper_may_stop_others(v, s);
+    refresh_excluded_nodes(v, s);
+    return !queued_group_may_stop_others(v, s);
 }
 
 /* ------------------------------------------------------------ all sleepers */
 
-struct sleeper_walk sleepers_walk(struct cluster *c)
+struct sleeper_walk begin_blocked_group_pass(struct cluster *c)
 {
     struct queue *q = &c->queue;
     struct sleeper_walk w = {0};
 
-    victims_renew(c);
-    if (queue_inputs_refresh(c, &q->inputs)) {
+    update_preemption_candidates(c);
+    if (refresh_queue_placement_inputs(c, &q->inputs)) {
         for (unsigned i = 0; i < q->sleeper_count; i++)
             if (q->sleepers[i].group != NULL)
-                queue_note_group(q->sleepers[i].group);
+                queue_on_group_changed(q->sleepers[i].group);
     }
     w.changes = q->changes;
     if (w.changes.nodes != 0)
-        w.seen_at = q->partly_seen ? sleepers_position(q, &q->seen_from) : q->sleeper_count;
+        w.seen_at = q->partly_seen ? sleeping_group_position(q, &q->seen_from) : q->sleeper_count;
     q->changes = (struct capacity_changes){0};
     return w;
 }
 
-/* Check the sleepers before the position `end`, and stop after one that has to wake. */
-static struct group_record *sleepers_check(struct cluster *c, struct sleeper_walk *w, unsigned end)
+/* Check the blocked groups before position `end`, and return the first that must be retried. */
+static struct group_record *find_group_to_wake(struct cluster *c, struct sleeper_walk *w,
+                                               unsigned end)
 {
     struct queue *q = &c->queue;
     struct capacity_scan v;
 
-    scan_begin(c, &v);
-    scan_add_changes(&v, &w->changes);
-    scan_add_changes(&v, &q->changes);
+    capacity_scan_begin(c, &v);
+    capacity_scan_add_changes(&v, &w->changes);
+    capacity_scan_add_changes(&v, &q->changes);
     while (w->at < end) {
         struct sleeper *s = &q->sleepers[w->at++];
 
         if (s->group == NULL)
             continue;
         q->checks++;
-        enum prospect was = sleeper_prospect(s);
-        sleeper_update(&v, s);
-        if (sleeper_prospect(s) != was || sleeper_may_stop_others(&v, s))
+        enum prospect was = predict_placement_result(s);
+        refresh_excluded_nodes(&v, s);
+        if (predict_placement_result(s) != was || queued_group_may_stop_others(&v, s))
             return s->group;
     }
     return NULL;
 }
 
-struct group_record *sleepers_next(struct cluster *c, struct sleeper_walk *w,
-                                   const struct queue_rank *until)
+struct group_record *wake_next_unblocked_group(struct cluster *c, struct sleeper_walk *w,
+                                               const struct queue_rank *until)
 {
     struct queue *q = &c->queue;
-    unsigned end = until != NULL ? sleepers_position(q, until) : q->sleeper_count, unseen_end = end;
+    unsigned end = until != NULL ? sleeping_group_position(q, until) : q->sleeper_count,
+             unseen_end = end;
     struct group_record *g = NULL;
 
-    victims_renew(c);
+    update_preemption_candidates(c);
     if (q->changes.nodes == 0) {
         unseen_end = w->seen_at < end ? w->seen_at : end;
     } else if (!q->partly_seen && w->at < q->sleeper_count) {
-        /* The rest of this walk sees the changes that were made during it. They stay recorded for
-         * the sleepers that it has passed, which are few, since capacity goes to the first that
-         * fit. */
+        /* The rest of this pass sees the capacity changes made during the pass. The changes stay
+         * recorded for the groups already passed, which are few, since capacity goes to the first
+         * groups that fit. */
         q->partly_seen = true;
         q->seen_from = q->sleepers[w->at].rank;
     }
     if (w->at < unseen_end && q->asleep > 0)
-        g = sleepers_check(c, w, unseen_end);
+        g = find_group_to_wake(c, w, unseen_end);
     if (g != NULL)
-        queue_note_group(g);
+        queue_on_group_changed(g);
     else
         w->at = end;
     return g;
 }
 
-void queue_sleep(struct cluster *c)
+void put_blocked_groups_to_sleep(struct cluster *c)
 {
     struct queue *q = &c->queue;
     struct group_record *g, *next;
@@ -388,41 +387,41 @@ void queue_sleep(struct cluster *c)
 
     if (q->changed == NULL)
         return;
-    victims_renew(c);
-    scan_begin(c, &v);
-    scan_add_all_nodes(&v);
+    update_preemption_candidates(c);
+    capacity_scan_begin(c, &v);
+    capacity_scan_add_all_nodes(&v);
     DL_COUNT2(q->changed, g, count, waiter.next);
     fresh = xcalloc(count, sizeof *fresh);
     count = 0;
     DL_FOREACH_SAFE2(q->changed, g, next, waiter.next)
     {
-        if (sleeper_from_group(c, &v, g, &fresh[count]))
+        if (summarize_blocked_group(c, &v, g, &fresh[count]))
             count++;
         else
-            waiter_stay_awake(c, g);
+            keep_queued_group_awake(c, g);
     }
-    sleepers_add(c, fresh, count);
+    put_queued_groups_to_sleep(c, fresh, count);
     free(fresh);
 }
 
-void queue_update_sleepers(struct cluster *c)
+void recheck_sleeping_groups(struct cluster *c)
 {
     struct sleeper_walk w;
 
-    victims_renew(c);
+    update_preemption_candidates(c);
     if (c->queue.count == 0)
         return;
-    w = sleepers_walk(c);
-    while (sleepers_next(c, &w, NULL) != NULL)
+    w = begin_blocked_group_pass(c);
+    while (wake_next_unblocked_group(c, &w, NULL) != NULL)
         continue;
-    queue_sleep(c);
+    put_blocked_groups_to_sleep(c);
 }
 
 /* ----------------------------------------------------------------- recount */
 
-const char *queue_sleep_fault(const struct cluster *c)
+const char *verify_sleeping_groups(const struct cluster *c)
 {
-    /* The queries change only the cost counters. */
+    /* Casting const away is safe: the queries change only the cost counters. */
     struct cluster *asked = (struct cluster *)(uintptr_t)c;
 
     for (unsigned i = 0; i < c->queue.sleeper_count; i++) {
@@ -433,8 +432,8 @@ const char *queue_sleep_fault(const struct cluster *c)
         const struct operation *op = &g->group.operation;
         MUST(queue_obstacle(asked, g) == op->wait);
         const struct node_record *n =
-            queued_start_displaces(c, g) ? displacement_node(c, g, &(struct question){0}) : NULL;
-        MUST(n == NULL || !has_unpreempted_rival(g, n) || displacement_is_deferred(c, g));
+            queued_start_displaces(c, g) ? node_to_preempt_on(c, g, &(struct question){0}) : NULL;
+        MUST(n == NULL || !node_has_unpreempted_conflict(g, n) || displacement_is_deferred(c, g));
         MUST(op->wait != CAUSE_WAITS_FOR_CAPACITY || op->kind == OPERATION_MOVE ||
              !preemption_is_due(c, g));
     }

@@ -11,32 +11,33 @@
  * Invariant: a try of a sleeping group changes nothing, unless the inputs differ or a change of the
  * accounts is noted that it has not been checked against. So results never depend on which groups
  * sleep, and they must not: after a restore from a snapshot all are awake. A new rule of placement
- * that reads anything else must be added here; queue_sleep_fault() finds the omission. */
+ * that reads anything else must be added here; verify_sleeping_groups() finds the omission. */
 #ifndef HOLDFAST_GROUPMGR_RULES_QUEUE_SLEEP_H
 #define HOLDFAST_GROUPMGR_RULES_QUEUE_SLEEP_H
 
 #include "groupmgr/state/record.h"
 
-/* One pass over the sleepers, in the order of the queue. */
+/* Iterator over the blocked (sleeping) queued groups, in queue order. */
 struct sleeper_walk {
     unsigned at;
     struct capacity_changes changes; /* From before the walk. */
-    unsigned seen_at;            /* The sleepers from here on have seen `changes` already. */
+    unsigned seen_at; /* Groups from this position on were already checked against `changes`. */
 };
 
-/* Begin a walk; this may wake all groups. The caller must take the walk to its end. */
-struct sleeper_walk sleepers_walk(struct cluster *c);
-/* Wake and return the next sleeper for which a try may change something. Returns NULL if there is
- * none before `until`, or none at all if `until` is NULL. */
-struct group_record *sleepers_next(struct cluster *c, struct sleeper_walk *w,
-                                   const struct queue_rank *until);
-/* After a walk: put the changed groups to sleep for which a try would change nothing. */
-void queue_sleep(struct cluster *c);
-/* At the end of each command: check the sleepers against its changes, and call queue_sleep().
- * Otherwise the next command that runs the queue would pay for these changes. */
-void queue_update_sleepers(struct cluster *c);
+/* Begin a pass over the blocked queued groups; may wake all. The caller must finish the pass. */
+struct sleeper_walk begin_blocked_group_pass(struct cluster *c);
+/* Wake and return the next blocked group whose queued operation may now make progress. Returns NULL
+ * if there is none before the rank `until` (NULL: in the whole queue). */
+struct group_record *wake_next_unblocked_group(struct cluster *c, struct sleeper_walk *w,
+                                               const struct queue_rank *until);
+/* After a pass over the queue, put the changed groups that are still blocked back to sleep. */
+void put_blocked_groups_to_sleep(struct cluster *c);
+/* After each command: check the blocked queued groups against its changes, and call
+ * put_blocked_groups_to_sleep(). Otherwise the next command that runs the queue would pay for
+ * that. */
+void recheck_sleeping_groups(struct cluster *c);
 
-/* Between commands: returns what is wrong with a sleeper, NULL if nothing is. */
-const char *queue_sleep_fault(const struct cluster *c);
+/* Between commands, verify that each sleeping group is really blocked: a violation, or NULL. */
+const char *verify_sleeping_groups(const struct cluster *c);
 
 #endif

@@ -9,8 +9,8 @@
 
 /* ----------------------------------------------------------- instructions */
 
-/* Return whether `given` may hold an instruction for `r`. An instruction has the name of a type or
- * its alias. The state does not know aliases, so every name that is no type's counts. */
+/* Return whether `given` may hold a stop instruction for `r`. Instructions are keyed by a resource
+ * type or its alias. The state does not know aliases, so every unknown name counts as a match. */
 static bool instructions_may_apply_to(const struct instructions *given, const struct resource *r)
 {
     const struct node *owner = &group_record(r->group)->owner->node;
@@ -26,7 +26,7 @@ static bool instructions_may_apply_to(const struct instructions *given, const st
     return is_meant;
 }
 
-/* Get the instructions of `o`; none once its operation has finished. */
+/* Get the stop instructions of the API call `o`; empty once its operation has finished. */
 static struct instructions instructions_of_call(const struct cluster *c, const struct outcome *o)
 {
     const struct group_record *g = find_group(c, o->group);
@@ -54,15 +54,14 @@ static void record_missed_instructions(struct outcome_record *o, const struct re
     outcome_record_fault(o, FAULT_STOP, r, r->group->owner, faults[miss].code, faults[miss].text);
 }
 
-/* Return whether `r` belongs to the group or set that the call names, and not to a dependent. */
 static bool resource_is_in_called_group(const struct outcome *o, const struct resource *r)
 {
     return r->group->id == o->group || group_definition(r->group)->id == o->group;
 }
 
-/* Return whether the planned stop of `r` is one for which `o` has given instructions. */
-static bool expects_instructions(const struct cluster *c, const struct outcome_record *o,
-                                 const struct resource *r)
+/* Return whether the API call `o` has given instructions for the planned stop of `r`. */
+static bool stop_needs_call_instructions(const struct cluster *c, const struct outcome_record *o,
+                                         const struct resource *r)
 {
     const struct outcome *call = &o->outcome;
     struct instructions given = instructions_of_call(c, call);
@@ -70,7 +69,7 @@ static bool expects_instructions(const struct cluster *c, const struct outcome_r
 
     if (given.len == 0 || o->forced || (call_is_online(call) && !operation_is_leaving(g)))
         return false;
-    /* A run that the call has started itself may stop again, because of a failure. */
+    /* A resource that the API call itself started may stop again, because of a failure. */
     if (resource_is_in_called_group(call, r) &&
         (!outcome_affects_resource(call, r) ||
          (r->operation > call->id && !call_is_offline(call) && !operation_is_leaving(g))))
@@ -83,21 +82,22 @@ static bool expects_instructions(const struct cluster *c, const struct outcome_r
 static void fail_calls_on_missed_stop(struct cluster *c, const struct group *g,
                                       const struct resource *r, enum miss miss)
 {
-    for (struct outcome_record *o = outcome_next_for_group(c, g, NULL); o != NULL;
-         o = outcome_next_for_group(c, g, o)) {
+    for (struct outcome_record *o = next_open_call_for_group(c, g, NULL); o != NULL;
+         o = next_open_call_for_group(c, g, o)) {
         bool has_begun = miss == MISS_OTHER_STOP || r->state == RESOURCE_OFFLINE_PENDING;
 
-        /* The loss of its own node aborts a call. */
+        /* Skip a call whose group's own node is lost: that call is aborted anyway. */
         if (miss == MISS_NODE_LOST ? g == r->group : has_begun && r->stop_call == o->outcome.id)
             continue;
-        if (!expects_instructions(c, o, r))
+        if (!stop_needs_call_instructions(c, o, r))
             continue;
         outcome_schedule_check(c, o);
         record_missed_instructions(o, r, miss);
     }
 }
 
-void outcomes_note_missed_stop(struct cluster *c, const struct resource_record *r, enum miss miss)
+void fail_calls_missing_instructions(struct cluster *c, const struct resource_record *r,
+                                     enum miss miss)
 {
     if (c->level < PROVED_STOPS_LEVEL || c->outcomes->instructed_count == 0)
         return;
@@ -108,11 +108,11 @@ void outcomes_note_missed_stop(struct cluster *c, const struct resource_record *
     group_search_release(&s);
 }
 
-void outcome_check_begun_stops(struct cluster *c, struct outcome_record *o)
+void fail_call_if_already_stopping(struct cluster *c, struct outcome_record *o)
 {
     if (c->level < PROVED_STOPS_LEVEL || !o->instructed)
         return;
-    struct group_search s = search_unserved_dependents(find_group(c, o->outcome.group));
+    struct group_search s = list_dependents_without_provider(find_group(c, o->outcome.group));
 
     for (unsigned i = 0; i < s.found.count; i++) {
         const struct group *g = &s.found.groups[i]->group;
@@ -121,7 +121,7 @@ void outcome_check_begun_stops(struct cluster *c, struct outcome_record *o)
             const struct resource *r = g->resources[k];
 
             if (r->state == RESOURCE_OFFLINE_PENDING && r->stop_call != o->outcome.id &&
-                expects_instructions(c, o, r))
+                stop_needs_call_instructions(c, o, r))
                 record_missed_instructions(o, r, MISS_OTHER_STOP);
         }
     }
@@ -131,18 +131,18 @@ void outcome_check_begun_stops(struct cluster *c, struct outcome_record *o)
 /* ------------------------------------------------------------- lost nodes */
 
 /* Find a resource of `g` that is shown as Offline only because its node was lost, and that may
- * still run there. In a dependent group, only the resources count that `given` is meant for, unless
- * it is NULL. */
-static const struct resource *find_unconfirmed_in_group(const struct outcome *o,
-                                                        const struct group_record *g,
-                                                        const struct instructions *given)
+ * still run there. In a dependent group, only resources with stop instructions in `given` count
+ * (NULL: all). */
+static const struct resource *find_unconfirmed_stop_in_group(const struct outcome *o,
+                                                             const struct group_record *g,
+                                                             const struct instructions *given)
 {
     for (unsigned i = 0; i < g->group.resource_count && group_may_still_run(g); i++) {
         const struct resource *r = g->group.resources[i];
         bool counts = resource_is_in_called_group(o, r)
-                          ? outcome_depends_on(o, r)
+                          ? call_depends_on_resource(o, r)
                           : given == NULL || instructions_may_apply_to(given, r);
-        /* COMPAT(level 4): a resource counts although it was lost with an earlier incarnation. */
+        /* COMPAT(level 4): a resource counts even if an earlier node failure lost it. */
         bool was_lost =
             g->cluster->level < UNCONFIRMED_LEVEL && r->why.cause == CAUSE_NODE_LEASE_EXPIRED;
 
@@ -152,33 +152,33 @@ static const struct resource *find_unconfirmed_in_group(const struct outcome *o,
     return NULL;
 }
 
-static const struct resource *find_unconfirmed_for_call(const struct cluster *c,
-                                                        const struct outcome *o,
-                                                        const struct instructions *given)
+static const struct resource *find_unconfirmed_stop_for_call(const struct cluster *c,
+                                                             const struct outcome *o,
+                                                             const struct instructions *given)
 {
     const struct group_record *g = find_group(c, o->group);
 
     if (c->level < PROVED_STOPS_LEVEL ||
         (!group_is_set(&g->group) && !group_has_dependency_links(g)))
-        return find_unconfirmed_in_group(o, g, given);
-    struct group_search s = search_unserved_dependents(g);
+        return find_unconfirmed_stop_in_group(o, g, given);
+    struct group_search s = list_dependents_without_provider(g);
     const struct resource *found = NULL;
 
     for (unsigned i = 0; found == NULL && i < s.found.count; i++)
-        found = find_unconfirmed_in_group(o, s.found.groups[i], given);
+        found = find_unconfirmed_stop_in_group(o, s.found.groups[i], given);
     group_search_release(&s);
     return found;
 }
 
-const struct resource *call_unconfirmed_resource(const struct cluster *c, const struct outcome *o)
+const struct resource *find_unconfirmed_stop(const struct cluster *c, const struct outcome *o)
 {
-    return find_unconfirmed_for_call(c, o, NULL);
+    return find_unconfirmed_stop_for_call(c, o, NULL);
 }
 
-void outcome_check_lost_resources(struct cluster *c, struct outcome_record *o,
-                                  const struct instructions *given)
+void fail_call_if_resource_lost(struct cluster *c, struct outcome_record *o,
+                                const struct instructions *given)
 {
-    const struct resource *r = find_unconfirmed_for_call(c, &o->outcome, given);
+    const struct resource *r = find_unconfirmed_stop_for_call(c, &o->outcome, given);
 
     if (r != NULL)
         record_missed_instructions(o, r, MISS_NODE_LOST);

@@ -14,19 +14,20 @@
 
 #include "groupmgr/state/outcome_store.h"
 
-/* How a resource stops without the instructions of a call. */
+/* The ways in which a resource can stop without an API call's stop instructions. */
 enum miss { MISS_OTHER_STOP, MISS_EXITED, MISS_NODE_LOST };
 
-/* Fail the calls whose instructions `r` misses. `r` is planned to stop; call this before its state
- * changes. */
-void outcomes_note_missed_stop(struct cluster *c, const struct resource_record *r, enum miss miss);
-/* Fail `o`, whose operation has just begun, if a stop has begun without its instructions. */
-void outcome_check_begun_stops(struct cluster *c, struct outcome_record *o);
-/* Fail the new offline `o` if its instructions cannot reach a resource on a lost node. */
-void outcome_check_lost_resources(struct cluster *c, struct outcome_record *o,
-                                  const struct instructions *given);
-/* Find a resource that the offline `o` has to stop, and that may still run on a lost node. It may
- * belong to a dependent group. NULL: there is none. */
-const struct resource *call_unconfirmed_resource(const struct cluster *c, const struct outcome *o);
+/* Fail the API calls whose stop instructions will not reach `r`, which is planned to stop. Call
+ * this before the state of `r` changes. */
+void fail_calls_missing_instructions(struct cluster *c, const struct resource_record *r,
+                                     enum miss miss);
+/* Fail the just begun API call `o` if a resource is already stopping without its instructions. */
+void fail_call_if_already_stopping(struct cluster *c, struct outcome_record *o);
+/* Fail the new offline call `o` if its stop instructions cannot reach a resource on a lost node. */
+void fail_call_if_resource_lost(struct cluster *c, struct outcome_record *o,
+                                const struct instructions *given);
+/* Find a resource that the offline call `o` has to stop, and that may still run on a lost node. The
+ * resource may belong to a dependent group. NULL: there is none. */
+const struct resource *find_unconfirmed_stop(const struct cluster *c, const struct outcome *o);
 
 #endif

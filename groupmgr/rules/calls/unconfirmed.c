@@ -5,7 +5,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
 
-static bool has_desired_offline(const struct group *g)
+static bool any_part_desired_offline(const struct group *g)
 {
     for (unsigned i = 0; g->persistent_online && i < g->resource_count; i++)
         if (g->resources[i]->persistent == 0)
@@ -13,13 +13,14 @@ static bool has_desired_offline(const struct group *g)
     return !g->persistent_online;
 }
 
-/* Get a dependent that may still run on a lost node, if `g` must be Pending for that; else NULL. */
-static const struct group *lost_dependent(const struct cluster *c, const struct group_record *g)
+/* Get a dependent group that may still run on a lost node and so keeps `g` Pending; or NULL. */
+static const struct group *find_dependent_on_lost_node(const struct cluster *c,
+                                                       const struct group_record *g)
 {
     if (c->level < UNCONFIRMED_LEVEL || group_dependent_at(&g->group, 0) == NULL ||
-        !has_desired_offline(&g->group) || hosts_up(c) == hosts_count(c))
+        !any_part_desired_offline(&g->group) || count_hosts_up(c) == hosts_count(c))
         return NULL;
-    struct group_search s = search_unserved_dependents(g);
+    struct group_search s = list_dependents_without_provider(g);
     const struct group *found = NULL;
 
     for (unsigned i = 1; found == NULL && i < s.found.count; i++)
@@ -31,17 +32,17 @@ static const struct group *lost_dependent(const struct cluster *c, const struct 
 
 static bool lost_dependent_flag_is_stale(const struct cluster *c, const struct group_record *g)
 {
-    return (lost_dependent(c, g) != NULL) != g->awaits_lost_dependent;
+    return (find_dependent_on_lost_node(c, g) != NULL) != g->awaits_lost_dependent;
 }
 
-void unconfirmed_update_group(struct cluster *c, struct group_record *g)
+void update_lost_dependent_flag(struct cluster *c, struct group_record *g)
 {
     if (!lost_dependent_flag_is_stale(c, g))
         return;
     g->awaits_lost_dependent = !g->awaits_lost_dependent;
     digest_touch(c, &g->tracked);
     if (g->awaits_lost_dependent)
-        group_note(c, g, CAUSE_DEPENDENT_UNCONFIRMED, lost_dependent(c, g)->name);
+        group_note(c, g, CAUSE_DEPENDENT_UNCONFIRMED, find_dependent_on_lost_node(c, g)->name);
 }
 
 static void recheck_groups_of_lost_node(struct cluster *c, const struct node_record *n)
@@ -55,14 +56,14 @@ static void recheck_groups_of_lost_node(struct cluster *c, const struct node_rec
             group_state_of(g) != g->group.state)
             group_set_add(&due, g);
     }
-    /* By id, since the order of a node's groups differs between replicas. */
+    /* Process the groups by id, since the order of a node's groups differs between replicas. */
     for (unsigned i = 0; i < due.count; i++)
         group_touch(c, due.groups[i],
                     due.groups[i]->group.state == GROUP_PENDING ? CAUSE_ENDED : CAUSE_ENDING);
     group_list_release(&due);
 }
 
-void unconfirmed_recheck_lost_nodes(struct cluster *c)
+void recheck_groups_of_lost_nodes(struct cluster *c)
 {
     if (!c->review_due || c->level < UNCONFIRMED_LEVEL)
         return;
@@ -72,13 +73,13 @@ void unconfirmed_recheck_lost_nodes(struct cluster *c)
     c->unconfirmed_due = true;
 }
 
-void unconfirmed_on_provider_change(struct cluster *c)
+void schedule_lost_dependent_check(struct cluster *c)
 {
-    /* A node that comes up or is evicted causes a review in any case. */
-    c->unconfirmed_due |= c->level >= UNCONFIRMED_LEVEL && hosts_up(c) < hosts_count(c);
+    /* A node that comes up or is evicted triggers the recheck anyway. */
+    c->unconfirmed_due |= c->level >= UNCONFIRMED_LEVEL && count_hosts_up(c) < hosts_count(c);
 }
 
-bool unconfirmed_recheck_providers(struct cluster *c)
+bool recheck_lost_dependent_flags(struct cluster *c)
 {
     struct group_record *g;
 
@@ -86,7 +87,7 @@ bool unconfirmed_recheck_providers(struct cluster *c)
         return false;
     c->unconfirmed_due = false;
     for (unsigned i = 0; i < c->linked.count; i++)
-        for (unsigned k = 0; (g = group_instance(&c->linked.groups[i]->group, k)) != NULL; k++)
+        for (unsigned k = 0; (g = group_or_member_at(&c->linked.groups[i]->group, k)) != NULL; k++)
             if (!g->touched && lost_dependent_flag_is_stale(c, g))
                 group_touch(c, g,
                             g->awaits_lost_dependent ? CAUSE_OPERATION_ENDED
@@ -94,7 +95,7 @@ bool unconfirmed_recheck_providers(struct cluster *c)
     return c->touched != NULL;
 }
 
-const char *unconfirmed_fault(const struct cluster *c)
+const char *verify_lost_dependent_flags(const struct cluster *c)
 {
     for (const struct group_record *g = c->groups; g != NULL; g = g->next)
         MUST(!lost_dependent_flag_is_stale(c, g));

@@ -7,15 +7,15 @@
 #include "groupmgr/state/record.h"
 
 /* Update `awaits_lost_dependent` of `g`, which is being settled. */
-void unconfirmed_update_group(struct cluster *c, struct group_record *g);
-/* If `review_due` is set, touch the groups of lost nodes that begin or cease to be Pending. */
-void unconfirmed_recheck_lost_nodes(struct cluster *c);
-/* Note that a provider has begun or ceased to serve its dependents. */
-void unconfirmed_on_provider_change(struct cluster *c);
-/* After a review or such a note, touch the providers that begin or cease to wait for a lost
- * dependent. Returns whether groups are left to be settled. */
-bool unconfirmed_recheck_providers(struct cluster *c);
-/* Between commands: returns what is wrong, or NULL. */
-const char *unconfirmed_fault(const struct cluster *c);
+void update_lost_dependent_flag(struct cluster *c, struct group_record *g);
+/* If `review_due` is set, recheck the groups of lost nodes that enter or leave Pending. */
+void recheck_groups_of_lost_nodes(struct cluster *c);
+/* Schedule a recheck for lost dependents, because a provider group became usable or unusable. */
+void schedule_lost_dependent_check(struct cluster *c);
+/* If a recheck is due, schedule the provider groups that begin or cease to wait for a dependent on
+ * a lost node. Returns whether groups are left to be settled. */
+bool recheck_lost_dependent_flags(struct cluster *c);
+/* Between commands, verify each group's `awaits_lost_dependent`: a violation, or NULL. */
+const char *verify_lost_dependent_flags(const struct cluster *c);
 
 #endif

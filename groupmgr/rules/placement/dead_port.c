@@ -10,7 +10,7 @@
 #include "groupmgr/state/transition.h"
 
 enum {
-    /* A node reports a dead port about this long after the fault: node/paths/reachability.h. */
+    /* Approximate time for a node to detect a dead switch port: node/paths/reachability.h. */
     DETECTION_MS = 4000,
     /* When a switch fails or returns for all nodes, their reports are up to this far apart. */
     DELAY_MS_MIN = 3000,
@@ -30,8 +30,8 @@ static uint32_t link_timeout_ms(const struct resource *r)
     return ms;
 }
 
-/* Get the address behind a dead port that has the shortest LinkTimeout, of those whose failure
- * would move the group; NULL: there is none. */
+/* Among the IP address resources on a dead port whose failure would move the group, get the one
+ * with the shortest LinkTimeout; NULL: there is none. */
 static const struct resource *address_behind_dead_port(const struct group_record *g)
 {
     const struct resource *found = NULL;
@@ -47,7 +47,7 @@ static const struct resource *address_behind_dead_port(const struct group_record
     return found;
 }
 
-/* Get the address for which `g` is to leave, and where it would go; NULL: it stays. */
+/* Get the IP address on a dead port that makes `g` fail over, and the target; NULL: `g` stays. */
 static const struct resource *
 find_dead_port_failover(struct cluster *c, const struct group_record *g, struct decision *ret)
 {
@@ -92,7 +92,7 @@ void dead_ports_update_all(struct cluster *c)
             dead_ports_update_node(c, c->nodes[i]);
 }
 
-void dead_port_due(struct cluster *c, struct group_record *g)
+void on_dead_port_timer(struct cluster *c, struct group_record *g)
 {
     struct decision d;
 

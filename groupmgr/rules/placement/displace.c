@@ -35,14 +35,15 @@ uint32_t displacement_priority_limit(const struct cluster *c, const struct group
     return anti_affinity_is_enforced(c, g) ? preempts_below(c, g) : 0;
 }
 
-static bool outranks_rivals(const struct cluster *c, const struct group_record *g,
-                            const struct node_record *n)
+static bool outranks_conflicting_groups(const struct cluster *c, const struct group_record *g,
+                                        const struct node_record *n)
 {
     return anti_affinity_is_enforced(c, g) && class_list_count_others(&g->apart, g, n) > 0 &&
            class_list_top_priority(&g->apart, n) < displacement_priority_limit(c, g);
 }
 
-static bool is_rival_to_displace(const struct group_record *other, const struct group_record *g)
+static bool conflicts_and_can_be_preempted(const struct group_record *other,
+                                           const struct group_record *g)
 {
     return other->share.at != NULL && !other->share.gives_way && groups_are_rivals(g, other);
 }
@@ -62,15 +63,15 @@ static bool fits_after_displacement(const struct group_record *g, const struct n
 
 #define IMPOSSIBLE UINT64_MAX
 
-/* Rate a displacement on `n`: by the number of locked victims, of all victims, and their
+/* Rate preemption on node `n`: by the number of locked groups, of all groups, and their
  * priorities. */
 static uint64_t displacement_cost_on(const struct cluster *c, const struct group_record *g,
                                      const struct node_record *n, const struct question *q)
 {
     uint64_t cost = 0, freed[QUANTITIES_MAX] = {0};
 
-    /* Only capacity is checked after anti-affinity. */
-    if (!outranks_rivals(c, g, n) ||
+    /* Placement reports the first failing rule, and checks only capacity after anti-affinity. */
+    if (!outranks_conflicting_groups(c, g, n) ||
         placement_exclusion(c, g, n, q) != PLACEMENT_ANTI_AFFINITY_ENFORCED ||
         group_first_refusing(&g->group, n->node.id) < g->group.resource_count ||
         provider_missing_on(g, n, true) != NULL)
@@ -78,7 +79,7 @@ static uint64_t displacement_cost_on(const struct cluster *c, const struct group
     for (unsigned i = 0; i < n->group_count; i++) {
         const struct group_record *v = n->groups[i];
 
-        if (!is_rival_to_displace(v, g))
+        if (!conflicts_and_can_be_preempted(v, g))
             continue;
         if (v->group.operation.kind != OPERATION_NONE ||
             !group_may_be_stopped_by_rule(c, v, start_heeds_locks(g)) ||
@@ -92,8 +93,8 @@ static uint64_t displacement_cost_on(const struct cluster *c, const struct group
     return fits_after_displacement(g, n, freed) ? cost : IMPOSSIBLE;
 }
 
-struct node_record *displacement_node(const struct cluster *c, const struct group_record *g,
-                                      const struct question *q)
+struct node_record *node_to_preempt_on(const struct cluster *c, const struct group_record *g,
+                                       const struct question *q)
 {
     struct node_record *best = NULL;
     uint64_t least = IMPOSSIBLE;
@@ -109,17 +110,17 @@ struct node_record *displacement_node(const struct cluster *c, const struct grou
     return best;
 }
 
-struct node_record *displace_for(struct cluster *c, const struct group_record *g,
-                                 const struct question *q)
+struct node_record *preempt_conflicting_groups(struct cluster *c, const struct group_record *g,
+                                               const struct question *q)
 {
-    struct node_record *n = displacement_node(c, g, q);
+    struct node_record *n = node_to_preempt_on(c, g, q);
     unsigned count = 0;
 
     if (n == NULL)
         return NULL;
     struct group_record **groups = node_groups_by_priority(n, &count);
     for (unsigned i = 0; i < count; i++)
-        if (is_rival_to_displace(groups[i], g))
+        if (conflicts_and_can_be_preempted(groups[i], g))
             preempt_victim(c, groups[i]);
     free(groups);
     return n;
@@ -153,7 +154,7 @@ bool displacement_is_deferred(const struct cluster *c, const struct group_record
 bool displacement_delays_start(const struct cluster *c, const struct group_record *g)
 {
     return anti_affinity_is_enforced(c, g) && g->owner->giving_way > 0 &&
-           (g->group.preempted || outranks_rivals(c, g, g->owner));
+           (g->group.preempted || outranks_conflicting_groups(c, g, g->owner));
 }
 
 static bool is_outranked_by_any(const struct cluster *c, const struct group_record *g,
@@ -166,7 +167,7 @@ static bool is_outranked_by_any(const struct cluster *c, const struct group_reco
     return false;
 }
 
-void rivals_wake(struct cluster *c, const struct group_record *g)
+void wake_conflicting_groups(struct cluster *c, const struct group_record *g)
 {
     if (g->apart.count == 0 || (c->yielding.count == 0 && !anti_affinity_is_enforced(c, g)) ||
         g->share.at == NULL || !group_is_quiescent(g))
@@ -174,7 +175,7 @@ void rivals_wake(struct cluster *c, const struct group_record *g)
     queue_wake(c);
     if (!anti_affinity_is_enforced(c, g) || c->room_freed)
         return;
-    /* Failed and stranded groups are not in the queue. */
+    /* Failed groups, and groups whose owner cannot host them, are not in the queue. */
     bool awaited = is_outranked_by_any(c, g, c->failed.groups, c->failed.count);
     for (unsigned i = 0; !awaited && i < c->node_count; i++)
         awaited = !node_can_host(c->nodes[i]) &&

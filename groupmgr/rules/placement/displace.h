@@ -9,27 +9,26 @@
 
 #include "groupmgr/state/placement/decision.h"
 
-/* Get the priority that all displaced rivals of `g` must be below; 0: it displaces none. */
+/* Get the priority below which `g` may preempt groups for anti-affinity; 0: it preempts none. */
 uint32_t displacement_priority_limit(const struct cluster *c, const struct group_record *g);
-/* Get the node that displace_for() would choose. Changes nothing. */
-struct node_record *displacement_node(const struct cluster *c, const struct group_record *g,
-                                      const struct question *q);
-/* Stop the rivals on one node, for a group that no node can take. Returns that node, or NULL if no
- * displacement would help now. */
-struct node_record *displace_for(struct cluster *c, const struct group_record *g,
-                                 const struct question *q);
-/* Return whether the queued operation of `g` is a start that may displace groups. */
+/* Get the node that preempt_conflicting_groups() would choose. Changes nothing. */
+struct node_record *node_to_preempt_on(const struct cluster *c, const struct group_record *g,
+                                       const struct question *q);
+/* Stop the groups on one node whose anti-affinity excludes `g`, when no node can take `g`. Returns
+ * that node, or NULL if stopping groups would not help now. */
+struct node_record *preempt_conflicting_groups(struct cluster *c, const struct group_record *g,
+                                               const struct question *q);
 bool queued_start_displaces(const struct cluster *c, const struct group_record *g);
-/* Return whether that start leaves its rivals alone for now, because it lacks capacity and a
- * preemption that is under way may free enough. */
+/* Return whether the queued start of `g` postpones preemption for anti-affinity, because `g` also
+ * lacks capacity and a running preemption may free enough. */
 bool displacement_is_deferred(const struct cluster *c, const struct group_record *g);
-/* Return whether the queued operation of `g` must wait until all displaced groups on its owner have
- * stopped. Otherwise the first of them would start again, or their successor would leave. */
+/* Return whether the queued operation of `g` must wait for all displaced groups on its owner to
+ * stop. Otherwise the first of those groups would restart, or their replacement would leave. */
 bool displacement_delays_start(const struct cluster *c, const struct group_record *g);
-/* Call this when `g` has been settled: rivals may wait for it to finish its operation. */
-void rivals_wake(struct cluster *c, const struct group_record *g);
+/* After settling `g`, wake groups with conflicting anti-affinity that wait for its operation. */
+void wake_conflicting_groups(struct cluster *c, const struct group_record *g);
 
-/* Return whether a rule may stop `g` now, although it has not failed. */
+/* Return whether the cluster may stop `g` automatically now, although `g` has not failed. */
 bool group_may_be_stopped_by_rule(const struct cluster *c, const struct group_record *g,
                                   bool heed_locks);
 

@@ -303,8 +303,8 @@ static void drain_fail(struct cluster *c, struct node_record *n)
 
 static bool member_is_needed(const struct group_record *m)
 {
-    return group_is_needed_here(m) ||
-           (!m->owner->node.leaving && group_is_needed_elsewhere(m) && !member_is_replaceable(m));
+    return group_has_local_dependent(m) ||
+           (!m->owner->node.leaving && group_has_remote_dependent(m) && !member_is_replaceable(m));
 }
 
 /* Return whether `m` is busy with a client's call, whose instructions a drain must not replace. */
@@ -390,17 +390,17 @@ void drain_run(struct cluster *c, struct node_record *n)
 
     if ((n->node.drain != DRAIN_IN_PROGRESS && !drain_may_retry(n)) || drain_retry_is_vain(c, n))
         return;
-    agenda_renew(c);
+    move_lists_update(c);
     moves = n->agenda.moves_away;
     stuck = n->agenda.returned;
     walk = agenda_walk(n, AGENDA_IDLE, AGENDA_RUNNING);
-    while ((g = agenda_next(&walk)) != NULL) {
+    while ((g = move_lists_next_group(&walk)) != NULL) {
         if (!drain_move_group(c, n, g, &moves, moves_max))
             stuck++;
         /* At the limit, skip the running groups that are left: only idle ones may still go. `stuck`
          * is then too small, but it matters only when nothing is moving. */
         if (n->node.drain == DRAIN_IN_PROGRESS && moves >= moves_max)
-            agenda_skip(&walk, AGENDA_RUNNING);
+            move_lists_skip_list(&walk, AGENDA_RUNNING);
     }
     if (n->node.drain == DRAIN_FAILED && stuck < before)
         drain_enter(c, n, DRAIN_IN_PROGRESS, CAUSE_DRAIN);

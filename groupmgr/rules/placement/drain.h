@@ -16,7 +16,7 @@ void drain_progress(struct cluster *c, struct group_record *g);
 /* Begin to move all groups away from `n`, which is paused or leaving. */
 void drain_begin(struct cluster *c, struct node_record *n, uint32_t flags,
                  const struct node_record *target);
-/* End the drain of `n`, which is no longer up, or may keep its groups after all. */
+/* End the drain of node `n`, which is no longer up, or need no longer give up its groups. */
 void drain_end(struct cluster *c, struct node_record *n);
 /* Flag `n`, so that drains_run() continues its drain and moves back the groups that must return to
  * it. */
@@ -29,21 +29,21 @@ void drains_retry(struct cluster *c);
 void drains_recheck_locks(struct cluster *c);
 /* Handle the nodes that drain_wake() flagged; true if there were any. */
 bool drains_run(struct cluster *c);
-/* True if the drain of `n`, which is in progress, has something to wait for. */
+/* True if the running drain of node `n` still has a move or a group to wait for. */
 bool drain_is_moving(const struct cluster *c, const struct node_record *n);
 bool group_is_locked(const struct group_record *g);
-/* Move `g`, which has nothing under way, to `d->host`. Returns false if only the owner had to
- * change: the move is then already over. */
+/* Move the settled group `g` to `d->host`. Returns false if only the owner had to change: the move
+ * is then already over. */
 bool group_relocate(struct cluster *c, struct group_record *g, const struct decision *d,
                     enum cause cause);
-/* Note that a drain took the group from `n`, to which it may come back. If `n` is 0, the group does
- * not come back to any node. */
+/* Record that a drain took the group from node `n`, for a later failback. If `n` is 0, the group
+ * does not return to any node. */
 void group_drained_from(struct cluster *c, struct group_record *g, uint32_t n);
-/* Note that `g` stops for another group. A drain under way is not done unless `g` comes back. */
+/* Record that `g` stops for another group. A running drain succeeds only if `g` starts again. */
 void group_note_interruption(struct cluster *c, struct group_record *g);
 /* Forget which groups should return to `n`. */
 void drained_groups_forget(struct cluster *c, struct node_record *n);
-/* Move away as many groups of `n` as may move at once. */
+/* Move groups off the draining node `n`, up to the limit on parallel moves. */
 void drain_run(struct cluster *c, struct node_record *n);
 
 #endif

@@ -182,7 +182,7 @@ static bool failback_group(struct cluster *c, struct node_record *n, struct grou
     if (group_lacks_desired_alternative(&g->group, &n->node) &&
         !group_lacks_desired_alternative(&g->group, &g->owner->node))
         return false;
-    if (would_give_way_on(g, n) || election_finds_better(c, g, n, &d))
+    if (would_give_way_on(g, n) || find_node_with_higher_score(c, g, n, &d))
         return false;
     const char *obstacle = is_returning_primary(g, n) ? primary_return_obstacle(c, g, n) : NULL;
     if (obstacle != NULL) {
@@ -200,10 +200,10 @@ void failback_run(struct cluster *c, struct node_record *n)
 
     if (!node_can_host(n) || (n->drained.count == 0 && c->wishes.count == 0) || c->effort.cut_off)
         return;
-    agenda_renew(c);
+    move_lists_update(c);
     moves = n->agenda.moves_back;
     walk = agenda_walk(n, AGENDA_DRAINED, AGENDA_FAILBACK);
-    while (moves < c->settings.parallel_moves && (g = agenda_next(&walk)) != NULL)
+    while (moves < c->settings.parallel_moves && (g = move_lists_next_group(&walk)) != NULL)
         if (comes_to(c, g, n))
             moves += failback_group(c, n, g);
 }

@@ -13,18 +13,18 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/settings/attribute_store.h"
 
-static unsigned count_rivals_on(const struct group_record *g, const struct node_record *n)
+static unsigned count_conflicts_on(const struct group_record *g, const struct node_record *n)
 {
     return class_list_count_others(&g->apart, g, n);
 }
 
 bool would_give_way_on(const struct group_record *g, const struct node_record *n)
 {
-    return g->group.gives_way != 0 && count_rivals_on(g, n) > count_rivals_on(g, g->owner);
+    return g->group.gives_way != 0 && count_conflicts_on(g, n) > count_conflicts_on(g, g->owner);
 }
 
-/* A rival that is still starting may need `g`: a lock server reads its table from its replica. */
-static bool rivals_are_ready(const struct group_record *g)
+/* A conflicting group that is still starting may need `g`, as a lock server needs its replica. */
+static bool conflicting_groups_are_ready(const struct group_record *g)
 {
     bool any = false;
 
@@ -41,48 +41,48 @@ static bool rivals_are_ready(const struct group_record *g)
     return any;
 }
 
-/* A healthy group is not stopped for a node on which it is likely to run worse. */
-static bool is_better_node_to_give_way(const struct cluster *c, const struct group_record *g,
-                                       const struct node_record *n)
+/* Do not move a healthy group to a node on which it is likely to run worse. */
+static bool node_is_better_for_anti_affinity(const struct cluster *c, const struct group_record *g,
+                                             const struct node_record *n)
 {
     const struct group *group = &g->group;
 
-    return node_can_host(n) && count_rivals_on(g, n) < count_rivals_on(g, g->owner) &&
-           !host_is_presumed_down(c, n) && tried_nodes_rank(c, group, n->node.id) == 0 &&
+    return node_can_host(n) && count_conflicts_on(g, n) < count_conflicts_on(g, g->owner) &&
+           !host_is_presumed_down(c, n) && tried_node_recency_rank(c, group, n->node.id) == 0 &&
            group_first_refusing(group, n->node.id) == group->resource_count &&
            !group_lacks_link(group, &n->node) &&
-           dependents_obstacles_on(g, n) <= dependents_obstacles_on(g, g->owner) &&
+           count_blocked_dependents(g, n) <= count_blocked_dependents(g, g->owner) &&
            (first_unmet_condition(&group->preferences, n) == NULL ||
             first_unmet_condition(&group->preferences, g->owner) != NULL);
 }
 
-static bool has_better_node(const struct cluster *c, const struct group_record *g)
+static bool less_conflicted_node_exists(const struct cluster *c, const struct group_record *g)
 {
     for (unsigned i = 0; i < c->node_count; i++)
-        if (is_better_node_to_give_way(c, g, c->nodes[i]))
+        if (node_is_better_for_anti_affinity(c, g, c->nodes[i]))
             return true;
     return false;
 }
 
-static bool try_to_give_way(struct cluster *c, struct group_record *g)
+static bool try_anti_affinity_move(struct cluster *c, struct group_record *g)
 {
     const struct group *group = &g->group;
     struct decision d;
 
-    if (count_rivals_on(g, g->owner) == 0 || group->operation.kind != OPERATION_NONE ||
+    if (count_conflicts_on(g, g->owner) == 0 || group->operation.kind != OPERATION_NONE ||
         !group_runs(g) || group_has_resource_to_start(g) ||
         group->why.cause == CAUSE_STAYED_ONLINE || !group_may_be_stopped_by_rule(c, g, true) ||
-        !has_better_node(c, g) || !rivals_are_ready(g))
+        !less_conflicted_node_exists(c, g) || !conflicting_groups_are_ready(g))
         return false;
     if (placement_choose(c, g, &(struct question){.not_this = g->owner}, &d) == NULL ||
-        !is_better_node_to_give_way(c, g, d.host))
+        !node_is_better_for_anti_affinity(c, g, d.host))
         return false;
     transfer_begin(c, g, OPERATION_MOVE, &d, CAUSE_GIVES_WAY);
     g->group.operation.flags |= GROUP_MOVE_RETURN_TO_SOURCE_NODE_ON_ERROR;
     return true;
 }
 
-void give_way_run(struct cluster *c)
+void start_anti_affinity_moves(struct cluster *c)
 {
     unsigned moves = 0;
 
@@ -92,5 +92,5 @@ void give_way_run(struct cluster *c)
         moves += operation_runs(op) && op->cause == CAUSE_GIVES_WAY;
     }
     for (unsigned i = 0; i < c->yielding.count && moves < c->settings.parallel_moves; i++)
-        moves += try_to_give_way(c, c->yielding.groups[i]);
+        moves += try_anti_affinity_move(c, c->yielding.groups[i]);
 }

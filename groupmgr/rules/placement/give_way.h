@@ -7,9 +7,9 @@
 
 #include "groupmgr/state/record.h"
 
-/* Begin the moves that are due, up to ParallelMoves. Runs after each queue_wake(). */
-void give_way_run(struct cluster *c);
-/* Return whether `g` would give way again after a move to `n`. */
+/* Begin the moves that GivesWay requires, up to ParallelMoves. Runs after each queue_wake(). */
+void start_anti_affinity_moves(struct cluster *c);
+/* Return whether GivesWay would move `g` away again after a move to node `n`. */
 bool would_give_way_on(const struct group_record *g, const struct node_record *n);
 
 #endif

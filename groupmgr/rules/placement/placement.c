@@ -68,8 +68,9 @@ static bool refusal_excludes(const struct judging *j, const struct node_record *
  * stops must be left in any case. */
 static bool would_lose_clients(const struct group_record *g, const struct node_record *n)
 {
-    return group_meets_dead_port(&g->group, &n->node) && group_runs(g) && node_is_up(g->owner) &&
-           !g->owner->node.leaving && !group_lacks_link(&g->group, &g->owner->node);
+    return group_would_use_dead_port(&g->group, &n->node) && group_runs(g) &&
+           node_is_up(g->owner) && !g->owner->node.leaving &&
+           !group_lacks_link(&g->group, &g->owner->node);
 }
 
 /* Exclude the node if running the group there would break enforced anti-affinity or exceed its
@@ -110,17 +111,17 @@ static void judge_exclusion(struct judging *j, struct judged *one)
         one->rule = PLACEMENT_OWNER_ENDING;
     if (one->rule != PLACEMENT_CHOSEN)
         return;
-    one->value = group_first_not_possible_on(j->g, one->n);
+    one->value = first_resource_not_allowed_on(j->g, one->n);
     if (one->value < g->resource_count) {
         one->rule = PLACEMENT_NOT_POSSIBLE_OWNER;
         return;
     }
-    one->value = group_first_without_alternative(g, &one->n->node);
+    one->value = first_resource_lacking_provider(g, &one->n->node);
     if (one->value < g->resource_count) {
         one->rule = PLACEMENT_NO_ALTERNATIVE;
         return;
     }
-    one->value = group_first_without_type(j->g, one->n);
+    one->value = first_resource_of_missing_type(j->g, one->n);
     if (one->value < g->resource_count) {
         one->rule = PLACEMENT_TYPE_MISSING;
         return;
@@ -143,7 +144,7 @@ static void judge_exclusion(struct judging *j, struct judged *one)
     else if (j->will_run && would_lose_clients(j->g, one->n))
         one->rule = PLACEMENT_DEAD_PORT;
     else if (j->will_run && j->electorate.votes)
-        one->rule = score_exclusion(j->g, one->n, &j->electorate);
+        one->rule = score_exclusion_rule(j->g, one->n, &j->electorate);
     if (one->rule == PLACEMENT_CHOSEN && j->will_run)
         judge_burden(j, one);
 }
@@ -182,9 +183,9 @@ static void judge_points(struct judging *j, struct judged *one)
     uint32_t *points = one->points;
 
     points[PLACEMENT_NOT_TARGET] = j->q->target != NULL && j->q->target != n;
-    points[PLACEMENT_LOWER_SCORE] = j->electorate.votes ? group_score(j->g, n) : 0;
-    points[PLACEMENT_FAILED_THERE] = tried_nodes_rank(j->c, g, n->node.id);
-    points[PLACEMENT_DEPENDENTS] = j->c->linked.count > 0 ? dependents_obstacles_on(j->g, n) : 0;
+    points[PLACEMENT_LOWER_SCORE] = j->electorate.votes ? group_promotion_score(j->g, n) : 0;
+    points[PLACEMENT_FAILED_THERE] = tried_node_recency_rank(j->c, g, n->node.id);
+    points[PLACEMENT_DEPENDENTS] = j->c->linked.count > 0 ? count_blocked_dependents(j->g, n) : 0;
     points[PLACEMENT_PREFERS] = g->preferences.len > 0 && first_unmet_condition(&g->preferences, n);
     points[PLACEMENT_AVOIDED] = n->node.avoid_placement;
     points[PLACEMENT_LESS_PREFERRED] = preferred_rank(j, n);
@@ -251,7 +252,7 @@ void judge_begin(struct judging *j, const struct cluster *c, const struct group_
     j->g = g;
     j->q = q;
     j->will_run = group_will_run(c, g);
-    j->electorate = electorate_gather(g, q);
+    j->electorate = gather_promotion_limits(g, q);
     for (unsigned i = 0; i < c->node_count; i++) {
         struct judged *one = &j->nodes[i];
         unsigned others = class_list_count_others(&g->apart, g, c->nodes[i]);
@@ -347,7 +348,7 @@ static enum placement_rule judge_alone(const struct cluster *c, const struct gro
     j.g = g;
     j.q = q;
     j.will_run = will_run;
-    j.electorate = electorate_gather(g, q);
+    j.electorate = gather_promotion_limits(g, q);
     one.n = node_record(&n->node);
     one.points[PLACEMENT_ANTI_AFFINITY] = will_run ? class_list_count_others(&g->apart, g, n) : 0;
     judge_exclusion(&j, &one);

@@ -11,10 +11,9 @@
 #include "groupmgr/state/placement/decision.h"
 #include "groupmgr/state/record.h"
 
-/* Get 0, or the error code that says why groups may not be given to `n`. */
+/* Get 0 if node `n` can host groups, or else the error code that says why not. */
 uint32_t node_host_code(const struct node_record *n);
-/* Get the text that follows the node's name in a refusal: a remark that the node is a witness, or
- * "". */
+/* Get the suffix for a node's name in an error message: a note that it is a witness, or "". */
 const char *node_host_remark(const struct cluster *c, const struct node_record *n);
 /* Choose the best node for `g`, NULL if there is none. `ret` gets the decision: that node, and for
  * each other one the reason why it was not taken. This changes nothing, so the caller can still
@@ -22,15 +21,14 @@ const char *node_host_remark(const struct cluster *c, const struct node_record *
  * placement_nowhere(). */
 struct node_record *placement_choose(struct cluster *c, const struct group_record *g,
                                      const struct question *q, struct decision *ret);
-/* True if placement_choose() would find a node. */
 bool placement_exists(const struct cluster *c, const struct group_record *g,
                       const struct question *q);
-/* Get the first rule that excludes `n`; PLACEMENT_CHOSEN: none does. Ignores `q->target`. */
+/* Get the first placement rule that excludes `n`; PLACEMENT_CHOSEN: none. Ignores `q->target`. */
 enum placement_rule placement_exclusion(const struct cluster *c, const struct group_record *g,
                                         const struct node_record *n, const struct question *q);
 /* Get the first rule that would keep a member of a set from starting on its node. */
 enum placement_rule placement_member_exclusion(const struct group_record *member);
-/* Choose among members of one set the one whose node is the best for it, or the `worst`. */
+/* Among members of one set, choose the member on the best node, or on the worst if `worst`. */
 struct group_record *placement_choose_member(struct group_record *const members[], unsigned count,
                                              bool worst);
 /* Get the set of nodes (node_bit()) that could take `g` if no other group existed and capacities

@@ -204,7 +204,7 @@ static void sacrifice_choose(const struct cluster *c, const struct group_record 
 void preempt_victim(struct cluster *c, struct group_record *v)
 {
     INVARIANT(!c->effort.cut_off);
-    INVARIANT(v->group.operation.kind == OPERATION_NONE && !group_has_pending(v));
+    INVARIANT(v->group.operation.kind == OPERATION_NONE && !group_has_pending_resource(v));
     v->group.preempted = true;
     group_note_interruption(c, v);
     timer_set(c, &v->start, 0);
@@ -223,7 +223,7 @@ static bool preempt(struct cluster *c, struct group_record *g, unsigned promises
         return true;
     if (group_awaited_provider(&g->group) != NULL)
         return false;
-    victims_renew(c);
+    update_preemption_candidates(c);
     if (c->effort.cut_off || preempts_below(c, g) <= victims_lowest_priority(c) ||
         (g->promised_on == NULL && c->promised.count >= promises_max))
         return false;
@@ -245,7 +245,8 @@ static bool preempt(struct cluster *c, struct group_record *g, unsigned promises
 
 bool preempt_for(struct cluster *c, struct group_record *g)
 {
-    return preempt(c, g, PROMISES_MAX) || displace_for(c, g, &(struct question){0}) != NULL;
+    return preempt(c, g, PROMISES_MAX) ||
+           preempt_conflicting_groups(c, g, &(struct question){0}) != NULL;
 }
 
 bool preempt_for_queued(struct cluster *c, struct group_record *g)

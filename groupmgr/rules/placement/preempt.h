@@ -15,9 +15,9 @@
 
 #include "groupmgr/state/record.h"
 
-/* Limits on the groups that have a promise at once. They all start in the command that reports
- * their last victim's stop, which is why the queue works in small batches. The groups of a lost
- * node are more urgent. */
+/* Limits on the number of groups that wait for capacity promised by preemption. They all start in
+ * the command that reports the last preempted group's stop, so the queue works in small batches.
+ * The groups of a lost node are more urgent, and have the higher limit. */
 enum { PROMISES_MAX = 256, QUEUED_PROMISES_MAX = 4 };
 
 /* Take groups of lower priority offline so that `g` can go to some node; false if that would not
@@ -25,14 +25,14 @@ enum { PROMISES_MAX = 256, QUEUED_PROMISES_MAX = 4 };
 bool preempt_for(struct cluster *c, struct group_record *g);
 /* As preempt_for(), when the queue retries `g`, and only for capacity. */
 bool preempt_for_queued(struct cluster *c, struct group_record *g);
-/* Take `v`, which has no operation and no pending resource, offline for another group. */
+/* Preempt the group `v`, which has no operation and no pending resource: take it offline. */
 void preempt_victim(struct cluster *c, struct group_record *v);
 /* Return whether preempt_for() would take a group offline. Only for checks between commands. */
 bool preemption_is_due(const struct cluster *c, const struct group_record *g);
-/* Get the priority that all victims of `g` must be below; 0 if `g` may not preempt. */
+/* Get the priority below which `g` may preempt other groups; 0 if `g` may not preempt. */
 uint32_t preempts_below(const struct cluster *c, const struct group_record *g);
-/* Return whether these needs of a group that has no place on `n` would fit there, if the possible
- * victims below `priority` stopped besides those that are stopping. Needs victims_renew(). */
+/* Return whether the capacity `needs` would fit on node `n` if the preemptible groups below
+ * `priority` stopped, besides those already stopping. Needs update_preemption_candidates(). */
 bool preemption_suffices(const struct need *needs, unsigned count, const struct node_record *n,
                          uint32_t priority);
 /* If `g` was preempted and is offline now, queue it to wait for capacity. True if the wait has

@@ -13,7 +13,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/dependency.h"
 
-enum { PROOF_MS = 3000 }; /* A copy that has failed lately must have run this long again. */
+enum { PROOF_MS = 3000 }; /* After a failure, a copy counts as stable after this long. */
 
 /* Return whether a move of `g` is forbidden, or costs more than the restart of a copy. */
 static bool must_stay_on_owner(const struct group_record *g)
@@ -22,14 +22,14 @@ static bool must_stay_on_owner(const struct group_record *g)
 
     for (unsigned i = 0; i < g->group.resource_count; i++)
         if (type_is_storage(g->group.resources[i]->type) ||
-            type_is_guest(g->group.resources[i]->type))
+            type_is_virtual_machine(g->group.resources[i]->type))
             return true;
     return g->group.failover_threshold == 0 || group_has_promotion(g) ||
            group_locked_resource(g, true) != NULL || group_may_run_unmonitored(&g->group) ||
            group_failovers_used_up(g->cluster, &g->group, &until_ms);
 }
 
-/* Return whether `g` would fail on `n`, or have another address, which clients learn only late. */
+/* Return whether `g` would fail on node `n`, or change its IP address, which clients learn late. */
 static bool is_unsuitable_node(const struct cluster *c, const struct group *g, const struct node *n)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
@@ -39,7 +39,7 @@ static bool is_unsuitable_node(const struct cluster *c, const struct group *g, c
            group_is_known_to_fail_on(c, g, n->id) || group_lacks_link(g, n);
 }
 
-/* Get the nodes (node_bit()) that `g` may go to. The groups that follow it would move with it. */
+/* Get the nodes (node_bit()) that suit `g` and its same-node dependents, which move with it. */
 static uint64_t allowed_target_nodes(const struct group_record *g)
 {
     const struct cluster *c = g->cluster;
@@ -64,10 +64,10 @@ static uint64_t allowed_target_nodes(const struct group_record *g)
     return open;
 }
 
-/* Return whether `holds` is true of a copy on `node` that `g` needs beside it. */
-static bool any_needed_copy(const struct group_record *g, uint32_t node,
-                            bool (*holds)(const struct resource *copy,
-                                          const struct group_record *g))
+/* Return whether `holds` is true of any copy on `node` on which `g` has a same-node dependency. */
+static bool any_needed_copy_matches(const struct group_record *g, uint32_t node,
+                                    bool (*holds)(const struct resource *copy,
+                                                  const struct group_record *g))
 {
     for (unsigned i = 0; i < g->group.provider_count; i++) {
         const struct group_dependency *d = &g->group.providers[i];
@@ -88,7 +88,7 @@ static bool copy_is_not_serving(const struct resource *copy, const struct group_
     return !resource_stays_online(resource_record(copy));
 }
 
-/* Without quorum all copies have stopped, and the reports of the others may still be under way. */
+/* After a loss of quorum all copies have stopped, even if other nodes have not reported it yet. */
 static bool copy_has_lost_lease(const struct resource *copy, const struct group_record *g)
 {
     (void)g;
@@ -104,30 +104,31 @@ static bool copy_is_not_yet_stable(const struct resource *copy, const struct gro
             (copy->failures > 0 && g->cluster->now_ms - copy->since_ms < PROOF_MS));
 }
 
-void ready_copy_note_stop(struct group_record *g)
+void allow_move_after_provider_stop(struct group_record *g)
 {
-    if (any_needed_copy(g, g->group.owner, copy_is_not_serving) && allowed_target_nodes(g) != 0)
+    if (any_needed_copy_matches(g, g->group.owner, copy_is_not_serving) &&
+        allowed_target_nodes(g) != 0)
         g->group.operation.flags |= GROUP_ONLINE_BEST_POSSIBLE_NODE;
 }
 
-bool ready_copy_find(struct cluster *c, const struct group_record *g, struct decision *ret)
+bool find_ready_copy_node(struct cluster *c, const struct group_record *g, struct decision *ret)
 {
     const struct operation *op = &g->group.operation;
     struct question q = {.not_this = g->owner};
-    /* Without an operation, the group has failed before the failure of its copy was reported. */
+    /* The group has no operation if it failed before the failure of its copy was reported. */
     bool is_free = op->kind == OPERATION_NONE ||
                    (group_stops_for_provider(g) && g->group.next.kind == OPERATION_NONE &&
                     (op->flags & GROUP_ONLINE_BEST_POSSIBLE_NODE) != 0);
 
-    if (!is_free || !any_needed_copy(g, g->group.owner, copy_is_not_serving) ||
-        any_needed_copy(g, g->group.owner, copy_has_lost_lease) || c->effort.cut_off)
+    if (!is_free || !any_needed_copy_matches(g, g->group.owner, copy_is_not_serving) ||
+        any_needed_copy_matches(g, g->group.owner, copy_has_lost_lease) || c->effort.cut_off)
         return false;
     q.unready = ~allowed_target_nodes(g);
     if (q.unready == UINT64_MAX)
         return false;
     for (unsigned i = 0; i < c->node_count; i++)
-        if (any_needed_copy(g, c->nodes[i]->node.id, copy_is_not_yet_stable))
+        if (any_needed_copy_matches(g, c->nodes[i]->node.id, copy_is_not_yet_stable))
             q.unready |= node_bit(c->nodes[i]);
-    return placement_choose(c, g, &q, ret) != NULL && dependents_obstacles_on(g, ret->host) == 0 &&
+    return placement_choose(c, g, &q, ret) != NULL && count_blocked_dependents(g, ret->host) == 0 &&
            provider_missing_on(g, ret->host, true) == NULL;
 }

@@ -13,10 +13,10 @@
 
 #include "groupmgr/state/placement/decision.h"
 
-/* Call this when `g` begins an operation that stops it for a provider. The stop ends its locks, so
- * the operation remembers whether the group may leave. */
-void ready_copy_note_stop(struct group_record *g);
-/* Return whether `g`, which has stopped and lacks a provider, is to go to `ret->host` now. */
-bool ready_copy_find(struct cluster *c, const struct group_record *g, struct decision *ret);
+/* When `g` begins to stop for a provider, record in the operation whether `g` may move afterwards.
+ * Later is too late: the stop ends the group's locks. */
+void allow_move_after_provider_stop(struct group_record *g);
+/* Return whether the stopped group `g` should move to `ret->host`, where its provider is ready. */
+bool find_ready_copy_node(struct cluster *c, const struct group_record *g, struct decision *ret);
 
 #endif

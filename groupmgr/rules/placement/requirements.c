@@ -17,16 +17,16 @@ enum { BUSY_RETRY_MS = 1000 };
 
 /* ----------------------------------------------------------------- starts */
 
-static uint64_t owner_awaited_until_ms(const struct group_record *g)
+static uint64_t attribute_wait_deadline_ms(const struct group_record *g)
 {
     return g->owner->node.since_ms + g->group.condition_delay_ms;
 }
 
-bool requirements_await_owner(struct cluster *c, struct group_record *g)
+bool delay_start_for_attributes(struct cluster *c, struct group_record *g)
 {
-    if (g->group.set != NULL || owner_awaited_until_ms(g) <= c->now_ms)
+    if (g->group.set != NULL || attribute_wait_deadline_ms(g) <= c->now_ms)
         return false;
-    timer_set(c, &g->start, owner_awaited_until_ms(g));
+    timer_set(c, &g->start, attribute_wait_deadline_ms(g));
     return true;
 }
 
@@ -40,7 +40,7 @@ bool requirements_exclude_a_node(const struct cluster *c, const struct group_rec
 
 /* ------------------------------------------------- changes of attributes */
 
-bool *requirements_capture(const struct cluster *c, const struct node_record *n)
+bool *save_requirement_results(const struct cluster *c, const struct node_record *n)
 {
     bool *met = xcalloc(c->requiring.count + 1, sizeof *met);
 
@@ -57,18 +57,18 @@ void requirements_apply_changes(struct cluster *c, struct node_record *n, bool *
 
         if (met == was_met[i] || (g->group.set != NULL && g->owner != n))
             continue;
-        /* A queued group waits for its turn, so that the highest Priority gets the node. */
+        /* Leave a queued group to the queue, so that the highest Priority gets the node. */
         if (g->group.operation.queued && g->share.at == NULL)
             digest_touch(c, &g->tracked);
         else
             group_touch(c, g, met ? CAUSE_CONDITION_MET : CAUSE_CONDITION_UNMET);
-        if (met && g->owner == n && g->group.start_at_ms == owner_awaited_until_ms(g))
+        if (met && g->owner == n && g->group.start_at_ms == attribute_wait_deadline_ms(g))
             timer_set_in(c, &g->start, 1);
         if (failback_target(c, g) == n)
             failback_due(c, g);
         else
             failback_replan(c, g);
-        digest_touch(c, &n->tracked); /* Drains and failbacks cache what nodes can take. */
+        digest_touch(c, &n->tracked); /* Invalidate the drain and failback caches. */
         room_freed(c);
     }
     free(was_met);
@@ -76,7 +76,7 @@ void requirements_apply_changes(struct cluster *c, struct node_record *n, bool *
 
 /* ---------------------------------------------------------------- leaving */
 
-static bool must_leave_for_requires(const struct cluster *c, const struct group_record *g)
+static bool group_must_leave_for_requires(const struct cluster *c, const struct group_record *g)
 {
     const struct operation *op = &g->group.operation;
 
@@ -89,7 +89,7 @@ void requirements_update_timer(struct cluster *c, struct group_record *g)
 {
     bool is_counting = g->group.unmet_at_ms != 0;
 
-    if (must_leave_for_requires(c, g) == is_counting)
+    if (group_must_leave_for_requires(c, g) == is_counting)
         return;
     const char *unmet = group_unmet_requirement(&g->group, &g->owner->node);
     if (is_counting)
@@ -103,11 +103,11 @@ void requirements_update_timer(struct cluster *c, struct group_record *g)
         group_note(c, g, CAUSE_CONDITION_MET, NULL);
 }
 
-void requirements_due(struct cluster *c, struct group_record *g)
+void on_condition_delay_expired(struct cluster *c, struct group_record *g)
 {
     struct decision d;
 
-    if (!must_leave_for_requires(c, g))
+    if (!group_must_leave_for_requires(c, g))
         return;
     /* The owner may have lost its network, so this is a failover, which no lock may delay. */
     if (!group_may_be_stopped_by_rule(c, g, c->level < LOCKS_LEVEL)) {
@@ -133,12 +133,12 @@ bool requirements_finish_stop(struct cluster *c, struct group_record *g)
     return true;
 }
 
-const char *requirements_fault(const struct cluster *c)
+const char *verify_requirement_timers(const struct cluster *c)
 {
     for (const struct group_record *g = c->groups; g != NULL; g = g->next) {
         MUST(group_set_has(&c->requiring, g) == (g->group.requirements.len > 0));
         MUST(group_set_has(&c->yielding, g) == (g->group.gives_way != 0));
-        MUST(!must_leave_for_requires(c, g) || g->group.unmet_at_ms != 0);
+        MUST(!group_must_leave_for_requires(c, g) || g->group.unmet_at_ms != 0);
     }
     return NULL;
 }

@@ -11,24 +11,24 @@
 
 #include "groupmgr/state/record.h"
 
-/* Call requirements_capture() before attributes of `n` change. Afterwards pass its result to the
- * function below, which frees it. */
-bool *requirements_capture(const struct cluster *c, const struct node_record *n);
+/* Call save_requirement_results() before attributes of node `n` change. Afterwards pass its result
+ * to requirements_apply_changes(), which frees it. */
+bool *save_requirement_results(const struct cluster *c, const struct node_record *n);
 void requirements_apply_changes(struct cluster *c, struct node_record *n, bool *was_met);
 
-/* Set or clear the timer of a group that has been settled. */
+/* Set or clear the ConditionDelay timer of a group, after the group has been settled. */
 void requirements_update_timer(struct cluster *c, struct group_record *g);
-void requirements_due(struct cluster *c, struct group_record *g);
+void on_condition_delay_expired(struct cluster *c, struct group_record *g);
 /* If the finished operation of `g` has stopped it for Requires, end that operation, queue a start
  * and return true. */
 bool requirements_finish_stop(struct cluster *c, struct group_record *g);
 /* If the owner has only just come up and may still get its attributes, delay the start of `g` and
  * return true. Otherwise all groups would go to the node that reports first after a cold start. */
-bool requirements_await_owner(struct cluster *c, struct group_record *g);
-/* Return whether Requires is what excludes some node. */
+bool delay_start_for_attributes(struct cluster *c, struct group_record *g);
+/* Return whether the Requires property of `g` is what excludes some node from placement. */
 bool requirements_exclude_a_node(const struct cluster *c, const struct group_record *g);
 
-/* Get what is wrong with the indexes or with the invariant above; NULL: nothing. */
-const char *requirements_fault(const struct cluster *c);
+/* Check the group indexes and timers for Requires: returns the violated condition, or NULL. */
+const char *verify_requirement_timers(const struct cluster *c);
 
 #endif

@@ -1,4 +1,4 @@
-/* Finds the runs of timers that a drain waits for. Their drivers lock them. */
+/* Finds the running systemd timer jobs that a drain waits for. Such a job locks its resource. */
 #include <stdlib.h>
 
 #include "base/timer_unit.h"
@@ -60,9 +60,9 @@ const struct resource *drain_awaited_job(const struct group *g)
     return waits ? group_running_job(g) : NULL;
 }
 
-/* Get a timer that would stop with `g`, as `r` would, and whose run began after `since_ms`. */
-static const struct resource *job_started_after(const struct group *g, const struct resource *r,
-                                                uint64_t since_ms)
+/* If `r` would stop with `g`, get another such timer resource whose job began after `since_ms`. */
+static const struct resource *find_job_started_after(const struct group *g,
+                                                     const struct resource *r, uint64_t since_ms)
 {
     unsigned count;
     const struct group **groups = groups_stopped_with(g, &count);
@@ -93,8 +93,8 @@ const struct resource *timer_blocking_job(const struct resource *r)
 
     for (; g != NULL && job == NULL; g = g->next)
         if (drain_awaited_job(&g->group) != NULL)
-            job = job_started_after(&g->group, r, g->owner->node.drain_why.stamp_ms);
+            job = find_job_started_after(&g->group, r, g->owner->node.drain_why.stamp_ms);
         else if (g->group.operation.queued && g->group.operation.wait == CAUSE_WAITS_FOR_LOCK)
-            job = job_started_after(&g->group, r, g->group.operation.since_ms);
+            job = find_job_started_after(&g->group, r, g->group.operation.since_ms);
     return job;
 }

@@ -13,7 +13,7 @@ uint32_t group_idle_check(const struct group_record *g, struct reply *reply)
     if (operation_runs(&g->group.operation))
         return refuse(reply, ERROR_INVALID_STATE, "%s: %s under way", g->group.name,
                       operation_kind_name(g->group.operation.kind));
-    if (group_has_pending(g))
+    if (group_has_pending_resource(g))
         return refuse(reply, ERROR_INVALID_STATE, "%s is pending", g->group.name);
     return 0;
 }
@@ -49,7 +49,7 @@ static const char *log_remark(const struct cluster *c, const struct node_record 
 static uint32_t alternatives_check(const struct group *g, const struct node *n, const char *more,
                                    struct reply *reply)
 {
-    unsigned at = group_first_without_alternative(g, n);
+    unsigned at = first_resource_lacking_provider(g, n);
 
     if (at == g->resource_count)
         return 0;
@@ -70,13 +70,14 @@ uint32_t target_check(struct cluster *c, struct group_record *g, struct node_rec
     if (code != 0)
         return refuse(reply, code, "%s%s%s", n->node.name, node_host_remark(c, n),
                       log_remark(c, n));
-    if (group_first_not_possible_on(g, n) < g->group.resource_count)
+    if (first_resource_not_allowed_on(g, n) < g->group.resource_count)
         return refuse(reply, ERROR_HOST_NODE_NOT_RESOURCE_OWNER, "%s", n->node.name);
     code = alternatives_check(&g->group, &n->node, "", reply);
     if (code != 0)
         return code;
     if (!group_possible_on(g, n))
-        return target_lacks_type(n, g->group.resources[group_first_without_type(g, n)], reply);
+        return target_lacks_type(n, g->group.resources[first_resource_of_missing_type(g, n)],
+                                 reply);
     /* If the group stays on its owner, check for capacity only if the group has to start. */
     if (n == g->owner && (kind == OPERATION_MOVE || group_runs(g)))
         return 0;
@@ -134,7 +135,7 @@ uint32_t target_elsewhere(struct cluster *c, struct group_record *g, bool ignore
 static bool has_common_owner(const struct cluster *c, const struct group_record *g)
 {
     for (unsigned i = 0; i < c->node_count; i++)
-        if (group_first_not_possible_on(g, c->nodes[i]) == g->group.resource_count)
+        if (first_resource_not_allowed_on(g, c->nodes[i]) == g->group.resource_count)
             return true;
     return false;
 }
@@ -150,8 +151,8 @@ uint32_t target_for_online(struct cluster *c, struct group_record *g, bool choos
     if (c->management == MANAGEMENT_ADOPTING && !choose)
         return owner_code;
     /* Make way for dependents, unless a client has chosen the owner. */
-    choose |= g->group.default_owner != g->group.owner && dependents_obstacles_on(g, g->owner) > 0;
-    choose |= election_prefers_another(c, g);
+    choose |= g->group.default_owner != g->group.owner && count_blocked_dependents(g, g->owner) > 0;
+    choose |= another_node_has_higher_score(c, g);
     /* Even with `choose`, a group with a running resource stays on its owner if the owner can host
      * it. */
     if (owner_code != 0 || (choose && !group_runs(g)))
@@ -184,6 +185,6 @@ uint32_t target_for_online(struct cluster *c, struct group_record *g, bool choos
     if (code == ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED)
         return refuse(reply, code, "%s lacks the type %s, and there is no other node",
                       g->owner->node.name,
-                      g->group.resources[group_first_without_type(g, g->owner)]->type);
+                      g->group.resources[first_resource_of_missing_type(g, g->owner)]->type);
     return refuse(reply, code, "%s, and there is no other node", g->owner->node.name);
 }

@@ -1,5 +1,5 @@
-/* Targets of operations: the node that an operation takes its group to, and what prevents that.
- * Both are checked when a client calls, and again when the turn of a queued operation comes. */
+/* Chooses and validates the target node of an operation. The target is checked when a client calls,
+ * and again when a queued operation begins. */
 #ifndef HOLDFAST_GROUPMGR_RULES_TARGET_H
 #define HOLDFAST_GROUPMGR_RULES_TARGET_H
 
@@ -8,8 +8,7 @@
 
 /* Check that nothing is under way in `g`: 0, or ERROR_INVALID_STATE with detail. */
 uint32_t group_idle_check(const struct group_record *g, struct reply *reply);
-/* Like group_idle_check(), but an early retry is no obstacle: a client's operation takes it over.
- */
+/* Like group_idle_check(), but allows an early retry, which a client's operation takes over. */
 uint32_t group_operable_check(const struct group_record *g, struct reply *reply);
 /* Check that an operation of `kind` may bring `g` to `n`: returns 0, or refuses. `ret` gets the
  * decision for `n` in either case, since a refused operation may be queued to wait for `n`. */

@@ -64,11 +64,11 @@ static void start_now(struct cluster *c, struct group_record *g, enum operation_
     if (!node_meets_requirements(g->owner, g) && !group_runs(g)) {
         if (cluster_in_maintenance(c))
             start_wait(c, g, cause);
-        else if (!requirements_await_owner(c, g))
+        else if (!delay_start_for_attributes(c, g))
             start_elsewhere(c, g, cause);
         return;
     }
-    if (group_awaited_copies(&g->group) != NULL || election_prefers_another(c, g)) {
+    if (group_awaited_copies(&g->group) != NULL || another_node_has_higher_score(c, g)) {
         start_wait(c, g, cause); /* The queue chooses the node by the scores. */
         return;
     }

@@ -25,7 +25,7 @@ void start_due(struct cluster *c, struct group_record *g);
  * (queue_put()), and groups of lower priority free capacity if that helps. When the start's turn
  * comes, target_for_online() chooses the node; if it finds none, `g` keeps waiting. */
 bool capacity_take_for_start(struct cluster *c, struct group_record *g);
-/* Return whether start_admit() would succeed. */
+/* Return whether start_admit() would find capacity for `g` on its owner. */
 bool start_has_capacity(const struct cluster *c, const struct group_record *g);
 
 #endif

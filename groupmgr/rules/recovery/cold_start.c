@@ -8,8 +8,7 @@
 
 /* ------------------------------------------------------------ the beginning */
 
-/* Return whether `n`, a host that is up, may still have a lease. */
-static bool may_have_lease(const struct cluster *c, const struct node_record *n)
+static bool node_may_have_lease(const struct cluster *c, const struct node_record *n)
 {
     uint32_t lease_ms = n->node.life.lease_ms;
 
@@ -19,17 +18,17 @@ static bool may_have_lease(const struct cluster *c, const struct node_record *n)
 bool cold_start_is_due(const struct cluster *c, uint32_t id)
 {
     if (c->level < POWER_CUT_LEVEL)
-        return hosts_up(c) == 0;
+        return count_hosts_up(c) == 0;
     for (unsigned i = 0; i < c->node_count; i++) {
         const struct node_record *n = c->nodes[i];
 
-        if (n->node.id != id && !n->node.witness && node_is_up(n) && may_have_lease(c, n))
+        if (n->node.id != id && !n->node.witness && node_is_up(n) && node_may_have_lease(c, n))
             return false;
     }
     return true;
 }
 
-void cold_start_hold(struct cluster *c, struct group_record *g)
+void decide_cold_start_hold(struct cluster *c, struct group_record *g)
 {
     enum cause held = CAUSE_NONE;
     bool would_start =
@@ -50,12 +49,12 @@ void cold_start_begin(struct cluster *c)
 {
     struct group_record *g;
 
-    INVARIANT(hosts_up(c) > 0);
-    c->cold_start_index = hosts_up(c) > 1 ? c->index : 0;
+    INVARIANT(count_hosts_up(c) > 0);
+    c->cold_start_index = count_hosts_up(c) > 1 ? c->index : 0;
     DL_FOREACH(c->groups, g)
     {
         if (!group_owner_is_presumed_down(c, g) || group_is_parked(g))
-            cold_start_hold(c, g);
+            decide_cold_start_hold(c, g);
     }
 }
 
@@ -69,7 +68,7 @@ bool group_owner_is_presumed_down(const struct cluster *c, const struct group_re
     return node_is_up(g->owner) && host_is_presumed_down(c, g->owner);
 }
 
-void cold_start_note_lease(struct cluster *c, const struct node_record *n)
+void cold_start_on_lease_granted(struct cluster *c, const struct node_record *n)
 {
     INVARIANT(node_is_up(n));
     if (n->node.witness || n->node.life.lease_ms == 0)
@@ -77,11 +76,11 @@ void cold_start_note_lease(struct cluster *c, const struct node_record *n)
     c->leased_ms = c->now_ms;
     if (!host_is_presumed_down(c, n))
         return;
-    /* The host was only cut off, or had no majority. */
+    /* The node was only disconnected or without quorum, so this was no cold start. */
     c->cold_start_index = 0;
     c->review_due = true;
     timer_set(c, &c->forming, 0);
-    cold_start_wait_due(c);
+    cold_start_on_wait_expired(c);
     queue_wake(c);
     failed_groups_retry_failover(c);
 }
@@ -97,7 +96,7 @@ static bool host_is_awaited(const struct cluster *c, const struct node_record *n
     return !n->node.witness && !node_is_vacant(c, n);
 }
 
-static unsigned hosts_awaited(const struct cluster *c)
+static unsigned count_awaited_hosts(const struct cluster *c)
 {
     unsigned awaited = 0;
 
@@ -114,7 +113,7 @@ void cold_start_update_wait(struct cluster *c, bool cold_start)
 
     if (cold_start && wait_ms > 0)
         timer_set_in(c, &c->forming, wait_ms);
-    if (hosts_awaited(c) == 0 || hosts_up(c) == 0)
+    if (count_awaited_hosts(c) == 0 || count_hosts_up(c) == 0)
         timer_set(c, &c->forming, 0);
 }
 
@@ -123,7 +122,7 @@ uint64_t cluster_forming_until_ms(const struct cluster *c)
     return c->forming_until_ms;
 }
 
-void cold_start_wait_due(struct cluster *c)
+void cold_start_on_wait_expired(struct cluster *c)
 {
     rescue_stranded(c);
 }

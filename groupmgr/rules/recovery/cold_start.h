@@ -21,20 +21,20 @@ bool cold_start_is_due(const struct cluster *c, uint32_t id);
 /* Hold back the groups that must stay offline. Call this when the first host is up, before its
  * groups start. */
 void cold_start_begin(struct cluster *c);
-/* Note that `n` got a lease: it has come up, or a renewal was accepted. */
-void cold_start_note_lease(struct cluster *c, const struct node_record *n);
-/* Return whether the incarnation of `n` began before the cold start, and has had no lease since. */
+/* Record that node `n` got a lease: it has come up, or a lease renewal was accepted. */
+void cold_start_on_lease_granted(struct cluster *c, const struct node_record *n);
+/* Return whether node `n` was last up before the cold start, and has had no lease since. */
 bool host_is_presumed_down(const struct cluster *c, const struct node_record *n);
-/* Return whether the owner of `g` is presumed down and still Up in the state. Such a group must not
- * leave its owner automatically: whether it is held back is decided when that incarnation ends. */
+/* Return whether the owner of `g` is Up in the state, but has had no lease since the cold start.
+ * `g` must not fail over: whether it stays offline is decided when the node is declared down. */
 bool group_owner_is_presumed_down(const struct cluster *c, const struct group_record *g);
 /* Decide whether `g`, which does not run, must stay offline until a client starts it. */
-void cold_start_hold(struct cluster *c, struct group_record *g);
+void decide_cold_start_hold(struct cluster *c, struct group_record *g);
 
-/* Begin the wait for owners, or end it if no other node is awaited. Call this when a node has come
- * up, gone down or been evicted. */
+/* Begin a cold start's wait for the groups' owners, or end it if no node is missing. Call this when
+ * a node has come up, gone down or been evicted. */
 void cold_start_update_wait(struct cluster *c, bool cold_start);
-/* End the wait for owners: place the groups that have no live owner. */
-void cold_start_wait_due(struct cluster *c);
+/* End a cold start's wait for nodes: place the groups whose owner is not up. */
+void cold_start_on_wait_expired(struct cluster *c);
 
 #endif

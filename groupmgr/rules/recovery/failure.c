@@ -81,7 +81,7 @@ static bool failure_moves(const struct group *g)
         const struct resource_record *r = resource_record(g->resources[i]);
 
         if (r->resource.restart_action == 2 && !r->resource.maintenance && resource_should_run(r) &&
-            (g->failover_threshold != UINT32_MAX || !retry_backs_off(r)))
+            (g->failover_threshold != UINT32_MAX || !retry_uses_backoff(r)))
             return true;
     }
     return false;
@@ -110,7 +110,7 @@ void counters_reset(struct cluster *c, struct group_record *g, bool by_client)
 
         r->resource.restarts = 0;
         r->resource.restarts_since_ms = 0;
-        if (by_client || !retry_backs_off(r))
+        if (by_client || !retry_uses_backoff(r))
             resource_forget_failures(r);
         refusals_clear(c, r);
         digest_touch(c, &r->tracked);
@@ -202,7 +202,7 @@ static enum cause fail_over(struct cluster *c, struct group_record *g, bool is_c
     if (is_counted && !failover_is_left(c, &g->group))
         return CAUSE_FAILOVERS_USED_UP;
     if (placement_choose(c, g, &q, &d) == NULL)
-        decision_for_host(c, displace_for(c, g, &q), &d);
+        decision_for_host(c, preempt_conflicting_groups(c, g, &q), &d);
     else if (c->level >= BACKOFF_LEVEL && group_lacks_link(&g->group, &d.host->node))
         return CAUSE_NO_OTHER_NODE;
     if (d.host == NULL)
@@ -219,7 +219,7 @@ bool group_may_run_unmonitored(const struct group *g)
         const struct resource *r = g->resources[i];
 
         if (r->maintenance || r->why.cause == CAUSE_CANNOT_ONLINE_ANYWHERE ||
-            (r->state == RESOURCE_ONLINE_PENDING && retry_backs_off(resource_record(r)) &&
+            (r->state == RESOURCE_ONLINE_PENDING && retry_uses_backoff(resource_record(r)) &&
              r->verdict.cause == CAUSE_CANNOT_ONLINE_ANYWHERE))
             return true;
     }
@@ -254,7 +254,7 @@ static bool move_is_harmful(const struct group *g)
 static enum cause retry_elsewhere(struct cluster *c, struct resource_record *r)
 {
     struct group_record *g = group_record(r->resource.group);
-    bool spares_running = group_runs(g) && !retry_continues_round(r);
+    bool spares_running = group_runs(g) && !retry_may_try_next_node(r);
     struct question q = {.not_this = g->owner, .next = true, .ignore_refusals = true};
     bool is_counted = g->group.failover_threshold != UINT32_MAX;
     enum cause otherwise =
@@ -324,7 +324,7 @@ static bool owner_is_unfit(const struct cluster *c, const struct resource_record
     if (resource_interface(res, &g->owner->node) != NULL &&
         group_lacks_link(res->group, &g->owner->node))
         return true;
-    return failed_after_hung_start(r) && res->restart_threshold <= 1 && retry_backs_off(r) &&
+    return failed_after_hung_start(r) && res->restart_threshold <= 1 && retry_uses_backoff(r) &&
            !group_still_serves(g);
 }
 
@@ -332,7 +332,7 @@ static bool owner_is_unfit(const struct cluster *c, const struct resource_record
  * is then enough, unless more restarts were asked for. */
 static bool restart_is_vain(const struct resource_record *r)
 {
-    return retry_backs_off(r) && r->retry_waited_ms > 0 && r->resource.restart_threshold <= 1 &&
+    return retry_uses_backoff(r) && r->retry_waited_ms > 0 && r->resource.restart_threshold <= 1 &&
            !failed_after_running(r);
 }
 
@@ -371,7 +371,8 @@ static enum cause leave_after_failure(struct cluster *c, struct resource_record 
         return retry_elsewhere(c, r);
     enum cause verdict = fail_over(c, g, is_counted);
 
-    return verdict != CAUSE_FAILOVER && retry_continues_round(r) ? retry_elsewhere(c, r) : verdict;
+    return verdict != CAUSE_FAILOVER && retry_may_try_next_node(r) ? retry_elsewhere(c, r)
+                                                                   : verdict;
 }
 
 /* Choose the next step of recovery: restart, failover, nothing. Returns the step that was taken, or
@@ -405,7 +406,7 @@ static enum cause recovery_choose(struct cluster *c, struct resource_record *r, 
     /* The failover of a resource that has run may use any node, even if the group as a whole has
      * not run since it failed there. */
     if (!r->start_failed && res->restart_action == 2 && failover_is_left(c, res->group))
-        tried_nodes_outdate_all(c, group_record(res->group));
+        mark_all_failures_outdated(c, group_record(res->group));
     tried_nodes_add(c, group_record(res->group));
     if (res->restart_action == 1)
         return cause == CAUSE_CANNOT_ONLINE_HERE ? cause : CAUSE_RESTARTS_USED_UP;
@@ -437,7 +438,7 @@ static void recover(struct cluster *c, struct resource_record *r, bool early)
     verdict_record(c, r, verdict);
     if (verdict != CAUSE_RESTART && verdict != CAUSE_FAILOVER &&
         verdict != CAUSE_WAITS_FOR_CAPACITY && verdict != CAUSE_RESTART_ACTION_NONE)
-        retry_plan(c, r);
+        schedule_next_retry(c, r);
 }
 
 void resource_fails(struct cluster *c, struct resource_record *r, enum cause cause, uint32_t code,
@@ -449,11 +450,11 @@ void resource_fails(struct cluster *c, struct resource_record *r, enum cause cau
     INVARIANT(cause == CAUSE_FAILED || cause == CAUSE_CANNOT_ONLINE_HERE ||
               cause == CAUSE_CANNOT_ONLINE_ANYWHERE);
     INVARIANT(was_to_stop || r->resource.state != RESOURCE_OFFLINE_PENDING);
-    retry_note_failure(c, r, cause);
+    record_failure_for_backoff(c, r, cause);
     if (cause == CAUSE_CANNOT_ONLINE_HERE)
         refusal_add(c, r, r->resource.group->owner);
     if (was_to_stop) /* First, since a call waits for a dependent only while that runs. */
-        outcomes_note_dependent(c, r, FAULT_STOP, code, text);
+        record_dependent_stop_fault(c, r, FAULT_STOP, code, text);
     resource_enter_failed(c, r, cause, code, text);
     /* A stop was planned, and the resource has exited, although not cleanly: go on with the
      * plan. */
@@ -524,7 +525,7 @@ void recovery_replan(struct cluster *c, struct resource_record *r, const struct 
     } else if ((has_new_period || has_new_delay) && (is_planned || retry_was_off(c, r, old))) {
         timer_set(c, &r->retry, 0);
         r->retry_waited_ms = 0;
-        retry_plan(c, r);
+        schedule_next_retry(c, r);
         if (res->retry_at_ms != 0 && res->retry_at_ms <= c->now_ms) /* A period of 0. */
             timer_set_in(c, &r->retry, 1);
     }
@@ -601,7 +602,7 @@ static void start_elsewhere(struct cluster *c, struct resource_record *r)
     verdict = owner_leave(c, g);
     verdict_record(c, r, verdict);
     if (verdict == CAUSE_NO_OTHER_NODE)
-        retry_plan(c, r);
+        schedule_next_retry(c, r);
 }
 
 void restart_due(struct cluster *c, struct resource_record *r)
@@ -648,7 +649,7 @@ static void retry_early(struct cluster *c, struct resource_record *r)
     INVARIANT(r->resource.retry_period_ms != PERIOD_ENDLESS);
     if (r->resource.restart_action == 0)
         return;
-    retry_begin_round(c, r);
+    allow_retry_on_each_node(c, r);
     if (resource_is_excluded_here(r))
         start_elsewhere(c, r);
     else if (start_has_capacity(c, g) && start_admit(c, g, CAUSE_EARLY_RETRY))
@@ -656,7 +657,7 @@ static void retry_early(struct cluster *c, struct resource_record *r)
     else if (r->resource.restart_action == 2 && retry_elsewhere(c, r) == CAUSE_FAILOVER)
         verdict_record(c, r, CAUSE_FAILOVER);
     else
-        retry_plan(c, r);
+        schedule_next_retry(c, r);
     group_touch(c, g, CAUSE_EARLY_RETRY);
 }
 
@@ -664,7 +665,7 @@ static void retry_early(struct cluster *c, struct resource_record *r)
 void retry_due(struct cluster *c, struct resource_record *r)
 {
     if (r->resource.group->spare != CAUSE_NONE)
-        spare_retry_due(c, r);
+        clear_spare_member_failure(c, r);
     if (r->resource.state != RESOURCE_FAILED || !resource_should_run(r) ||
         r->resource.maintenance || r->resource.retry_period_ms == PERIOD_ENDLESS)
         return;

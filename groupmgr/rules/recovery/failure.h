@@ -27,15 +27,15 @@ void failure_recheck_new(struct cluster *c, const struct group_record *g);
 void recovery_replan(struct cluster *c, struct resource_record *r, const struct resource *old);
 void restart_due(struct cluster *c, struct resource_record *r);
 void retry_due(struct cluster *c, struct resource_record *r);
-/* Reset the counters of failures of `g` and its resources, and forget the nodes that handlers
- * refused. The backoff of retries goes on, unless a client has asked for the start. */
+/* Reset the failure counts of `g` and its resources, and forget the nodes on which they could not
+ * start. The retry backoff continues, unless a client has asked for the start. */
 void counters_reset(struct cluster *c, struct group_record *g, bool by_client);
-/* Retry `r` now if it is Failed and found no other node. Call it when its own node has gained its
+/* Retry the Failed `r` now if no other node took it. Call when its owner gains the resource
  * type. */
 void failure_retry_on_owner(struct cluster *c, struct resource_record *r);
 
-/* Return whether something of `g` is in maintenance, or may run although the cluster shows it as
- * Failed. That still holds while it is being retried. */
+/* Return whether a resource of `g` is in maintenance, or may run although the cluster shows it as
+ * Failed. A resource that is being retried still counts. */
 bool group_may_run_unmonitored(const struct group *g);
 /* Return whether a client's offline or restart has planned to stop `r`. */
 bool resource_stops_on_request(const struct resource_record *r);

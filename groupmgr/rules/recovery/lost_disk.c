@@ -24,9 +24,9 @@ static void lost_writer_add(struct cluster *c, struct resource_record *r, uint32
     digest_touch(c, &r->tracked);
 }
 
-void disks_on_tester_lost(struct cluster *c, const struct node_record *n)
+void record_lost_node_testing_disks(struct cluster *c, const struct node_record *n)
 {
-    /* Members come last, and their disks cannot be tested. */
+    /* Stop at the set members: they come last, and their disks cannot be tested. */
     for (struct group_record *g = c->groups; g != NULL && g->group.set == NULL; g = g->next) {
         for (unsigned i = 0; g->group.disk_tag != 0 && i < g->group.resource_count; i++) {
             const struct resource *r = g->group.resources[i];
@@ -51,7 +51,7 @@ void disks_on_owner_lost(struct cluster *c, struct group_record *g)
 
         if (resource_guard(&r->resource) != DISK_GUARD_RESERVATION)
             continue;
-        disk_set_reserved(c, r); /* The node may have been lost within the first start. */
+        disk_set_reserved(c, r); /* The node may be lost during the first start. */
         lost_writer_add(c, r, g->group.owner);
     }
 }
@@ -81,7 +81,7 @@ bool disks_forget_node(struct cluster *c, const struct node_record *n)
         for (unsigned i = 0; g->group.disk_tag != 0 && i < g->group.resource_count; i++)
             was_lost |= lost_writer_remove(c, resource_record(g->group.resources[i]), n->node.id);
         any |= was_lost;
-        /* The node may come back as another machine. Two machines must never have one key. */
+        /* The node may return as another machine, and two machines must not share a disk key. */
         if (g->owner == n && was_lost)
             group_take_token(c, g);
         if (g->owner == n && g->group.fencing_resource != 0) {
@@ -93,7 +93,7 @@ bool disks_forget_node(struct cluster *c, const struct node_record *n)
     return any;
 }
 
-const struct resource *disk_reserved_against(const struct cluster *c, const struct node_record *n)
+const struct resource *find_disk_fencing_node(const struct cluster *c, const struct node_record *n)
 {
     for (const struct group_record *g = c->groups; g != NULL; g = g->next) {
         for (unsigned i = 0; g->group.disk_tag != 0 && i < g->group.resource_count; i++) {
@@ -115,7 +115,7 @@ const struct node *resource_lost_writer(const struct resource *r)
     return r->disk.lost_count > 0 ? cluster_node(g->cluster, r->disk.lost[0]) : NULL;
 }
 
-const char *disks_fault(const struct cluster *c, const struct group_record *g)
+const char *verify_disk_fencing_state(const struct cluster *c, const struct group_record *g)
 {
     MUST(g->group.disk_tag == 0 || c->level >= DISK_FENCING_LEVEL);
     MUST(g->group.fencing_resource == 0 ||

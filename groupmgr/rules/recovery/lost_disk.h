@@ -15,21 +15,20 @@
 
 #include "groupmgr/state/record.h"
 
-/* Return whether the loss of `n` would make one of its groups wait for a disk. */
+/* Return whether the loss of node `n` would make one of its groups wait for disk fencing. */
 bool disks_need_fencing(const struct node_record *n);
-/* Note the disks that the owner of `g` had in use. Call this after the owner's lease has expired,
+/* Record the disks that the owner of `g` had in use. Call this after the owner's lease has expired,
  * and before group_mark_resources_lost(). */
 void disks_on_owner_lost(struct cluster *c, struct group_record *g);
-/* Note the locked disks that `n`, whose lease has expired, may have been testing. It may be paused
- * before it writes a block back, to a disk that is not proven to refuse that write. So the lock
- * stays. */
-void disks_on_tester_lost(struct cluster *c, const struct node_record *n);
-/* Note that the lost incarnation of `n` runs nothing any more. Returns whether that changes
- * anything. */
+/* Record the locked disks that the lost node `n` may have been testing; they stay locked. The node
+ * may be paused just before it writes a block back, and the disk is not proven to refuse that
+ * write. */
+void record_lost_node_testing_disks(struct cluster *c, const struct node_record *n);
+/* Record that the lost node `n` can no longer write to any disk. Returns whether state changed. */
 bool disks_forget_node(struct cluster *c, const struct node_record *n);
-/* Get the first resource whose reservation keeps `n` out; NULL: none. Visits all groups. */
-const struct resource *disk_reserved_against(const struct cluster *c, const struct node_record *n);
-/* Get the invariant that the disks of `g` break; NULL: none. */
-const char *disks_fault(const struct cluster *c, const struct group_record *g);
+/* Get the first resource whose disk reservation fences node `n`; NULL: none. Visits all groups. */
+const struct resource *find_disk_fencing_node(const struct cluster *c, const struct node_record *n);
+/* Check the disk fencing invariants of `g`: returns the violated condition, or NULL. */
+const char *verify_disk_fencing_state(const struct cluster *c, const struct group_record *g);
 
 #endif

@@ -28,13 +28,13 @@ void group_mark_resources_lost(struct cluster *c, struct group_record *g, enum c
         struct resource_record *r = resource_record(g->group.resources[i]);
 
         if ((r->plan & PLAN_STOP) != 0)
-            outcomes_note_missed_stop(c, r, MISS_NODE_LOST);
+            fail_calls_missing_instructions(c, r, MISS_NODE_LOST);
         timer_set(c, &r->restart, 0);
         plan_set(c, r, PLAN_NONE, CAUSE_NONE);
         r->retry_waited_ms = 0;
         /* The start may have kept a primary, and the report of that will never come. */
         if (cause == CAUSE_NODE_LEASE_EXPIRED && role_has(&r->resource, ROLE_MAY_STAY))
-            role_change(&r->resource, 0, ROLE_FOUND);
+            role_change_flags(&r->resource, 0, ROLE_FOUND);
         /* If the owner only restarted, Failed resources stay Failed: the failure still matters on
          * that node. */
         if (resource_runs(r) ||
@@ -51,7 +51,7 @@ void group_on_owner_gone(struct cluster *c, struct group_record *g, enum cause c
 {
     group_mark_resources_lost(c, g, cause);
     if (host_is_presumed_down(c, g->owner))
-        cold_start_hold(c, g);
+        decide_cold_start_hold(c, g);
 }
 
 /* -------------------------------------------------------------- isolation */
@@ -141,7 +141,7 @@ void groups_lose_owner(struct cluster *c, struct node_record *n, enum cause caus
 
     INVARIANT(!node_is_up(n));
     if (cause == CAUSE_NODE_LEASE_EXPIRED)
-        disks_on_tester_lost(c, n);
+        record_lost_node_testing_disks(c, n);
     for (unsigned i = 0; i < count; i++) {
         if (i + 2 < count)
             group_prefetch(groups[i + 1], groups[i + 2]);
@@ -350,7 +350,7 @@ void rescue_stranded(struct cluster *c)
         if (node_can_host(n) || of_node == 0)
             continue;
         if (node_is_up(n)) {
-            agenda_renew(c);
+            move_lists_update(c);
             groups = kept->groups;
             of_node = kept->count;
         }

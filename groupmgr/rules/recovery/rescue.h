@@ -1,4 +1,4 @@
-/* Groups whose owner is gone, is back, or cannot start them. */
+/* Recovers groups whose owner node is lost, has returned, or cannot start them. */
 #ifndef HOLDFAST_GROUPMGR_RULES_RESCUE_H
 #define HOLDFAST_GROUPMGR_RULES_RESCUE_H
 
@@ -15,8 +15,8 @@ void group_on_owner_gone(struct cluster *c, struct group_record *g, enum cause c
 void groups_lose_owner(struct cluster *c, struct node_record *n, enum cause cause);
 /* Place the groups of `n`, which is down: `n` is known to run nothing any more. */
 void groups_fail_over_from(struct cluster *c, struct node_record *n, enum cause cause);
-/* Place `g`, which does not run, on a node that can host it, and start it there: its owner cannot
- * host groups. If no node can take `g`, it waits, on a paused node if there is one. */
+/* Place the stopped group `g`, whose owner cannot host groups, on another node and start it there.
+ * If no node can take `g`, the group waits, on a paused node if there is one. */
 void group_rescue(struct cluster *c, struct group_record *g, enum cause cause);
 /* Start the resources of `g` that are desired online. The owner of `g` is up. */
 void group_restore(struct cluster *c, struct group_record *g);

@@ -18,8 +18,8 @@ enum {
     /* A switch or a storage server comes back for all nodes at about the same time. If another node
      * reports that first, the owner has this long to follow, which spares the group a move. */
     OWNER_GRACE_MS = 2000,
-    /* A retry that can start nothing plans the next one at once. Without a delay that one would be
-     * due in the same command, which would never finish. */
+    /* A retry that cannot start its resource schedules the next retry. Without a delay, that retry
+     * would be due in the same command, which would never finish. */
     EXCLUDED_RETRY_MS_MIN = 1000,
     RUN_MS_MIN = 2000, /* A service that cannot work at all usually exits sooner. */
     AT_ONCE_MS = 1000,
@@ -35,7 +35,7 @@ static uint64_t max_duration_ms(uint64_t a_ms, uint64_t b_ms)
     return a_ms > b_ms ? a_ms : b_ms;
 }
 
-bool retry_backs_off(const struct resource_record *r)
+bool retry_uses_backoff(const struct resource_record *r)
 {
     return group_record(r->resource.group)->cluster->level >= BACKOFF_LEVEL &&
            r->resource.retry_period_ms == RETRY_PERIOD_AUTO;
@@ -84,7 +84,7 @@ bool failure_may_be_from_suspended_run(const struct cluster *c, const struct res
 
 /* ----------------------------------------------------------------- rounds */
 
-static bool runs_a_server(const struct resource *r)
+static bool resource_runs_a_server(const struct resource *r)
 {
     static const char *const types[] = {"Generic Application", "Generic Service", "Virtual Machine",
                                         "Docker Container", "Podman Container"};
@@ -95,11 +95,11 @@ static bool runs_a_server(const struct resource *r)
     return resource_fences_old_primary(r);
 }
 
-/* A database has clients of its own, although a broken exporter depends on it. An agent that is a
- * provider may as well be a mount or an address. */
-static bool serves_clients_itself(const struct resource_record *r)
+/* A server such as a database counts even if another resource, such as an exporter, depends on it.
+ * An OCF resource with dependents does not count: it may be just a mount or an address. */
+static bool resource_serves_clients(const struct resource_record *r)
 {
-    if (runs_a_server(&r->resource) || resource_is_locked(&r->resource))
+    if (resource_runs_a_server(&r->resource) || resource_is_locked(&r->resource))
         return true;
     for (unsigned i = 0; i < r->dependent_count; i++)
         if (resource_should_run(r->dependents[i]))
@@ -112,29 +112,29 @@ bool group_still_serves(const struct group_record *g)
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         const struct resource_record *r = resource_record(g->group.resources[i]);
 
-        if (resource_runs(r) && (r->plan & PLAN_STOP) == 0 && serves_clients_itself(r))
+        if (resource_runs(r) && (r->plan & PLAN_STOP) == 0 && resource_serves_clients(r))
             return true;
     }
     return false;
 }
 
-void retry_begin_round(struct cluster *c, struct resource_record *r)
+void allow_retry_on_each_node(struct cluster *c, struct resource_record *r)
 {
     struct group_record *g = group_record(r->resource.group);
 
-    if (!retry_backs_off(r))
+    if (!retry_uses_backoff(r))
         return;
     g->retry_moves = 0;
     for (unsigned i = 0; i < c->node_count; i++)
-        g->retry_moves += c->nodes[i] != g->owner && group_may_own(g, c->nodes[i]);
+        g->retry_moves += c->nodes[i] != g->owner && node_may_own_group(g, c->nodes[i]);
     digest_touch(c, &g->tracked);
 }
 
-bool retry_continues_round(const struct resource_record *r)
+bool retry_may_try_next_node(const struct resource_record *r)
 {
     const struct group_record *g = group_record(r->resource.group);
 
-    return g->retry_moves > 0 && retry_backs_off(r) && !group_still_serves(g);
+    return g->retry_moves > 0 && retry_uses_backoff(r) && !group_still_serves(g);
 }
 
 /* ---------------------------------------------------------------- by time */
@@ -145,7 +145,7 @@ static void add_retry_wait_time(struct cluster *c, struct resource_record *r, ui
     digest_touch(c, &r->tracked);
 }
 
-void retry_note_failure(struct cluster *c, struct resource_record *r, enum cause cause)
+void record_failure_for_backoff(struct cluster *c, struct resource_record *r, enum cause cause)
 {
     if (c->level < EARLY_RETRY_LEVEL)
         return;
@@ -163,13 +163,13 @@ void retry_note_failure(struct cluster *c, struct resource_record *r, enum cause
             min_duration_ms(c->now_ms - r->resource.since_ms, r->resource.pending_timeout_ms));
 }
 
-/* The last try of a round may be the one that finds the fault repaired. If it has run and is then
- * killed, the earlier tries must not lengthen its delay. Only every second retry skips the backoff,
- * so the delay also grows for a service that always crashes after some seconds. */
+/* The start on the last node of a retry may find the fault repaired. If the resource has run and is
+ * then killed, the earlier failures must not lengthen its delay. Only every second retry skips the
+ * backoff, so the delay also grows for a service that always crashes after some seconds. */
 static uint64_t next_early_retry_delay_ms(struct resource_record *r)
 {
     const struct resource *res = &r->resource;
-    uint64_t limit_ms = retry_backs_off(r) ? RETRY_PERIOD_MS_DEFAULT : res->retry_period_ms;
+    uint64_t limit_ms = retry_uses_backoff(r) ? RETRY_PERIOD_MS_DEFAULT : res->retry_period_ms;
     uint64_t backoff_ms =
         max_duration_ms(min_duration_ms(r->retry_waited_ms, limit_ms), EARLY_RETRY_MS_MIN);
 
@@ -178,10 +178,10 @@ static uint64_t next_early_retry_delay_ms(struct resource_record *r)
     return max_duration_ms(r->retried_at_once ? AT_ONCE_MS : backoff_ms, res->restart_delay_ms);
 }
 
-void retry_plan(struct cluster *c, struct resource_record *r)
+void schedule_next_retry(struct cluster *c, struct resource_record *r)
 {
     struct resource *res = &r->resource;
-    bool backs_off = retry_backs_off(r);
+    bool backs_off = retry_uses_backoff(r);
     uint64_t delay_ms = max_duration_ms(backs_off ? RETRY_PERIOD_MS_FORMER : res->retry_period_ms,
                                         res->restart_period_ms);
 
@@ -220,10 +220,10 @@ bool retry_is_imminent(const struct cluster *c, const struct resource_record *r)
 
 static bool has_timed_retries(const struct resource_record *r)
 {
-    return r->start_failed || retry_backs_off(r);
+    return r->start_failed || retry_uses_backoff(r);
 }
 
-/* Bring the planned retry of `r` forward, if there is one and a change on `n` can help. */
+/* Run the planned retry of `r` sooner, if a change on node `n` can help. */
 static void retry_bring_forward(struct cluster *c, struct resource_record *r,
                                 const struct node_record *n)
 {
@@ -231,7 +231,7 @@ static void retry_bring_forward(struct cluster *c, struct resource_record *r,
     const struct group_record *g = group_record(res->group);
 
     if (res->retry_at_ms <= c->now_ms || resource_is_excluded_here(r) ||
-        (n != g->owner && (res->restart_action != 2 || !group_may_own(g, n))))
+        (n != g->owner && (res->restart_action != 2 || !node_may_own_group(g, n))))
         return;
     uint64_t planned_ms = res->retry_at_ms - c->now_ms;
     uint64_t rested_ms = min_duration_ms(c->now_ms - res->since_ms, res->restart_delay_ms);
@@ -254,14 +254,15 @@ void retry_on_startable(struct cluster *c, struct resource_record *r, const stru
     refusal_lift(c, r, n->node.id);
     if (r->resource.state != RESOURCE_FAILED && r->resource.state != RESOURCE_ONLINE_PENDING)
         return;
-    tried_nodes_outdate(c, g, n->node.id);
+    mark_node_failure_outdated(c, g, n->node.id);
     retry_bring_forward(c, r, n);
-    /* The next start may still be too early, as when a switch has links but does not forward. */
+    /* Reset the backoff: the next start may still fail, as when a switch does not forward yet. */
     r->retry_waited_ms = 0;
     digest_touch(c, &r->tracked);
 }
 
-void retries_on_link(struct cluster *c, const struct node_record *n, const struct net_interface *i)
+void retry_sooner_on_link_up(struct cluster *c, const struct node_record *n,
+                             const struct net_interface *i)
 {
     for (struct group_record *g = c->groups; g != NULL; g = g->next) {
         if (g->group.state == GROUP_ONLINE && g->group.refusals_until_ms == 0)
@@ -277,7 +278,7 @@ void retries_on_link(struct cluster *c, const struct node_record *n, const struc
     }
 }
 
-void retries_on_host(struct cluster *c, const struct node_record *n, enum cause cause)
+void retry_sooner_on_node_up(struct cluster *c, const struct node_record *n, enum cause cause)
 {
     for (unsigned i = 0; i < c->failed.count; i++) {
         struct group_record *g = c->failed.groups[i];
@@ -288,17 +289,17 @@ void retries_on_host(struct cluster *c, const struct node_record *n, enum cause 
             if (!has_timed_retries(r) || r->resource.retry_at_ms == 0)
                 continue;
             if (cause == CAUSE_NODE_UP)
-                tried_nodes_outdate(c, g, n->node.id);
+                mark_node_failure_outdated(c, g, n->node.id);
             retry_bring_forward(c, r, n);
         }
     }
 }
 
-/* Lower levels have stored neither the age of a refusal, nor which other failures were starts. */
-void retries_migrate(struct cluster *c)
+/* Lower functional levels stored neither when a node refused a start, nor which starts failed. */
+void upgrade_retry_state(struct cluster *c)
 {
     for (struct group_record *g = c->groups; g != NULL; g = g->next) {
-        tried_nodes_outdate_all(c, g);
+        mark_all_failures_outdated(c, g);
         for (unsigned k = 0; k < g->group.resource_count; k++) {
             struct resource_record *r = resource_record(g->group.resources[k]);
 
@@ -312,8 +313,8 @@ void retries_migrate(struct cluster *c)
     }
 }
 
-/* Lower levels have not stored whether the hour was set or was the default. */
-void retries_migrate_default(struct cluster *c)
+/* Lower functional levels did not store whether RetryPeriodOnFailure was set or the default. */
+void upgrade_default_retry_period(struct cluster *c)
 {
     for (struct group_record *g = NULL; (g = next_set_or_group(c, g)) != NULL;) {
         for (unsigned i = 0; i < g->group.resource_count; i++) {
@@ -322,10 +323,10 @@ void retries_migrate_default(struct cluster *c)
             if (r->resource.retry_period_ms == RETRY_PERIOD_MS_FORMER)
                 r->resource.retry_period_ms = RETRY_PERIOD_AUTO;
             digest_touch(c, &r->tracked);
-            if (!retry_backs_off(r) || r->resource.retry_at_ms <= c->now_ms + EARLY_RETRY_MS_MIN)
+            if (!retry_uses_backoff(r) || r->resource.retry_at_ms <= c->now_ms + EARLY_RETRY_MS_MIN)
                 continue;
             r->retry_waited_ms = 0;
-            retry_plan(c, r);
+            schedule_next_retry(c, r);
         }
     }
 }

@@ -24,13 +24,13 @@
 
 #include "groupmgr/state/record.h"
 
-bool retry_backs_off(const struct resource_record *r);
-/* Begin the round of the early retry of `r` that is due. */
-void retry_begin_round(struct cluster *c, struct resource_record *r);
-/* Return whether a failure of `r` takes its group on to the next node of a round. */
-bool retry_continues_round(const struct resource_record *r);
-/* Return whether a service of `g` runs that a move would interrupt. Addresses and disks are of no
- * use alone. Nor is the provider of another resource, unless it runs a server or is locked. */
+bool retry_uses_backoff(const struct resource_record *r);
+/* At an early retry of `r`, allow its group one move to each other possible owner. */
+void allow_retry_on_each_node(struct cluster *c, struct resource_record *r);
+/* Return whether a failure of `r` moves its group to the next node of the current retry. */
+bool retry_may_try_next_node(const struct resource_record *r);
+/* Return whether `g` still runs a service that a move would interrupt. Addresses and disks alone do
+ * not count. Nor does the provider of another resource, unless it runs a server or is locked. */
 bool group_still_serves(const struct group_record *g);
 
 /* Return whether `r` ran for some seconds before its last failure. This function and the next two
@@ -38,25 +38,26 @@ bool group_still_serves(const struct group_record *g);
 bool failed_after_running(const struct resource_record *r);
 /* Return whether the failed start of `r` has taken a minute or more. */
 bool failed_after_hung_start(const struct resource_record *r);
-/* Return whether a lost node may hold a suspended earlier run of `r`, with locks that `r` needs. */
+/* Return whether a lost node may still have a suspended instance of `r` that holds its locks. */
 bool failure_may_be_from_suspended_run(const struct cluster *c, const struct resource_record *r);
 
-/* Note whether the failure of `r` is one of its start. Call it before `r` becomes Failed. */
-void retry_note_failure(struct cluster *c, struct resource_record *r, enum cause cause);
+/* Record whether `r` failed during its start. Call this before `r` becomes Failed. */
+void record_failure_for_backoff(struct cluster *c, struct resource_record *r, enum cause cause);
 /* Plan the next retry of `r`, which is Failed and has nothing else planned. */
-void retry_plan(struct cluster *c, struct resource_record *r);
+void schedule_next_retry(struct cluster *c, struct resource_record *r);
 /* Return whether an early retry of `r` is so near that its group should not leave before it. */
 bool retry_is_imminent(const struct cluster *c, const struct resource_record *r);
 
-/* Note that `n` now has what `r` lacked there. */
+/* Retry `r` sooner, because node `n` now has what the resource lacked there. */
 void retry_on_startable(struct cluster *c, struct resource_record *r, const struct node_record *n);
-/* Note that the interface `i` of `n` has got its link. */
-void retries_on_link(struct cluster *c, const struct node_record *n, const struct net_interface *i);
-/* Note that `n` can host groups again, because of `cause`. */
-void retries_on_host(struct cluster *c, const struct node_record *n, enum cause cause);
-/* Convert what lower levels have stored, when EARLY_RETRY_LEVEL has come into force. */
-void retries_migrate(struct cluster *c);
+/* Retry failed resources sooner, because the interface `i` of node `n` has got its link. */
+void retry_sooner_on_link_up(struct cluster *c, const struct node_record *n,
+                             const struct net_interface *i);
+/* Retry failed resources sooner, because node `n` can host groups again. */
+void retry_sooner_on_node_up(struct cluster *c, const struct node_record *n, enum cause cause);
+/* Convert the stored failure history when the cluster reaches EARLY_RETRY_LEVEL. */
+void upgrade_retry_state(struct cluster *c);
 /* Replace the former default of RetryPeriodOnFailure, when BACKOFF_LEVEL has come into force. */
-void retries_migrate_default(struct cluster *c);
+void upgrade_default_retry_period(struct cluster *c);
 
 #endif

@@ -27,12 +27,12 @@
 /* Make `g` wait if its owner may need longer than the lease to stop the group's resources. Call
  * this after the owner was declared down, and before group_mark_resources_lost(). */
 void budget_wait_begin(struct cluster *c, struct group_record *g);
-/* End the waits of all groups of `n`, because nothing of its former incarnation runs any more. */
+/* End the TerminateBudget waits of all groups of `n`, which is known to run nothing any more. */
 void budget_waits_clear(struct cluster *c, struct node_record *n);
 /* Handle a NODE_DOWN from a node `n` that is already down: `n` confirms that it runs nothing any
  * more. True if groups were waiting for this confirmation. */
 bool budget_waits_confirm_stop(struct cluster *c, struct node_record *n, const struct command *cmd);
-/* End the wait of those groups of `n` whose budget is at most `ms`; false if there are none.
+/* End the wait of the groups of `n` whose TerminateBudget is at most `ms`; false if there are none.
  * Handles the groups in order of priority, so that the events have the same order on all nodes. */
 bool budget_waits_expire(struct cluster *c, struct node_record *n, uint32_t ms);
 

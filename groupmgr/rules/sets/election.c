@@ -14,7 +14,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
 
-/* Get the promotion `definition` itself, or its copies if it is in a set; NULL after the last. */
+/* Get copy `i` of a Promotion in a set, or else the resource itself; NULL after the last. */
 static const struct resource *promotion_instance_at(const struct resource *definition, unsigned i)
 {
     if (definition != NULL && group_is_set(definition->group))
@@ -24,7 +24,7 @@ static const struct resource *promotion_instance_at(const struct resource *defin
 
 /* ------------------------------------------------------------------ scores */
 
-void elections_note_attribute(struct cluster *c, const char *name)
+void election_on_attribute_change(struct cluster *c, const char *name)
 {
     const size_t prefix = strlen(SCORE_PREFIX);
     const struct resource *p;
@@ -37,19 +37,18 @@ void elections_note_attribute(struct cluster *c, const char *name)
     for (unsigned i = 0;
          (p = promotion_instance_at(resource_promotion(&original->resource), i)) != NULL; i++)
         if (p->state == RESOURCE_ONLINE_PENDING)
-            role_change(p, 0, ROLE_RESCORED);
+            role_change_flags(p, 0, ROLE_RESCORED);
 }
 
-bool election_finds_better(struct cluster *c, const struct group_record *g,
-                           const struct node_record *n, struct decision *ret)
+bool find_node_with_higher_score(struct cluster *c, const struct group_record *g,
+                                 const struct node_record *n, struct decision *ret)
 {
     const struct question q = {.not_this = g->owner, .next = true};
 
     return group_has_promotion(g) && placement_choose(c, g, &q, ret) != NULL &&
-           group_score(g, ret->host) > group_score(g, n);
+           group_promotion_score(g, ret->host) > group_promotion_score(g, n);
 }
 
-/* Return whether the cluster has chosen the target of the running move, and not a client. */
 static bool move_target_is_automatic(const struct cluster *c, const struct operation *op)
 {
     const struct node_record *source = find_node(c, op->source);
@@ -74,14 +73,14 @@ bool election_redirects_move(struct cluster *c, struct group_record *g, struct d
                                .ignore_affinity = operation_ignores_affinity(op)};
 
     if (target == NULL || placement_choose(c, g, &q, ret) == NULL ||
-        group_score(g, ret->host) <= group_score(g, target))
+        group_promotion_score(g, ret->host) <= group_promotion_score(g, target))
         return false;
-    if (op->cause == CAUSE_FAILBACK) /* Each further try would interrupt the service again. */
+    if (op->cause == CAUSE_FAILBACK) /* Another failback would interrupt the service again. */
         failback_forget(c, g);
     return true;
 }
 
-/* Redirect a move that has arrived, but whose promote `p` has not begun. The move keeps its id. */
+/* Redirect a move that has arrived but not begun to promote `p`. The move keeps its id. */
 static void redirect_move_to_higher_score(struct cluster *c, struct resource_record *p)
 {
     struct group_record *g = group_record(p->resource.group);
@@ -90,18 +89,18 @@ static void redirect_move_to_higher_score(struct cluster *c, struct resource_rec
     if (!role_has(&p->resource, ROLE_RESCORED) || p->role->elections >= hosts_count(c) ||
         !election_redirects_move(c, g, &d))
         return;
-    role_edit(&p->resource)->elections++;
+    role_for_writing(&p->resource)->elections++;
     placement_plan(c, g, &d);
     operation_target(c, g, d.host);
     plan_stop_all(c, g, g->group.operation.cause);
 }
 
-bool election_prefers_another(struct cluster *c, const struct group_record *g)
+bool another_node_has_higher_score(struct cluster *c, const struct group_record *g)
 {
     struct decision d;
 
     return group_has_promotion(g) && !group_runs(g) && !cluster_in_maintenance(c) &&
-           election_finds_better(c, g, g->owner, &d);
+           find_node_with_higher_score(c, g, g->owner, &d);
 }
 
 bool election_move_to_higher_score(struct cluster *c, struct resource_record *p)
@@ -109,16 +108,16 @@ bool election_move_to_higher_score(struct cluster *c, struct resource_record *p)
     struct group_record *g = group_record(p->resource.group);
     struct decision d;
 
-    /* Agents that keep naming each other run into FailoverThreshold in the end. */
+    /* Agents that keep giving each other the higher score eventually reach FailoverThreshold. */
     if (!role_has(&p->resource, ROLE_RESCORED) || p->role->elections >= hosts_count(c) ||
-        cluster_in_maintenance(c) || !election_finds_better(c, g, g->owner, &d))
+        cluster_in_maintenance(c) || !find_node_with_higher_score(c, g, g->owner, &d))
         return false;
-    role_edit(&p->resource)->elections++;
+    role_for_writing(&p->resource)->elections++;
     transfer_begin(c, g, OPERATION_FAILOVER, &d, CAUSE_ELECTION);
     return true;
 }
 
-bool election_move_from_unscored(struct cluster *c, struct group_record *g)
+bool move_group_to_node_with_score(struct cluster *c, struct group_record *g)
 {
     struct decision d;
 
@@ -156,7 +155,7 @@ static void on_copy_stopped_by_demote(struct cluster *c, struct resource_record 
 {
     bool was_to_stop = (copy->plan & PLAN_STOP) != 0;
 
-    /* The demote after a failed promote counts, or the two could alternate for ever. */
+    /* A stop after a failed promote is a failure, or promote and demote could loop for ever. */
     if (!was_to_stop && !role_has(&copy->resource, ROLE_DEMOTING)) {
         resource_fails(c, copy, CAUSE_FAILED, ERROR_RESOURCE_NOT_ONLINE,
                        "the agent stopped the copy after its promotion had failed");
@@ -167,7 +166,7 @@ static void on_copy_stopped_by_demote(struct cluster *c, struct resource_record 
         plan_copy_restart(c, copy, CAUSE_STOPPED_BY_DEMOTE);
 }
 
-void election_report(struct cluster *c, struct resource_record *copy, enum report_event event)
+void on_promotion_report(struct cluster *c, struct resource_record *copy, enum report_event event)
 {
     const struct resource *r = &copy->resource;
 
@@ -176,9 +175,9 @@ void election_report(struct cluster *c, struct resource_record *copy, enum repor
     if (event == REPORT_STOPPED_BY_DEMOTE) {
         on_copy_stopped_by_demote(c, copy);
     } else if (copy_may_stay_promoted(r) && !role_has(r, ROLE_FOUND)) {
-        role_change(r, 0, ROLE_FOUND | ROLE_PROMOTED | ROLE_UNSCORED);
+        role_change_flags(r, 0, ROLE_FOUND | ROLE_PROMOTED | ROLE_UNSCORED);
         resource_note(c, copy, CAUSE_FOUND_PROMOTED);
-        role_wake(r->original);
+        schedule_role_update(r->original);
     }
 }
 
@@ -192,7 +191,7 @@ static bool promotion_is_adopting_copy(const struct resource *copy)
            p->group->start_at_ms != 0 || group_is_queued_for_provider(group_record(p->group));
 }
 
-/* Demote the copies that were left promoted for a promotion which does not come after all. */
+/* Demote the copies that were found promoted, if no Promotion resource will take them over. */
 static void demote_unadopted_copies(struct cluster *c, const struct resource *original)
 {
     const struct resource *copy;
@@ -200,7 +199,7 @@ static void demote_unadopted_copies(struct cluster *c, const struct resource *or
 
     for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++) {
         if (role_has(copy, ROLE_UNSCORED) && promotion_score(original, copy->group->owner, &score))
-            role_change(copy, ROLE_UNSCORED, 0);
+            role_change_flags(copy, ROLE_UNSCORED, 0);
         if (role_has(copy, ROLE_FOUND) && copy->state == RESOURCE_ONLINE &&
             resource_record(copy)->plan == PLAN_NONE && !promotion_is_adopting_copy(copy))
             plan_copy_restart(c, resource_record(copy), CAUSE_FOUND_PROMOTED);
@@ -241,9 +240,9 @@ bool elections_run(struct cluster *c)
 {
     if (c->roles == NULL)
         return false;
-    if (!roles_run_woken(c, ROLE_WORK_ELECTION, reconcile_promotions) &&
-        !roles_run_woken(c, ROLE_WORK_STEPS, reconcile_copies))
+    if (!run_scheduled_role_updates(c, ROLE_WORK_ELECTION, reconcile_promotions) &&
+        !run_scheduled_role_updates(c, ROLE_WORK_STEPS, reconcile_copies))
         return false;
-    effort_step(c, NULL); /* Even after a cut-off (effort.h), no step may be left half done. */
+    count_rule_step(c, NULL); /* Only count: clone steps must finish even after a cut-off. */
     return true;
 }

@@ -11,29 +11,28 @@
 
 #include "groupmgr/rules/sets/scores.h"
 
-/* Run the elections that are due, or else advance the steps by one phase. Call this when the other
- * rules have nothing left to do. Returns true if they must run again. */
+/* Run the due elections of primaries, or else advance the copies' actions by one phase. Call this
+ * when the other rules have nothing left to do. Returns true if those rules must run again. */
 bool elections_run(struct cluster *c);
-/* Note that the attribute `name` of a node has changed; NULL: any. */
-void elections_note_attribute(struct cluster *c, const char *name);
+/* Tell running promotes about a changed promotion score; other attribute names are ignored. */
+void election_on_attribute_change(struct cluster *c, const char *name);
 /* Move the group of `p`, whose promote has failed or not begun, if the agent has meanwhile given
  * another node a higher score. That is not counted as a failover. Returns whether it moves. */
 bool election_move_to_higher_score(struct cluster *c, struct resource_record *p);
-/* Move `g`, which lacks its score, to a node that has one. Returns false if there is none. */
-bool election_move_from_unscored(struct cluster *c, struct group_record *g);
-/* Return whether a start of `g`, which does not run, should go to a node with a higher score. */
-bool election_prefers_another(struct cluster *c, const struct group_record *g);
-/* Return whether a node other than the owner could take `g` with a higher score than `n` has. `ret`
- * then gets the decision for it. */
-bool election_finds_better(struct cluster *c, const struct group_record *g,
-                           const struct node_record *n, struct decision *ret);
-/* Return whether the running move of `g` must go to a node that now has a higher score than its
- * target; never to its source, or past a target that a client has named. `ret` then gets the
- * decision, and a failback is given up. */
+/* Move `g`, whose owner has no promotion score, to a node with a score. False if there is none. */
+bool move_group_to_node_with_score(struct cluster *c, struct group_record *g);
+/* Return whether the stopped group `g` should start on a node with a higher promotion score. */
+bool another_node_has_higher_score(struct cluster *c, const struct group_record *g);
+/* Return whether a node other than the owner could take `g` with a higher promotion score than `n`
+ * has. `ret` then gets the placement decision for that node. */
+bool find_node_with_higher_score(struct cluster *c, const struct group_record *g,
+                                 const struct node_record *n, struct decision *ret);
+/* Return whether the running move of `g` must go to a node with a higher promotion score than its
+ * target. The source node is excluded, and a target that a client has named stays. If so, `ret`
+ * gets the decision, and a failback is cancelled. */
 bool election_redirects_move(struct cluster *c, struct group_record *g, struct decision *ret);
-/* Return whether scores keep `g` from a node that is otherwise eligible. */
+/* Return whether promotion scores keep `g` from a node that is otherwise eligible. */
 bool scores_exclude_a_node(const struct cluster *c, const struct group_record *g);
-/* Handle REPORT_FOUND_PROMOTED or REPORT_STOPPED_BY_DEMOTE. */
-void election_report(struct cluster *c, struct resource_record *copy, enum report_event event);
+void on_promotion_report(struct cluster *c, struct resource_record *copy, enum report_event event);
 
 #endif

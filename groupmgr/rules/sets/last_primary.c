@@ -11,26 +11,26 @@
 #include "groupmgr/state/settings/attribute_store.h"
 
 /* After a power cut the state still shows the primary on a node that has not come back. */
-static bool is_primary_now(const struct resource *copy)
+static bool copy_is_primary_now(const struct resource *copy)
 {
     return copy_is_promoted(copy) &&
            !group_owner_is_presumed_down(group_record(copy->group)->cluster,
                                          group_record(copy->group));
 }
 
-/* Make `copy`, which an operator has promoted, the last primary, unless that is promoted, too. */
-static void note_manual_primary(const struct resource *copy)
+/* Record the manually promoted `copy` as the last primary, unless the old one is promoted too. */
+static void record_manual_primary(const struct resource *copy)
 {
     const struct resource *other, *last = last_primary(copy->original);
 
-    if (copy == last || is_primary_now(last) ||
+    if (copy == last || copy_is_primary_now(last) ||
         (role_has(last, ROLE_MANUAL) && last->state == RESOURCE_ONLINE) ||
         promotion_is_outdated(copy->original, copy->group->owner))
         return;
-    role_note_primary(copy);
+    record_new_primary(copy);
     for (unsigned i = 0; (other = copy_at(copy->original, i)) != NULL; i++)
-        role_change(other, ROLE_CURRENT, 0);
-    role_wake(copy->original);
+        role_change_flags(other, ROLE_CURRENT, 0);
+    schedule_role_update(copy->original);
 }
 
 void last_primary_update(const struct resource *original)
@@ -39,30 +39,30 @@ void last_primary_update(const struct resource *original)
     const struct resource *copy, *last = last_primary(original);
 
     for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++) {
-        if (!role_tracks_primary(original) || node_is_vacant(c, group_record(copy->group)->owner))
-            role_change(copy, ROLE_HISTORY, 0);
-        else if (is_primary_now(copy) && !copy_is_promoted(last))
-            role_note_primary(last = copy);
+        if (!tracks_last_primary(original) || node_is_vacant(c, group_record(copy->group)->owner))
+            role_change_flags(copy, ROLE_HISTORY, 0);
+        else if (copy_is_primary_now(copy) && !copy_is_promoted(last))
+            record_new_primary(last = copy);
         else if (role_has(copy, ROLE_MANUAL) && copy->state == RESOURCE_ONLINE)
-            note_manual_primary(copy);
+            record_manual_primary(copy);
     }
-    if (!is_primary_now(last))
+    if (!copy_is_primary_now(last))
         return;
     for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++) {
         uint32_t on = copy_is_promoted(copy) ? ROLE_CURRENT : ROLE_CURRENT | ROLE_FOLLOWED;
 
-        role_change(copy, ROLE_CURRENT, role_has(copy, ROLE_STARTED) ? on : 0);
+        role_change_flags(copy, ROLE_CURRENT, role_has(copy, ROLE_STARTED) ? on : 0);
     }
 }
 
-/* Agents write a score only if it differs, so an old one has to go before it can be renewed. One
- * that an operator has set stays: no agent may ever replace it. */
+/* Agents write a promotion score only if it differs, so delete the old score to get a new one. Keep
+ * a score that an operator has set: no agent may ever replace it. */
 static void delete_agent_score(const struct resource *copy)
 {
     struct cluster *c = group_record(copy->group)->cluster;
     struct node_record *n = group_record(copy->group)->owner;
     char name[sizeof SCORE_PREFIX + NAME_BYTES_MAX];
-    bool *was_met = requirements_capture(c, n);
+    bool *was_met = save_requirement_results(c, n);
 
     snprintf(name, sizeof name, SCORE_PREFIX "%s", copy->original->name);
     for (enum attribute_lifetime lifetime = ATTRIBUTE_FOREVER; lifetime <= ATTRIBUTE_REBOOT;
@@ -75,7 +75,7 @@ static void delete_agent_score(const struct resource *copy)
     requirements_apply_changes(c, n, was_met);
 }
 
-void last_primary_note_start(const struct resource *copy)
+void last_primary_on_copy_start(const struct resource *copy)
 {
     const struct resource *other;
     bool had_primary = false; /* The primary's node may have been evicted since. */
@@ -83,13 +83,13 @@ void last_primary_note_start(const struct resource *copy)
     for (unsigned i = 0; (other = copy_at(copy->original, i)) != NULL; i++)
         had_primary |= role_has(other, ROLE_HISTORY);
     if (role_has(copy, ROLE_NEWEST) && !promotion_is_outdated(copy->original, copy->group->owner))
-        role_change(copy, 0, ROLE_RECOVERS);
+        role_change_flags(copy, 0, ROLE_RECOVERS);
     if (had_primary && !role_has(copy, ROLE_LAST | ROLE_CURRENT))
         delete_agent_score(copy);
 }
 
-void last_primary_note_attribute(const struct cluster *c, const struct node_record *n,
-                                 const char *name, uint32_t writer)
+void last_primary_on_attribute_set(const struct cluster *c, const struct node_record *n,
+                                   const char *name, uint32_t writer)
 {
     bool is_own = n != NULL && writer == n->node.id;
     const char *prefix = is_own ? "found-promoted-" : SCORE_PREFIX;
@@ -103,9 +103,9 @@ void last_primary_note_attribute(const struct cluster *c, const struct node_reco
     const struct resource *copy = resource_copy_on(&original->resource, n->node.id);
 
     if (is_own && role_has(copy, ROLE_STARTED | ROLE_FOLLOWED))
-        note_manual_primary(copy);
+        record_manual_primary(copy);
     else if (!is_own && role_has(copy, ROLE_STARTED))
-        role_change(copy, 0, ROLE_CURRENT);
+        role_change_flags(copy, 0, ROLE_CURRENT);
 }
 
 /* Return whether an agent or an operator has rejected the last primary. */

@@ -1,6 +1,6 @@
 /* Remembers which copy was promoted last, and which others have followed it. An agent cannot know
  * that: its scores outlast a power cut, and a restarted standby may not know how far it had got.
- * All this applies where role_tracks_primary() is true.
+ * All this applies where tracks_last_primary() is true.
  *
  * Invariant 1: a start recovers a crashed primary only if no other copy has been promoted since,
  * and none is promoted during that start. A node acts on a promote only after its step has released
@@ -19,17 +19,17 @@
 
 #include "groupmgr/state/resources/role.h"
 
-/* Bring the flags up to date with the copies of `original`. This also derives them when the
- * functional level has been raised. */
+/* Update the flags that record the last primary among the copies of `original`. This also
+ * initializes them after the functional level was raised. */
 void last_primary_update(const struct resource *original);
-/* Note that the start of `copy` is released now. */
-void last_primary_note_start(const struct resource *copy);
-/* Note that the attribute `name` of `n` is set by the agent on the node `writer`; 0: by an
- * operator. A score confirms a running copy, unless it is that copy's own score. With
+/* Update the promotion history and score of `copy`, whose start may now proceed. */
+void last_primary_on_copy_start(const struct resource *copy);
+/* Handle a write of the attribute `name` of `n` by the agent on node `writer` (0: an operator). A
+ * promotion score set from elsewhere confirms that a running copy has current data. With
  * found-promoted-RESOURCE, the OCF driver reports that it has found its copy promoted. */
-void last_primary_note_attribute(const struct cluster *c, const struct node_record *n,
-                                 const char *name, uint32_t writer);
-/* Return whether `copy`, which may be NULL, must leave the role to the last primary. */
+void last_primary_on_attribute_set(const struct cluster *c, const struct node_record *n,
+                                   const char *name, uint32_t writer);
+/* Return whether `copy` (may be NULL) must not be promoted, because the last primary wins. */
 bool copy_yields_to_last_primary(const struct resource *copy);
 
 #endif

@@ -7,11 +7,11 @@
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/predicates.h"
 
-/* An election waits for the restart of a copy only up to this RestartDelay. */
+/* The choice of a primary waits for a copy's restart only up to this RestartDelay. */
 enum { AWAITED_RESTART_MS_MAX = 2000 };
 
-/* Get the next promotion of `g` from position `*at` on. One that a client has taken offline does
- * not restrict its group. */
+/* Get the next Promotion resource of `g` from position `*at`. Skip a Promotion that a client has
+ * taken offline: it does not restrict the group's placement. */
 static const struct resource *next_promotion(const struct group_record *g, unsigned *at)
 {
     while (group_definition(&g->group)->provider_count > 0 && *at < g->group.resource_count) {
@@ -36,7 +36,7 @@ static bool resource_may_be_running(const struct resource *r)
     return r != NULL && (resource_runs(resource_record(r)) || resource_may_still_run(r));
 }
 
-/* Get the nodes whose copies have one of `flags`, or a promotion that may run. */
+/* Get the nodes whose copy has one of the ROLE_ `flags`, or whose Promotion may be running. */
 static uint64_t nodes_with_possible_primary(const struct resource *original, uint32_t flags)
 {
     const struct resource *copy;
@@ -56,8 +56,8 @@ static bool promotion_limit_reached(const struct resource *original, uint64_t no
     return (unsigned)__builtin_popcountll(nodes) >= (group_is_set(g) ? g->copies : 1);
 }
 
-/* Get the nodes on which a promotion would be one too many, because of copies found promoted. */
-static uint64_t barred_nodes(const struct resource *original)
+/* Get the nodes on which a promote would add one primary too many to the copies found promoted. */
+static uint64_t nodes_barred_from_promotion(const struct resource *original)
 {
     const struct resource *copy;
     uint64_t found = 0, barred = 0;
@@ -84,7 +84,7 @@ bool group_adopts_promoted_copy(const struct group_record *g)
     return false;
 }
 
-bool copy_could_be_taken_over(const struct resource *copy)
+bool promotion_could_adopt_copy(const struct resource *copy)
 {
     const struct resource *p = copy_promotion(copy);
 
@@ -93,7 +93,8 @@ bool copy_could_be_taken_over(const struct resource *copy)
     const struct group_record *g = group_record(p->group);
 
     return !operation_is_leaving(g) && p->state != RESOURCE_FAILED && g->group.held == CAUSE_NONE &&
-           group_may_own(g, g->owner) && !promotion_is_outdated(copy->original, g->group.owner) &&
+           node_may_own_group(g, g->owner) &&
+           !promotion_is_outdated(copy->original, g->group.owner) &&
            !promotion_limit_reached(
                copy->original,
                nodes_with_possible_primary(copy->original, ROLE_FOUND | ROLE_MAY_STAY));
@@ -127,7 +128,7 @@ static bool election_awaits_copy(const struct resource *copy)
 static bool scores_are_incomplete(const struct resource *original)
 {
     struct copy_step step = resource_step(original);
-    bool any = step.phase == STEP_POST && step.action == STEP_START; /* DRBD sets its score then. */
+    bool any = step.phase == STEP_POST && step.action == STEP_START; /* DRBD sets scores then. */
     const struct resource *copy;
 
     for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++) {
@@ -151,7 +152,8 @@ const struct group *group_awaited_copies(const struct group *group)
 
 /* --------------------------------------------------------------- placement */
 
-static enum placement_rule attribute_exclusion(const struct resource *original, uint32_t node)
+static enum placement_rule check_promotion_attributes(const struct resource *original,
+                                                      uint32_t node)
 {
     int64_t score;
 
@@ -166,28 +168,28 @@ static enum placement_rule attribute_exclusion(const struct resource *original, 
     return PLACEMENT_CHOSEN;
 }
 
-struct electorate electorate_gather(const struct group_record *g, const struct question *q)
+struct electorate gather_promotion_limits(const struct group_record *g, const struct question *q)
 {
     struct electorate e = {0};
     const struct resource *p;
 
     for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL;) {
         e.votes = true;
-        e.barred |= barred_nodes(promotion_original(p));
+        e.barred |= nodes_barred_from_promotion(promotion_original(p));
     }
     e.waits = e.votes && q->target == NULL && !q->next && group_awaited_copies(&g->group) != NULL;
     return e;
 }
 
-enum placement_rule score_exclusion(const struct group_record *g, const struct node_record *n,
-                                    const struct electorate *e)
+enum placement_rule score_exclusion_rule(const struct group_record *g, const struct node_record *n,
+                                         const struct electorate *e)
 {
     const struct resource *p;
 
     if (e->waits)
         return PLACEMENT_COPIES_STARTING;
     for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL;) {
-        enum placement_rule rule = attribute_exclusion(promotion_original(p), n->node.id);
+        enum placement_rule rule = check_promotion_attributes(promotion_original(p), n->node.id);
 
         if (rule != PLACEMENT_CHOSEN)
             return rule;
@@ -202,7 +204,7 @@ bool rule_is_about_scores(enum placement_rule rule)
            rule == PLACEMENT_PROMOTED_ELSEWHERE;
 }
 
-uint32_t group_score(const struct group_record *g, const struct node_record *n)
+uint32_t group_promotion_score(const struct group_record *g, const struct node_record *n)
 {
     int64_t lowest = -1, score;
     const struct resource *p;
@@ -217,7 +219,7 @@ uint32_t group_score(const struct group_record *g, const struct node_record *n)
     return lowest < UINT32_MAX ? (uint32_t)lowest : UINT32_MAX;
 }
 
-/* Get the running copy with the highest score, if all running ones may lack writes; else NULL. */
+/* Get the best-scored running copy if all running copies may lack writes; else NULL. */
 static const struct resource *best_possibly_stale_copy(const struct group_record *g,
                                                        const struct resource *original)
 {
@@ -226,13 +228,13 @@ static const struct resource *best_possibly_stale_copy(const struct group_record
     for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++) {
         if (copy->state != RESOURCE_ONLINE || promotion_is_outdated(original, copy->group->owner))
             continue;
-        if (role_has(copy, ROLE_LAST) && !group_may_own(g, group_record(copy->group)->owner))
+        if (role_has(copy, ROLE_LAST) && !node_may_own_group(g, group_record(copy->group)->owner))
             continue;
         if (role_has(copy, ROLE_LAST) ||
-            attribute_exclusion(original, copy->group->owner) == PLACEMENT_CHOSEN)
+            check_promotion_attributes(original, copy->group->owner) == PLACEMENT_CHOSEN)
             return NULL;
-        if (best == NULL || group_score(g, group_record(copy->group)->owner) >
-                                group_score(g, group_record(best->group)->owner))
+        if (best == NULL || group_promotion_score(g, group_record(copy->group)->owner) >
+                                group_promotion_score(g, group_record(best->group)->owner))
             best = copy;
     }
     return best;
@@ -253,17 +255,18 @@ const struct resource *group_awaited_primary(const struct group *group,
 
 /* ------------------------------------------------------------ on the owner */
 
-enum placement_rule promotion_exclusion(const struct resource *p)
+enum placement_rule rule_blocking_promotion(const struct resource *p)
 {
     const struct node_record *owner = group_record(p->group)->owner;
 
-    if (p->state != RESOURCE_ONLINE && (barred_nodes(promotion_original(p)) & node_bit(owner)) != 0)
+    if (p->state != RESOURCE_ONLINE &&
+        (nodes_barred_from_promotion(promotion_original(p)) & node_bit(owner)) != 0)
         return PLACEMENT_PROMOTED_ELSEWHERE;
-    return attribute_exclusion(promotion_original(p), owner->node.id);
+    return check_promotion_attributes(promotion_original(p), owner->node.id);
 }
 
 /* Agents change scores while they promote, so a promote that has begun is left to finish. */
-static bool needs_score(const struct resource *p)
+static bool promotion_needs_score(const struct resource *p)
 {
     enum plan plan = resource_record(p)->plan;
 
@@ -280,7 +283,7 @@ bool group_lacks_score(const struct group_record *g)
     const struct resource *p;
 
     for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL;)
-        if (needs_score(p) && promotion_exclusion(p) != PLACEMENT_CHOSEN)
+        if (promotion_needs_score(p) && rule_blocking_promotion(p) != PLACEMENT_CHOSEN)
             return true;
     return false;
 }

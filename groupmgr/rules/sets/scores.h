@@ -12,26 +12,25 @@
 
 bool group_has_promotion(const struct group_record *g);
 
-/* Get what placement needs to know of all copies, once for all nodes. */
-struct electorate electorate_gather(const struct group_record *g, const struct question *q);
+/* Collect the promotion data of all copies that placement needs, once for all nodes. */
+struct electorate gather_promotion_limits(const struct group_record *g, const struct question *q);
 /* Get the rule by which the promotions of `g` exclude `n`; PLACEMENT_CHOSEN: they do not. */
-enum placement_rule score_exclusion(const struct group_record *g, const struct node_record *n,
-                                    const struct electorate *e);
-/* Return whether score_exclusion() can give `rule`. */
+enum placement_rule score_exclusion_rule(const struct group_record *g, const struct node_record *n,
+                                         const struct electorate *e);
 bool rule_is_about_scores(enum placement_rule rule);
-/* Get the lowest score of `n` for the promotions of `g`; 0 if there is none. */
-uint32_t group_score(const struct group_record *g, const struct node_record *n);
+/* Get the lowest promotion score of node `n` for the Promotion resources of `g`; 0: none. */
+uint32_t group_promotion_score(const struct group_record *g, const struct node_record *n);
 
-/* Return whether a promotion of `g` is Online or is to start, although the owner is excluded. */
+/* Return whether a Promotion of `g` runs or is to start on a node that may not be primary. */
 bool group_lacks_score(const struct group_record *g);
 /* Get the rule that keeps the promotion `p` from starting on its owner, or PLACEMENT_CHOSEN. */
-enum placement_rule promotion_exclusion(const struct resource *p);
+enum placement_rule rule_blocking_promotion(const struct resource *p);
 
 /* Return whether `copy` starts again only because its last start has failed. */
 bool copy_repeats_start(const struct resource *copy);
-/* Return whether a copy on the owner of `g` was found promoted, or may yet be. */
+/* Return whether a copy on the owner of `g` was found promoted, or its start may find it so. */
 bool group_adopts_promoted_copy(const struct group_record *g);
-/* Return whether the promotion would take `copy` over if that were found promoted now. */
-bool copy_could_be_taken_over(const struct resource *copy);
+/* Return whether the Promotion resource would adopt `copy` if it were found promoted now. */
+bool promotion_could_adopt_copy(const struct resource *copy);
 
 #endif

@@ -13,13 +13,13 @@
 
 /* ------------------------------------------------------------------ parts */
 
-bool member_has_part(const struct group_record *g, uint64_t id)
+bool member_is_in_set_operation(const struct group_record *g, uint64_t id)
 {
     return g->group.set != NULL && id != 0 &&
            (g->group.operation.id == id || g->group.next.id == id);
 }
 
-bool member_runs_part(const struct group_record *g)
+bool member_runs_set_operation(const struct group_record *g)
 {
     const struct group *set = g->group.set;
 
@@ -27,7 +27,7 @@ bool member_runs_part(const struct group_record *g)
            g->group.operation.id == set->operation.id;
 }
 
-void member_join_online(struct group_record *member)
+void join_start_to_set_online(struct group_record *member)
 {
     const struct operation *call = &member->group.set->operation;
     struct operation *start = &member->group.operation;
@@ -35,7 +35,7 @@ void member_join_online(struct group_record *member)
     if (call->kind != OPERATION_ONLINE || call->code != 0 || !operation_runs(start) ||
         member->shown_operation != 0)
         return;
-    /* Try each only once, or members that fail everywhere would keep the operation running. */
+    /* Try each member only once, or members that keep failing would keep the operation running. */
     for (unsigned i = 0; i < member->group.resource_count; i++)
         if (member->group.resources[i]->operation >= call->id)
             return;
@@ -48,14 +48,14 @@ bool member_start_is_awaited(const struct group_record *member)
 
     if (!group_possible_on(member, member->owner))
         return false;
-    return set->copies != COPIES_ALL || member_is_expected(&member->group) ||
+    return set->copies != COPIES_ALL || member_is_expected_to_run(&member->group) ||
            (group_is_queued_for_provider(member) && group_providers_are_coming(&member->group)) ||
            set_state_summary(set).state == GROUP_OFFLINE;
 }
 
-/* Get what the set's operation waits for. CAUSE_NONE: a part runs. CAUSE_OPERATION_ENDED: nothing.
- */
-static enum cause member_parts_wait_cause(const struct group_record *set)
+/* Get what the set's operation waits for. CAUSE_NONE: a member is busy; _OPERATION_ENDED:
+ * nothing. */
+static enum cause what_set_operation_waits_for(const struct group_record *set)
 {
     const struct operation *op = &set->group.operation;
     bool may_queue = op->kind == OPERATION_ONLINE && op->resource == 0 && op->code == 0;
@@ -77,9 +77,9 @@ static enum cause member_parts_wait_cause(const struct group_record *set)
 
 /* ------------------------------------------------------------- turning back */
 
-/* Give a member that has finished its stop a part again, so that undoing it restarts the member. */
-static void reopen_member_part(struct cluster *c, struct group_record *m,
-                               const struct operation *op)
+/* Give a member that has already stopped a new operation, so that the undo restarts the member. */
+static void reopen_member_operation(struct cluster *c, struct group_record *m,
+                                    const struct operation *op)
 {
     const struct resource_record *original = find_resource(c, op->resource);
     struct operation *part = &m->group.operation;
@@ -89,7 +89,7 @@ static void reopen_member_part(struct cluster *c, struct group_record *m,
         return;
     enum cause cause = op->stayed ? CAUSE_STAYED_ONLINE : CAUSE_CANCELLED;
 
-    /* The member waits in the queue if its node has lost a type, or others have its capacity. */
+    /* Queue the member if its node has lost a resource type, or other groups have its capacity. */
     if (!group_possible_on(m, m->owner)) {
         group_start(c, m, OPERATION_ONLINE, cause);
         return;
@@ -112,10 +112,10 @@ void set_operation_revert(struct cluster *c, struct group_record *set, const str
         struct operation *part = m->group.next.id == op->id ? &m->group.next : &m->group.operation;
 
         if (op->kind == OPERATION_OFFLINE)
-            reopen_member_part(c, m, op);
+            reopen_member_operation(c, m, op);
         if (part->id != op->id)
             continue;
-        /* Undoing a part restores its own former states, which must not differ from these. */
+        /* An undo restores the member's saved desired states, so save the current ones. */
         part->was_persistent_online = m->group.persistent_online;
         desired_commit(c, m);
         digest_touch(c, &m->tracked);
@@ -140,7 +140,7 @@ bool set_operation_update(struct cluster *c, struct group_record *set)
 
     if (op->kind == OPERATION_NONE)
         return false;
-    enum cause wait = member_parts_wait_cause(set);
+    enum cause wait = what_set_operation_waits_for(set);
 
     if (wait == CAUSE_OPERATION_ENDED) {
         operation_end(c, set);
@@ -176,14 +176,14 @@ void set_update_state(struct cluster *c, struct group_record *set)
     group_update_state(c, set);
 }
 
-const char *set_operation_fault(const struct group_record *set)
+const char *verify_set_operation(const struct group_record *set)
 {
     const struct operation *op = &set->group.operation, *next = &set->group.next;
 
     MUST(op->kind == OPERATION_NONE || set->cluster->level >= SET_OPERATION_LEVEL);
     MUST(next->kind == OPERATION_NONE || (next->queued && operation_runs(op)));
     MUST(op->target == 0 && next->target == 0 && op->queued == (op->wait != CAUSE_NONE));
-    MUST(op->kind == OPERATION_NONE || member_parts_wait_cause(set) == op->wait);
+    MUST(op->kind == OPERATION_NONE || what_set_operation_waits_for(set) == op->wait);
     MUST(op->resource == 0 ||
          (find_resource(set->cluster, op->resource) != NULL &&
           find_resource(set->cluster, op->resource)->resource.group == &set->group));

@@ -13,23 +13,21 @@
 
 #include "groupmgr/state/record.h"
 
-/* Return whether `g` is a member with a running or queued part of the operation `id`. */
-bool member_has_part(const struct group_record *g, uint64_t id);
-/* Return whether the running operation of `g` is a part of the running operation of its set. */
-bool member_runs_part(const struct group_record *g);
-/* Make the start that a spare has just begun a part of the set's online, if one is under way. */
-void member_join_online(struct group_record *member);
+/* Return whether the set member `g` runs or has queued its share of the set's operation `id`. */
+bool member_is_in_set_operation(const struct group_record *g, uint64_t id);
+bool member_runs_set_operation(const struct group_record *g);
+/* Add the start that a standby member has just begun to its set's online operation, if any. */
+void join_start_to_set_online(struct group_record *member);
 /* Return whether an online of the set must wait for the queued start of this member. */
 bool member_start_is_awaited(const struct group_record *member);
-/* Restore the desired states that the set's operation `op` has changed. If it has stopped members,
- * give those that have finished a new part. The caller must then undo all parts. */
+/* Restore the desired states that the set's operation `op` has changed. Members that `op` has
+ * already stopped get a new operation. The caller must then undo the operations of all members. */
 void set_operation_revert(struct cluster *c, struct group_record *set, const struct operation *op);
-/* Finish, queue or resume the operation of `set` according to its parts. All members must be
- * settled. Returns true if an operation has finished. */
+/* Finish, queue or resume the operation of `set` according to its members' operations. All members
+ * must be settled. Returns true if an operation has finished. */
 bool set_operation_update(struct cluster *c, struct group_record *set);
-/* Record an event if the state or the operation of `set` has changed. */
 void set_update_state(struct cluster *c, struct group_record *set);
-/* Between commands: returns what is wrong with the operation of `set`, or NULL. */
-const char *set_operation_fault(const struct group_record *set);
+/* Between commands, check the operation of `set`: returns the violated condition, or NULL. */
+const char *verify_set_operation(const struct group_record *set);
 
 #endif

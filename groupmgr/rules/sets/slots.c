@@ -22,8 +22,8 @@
 #include "groupmgr/state/resources/members.h"
 #include "groupmgr/state/transition.h"
 
-/* Members that fail everywhere must not replace each other without a pause. But the reason for a
- * failed start is often brief (retry.h). */
+/* Set members that all fail must not replace each other without a pause. But the reason for a
+ * failed start is often brief (retry.h), so the pause has an upper limit, too. */
 enum { SPARE_RETRY_MS_MIN = 5000, START_RETRY_MS_MAX = 60 * 1000 };
 
 static struct group_record *member_at(const struct group_record *set, unsigned i)
@@ -38,13 +38,13 @@ static bool has_slot(const struct group_record *m)
 
 /* --------------------------------------------------------------- counting */
 
-/* Return whether the state of `m` shows that it is idle, which saves reading its resources. */
+/* Return whether `m` is a stopped standby member, without the cost of reading its resources. */
 static bool is_idle_spare(const struct group_record *m)
 {
     return !has_slot(m) && m->group.state == GROUP_OFFLINE && !m->touched;
 }
 
-static bool counts_as_copy(const struct group_record *m)
+static bool member_counts_as_running(const struct group_record *m)
 {
     return has_slot(m) || (!is_idle_spare(m) && group_runs(m)) || group_has_unconfirmed_stop(m) ||
            (m->group.set->copies == COPIES_ALL && member_continuing_copy(&m->group) != NULL);
@@ -68,7 +68,7 @@ static bool has_fewer_slots_than_members(const struct group_record *set)
 static bool set_has_free_slot(const struct group_record *set)
 {
     return !has_fewer_slots_than_members(set) ||
-           count_members(set, counts_as_copy) < set->group.copies;
+           count_members(set, member_counts_as_running) < set->group.copies;
 }
 
 /* ------------------------------------------------------------- one member */
@@ -84,8 +84,8 @@ void member_set_spare(struct cluster *c, struct group_record *member, enum cause
     INVARIANT(member->owner->slot_holders <= member->owner->member_count);
 }
 
-/* Get why `m` has no slot. With CAUSE_ENOUGH_COPIES it would take one. */
-static enum cause spare_reason(const struct group_record *m)
+/* Get why the set member `m` is a standby. With CAUSE_ENOUGH_COPIES it could run if needed. */
+static enum cause why_member_is_spare(const struct group_record *m)
 {
     if (!group_is_desired(m))
         return CAUSE_NOT_WANTED;
@@ -97,7 +97,7 @@ static enum cause spare_reason(const struct group_record *m)
     return CAUSE_ENOUGH_COPIES;
 }
 
-static bool is_being_stopped(const struct group_record *m)
+static bool member_is_being_stopped(const struct group_record *m)
 {
     const struct operation *op = &m->group.operation;
 
@@ -105,33 +105,33 @@ static bool is_being_stopped(const struct group_record *m)
            op->code == 0;
 }
 
-static void spare_stop(struct cluster *c, struct group_record *m)
+static void stop_spare_member(struct cluster *c, struct group_record *m)
 {
     enum cause cause = m->group.spare;
 
     INVARIANT(!has_slot(m));
     timer_set(c, &m->start, 0);
-    if (is_being_stopped(m))
+    if (member_is_being_stopped(m))
         return;
     operation_drop(c, m, cause, ERROR_OPERATION_ABORTED);
     if (group_runs(m))
         operation_begin(c, m, OPERATION_OFFLINE, cause);
-    else if (m->touched) /* Its next event must name what has stopped it. */
+    else if (m->touched) /* The member's next event must give the original cause. */
         cause = m->touched_cause;
     plan_stop_all(c, m, cause);
 }
 
 void member_withdraw_slot(struct cluster *c, struct group_record *member)
 {
-    member_set_spare(c, member, spare_reason(member));
-    spare_stop(c, member);
-    if (!member->touched) /* A stop that goes on may have planned to start again. */
+    member_set_spare(c, member, why_member_is_spare(member));
+    stop_spare_member(c, member);
+    if (!member->touched) /* A continuing stop may have planned a restart. */
         group_touch(c, member, member->group.spare);
-    if (group_stops_for_provider(member)) /* It has planned to start again. */
+    if (group_stops_for_provider(member)) /* Such a stop has planned a restart. */
         group_touch(c, member, member->group.spare);
 }
 
-void spare_retry_due(struct cluster *c, struct resource_record *r)
+void clear_spare_member_failure(struct cluster *c, struct resource_record *r)
 {
     if (r->resource.state == RESOURCE_FAILED)
         resource_enter(c, r, RESOURCE_OFFLINE, CAUSE_RETRY);
@@ -139,9 +139,9 @@ void spare_retry_due(struct cluster *c, struct resource_record *r)
 
 static void reconcile_spare(struct cluster *c, struct group_record *m)
 {
-    member_set_spare(c, m, spare_reason(m));
+    member_set_spare(c, m, why_member_is_spare(m));
     if (m->group.operation.queued || (m->group.state != GROUP_OFFLINE && group_runs(m)))
-        spare_stop(c, m);
+        stop_spare_member(c, m);
     for (unsigned i = 0; m->group.state == GROUP_FAILED && i < m->group.resource_count; i++) {
         struct resource *r = m->group.resources[i];
         uint32_t ms = r->retry_period_ms;
@@ -149,8 +149,8 @@ static void reconcile_spare(struct cluster *c, struct group_record *m)
         if (r->state != RESOURCE_FAILED || resource_record(r)->plan != PLAN_NONE ||
             (r->retry_at_ms | r->restart_at_ms) != 0 || ms == PERIOD_ENDLESS)
             continue;
-        if (retry_backs_off(resource_record(r))) {
-            retry_plan(c, resource_record(r));
+        if (retry_uses_backoff(resource_record(r))) {
+            schedule_next_retry(c, resource_record(r));
             continue;
         }
         if (resource_record(r)->start_failed && ms > START_RETRY_MS_MAX)
@@ -161,7 +161,7 @@ static void reconcile_spare(struct cluster *c, struct group_record *m)
     }
 }
 
-static bool keeps_slot(const struct cluster *c, const struct group_record *m)
+static bool member_keeps_slot(const struct cluster *c, const struct group_record *m)
 {
     if (!node_is_up(m->owner))
         return group_may_still_run(m) || m->group.rescue_at_ms != 0 || c->forming_until_ms != 0 ||
@@ -171,9 +171,9 @@ static bool keeps_slot(const struct cluster *c, const struct group_record *m)
     /* The offline of the set may yet be undone, and the member must then start again. */
     if (m->group.set->operation.kind == OPERATION_OFFLINE)
         return true;
-    enum cause reason = spare_reason(m);
+    enum cause reason = why_member_is_spare(m);
     if (reason == CAUSE_COPY_NODE_UNAVAILABLE && m->group.operation.cause == CAUSE_PROVIDER_BACK)
-        return m->owner->node.state == NODE_PAUSED; /* group_returns_in_place() */
+        return m->owner->node.state == NODE_PAUSED; /* group_may_restart_on_paused_owner() */
     /* Retries continue on a node that is only paused, not drained. */
     return reason == CAUSE_ENOUGH_COPIES ||
            (reason == CAUSE_COPY_NODE_UNAVAILABLE && !group_is_idle(m));
@@ -181,7 +181,7 @@ static bool keeps_slot(const struct cluster *c, const struct group_record *m)
 
 /* ---------------------------------------------------------------- choices */
 
-/* Ranks members for a choice: the lowest rank wins. */
+/* Ranks the members of a set for starting or stopping: the lowest rank is chosen. */
 typedef unsigned rank_fn(const struct group_record *m);
 enum {
     RANK_ABLE,
@@ -192,7 +192,7 @@ enum {
     RANK_NEVER = 100
 };
 
-static unsigned rank_to_start(const struct group_record *m)
+static unsigned member_start_rank(const struct group_record *m)
 {
     if (m->group.spare != CAUSE_ENOUGH_COPIES || !group_is_quiescent(m) || group_runs(m))
         return RANK_NEVER;
@@ -201,12 +201,13 @@ static unsigned rank_to_start(const struct group_record *m)
     return placement_member_exclusion(m) == PLACEMENT_CHOSEN ? RANK_ABLE : RANK_EXCLUDED;
 }
 
-static unsigned optimistic_rank_to_start(const struct group_record *m)
+static unsigned estimate_member_start_rank(const struct group_record *m)
 {
-    return m->group.spare == CAUSE_ENOUGH_COPIES && is_idle_spare(m) ? RANK_ABLE : rank_to_start(m);
+    return m->group.spare == CAUSE_ENOUGH_COPIES && is_idle_spare(m) ? RANK_ABLE
+                                                                     : member_start_rank(m);
 }
 
-static bool is_promoted(const struct group_record *m)
+static bool member_has_promoted_copy(const struct group_record *m)
 {
     for (unsigned i = 0; i < m->group.resource_count; i++)
         if (role_has(m->group.resources[i], ROLE_PROMOTED))
@@ -214,39 +215,39 @@ static bool is_promoted(const struct group_record *m)
     return false;
 }
 
-static const struct resource *slot_locked_by(const struct group_record *m)
+static const struct resource *lock_blocking_member_stop(const struct group_record *m)
 {
     return m->cluster->level >= LOCKS_LEVEL && has_slot(m) ? group_stop_locked_by(&m->group) : NULL;
 }
 
-const struct resource *surplus_locked_resource(const struct group_record *set, uint32_t copies)
+const struct resource *lock_blocking_fewer_copies(const struct group_record *set, uint32_t copies)
 {
     const struct resource *locked = NULL;
     unsigned kept = 0;
 
     for (unsigned i = 0; i < set->group.member_count; i++) {
         const struct group_record *m = member_at(set, i);
-        const struct resource *r = slot_locked_by(m);
+        const struct resource *r = lock_blocking_member_stop(m);
 
         locked = locked != NULL ? locked : r;
-        kept += r != NULL || (has_slot(m) && is_promoted(m));
+        kept += r != NULL || (has_slot(m) && member_has_promoted_copy(m));
     }
     return kept > copies ? locked : NULL;
 }
 
-static unsigned rank_to_stop(const struct group_record *m)
+static unsigned member_stop_rank(const struct group_record *m)
 {
     if (!has_slot(m))
         return RANK_NEVER;
-    if (is_promoted(m))
-        return RANK_PROMOTED + (unsigned)group_is_needed_here(m);
-    if (slot_locked_by(m) != NULL)
+    if (member_has_promoted_copy(m))
+        return RANK_PROMOTED + (unsigned)group_has_local_dependent(m);
+    if (lock_blocking_member_stop(m) != NULL)
         return RANK_LOCKED;
-    return (unsigned)(group_runs(m) + (m->group.state == GROUP_ONLINE) + group_is_needed_here(m) +
-                      (group_running_dependent(m) != NULL));
+    return (unsigned)(group_runs(m) + (m->group.state == GROUP_ONLINE) +
+                      group_has_local_dependent(m) + (group_running_dependent(m) != NULL));
 }
 
-/* Choose a member of the lowest rank: the one on the best node, or on the `worst`. */
+/* Choose a member of the lowest rank. In a tie take the best node, or the worst if `worst`. */
 static struct group_record *choose_member_by_rank(const struct group_record *set, rank_fn *rank_of,
                                                   bool worst)
 {
@@ -266,14 +267,14 @@ static struct group_record *choose_member_by_rank(const struct group_record *set
     return count > 0 ? placement_choose_member(equals, count, worst) : NULL;
 }
 
-/* Usually the spare on the best node can start, and the others need no check. */
+/* Fast path: usually the standby on the best node can start, so the others need no check. */
 static struct group_record *choose_spare_to_start(const struct group_record *set)
 {
-    struct group_record *m = choose_member_by_rank(set, optimistic_rank_to_start, false);
+    struct group_record *m = choose_member_by_rank(set, estimate_member_start_rank, false);
 
-    return m == NULL || rank_to_start(m) == RANK_ABLE
+    return m == NULL || member_start_rank(m) == RANK_ABLE
                ? m
-               : choose_member_by_rank(set, rank_to_start, false);
+               : choose_member_by_rank(set, member_start_rank, false);
 }
 
 static void assign_slot(struct cluster *c, struct group_record *m, bool start)
@@ -284,14 +285,14 @@ static void assign_slot(struct cluster *c, struct group_record *m, bool start)
     counters_reset(c, m, !start);
     if (start) {
         group_start(c, m, OPERATION_ONLINE, CAUSE_COPY_NEEDED);
-        member_join_online(m);
+        join_start_to_set_online(m);
     } else {
         group_touch(c, m, CAUSE_COPY_NEEDED);
     }
 }
 
-/* A member that cannot start yet gets a slot, too, if no other can. It then waits in the queue,
- * where it shows its reason and may preempt other groups. */
+/* If no set member can start yet, a blocked member is chosen anyway. That member waits in the
+ * queue, where it shows its reason and may preempt other groups. */
 static void assign_free_slots(struct cluster *c, struct group_record *set, bool start)
 {
     struct group_record *m;
@@ -302,7 +303,7 @@ static void assign_free_slots(struct cluster *c, struct group_record *set, bool 
         return;
     }
     for (unsigned i = 0; i < set->group.member_count; i++)
-        if (rank_to_start(member_at(set, i)) != RANK_NEVER)
+        if (member_start_rank(member_at(set, i)) != RANK_NEVER)
             assign_slot(c, member_at(set, i), start);
 }
 
@@ -324,7 +325,7 @@ static bool member_is_queued_or_failed(const struct group_record *m)
 
 static bool is_startable_spare(const struct group_record *m)
 {
-    return rank_to_start(m) == RANK_ABLE;
+    return member_start_rank(m) == RANK_ABLE;
 }
 
 bool member_is_replaceable(const struct group_record *member)
@@ -343,13 +344,14 @@ bool member_is_outscored(const struct group_record *g)
     for (unsigned i = 0; has_fewer_slots_than_members(set) && i < set->group.member_count; i++) {
         const struct group_record *m = member_at(set, i);
 
-        if (group_score(m, m->owner) > group_score(g, g->owner) && is_startable_spare(m))
+        if (group_promotion_score(m, m->owner) > group_promotion_score(g, g->owner) &&
+            is_startable_spare(m))
             return true;
     }
     return false;
 }
 
-/* Free the slots of stuck and outscored members, as far as spares can use them. */
+/* Turn blocked or outscored members into standbys, as far as other standbys can replace them. */
 static void free_slots_of_stuck_members(struct cluster *c, struct group_record *set)
 {
     unsigned able = count_members(set, is_startable_spare);
@@ -377,7 +379,7 @@ bool member_find_slot(const struct group_record *member, struct group_record **r
         if (has_slot(m) && m->share.at == NULL && !group_may_still_run(m))
             *ret_holder = m;
     }
-    return *ret_holder != NULL && count_members(set, counts_as_copy) == set->group.copies;
+    return *ret_holder != NULL && count_members(set, member_counts_as_running) == set->group.copies;
 }
 
 /* ---------------------------------------------------------------- one set */
@@ -397,15 +399,15 @@ static void sync_members_with_owners(struct cluster *c, struct group_record *set
             continue;
         if (has_slot(m))
             member_withdraw_slot(c, m);
-        if (m->touched) /* It can be removed only after it has been settled. */
+        if (m->touched) /* Remove the member only after it has been settled. */
             set->set_watches = true;
-        else if (!counts_as_copy(m))
+        else if (!member_counts_as_running(m))
             member_remove(c, m);
     }
     for (unsigned i = 0; i < c->node_count; i++)
         if ((covered & node_bit(c->nodes[i])) == 0 && set_needs_member_on(&set->group, c->nodes[i]))
-            set->set_watches |= cluster_stop_holds_new_members(c, &set->group) ||
-                                !member_insert(c, set, c->nodes[i]);
+            set->set_watches |= cluster_stop_blocks_new_members(c, &set->group) ||
+                                !create_set_member(c, set, c->nodes[i]);
 }
 
 static void withdraw_unneeded_slots(struct cluster *c, struct group_record *set)
@@ -415,11 +417,11 @@ static void withdraw_unneeded_slots(struct cluster *c, struct group_record *set)
 
         if (!has_slot(m))
             reconcile_spare(c, m);
-        else if (!keeps_slot(c, m))
+        else if (!member_keeps_slot(c, m))
             member_withdraw_slot(c, m);
     }
     while (has_fewer_slots_than_members(set) && count_members(set, has_slot) > set->group.copies)
-        member_withdraw_slot(c, choose_member_by_rank(set, rank_to_stop, true));
+        member_withdraw_slot(c, choose_member_by_rank(set, member_stop_rank, true));
 }
 
 void set_assign_slots_for_call(struct cluster *c, struct group_record *set)
@@ -440,28 +442,27 @@ static void update_set_state_silently(struct cluster *c, struct group_record *se
     digest_touch(c, &set->tracked);
 }
 
-static bool member_is_touched(const struct group_record *m)
+static bool member_awaits_recheck(const struct group_record *m)
 {
     return m->touched;
 }
 
-/* Let the operation and the state of `set` follow its members, once those are settled. */
 static void update_set_operation_and_state(struct cluster *c, struct group_record *set)
 {
-    if (count_members(set, member_is_touched) > 0) {
+    if (count_members(set, member_awaits_recheck) > 0) {
         set->set_watches = true;
         return;
     }
-    /* The end of an operation frees slots, which may touch members. It also lets the next begin. */
+    /* A finished operation frees slots, which may change members, and lets the next begin. */
     while (set_operation_update(c, set)) {
         set_update_state(c, set);
         withdraw_unneeded_slots(c, set);
-        if (count_members(set, member_is_touched) > 0)
+        if (count_members(set, member_awaits_recheck) > 0)
             break;
     }
-    if (count_members(set, member_is_touched) == 0)
+    if (count_members(set, member_awaits_recheck) == 0)
         set_update_state(c, set);
-    /* Whether a queued member is awaited depends on much outside the set. */
+    /* Recheck after every command: a queued member depends on much outside the set. */
     set->set_watches |= set->group.operation.kind != OPERATION_NONE;
 }
 
@@ -470,9 +471,9 @@ static void reconcile_set(struct cluster *c, struct group_record *set)
     set->set_watches = c->effort.cut_off;
     sync_members_with_owners(c, set);
     withdraw_unneeded_slots(c, set);
-    /* After a cold start, the first nodes that are back must not take all slots. */
+    /* After a cold start, the first nodes that are back must not get all of the set's copies. */
     if (!c->effort.cut_off && (!has_fewer_slots_than_members(set) || c->forming_until_ms == 0)) {
-        /* Whether a spare can start depends on much outside the set: ask after every command. */
+        /* Recheck after each command: whether a standby can start depends on other objects. */
         bool has_blocked_member =
             has_fewer_slots_than_members(set) && count_members(set, member_is_queued_or_failed) > 0;
 
@@ -487,8 +488,8 @@ static void reconcile_set(struct cluster *c, struct group_record *set)
         update_set_state_silently(c, set);
 }
 
-/* Get a fingerprint of everything that these rules read, apart from the set and its members, which
- * wake the set through digest_touch(). */
+/* Get a fingerprint of the cluster state that the rules for group sets read. Changes of a set or
+ * its members are not included: they schedule the set through digest_touch(). */
 static uint64_t set_inputs_fingerprint(const struct cluster *c)
 {
     const bool flags[] = {c->forming_until_ms != 0, c->cold_start_index != 0,
@@ -501,7 +502,7 @@ static uint64_t set_inputs_fingerprint(const struct cluster *c)
     return number;
 }
 
-bool sets_run(struct cluster *c)
+bool reconcile_group_sets(struct cluster *c)
 {
     if (c->sets == NULL)
         return false;
@@ -521,47 +522,47 @@ bool sets_run(struct cluster *c)
 
 /* COMPAT(level 4): nothing wakes the set when the last resource of a Failed member stops, so the
  * member loses its slot only at the set's next change. */
-static bool loses_slot_late(const struct group_record *m)
+static bool member_loses_slot_late(const struct group_record *m)
 {
     return m->cluster->level < SET_OPERATION_LEVEL && m->group.state == GROUP_FAILED &&
-           has_slot(m) && !keeps_slot(m->cluster, m);
+           has_slot(m) && !member_keeps_slot(m->cluster, m);
 }
 
-void sets_restored(struct cluster *c)
+void schedule_sets_after_restore(struct cluster *c)
 {
     c->sets_node_changes = set_inputs_fingerprint(c);
     c->sets_woken = true;
     for (struct group_record *set = c->sets; set != NULL; set = set->next)
-        set->set_woken = count_members(set, loses_slot_late) == 0;
+        set->set_woken = count_members(set, member_loses_slot_late) == 0;
 }
 
 /* ------------------------------------------------------------------ check */
 
-static const char *set_slots_fault(const struct cluster *c, const struct group_record *set)
+static const char *verify_set_slots(const struct cluster *c, const struct group_record *set)
 {
     MUST(count_members(set, has_slot) <= set->group.copies);
     MUST(set->group.state == group_state_of(set));
     for (unsigned i = 0; i < set->group.member_count; i++) {
         const struct group_record *m = member_at(set, i);
 
-        MUST(!has_slot(m) || keeps_slot(c, m) || loses_slot_late(m));
-        MUST(has_slot(m) || m->group.spare == spare_reason(m));
-        MUST(has_slot(m) || !group_runs(m) || is_being_stopped(m));
-        MUST(set_needs_member_on(&set->group, m->owner) || counts_as_copy(m));
+        MUST(!has_slot(m) || member_keeps_slot(c, m) || member_loses_slot_late(m));
+        MUST(has_slot(m) || m->group.spare == why_member_is_spare(m));
+        MUST(has_slot(m) || !group_runs(m) || member_is_being_stopped(m));
+        MUST(set_needs_member_on(&set->group, m->owner) || member_counts_as_running(m));
     }
     return NULL;
 }
 
-const char *sets_fault(const struct cluster *c)
+const char *verify_group_sets(const struct cluster *c)
 {
     const char *fault = NULL;
 
     for (const struct group_record *set = c->sets; fault == NULL && set != NULL; set = set->next) {
-        fault = members_fault(c, set);
+        fault = verify_set_members(c, set);
         if (fault == NULL)
-            fault = set_operation_fault(set);
+            fault = verify_set_operation(set);
         if (fault == NULL)
-            fault = set_slots_fault(c, set);
+            fault = verify_set_slots(c, set);
     }
     return fault;
 }

@@ -18,28 +18,27 @@
 
 /* Bring members, slots and states of the sets up to date. This decides by the state alone, so an
  * extra run changes nothing. Returns whether groups are left to be settled. */
-bool sets_run(struct cluster *c);
-/* Wake the sets of a state that was read from a snapshot, except those that were asleep on the
- * replica which wrote it although sets_run() would change them. */
-void sets_restored(struct cluster *c);
-/* Give out the free slots of a set for a client's call, which starts the members itself. */
+bool reconcile_group_sets(struct cluster *c);
+/* After reading a snapshot, schedule all sets for reconcile_group_sets(), except sets that it would
+ * change although the replica that wrote the snapshot had not scheduled them. */
+void schedule_sets_after_restore(struct cluster *c);
+/* Choose the members of a set that may run, for a client's API call that starts them itself. */
 void set_assign_slots_for_call(struct cluster *c, struct group_record *set);
-/* Find a slot for a spare that a client wants to start: a free one, or that of a member that does
- * not run (`*ret_holder`; else NULL). Returns false if there is none. */
+/* Find a slot (the right to run) for a standby member that a client starts: a free slot, or that of
+ * a stopped member (`*ret_holder`; else NULL). Returns false if there is none. */
 bool member_find_slot(const struct group_record *member, struct group_record **ret_holder);
 /* Get a locked resource that would have to stop if Copies were lowered to `copies`; NULL: none. */
-const struct resource *surplus_locked_resource(const struct group_record *set, uint32_t copies);
-/* Set `spare` without starting or stopping anything; CAUSE_NONE gives a slot. */
+const struct resource *lock_blocking_fewer_copies(const struct group_record *set, uint32_t copies);
+/* Set why a member is a standby, without starting or stopping anything; CAUSE_NONE lets it run. */
 void member_set_spare(struct cluster *c, struct group_record *member, enum cause spare);
-/* Make a member a spare, and stop it. */
+/* Make a set member a standby, and stop it. */
 void member_withdraw_slot(struct cluster *c, struct group_record *member);
-/* Return whether a spare could start in place of the member now. */
 bool member_is_replaceable(const struct group_record *member);
-/* Return whether `g` is a queued member that must leave its slot to a spare with a higher score. */
+/* Return whether the queued member `g` must yield to a standby with a higher promotion score. */
 bool member_is_outscored(const struct group_record *g);
-/* Forget the failure of a spare's resource, so that the spare can replace another member again. */
-void spare_retry_due(struct cluster *c, struct resource_record *r);
-/* Check the members and slots of all sets: returns what is wrong, or NULL. */
-const char *sets_fault(const struct cluster *c);
+/* Clear the failure of a standby member's resource, so the member can replace another again. */
+void clear_spare_member_failure(struct cluster *c, struct resource_record *r);
+/* Check the consistency of all group sets: returns the violated condition, or NULL. */
+const char *verify_group_sets(const struct cluster *c);
 
 #endif

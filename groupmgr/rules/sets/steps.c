@@ -11,25 +11,25 @@
     (flag(STEP_DEMOTE) | flag(STEP_STOP) | flag(STEP_START) | flag(STEP_PROMOTE))
 #define LISTED_ACTIVE (ROLE_LISTED(STEP_MASTER) | ROLE_LISTED(STEP_SLAVE))
 
-/* The copies of an original, each with the promotion on its node, or NULL. */
+/* All copies of a set's resource, each with the Promotion resource on its node (or NULL). */
 struct copy_roster {
     const struct resource *original;
     struct copy_entry {
         const struct resource *copy, *promotion;
     } items[NODES_MAX];
     unsigned count;
-    uint32_t next_owner; /* The node that a promotion that should run is moving to; 0: none. */
+    uint32_t next_owner; /* Target node of a moving Promotion that should run; 0: none. */
     bool listen;         /* Some copy accepts notifications. */
     bool demote_is_planned, promote_is_held, take_over_is_possible;
     bool promote_runs, has_primary;
 };
 
-static bool will_stop(const struct resource *r)
+static bool copy_will_stop(const struct resource *r)
 {
     return r != NULL && (resource_record(r)->plan & PLAN_STOP) != 0;
 }
 
-static bool will_start(const struct resource *r)
+static bool copy_will_start(const struct resource *r)
 {
     return r != NULL && (resource_will_start(r) || r->restart_at_ms != 0);
 }
@@ -47,8 +47,8 @@ static void gather_copies(const struct resource *original, struct copy_roster *r
 
         ret->items[ret->count++] = (struct copy_entry){copy, here};
         ret->listen |= role_has(copy, ROLE_LISTENS);
-        ret->demote_is_planned |= will_stop(here);
-        ret->promote_is_held |= role_has(here, ROLE_HELD) && will_start(here);
+        ret->demote_is_planned |= copy_will_stop(here);
+        ret->promote_is_held |= role_has(here, ROLE_HELD) && copy_will_start(here);
         ret->promote_runs |=
             here != NULL && here->state == RESOURCE_ONLINE_PENDING && !role_has(here, ROLE_HELD);
         ret->has_primary |= copy_is_promoted(copy);
@@ -58,8 +58,8 @@ static void gather_copies(const struct resource *original, struct copy_roster *r
 
 /* ------------------------------------------------------------------- lists */
 
-/* Begin a new plan for `copy`, from the role that the other copies know of. */
-static void reset_step_lists(const struct resource *copy)
+/* Reset the notification lists of `copy` to the role that the other copies were last told. */
+static void reset_notify_lists(const struct resource *copy)
 {
     uint32_t on = 0;
 
@@ -72,38 +72,38 @@ static void reset_step_lists(const struct resource *copy)
     if (role_has(copy, ROLE_POST_DUE(STEP_STOP)))
         on |= ROLE_DONE(STEP_STOP);
     else
-        role_change(copy, ROLE_LOST, 0);
-    role_change(copy,
-                ALL_ACTIONS(ROLE_LISTED) | LISTED_ACTIVE | ROLE_DONE(STEP_DEMOTE) |
-                    ROLE_DONE(STEP_STOP),
-                on);
+        role_change_flags(copy, ROLE_LOST, 0);
+    role_change_flags(copy,
+                      ALL_ACTIONS(ROLE_LISTED) | LISTED_ACTIVE | ROLE_DONE(STEP_DEMOTE) |
+                          ROLE_DONE(STEP_STOP),
+                      on);
 }
 
-static void reset_all_step_lists(const struct copy_roster *all)
+static void reset_all_notify_lists(const struct copy_roster *all)
 {
     for (unsigned i = 0; i < all->count; i++)
-        reset_step_lists(all->items[i].copy);
+        reset_notify_lists(all->items[i].copy);
 }
 
-/* Get the lists that `one` is in for what it has not done yet. */
+/* Get the notification lists (ROLE_LISTED) for the actions that the copy `one` has yet to do. */
 static uint32_t planned_action_lists(const struct copy_roster *all, const struct copy_entry *one)
 {
-    bool stops = role_has(one->copy, ROLE_STARTED) && will_stop(one->copy);
-    /* A group that stops for its provider or its score keeps its starts planned. */
-    bool promotes =
-        one->copy->group->owner == all->next_owner ||
-        (will_start(one->promotion) && promotion_exclusion(one->promotion) == PLACEMENT_CHOSEN &&
-         (will_start(one->copy) || (role_has(one->copy, ROLE_STARTED) && !stops)));
-    bool demotes = copy_is_promoted(one->copy) && (stops || will_stop(one->promotion));
+    bool stops = role_has(one->copy, ROLE_STARTED) && copy_will_stop(one->copy);
+    /* A group that stops for its provider or promotion score still has its starts planned. */
+    bool promotes = one->copy->group->owner == all->next_owner ||
+                    (copy_will_start(one->promotion) &&
+                     rule_blocking_promotion(one->promotion) == PLACEMENT_CHOSEN &&
+                     (copy_will_start(one->copy) || (role_has(one->copy, ROLE_STARTED) && !stops)));
+    bool demotes = copy_is_promoted(one->copy) && (stops || copy_will_stop(one->promotion));
 
     return (demotes ? ROLE_LISTED(STEP_DEMOTE) : 0) | (stops ? ROLE_LISTED(STEP_STOP) : 0) |
-           (will_start(one->copy) ? ROLE_LISTED(STEP_START) : 0) |
+           (copy_will_start(one->copy) ? ROLE_LISTED(STEP_START) : 0) |
            (promotes ? ROLE_LISTED(STEP_PROMOTE) : 0);
 }
 
-/* Return whether one plan cannot describe what happens to `copy`. A primary whose node has come
- * back may have had a successor, so it must not look like one that recovers in place. */
-static bool needs_new_step_plan(const struct resource *copy, uint32_t coming)
+/* Return whether the notification lists of `copy` must be reset. A primary whose node has come back
+ * may have had a successor, so agents must not see it as a primary that recovers in place. */
+static bool notify_lists_need_reset(const struct resource *copy, uint32_t coming)
 {
     if (role_has(copy, ROLE_LOST) && (coming & ROLE_LISTED(STEP_START)) != 0)
         return true;
@@ -121,15 +121,15 @@ static void update_notify_lists(const struct copy_roster *all, enum step_list ac
         const struct resource *copy = one->copy;
         uint32_t on = action != STEP_PROMOTE ? planned_action_lists(all, one) : 0;
 
-        if (needs_new_step_plan(copy, on))
-            reset_step_lists(copy);
+        if (notify_lists_need_reset(copy, on))
+            reset_notify_lists(copy);
         /* No copy can be ahead of the last primary, but a restarted one may seem to be behind. So
          * list it as recovering, for which agents hold no election. In maintenance the promote may
          * also be for a copy that has failed. */
         if (action == STEP_PROMOTE && role_has(one->promotion, ROLE_ACTS) &&
             role_has(copy, ROLE_STARTED) && role_has(copy, ROLE_LAST) &&
             role_has(copy, ROLE_NEWEST))
-            role_change(copy, ROLE_LISTED(STEP_SLAVE), ROLE_LISTED(STEP_MASTER));
+            role_change_flags(copy, ROLE_LISTED(STEP_SLAVE), ROLE_LISTED(STEP_MASTER));
         if (role_has(copy, ROLE_DONE(STEP_DEMOTE)))
             on |= ROLE_LISTED(STEP_DEMOTE);
         if (role_has(copy, ROLE_STARTED) && (on & ROLE_LISTED(STEP_STOP)) == 0 &&
@@ -140,7 +140,7 @@ static void update_notify_lists(const struct copy_roster *all, enum step_list ac
         if (role_has(copy, ROLE_POST_DUE(STEP_PROMOTE)) ||
             (action == STEP_PROMOTE && role_has(one->promotion, ROLE_ACTS)))
             on |= ROLE_LISTED(STEP_PROMOTE);
-        role_change(copy, ALL_ACTIONS(ROLE_LISTED), on);
+        role_change_flags(copy, ALL_ACTIONS(ROLE_LISTED), on);
     }
 }
 
@@ -152,26 +152,26 @@ static const struct resource *resource_for_action(const struct copy_entry *one,
     return action == STEP_DEMOTE || action == STEP_PROMOTE ? one->promotion : one->copy;
 }
 
-/* Return whether `one` waits only for a step of `action`. */
-static bool is_ready_for_step(const struct copy_roster *all, const struct copy_entry *one,
-                              enum step_list action)
+/* Return whether the copy `one` is ready for `action`, and waits only for permission to run it. */
+static bool copy_is_ready_for_action(const struct copy_roster *all, const struct copy_entry *one,
+                                     enum step_list action)
 {
     const struct resource *r = resource_for_action(one, action);
 
     if (!role_has(r, ROLE_HELD) || (r->state == RESOURCE_ONLINE_PENDING) != (action >= STEP_START))
         return false;
-    if (action == STEP_STOP) /* The standbys should receive all that the primary has written. */
+    if (action == STEP_STOP) /* Demote first, so that the standbys get all writes. */
         return !all->listen || !all->demote_is_planned;
     if (action == STEP_START) /* A copy that keeps failing must not starve the promote. */
         return !all->promote_is_held || !copy_repeats_start(r);
-    /* Galera's first promote gives the others their scores. They can join only when it is over. */
+    /* Galera's first promote gives the other copies their scores; they can join only after it. */
     if (action == STEP_PROMOTE && all->promote_runs && !all->has_primary)
         return false;
     return action != STEP_PROMOTE || !all->take_over_is_possible;
 }
 
-/* Return whether the others can be notified that `one` has done `action`. Of a lost primary that is
- * true only after its budget. */
+/* Return whether the other copies can be notified that the copy `one` has done `action`. For a lost
+ * primary that is true only after its TerminateBudget. */
 static bool post_notification_is_due(const struct copy_roster *all, const struct copy_entry *one,
                                      enum step_list action)
 {
@@ -200,7 +200,7 @@ static bool find_first_action(const struct copy_roster *all,
 static void notify_copies(const struct copy_roster *all, enum step_phase phase,
                           enum step_list action)
 {
-    struct copy_step *step = &role_edit(all->original)->step;
+    struct copy_step *step = &role_for_writing(all->original)->step;
 
     *step = (struct copy_step){phase, action, step->number % UINT32_MAX + 1};
     update_notify_lists(all, action);
@@ -210,16 +210,16 @@ static void notify_copies(const struct copy_roster *all, enum step_phase phase,
         if (!role_has(copy, ROLE_LISTENS) || !role_has(copy, ROLE_STARTED) ||
             (copy->state != RESOURCE_ONLINE && !resource_waits_for_step(copy)))
             continue;
-        role_change(copy, 0, ROLE_NOTIFY_DUE);
-        role_note_change(copy);
+        role_change_flags(copy, 0, ROLE_NOTIFY_DUE);
+        record_role_change(copy);
     }
 }
 
 static void begin_pre_phase(const struct copy_roster *all, enum step_list action)
 {
     for (unsigned i = 0; i < all->count; i++)
-        if (is_ready_for_step(all, &all->items[i], action))
-            role_change(resource_for_action(&all->items[i], action), 0, ROLE_ACTS);
+        if (copy_is_ready_for_action(all, &all->items[i], action))
+            role_change_flags(resource_for_action(&all->items[i], action), 0, ROLE_ACTS);
     notify_copies(all, STEP_PRE, action);
 }
 
@@ -228,32 +228,32 @@ static void begin_post_phase(const struct copy_roster *all, enum step_list actio
     notify_copies(all, STEP_POST, action);
     for (unsigned i = 0; i < all->count; i++)
         if (post_notification_is_due(all, &all->items[i], action))
-            role_change(all->items[i].copy, ROLE_POST_DUE(action), 0);
+            role_change_flags(all->items[i].copy, ROLE_POST_DUE(action), 0);
 }
 
-/* Let the actions of the step run. If a copy has failed meanwhile, the agents have prepared for the
- * wrong lists, and the step is taken again later. */
+/* After the `pre` notifications, let the actions run. If a copy has failed meanwhile, the agents
+ * have prepared for the wrong lists, so the notifications are repeated later. */
 static void finish_pre_phase(const struct copy_roster *all, enum step_list action)
 {
     enum step_list unannounced;
     bool is_stale = all->listen && find_first_action(all, post_notification_is_due, &unannounced);
 
-    role_edit(all->original)->step.phase = is_stale ? STEP_NONE : STEP_ACTION;
+    role_for_writing(all->original)->step.phase = is_stale ? STEP_NONE : STEP_ACTION;
     for (unsigned i = 0; i < all->count; i++) {
         const struct resource *r = resource_for_action(&all->items[i], action);
 
         if (!role_has(r, ROLE_ACTS) || !role_has(r, ROLE_HELD))
             continue;
-        role_change(r, is_stale ? ROLE_ACTS : ROLE_HELD, 0);
+        role_change_flags(r, is_stale ? ROLE_ACTS : ROLE_HELD, 0);
         if (is_stale)
             continue;
-        if (action == STEP_START && copy_could_be_taken_over(r))
-            role_change(r, 0, ROLE_MAY_STAY);
+        if (action == STEP_START && promotion_could_adopt_copy(r))
+            role_change_flags(r, 0, ROLE_MAY_STAY);
         if (action == STEP_START)
-            last_primary_note_start(r);
+            last_primary_on_copy_start(r);
         if (action == STEP_PROMOTE)
-            role_note_promote(all->items[i].copy);
-        role_note_change(r);
+            record_promote_started(all->items[i].copy);
+        record_role_change(r);
     }
 }
 
@@ -261,23 +261,23 @@ static void step_finish(const struct copy_roster *all, struct copy_step step)
 {
     enum step_list unannounced;
 
-    role_edit(all->original)->step.phase = STEP_NONE;
+    role_for_writing(all->original)->step.phase = STEP_NONE;
     if (step.action == STEP_PROMOTE &&
         (step.phase == STEP_POST ||
          !find_first_action(all, post_notification_is_due, &unannounced)))
-        reset_all_step_lists(all);
+        reset_all_notify_lists(all);
 }
 
-/* Let promotions stop whose copies have stopped already: nothing is left to announce. */
-static void release_needless_demotes(const struct copy_roster *all)
+/* Let Promotion resources stop at once if their copies are not promoted: no notification is due. */
+static void skip_needless_demotes(const struct copy_roster *all)
 {
     for (unsigned i = 0; all->demote_is_planned && i < all->count; i++) {
         const struct copy_entry *one = &all->items[i];
 
-        if (!is_ready_for_step(all, one, STEP_DEMOTE) || copy_is_promoted(one->copy))
+        if (!copy_is_ready_for_action(all, one, STEP_DEMOTE) || copy_is_promoted(one->copy))
             continue;
-        role_change(one->promotion, ROLE_HELD | ROLE_ACTS, 0);
-        role_note_change(one->promotion);
+        role_change_flags(one->promotion, ROLE_HELD | ROLE_ACTS, 0);
+        record_role_change(one->promotion);
     }
 }
 
@@ -289,7 +289,7 @@ static bool has_planned_actions(const struct copy_roster *all)
     return false;
 }
 
-/* Advance the step by one phase. Returns false if there is nothing to do now. */
+/* Advance the copies' action to its next phase (pre, action, post). False if nothing is due. */
 static bool advance_step_phase(const struct copy_roster *all)
 {
     struct copy_step step = resource_step(all->original);
@@ -297,7 +297,7 @@ static bool advance_step_phase(const struct copy_roster *all)
 
     if (step_awaited_resource(all->original) != NULL) {
         /* Without notifications, copies need not wait for each other. */
-        if (all->listen || !find_first_action(all, is_ready_for_step, &action))
+        if (all->listen || !find_first_action(all, copy_is_ready_for_action, &action))
             return false;
         begin_pre_phase(all, action);
         finish_pre_phase(all, action);
@@ -307,11 +307,11 @@ static bool advance_step_phase(const struct copy_roster *all)
         step_finish(all, step);
     } else if (find_first_action(all, post_notification_is_due, &action)) {
         begin_post_phase(all, action);
-    } else if (find_first_action(all, is_ready_for_step, &action)) {
+    } else if (find_first_action(all, copy_is_ready_for_action, &action)) {
         begin_pre_phase(all, action);
     } else {
         if (!has_planned_actions(all))
-            reset_all_step_lists(all);
+            reset_all_notify_lists(all);
         return false;
     }
     return true;
@@ -322,46 +322,46 @@ void steps_advance(const struct resource *original)
     struct copy_roster all;
 
     gather_copies(original, &all);
-    release_needless_demotes(&all);
-    /* The other rules run between two phases: the end of a step may allow an election. */
+    skip_needless_demotes(&all);
+    /* Let other rules run between phases: a finished action may allow choosing a primary. */
     if (advance_step_phase(&all))
-        role_wake(original);
+        schedule_role_update(original);
 }
 
-void steps_report(const struct resource *copy, const struct report *report)
+void handle_notification_report(const struct resource *copy, const struct report *report)
 {
-    if (copy->original == NULL || step_original_of(copy) != copy->original ||
+    if (copy->original == NULL || clone_definition_of(copy) != copy->original ||
         !resource_runs(resource_record(copy)))
         return;
     if (report->event == REPORT_LISTENS)
-        role_change(copy, 0, ROLE_LISTENS);
+        role_change_flags(copy, 0, ROLE_LISTENS);
     else if (report->code == resource_step(copy).number)
-        role_change(copy, ROLE_NOTIFY_DUE, 0);
-    role_wake(copy->original);
+        role_change_flags(copy, ROLE_NOTIFY_DUE, 0);
+    schedule_role_update(copy->original);
 }
 
 void steps_reset(const struct resource *original)
 {
     const struct resource *copy;
 
-    role_wake(original);
-    if (resource_has_agent(original)) /* Such copies take steps with or without a promotion. */
+    schedule_role_update(original);
+    if (resource_is_ocf_agent(original)) /* OCF copies are ordered with or without a promotion. */
         return;
-    role_edit(original)->step.phase = STEP_NONE;
+    role_for_writing(original)->step.phase = STEP_NONE;
     for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++) {
         bool started = resource_promotion(original) != NULL && copy->state == RESOURCE_ONLINE;
 
-        /* The copy could not report that it accepts notifications. If it does not, its node answers
-         * for it. */
-        role_change(copy, ROLE_FLAGS_ALL,
-                    started ? ROLE_STARTED | ROLE_LISTENS | ROLE_LISTED(STEP_SLAVE) : 0);
-        role_note_change(copy);
+        /* The copy had no chance to report REPORT_LISTENS, so assume it does; else its node
+         * answers. */
+        role_change_flags(copy, ROLE_FLAGS_ALL,
+                          started ? ROLE_STARTED | ROLE_LISTENS | ROLE_LISTED(STEP_SLAVE) : 0);
+        record_role_change(copy);
     }
 }
 
 /* ------------------------------------------------------------------ checks */
 
-static const char *original_steps_fault(const struct resource *original)
+static const char *verify_steps_of_copies(const struct resource *original)
 {
     struct copy_step step = resource_step(original);
     enum step_list action;
@@ -369,7 +369,7 @@ static const char *original_steps_fault(const struct resource *original)
 
     gather_copies(original, &all);
     MUST((step.phase != STEP_NONE) == (step_awaited_resource(original) != NULL));
-    MUST(step.phase != STEP_NONE || !find_first_action(&all, is_ready_for_step, &action));
+    MUST(step.phase != STEP_NONE || !find_first_action(&all, copy_is_ready_for_action, &action));
     MUST(step.phase != STEP_NONE || !find_first_action(&all, post_notification_is_due, &action));
     for (unsigned i = 0; step.phase == STEP_PRE && step.action == STEP_PROMOTE && i < all.count;
          i++) {
@@ -382,9 +382,9 @@ static const char *original_steps_fault(const struct resource *original)
     return NULL;
 }
 
-static const char *role_fault(const struct resource *r)
+static const char *verify_role_flags(const struct resource *r)
 {
-    const struct resource *original = step_original_of(r);
+    const struct resource *original = clone_definition_of(r);
 
     MUST(original != NULL || !role_has(r, ROLE_FLAGS_ALL));
     MUST(!role_has(r, ROLE_HISTORY | ROLE_RECOVERS) ||
@@ -395,15 +395,15 @@ static const char *role_fault(const struct resource *r)
          (r->original == original && resource_runs(resource_record(r))));
     if (role_has(r, ROLE_PROMOTED) && !role_has(r, ROLE_FOUND))
         MUST(copy_promotion(r) != NULL && resource_runs(resource_record(copy_promotion(r))));
-    return r == original ? original_steps_fault(r) : NULL;
+    return r == original ? verify_steps_of_copies(r) : NULL;
 }
 
-const char *steps_fault(const struct cluster *c)
+const char *verify_roles_and_steps(const struct cluster *c)
 {
     const char *fault = NULL;
 
     for (const struct group_record *g = c->sets; g != NULL; g = next_set_or_group(c, g))
         for (unsigned i = 0; fault == NULL && i < g->group.resource_count; i++)
-            fault = role_fault(g->group.resources[i]);
+            fault = verify_role_flags(g->group.resources[i]);
     return fault;
 }

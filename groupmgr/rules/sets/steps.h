@@ -17,14 +17,13 @@
 
 #include "groupmgr/state/resources/role.h"
 
-/* Go on with the steps of `original`, once all other rules have nothing left to do. */
+/* Advance the actions and notifications of the copies of `original`, after all other rules. */
 void steps_advance(const struct resource *original);
-/* Handle REPORT_LISTENS or REPORT_NOTIFIED. */
-void steps_report(const struct resource *copy, const struct report *report);
-/* Forget all steps and roles, and derive them from the states of the copies. Call this when
- * `original` has got or lost its promotion. */
+void handle_notification_report(const struct resource *copy, const struct report *report);
+/* Reset the roles and notification state of the copies of `original` from their states. Call this
+ * when `original` has got or lost its Promotion resource. */
 void steps_reset(const struct resource *original);
-/* Between commands: returns what is wrong with roles and steps, or NULL. */
-const char *steps_fault(const struct cluster *c);
+/* Between commands, check the roles and actions of all copies: a violation, or NULL. */
+const char *verify_roles_and_steps(const struct cluster *c);
 
 #endif

@@ -28,9 +28,9 @@ uint64_t cluster_access_index(const struct cluster *c)
 
 /* ---------------------------------------------------------------- entries */
 
-/* Accept one spelling of each number, so that a denial and a grant cannot name one user
+/* Accept only one spelling of a uid or gid, so that a denial and a grant cannot name one user
  * differently. */
-static bool number_parse(const char *text, uint32_t *ret)
+static bool parse_uid_or_gid(const char *text, uint32_t *ret)
 {
     uint64_t number = 0;
 
@@ -47,14 +47,14 @@ static bool number_parse(const char *text, uint32_t *ret)
     return true;
 }
 
-enum entry_form entry_form_from_name(const char *name, uint32_t *ret_number)
+enum entry_form classify_entry_name(const char *name, uint32_t *ret_number)
 {
     if (!name_is_valid(name))
         return ENTRY_INVALID;
     if (strncmp(name, "uid:", 4) == 0)
-        return number_parse(name + 4, ret_number) ? ENTRY_UID : ENTRY_INVALID;
+        return parse_uid_or_gid(name + 4, ret_number) ? ENTRY_UID : ENTRY_INVALID;
     if (strncmp(name, "gid:", 4) == 0)
-        return number_parse(name + 4, ret_number) ? ENTRY_GID : ENTRY_INVALID;
+        return parse_uid_or_gid(name + 4, ret_number) ? ENTRY_GID : ENTRY_INVALID;
     if (strncmp(name, "subject:", 8) == 0)
         return name[8] != '\0' ? ENTRY_SUBJECT : ENTRY_INVALID;
     if (strncmp(name, "token:", 6) == 0) {
@@ -64,7 +64,7 @@ enum entry_form entry_form_from_name(const char *name, uint32_t *ret_number)
                    ? ENTRY_TOKEN
                    : ENTRY_INVALID;
     }
-    /* A user must not look like another author in events: see author_name(). */
+    /* A user's name must not look like a built-in name in events: see author_name(). */
     if (strpbrk(name, ": ") != NULL || strlen(name) > USER_NAME_BYTES_MAX ||
         name_equal(name, "root") || name_equal(name, "cluster") || name_equal(name, "anonymous"))
         return ENTRY_INVALID;
@@ -72,7 +72,7 @@ enum entry_form entry_form_from_name(const char *name, uint32_t *ret_number)
 }
 
 /* Get the position of the first entry whose name does not sort before `name`. */
-static unsigned entry_position(const struct access_lists *a, const char *name)
+static unsigned search_entry_position(const struct access_lists *a, const char *name)
 {
     unsigned low = 0, high = a->entry_count;
 
@@ -90,12 +90,12 @@ static unsigned entry_position(const struct access_lists *a, const char *name)
 struct access_entry *entry_find(const struct cluster *c, const char *name)
 {
     const struct access_lists *a = &c->access;
-    unsigned at = entry_position(a, name);
+    unsigned at = search_entry_position(a, name);
 
     return at < a->entry_count && name_equal(a->entries[at].name, name) ? &a->entries[at] : NULL;
 }
 
-struct access_entry *entry_with_key(const struct cluster *c, const struct key_id *key)
+struct access_entry *entry_find_by_key(const struct cluster *c, const struct key_id *key)
 {
     if (key_id_is_none(key))
         return NULL;
@@ -108,7 +108,7 @@ struct access_entry *entry_with_key(const struct cluster *c, const struct key_id
 struct access_entry *entry_insert(struct cluster *c, const char *name)
 {
     struct access_lists *a = &c->access;
-    unsigned at = entry_position(a, name);
+    unsigned at = search_entry_position(a, name);
 
     INVARIANT(a->entry_count < ACCESS_ENTRIES_MAX && entry_find(c, name) == NULL);
     a->entries = xrealloc(a->entries, (a->entry_count + 1) * sizeof *a->entries);
@@ -117,7 +117,7 @@ struct access_entry *entry_insert(struct cluster *c, const char *name)
     return &a->entries[at];
 }
 
-void entry_set_by(struct access_entry *e, const char *name)
+void entry_set_grantor(struct access_entry *e, const char *name)
 {
     free(e->by);
     e->by = xstrdup(name);
@@ -158,7 +158,7 @@ const struct node_keys *cluster_next_node_keys(const struct cluster *c,
     return at < c->access.node_count ? &c->access.nodes[at] : NULL;
 }
 
-uint32_t node_with_key(const struct cluster *c, const struct key_id *key)
+uint32_t node_id_by_key(const struct cluster *c, const struct key_id *key)
 {
     if (key_id_is_none(key))
         return 0;
@@ -250,7 +250,7 @@ bool node_is_gone(const struct cluster *c, uint32_t id)
 {
     const struct node_record *n = find_node(c, id);
 
-    return n != NULL ? node_is_vacant(c, n) : departed_find(c, id) != NULL;
+    return n != NULL ? node_is_vacant(c, n) : departed_node_find(c, id) != NULL;
 }
 
 bool access_allows_evicted_nodes(const struct cluster *c)
@@ -276,23 +276,23 @@ void invitations_revoke_unauthorized(struct cluster *c)
         if (!key_id_is_none(&i->used_by) || author_may_invite(c, &i->by))
             continue;
         if (cluster_call_ms(c) <= i->until_ms)
-            access_event(c, CAUSE_INVITATION_REVOKED, "for %s: its maker may no longer invite",
-                         i->name);
+            access_add_event(c, CAUSE_INVITATION_REVOKED, "for %s: its maker may no longer invite",
+                             i->name);
         invitation_remove(c, i);
     }
 }
 
 /* -------------------------------------------------------------- the whole */
 
-uint64_t access_index_now(const struct cluster *c)
+uint64_t access_index_of_command(const struct cluster *c)
 {
     return index_in_epoch(c->index, c->epoch);
 }
 
-void access_changed(struct cluster *c)
+void access_record_change(struct cluster *c)
 {
     INVARIANT(c->level >= ACCESS_LEVEL);
-    c->access.index = access_index_now(c);
+    c->access.index = access_index_of_command(c);
     c->access.digested = false;
     invitations_revoke_unauthorized(c);
 }
@@ -300,7 +300,7 @@ void access_changed(struct cluster *c)
 void access_forget_node(struct cluster *c, uint32_t id)
 {
     if (node_keys_remove(c, id))
-        access_changed(c);
+        access_record_change(c);
     else
         invitations_revoke_unauthorized(c);
 }
@@ -315,10 +315,10 @@ void access_keep_only_node(struct cluster *c, uint32_t self)
         if (a->nodes[i].node != self)
             access_forget_node(c, a->nodes[i].node);
     if (a->index != 0)
-        access_changed(c); /* The lost log may have had keys that this one never had. */
+        access_record_change(c); /* The lost log may have had keys unknown to this replica. */
 }
 
-void access_event(struct cluster *c, enum cause cause, const char *format, ...)
+void access_add_event(struct cluster *c, enum cause cause, const char *format, ...)
 {
     char text[2 * NAME_BYTES_MAX + 128];
     struct event e = {.object = OBJECT_CLUSTER, .name = c->name, .cause = cause, .text = text};
@@ -330,7 +330,7 @@ void access_event(struct cluster *c, enum cause cause, const char *format, ...)
     event_record(c, &e);
 }
 
-void access_release(struct cluster *c)
+void access_lists_free(struct cluster *c)
 {
     struct access_lists *a = &c->access;
 

@@ -14,25 +14,26 @@
 #include "groupmgr/state/fields.h"
 #include "groupmgr/state/record.h"
 
-/* The kernel shows this number for each user or group that a container does not map. */
+/* The kernel shows this uid or gid for each user or group that a container does not map. */
 enum { UNMAPPED_ID = 65534 };
 
 enum entry_form { ENTRY_INVALID, ENTRY_USER, ENTRY_UID, ENTRY_GID, ENTRY_SUBJECT, ENTRY_TOKEN };
-/* Return what `name` (NULL is fine) names. *ret_number is written for ENTRY_UID and ENTRY_GID. */
-enum entry_form entry_form_from_name(const char *name, uint32_t *ret_number);
+/* Classify the name of an access entry (may be NULL). Sets *ret_number for a uid or gid. */
+enum entry_form classify_entry_name(const char *name, uint32_t *ret_number);
 
 struct access_entry *entry_find(const struct cluster *c, const char *name);
-struct access_entry *entry_with_key(const struct cluster *c, const struct key_id *key);
-/* Insert an entry that grants nothing. Pointers to other entries become invalid. */
+struct access_entry *entry_find_by_key(const struct cluster *c, const struct key_id *key);
+/* Insert an access entry that grants nothing. Pointers to other entries become invalid. */
 struct access_entry *entry_insert(struct cluster *c, const char *name);
-void entry_set_by(struct access_entry *e, const char *name); /* Copies `name`, which may be NULL. */
+void entry_set_grantor(struct access_entry *e,
+                       const char *name); /* Copies `name`, which may be NULL. */
 void entry_remove(struct cluster *c, struct access_entry *e);
 
-uint32_t node_with_key(const struct cluster *c, const struct key_id *key); /* 0: none. */
+uint32_t node_id_by_key(const struct cluster *c, const struct key_id *key); /* 0: none. */
 void node_keys_set(struct cluster *c, const struct node_keys *keys);
 /* Return whether node `id` was evicted, or has given up its data directory. */
 bool node_is_gone(const struct cluster *c, uint32_t id);
-/* Remove the keys of node `id`, which is gone, and the invitations that were made through it. */
+/* Remove the keys of the departed node `id`, and the invitations created on that node. */
 void access_forget_node(struct cluster *c, uint32_t id);
 /* Remove all invitations, and the keys of all nodes but `self`. */
 void access_keep_only_node(struct cluster *c, uint32_t self);
@@ -41,31 +42,30 @@ struct invitation *invitation_find(const struct cluster *c, const struct invitat
 /* Append a copy of `i`. Pointers to other invitations become invalid. */
 void invitation_insert(struct cluster *c, const struct invitation *i);
 void invitation_remove(struct cluster *c, struct invitation *i);
-/* Return whether calls through an evicted node are accepted, because no member is up. That node
- * then leads, and may have the only replica: a member can come back only by its invitation. */
+/* Return whether API calls through an evicted node are accepted, because no member is up. The
+ * evicted node then leads, and may have the only replica: members need its invitation to return. */
 bool access_allows_evicted_nodes(const struct cluster *c);
-/* Return whether `who` may have unused invitations. */
+/* Return whether the user `who` may create invitations and keep unused ones. */
 bool author_may_invite(const struct cluster *c, const struct author *who);
 /* Remove the unused invitations whose creators may no longer invite. */
 void invitations_revoke_unauthorized(struct cluster *c);
 
-/* Get what cluster_access_index() is after a change by the present command. A recovery may take the
- * log's index back, and signed endorsements and logins rely on this number: so it is built like a
+/* Get the value of cluster_access_index() after a change by the current command. A recovery may set
+ * the log index back, but signed endorsements and logins rely on this number: so it is built like a
  * fencing token. */
-uint64_t access_index_now(const struct cluster *c);
-/* Note that an entry, a key of a node or `secured` has changed. Removes the unused invitations of
- * creators that have lost their permission by the change. */
-void access_changed(struct cluster *c);
-/* Record an event of the cluster, with a text. */
-void access_event(struct cluster *c, enum cause cause, const char *format, ...)
+uint64_t access_index_of_command(const struct cluster *c);
+/* Record that an access entry, a node's key or `secured` has changed. Removes the unused
+ * invitations of creators that have lost their permission by the change. */
+void access_record_change(struct cluster *c);
+void access_add_event(struct cluster *c, enum cause cause, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-void access_release(struct cluster *c);
+void access_lists_free(struct cluster *c);
 
-/* access_snapshot.c: the field "access" of a snapshot. Its digest is 0 while there is none. */
+/* In access_snapshot.c: the snapshot field "access". The digest is 0 while the field is absent. */
 void access_write(const struct cluster *c, struct field_writer *w);
 bool access_read(struct cluster *c, struct field_reader *r);
 uint64_t access_digest(struct cluster *c);
-/* Get what is wrong with the lists; NULL: nothing. */
+/* Check the consistency of the access lists: returns the violated condition, or NULL. */
 const char *access_fault(const struct cluster *c);
 
 #endif

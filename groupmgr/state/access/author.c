@@ -5,11 +5,11 @@
 
 #include "base/memory.h"
 
-/* An author travels with every change, so it is an array, not a map. Items without a value are nil,
- * and are left out at the end. Root takes 10 bytes, a user with a key about 60. */
+/* Every command carries its author, so the encoding is a compact array, not a map. Unset items are
+ * nil, and are left out at the end. Root takes 10 bytes, a user with a key about 60. */
 enum { AT_KIND, AT_NODE, AT_UID, AT_ADDRESS, AT_KEY, AT_SUBJECT, AT_GIDS };
 
-static uint32_t author_item_count(const struct author *who)
+static uint32_t author_encoded_item_count(const struct author *who)
 {
     if (who->gid_count > 0)
         return AT_GIDS + who->gid_count;
@@ -24,7 +24,7 @@ static uint32_t author_item_count(const struct author *who)
 
 void author_write(struct field_writer *w, const struct author *who)
 {
-    uint32_t count = who->kind != AUTHOR_CLUSTER ? author_item_count(who) : 0;
+    uint32_t count = who->kind != AUTHOR_CLUSTER ? author_encoded_item_count(who) : 0;
 
     if (author_is_web_user(who)) {
         field_str(w, "author_account", who->account);
@@ -111,7 +111,7 @@ struct author author_copy(const struct author *who)
     struct author copy = *who;
     size_t size = who->gid_count * sizeof *who->gids;
 
-    if (who->kind == AUTHOR_CLUSTER) /* Snapshots hold nothing else of this author. */
+    if (who->kind == AUTHOR_CLUSTER) /* Snapshots store only the kind of this author. */
         return (struct author){0};
     copy.address = xstrdup(who->address);
     copy.subject = xstrdup(who->subject);

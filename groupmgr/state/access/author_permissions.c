@@ -1,18 +1,18 @@
-/* The permissions of an author, the name under which it is shown, and the text of a refusal. */
+/* Computes a caller's permissions, its display name, and the message when access is denied. */
 #include <stdio.h>
 #include <string.h>
 
 #include "base/format/shell_quote.h"
 #include "groupmgr/state/access/access_list.h"
 
-/* The sum of all entries that match an author. */
+/* The combined effect of all access entries that match a caller. */
 struct entry_sum {
     enum access granted;
     const struct access_entry *denial; /* The first one; NULL: none. */
     bool listed;
 };
 
-static void entry_sum_add(const struct access_entry *e, void *data)
+static void accumulate_access_entry(const struct access_entry *e, void *data)
 {
     struct entry_sum *s = data;
 
@@ -32,30 +32,30 @@ static const struct access_entry *find_entry_by_id(const struct cluster *c, cons
     return entry_find(c, name);
 }
 
-/* Write the name of the entry for the subject of `who`. False if no entry can have that name. */
-static bool subject_name(const struct author *who, struct author_text *ret)
+/* Build the access entry name "subject:..." for the certificate of `who`. False if invalid. */
+static bool format_subject_name(const struct author *who, struct author_text *ret)
 {
     return who->subject != NULL &&
            snprintf(ret->text, sizeof ret->text, "subject:%s", who->subject) <= NAME_BYTES_MAX &&
            name_is_valid(ret->text);
 }
 
-/* Find the entry for the key of `who`. A token never counts as a user's key, nor a key as a token:
- * the digests of keys are public, and so are the keys of which they are made. */
+/* Find the access entry for the key of `who`. An API token never matches a user's entry, nor a key
+ * a token's entry: keys and their digests are public. */
 static const struct access_entry *find_entry_for_key(const struct cluster *c,
                                                      const struct author *who)
 {
-    const struct access_entry *e = entry_with_key(c, &who->key);
+    const struct access_entry *e = entry_find_by_key(c, &who->key);
     uint32_t number;
 
     if (e == NULL)
         return NULL;
-    return (entry_form_from_name(e->name, &number) == ENTRY_TOKEN) == (who->kind == AUTHOR_TOKEN)
+    return (classify_entry_name(e->name, &number) == ENTRY_TOKEN) == (who->kind == AUTHOR_TOKEN)
                ? e
                : NULL;
 }
 
-static bool has_uid(const struct author *who)
+static bool author_has_uid(const struct author *who)
 {
     return who->kind == AUTHOR_UNIX || who->kind == AUTHOR_ACCOUNT;
 }
@@ -66,7 +66,8 @@ bool author_bypasses_access_list(const struct author *who)
            (who->kind == AUTHOR_ACCOUNT && who->uid == 0);
 }
 
-static void visit_if_found(const struct access_entry *e, access_entry_callback visit, void *data)
+static void visit_entry_if_found(const struct access_entry *e, access_entry_callback visit,
+                                 void *data)
 {
     if (e != NULL)
         visit(e, data);
@@ -79,16 +80,16 @@ void cluster_for_each_author_entry(const struct cluster *c, const struct author 
 
     if (c->access.entry_count == 0 || author_bypasses_access_list(who))
         return;
-    if (has_uid(who)) {
-        visit_if_found(find_entry_by_id(c, "uid", who->uid), visit, data);
+    if (author_has_uid(who)) {
+        visit_entry_if_found(find_entry_by_id(c, "uid", who->uid), visit, data);
         for (unsigned i = 0; i < who->gid_count; i++)
-            visit_if_found(find_entry_by_id(c, "gid", who->gids[i]), visit, data);
+            visit_entry_if_found(find_entry_by_id(c, "gid", who->gids[i]), visit, data);
     } else if (who->kind == AUTHOR_TOKEN) {
-        visit_if_found(find_entry_for_key(c, who), visit, data);
+        visit_entry_if_found(find_entry_for_key(c, who), visit, data);
     } else if (who->kind == AUTHOR_KEY || who->kind == AUTHOR_CERTIFICATE) {
-        visit_if_found(find_entry_for_key(c, who), visit, data);
-        if (subject_name(who, &subject))
-            visit_if_found(entry_find(c, subject.text), visit, data);
+        visit_entry_if_found(find_entry_for_key(c, who), visit, data);
+        if (format_subject_name(who, &subject))
+            visit_entry_if_found(entry_find(c, subject.text), visit, data);
     }
 }
 
@@ -99,15 +100,15 @@ const struct access_entry *cluster_access_entry(const struct cluster *c, const c
 
 const struct access_entry *cluster_user_with_key(const struct cluster *c, const struct key_id *key)
 {
-    return entry_with_key(c, key);
+    return entry_find_by_key(c, key);
 }
 
-static struct entry_sum sum_author_entries(const struct cluster *c, const struct author *who)
+static struct entry_sum combine_matching_entries(const struct cluster *c, const struct author *who)
 {
     struct entry_sum s = {0};
 
-    cluster_for_each_author_entry(c, who, entry_sum_add, &s);
-    if (has_uid(who) && who->uid == UNMAPPED_ID)
+    cluster_for_each_author_entry(c, who, accumulate_access_entry, &s);
+    if (author_has_uid(who) && who->uid == UNMAPPED_ID)
         s.granted = ACCESS_NONE;
     if ((who->kind == AUTHOR_ACCOUNT || who->kind == AUTHOR_ANONYMOUS) && who->role > s.granted)
         s.granted = who->role;
@@ -120,16 +121,16 @@ static enum access compute_access(const struct cluster *c, const struct author *
         return ACCESS_FULL;
     if (who->kind == AUTHOR_WEB)
         return ACCESS_READ;
-    if (who->kind == AUTHOR_KEY && node_with_key(c, &who->key) != 0)
+    if (who->kind == AUTHOR_KEY && node_id_by_key(c, &who->key) != 0)
         return ACCESS_FULL;
-    struct entry_sum s = sum_author_entries(c, who);
+    struct entry_sum s = combine_matching_entries(c, who);
     if (s.denial != NULL)
         return ACCESS_NONE;
     if (secured)
         return s.granted;
-    if (has_uid(who))
+    if (author_has_uid(who))
         return s.granted > ACCESS_READ ? s.granted : ACCESS_READ;
-    /* A listed user has its own level even in an open cluster, so that it can try that out. */
+    /* A listed user gets its listed access even in an open cluster, to test the permissions. */
     if (who->kind == AUTHOR_KEY || who->kind == AUTHOR_PLAIN)
         return s.listed ? s.granted : ACCESS_FULL;
     return author_is_web_user(who) ? s.granted : ACCESS_NONE;
@@ -142,7 +143,7 @@ enum access cluster_access(const struct cluster *c, const struct author *who)
 
 bool author_is_denied(const struct cluster *c, const struct author *who)
 {
-    return sum_author_entries(c, who).denial != NULL;
+    return combine_matching_entries(c, who).denial != NULL;
 }
 
 enum access cluster_access_if_secured(const struct cluster *c, const struct author *who)
@@ -150,7 +151,7 @@ enum access cluster_access_if_secured(const struct cluster *c, const struct auth
     return compute_access(c, who, true);
 }
 
-/* Drop the part of a character that snprintf() has left at the end. */
+/* Drop an incomplete UTF-8 character that truncation by snprintf() has left at the end. */
 static struct author_text trim_partial_utf8(struct author_text t)
 {
     for (size_t len = strlen(t.text); !utf8_is_valid(t.text, len);)
@@ -158,17 +159,17 @@ static struct author_text trim_partial_utf8(struct author_text t)
     return t;
 }
 
-static struct author_text key_name(const struct cluster *c, const struct author *who)
+static struct author_text format_key_holder_name(const struct cluster *c, const struct author *who)
 {
     const struct access_entry *user = find_entry_for_key(c, who);
-    const struct node *n = cluster_node(c, node_with_key(c, &who->key));
+    const struct node *n = cluster_node(c, node_id_by_key(c, &who->key));
     struct author_text t;
 
     if (user != NULL)
         snprintf(t.text, sizeof t.text, "%s", user->name);
     else if (n != NULL && !author_is_web_user(who))
         snprintf(t.text, sizeof t.text, "node:%.250s", n->name);
-    else if (!subject_name(who, &t))
+    else if (!format_subject_name(who, &t))
         snprintf(t.text, sizeof t.text, "%s",
                  key_id_is_none(&who->key) ? "anonymous" : key_id_brief(&who->key).text);
     return trim_partial_utf8(t);
@@ -186,7 +187,7 @@ struct author_text author_name(const struct cluster *c, const struct author *who
         return (struct author_text){"service:web"};
     if (who->kind == AUTHOR_KEY || who->kind == AUTHOR_GUEST || who->kind == AUTHOR_TOKEN ||
         who->kind == AUTHOR_CERTIFICATE)
-        return key_name(c, who);
+        return format_key_holder_name(c, who);
     if (who->kind == AUTHOR_ACCOUNT && who->account != NULL)
         snprintf(t.text, sizeof t.text, "web:%s", who->account);
     if (who->kind == AUTHOR_ROOT || who->kind == AUTHOR_UNIX)
@@ -194,9 +195,9 @@ struct author_text author_name(const struct cluster *c, const struct author *who
     return trim_partial_utf8(t);
 }
 
-/* Build the refusal message for a web user that is not denied, or of holdfast-web itself. */
-static void web_refusal(const struct cluster *c, const struct author *who, enum access needed,
-                        struct author_text *ret)
+/* Build the "access denied" message for holdfast-web, or for a web user without a deny entry. */
+static void format_web_access_denied(const struct cluster *c, const struct author *who,
+                                     enum access needed, struct author_text *ret)
 {
     static const char *const has[] = {[ACCESS_NONE] = "has no access",
                                       [ACCESS_READ] = "may read, not change",
@@ -232,7 +233,7 @@ struct author_text author_refusal(const struct cluster *c, const struct author *
     static const char LOGIN[] =
         "`holdfast user invite NAME` on a node prints the command to log in";
     const char *level = needed > ACCESS_READ ? "full" : "read";
-    struct entry_sum s = sum_author_entries(c, who);
+    struct entry_sum s = combine_matching_entries(c, who);
     struct author_text name = author_name(c, who), t;
     size_t size = sizeof t.text;
 
@@ -244,7 +245,7 @@ struct author_text author_refusal(const struct cluster *c, const struct author *
                  "%s`",
                  name.text, shell_word(s.denial->name).text);
     else if (who->kind >= AUTHOR_WEB && who->kind != AUTHOR_CERTIFICATE)
-        web_refusal(c, who, needed, &t);
+        format_web_access_denied(c, who, needed, &t);
     else if (who->kind == AUTHOR_UNIX && who->uid == UNMAPPED_ID)
         snprintf(t.text, size,
                  "%.16s stands for every unmapped user, and cannot be granted access: "

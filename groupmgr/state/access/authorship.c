@@ -7,7 +7,7 @@
 #include "groupmgr/state/outcome_store.h"
 #include "groupmgr/state/resources/members.h"
 
-/* A sweep visits all groups. Waiting for this many new records keeps the cost per command low. */
+/* Freeing unused author records visits all groups, so wait for this many new records first. */
 enum { SWEEP_AFTER = 4096 };
 
 struct authorship_record {
@@ -120,7 +120,7 @@ void authorships_release(struct cluster *c)
     }
 }
 
-static void authorship_fields(const void *object, struct field_writer *w)
+static void write_authorship_fields(const void *object, struct field_writer *w)
 {
     const struct authorship *by = object;
 
@@ -137,7 +137,7 @@ static void authorship_fields(const void *object, struct field_writer *w)
 void authorship_write(struct field_writer *w, const char *key, const struct authorship *by)
 {
     if (field_object(w, key, by != NULL))
-        fields_write(by, authorship_fields, w->s);
+        fields_write(by, write_authorship_fields, w->s);
 }
 
 const struct authorship *authorship_read(struct cluster *c, struct field_reader *r, const char *key)

@@ -14,20 +14,20 @@
 #include "groupmgr/state/fields.h"
 #include "groupmgr/state/record.h"
 
-/* Make the record of the present command. NULL for the cluster's own commands, and below
- * ACCESS_LEVEL. */
+/* Create the record of who issued the current command. NULL for the cluster's own commands, and
+ * below ACCESS_LEVEL. */
 const struct authorship *authorship_from_command(struct cluster *c, const struct command *cmd);
-/* Free unused records, if there may be many. Call this between commands, after
+/* Free unused author records, if there may be many. Call this between commands, after
  * events_archive_latest(). */
 void authorships_sweep(struct cluster *c);
 void authorships_release(struct cluster *c);
 
-/* Write and read a record as the field `key`. NULL: the field is absent. */
+/* Write and read an author record as the field `key`. NULL: the field is absent. */
 void authorship_write(struct field_writer *w, const char *key, const struct authorship *by);
 const struct authorship *authorship_read(struct cluster *c, struct field_reader *r,
                                          const char *key);
 
-/* Get the author of the drain of `n`, if a client has asked for it; else NULL. */
+/* Get the client that requested the drain of node `n`; NULL if no client did. */
 const struct authorship *drain_author(const struct node_record *n);
 
 #endif

@@ -4,10 +4,9 @@
 
 #include "groupmgr/state/record.h"
 
-/* Get the record of an evicted node; NULL if no such node was evicted. */
-struct departed *departed_find(const struct cluster *c, uint32_t id);
-void departed_add(struct cluster *c, uint32_t id, bool removed);
-/* Record that a node id is taken. */
-void node_id_note(struct cluster *c, uint32_t id);
+struct departed *departed_node_find(const struct cluster *c, uint32_t id);
+void departed_node_add(struct cluster *c, uint32_t id, bool removed);
+/* Record that a node id is in use, so that no new node gets it. */
+void mark_node_id_used(struct cluster *c, uint32_t id);
 
 #endif

@@ -11,16 +11,16 @@ void fence_devices_release(struct cluster *c);
 /* Update the digest of the fence devices. Call it after each change of them. */
 void fence_devices_digest(struct cluster *c);
 void fence_levels_store(struct strings *levels, const char *text, size_t len);
-/* Get what is wrong with the fence devices; NULL: nothing. */
+/* Check the consistency of the fence devices: returns the violated condition, or NULL. */
 const char *fence_devices_fault(const struct cluster *c);
 struct fence_device *fence_device_find(const struct cluster *c, const char *name);
 void fence_device_free(struct fence_device *d);
 struct fence_value *fence_value_find(const struct fence_device *d, const char *name);
 void fence_value_remove(struct fence_device *d, struct fence_value *v);
-/* Get what is wrong with a parameter; NULL: nothing. Agents read each as a line NAME=VALUE. */
+/* Validate a fence parameter, which agents read as a line NAME=VALUE: an error text, or NULL. */
 const char *fence_value_fault(const char *name, const char *value);
 bool fence_name_is_valid(const char *name);
-/* Read one item of a level's list. */
+/* Parse one entry of a fence level: a device and its optional outlet. */
 bool fence_item_parse(const char *text, size_t len, struct fence_item *ret);
 /* Get the fence levels of `n`, with `devices` as the new list of the level `changed`. If `devices`
  * is empty, leave that level out. The caller frees the text. */

@@ -1,4 +1,4 @@
-/* IP addresses and subnets, and the facts of an interface: plain values, declared in networks.h. */
+/* Parses and compares IP addresses, subnets and interface reports. Declared in networks.h. */
 #include "groupmgr/state/nodes/ip_address.h"
 
 #include <arpa/inet.h>
@@ -92,7 +92,7 @@ bool ip_same_subnet(const struct ip_address *a, const struct ip_address *b)
     return a->prefix_length == b->prefix_length && ip_contains(a, b);
 }
 
-/* The name of an adapter has no space. That keeps the names of all interfaces apart, whatever the
+/* Adapter names must have no space, so that interface names ("n1 - eth0") are unique whatever the
  * nodes are called. */
 bool interface_facts_are_valid(const struct interface_facts *f)
 {

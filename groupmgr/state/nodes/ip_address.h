@@ -4,7 +4,7 @@
 
 #include "groupmgr/networks.h"
 
-/* Read the HOST of "HOST:PORT"; false if it is a name. */
+/* Parse the HOST of "HOST:PORT" as an IP address; false if HOST is a name. */
 bool ip_parse_host(const char *text, struct ip_address *ret);
 
 #endif

@@ -129,7 +129,7 @@ struct net_interface *interface_insert(struct network *in, struct node_record *n
 {
     struct net_interface *i = xcalloc(1, sizeof *i);
 
-    assert(n->node.interface_count < NODE_INTERFACES_MAX); /* Longer lists are refused. */
+    assert(n->node.interface_count < NODE_INTERFACES_MAX); /* Checked earlier. */
     *i = (struct net_interface){
         .id = id, .ordinal = ordinal, .node = n->node.id, .network = in, .facts = *facts};
     i->name = interface_name(&n->node, i);
@@ -151,7 +151,7 @@ void interface_remove(struct cluster *c, struct net_interface *i)
     struct node *n = &find_node(c, i->node)->node;
 
     interface_note(c, i, CAUSE_DELETED, NULL);
-    registry_forget(c, OBJECT_INTERFACE, i->id);
+    registry_delete_object_key(c, OBJECT_INTERFACE, i->id);
     interface_array_remove(i->network->interfaces, &i->network->interface_count, i);
     interface_array_remove(n->interfaces, &n->interface_count, i);
     interface_free(c, i);
@@ -173,7 +173,7 @@ static void network_remove(struct cluster *c, struct network *n)
     unsigned at = 0;
 
     network_note(c, n, CAUSE_DELETED, NULL);
-    registry_forget(c, OBJECT_NETWORK, n->id);
+    registry_delete_object_key(c, OBJECT_NETWORK, n->id);
     while (all->items[at] != n)
         at++;
     memmove(&all->items[at], &all->items[at + 1], (--all->count - at) * sizeof *all->items);
@@ -264,5 +264,5 @@ void networks_forget_node(struct cluster *c, struct node_record *n)
         interface_remove(c, n->node.interfaces[k]);
         network_update_state(c, network, CAUSE_EVICTED);
     }
-    alternatives_review(c, CAUSE_EVICTED);
+    recheck_all_alternatives(c, CAUSE_EVICTED);
 }

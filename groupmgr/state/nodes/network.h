@@ -23,19 +23,19 @@ static inline struct network_record *network_record(const struct network *n)
     return (struct network_record *)n;
 }
 
-/* Insert without an event. `id` of a network is higher than that of all others; `id` of an
- * interface is higher than those in its network. The states are as the facts say. */
+/* Insert a network or interface without an event. A network's `id` must exceed all other networks'
+ * ids, an interface's `id` all ids in its network. The state follows from `facts`. */
 struct network *network_insert(struct cluster *c, uint64_t id, const char *name,
                                const struct ip_address *subnet);
 struct net_interface *interface_insert(struct network *in, struct node_record *n, uint64_t id,
                                        uint32_t ordinal, const struct interface_facts *facts);
 /* Remove an interface, with an event. Call network_update_state() for its network afterwards. */
 void interface_remove(struct cluster *c, struct net_interface *i);
-/* Set the state as the facts say, with an event if it changes. A network without interfaces is
- * removed. */
+/* Recompute the state of an interface or network from the nodes' reports, with an event if it
+ * changes. A network without interfaces is removed. */
 void interface_update_state(struct cluster *c, struct net_interface *i, enum cause cause);
 void network_update_state(struct cluster *c, struct network *n, enum cause cause);
-/* Record an event while the state stays. `text` is copied and may be NULL. */
+/* Record an event without a change of state. `text` is copied and may be NULL. */
 void interface_note(struct cluster *c, struct net_interface *i, enum cause cause, const char *text);
 void network_note(struct cluster *c, struct network *n, enum cause cause, const char *text);
 void networks_release(struct cluster *c);
@@ -49,41 +49,38 @@ void networks_forget_node(struct cluster *c, struct node_record *n);
 
 enum interface_state interface_state_of(const struct node *n, const struct interface_facts *f);
 enum network_state network_state_of(const struct network *n);
-/* Return whether `n` may be called `name`, unless another network is. */
+/* Return whether `name` is valid for the network `n`. Does not check for duplicates. */
 bool network_name_is_allowed(const struct network *n, const char *name);
-/* Return whether `subnets`, a value of ClusterNetworks, has that of `n`. */
+/* Return whether `subnets`, a value of ClusterNetworks, lists the subnet of network `n`. */
 bool network_is_listed(const struct strings *subnets, const struct network *n);
-/* Find a network or interface; NULL if there is none. */
 struct network *find_network(const struct cluster *c, uint64_t id);
 struct network *find_network_by_subnet(const struct cluster *c, const struct ip_address *a);
 struct net_interface *find_interface(const struct cluster *c, uint64_t id);
-/* Get the interface of `n` that `r` would put its address on; NULL: none, or `r` is no address, or
- * is not used there. */
+/* Get the interface of node `n` that would carry the IP address resource `r`; NULL if there is
+ * none, or `r` is no IP address or is unused on that node. */
 const struct net_interface *resource_interface(const struct resource *r, const struct node *n);
-/* Return whether a floating IP is on `i`, or may come. */
+/* Return whether a floating IP is on the interface `i`, or may move there. */
 bool interface_serves_clients(const struct cluster *c, const struct net_interface *i);
 /* Return whether `n` has an interface with a link that reaches no other node. */
 bool node_is_isolated(const struct node *n);
-/* Return whether `i`, which may be NULL, has a link but reaches no other node, while another node
- * is better off in its network: that one reaches a third node, or has a better
- * interface_hearing. */
+/* Return whether the interface `i` (may be NULL) has a link but reaches no other node, while
+ * another node in its network reaches a third node or has a better interface_hearing. */
 bool interface_is_dead_port(const struct net_interface *i);
 /* Like interface_is_dead_port(), with enough evidence to stop a running group. */
 bool interface_is_proven_dead(const struct net_interface *i);
-/* Return whether an address of `g` would come onto a dead port of `n`. False below
- * DEAD_PORT_LEVEL. */
-bool group_meets_dead_port(const struct group *g, const struct node *n);
-/* Return whether group_meets_dead_port() is true, or an address would come onto an interface that
- * is Failed. */
+/* Return whether a floating IP of `g` would get an interface of `n` with
+ * interface_is_dead_port(). */
+bool group_would_use_dead_port(const struct group *g, const struct node *n);
+/* Return whether a floating IP of `g` would get a Failed interface or a dead port on node `n`. */
 bool group_lacks_link(const struct group *g, const struct node *n);
 
 /* network_snapshot.c */
 void networks_write(const struct cluster *c, struct field_writer *w);
 bool networks_read(struct cluster *c, struct field_reader *r); /* After the nodes. */
 uint64_t networks_digest(struct cluster *c);                   /* 0 if there never was one. */
-const char *networks_fault(const struct cluster *c);
-/* Write and read the interfaces of a command. */
-void interface_facts_fields(const void *object, struct field_writer *w);
+const char *verify_all_networks(const struct cluster *c);
+/* Write and read the list of network interfaces in a command. */
+void write_interface_facts(const void *object, struct field_writer *w);
 bool interface_list_read(struct field_reader *r, const char *key, struct arena *a,
                          struct interface_list *ret);
 

@@ -59,7 +59,6 @@ const struct network *cluster_network_of(const struct cluster *c, const struct i
     return best;
 }
 
-/* Find the interface with this name or, if `name` is NULL, with this id. */
 static struct net_interface *find_interface_by_name_or_id(const struct cluster *c, const char *name,
                                                           uint64_t id)
 {
@@ -198,9 +197,9 @@ bool node_is_isolated(const struct node *n)
     return false;
 }
 
-/* A node probes over one of its interfaces in a network, so its others there are never reported as
- * isolated. */
-static bool is_isolated_in(const struct network *in, uint32_t node)
+/* A node probes a network over only one interface, so its other interfaces in that network are
+ * never reported as isolated. */
+static bool node_is_isolated_in_network(const struct network *in, uint32_t node)
 {
     for (unsigned k = 0; k < in->interface_count; k++)
         if (in->interfaces[k]->node == node && in->interfaces[k]->facts.is_isolated)
@@ -208,9 +207,9 @@ static bool is_isolated_in(const struct network *in, uint32_t node)
     return false;
 }
 
-/* A single node that reports no isolation weighs less than a neighbour's answer. Nor is it proof:
- * it may not probe at all, as with a static ARP entry. But if its cluster address is in this
- * network, its lease shows that it reaches a third node. */
+/* One other node that reports no isolation is weaker evidence than a neighbour's answer on `i`. It
+ * is no proof either: that node may not probe at all, as with a static ARP entry. But if its
+ * cluster address is in this network, its lease shows that it reaches a third node. */
 static bool is_dead_port(const struct net_interface *i, bool needs_proof)
 {
     uint32_t connected = 0;
@@ -226,7 +225,7 @@ static bool is_dead_port(const struct net_interface *i, bool needs_proof)
             continue;
         if (other->facts.hearing > HEARING_NOTHING && other->facts.hearing > i->facts.hearing)
             return true;
-        if (other->node == connected || is_isolated_in(i->network, other->node))
+        if (other->node == connected || node_is_isolated_in_network(i->network, other->node))
             continue;
         if (connected != 0 || (i->facts.hearing < HEARING_NEIGHBOUR &&
                                (!needs_proof || other->facts.carries_cluster)))
@@ -246,7 +245,7 @@ bool interface_is_proven_dead(const struct net_interface *i)
     return is_dead_port(i, true);
 }
 
-bool group_meets_dead_port(const struct group *g, const struct node *n)
+bool group_would_use_dead_port(const struct group *g, const struct node *n)
 {
     if (!node_is_isolated(n) || group_record(g)->cluster->level < DEAD_PORT_LEVEL)
         return false;
@@ -268,5 +267,5 @@ bool group_lacks_link(const struct group *g, const struct node *n)
         if (on != NULL && on->state == INTERFACE_FAILED)
             return true;
     }
-    return group_meets_dead_port(g, n);
+    return group_would_use_dead_port(g, n);
 }

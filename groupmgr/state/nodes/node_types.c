@@ -17,7 +17,7 @@ static struct shared_set *as_shared_set(const struct type_set *set)
     return (struct shared_set *)set;
 }
 
-static void names_write(const struct name_list *names, struct sink *s)
+static void write_type_names(const struct name_list *names, struct sink *s)
 {
     sink_array(s, names->count);
     for (unsigned i = 0; i < names->count; i++)
@@ -29,7 +29,7 @@ uint64_t type_names_digest(const struct name_list *names)
     struct digest_sink d;
 
     digest_sink_begin(&d);
-    names_write(names, &d.sink);
+    write_type_names(names, &d.sink);
     return digest_sink_end(&d) | 1; /* 0 stands for no set. */
 }
 
@@ -62,14 +62,14 @@ const struct type_set *type_set_new(const struct name_list *names)
     return &s->set;
 }
 
-const struct type_set *type_set_hold(const struct type_set *set)
+const struct type_set *type_set_ref(const struct type_set *set)
 {
     if (set != NULL)
         as_shared_set(set)->users++;
     return set;
 }
 
-void type_set_drop(const struct type_set *set)
+void type_set_unref(const struct type_set *set)
 {
     if (set == NULL || --as_shared_set(set)->users > 0)
         return;
@@ -93,7 +93,7 @@ bool node_has_type(const struct node *n, const char *type)
     return type_set_has(n->types, type);
 }
 
-/* Placement asks this for each resource and each node, and most nodes have the same set. */
+/* Cache the result: placement asks for each resource and node, and most nodes have equal types. */
 bool node_has_type_of(const struct node *n, const struct resource *r)
 {
     struct resource_record *record = resource_record(r);
@@ -108,8 +108,8 @@ bool node_has_type_of(const struct node *n, const struct resource *r)
 
 void node_types_set(struct cluster *c, struct node_record *n, const struct type_set *set)
 {
-    type_set_hold(set);
-    type_set_drop(n->node.types);
+    type_set_ref(set);
+    type_set_unref(n->node.types);
     n->node.types = set;
     digest_touch(c, &n->tracked);
 }
@@ -139,10 +139,10 @@ void type_sets_write(const struct cluster *c, struct field_writer *w)
 
     if (field_array(w, "type_sets", count))
         for (unsigned i = 0; i < count; i++)
-            names_write(&(struct name_list){sets[i]->names, sets[i]->count}, w->s);
+            write_type_names(&(struct name_list){sets[i]->names, sets[i]->count}, w->s);
 }
 
-/* Get a new set from a list of names; NULL if the list is none. */
+/* Create a set of resource types from an array of names; NULL if `v` is invalid. */
 static const struct type_set *type_set_read(const struct value *v)
 {
     const struct type_set *set = NULL;
@@ -166,7 +166,7 @@ bool type_sets_read(struct cluster *c, struct field_reader *r, const struct valu
     const struct value *lists = read_array(r, "type_sets", &count);
 
     for (uint32_t i = 0; i < count; i++) {
-        const struct type_set *set = type_set_hold(type_set_read(&lists[i]));
+        const struct type_set *set = type_set_ref(type_set_read(&lists[i]));
         bool is_new = set != NULL && type_set_find(c, set->digest) == NULL;
 
         for (uint32_t k = 0; is_new && k < node_count; k++)
@@ -174,7 +174,7 @@ bool type_sets_read(struct cluster *c, struct field_reader *r, const struct valu
                 node_types_set(c, find_node(c, (uint32_t)value_number(&nodes->items[k], "id")),
                                set);
         bool is_used = is_new && as_shared_set(set)->users > 1;
-        type_set_drop(set);
+        type_set_unref(set);
         if (!is_used)
             return false;
     }
@@ -187,7 +187,7 @@ bool type_sets_read(struct cluster *c, struct field_reader *r, const struct valu
     return true;
 }
 
-const char *node_types_fault(const struct cluster *c)
+const char *node_types_check_invariants(const struct cluster *c)
 {
     for (unsigned i = 0; i < c->node_count; i++) {
         const struct type_set *set = c->nodes[i]->node.types;

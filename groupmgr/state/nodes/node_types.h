@@ -9,26 +9,26 @@
 #include "groupmgr/state/fields.h"
 #include "groupmgr/state/record.h"
 
-/* Return whether `names` may be a set: valid names, ascending by strcmp(), at least one and at most
- * NODE_TYPES_MAX. */
+/* Return whether `names` is a valid set of resource types: 1 to NODE_TYPES_MAX valid names,
+ * ascending by strcmp(). */
 bool type_set_is_valid(const struct name_list *names);
-/* Get the set of some node that has this digest; NULL if there is none. */
+/* Find the set of resource types with this digest among the nodes; NULL if there is none. */
 const struct type_set *type_set_find(const struct cluster *c, uint64_t digest);
-/* Get a new set with a copy of `names`, which must be valid. It has no user yet. */
+/* Create a set of resource types from a copy of the valid `names`. Its reference count is 0. */
 const struct type_set *type_set_new(const struct name_list *names);
-/* Add a user to a set, or take one away; the set is freed with its last. NULL is fine. */
-const struct type_set *type_set_hold(const struct type_set *set);
-void type_set_drop(const struct type_set *set);
-/* Return whether `set` has the type; NULL has all. */
+/* Take or drop a reference to a type set (may be NULL). The last drop frees the set. */
+const struct type_set *type_set_ref(const struct type_set *set);
+void type_set_unref(const struct type_set *set);
+/* Return whether `set` contains the resource type; a NULL set contains all types. */
 bool type_set_has(const struct type_set *set, const char *type);
 
-/* Give `n` this set; NULL: the node has reported nothing. */
+/* Set the resource types of node `n`; NULL: the node has reported nothing. */
 void node_types_set(struct cluster *c, struct node_record *n, const struct type_set *set);
-/* Write and read the field "type_sets" of a snapshot. Reading needs the nodes, and takes from their
- * maps in `nodes` which set each has. */
+/* Write and read the snapshot field "type_sets". Read it after the nodes: each node's map in
+ * `nodes` says which set of resource types the node has. */
 void type_sets_write(const struct cluster *c, struct field_writer *w);
 bool type_sets_read(struct cluster *c, struct field_reader *r, const struct value *nodes);
-/* Get what is wrong with the sets of the nodes; NULL: nothing. */
-const char *node_types_fault(const struct cluster *c);
+/* Check the consistency of the nodes' type sets: returns the violated condition, or NULL. */
+const char *node_types_check_invariants(const struct cluster *c);
 
 #endif

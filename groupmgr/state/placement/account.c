@@ -86,7 +86,7 @@ static void share_book(const struct group_record *g, bool add)
         class_list_count(&g->apart, places[i], add ? 1 : -1);
         class_list_count(&g->together, places[i], add ? 1 : -1);
         needs_account(g, places[i], add);
-        queue_note_place(g->cluster, g, places[i]);
+        queue_on_placed(g->cluster, g, places[i]);
     }
     if (share->at != NULL) {
         share->at->giving_way += share->gives_way ? by : 0;
@@ -123,7 +123,7 @@ static void share_set(struct cluster *c, struct group_record *g, struct share ne
     g->share = next;
     share_book(g, true);
     victim_invalidate(c, g);
-    queue_note_group(g);
+    queue_on_group_changed(g);
     if (next.at != NULL)
         capacity_promise_remove(c, g);
     if (matters && (leaves || (last.gives_way && !next.gives_way)))
@@ -195,10 +195,10 @@ void group_configured(struct cluster *c, struct group_record *g)
         if (g->share.at != NULL && g->apart.count > 0 && !keeps_priority) {
             class_list_count(&g->apart, g->share.at, 0); /* Clears the cache of priorities. */
             if (c->settings.enforced_anti_affinity != 0)
-                queue_note_place(c, g, g->share.at);
+                queue_on_placed(c, g, g->share.at);
         }
         victim_invalidate(c, g);
-        queue_note_group(g);
+        queue_on_group_changed(g);
     } else {
         group_unbook(c, g);
         class_list_set(&c->apart, &g->apart, &g->group.anti_affinity);
@@ -236,7 +236,7 @@ void account_forget_node(struct cluster *c, struct node_record *n)
      * Nodes are rarely removed, so walking all groups is acceptable. */
     if (n->arriving > 0)
         DL_FOREACH(c->groups, g) account_update(c, g);
-    victims_renew(c);
+    update_preemption_candidates(c);
     /* The node owns no group, and node_depart() has redirected each move to it. */
     assert(n->arriving == 0 && n->giving_way == 0 && n->victims.count == 0);
     node_set_capacities(c, n, &none);
@@ -291,6 +291,6 @@ const char *account_fault(const struct cluster *c)
     if (fault == NULL)
         fault = classes_fault(c);
     if (fault == NULL)
-        fault = victims_fault(c);
+        fault = verify_victim_lists(c);
     return fault != NULL ? fault : capacity_fault(c);
 }

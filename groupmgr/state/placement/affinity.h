@@ -4,7 +4,7 @@
 
 #include "groupmgr/state/record.h"
 
-/* Set `list` to the classes that `names` holds. The classes live in `table`. */
+/* Set `list` to the affinity classes named in `names`. `table` owns the classes. */
 void class_list_set(struct affinity_class **table, struct class_list *list,
                     const struct strings *names);
 /* Return whether class_list_set() would leave `list` as it is. */
@@ -17,8 +17,8 @@ unsigned class_list_count_others(const struct class_list *list, const struct gro
                                  const struct node_record *n);
 /* Return whether two different groups have an anti-affinity class in common. */
 bool groups_are_rivals(const struct group_record *a, const struct group_record *b);
-/* Get the highest Priority of the groups of these anti-affinity classes that have a place on `n`. A
- * group that is on its way there counts as higher than any. */
+/* Get the highest Priority among the groups on node `n` that have an anti-affinity class in `list`.
+ * A group that is moving to `n` counts as higher than any. */
 uint32_t class_list_top_priority(const struct class_list *list, const struct node_record *n);
 /* Recompute which nodes share a site or rack. */
 void domains_update(struct cluster *c);

@@ -20,15 +20,15 @@ bool is_drain_move(const struct group_record *g, const struct node_record *n)
            (op->cause == CAUSE_DRAIN || op->cause == CAUSE_NODE_LEAVING || back);
 }
 
-static bool is_failback(const struct operation *op)
+static bool operation_is_failback(const struct operation *op)
 {
     return operation_runs(op) && op->kind == OPERATION_MOVE && op->cause == CAUSE_FAILBACK;
 }
 
-/* Note the moves under way: the node that a drain takes the group from, and the node that a
- * failback takes it to. */
-static void agenda_place_add_moves(const struct cluster *c, const struct group_record *g,
-                                   struct agenda_place *place)
+/* Record in `place` the source node of a running drain move, and the target node of a running
+ * failback. */
+static void record_drain_or_failback_move(const struct cluster *c, const struct group_record *g,
+                                          struct agenda_place *place)
 {
     const struct operation *op = &g->group.operation;
     struct node_record *source = find_node(c, op->source), *target = find_node(c, op->target);
@@ -36,23 +36,23 @@ static void agenda_place_add_moves(const struct cluster *c, const struct group_r
     if (source != NULL && (g->owner == source || g->group.drained_from == source->node.id) &&
         is_drain_move(g, source))
         place->away = source;
-    if (target != NULL && is_failback(op) &&
+    if (target != NULL && operation_is_failback(op) &&
         (g->owner == target || g->group.drained_from == target->node.id ||
          g->group.failback_at_ms != 0))
         place->back = target;
 }
 
-static struct agenda_place agenda_place_compute(const struct cluster *c,
-                                                const struct group_record *g)
+static struct agenda_place choose_move_lists_for_group(const struct cluster *c,
+                                                       const struct group_record *g)
 {
     struct agenda_place place = {.priority = g->group.priority};
     struct node_record *from = find_node(c, g->group.drained_from), *wished;
 
     INVARIANT(g->owner != NULL);
-    if (g->group.set != NULL || g->group.copies != 0) /* Sets and members never move. */
+    if (g->group.set != NULL || g->group.copies != 0) /* Group sets and their members never move. */
         return place;
     if (!group_is_quiescent(g)) {
-        agenda_place_add_moves(c, g, &place);
+        record_drain_or_failback_move(c, g, &place);
         return place;
     }
     if (g->group.drain_failed)
@@ -71,7 +71,6 @@ static struct agenda_place agenda_place_compute(const struct cluster *c,
 
 /* ------------------------------------------------------------------- lists */
 
-/* Return whether `g` comes before a group with this priority and id in the lists. */
 static bool sorts_before_in_agenda(const struct group_record *g, uint32_t priority, uint64_t id)
 {
     uint32_t own = g->agenda.priority;
@@ -79,7 +78,7 @@ static bool sorts_before_in_agenda(const struct group_record *g, uint32_t priori
     return own != priority ? own > priority : g->group.id < id;
 }
 
-static unsigned agenda_list_position(const struct group_list *list, uint32_t priority, uint64_t id)
+static unsigned search_move_list(const struct group_list *list, uint32_t priority, uint64_t id)
 {
     unsigned low = 0, high = list->count;
 
@@ -94,23 +93,23 @@ static unsigned agenda_list_position(const struct group_list *list, uint32_t pri
     return low;
 }
 
-static void agenda_list_add(struct group_list *list, struct group_record *g)
+static void move_list_add_group(struct group_list *list, struct group_record *g)
 {
-    unsigned at = agenda_list_position(list, g->agenda.priority, g->group.id);
+    unsigned at = search_move_list(list, g->agenda.priority, g->group.id);
 
     assert(at == list->count || list->groups[at] != g);
     group_list_insert(list, at, g);
 }
 
-static void agenda_list_remove(struct group_list *list, const struct group_record *g)
+static void move_list_remove_group(struct group_list *list, const struct group_record *g)
 {
-    unsigned at = agenda_list_position(list, g->agenda.priority, g->group.id);
+    unsigned at = search_move_list(list, g->agenda.priority, g->group.id);
 
     assert(at < list->count && list->groups[at] == g);
     group_list_remove(list, at);
 }
 
-static void agenda_counter_add(struct node_record *n, size_t offset, unsigned by)
+static void adjust_node_move_counter(struct node_record *n, size_t offset, unsigned by)
 {
     unsigned *groups;
 
@@ -118,38 +117,38 @@ static void agenda_counter_add(struct node_record *n, size_t offset, unsigned by
         return;
     groups = (unsigned *)((char *)&n->agenda + offset);
     *groups += by;
-    INVARIANT(*groups <= GROUPS_MAX); /* Fails also if the count fell below 0. */
+    INVARIANT(*groups <= GROUPS_MAX); /* Also catches an underflow of the counter. */
 }
 
-static void agenda_counters_add(const struct agenda_place *place, unsigned by)
+static void adjust_move_counters(const struct agenda_place *place, unsigned by)
 {
-    agenda_counter_add(place->returned, offsetof(struct agenda, returned), by);
-    agenda_counter_add(place->away, offsetof(struct agenda, moves_away), by);
-    agenda_counter_add(place->back, offsetof(struct agenda, moves_back), by);
+    adjust_node_move_counter(place->returned, offsetof(struct agenda, returned), by);
+    adjust_node_move_counter(place->away, offsetof(struct agenda, moves_away), by);
+    adjust_node_move_counter(place->back, offsetof(struct agenda, moves_back), by);
 }
 
-/* Give the group its new place in the lists. Do not touch the lists in which the group stays: most
- * changes do not move it. */
-static void agenda_place_set(struct group_record *g, const struct agenda_place *next)
+/* Move the group to the drain and failback lists that `next` names. Leave the lists in which the
+ * group stays untouched: most changes do not move it. */
+static void put_group_in_move_lists(struct group_record *g, const struct agenda_place *next)
 {
     struct agenda_place last = g->agenda;
     bool sorted = last.priority == next->priority;
 
     assert(!last.noted && !next->noted);
-    agenda_counters_add(&last, -1u);
+    adjust_move_counters(&last, -1u);
     for (unsigned i = 0; i < AGENDA_KINDS; i++)
         if (last.lists[i] != NULL && (!sorted || last.lists[i] != next->lists[i]))
-            agenda_list_remove(&last.lists[i]->agenda.lists[i], g);
+            move_list_remove_group(&last.lists[i]->agenda.lists[i], g);
     g->agenda = *next;
-    agenda_counters_add(next, 1);
+    adjust_move_counters(next, 1);
     for (unsigned i = 0; i < AGENDA_KINDS; i++)
         if (next->lists[i] != NULL && (!sorted || last.lists[i] != next->lists[i]))
-            agenda_list_add(&next->lists[i]->agenda.lists[i], g);
+            move_list_add_group(&next->lists[i]->agenda.lists[i], g);
 }
 
 /* ------------------------------------------------------------------- notes */
 
-void agenda_invalidate_group(struct cluster *c, struct group_record *g)
+void move_lists_invalidate_group(struct cluster *c, struct group_record *g)
 {
     if (g->owner != NULL)
         g->owner->agenda.group_notes++;
@@ -159,12 +158,12 @@ void agenda_invalidate_group(struct cluster *c, struct group_record *g)
     DL_APPEND2(c->noted, g, agenda.prev, agenda.next);
 }
 
-void agenda_invalidate_nodes(struct cluster *c)
+void move_lists_invalidate_nodes(struct cluster *c)
 {
     c->node_changes++;
 }
 
-static void agenda_unlink_invalid(struct cluster *c, struct group_record *g)
+static void unlink_from_changed_groups(struct cluster *c, struct group_record *g)
 {
     assert(g->agenda.noted);
     DL_DELETE2(c->noted, g, agenda.prev, agenda.next);
@@ -172,53 +171,52 @@ static void agenda_unlink_invalid(struct cluster *c, struct group_record *g)
     g->agenda.prev = g->agenda.next = NULL;
 }
 
-/* Update the list positions of at most `count` changed groups. */
-static void agenda_renew_invalid(struct cluster *c, unsigned count)
+static void update_changed_groups(struct cluster *c, unsigned count)
 {
     for (; count > 0 && c->noted != NULL; count--) {
         struct group_record *g = c->noted;
-        struct agenda_place next = agenda_place_compute(c, g);
+        struct agenda_place next = choose_move_lists_for_group(c, g);
 
-        agenda_unlink_invalid(c, g);
-        agenda_place_set(g, &next);
+        unlink_from_changed_groups(c, g);
+        put_group_in_move_lists(g, &next);
     }
 }
 
-void agenda_renew_some(struct cluster *c)
+void move_lists_update_batch(struct cluster *c)
 {
-    agenda_renew_invalid(c, RENEWED_PER_COMMAND_MAX);
+    update_changed_groups(c, RENEWED_PER_COMMAND_MAX);
 }
 
-void agenda_renew(struct cluster *c)
+void move_lists_update(struct cluster *c)
 {
     /* The target of a planned failback depends on which nodes are available. If a node has changed,
      * renew all groups with a planned failback. */
     for (unsigned i = 0; c->node_changes != c->node_changes_seen && i < c->wishes.count; i++)
-        agenda_invalidate_group(c, c->wishes.groups[i]);
+        move_lists_invalidate_group(c, c->wishes.groups[i]);
     c->node_changes_seen = c->node_changes;
-    agenda_renew_invalid(c, UINT_MAX);
+    update_changed_groups(c, UINT_MAX);
 }
 
-void agenda_forget_group(struct cluster *c, struct group_record *g)
+void move_lists_remove_group(struct cluster *c, struct group_record *g)
 {
     struct agenda_place nowhere = {0};
 
     if (g->agenda.noted)
-        agenda_unlink_invalid(c, g);
-    agenda_place_set(g, &nowhere);
+        unlink_from_changed_groups(c, g);
+    put_group_in_move_lists(g, &nowhere);
 }
 
-void agenda_forget_node(struct cluster *c, struct node_record *n)
+void move_lists_remove_node(struct cluster *c, struct node_record *n)
 {
-    assert(find_node(c, n->node.id) == NULL); /* No group can be placed there again. */
-    agenda_invalidate_nodes(c);
-    agenda_renew(c);
+    assert(find_node(c, n->node.id) == NULL); /* No group can be listed under the node again. */
+    move_lists_invalidate_nodes(c);
+    move_lists_update(c);
     for (unsigned i = 0; i < AGENDA_KINDS; i++)
         assert(n->agenda.lists[i].count == 0);
     assert(n->agenda.moves_away == 0 && n->agenda.moves_back == 0);
 }
 
-void agenda_release(struct agenda *a)
+void move_lists_free(struct agenda *a)
 {
     for (unsigned i = 0; i < AGENDA_KINDS; i++)
         group_list_release(&a->lists[i]);
@@ -232,13 +230,13 @@ struct agenda_walk agenda_walk(const struct node_record *n, enum agenda_kind a, 
     return (struct agenda_walk){.n = n, .kinds = {a, b}};
 }
 
-void agenda_skip(struct agenda_walk *w, enum agenda_kind kind)
+void move_lists_skip_list(struct agenda_walk *w, enum agenda_kind kind)
 {
     INVARIANT(kind == w->kinds[0] || kind == w->kinds[1]);
     w->at[kind == w->kinds[1]] = w->n->agenda.lists[kind].count;
 }
 
-struct group_record *agenda_next(struct agenda_walk *w)
+struct group_record *move_lists_next_group(struct agenda_walk *w)
 {
     struct group_record *next[2];
     bool second;
@@ -258,10 +256,10 @@ struct group_record *agenda_next(struct agenda_walk *w)
 
 /* ----------------------------------------------------------------- recount */
 
-static const char *agenda_place_fault(const struct cluster *c, const struct group_record *g)
+static const char *verify_group_move_lists(const struct cluster *c, const struct group_record *g)
 {
     const struct agenda_place *is = &g->agenda;
-    struct agenda_place should = agenda_place_compute(c, g);
+    struct agenda_place should = choose_move_lists_for_group(c, g);
     bool wish_may_differ = c->node_changes != c->node_changes_seen;
 
     MUST(is->priority == should.priority);
@@ -272,7 +270,7 @@ static const char *agenda_place_fault(const struct cluster *c, const struct grou
     return NULL;
 }
 
-static const char *agenda_order_fault(const struct group_list *list)
+static const char *verify_move_list_order(const struct group_list *list)
 {
     for (unsigned i = 1; i < list->count; i++)
         MUST(sorts_before_in_agenda(list->groups[i - 1], list->groups[i]->agenda.priority,
@@ -280,7 +278,7 @@ static const char *agenda_order_fault(const struct group_list *list)
     return NULL;
 }
 
-const char *agenda_fault(const struct cluster *c)
+const char *verify_move_lists(const struct cluster *c)
 {
     const struct group_record *g;
     const char *fault = NULL;
@@ -288,10 +286,10 @@ const char *agenda_fault(const struct cluster *c)
     DL_FOREACH(c->groups, g)
     {
         if (fault == NULL && !g->agenda.noted)
-            fault = agenda_place_fault(c, g);
+            fault = verify_group_move_lists(c, g);
     }
     for (unsigned i = 0; i < c->node_count; i++)
         for (unsigned j = 0; fault == NULL && j < AGENDA_KINDS; j++)
-            fault = agenda_order_fault(&c->nodes[i]->agenda.lists[j]);
+            fault = verify_move_list_order(&c->nodes[i]->agenda.lists[j]);
     return fault;
 }

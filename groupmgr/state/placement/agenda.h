@@ -6,8 +6,8 @@
  * Each node has lists of the groups that may go now, in the order in which they go, and counts of
  * the moves that are under way. Every field that decides a group's place in the lists is part of
  * the digest of the group, of its resources or of the nodes. So code that changes such a field
- * calls digest_touch(), which notes the group here. agenda_renew() gives the noted groups their new
- * places; until then lists and counts may be out of date. */
+ * calls digest_touch(), which notes the group here. move_lists_update() gives the noted groups
+ * their new places; until then lists and counts may be out of date. */
 #ifndef HOLDFAST_GROUPMGR_AGENDA_H
 #define HOLDFAST_GROUPMGR_AGENDA_H
 
@@ -20,9 +20,9 @@ struct cluster;
 struct node_record;
 struct group_record;
 
-/* Lists of groups that have nothing under way, the highest Priority first, then by id. */
+/* Kinds of per-node lists of groups with no operation under way; by highest Priority, then id. */
 enum agenda_kind {
-    AGENDA_IDLE,     /* Owned by the node, all Offline: a drain only has to change the owner. */
+    AGENDA_IDLE,     /* Owned by the node, all Offline: a drain only changes the owner. */
     AGENDA_RUNNING,  /* Owned by the node, not all Offline: a drain has to move it. */
     AGENDA_DRAINED,  /* Drained from the node, and owned by another. */
     AGENDA_FAILBACK, /* Waiting to fail back to this preferred node; the window may be closed. */
@@ -30,7 +30,7 @@ enum agenda_kind {
     AGENDA_KINDS,
 };
 
-/* All that decides whether a failed drain can move a group. The first three count changes. */
+/* Inputs that decide whether a failed drain is worth retrying. The first three count changes. */
 struct drain_inputs {
     uint64_t nodes, room, groups;
     unsigned group_count;
@@ -40,55 +40,54 @@ struct drain_inputs {
 /* Part of each node. */
 struct agenda {
     struct group_list lists[AGENDA_KINDS];
-    unsigned returned;   /* Groups that the node owns and that its drain does not try again. */
-    unsigned moves_away; /* Moves under way by its drain, on this node or at their targets. */
-    unsigned moves_back; /* Failbacks to the node under way. */
-    uint64_t group_notes;               /* Changes of the groups that the node owns, so far. */
-    struct drain_inputs failed_under;   /* When its failed drain was last tried without success. */
-    bool failed_for_online;             /* That was during a call that brings something online. */
+    unsigned returned;    /* Number of the node's groups that its drain will not retry. */
+    unsigned moves_away;  /* Number of running moves for the node's drain. */
+    unsigned moves_back;  /* Number of running failbacks to the node. */
+    uint64_t group_notes; /* Counts changes of the node's groups. */
+    struct drain_inputs failed_under; /* Inputs of the failed drain's last unsuccessful retry. */
+    bool failed_for_online;           /* That retry ran during an online call. */
 };
 
-/* Part of each group: its place in the lists, as the last renewal set it. */
+/* Where a group is in the nodes' drain and failback lists, as of their last update. */
 struct agenda_place {
     struct node_record *lists[AGENDA_KINDS]; /* The node whose list has the group; NULL: none. */
     struct node_record *returned, *away, *back;
-    uint32_t priority;                /* Priority that orders it in the lists. */
-    uint64_t stuck_at;                /* `node_changes` when no node could take it; else 0. */
-    bool noted;                       /* The group's place must be renewed. */
-    struct group_record *prev, *next; /* Among the noted ones. */
+    uint32_t priority; /* The group's sort key in the lists. */
+    uint64_t stuck_at; /* `node_changes` when no node could take the group; else 0. */
+    bool noted;        /* The group has changed since the lists were updated. */
+    struct group_record *prev, *next; /* Links in the list of changed groups. */
 };
 
-/* Note that the object has changed, or will change before the next agenda_renew(). */
-void agenda_invalidate_group(struct cluster *c, struct group_record *g);
-void agenda_invalidate_nodes(struct cluster *c);
-/* Bring all lists and counts up to date. They then stay as they are until the next call, whatever
- * changes, so they can be walked while groups are moved. */
-void agenda_renew(struct cluster *c);
+/* Mark a group, or the nodes, as changed for the next move_lists_update(). */
+void move_lists_invalidate_group(struct cluster *c, struct group_record *g);
+void move_lists_invalidate_nodes(struct cluster *c);
+/* Update the nodes' drain and failback lists and counts. They then stay fixed until the next call,
+ * so callers can iterate over them while moving groups. */
+void move_lists_update(struct cluster *c);
 /* Update the list positions of some changed groups at the end of each command. Otherwise the next
  * command that needs the lists would pay for all changes since the last such command, which may be
  * thousands. */
-void agenda_renew_some(struct cluster *c);
-/* Take an object out of the lists before it is freed. */
-void agenda_forget_group(struct cluster *c, struct group_record *g);
-void agenda_forget_node(struct cluster *c, struct node_record *n);
-void agenda_release(struct agenda *a);
+void move_lists_update_batch(struct cluster *c);
+/* Remove a group or node from the drain and failback lists before it is freed. */
+void move_lists_remove_group(struct cluster *c, struct group_record *g);
+void move_lists_remove_node(struct cluster *c, struct node_record *n);
+void move_lists_free(struct agenda *a);
 
-/* Two lists of a node, walked as one, in order. */
+/* Iterator that merges two of a node's sorted group lists. */
 struct agenda_walk {
     const struct node_record *n;
     enum agenda_kind kinds[2];
     unsigned at[2];
 };
 struct agenda_walk agenda_walk(const struct node_record *n, enum agenda_kind a, enum agenda_kind b);
-/* Skip the rest of one of the two lists. */
-void agenda_skip(struct agenda_walk *w, enum agenda_kind kind);
-/* Get the next group of the walk; NULL after the last. */
-struct group_record *agenda_next(struct agenda_walk *w);
+/* Make the iterator skip the remaining groups of the list `kind`. */
+void move_lists_skip_list(struct agenda_walk *w, enum agenda_kind kind);
+struct group_record *move_lists_next_group(struct agenda_walk *w);
 
 /* Return whether an operation moves `g` away from `n` for a drain, or back after such a move. */
 bool is_drain_move(const struct group_record *g, const struct node_record *n);
 
-/* Compare the lists with a recount of everything: returns a difference, NULL if there is none. */
-const char *agenda_fault(const struct cluster *c);
+/* Verify the drain and failback lists by recomputing them: returns a mismatch, or NULL. */
+const char *verify_move_lists(const struct cluster *c);
 
 #endif

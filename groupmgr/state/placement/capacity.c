@@ -150,19 +150,19 @@ void node_set_capacities(struct cluster *c, struct node_record *n, const struct 
         n->offers[i] = (struct offer){.quantity = amounts[i].quantity, .amount = amounts[i].amount};
     for (unsigned i = 0; i < last_count; i++) {
         quantity_drop(c, last[i].quantity);
-        victims_release_offer(&last[i]);
+        free_priority_sums(&last[i]);
     }
     free(amounts);
     free(last);
     offers_recount(c, n);
-    victims_recount(n);
-    queue_note_capacity(c, n);
+    recount_preemptible_capacity(n);
+    queue_on_capacity_changed(c, n);
 }
 
 void offers_release(struct node_record *n)
 {
     for (unsigned i = 0; i < n->offer_count; i++)
-        victims_release_offer(&n->offers[i]);
+        free_priority_sums(&n->offers[i]);
     free(n->offers);
 }
 

@@ -6,16 +6,15 @@
 #include "groupmgr/state/record.h"
 
 void needs_set(struct cluster *c, struct group_record *g, const struct strings *list);
-/* Return whether needs_set() would leave the needs as they are. */
 bool needs_equal(struct cluster *c, const struct group_record *g, const struct strings *list);
 /* Get how much of `quantity` the group needs. */
 uint64_t need_of(const struct group_record *g, const struct quantity *quantity);
 void node_set_capacities(struct cluster *c, struct node_record *n, const struct strings *list);
-/* Free the offers of `n`, but not their quantities. */
+/* Free the capacities of node `n`, but not the shared quantities that they refer to. */
 void offers_release(struct node_record *n);
 /* Add the group's needs to the usage of `n`, or subtract them again. */
 void needs_account(const struct group_record *g, struct node_record *n, bool add);
-/* Get the offer of `quantity` by `n`; NULL: `n` does not limit it. */
+/* Get the capacity of node `n` for `quantity`; NULL: the node does not limit that quantity. */
 static inline struct offer *offer_find(const struct node_record *n, const struct quantity *quantity)
 {
     for (unsigned i = 0; i < n->offer_count; i++)
@@ -24,12 +23,12 @@ static inline struct offer *offer_find(const struct node_record *n, const struct
     return NULL;
 }
 
-/* Get the position of the first need of `g` that does not fit on `n` next to the node's other
- * groups. Returns `need_count` if all needs fit. */
+/* Get the position of the first capacity need of `g` that does not fit on node `n` beside the
+ * node's other groups. Returns `need_count` if all needs fit. */
 unsigned first_unmet_need(const struct group_record *g, const struct node_record *n);
-/* Return whether these needs of a group that has no place on `n` fit there. */
+/* Return whether node `n` has free capacity for the `needs` of a group not yet counted there. */
 bool needs_fit(const struct need *needs, unsigned count, const struct node_record *n);
-/* Get the largest need of `quantity` that fits on `n` beside its groups. */
+/* Get the amount of `quantity` that is still free on node `n`. */
 uint64_t free_capacity_on(const struct quantity *quantity, const struct node_record *n);
 void quantities_release(struct cluster *c);
 const char *capacity_fault(const struct cluster *c);

@@ -3,7 +3,7 @@
 #include "groupmgr/state/placement/capacity.h"
 #include "groupmgr/state/placement/waiting.h"
 
-static void promise_account_needs(struct cluster *c, const struct group_record *g, bool add)
+static void adjust_promised_capacity(struct cluster *c, const struct group_record *g, bool add)
 {
     for (unsigned i = 0; i < g->need_count; i++) {
         struct offer *offer = offer_find(g->promised_on, g->needs[i].quantity);
@@ -11,7 +11,7 @@ static void promise_account_needs(struct cluster *c, const struct group_record *
         if (offer != NULL)
             offer->promised += add ? g->needs[i].amount : -g->needs[i].amount;
     }
-    queue_note_capacity(c, g->promised_on);
+    queue_on_capacity_changed(c, g->promised_on);
 }
 
 void capacity_promise_add(struct cluster *c, struct group_record *g, struct node_record *n)
@@ -20,8 +20,8 @@ void capacity_promise_add(struct cluster *c, struct group_record *g, struct node
     g->promised_on = n;
     c->promising |= node_bit(n);
     group_list_insert(&c->promised, c->promised.count, g);
-    promise_account_needs(c, g, true);
-    queue_note_group(g);
+    adjust_promised_capacity(c, g, true);
+    queue_on_group_changed(g);
 }
 
 void capacity_promise_remove(struct cluster *c, struct group_record *g)
@@ -33,9 +33,9 @@ void capacity_promise_remove(struct cluster *c, struct group_record *g)
     while (c->promised.groups[at] != g)
         at++;
     group_list_remove(&c->promised, at);
-    promise_account_needs(c, g, false);
+    adjust_promised_capacity(c, g, false);
     g->promised_on = NULL;
-    queue_note_group(g);
+    queue_on_group_changed(g);
 }
 
 void capacity_promises_clear(struct cluster *c)

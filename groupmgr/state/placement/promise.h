@@ -9,9 +9,8 @@
 
 #include "groupmgr/state/record.h"
 
-/* Promise capacity on a node to `g`, which must have no promise yet. */
+/* Promise `g` the capacity that preemption frees on node `n`. `g` must have no promise yet. */
 void capacity_promise_add(struct cluster *c, struct group_record *g, struct node_record *n);
-/* End the promise to `g`, if it has one. */
 void capacity_promise_remove(struct cluster *c, struct group_record *g);
 void capacity_promises_clear(struct cluster *c);
 /* Return whether capacity on `n` is promised to a group that shares an anti-affinity class with

@@ -127,7 +127,7 @@ void refusals_update_expiry(struct cluster *c, struct group_record *g)
     bool is_well = !group_has_resource_to_start(g);
 
     if (is_well)
-        tried_nodes_outdate_all(c, g);
+        mark_all_failures_outdated(c, g);
     /* A start that has succeeded disproves the refusal of the owner. */
     for (unsigned i = 0; i < group->resource_count; i++)
         if (group->resources[i]->state == RESOURCE_ONLINE)

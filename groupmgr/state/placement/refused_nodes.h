@@ -12,24 +12,23 @@
 
 #include "groupmgr/state/record.h"
 
-/* Note that the handler of `r` cannot bring it online on `node`. */
+/* Record that the driver of `r` cannot bring the resource online on `node`. */
 void refusal_add(struct cluster *c, struct resource_record *r, uint32_t node);
-/* Allow `r` on each node again, because something about it has changed. */
+/* Allow resource `r` again on all nodes that could not start it, because `r` has changed. */
 void refusals_clear(struct cluster *c, struct resource_record *r);
-/* Forget the refusals on `n`, which comes up again or is evicted. Visits only
- * resources with refusals. */
+/* Allow all resources on node `n` again, on its return or eviction. Visits only refused ones. */
 void refusals_forget(struct cluster *c, const struct node_record *n);
-/* refusing_list_add() puts `r` on the list of resources with refusals. refusing_list_remove() takes
- * `r` off that list when it has no refusals left. */
+/* Add `r` to the list of resources that cannot come online on some node, or remove `r` when no such
+ * node is left. */
 void refusing_list_add(struct cluster *c, struct resource_record *r);
 void refusing_list_remove(struct cluster *c, struct resource_record *r);
-/* Forget that `r` has refused `node`, if it has. */
+/* Forget that resource `r` could not come online on `node`. */
 void refusal_remove(struct cluster *c, struct resource_record *r, uint32_t node);
-/* Remove a refusal whose reason is gone, and undo its effects on the group. */
+/* Allow `r` on `node` again because the obstacle is gone, and undo the effects on the group. */
 void refusal_lift(struct cluster *c, struct resource_record *r, uint32_t node);
-/* Get the position of the first resource of `g` that has refused `node`; else resource_count. */
+/* Get the position of the first resource of `g` that cannot start on `node`; or resource_count. */
 unsigned group_first_refusing(const struct group *g, uint32_t node);
-/* Plan or cancel the expiry of the refusals of `g`, which has just been settled. */
+/* After `g` is settled, set or cancel the timer that forgets where its resources cannot start. */
 void refusals_update_expiry(struct cluster *c, struct group_record *g);
 void refusals_expire(struct cluster *c, struct group_record *g);
 

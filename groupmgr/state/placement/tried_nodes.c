@@ -6,7 +6,7 @@ enum { HOUR_MS = 3600 * 1000 };
 
 /* Return whether the group's failures still count. After the last failure they count for the
  * group's FailoverPeriod, but for at least an hour. */
-static bool failures_are_recent(const struct cluster *c, const struct group *g)
+static bool group_failed_recently(const struct cluster *c, const struct group *g)
 {
     uint64_t hours = g->failover_period_h > 0 ? g->failover_period_h : 1;
 
@@ -42,7 +42,7 @@ void tried_nodes_add(struct cluster *c, struct group_record *g)
 
     if (c->level < TRIED_LEVEL)
         return;
-    if (!failures_are_recent(c, group))
+    if (!group_failed_recently(c, group))
         tried_nodes_clear(c, g);
     tried_nodes_remove(c, g, group->owner);
     group->tried = xrealloc(group->tried, (group->tried_count + 1) * sizeof *group->tried);
@@ -50,33 +50,34 @@ void tried_nodes_add(struct cluster *c, struct group_record *g)
     group->tried_ms = c->now_ms;
 }
 
-uint32_t tried_nodes_rank(const struct cluster *c, const struct group *g, uint32_t node)
+uint32_t tried_node_recency_rank(const struct cluster *c, const struct group *g, uint32_t node)
 {
     unsigned at = g->tried_count;
 
     while (at > 0 && g->tried[at - 1] != node)
         at--;
-    return failures_are_recent(c, g) ? at : 0;
+    return group_failed_recently(c, g) ? at : 0;
 }
 
 bool group_is_known_to_fail_on(const struct cluster *c, const struct group *g, uint32_t node)
 {
-    return tried_nodes_rank(c, g, node) > g->tried_outdated;
+    return tried_node_recency_rank(c, g, node) > g->tried_outdated;
 }
 
-void tried_nodes_outdate(struct cluster *c, struct group_record *g, uint32_t node)
+void mark_node_failure_outdated(struct cluster *c, struct group_record *g, uint32_t node)
 {
     struct group *group = &g->group;
 
     if (!group_is_known_to_fail_on(c, group, node))
         return;
-    for (unsigned at = tried_nodes_rank(c, group, node) - 1; at > group->tried_outdated; at--)
+    for (unsigned at = tried_node_recency_rank(c, group, node) - 1; at > group->tried_outdated;
+         at--)
         group->tried[at] = group->tried[at - 1];
     group->tried[group->tried_outdated++] = node;
     digest_touch(c, &g->tracked);
 }
 
-void tried_nodes_outdate_all(struct cluster *c, struct group_record *g)
+void mark_all_failures_outdated(struct cluster *c, struct group_record *g)
 {
     if (c->level < EARLY_RETRY_LEVEL || g->group.tried_outdated == g->group.tried_count)
         return;

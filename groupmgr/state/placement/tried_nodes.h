@@ -18,12 +18,12 @@
 void tried_nodes_add(struct cluster *c, struct group_record *g);
 /* Rank the last failure of `g` on `node`: a later failure has a higher rank. Returns 0 if there is
  * no recent failure. */
-uint32_t tried_nodes_rank(const struct cluster *c, const struct group *g, uint32_t node);
+uint32_t tried_node_recency_rank(const struct cluster *c, const struct group *g, uint32_t node);
 void tried_nodes_remove(struct cluster *c, struct group_record *g, uint32_t node);
 void tried_nodes_clear(struct cluster *c, struct group_record *g);
 bool group_is_known_to_fail_on(const struct cluster *c, const struct group *g, uint32_t node);
-/* Mark the failure on `node`, or all failures, as outdated. */
-void tried_nodes_outdate(struct cluster *c, struct group_record *g, uint32_t node);
-void tried_nodes_outdate_all(struct cluster *c, struct group_record *g);
+/* Mark the group's failure on `node`, or on all nodes, as no longer predicting another failure. */
+void mark_node_failure_outdated(struct cluster *c, struct group_record *g, uint32_t node);
+void mark_all_failures_outdated(struct cluster *c, struct group_record *g);
 
 #endif

@@ -11,13 +11,13 @@
 
 enum { BLOCK = 64, BLOCKS = PRIORITY_THOUSANDS * 1000 / BLOCK + 1 };
 
-/* Running sums in two tiers: a query adds two numbers, and an update changes about a hundred. */
+/* Prefix sums of used capacity by priority: a query adds two numbers, an update changes 100. */
 struct priority_sums {
-    uint64_t before[BLOCKS];  /* Sum of all priorities below the block. */
-    uint64_t *within[BLOCKS]; /* Sums of the lower priorities of the block; NULL: all are 0. */
+    uint64_t before[BLOCKS];  /* Capacity used by all priorities below the block. */
+    uint64_t *within[BLOCKS]; /* Prefix sums inside the block; NULL: all are 0. */
 };
 
-/* The sums wrap round, so a negated `amount` undoes an addition. */
+/* The unsigned sums wrap around, so adding a negated `amount` subtracts it. */
 static void priority_sums_add(struct offer *offer, uint32_t priority, uint64_t amount)
 {
     unsigned block = priority / BLOCK;
@@ -46,7 +46,7 @@ uint64_t victims_usage_below_priority(const struct offer *offer, uint32_t priori
            (sums->within[block] != NULL ? sums->within[block][priority % BLOCK] : 0);
 }
 
-void victims_release_offer(struct offer *offer)
+void free_priority_sums(struct offer *offer)
 {
     for (unsigned i = 0; offer->of_victims != NULL && i < BLOCKS; i++)
         free(offer->of_victims->within[i]);
@@ -54,7 +54,7 @@ void victims_release_offer(struct offer *offer)
     offer->of_victims = NULL;
 }
 
-static void priority_sums_account_group(const struct group_record *g, bool add)
+static void adjust_priority_sums(const struct group_record *g, bool add)
 {
     for (unsigned i = 0; i < g->need_count; i++) {
         struct offer *offer = offer_find(g->victim.on, g->needs[i].quantity);
@@ -65,18 +65,18 @@ static void priority_sums_account_group(const struct group_record *g, bool add)
     }
 }
 
-void victims_recount(struct node_record *n)
+void recount_preemptible_capacity(struct node_record *n)
 {
     for (unsigned i = 0; i < n->victims.count; i++)
-        priority_sums_account_group(n->victims.groups[i], true);
+        adjust_priority_sums(n->victims.groups[i], true);
 }
 
 /* ------------------------------------------------------------------- lists */
 
-/* Get the node on which `g` could be preempted now; NULL: it is no possible victim. */
-static struct node_record *victim_node(const struct group_record *g)
+static struct node_record *node_where_preemptible(const struct group_record *g)
 {
-    if (g->need_count == 0 || g->group.operation.kind != OPERATION_NONE || group_has_pending(g))
+    if (g->need_count == 0 || g->group.operation.kind != OPERATION_NONE ||
+        group_has_pending_resource(g))
         return NULL;
     for (unsigned i = 0; g->cluster->level < LOCKS_LEVEL && i < g->group.resource_count; i++)
         if (resource_is_locked(g->group.resources[i]))
@@ -115,13 +115,13 @@ static void victim_remove_from_node(struct group_record *g)
 
     assert(at < list->count && list->groups[at] == g);
     group_list_remove(list, at);
-    priority_sums_account_group(g, false);
+    adjust_priority_sums(g, false);
     g->victim.on = NULL;
 }
 
-static void victim_renew(struct cluster *c, struct group_record *g)
+static void update_preemption_candidate(struct cluster *c, struct group_record *g)
 {
-    struct node_record *n = victim_node(g);
+    struct node_record *n = node_where_preemptible(g);
 
     if (n == g->victim.on && g->victim.priority == g->group.priority)
         return;
@@ -131,8 +131,8 @@ static void victim_renew(struct cluster *c, struct group_record *g)
     g->victim.on = n;
     g->victim.priority = g->group.priority;
     group_list_insert(&n->victims, victim_list_position(&n->victims, g), g);
-    priority_sums_account_group(g, true);
-    queue_note_victim(c, g);
+    adjust_priority_sums(g, true);
+    queue_on_group_preemptible(c, g);
 }
 
 uint32_t victims_lowest_priority(const struct cluster *c)
@@ -157,7 +157,7 @@ void victim_invalidate(struct cluster *c, struct group_record *g)
         DL_APPEND2(c->noted_victims, g, victim.prev, victim.next);
 }
 
-static void victim_unlink_invalid(struct cluster *c, struct group_record *g)
+static void unlink_changed_victim(struct cluster *c, struct group_record *g)
 {
     DL_DELETE2(c->noted_victims, g, victim.prev, victim.next);
     g->victim.prev = g->victim.next = NULL;
@@ -167,22 +167,22 @@ void victim_forget(struct cluster *c, struct group_record *g)
 {
     victim_remove_from_node(g);
     if (g->victim.prev != NULL)
-        victim_unlink_invalid(c, g);
+        unlink_changed_victim(c, g);
 }
 
-void victims_renew(struct cluster *c)
+void update_preemption_candidates(struct cluster *c)
 {
     while (c->noted_victims != NULL) {
         struct group_record *g = c->noted_victims;
 
-        victim_unlink_invalid(c, g);
-        victim_renew(c, g);
+        unlink_changed_victim(c, g);
+        update_preemption_candidate(c, g);
     }
 }
 
 /* ----------------------------------------------------------------- recount */
 
-static const char *victim_sums_fault(const struct node_record *n, const struct offer *offer)
+static const char *verify_priority_sums(const struct node_record *n, const struct offer *offer)
 {
     uint64_t below = 0;
 
@@ -197,7 +197,7 @@ static const char *victim_sums_fault(const struct node_record *n, const struct o
     return NULL;
 }
 
-static const char *node_victims_fault(const struct node_record *n)
+static const char *verify_node_victims(const struct node_record *n)
 {
     const char *fault = NULL;
 
@@ -206,11 +206,11 @@ static const char *node_victims_fault(const struct node_record *n)
         MUST(i == 0 || is_preempted_before(n->victims.groups[i - 1], n->victims.groups[i]));
     }
     for (unsigned i = 0; fault == NULL && i < n->offer_count; i++)
-        fault = victim_sums_fault(n, &n->offers[i]);
+        fault = verify_priority_sums(n, &n->offers[i]);
     return fault;
 }
 
-const char *victims_fault(const struct cluster *c)
+const char *verify_victim_lists(const struct cluster *c)
 {
     const struct group_record *g;
     const char *fault = NULL;
@@ -219,10 +219,10 @@ const char *victims_fault(const struct cluster *c)
     {
         if (g->victim.prev != NULL)
             continue;
-        MUST(g->victim.on == victim_node(g));
+        MUST(g->victim.on == node_where_preemptible(g));
         MUST(g->victim.on == NULL || g->victim.priority == g->group.priority);
     }
     for (unsigned i = 0; fault == NULL && i < c->node_count; i++)
-        fault = node_victims_fault(c->nodes[i]);
+        fault = verify_node_victims(c->nodes[i]);
     return fault;
 }

@@ -29,8 +29,8 @@ int queue_rank_compare(const struct queue_rank *a, const struct queue_rank *b)
 
 /* ---------------------------------------------------------------- sleepers */
 
-static unsigned search_sleepers_by_rank(const struct sleeper *sleepers, unsigned count,
-                                        const struct queue_rank *rank)
+static unsigned search_sleeping_groups(const struct sleeper *sleepers, unsigned count,
+                                       const struct queue_rank *rank)
 {
     unsigned low = 0, high = count;
 
@@ -45,23 +45,22 @@ static unsigned search_sleepers_by_rank(const struct sleeper *sleepers, unsigned
     return low;
 }
 
-unsigned sleepers_position(const struct queue *q, const struct queue_rank *rank)
+unsigned sleeping_group_position(const struct queue *q, const struct queue_rank *rank)
 {
-    return search_sleepers_by_rank(q->sleepers, q->sleeper_count, rank);
+    return search_sleeping_groups(q->sleepers, q->sleeper_count, rank);
 }
 
-/* Get the entry with this rank, which is empty if its group has woken; NULL if there is none. */
-static struct sleeper *sleeper_find(const struct queue *q, const struct queue_rank *rank)
+/* Find the blocked group's entry with this rank, or NULL. Its `group` is NULL after a wake-up. */
+static struct sleeper *find_sleeping_group(const struct queue *q, const struct queue_rank *rank)
 {
-    unsigned at = sleepers_position(q, rank);
+    unsigned at = sleeping_group_position(q, rank);
 
     return at < q->sleeper_count && queue_rank_compare(&q->sleepers[at].rank, rank) == 0
                ? &q->sleepers[at]
                : NULL;
 }
 
-/* Drop the empty entries. */
-static void sleepers_compact(struct queue *q)
+static void remove_woken_groups(struct queue *q)
 {
     unsigned kept = 0;
 
@@ -76,8 +75,8 @@ static void sleepers_compact(struct queue *q)
     q->sleeper_count = kept;
 }
 
-/* Merge from the end, so that each entry moves once at most. */
-static void sleepers_merge(struct queue *q, const struct sleeper *fresh, unsigned count)
+/* Merge the sorted arrays from the end, so that each entry moves at most once. */
+static void merge_sleeping_groups(struct queue *q, const struct sleeper *fresh, unsigned count)
 {
     unsigned end = q->sleeper_count;
 
@@ -87,7 +86,7 @@ static void sleepers_merge(struct queue *q, const struct sleeper *fresh, unsigne
         q->sleepers = xrealloc(q->sleepers, q->sleeper_size * sizeof *q->sleepers);
     }
     for (; count > 0; count--) {
-        unsigned at = search_sleepers_by_rank(q->sleepers, end, &fresh[count - 1].rank);
+        unsigned at = search_sleeping_groups(q->sleepers, end, &fresh[count - 1].rank);
 
         memmove(&q->sleepers[at + count], &q->sleepers[at], (end - at) * sizeof *q->sleepers);
         q->sleepers[at + count - 1] = fresh[count - 1];
@@ -103,15 +102,15 @@ static int sleeper_compare(const void *a, const void *b)
 
 /* ------------------------------------------------------------------ states */
 
-/* The only place that writes a waiter's state. A group that falls asleep still needs its entry. */
-static void waiter_enter(struct queue *q, struct group_record *g, enum waiter_state next)
+/* The only writer of `waiter.state`. For WAITER_ASLEEP, the caller must add the struct sleeper. */
+static void set_group_queue_state(struct queue *q, struct group_record *g, enum waiter_state next)
 {
     if (g->waiter.state == WAITER_CHANGED)
         DL_DELETE2(q->changed, g, waiter.prev, waiter.next);
     else if (g->waiter.state == WAITER_CANNOT_SLEEP)
         DL_DELETE2(q->restless, g, waiter.prev, waiter.next);
     else if (g->waiter.state == WAITER_ASLEEP)
-        sleeper_find(q, &g->waiter.rank)->group = NULL;
+        find_sleeping_group(q, &g->waiter.rank)->group = NULL;
     q->count += (next != WAITER_NONE) - (unsigned)(g->waiter.state != WAITER_NONE);
     q->asleep += (next == WAITER_ASLEEP) - (unsigned)(g->waiter.state == WAITER_ASLEEP);
     g->waiter.state = next;
@@ -121,7 +120,7 @@ static void waiter_enter(struct queue *q, struct group_record *g, enum waiter_st
         DL_APPEND2(q->restless, g, waiter.prev, waiter.next);
 }
 
-void sleepers_add(struct cluster *c, struct sleeper *fresh, unsigned count)
+void put_queued_groups_to_sleep(struct cluster *c, struct sleeper *fresh, unsigned count)
 {
     struct queue *q = &c->queue;
     unsigned left = 0;
@@ -129,41 +128,41 @@ void sleepers_add(struct cluster *c, struct sleeper *fresh, unsigned count)
     if (count == 0)
         return;
     if (q->sleeper_count > 2 * q->asleep)
-        sleepers_compact(q);
+        remove_woken_groups(q);
     for (unsigned i = 0; i < count; i++) {
-        struct sleeper *former = sleeper_find(q, &fresh[i].rank);
+        struct sleeper *former = find_sleeping_group(q, &fresh[i].rank);
 
         INVARIANT(former == NULL || former->group == NULL);
         INVARIANT(fresh[i].group->waiter.state == WAITER_CHANGED);
         fresh[i].group->waiter.rank = fresh[i].rank;
-        waiter_enter(q, fresh[i].group, WAITER_ASLEEP);
+        set_group_queue_state(q, fresh[i].group, WAITER_ASLEEP);
         if (fresh[i].preempts_below > q->preempts_below)
             q->preempts_below = fresh[i].preempts_below;
         *(former != NULL ? former : &fresh[left++]) = fresh[i];
     }
     qsort(fresh, left, sizeof *fresh, sleeper_compare);
-    sleepers_merge(q, fresh, left);
+    merge_sleeping_groups(q, fresh, left);
 }
 
-void waiter_stay_awake(struct cluster *c, struct group_record *g)
+void keep_queued_group_awake(struct cluster *c, struct group_record *g)
 {
     INVARIANT(g->waiter.state == WAITER_CHANGED);
-    waiter_enter(&c->queue, g, WAITER_CANNOT_SLEEP);
+    set_group_queue_state(&c->queue, g, WAITER_CANNOT_SLEEP);
 }
 
-void queue_link(struct cluster *c, struct group_record *g)
+void queue_add_group(struct cluster *c, struct group_record *g)
 {
     INVARIANT(g->waiter.state == WAITER_NONE && g->group.operation.queued);
-    if (g->group.copies == 0) /* The members of a set wait in its place. */
-        waiter_enter(&c->queue, g, WAITER_CHANGED);
+    if (g->group.copies == 0) /* A group set is not queued itself; its members are. */
+        set_group_queue_state(&c->queue, g, WAITER_CHANGED);
 }
 
-void queue_unlink(struct group_record *g)
+void queue_remove_group(struct group_record *g)
 {
     if (g->group.copies != 0)
         return;
     INVARIANT(g->waiter.state != WAITER_NONE);
-    waiter_enter(&g->cluster->queue, g, WAITER_NONE);
+    set_group_queue_state(&g->cluster->queue, g, WAITER_NONE);
 }
 
 void queue_wake(struct cluster *c)
@@ -179,20 +178,20 @@ void queue_release(struct cluster *c)
 
 /* ------------------------------------------------------------------- notes */
 
-void queue_note_group(struct group_record *g)
+void queue_on_group_changed(struct group_record *g)
 {
     if (g->waiter.state == WAITER_ASLEEP || g->waiter.state == WAITER_CANNOT_SLEEP)
-        waiter_enter(&g->cluster->queue, g, WAITER_CHANGED);
+        set_group_queue_state(&g->cluster->queue, g, WAITER_CHANGED);
 }
 
-void queue_note_capacity(struct cluster *c, const struct node_record *n)
+void queue_on_capacity_changed(struct cluster *c, const struct node_record *n)
 {
     c->queue.changes.nodes |= node_bit(n);
     c->queue.partly_seen = false;
     c->queue.capacity_notes++;
 }
 
-uint64_t class_bits(const struct class_list *list)
+uint64_t affinity_class_mask(const struct class_list *list)
 {
     uint64_t bits = 0;
 
@@ -201,23 +200,23 @@ uint64_t class_bits(const struct class_list *list)
     return bits;
 }
 
-void queue_note_place(struct cluster *c, const struct group_record *g, const struct node_record *n)
+void queue_on_placed(struct cluster *c, const struct group_record *g, const struct node_record *n)
 {
     if (g->need_count == 0 && g->apart.count == 0 && !g->share.gives_way)
         return;
-    queue_note_capacity(c, n);
-    c->queue.changes.classes[n->slot] |= class_bits(&g->apart);
+    queue_on_capacity_changed(c, n);
+    c->queue.changes.classes[n->slot] |= affinity_class_mask(&g->apart);
 }
 
-void queue_note_victim(struct cluster *c, const struct group_record *g)
+void queue_on_group_preemptible(struct cluster *c, const struct group_record *g)
 {
     if (g->victim.priority < c->queue.preempts_below)
-        queue_note_capacity(c, g->victim.on);
+        queue_on_capacity_changed(c, g->victim.on);
 }
 
 /* ----------------------------------------------------------------- recount */
 
-const char *waiting_fault(const struct cluster *c)
+const char *verify_queue_lists(const struct cluster *c)
 {
     const struct queue *q = &c->queue;
     const struct group_record *g;

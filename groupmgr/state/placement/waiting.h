@@ -17,10 +17,10 @@ struct cluster;
 struct node_record;
 struct group_record;
 
-/* Sets of nodes are masks with a bit for each slot: node_bit(). */
+/* A set of nodes is a 64-bit mask with one bit per node: node_bit(). */
 _Static_assert(NODES_MAX <= 64, "a set of nodes is a uint64_t");
 
-/* Position in the order in which queued operations begin. */
+/* The sort key that orders queued operations. */
 struct queue_rank {
     uint32_t urgency; /* Higher goes first. */
     uint64_t operation, group;
@@ -30,42 +30,41 @@ struct queue_rank {
 struct waiter {
     enum waiter_state {
         WAITER_NONE,         /* The group's operation is not queued. */
-        WAITER_CHANGED,      /* Awake; it may be able to sleep. */
-        WAITER_CANNOT_SLEEP, /* Awake; it could not sleep, and has not changed or been tried since.
-                              */
+        WAITER_CHANGED,      /* Will be tried; may be able to sleep. */
+        WAITER_CANNOT_SLEEP, /* Will be tried; could not sleep, and is unchanged since. */
         WAITER_ASLEEP,
     } state;
-    struct queue_rank rank;           /* Of its sleeper. */
-    struct group_record *prev, *next; /* In the list for its state, while it is awake. */
+    struct queue_rank rank;           /* Sort key of the group's struct sleeper. */
+    struct group_record *prev, *next; /* Links in `changed` or `restless`. */
 };
 
-/* All that is needed to see whether a change of capacity matters to a sleeping group. The sleepers
- * lie side by side, since reading thousands of scattered group records takes too long. */
+/* Summary of a blocked queued group, enough to see whether a capacity change could unblock it. The
+ * summaries are in one array, since reading thousands of scattered group records takes too long. */
 struct sleeper {
     struct group_record *group; /* NULL: the group has woken; only `rank` is valid. */
     struct queue_rank rank;
-    struct need few_needs[2];           /* A copy of its needs, unless it has more. */
-    const struct affinity_class *class; /* The anti-affinity class, if it has just one. */
+    struct need few_needs[2];           /* The group's capacity needs, if at most two. */
+    const struct affinity_class *class; /* The group's anti-affinity class, if only one. */
     unsigned need_count;
     bool ignores_affinity;
-    uint32_t preempts_below; /* Victims must have a lower priority; 0: it does not preempt. */
-    uint32_t displacement_priority_limit; /* Likewise for rules/placement/displace.h. */
-    uint64_t classes;        /* class_bits() of its anti-affinity, if that is enforced. */
+    uint32_t preempts_below;              /* Preempts only groups of lower priority; 0: none. */
+    uint32_t displacement_priority_limit; /* The same limit for rules/placement/displace.h. */
+    uint64_t classes;        /* affinity_class_mask() of the group's enforced anti-affinity. */
     uint64_t able;           /* Nodes that only capacity or anti-affinity can exclude. */
     uint64_t full;           /* Nodes in `able` that lack capacity. */
     uint64_t apart;          /* Nodes in `able` that enforced anti-affinity excludes. */
-    uint64_t preempts_on;    /* Nodes in `able` on which it may preempt, apart from `apart`. */
+    uint64_t preempts_on;    /* Nodes in `able`, not in `apart`, where the group may preempt. */
     uint64_t unchecked;      /* Nodes on which preemption may have become possible. */
 };
 
-/* Changes of the accounts (account.h) that sleepers have not seen yet. */
+/* Changes of capacity usage (account.h) not yet checked against the blocked queued groups. */
 struct capacity_changes {
     uint64_t nodes;
-    /* class_bits() of the anti-affinity classes whose counts have changed, by the node's slot. */
+    /* Per node: affinity_class_mask() of the anti-affinity classes whose counts changed. */
     uint64_t classes[NODES_MAX];
 };
 
-/* The inputs of a try, besides the group itself and the accounts. */
+/* What decides whether a queued operation can begin, besides its group and the used capacity. */
 struct queue_inputs {
     uint32_t level, enforced_anti_affinity, never_preempt_priority, preemptor_priority;
     unsigned node_count;
@@ -79,54 +78,54 @@ struct queue_inputs {
 /* Part of the cluster. */
 struct queue {
     unsigned count;                          /* Queued groups. */
-    struct group_record *changed, *restless; /* The groups that are awake, in no order. */
+    struct group_record *changed, *restless; /* Groups that will be tried, in no order. */
     struct sleeper *sleepers;                /* Owned; by rank. */
     unsigned sleeper_count, sleeper_size;
-    unsigned asleep;         /* Sleepers that have a group. */
-    uint32_t preempts_below; /* No sleeper has a higher value. */
-    uint64_t capacity_notes; /* Calls of queue_note_capacity() so far. */
+    unsigned asleep;         /* Number of `sleepers` whose `group` is set. */
+    uint32_t preempts_below; /* Upper bound of the sleepers' `preempts_below`. */
+    uint64_t capacity_notes; /* Calls of queue_on_capacity_changed() so far. */
     struct capacity_changes changes;
-    /* Set by a walk, and cleared by each further change: the sleepers from `seen_from` on have seen
-     * all of `changes`. */
+    /* Whether the blocked groups from rank `seen_from` on were checked against all of `changes`.
+     * Set by a pass over the queue, cleared by each further change. */
     bool partly_seen;
     struct queue_rank seen_from;
-    struct queue_inputs inputs; /* Under which all sleepers fell asleep. */
-    /* To measure the cost: tries of groups, and checks of sleepers, so far. */
+    struct queue_inputs inputs; /* The inputs under which all sleeping groups were blocked. */
+    /* Cost statistics: attempts to begin an operation, and checks of blocked groups. */
     uint64_t tries, checks;
 };
 
 /* Make queue_run() retry the queued operations. Call this when something that they may wait for has
  * changed: capacity, a lock, a node or another operation. */
 void queue_wake(struct cluster *c);
-/* queue_link() adds the group to the queued groups; queue_unlink() takes it out. Neither records an
- * event. */
-void queue_link(struct cluster *c, struct group_record *g);
-void queue_unlink(struct group_record *g);
+/* queue_add_group() adds the group to the queued groups; queue_remove_group() takes it out. Neither
+ * records an event. */
+void queue_add_group(struct cluster *c, struct group_record *g);
+void queue_remove_group(struct group_record *g);
 void queue_release(struct cluster *c);
 
 struct queue_rank queue_rank_of(const struct group_record *g);
 int queue_rank_compare(const struct queue_rank *a, const struct queue_rank *b);
 
-/* Note that the group has changed, or will before the queue runs again. It need not be queued. */
-void queue_note_group(struct group_record *g);
-/* Note that the capacities of `n` have changed, or what is used or promised of them. */
-void queue_note_capacity(struct cluster *c, const struct node_record *n);
-/* Note that `g` has taken or left a place on `n`. */
-void queue_note_place(struct cluster *c, const struct group_record *g, const struct node_record *n);
-/* Note that `g` has become a possible victim. */
-void queue_note_victim(struct cluster *c, const struct group_record *g);
-/* Get a mask with a bit for each class. Different classes may share a bit. */
-uint64_t class_bits(const struct class_list *list);
+/* Make the queue retry `g`, which has changed or is about to. Harmless if `g` is not queued. */
+void queue_on_group_changed(struct group_record *g);
+/* Notify the queue that the total, used or promised capacity of node `n` has changed. */
+void queue_on_capacity_changed(struct cluster *c, const struct node_record *n);
+/* Notify the queue that group `g` has been placed on node `n`, or has left it. */
+void queue_on_placed(struct cluster *c, const struct group_record *g, const struct node_record *n);
+/* Notify the queue that group `g` has become preemptible. */
+void queue_on_group_preemptible(struct cluster *c, const struct group_record *g);
+/* Get a mask with one bit per affinity class in `list`. Different classes may share a bit. */
+uint64_t affinity_class_mask(const struct class_list *list);
 
-/* Flag a group in the list `changed` as one that cannot sleep. */
-void waiter_stay_awake(struct cluster *c, struct group_record *g);
-/* Put the groups of these sleepers to sleep; they must be awake. Sorts `fresh` and copies it. */
-void sleepers_add(struct cluster *c, struct sleeper *fresh, unsigned count);
-/* Get the position of the first sleeper that does not come before `rank`. Positions are valid until
- * the next sleepers_add(). */
-unsigned sleepers_position(const struct queue *q, const struct queue_rank *rank);
+/* Move a queued group from the list `changed` to the groups that every pass must try. */
+void keep_queued_group_awake(struct cluster *c, struct group_record *g);
+/* Let the queue skip the groups in `fresh`, which must be awake. Sorts and copies `fresh`. */
+void put_queued_groups_to_sleep(struct cluster *c, struct sleeper *fresh, unsigned count);
+/* Get the position of the first blocked group whose rank is not before `rank`. Positions are valid
+ * until the next put_queued_groups_to_sleep(). */
+unsigned sleeping_group_position(const struct queue *q, const struct queue_rank *rank);
 
-/* Compare the lists with a recount of everything: returns a difference, NULL if there is none. */
-const char *waiting_fault(const struct cluster *c);
+/* Verify the operation queue's lists by recounting them: returns a mismatch, or NULL. */
+const char *verify_queue_lists(const struct cluster *c);
 
 #endif

@@ -11,10 +11,10 @@ static struct cluster *cluster_of(const struct resource *r)
     return group_record(r->group)->cluster;
 }
 
-/* Get the cached results of the present walk for `r`. Without the cache a walk could take
- * exponential time. The walk does not use `visit`, since callers may be in the middle of a walk of
- * their own. */
-static struct fit_memo *walk_cache_of(const struct resource *r)
+/* Get the cached results for `r` of the current dependency traversal, which could otherwise take
+ * exponential time. `visit` is not used, since callers may be in the middle of another
+ * traversal. */
+static struct fit_memo *traversal_cache_of(const struct resource *r)
 {
     struct fit_memo *memo = &resource_record(r)->fit;
 
@@ -38,7 +38,7 @@ static bool can_run_without_provider(const struct resource *dependent,
 static bool is_alternative(const struct resource *r)
 {
     const struct resource_record *record = resource_record(r);
-    struct fit_memo *memo = walk_cache_of(r);
+    struct fit_memo *memo = traversal_cache_of(r);
 
     if (memo->knows_role)
         return memo->is_alternative;
@@ -52,50 +52,52 @@ static bool is_alternative(const struct resource *r)
     return memo->is_alternative;
 }
 
-static bool lacks_subnet(const struct resource *r, const struct node *n)
+static bool node_lacks_address_subnet(const struct resource *r, const struct node *n)
 {
     struct ip_address a;
 
-    /* The node has not reported yet, or may have more interfaces than it can report. */
+    /* Assume the subnet exists if the node has reported no interfaces, or may have omitted some. */
     if (n->interface_count == 0 || n->interface_count == NODE_INTERFACES_MAX ||
         strcmp(r->type, ADDRESS_TYPE) != 0 || !ip_parse(resource_private_text(r, "Address"), &a))
         return false;
     for (unsigned i = 0; i < n->interface_count; i++)
         if (ip_contains(&n->interfaces[i]->facts.address, &a))
             return false;
-    /* With Interface, an address outside all networks is routed, and needs no subnet. */
+    /* With the property Interface, an address outside all networks is routed: no subnet needed. */
     return resource_private_text(r, "Interface")[0] == '\0' ||
            cluster_network_of(cluster_of(r), &a) != NULL;
 }
 
-/* With `as_desired`, an alternative whose desired state is Offline fits no node. */
-static enum fit compute_fit_on_node(const struct resource *r, const struct node *n,
-                                    bool as_desired);
+/* With `as_desired`, an "or" provider whose desired state is Offline is usable on no node. */
+static enum fit compute_usability_on_node(const struct resource *r, const struct node *n,
+                                          bool as_desired);
 
-static bool providers_fit(const struct resource *r, const struct node *n, bool as_desired)
+static bool providers_usable_on_node(const struct resource *r, const struct node *n,
+                                     bool as_desired)
 {
     bool there[PROVIDERS_MAX];
 
     for (unsigned i = 0; i < r->provider_count; i++)
-        there[i] = compute_fit_on_node(r->providers[i], n, as_desired) <= FIT_USABLE;
+        there[i] = compute_usability_on_node(r->providers[i], n, as_desired) <= FIT_USABLE;
     return resource_has_what_it_needs(r, there);
 }
 
-static enum fit compute_fit_on_node(const struct resource *r, const struct node *n, bool as_desired)
+static enum fit compute_usability_on_node(const struct resource *r, const struct node *n,
+                                          bool as_desired)
 {
-    struct fit_memo *memo = walk_cache_of(r);
+    struct fit_memo *memo = traversal_cache_of(r);
 
     if (memo->knows_fit || !is_alternative(r))
         return memo->fit;
     memo->knows_fit = true;
     if (!resource_possible_on(r, n->id))
         memo->fit = FIT_NOT_POSSIBLE_OWNER;
-    else if (lacks_subnet(r, n))
+    else if (node_lacks_address_subnet(r, n))
         memo->fit = FIT_NO_SUBNET;
     else if (as_desired && !resource_should_run_somewhere(resource_record(r)))
         memo->fit = FIT_NO_PROVIDER;
     else
-        memo->fit = providers_fit(r, n, as_desired) ? FIT_USABLE : FIT_NO_PROVIDER;
+        memo->fit = providers_usable_on_node(r, n, as_desired) ? FIT_USABLE : FIT_NO_PROVIDER;
     return memo->fit;
 }
 
@@ -110,7 +112,7 @@ bool resource_is_alternative(const struct resource *r)
 
 enum fit resource_fit_on(const struct resource *r, const struct node *n)
 {
-    return resource_is_alternative(r) ? compute_fit_on_node(r, n, false) : FIT_REQUIRED;
+    return resource_is_alternative(r) ? compute_usability_on_node(r, n, false) : FIT_REQUIRED;
 }
 
 bool resource_is_unused_on(const struct resource *r, const struct node *n)
@@ -131,7 +133,7 @@ bool group_has_alternatives(const struct group *g)
     return false;
 }
 
-unsigned group_first_without_alternative(const struct group *g, const struct node *n)
+unsigned first_resource_lacking_provider(const struct group *g, const struct node *n)
 {
     unsigned i = 0;
 
@@ -139,7 +141,7 @@ unsigned group_first_without_alternative(const struct group *g, const struct nod
         return g->resource_count;
     group_record(g)->cluster->fit_walk++;
     while (i < g->resource_count &&
-           (is_alternative(g->resources[i]) || providers_fit(g->resources[i], n, false)))
+           (is_alternative(g->resources[i]) || providers_usable_on_node(g->resources[i], n, false)))
         i++;
     return i;
 }
@@ -151,18 +153,18 @@ bool group_lacks_desired_alternative(const struct group *g, const struct node *n
     group_record(g)->cluster->fit_walk++;
     for (unsigned i = 0; i < g->resource_count; i++)
         if (resource_should_run(resource_record(g->resources[i])) &&
-            !is_alternative(g->resources[i]) && !providers_fit(g->resources[i], n, true))
+            !is_alternative(g->resources[i]) && !providers_usable_on_node(g->resources[i], n, true))
             return true;
     return false;
 }
 
 bool group_is_allowed_on(const struct group *g, const struct node *n)
 {
-    return group_first_not_possible_on(group_record(g), node_record(n)) == g->resource_count &&
-           group_first_without_alternative(g, n) == g->resource_count;
+    return first_resource_not_allowed_on(group_record(g), node_record(n)) == g->resource_count &&
+           first_resource_lacking_provider(g, n) == g->resource_count;
 }
 
-void alternatives_review_group(struct cluster *c, const struct group *g, enum cause cause)
+void recheck_group_alternatives(struct cluster *c, const struct group *g, enum cause cause)
 {
     if (!group_has_alternatives(g))
         return;
@@ -170,8 +172,8 @@ void alternatives_review_group(struct cluster *c, const struct group *g, enum ca
     room_freed(c);
 }
 
-void alternatives_review(struct cluster *c, enum cause cause)
+void recheck_all_alternatives(struct cluster *c, enum cause cause)
 {
     for (const struct group_record *g = c->groups; g != NULL; g = g->next)
-        alternatives_review_group(c, &g->group, cause);
+        recheck_group_alternatives(c, &g->group, cause);
 }

@@ -43,7 +43,7 @@ bool type_is_storage(const char *type)
     return n != NULL && (n->kind == CLAIM_DISK || n->kind == CLAIM_VOLUME_GROUP);
 }
 
-bool type_is_guest(const char *type)
+bool type_is_virtual_machine(const char *type)
 {
     return claim_source_of_type(type) != NULL && claim_source_of_type(type)->kind == CLAIM_GUEST;
 }
@@ -60,7 +60,7 @@ static bool begins_with(const char *text, const char *prefix)
     return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
-/* A disk has a path or a tag. A file server may be mounted anywhere, so it is no claim. */
+/* A disk is named by a path, label or UUID. A network share is not exclusive, so it is ignored. */
 static void normalize_disk_claim(struct claim *claim)
 {
     static const char *const tags[][3] = {
@@ -85,7 +85,7 @@ static void normalize_disk_claim(struct claim *claim)
         claim->len = 0;
 }
 
-/* The length of a prefix is no part of an address. Only IPv6 addresses have several spellings. */
+/* Ignore the prefix length when comparing addresses. Only IPv6 addresses have several spellings. */
 static void normalize_address_claim(struct claim *claim)
 {
     char text[INET6_ADDRSTRLEN] = "";
@@ -148,7 +148,7 @@ static const char *property_text_by_name(const struct property_list *list, const
     return "";
 }
 
-/* Holdfast's own types fence a disk for one node, so only the agent can share one. */
+/* Holdfast's own resource types fence a disk for one node, so only OCF agents can share a disk. */
 static bool disk_is_shareable(const char *type, const struct property_list *properties)
 {
     static const char *const kinds[] = {"gfs",  "gfs2", "ocfs2", "vxfs",      "cvfs", "lustre",

@@ -6,7 +6,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
 
-void continuation_clear(struct cluster *c, struct resource_record *r)
+void clear_runs_without_lease(struct cluster *c, struct resource_record *r)
 {
     if (!r->resource.continues)
         return;
@@ -14,16 +14,16 @@ void continuation_clear(struct cluster *c, struct resource_record *r)
     digest_touch(c, &r->tracked);
 }
 
-void continuation_clear_on_node(struct cluster *c, const struct node_record *n)
+void clear_node_runs_without_lease(struct cluster *c, const struct node_record *n)
 {
     for (unsigned i = 0; n->member_count > 0 && i < n->group_count; i++)
         for (unsigned k = 0; k < n->groups[i]->group.resource_count; k++)
-            continuation_clear(c, resource_record(n->groups[i]->group.resources[k]));
+            clear_runs_without_lease(c, resource_record(n->groups[i]->group.resources[k]));
 }
 
-void continuation_update(struct cluster *c, struct resource_record *r, enum resource_state from)
+void update_continue_flag(struct cluster *c, struct resource_record *r, enum resource_state from)
 {
-    /* A start that has failed may not have reached the run that it was to adopt. */
+    /* A failed start proves no stop: the instance that it was to adopt may still run. */
     bool is_reported = c->command == COMMAND_REPORT &&
                        (from == RESOURCE_ONLINE || from == RESOURCE_OFFLINE_PENDING);
 
@@ -31,7 +31,7 @@ void continuation_update(struct cluster *c, struct resource_record *r, enum reso
         r->resource.continues = true;
         digest_touch(c, &r->tracked);
     } else if (!resource_runs(r) && is_reported) {
-        continuation_clear(c, r);
+        clear_runs_without_lease(c, r);
     }
 }
 
@@ -70,7 +70,7 @@ uint32_t continuation_check_set(const struct group *set, const char *change, str
     return 0;
 }
 
-const char *continuation_obstacle(const struct group *g, const char *type)
+const char *why_cannot_run_without_lease(const struct group *g, const char *type)
 {
     if (g->copies != COPIES_ALL)
         return "without Copies=all, another node would start the resource meanwhile";

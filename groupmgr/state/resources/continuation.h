@@ -13,20 +13,19 @@
 
 #include "groupmgr/state/record.h"
 
-/* Update the flag `continues` of `r`, which has come from the state `from`, or has new settings. */
-void continuation_update(struct cluster *c, struct resource_record *r, enum resource_state from);
-/* Record that `r` no longer runs on its owner. */
-void continuation_clear(struct cluster *c, struct resource_record *r);
-/* Record that nothing runs on `n`. */
-void continuation_clear_on_node(struct cluster *c, const struct node_record *n);
-/* Return whether `r` has the flag `continues`, and its node is down. */
+/* Update the flag `continues` after `r` has left the state `from`, or has got new settings. */
+void update_continue_flag(struct cluster *c, struct resource_record *r, enum resource_state from);
+void clear_runs_without_lease(struct cluster *c, struct resource_record *r);
+/* Clear the flag `continues` of all resources on node `n`, where nothing runs any more. */
+void clear_node_runs_without_lease(struct cluster *c, const struct node_record *n);
+/* Return whether `r` may still run on its lost node because of LeaseLossAction=continue. */
 bool copy_continues_on_lost_node(const struct resource *r);
-/* Get a resource of the member `m` that has the flag `continues`; NULL: none. */
+/* Get a resource of the set member `m` that would keep running without a lease; NULL: none. */
 const struct resource *member_continuing_copy(const struct group *m);
-/* Refuse if a resource of `set` has LeaseLossAction=continue, or a copy has the flag `continues`.
- * `change` completes "which rules out". */
+/* Refuse a change of `set` if a resource has LeaseLossAction=continue, or a copy may still run with
+ * that setting. `change` names the change in the error message. */
 uint32_t continuation_check_set(const struct group *set, const char *change, struct reply *reply);
 /* Get why a resource of `type` in `g` cannot have LeaseLossAction=continue; NULL: it can. */
-const char *continuation_obstacle(const struct group *g, const char *type);
+const char *why_cannot_run_without_lease(const struct group *g, const char *type);
 
 #endif

@@ -23,7 +23,7 @@ bool resource_has_what_it_needs(const struct resource *r, const bool there[])
     return expression_holds(r->expression, r->expression_len, there, r->provider_count);
 }
 
-const char *resource_expression_fault(const struct resource_record *r)
+const char *validate_dependency_expression(const struct resource_record *r)
 {
     if (r->resource.provider_count > PROVIDERS_MAX)
         return "provider_count <= PROVIDERS_MAX";
@@ -46,7 +46,8 @@ bool resource_supports_dependents(const struct resource_record *p)
 }
 
 /* Return whether `r` still has the providers that it needs if all marked resources go away. */
-static bool keeps_providers_without_marked(const struct cluster *c, const struct resource_record *r)
+static bool survives_loss_of_marked_providers(const struct cluster *c,
+                                              const struct resource_record *r)
 {
     const struct resource *res = &r->resource;
     bool held[PROVIDERS_MAX];
@@ -68,7 +69,7 @@ void mark_lost_dependents(struct cluster *c, struct resource_record *r)
     for (unsigned i = 0; i < r->dependent_count; i++) {
         struct resource_record *d = r->dependents[i];
 
-        if (d->visit != c->visit && resource_runs(d) && !keeps_providers_without_marked(c, d))
+        if (d->visit != c->visit && resource_runs(d) && !survives_loss_of_marked_providers(c, d))
             mark_lost_dependents(c, d);
     }
 }

@@ -18,14 +18,14 @@ bool resource_has_disk(const struct resource *r)
 
 /* --------------------------------------------------------- the next start */
 
-static bool needs_guard(const struct resource *r)
+static bool disk_needs_protection(const struct resource *r)
 {
     return resource_has_disk(r) &&
            mount_needs_guard(resource_private_text(r, "Type"), resource_private_text(r, "Options"));
 }
 
-/* While a lost node may write, any Device counts: it may be another name of the same disk. */
-static bool is_reserved(const struct resource *r)
+/* While a lost node may still write, any Device counts as reserved: it may name the same disk. */
+static bool disk_may_be_reserved(const struct resource *r)
 {
     return r->disk.lost_count > 0 || disk_matches_device(r, r->disk.reserved);
 }
@@ -37,14 +37,15 @@ enum disk_fencing resource_disk_fencing(const struct resource *r)
     if (cluster_of(r)->level < DISK_FENCING_LEVEL || !resource_has_disk(r))
         return DISK_FENCING_NONE;
     disk_fencing_parse(resource_private_text(r, "DiskFencing"), &fencing);
-    /* The setting may have changed before the reservation was reported. */
-    return fencing != DISK_FENCING_AUTO && is_reserved(r) ? DISK_FENCING_RESERVATION : fencing;
+    /* DiskFencing may have been changed before the disk reservation was reported. */
+    return fencing != DISK_FENCING_AUTO && disk_may_be_reserved(r) ? DISK_FENCING_RESERVATION
+                                                                   : fencing;
 }
 
 bool resource_must_reserve(const struct resource *r)
 {
-    return needs_guard(r) &&
-           (is_reserved(r) || resource_disk_fencing(r) == DISK_FENCING_RESERVATION);
+    return disk_needs_protection(r) &&
+           (disk_may_be_reserved(r) || resource_disk_fencing(r) == DISK_FENCING_RESERVATION);
 }
 
 uint16_t resource_disk_tag(const struct resource *r)
@@ -62,14 +63,14 @@ enum disk_guard resource_next_guard(const struct resource *r)
         [DISK_FENCING_WAIT] = DISK_GUARD_WAIT,
     };
 
-    if (!needs_guard(r))
+    if (!disk_needs_protection(r))
         return DISK_GUARD_UNNEEDED;
     return resource_must_reserve(r) ? DISK_GUARD_RESERVATION : guards[resource_disk_fencing(r)];
 }
 
 bool resource_disk_is_locked(const struct resource *r)
 {
-    /* The difference wraps if the cluster's time was set back, which ends the lock, too. */
+    /* If the cluster's time was set back, the difference wraps, which also ends the disk lock. */
     return r->disk.locked_ms != 0 &&
            (cluster_of(r)->now_ms - r->disk.locked_ms < DISK_LOCK_MS || r->disk.lost_count > 0);
 }
@@ -94,9 +95,9 @@ enum disk_guard resource_guard(const struct resource *r)
 
     if (!resource_uses_disk(r))
         return DISK_GUARD_UNKNOWN;
-    if (guard == DISK_GUARD_UNKNOWN) /* COMPAT(level 3): it was started at an earlier level. */
-        return needs_guard(r) ? DISK_GUARD_NONE : DISK_GUARD_UNNEEDED;
-    /* The monitor holds the watchdog only for a resource that runs. */
+    if (guard == DISK_GUARD_UNKNOWN) /* COMPAT(level 3): started at an earlier functional level. */
+        return disk_needs_protection(r) ? DISK_GUARD_NONE : DISK_GUARD_UNNEEDED;
+    /* The monitor process keeps the watchdog armed only while the resource runs. */
     if (guard == DISK_GUARD_WATCHDOG && !resource_runs(resource_record(r)))
         return DISK_GUARD_WAIT;
     if (guard == DISK_GUARD_RESERVATION && (r->disk.flags & DISK_TEST_FAILED) != 0)

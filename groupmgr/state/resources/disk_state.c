@@ -13,8 +13,8 @@
 
 /* --------------------------------------------------------------- settings */
 
-/* The time distinguishes clusters that one script has built. The tag is stored, so it outlasts the
- * cluster's name. */
+/* Hash in the time, so that clusters built by the same script get different reservation tags. The
+ * tag is stored, so renaming the cluster does not change it. */
 void disk_assign_group_tag(struct cluster *c, const struct resource_record *r)
 {
     enum { TAGS = 0xFFFE };
@@ -29,7 +29,7 @@ void disk_assign_group_tag(struct cluster *c, const struct resource_record *r)
     digest_touch(c, &g->tracked);
 }
 
-void disk_migrate(struct cluster *c, struct resource_record *r)
+void upgrade_disk_fencing_setting(struct cluster *c, struct resource_record *r)
 {
     char name[] = "DiskFencing", none[] = "none";
     const struct property p = {.name = name, .text = none, .text_len = sizeof none - 1};
@@ -59,7 +59,7 @@ bool disk_matches_device(const struct resource *r, const char *device)
     return device_matches_claim(r, device, &next);
 }
 
-static bool replaces_device(const struct resource *r, const struct property_list *list)
+static bool properties_change_device(const struct resource *r, const struct property_list *list)
 {
     struct claim given;
 
@@ -68,7 +68,7 @@ static bool replaces_device(const struct resource *r, const struct property_list
 
 void disk_on_settings_change(struct resource_record *r, const struct property_list *list)
 {
-    if (!replaces_device(&r->resource, list))
+    if (!properties_change_device(&r->resource, list))
         return;
     r->resource.disk.tested_ms = r->resource.disk.locked_ms = 0;
     if (!resource_uses_disk(&r->resource))
@@ -96,7 +96,7 @@ uint32_t disk_settings_check(const struct resource_record *r, const struct prope
     enum disk_fencing fencing = DISK_FENCING_AUTO;
     struct claim next = claim_for_next_start(r);
 
-    if (resource_disk_is_locked(res) && replaces_device(res, list))
+    if (resource_disk_is_locked(res) && properties_change_device(res, list))
         return refuse(reply, ERROR_INVALID_STATE, "the disk of %s is being tested or released",
                       res->name);
     claim_from_properties(res->type, list, &next);
@@ -115,7 +115,7 @@ uint32_t disk_settings_check(const struct resource_record *r, const struct prope
 
 /* -------------------------------------------------------------- instances */
 
-/* Get the tag of a reserved disk that `r` depends on, directly or not; 0: there is none. */
+/* Get the reservation tag of a reserved disk that `r` depends on, directly or not; 0: none. */
 static uint16_t reserved_provider_tag(const struct cluster *c, const struct resource *r)
 {
     uint16_t tag = 0;
@@ -131,15 +131,15 @@ static uint16_t reserved_provider_tag(const struct cluster *c, const struct reso
     return tag;
 }
 
-/* A reserved disk keeps its tag in another group. A file system on it needs the same key. */
-static uint16_t tag_for_start(struct cluster *c, const struct resource *r)
+/* A reserved disk keeps its tag in another group, and a file system on it needs the same key. */
+static uint16_t choose_reservation_tag(struct cluster *c, const struct resource *r)
 {
     c->visit++;
     uint16_t tag = r->disk.reserved == NULL ? reserved_provider_tag(c, r) : 0;
     return tag != 0 ? tag : resource_disk_tag(r);
 }
 
-/* A "Physical Disk" stops only after its users. A node that stops them in time is not reset. */
+/* A "Physical Disk" stops after its dependents, so the watchdog must allow for their stop time. */
 static uint32_t watchdog_budget_ms(const struct resource *r)
 {
     uint32_t ms = 0;
@@ -151,7 +151,7 @@ static uint32_t watchdog_budget_ms(const struct resource *r)
     return ms > r->budget_ms ? ms : r->budget_ms;
 }
 
-void disk_record_start(struct cluster *c, struct resource_record *r)
+void record_disk_fencing_for_start(struct cluster *c, struct resource_record *r)
 {
     struct resource *res = &r->resource;
     struct disk_state *d = &res->disk;
@@ -159,7 +159,7 @@ void disk_record_start(struct cluster *c, struct resource_record *r)
     INVARIANT(!resource_disk_is_locked(res));
     if (res->group->disk_tag == 0 || !resource_has_disk(res))
         return;
-    if (res->group->token <= d->lock) /* The key of a test may be on the disk. */
+    if (res->group->token <= d->lock) /* A disk test may have left its key on the disk. */
         group_take_token(c, group_record(res->group));
     d->lock = d->locked_ms = 0;
     d->fencing = resource_disk_fencing(res);
@@ -168,7 +168,7 @@ void disk_record_start(struct cluster *c, struct resource_record *r)
         d->presumed = DISK_GUARD_WAIT;
     INVARIANT(d->lost_count == 0 || d->presumed == DISK_GUARD_RESERVATION ||
               d->presumed == DISK_GUARD_UNNEEDED);
-    d->tag = tag_for_start(c, res);
+    d->tag = choose_reservation_tag(c, res);
     d->watchdog_ms = watchdog_budget_ms(res);
     if (d->presumed == DISK_GUARD_WATCHDOG)
         res->budget_ms = d->watchdog_ms;
@@ -183,7 +183,7 @@ void disk_set_reserved(struct cluster *c, struct resource_record *r)
     struct disk_state *d = &r->resource.disk;
     const struct claim claim = resource_runs(r) ? claim_of_current_run(r) : claim_for_next_start(r);
 
-    /* The Device of a lost node stays on record, so that it is not released. */
+    /* While a lost node may write, keep the recorded Device, so that its disk is not released. */
     if (d->lost_count > 0 || device_matches_claim(&r->resource, d->reserved, &claim))
         return;
     free(d->reserved);
@@ -207,7 +207,7 @@ void disk_report(struct cluster *c, struct resource_record *r, uint32_t code, co
 
     if (!resource_runs(r) || d->fencing == DISK_FENCING_NONE || guard >= DISK_GUARD_COUNT)
         return;
-    /* Only the user can choose to go without a guard. */
+    /* Only the user, not a node's report, can turn disk protection off. */
     d->guard = guard == DISK_GUARD_NONE ? DISK_GUARD_WAIT : guard;
     d->flags = (d->flags & DISK_TEST_FAILED) | code >> REPORT_GUARD_BITS;
     free(d->reason);
@@ -221,7 +221,7 @@ void disk_report(struct cluster *c, struct resource_record *r, uint32_t code, co
 
 /* -------------------------------------------------------------- snapshots */
 
-static void disk_fields(const void *object, struct field_writer *w)
+static void write_disk_state_fields(const void *object, struct field_writer *w)
 {
     const struct disk_state *d = object;
 
@@ -242,7 +242,7 @@ static void disk_fields(const void *object, struct field_writer *w)
 void disk_state_write(const struct disk_state *d, struct field_writer *w)
 {
     if (field_object(w, "disk", d->tag != 0))
-        fields_write(d, disk_fields, w->s);
+        fields_write(d, write_disk_state_fields, w->s);
 }
 
 void disk_state_read(struct field_reader *r, struct disk_state *ret)

@@ -12,14 +12,14 @@ const char *group_dependency_kind_name(enum group_dependency_kind kind)
     return names[kind];
 }
 
-struct group_record *group_instance(const struct group *g, unsigned i)
+struct group_record *group_or_member_at(const struct group *g, unsigned i)
 {
     if (g->copies == 0)
         return i == 0 ? group_record(g) : NULL;
     return i < g->member_count ? group_record(g->members[i]) : NULL;
 }
 
-struct group_record *group_instance_for(const struct group *g, uint32_t node)
+struct group_record *group_or_member_on_node(const struct group *g, uint32_t node)
 {
     return group_record(g->copies != 0 ? group_member_on(g, node) : g);
 }
@@ -41,7 +41,7 @@ const struct group *group_dependent_at(const struct group *g, unsigned i)
 
 /* ---------------------------------------------------------------- changes */
 
-static void update_linked_list(struct cluster *c, struct group_record *g)
+static void track_group_if_it_has_dependencies(struct cluster *c, struct group_record *g)
 {
     group_set_remove(&c->linked, g);
     if (group_has_dependency_links(g))
@@ -67,27 +67,28 @@ static void dependency_store(struct cluster *c, struct group_record *g, struct g
                 (size_t)(group->providers + group->provider_count - stored) * sizeof d);
         group_set_remove(&provider->dependents, g);
     }
-    update_linked_list(c, g);
-    update_linked_list(c, provider);
+    track_group_if_it_has_dependencies(c, g);
+    track_group_if_it_has_dependencies(c, provider);
     digest_touch(c, &g->tracked);
 }
 
-/* A group that has lost its last dependency is not reviewed any more, but may have waited. */
-static void touch_group_or_members(struct cluster *c, const struct group *g)
+/* Recheck the group now: without dependencies, a waiting group gets no other recheck. */
+static void recheck_group_or_members(struct cluster *c, const struct group *g)
 {
     struct group_record *one;
 
-    for (unsigned i = 0; (one = group_instance(g, i)) != NULL; i++)
+    for (unsigned i = 0; (one = group_or_member_at(g, i)) != NULL; i++)
         group_touch(c, one, CAUSE_CONFIGURED);
-    agenda_invalidate_nodes(c);
+    move_lists_invalidate_nodes(c);
     room_freed(c);
 }
 
-static void dependency_change(struct cluster *c, struct group_record *g, struct group_dependency d)
+static void change_group_dependency(struct cluster *c, struct group_record *g,
+                                    struct group_dependency d)
 {
     dependency_store(c, g, d);
-    touch_group_or_members(c, d.group);
-    touch_group_or_members(c, &g->group);
+    recheck_group_or_members(c, d.group);
+    recheck_group_or_members(c, &g->group);
 }
 
 void group_depend(struct cluster *c, struct group_record *g, struct group_record *provider,
@@ -97,8 +98,8 @@ void group_depend(struct cluster *c, struct group_record *g, struct group_record
 
     INVARIANT(kind == GROUP_DEPENDENCY_NONE ||
               !group_depends_transitively(&provider->group, &g->group));
-    dependency_change(c, g,
-                      (struct group_dependency){&provider->group, kind, d != NULL && d->implied});
+    change_group_dependency(
+        c, g, (struct group_dependency){&provider->group, kind, d != NULL && d->implied});
 }
 
 void group_set_implied_dependency(struct cluster *c, struct group_record *g,
@@ -107,36 +108,36 @@ void group_set_implied_dependency(struct cluster *c, struct group_record *g,
     const struct group_dependency *d = group_dependency_on(&g->group, &set->group);
     enum group_dependency_kind kind = d != NULL ? d->kind : GROUP_DEPENDENCY_NONE;
 
-    dependency_change(c, g, (struct group_dependency){&set->group, kind, implied});
+    change_group_dependency(c, g, (struct group_dependency){&set->group, kind, implied});
 }
 
-void group_unlink(struct cluster *c, struct group_record *g)
+void group_remove_all_dependencies(struct cluster *c, struct group_record *g)
 {
     while (g->group.provider_count > 0) {
         struct group *provider = g->group.providers[0].group;
 
         dependency_store(c, g, (struct group_dependency){.group = provider});
-        touch_group_or_members(c, provider);
+        recheck_group_or_members(c, provider);
     }
     while (g->dependents.count > 0) {
         struct group_record *dependent = g->dependents.groups[0];
 
         dependency_store(c, dependent, (struct group_dependency){.group = &g->group});
-        touch_group_or_members(c, &dependent->group);
+        recheck_group_or_members(c, &dependent->group);
     }
 }
 
 /* ------------------------------------------------------------------ walks */
 
-static const struct group *walk_next_instance(struct group_walk *w, const struct group *other)
+static const struct group *next_group_of_dependency(struct group_walk *w, const struct group *other)
 {
     unsigned i = w->member++;
     const struct group_record *g = NULL;
 
     if (group_dependency_kind(w->dependency) != GROUP_DEPENDENCY_SAME_NODE)
-        g = group_instance(other, i);
+        g = group_or_member_at(other, i);
     else if (i == 0)
-        g = group_instance_for(other, w->from->owner);
+        g = group_or_member_on_node(other, w->from->owner);
     if (g != NULL)
         return &g->group;
     w->at++;
@@ -150,7 +151,7 @@ const struct group *group_next_provider(struct group_walk *w)
 
     while (g == NULL && w->at < from->provider_count) {
         w->dependency = &from->providers[w->at];
-        g = walk_next_instance(w, w->dependency->group);
+        g = next_group_of_dependency(w, w->dependency->group);
     }
     return g;
 }
@@ -161,7 +162,7 @@ const struct group *group_next_dependent(struct group_walk *w)
 
     while (g == NULL && (dependent = group_dependent_at(w->from, w->at)) != NULL) {
         w->dependency = group_dependency_on(dependent, group_definition(w->from));
-        g = walk_next_instance(w, dependent);
+        g = next_group_of_dependency(w, dependent);
     }
     return g;
 }
@@ -201,7 +202,7 @@ bool group_depends_transitively(const struct group *g, const struct group *provi
 
 /* -------------------------------------------------------------- snapshots */
 
-static void dependency_fields(const void *object, struct field_writer *w)
+static void write_group_dependency_fields(const void *object, struct field_writer *w)
 {
     const struct group_dependency *d = object;
 
@@ -210,17 +211,17 @@ static void dependency_fields(const void *object, struct field_writer *w)
     field_bool(w, "implied", d->implied);
 }
 
-void group_links_write(const struct group_record *g, struct field_writer *w)
+void group_dependencies_write(const struct group_record *g, struct field_writer *w)
 {
     if (field_array(w, "providers", g->group.provider_count))
         for (unsigned i = 0; i < g->group.provider_count; i++)
-            fields_write(&g->group.providers[i], dependency_fields, w->s);
+            fields_write(&g->group.providers[i], write_group_dependency_fields, w->s);
     field_uint(w, "announced", g->announced.flags);
     field_uint(w, "announced_owner", g->announced.owner);
     field_uint(w, "announced_destination", g->announced.destination);
 }
 
-void group_links_read(struct group_record *g, struct field_reader *r)
+void group_dependencies_read(struct group_record *g, struct field_reader *r)
 {
     uint32_t count;
 

@@ -55,7 +55,7 @@ static uint64_t first_deadline(const struct resource *r)
     return first_ms;
 }
 
-static void locks_changed(struct cluster *c, struct resource_record *r)
+static void update_lock_timer_and_digest(struct cluster *c, struct resource_record *r)
 {
     if (!resource_is_locked(&r->resource))
         r->locked_since_ms = 0;
@@ -90,7 +90,7 @@ struct resource_lock *lock_insert(struct cluster *c, struct resource_record *r,
         lock->reason = xstrdup(reason);
         lock->since_ms = c->now_ms;
     }
-    locks_changed(c, r);
+    update_lock_timer_and_digest(c, r);
     return lock;
 }
 
@@ -99,7 +99,7 @@ void lock_extend(struct cluster *c, struct resource_record *r, struct resource_l
 {
     INVARIANT(lock->holder != LOCK_BY_DRIVER && ms <= LOCK_MS_MAX);
     lock->until_ms = c->now_ms < UINT64_MAX - 1 - ms ? c->now_ms + ms : UINT64_MAX - 1;
-    locks_changed(c, r);
+    update_lock_timer_and_digest(c, r);
 }
 
 void lock_remove(struct cluster *c, struct resource_record *r, struct resource_lock *lock)
@@ -108,10 +108,10 @@ void lock_remove(struct cluster *c, struct resource_record *r, struct resource_l
 
     free(lock->reason);
     memmove(lock, lock + 1, (size_t)(last - lock) * sizeof *lock);
-    locks_changed(c, r);
+    update_lock_timer_and_digest(c, r);
 }
 
-void locks_release(struct resource *r)
+void locks_free(struct resource *r)
 {
     while (r->lock_count > 0)
         free(r->locks[--r->lock_count].reason);
@@ -123,8 +123,8 @@ void locks_clear(struct cluster *c, struct resource_record *r)
 {
     if (!resource_is_locked(&r->resource))
         return;
-    locks_release(&r->resource);
-    locks_changed(c, r);
+    locks_free(&r->resource);
+    update_lock_timer_and_digest(c, r);
     if (c->level >= LOCKS_LEVEL) /* A start may wait to preempt the group. */
         queue_wake(c);
 }
@@ -140,20 +140,20 @@ void locks_on_clock_setback(struct cluster *c, struct resource_record *r, uint64
             lock->until_ms = lock->until_ms > back_ms ? lock->until_ms - back_ms : 1;
     }
     if (resource_is_locked(&r->resource))
-        locks_changed(c, r);
+        update_lock_timer_and_digest(c, r);
 }
 
-void locks_migrate(struct cluster *c, struct resource_record *r)
+void upgrade_driver_lock(struct cluster *c, struct resource_record *r)
 {
     if (!resource_is_locked(&r->resource))
         return;
     r->resource.locks[0].since_ms = c->now_ms;
-    locks_changed(c, r);
+    update_lock_timer_and_digest(c, r);
 }
 
 /* -------------------------------------------------------------- snapshots */
 
-static void lock_fields(const void *object, struct field_writer *w)
+static void write_lock_fields(const void *object, struct field_writer *w)
 {
     const struct resource_lock *lock = object;
 
@@ -174,7 +174,7 @@ void locks_write(const struct resource *r, struct field_writer *w)
         field_bool(w, "locked", true);
     else if (field_array(w, "locks", r->lock_count))
         for (unsigned i = 0; i < r->lock_count; i++)
-            fields_write(&r->locks[i], lock_fields, w->s);
+            fields_write(&r->locks[i], write_lock_fields, w->s);
 }
 
 static bool lock_read(struct cluster *c, const struct value *v, struct resource_lock *ret)
@@ -209,7 +209,7 @@ void locks_read(struct cluster *c, struct field_reader *reader, struct resource_
     timer_set(c, &r->unlock, first_deadline(&r->resource));
 }
 
-const char *locks_fault(const struct resource_record *r)
+const char *verify_resource_locks(const struct resource_record *r)
 {
     const struct resource *res = &r->resource;
 

@@ -33,7 +33,7 @@ struct group_record *next_set_or_group(const struct cluster *c, const struct gro
 
 struct group *group_member_on(const struct group *set, uint32_t node)
 {
-    /* Most sets have a member on each node, and most clusters no gap in their ids. */
+    /* Fast path: most sets have a member on each node, and node ids usually have no gaps. */
     if (node - 1 < set->member_count && set->members[node - 1]->owner == node)
         return set->members[node - 1];
     for (unsigned i = 0; i < set->member_count; i++)
@@ -60,7 +60,7 @@ struct resource *resource_copy_on(const struct resource *original, uint32_t node
 bool set_needs_member_on(const struct group *set, const struct node_record *n)
 {
     return !n->node.witness &&
-           group_first_not_possible_on(group_record(set), n) == set->resource_count;
+           first_resource_not_allowed_on(group_record(set), n) == set->resource_count;
 }
 
 uint32_t refuse_if_member(const struct group_record *g, struct reply *reply)
@@ -78,8 +78,8 @@ struct copy_name {
     char text[NAME_BYTES_MAX + 1];
 };
 
-/* No other object may begin with "NAME@" (commands/groups/set_checks.c), so the result is unique. The id
- * stands in for a node's name that is too long, or that could be mistaken for an id. */
+/* No other object may begin with "NAME@" (commands/groups/set_checks.c), so the result is unique.
+ * The id stands in for a node's name that is too long, or that could be mistaken for an id. */
 static struct copy_name copy_name_on_node(const char *name, const struct node_record *n,
                                           uint64_t id)
 {
@@ -119,7 +119,7 @@ void member_update_names(struct cluster *c, struct group_record *member)
 void group_convert_to_set(struct cluster *c, struct group_record *set)
 {
     INVARIANT(set->owner == NULL && group_is_set(&set->group));
-    agenda_forget_group(c, set);
+    move_lists_remove_group(c, set);
     DL_DELETE(c->groups, set);
     DL_APPEND(c->sets, set);
     set->group.members = xcalloc(NODES_MAX, sizeof(struct group *));
@@ -130,7 +130,7 @@ void group_convert_to_set(struct cluster *c, struct group_record *set)
 static void copy_common_properties(enum object_kind object, void *to, const void *from)
 {
     size_t count;
-    const struct common *table = common_table(object, &count);
+    const struct common *table = common_property_table(object, &count);
     struct property p;
 
     for (size_t i = 0; i < count; i++)
@@ -138,7 +138,7 @@ static void copy_common_properties(enum object_kind object, void *to, const void
             common_set(&table[i], to, &p);
 }
 
-void copy_insert(struct cluster *c, struct group_record *member, struct resource *original)
+void create_resource_copy(struct cluster *c, struct group_record *member, struct resource *original)
 {
     INVARIANT(original == member->group.set->resources[member->group.resource_count]);
 
@@ -150,7 +150,7 @@ void copy_insert(struct cluster *c, struct group_record *member, struct resource
     copy->original = original;
     free(copy->type);
     copy->type = xstrdup(original->type);
-    description_use(c, copy->type);
+    type_description_ref(c, copy->type);
     copy->since_ms = c->now_ms;
     copy->why = why_now(c, CAUSE_CREATED);
     copy->persistent = original->persistent;
@@ -166,7 +166,7 @@ void copy_insert(struct cluster *c, struct group_record *member, struct resource
     group_touch(c, member, CAUSE_CREATED);
 }
 
-static void dependencies_copy(struct resource *copy)
+static void copy_dependencies_from_original(struct resource *copy)
 {
     const struct resource *original = copy->original;
     size_t bytes = original->expression_len * sizeof *original->expression;
@@ -179,7 +179,7 @@ static void dependencies_copy(struct resource *copy)
     copy->expression_len = original->expression_len;
 }
 
-static void member_link(struct group_record *member, struct group *set)
+static void link_member_to_set(struct group_record *member, struct group *set)
 {
     INVARIANT(group_member_on(set, member->group.owner) == NULL);
     member->group.set = set;
@@ -188,7 +188,7 @@ static void member_link(struct group_record *member, struct group *set)
     member->owner->slot_holders += member->group.spare == CAUSE_NONE;
 }
 
-bool member_insert(struct cluster *c, struct group_record *set, struct node_record *n)
+bool create_set_member(struct cluster *c, struct group_record *set, struct node_record *n)
 {
     if (c->group_count >= GROUPS_MAX ||
         c->resource_count + set->group.resource_count > RESOURCES_MAX)
@@ -201,7 +201,7 @@ bool member_insert(struct cluster *c, struct group_record *set, struct node_reco
         set->group.next.kind != OPERATION_NONE ? &set->group.next : &set->group.operation;
 
     g->spare = CAUSE_NOT_WANTED;
-    member_link(member, &set->group);
+    link_member_to_set(member, &set->group);
     copy_common_properties(OBJECT_GROUP, g, &set->group);
     g->copies = 0;
     g->persistent_online = set->group.persistent_online;
@@ -215,9 +215,9 @@ bool member_insert(struct cluster *c, struct group_record *set, struct node_reco
     placement_settle(c, member, CAUSE_CREATED);
     group_note_owner(c, member, CAUSE_CREATED, NULL);
     for (unsigned i = 0; i < set->group.resource_count; i++)
-        copy_insert(c, member, set->group.resources[i]);
+        create_resource_copy(c, member, set->group.resources[i]);
     for (unsigned i = 0; i < g->resource_count; i++)
-        dependencies_copy(g->resources[i]);
+        copy_dependencies_from_original(g->resources[i]);
     return true;
 }
 
@@ -233,7 +233,7 @@ void member_remove(struct cluster *c, struct group_record *member)
         while (r->dependent_count > 0)
             dependency_remove(r->dependents[0], r);
         resource_note(c, r, CAUSE_DELETED);
-        description_unuse(c, r->resource.type);
+        type_description_unref(c, r->resource.type);
         resource_remove(c, r);
     }
     group_set_state(c, member, GROUP_OFFLINE);
@@ -249,7 +249,7 @@ void member_remove(struct cluster *c, struct group_record *member)
 
 /* -------------------------------------------------------------- snapshots */
 
-void set_member_read(struct cluster *c, struct group_record *g, struct field_reader *r)
+void read_set_membership(struct cluster *c, struct group_record *g, struct field_reader *r)
 {
     if (g->group.id < COPY_ID_MIN)
         return;
@@ -260,10 +260,10 @@ void set_member_read(struct cluster *c, struct group_record *g, struct field_rea
         group_member_on(&set->group, g->group.owner) != NULL)
         r->bad = true;
     else
-        member_link(g, &set->group);
+        link_member_to_set(g, &set->group);
 }
 
-bool copy_read(struct resource_record *r)
+bool link_copy_to_original(struct resource_record *r)
 {
     const struct group *g = r->resource.group;
 
@@ -275,7 +275,7 @@ bool copy_read(struct resource_record *r)
     return true;
 }
 
-static const char *copy_fault(const struct cluster *c, const struct resource *r)
+static const char *verify_resource_copy(const struct cluster *c, const struct resource *r)
 {
     const struct resource *original = r->original;
 
@@ -291,7 +291,7 @@ static const char *copy_fault(const struct cluster *c, const struct resource *r)
     return NULL;
 }
 
-const char *members_fault(const struct cluster *c, const struct group_record *set)
+const char *verify_set_members(const struct cluster *c, const struct group_record *set)
 {
     const struct group *s = &set->group;
     const char *fault = NULL;
@@ -309,7 +309,7 @@ const char *members_fault(const struct cluster *c, const struct group_record *se
         MUST(group_record(g)->set_undo == 0 || s->operation.kind != OPERATION_NONE);
         for (unsigned k = 0; fault == NULL && k < g->resource_count; k++) {
             MUST(g->resources[k]->original == s->resources[k]);
-            fault = copy_fault(c, g->resources[k]);
+            fault = verify_resource_copy(c, g->resources[k]);
         }
     }
     return fault;

@@ -10,24 +10,24 @@
 struct group_record *next_set_or_group(const struct cluster *c, const struct group_record *after);
 /* Turn a group that has just been inserted without an owner, and has Copies, into a set. */
 void group_convert_to_set(struct cluster *c, struct group_record *set);
-/* Return whether `n` should have a member of the set. */
 bool set_needs_member_on(const struct group *set, const struct node_record *n);
-/* Create the member on `n` with its copies, as a spare. Returns false if the cluster has reached
- * GROUPS_MAX or RESOURCES_MAX. */
-bool member_insert(struct cluster *c, struct group_record *set, struct node_record *n);
-/* Create the copy of the set's newest resource. */
-void copy_insert(struct cluster *c, struct group_record *member, struct resource *original);
-/* Remove a member that does not run, with its copies. */
+/* Create the set's member on node `n`, with its resources, as a standby. Returns false if the
+ * cluster has reached GROUPS_MAX or RESOURCES_MAX. */
+bool create_set_member(struct cluster *c, struct group_record *set, struct node_record *n);
+/* Create the member's copy of the set's newest resource. */
+void create_resource_copy(struct cluster *c, struct group_record *member,
+                          struct resource *original);
+/* Remove a stopped member of a group set, with its resources. */
 void member_remove(struct cluster *c, struct group_record *member);
-/* Rename the member and its copies, if the set, an original or the node has another name. */
+/* Rename a set member and its resources after the set, a set resource or the node was renamed. */
 void member_update_names(struct cluster *c, struct group_record *member);
-/* Refuse to configure `g` if it is a member; else return 0. */
+/* Refuse to configure `g` directly if it is a member of a group set; else return 0. */
 uint32_t refuse_if_member(const struct group_record *g, struct reply *reply);
 
-/* For snapshots: link a group or resource that has just been inserted to its set or original. */
-void set_member_read(struct cluster *c, struct group_record *g, struct field_reader *r);
-bool copy_read(struct resource_record *r);
+/* While reading a snapshot: link a new set member to its set, or a copy to the set's resource. */
+void read_set_membership(struct cluster *c, struct group_record *g, struct field_reader *r);
+bool link_copy_to_original(struct resource_record *r);
 /* Check a set's members against its definition: returns what is wrong, or NULL. */
-const char *members_fault(const struct cluster *c, const struct group_record *set);
+const char *verify_set_members(const struct cluster *c, const struct group_record *set);
 
 #endif

@@ -12,7 +12,7 @@ bool resource_is_promotion(const struct resource *r)
     return name_equal(r->type, PROMOTION_TYPE);
 }
 
-static const struct resource *linked_role_resource(const struct resource *r)
+static const struct resource *promotion_counterpart(const struct resource *r)
 {
     const struct role *role = resource_record(resource_definition(r))->role;
 
@@ -21,14 +21,14 @@ static const struct resource *linked_role_resource(const struct resource *r)
 
 const struct resource *promotion_original(const struct resource *r)
 {
-    return linked_role_resource(r) != NULL && resource_is_promotion(resource_definition(r))
-               ? linked_role_resource(r)
+    return promotion_counterpart(r) != NULL && resource_is_promotion(resource_definition(r))
+               ? promotion_counterpart(r)
                : NULL;
 }
 
 const struct resource *resource_promotion(const struct resource *r)
 {
-    return promotion_original(r) == NULL ? linked_role_resource(r) : NULL;
+    return promotion_original(r) == NULL ? promotion_counterpart(r) : NULL;
 }
 
 const struct resource *promotion_copy(const struct resource *r)
@@ -66,7 +66,7 @@ const struct resource *cluster_manual_primary(const struct cluster *c)
     return NULL;
 }
 
-static const char *original_node_attribute(const char *prefix, const struct resource *original,
+static const char *get_promotion_attribute(const char *prefix, const struct resource *original,
                                            uint32_t node)
 {
     char name[sizeof OUTDATED_PREFIX + NAME_BYTES_MAX];
@@ -77,14 +77,14 @@ static const char *original_node_attribute(const char *prefix, const struct reso
 
 bool promotion_score(const struct resource *original, uint32_t node, int64_t *ret)
 {
-    const char *text = original_node_attribute(SCORE_PREFIX, original, node);
+    const char *text = get_promotion_attribute(SCORE_PREFIX, original, node);
 
     return text != NULL && attribute_number(text, ret);
 }
 
 bool promotion_is_outdated(const struct resource *original, uint32_t node)
 {
-    return original_node_attribute(OUTDATED_PREFIX, original, node) != NULL;
+    return get_promotion_attribute(OUTDATED_PREFIX, original, node) != NULL;
 }
 
 bool copy_may_stay_promoted(const struct resource *copy)
@@ -97,7 +97,7 @@ bool copy_may_recover(const struct resource *copy)
     return role_has(copy, ROLE_RECOVERS);
 }
 
-static unsigned instances_max(const struct group *g)
+static unsigned max_running_instances(const struct group *g)
 {
     if (!group_is_set(g))
         return 1;
@@ -108,12 +108,12 @@ struct copy_meta copy_meta(const struct resource *copy)
 {
     const struct group *set = group_definition(copy->group);
     const struct resource *p = resource_promotion(copy);
-    struct copy_meta meta = {.clone_max = instances_max(set)};
+    struct copy_meta meta = {.clone_max = max_running_instances(set)};
 
     for (unsigned i = 0; i < set->member_count; i++)
         meta.clone += set->members[i]->owner < copy->group->owner;
     if (p != NULL)
-        meta.promoted_max = instances_max(p->group);
+        meta.promoted_max = max_running_instances(p->group);
     if (meta.promoted_max > meta.clone_max)
         meta.promoted_max = meta.clone_max;
     return meta;
@@ -138,7 +138,7 @@ const char *step_phase_name(enum step_phase phase)
 
 struct copy_step resource_step(const struct resource *r)
 {
-    const struct resource *original = step_original_of(r);
+    const struct resource *original = clone_definition_of(r);
     const struct role *role = original != NULL ? resource_record(original)->role : NULL;
 
     return role != NULL ? role->step : (struct copy_step){0};
@@ -155,7 +155,7 @@ bool copy_needs_notification(const struct resource *copy)
     return role_has(copy, ROLE_NOTIFY_DUE);
 }
 
-static bool copy_is_in_step_list(const struct resource *copy, enum step_list list)
+static bool copy_is_in_notification_list(const struct resource *copy, enum step_list list)
 {
     if (list == STEP_SLAVE && resource_promotion(copy) == NULL)
         return false;
@@ -168,20 +168,20 @@ static bool copy_is_in_step_list(const struct resource *copy, enum step_list lis
 unsigned step_list_get(const struct resource *r, enum step_list list,
                        const struct resource *ret[NODES_MAX])
 {
-    const struct resource *original = step_original_of(r), *copy;
+    const struct resource *original = clone_definition_of(r), *copy;
     const struct cluster *c = group_record(r->group)->cluster;
     unsigned count = 0;
 
     for (unsigned i = 0; original != NULL && i < c->node_count; i++)
         if ((copy = resource_copy_on(original, c->nodes[i]->node.id)) != NULL &&
-            copy_is_in_step_list(copy, list))
+            copy_is_in_notification_list(copy, list))
             ret[count++] = copy;
     return count;
 }
 
 const struct resource *step_awaited_resource(const struct resource *r)
 {
-    const struct resource *original = step_original_of(r), *copy;
+    const struct resource *original = clone_definition_of(r), *copy;
     enum step_phase phase = resource_step(r).phase;
 
     for (unsigned i = 0; phase != STEP_NONE && (copy = copy_at(original, i)) != NULL; i++) {

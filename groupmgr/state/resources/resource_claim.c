@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-/* Get the text by which `items` make the claim of `type`; NULL if they lack that property. */
+/* Get the property value that names the disk, address, VM or unit of a `type`; NULL if absent. */
 static const char *find_claim_text(const char *type, const struct property *items, unsigned count)
 {
     const char *name = count > 0 ? claim_property(type) : NULL;
@@ -52,14 +52,14 @@ struct claim claim_of_current_run(const struct resource_record *r)
     return claim_from_text(r->resource.type, claim_text_of_current_run(r));
 }
 
-void claim_preserve(const struct cluster *c, struct resource_record *r)
+void preserve_running_claim(const struct cluster *c, struct resource_record *r)
 {
     if (c->level >= DOUBLE_RUN_LEVEL && r->former_claim == NULL &&
         claim_property(r->resource.type) != NULL)
         r->former_claim = xstrdup(claim_text_of_current_run(r));
 }
 
-void claim_forget(struct resource_record *r)
+void forget_preserved_claim(struct resource_record *r)
 {
     free(r->former_claim);
     r->former_claim = NULL;

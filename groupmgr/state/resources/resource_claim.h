@@ -1,21 +1,21 @@
-/* The claims (claim.h) of the resources in the state. A claim borrows from its resource. */
+/* Finds the disk, address, VM or unit that a resource uses (claim.h). Results borrow from it. */
 #ifndef HOLDFAST_GROUPMGR_STATE_RESOURCE_CLAIM_H
 #define HOLDFAST_GROUPMGR_STATE_RESOURCE_CLAIM_H
 
 #include "groupmgr/claim.h"
 #include "groupmgr/state/record.h"
 
-/* Get the claim that `list` sets for a resource of `type`; false if it does not have that property.
- * The list need not be checked yet. */
+/* Get the disk, address, VM or unit that the properties in `list` give a resource of `type`; false
+ * if `list` lacks that property. `list` need not be validated yet. */
 bool claim_from_properties(const char *type, const struct property_list *list, struct claim *ret);
-/* Get the claim of the next start of `r`. */
+/* Get the disk, address, VM or unit that `r` will use at its next start. */
 struct claim claim_for_next_start(const struct resource_record *r);
-/* Get the claim that `r` was started with, if it runs or may still run. */
+/* Get the disk, address, VM or unit that `r` was started with, if `r` runs or may still run. */
 struct claim claim_of_current_run(const struct resource_record *r);
 
-/* Keep claim_of_current_run() as it is, whatever becomes of the settings of `r`, until
- * claim_forget(). */
-void claim_preserve(const struct cluster *c, struct resource_record *r);
-void claim_forget(struct resource_record *r);
+/* Freeze the result of claim_of_current_run() against changes of settings, until
+ * forget_preserved_claim(). */
+void preserve_running_claim(const struct cluster *c, struct resource_record *r);
+void forget_preserved_claim(struct resource_record *r);
 
 #endif

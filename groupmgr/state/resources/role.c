@@ -19,18 +19,18 @@ static struct role *role_get_or_create(const struct resource *r)
     return resource_record(r)->role;
 }
 
-struct role *role_edit(const struct resource *r)
+struct role *role_for_writing(const struct resource *r)
 {
     digest_touch(cluster_of(r), &resource_record(r)->tracked);
     return role_get_or_create(r);
 }
 
-void role_change(const struct resource *r, uint32_t off, uint32_t on)
+void role_change_flags(const struct resource *r, uint32_t off, uint32_t on)
 {
     uint32_t flags = (role_get_or_create(r)->flags & ~off) | on;
 
     if (flags != role_get_or_create(r)->flags)
-        role_edit(r)->flags = flags;
+        role_for_writing(r)->flags = flags;
 }
 
 /* ------------------------------------------------------------------- links */
@@ -42,7 +42,7 @@ const struct resource *copy_at(const struct resource *original, unsigned i)
     return i < set->member_count ? resource_copy_in(original, set->members[i]) : NULL;
 }
 
-bool resource_has_agent(const struct resource *r)
+bool resource_is_ocf_agent(const struct resource *r)
 {
     return strncasecmp(r->type, "ocf:", 4) == 0;
 }
@@ -52,7 +52,7 @@ bool resource_fences_old_primary(const struct resource *r)
     return r != NULL && name_equal(r->type, POSTGRESQL_TYPE);
 }
 
-const struct resource *step_original_of(const struct resource *r)
+const struct resource *clone_definition_of(const struct resource *r)
 {
     if (cluster_of(r)->sets == NULL)
         return NULL;
@@ -62,7 +62,7 @@ const struct resource *step_original_of(const struct resource *r)
         return original;
     original = resource_definition(r);
     return group_is_set(original->group) &&
-                   (resource_promotion(r) != NULL || resource_has_agent(original))
+                   (resource_promotion(r) != NULL || resource_is_ocf_agent(original))
                ? original
                : NULL;
 }
@@ -80,13 +80,13 @@ const char *promotion_original_name(const struct property_list *properties)
     return of;
 }
 
-const char *promotion_obstacle(const struct resource *original)
+const char *why_not_promotable(const struct resource *original)
 {
     if (original->original != NULL)
         return "is a single copy. Name the resource of its set, without the node";
     if (!group_is_set(original->group))
         return "does not run as copies. Create it in a group that has Copies";
-    if (!resource_has_agent(original) && !resource_fences_old_primary(original) &&
+    if (!resource_is_ocf_agent(original) && !resource_fences_old_primary(original) &&
         !name_equal(original->type, "Dummy"))
         return "has a type without a promoted role. Use an OCF agent that has one";
     return NULL;
@@ -100,7 +100,7 @@ void promotion_unlink(struct resource_record *r)
     r->role->link = NULL;
 }
 
-bool promotion_link(struct cluster *c, struct resource_record *r)
+bool link_promotion_to_target(struct cluster *c, struct resource_record *r)
 {
     const struct resource *res = &r->resource;
 
@@ -113,7 +113,7 @@ bool promotion_link(struct cluster *c, struct resource_record *r)
     promotion_unlink(r);
     if (original == NULL)
         return true;
-    if (promotion_obstacle(&original->resource) != NULL ||
+    if (why_not_promotable(&original->resource) != NULL ||
         resource_promotion(&original->resource) != NULL)
         return false;
     role_get_or_create(res)->link = original;
@@ -121,64 +121,65 @@ bool promotion_link(struct cluster *c, struct resource_record *r)
     return true;
 }
 
-bool promotions_link(struct cluster *c)
+bool link_all_promotions(struct cluster *c)
 {
     for (struct group_record *g = c->sets; g != NULL; g = next_set_or_group(c, g))
         for (unsigned i = 0; i < g->group.resource_count; i++)
-            if (!promotion_link(c, resource_record(g->group.resources[i])))
+            if (!link_promotion_to_target(c, resource_record(g->group.resources[i])))
                 return false;
     return true;
 }
 
 /* -------------------------------------------------------- the last primary */
 
-bool role_tracks_primary(const struct resource *original)
+bool tracks_last_primary(const struct resource *original)
 {
     const struct resource *p = resource_promotion(original);
 
-    /* DRBD marks an outdated peer itself, so any other has every write. */
+    /* DRBD itself marks outdated peers, so every unmarked copy has all writes. */
     return p != NULL && cluster_of(original)->level >= LAST_PRIMARY_LEVEL &&
            !name_equal(original->type, "ocf:linbit:drbd") && group_is_set(original->group) &&
            p->group->copies <= 1 &&
-           (resource_has_agent(original) || name_equal(original->type, "Dummy"));
+           (resource_is_ocf_agent(original) || name_equal(original->type, "Dummy"));
 }
 
 const struct resource *last_primary(const struct resource *original)
 {
     const struct resource *copy = NULL;
 
-    for (unsigned i = 0; role_tracks_primary(original) && (copy = copy_at(original, i)) != NULL;
+    for (unsigned i = 0; tracks_last_primary(original) && (copy = copy_at(original, i)) != NULL;
          i++)
         if (role_has(copy, ROLE_LAST))
             break;
     return copy;
 }
 
-/* Clear the flags `off` in all copies, and set the flags `on` in `copy`. */
-static void role_transfer_flags(const struct resource *copy, uint32_t off, uint32_t on)
+/* Clear the ROLE_ flags `off` in all copies, and set the flags `on` in `copy`. */
+static void move_role_flags_to_copy(const struct resource *copy, uint32_t off, uint32_t on)
 {
     const struct resource *other;
 
     for (unsigned i = 0;
-         role_tracks_primary(copy->original) && (other = copy_at(copy->original, i)) != NULL; i++)
-        role_change(other, off, other == copy ? on : 0);
+         tracks_last_primary(copy->original) && (other = copy_at(copy->original, i)) != NULL; i++)
+        role_change_flags(other, off, other == copy ? on : 0);
 }
 
-void role_note_promote(const struct resource *copy)
+void record_promote_started(const struct resource *copy)
 {
-    role_transfer_flags(copy, ROLE_NEWEST, ROLE_NEWEST);
-    role_change(copy, ROLE_FOLLOWED, 0);
+    move_role_flags_to_copy(copy, ROLE_NEWEST, ROLE_NEWEST);
+    role_change_flags(copy, ROLE_FOLLOWED, 0);
 }
 
-void role_note_primary(const struct resource *copy)
+void record_new_primary(const struct resource *copy)
 {
-    role_transfer_flags(copy, ROLE_LAST | ROLE_NEWEST | ROLE_HANDED_OVER, ROLE_LAST | ROLE_NEWEST);
-    role_change(copy, ROLE_FOLLOWED, 0);
+    move_role_flags_to_copy(copy, ROLE_LAST | ROLE_NEWEST | ROLE_HANDED_OVER,
+                            ROLE_LAST | ROLE_NEWEST);
+    role_change_flags(copy, ROLE_FOLLOWED, 0);
 }
 
 /* -------------------------------------------------------- changes of state */
 
-void role_before_restart(const struct resource *r)
+void clear_stale_standby_flag(const struct resource *r)
 {
     enum { AWAY_MS_MAX = 60000 };
     const struct resource *last = role_has(r, ROLE_FOLLOWED) ? last_primary(r->original) : NULL;
@@ -188,37 +189,37 @@ void role_before_restart(const struct resource *r)
     uint64_t written_ms = role_has(last, ROLE_PROMOTED) ? cluster_of(r)->now_ms : last->since_ms;
 
     if (written_ms > r->since_ms + AWAY_MS_MAX)
-        role_change(r, ROLE_FOLLOWED, 0);
+        role_change_flags(r, ROLE_FOLLOWED, 0);
 }
 
-static void role_note_demoted(const struct resource *copy, bool gracefully)
+static void record_copy_demoted(const struct resource *copy, bool gracefully)
 {
     if (gracefully && role_has(copy, ROLE_PROMOTED) && role_has(copy, ROLE_LAST))
-        role_change(copy, 0, ROLE_HANDED_OVER);
+        role_change_flags(copy, 0, ROLE_HANDED_OVER);
     if (role_has(copy, ROLE_PROMOTED))
-        role_change(copy, ROLE_PROMOTED | ROLE_UNSCORED | ROLE_POST_DUE(STEP_PROMOTE),
-                    ROLE_POST_DUE(STEP_DEMOTE) | ROLE_DONE(STEP_DEMOTE));
+        role_change_flags(copy, ROLE_PROMOTED | ROLE_UNSCORED | ROLE_POST_DUE(STEP_PROMOTE),
+                          ROLE_POST_DUE(STEP_DEMOTE) | ROLE_DONE(STEP_DEMOTE));
 }
 
 static void copy_update_role(const struct resource *copy, enum resource_state from)
 {
     if (copy->state != RESOURCE_OFFLINE_PENDING) /* An interrupted start has reported nothing. */
-        role_change(copy, ROLE_MAY_STAY | ROLE_RECOVERS, 0);
+        role_change_flags(copy, ROLE_MAY_STAY | ROLE_RECOVERS, 0);
     if (copy->state == RESOURCE_ONLINE_PENDING)
-        role_change(copy, ROLE_FOUND | ROLE_MANUAL, 0);
+        role_change_flags(copy, ROLE_FOUND | ROLE_MANUAL, 0);
     if (copy->state == RESOURCE_ONLINE && !role_has(copy, ROLE_STARTED))
-        role_change(copy, 0, ROLE_STARTED | ROLE_POST_DUE(STEP_START));
+        role_change_flags(copy, 0, ROLE_STARTED | ROLE_POST_DUE(STEP_START));
     if (resource_runs(resource_record(copy)) || from == RESOURCE_FAILED)
         return;
-    role_note_demoted(copy, copy->why.cause == CAUSE_STOPPED_BY_DEMOTE);
+    record_copy_demoted(copy, copy->why.cause == CAUSE_STOPPED_BY_DEMOTE);
     if (role_has(copy, ROLE_CURRENT) && !role_has(last_primary(copy->original), ROLE_HANDED_OVER))
-        role_change(copy, ROLE_CURRENT, 0);
+        role_change_flags(copy, ROLE_CURRENT, 0);
     if (role_has(copy, ROLE_STARTED))
-        role_change(copy, 0, ROLE_POST_DUE(STEP_STOP) | ROLE_DONE(STEP_STOP));
-    role_change(copy,
-                ROLE_STARTED | ROLE_POST_DUE(STEP_START) | ROLE_LISTENS | ROLE_NOTIFY_DUE |
-                    ROLE_DEMOTING,
-                cause_ends_lives(copy->why.cause) ? ROLE_LOST : 0);
+        role_change_flags(copy, 0, ROLE_POST_DUE(STEP_STOP) | ROLE_DONE(STEP_STOP));
+    role_change_flags(copy,
+                      ROLE_STARTED | ROLE_POST_DUE(STEP_START) | ROLE_LISTENS | ROLE_NOTIFY_DUE |
+                          ROLE_DEMOTING,
+                      cause_ends_lives(copy->why.cause) ? ROLE_LOST : 0);
 }
 
 static void promotion_update_roles(const struct resource *p)
@@ -226,39 +227,40 @@ static void promotion_update_roles(const struct resource *p)
     const struct resource *copy = promotion_copy(p);
 
     if (p->state == RESOURCE_ONLINE_PENDING)
-        role_change(p, ROLE_RESCORED, 0);
+        role_change_flags(p, ROLE_RESCORED, 0);
     if (p->state == RESOURCE_ONLINE)
-        role_edit(p)->elections = 0;
+        role_for_writing(p)->elections = 0;
     if (!role_has(copy, ROLE_STARTED))
         return;
     if (p->state == RESOURCE_ONLINE_PENDING && resource_fences_old_primary(copy) &&
         !p->fenced_by_self)
         resource_record(p)->resource.budget_ms = 0;
-    /* The watchdog of a copy resets its node only at the end of the copy's budget. */
+    /* A copy's watchdog resets the node only when the copy's TerminateBudget has passed. */
     if (p->state == RESOURCE_ONLINE_PENDING && copy->fenced_by_self &&
         copy->budget_ms > p->budget_ms)
         resource_record(p)->resource.budget_ms = copy->budget_ms;
-    if (copy->owes_probe) /* The owner holds the report back while the role is in doubt. */
-        role_note_change(copy);
+    if (copy->owes_probe) /* The owner delays its probe report while the role is in doubt. */
+        record_role_change(copy);
     if (p->state == RESOURCE_ONLINE)
-        role_note_primary(copy);
+        record_new_primary(copy);
     if (p->state == RESOURCE_ONLINE)
-        role_change(copy, ROLE_FOUND | ROLE_MANUAL | ROLE_DEMOTING,
-                    ROLE_PROMOTED | ROLE_POST_DUE(STEP_PROMOTE));
+        role_change_flags(copy, ROLE_FOUND | ROLE_MANUAL | ROLE_DEMOTING,
+                          ROLE_PROMOTED | ROLE_POST_DUE(STEP_PROMOTE));
     else if (resource_is_pending(resource_record(p)))
-        role_change(copy, ROLE_DEMOTING, p->state == RESOURCE_OFFLINE_PENDING ? ROLE_DEMOTING : 0);
-    else if (!role_has(copy, ROLE_FOUND)) /* Else the node may never have got an order. */
-        role_note_demoted(copy, p->state == RESOURCE_OFFLINE && p->why.cause == CAUSE_REPORTED);
+        role_change_flags(copy, ROLE_DEMOTING,
+                          p->state == RESOURCE_OFFLINE_PENDING ? ROLE_DEMOTING : 0);
+    else if (!role_has(copy, ROLE_FOUND)) /* With ROLE_FOUND, no demote may have been ordered. */
+        record_copy_demoted(copy, p->state == RESOURCE_OFFLINE && p->why.cause == CAUSE_REPORTED);
 }
 
 void role_on_state_change(const struct resource *r, enum resource_state from)
 {
-    if (step_original_of(r) == NULL)
+    if (clone_definition_of(r) == NULL)
         return;
-    /* A stop that interrupts a start must not wait for the step of that start. */
+    /* A stop that interrupts a start must not wait until that start's notifications finish. */
     bool held = resource_is_pending(resource_record(r)) && from != RESOURCE_ONLINE_PENDING;
 
-    role_change(r, ROLE_HELD | ROLE_ACTS, held ? ROLE_HELD : 0);
+    role_change_flags(r, ROLE_HELD | ROLE_ACTS, held ? ROLE_HELD : 0);
     if (resource_is_promotion(r))
         promotion_update_roles(r);
     else
@@ -274,7 +276,7 @@ static struct roles *roles_get_or_create(struct cluster *c)
     return c->roles;
 }
 
-static void ids_add(struct role_ids *ids, uint64_t id)
+static void append_resource_id(struct role_ids *ids, uint64_t id)
 {
     if (ids->count == ids->size) {
         ids->size = 2 * ids->size + 16;
@@ -283,29 +285,30 @@ static void ids_add(struct role_ids *ids, uint64_t id)
     ids->items[ids->count++] = id;
 }
 
-void role_wake(const struct resource *original)
+void schedule_role_update(const struct resource *original)
 {
     struct role *role = role_get_or_create(original);
 
     for (unsigned kind = ROLE_WORK_ELECTION; kind <= ROLE_WORK_STEPS; kind++) {
         if (!role->woken[kind])
-            ids_add(&roles_get_or_create(cluster_of(original))->woken[kind], original->id);
+            append_resource_id(&roles_get_or_create(cluster_of(original))->woken[kind],
+                               original->id);
         role->woken[kind] = true;
     }
 }
 
-void roles_wake_group(const struct group_record *g)
+void schedule_group_role_updates(const struct group_record *g)
 {
     for (unsigned i = 0; g->cluster->sets != NULL && i < g->group.resource_count; i++) {
-        const struct resource *original = step_original_of(g->group.resources[i]);
+        const struct resource *original = clone_definition_of(g->group.resources[i]);
 
         if (original != NULL)
-            role_wake(original);
+            schedule_role_update(original);
     }
 }
 
-bool roles_run_woken(struct cluster *c, enum role_work kind,
-                     void (*work)(struct cluster *, const struct resource *original))
+bool run_scheduled_role_updates(struct cluster *c, enum role_work kind,
+                                void (*work)(struct cluster *, const struct resource *original))
 {
     if (c->roles == NULL || c->roles->woken[kind].count == 0)
         return false;
@@ -318,14 +321,14 @@ bool roles_run_woken(struct cluster *c, enum role_work kind,
         if (original == NULL)
             continue;
         original->role->woken[kind] = false;
-        if (step_original_of(&original->resource) != NULL)
+        if (clone_definition_of(&original->resource) != NULL)
             work(c, &original->resource);
     }
     free(ids.items);
     return true;
 }
 
-void role_note_change(const struct resource *r)
+void record_role_change(const struct resource *r)
 {
     struct cluster *c = cluster_of(r);
     struct roles *roles = roles_get_or_create(c);
@@ -333,7 +336,7 @@ void role_note_change(const struct resource *r)
     if (roles->changes_index != c->index)
         roles->changes.count = 0;
     roles->changes_index = c->index;
-    ids_add(&roles->changes, r->id);
+    append_resource_id(&roles->changes, r->id);
 }
 
 void roles_free(struct roles *roles)

@@ -1,5 +1,5 @@
-/* What the state keeps about promotions and steps (groupmgr/promotion.h). rules/sets/steps.h and
- * rules/sets/election.h act on it. Private to groupmgr. */
+/* The stored state of promotions and of the actions on copies (groupmgr/promotion.h).
+ * rules/sets/steps.h and rules/sets/election.h act on this state. Private to groupmgr. */
 #ifndef HOLDFAST_GROUPMGR_STATE_ROLE_H
 #define HOLDFAST_GROUPMGR_STATE_ROLE_H
 
@@ -10,8 +10,9 @@
 
 /* Flags of a copy, by enum step_list. */
 #define ROLE_LISTED(list) (0x1u << (list))      /* Up to STEP_SLAVE. */
-#define ROLE_POST_DUE(action) (0x40u << (action)) /* Done, and its `post` has not begun. */
-#define ROLE_DONE(action) (0x400u << (action))  /* Done in this plan: demote and stop only. */
+#define ROLE_POST_DUE(action) (0x40u << (action)) /* Action done, `post` notification not begun. \
+                                                   */
+#define ROLE_DONE(action) (0x400u << (action))    /* Demote or stop was done in this plan. */
 
 enum {
     /* Of a copy. */
@@ -19,22 +20,22 @@ enum {
     ROLE_PROMOTED = 0x2000,
     ROLE_LISTENS = 0x4000,
     ROLE_NOTIFY_DUE = 0x8000,
-    ROLE_LOST = 0x10000,      /* The copy stopped in this plan with its node's incarnation. */
+    ROLE_LOST = 0x10000,      /* The copy stopped in this plan because its node went down. */
     ROLE_MAY_STAY = 0x20000,  /* copy_may_stay_promoted(), during the start. */
-    ROLE_FOUND = 0x40000,     /* Found promoted, and its promotion has not been Online yet. */
-    ROLE_UNSCORED = 0x80000,  /* Found promoted, and without a score since. */
+    ROLE_FOUND = 0x40000,     /* Found promoted; its Promotion has not been Online yet. */
+    ROLE_UNSCORED = 0x80000,  /* Found promoted, and has had no promotion score since. */
     ROLE_DEMOTING = 0x100000, /* The last order for the copy was to demote it. */
-    /* Of a pending copy or promotion. */
+    /* Flags of a pending copy or Promotion resource. */
     ROLE_HELD = 0x200000,
-    ROLE_ACTS = 0x400000, /* The present step is about this start or stop. */
-    /* Of a promotion: a score has changed during its last start. */
+    ROLE_ACTS = 0x400000, /* This start or stop is the action that runs now. */
+    /* Flag of a Promotion resource: a promotion score changed during its last start. */
     ROLE_RESCORED = 0x800000,
-    /* Of a copy: the last check after the cluster's maintenance found it promoted manually. */
+    /* Flag of a copy: the probe after cluster maintenance found the copy promoted manually. */
     ROLE_MANUAL = 0x1000000,
-    /* Of a copy: rules/sets/last_primary.h. At most one copy has each of the first three. */
-    ROLE_LAST = 0x2000000,        /* The last one that has been promoted. */
-    ROLE_NEWEST = 0x4000000,      /* The last one whose promote has begun. */
-    ROLE_HANDED_OVER = 0x8000000, /* With ROLE_LAST: it has been demoted gracefully since. */
+    /* A copy's promotion history (last_primary.h). At most one copy has each of the first 3. */
+    ROLE_LAST = 0x2000000,        /* The copy that was promoted last. */
+    ROLE_NEWEST = 0x4000000,      /* The copy whose promote action began last. */
+    ROLE_HANDED_OVER = 0x8000000, /* The ROLE_LAST copy has since been demoted gracefully. */
     ROLE_CURRENT = 0x10000000,    /* The copy ran for as long as the last primary did. */
     ROLE_FOLLOWED = 0x40000000,   /* The copy has been a standby since its own last promote. */
     ROLE_HISTORY = ROLE_LAST | ROLE_NEWEST | ROLE_HANDED_OVER | ROLE_CURRENT | ROLE_FOLLOWED,
@@ -42,13 +43,13 @@ enum {
     ROLE_FLAGS_ALL = 0x7FFFFFFF,
 };
 
-/* A resource without a role behaves like one whose role is all zero. */
+/* Promotion state of a resource. A NULL pointer to it is equivalent to all zeros. */
 struct role {
     uint32_t flags;
     struct copy_step step; /* Of an original. */
-    uint32_t elections;    /* Of a promotion: since it was last Online. */
+    uint32_t elections;    /* Elections since the Promotion resource was last Online. */
     /* Not in snapshots. */
-    struct resource_record *link; /* Between an original and the definition of its promotion. */
+    struct resource_record *link; /* Links a set's resource and its Promotion, both ways. */
     bool woken[2];                /* By enum role_work. */
 };
 
@@ -59,69 +60,65 @@ struct role_ids {
     unsigned count, size;
 };
 
-/* Part of the cluster, about the present command only. */
+/* Promotion work scheduled during the current command; part of the cluster. */
 struct roles {
     struct role_ids woken[2]; /* Originals, by enum role_work. */
     struct role_ids changes;  /* cluster_step_changes() */
     uint64_t changes_index;
 };
 
-/* Return whether `r`, which may be NULL, has any of `flags`. */
 static inline bool role_has(const struct resource *r, uint32_t flags)
 {
     return r != NULL && resource_record(r)->role != NULL &&
            (resource_record(r)->role->flags & flags) != 0;
 }
 
-/* Get the role of `r` in order to change it. */
-struct role *role_edit(const struct resource *r);
-/* Clear the flags `off`, then set the flags `on`. */
-void role_change(const struct resource *r, uint32_t off, uint32_t on);
+/* Get the promotion state of `r` for writing; this invalidates the resource's digest. */
+struct role *role_for_writing(const struct resource *r);
+/* Clear the ROLE_ flags `off` of resource `r`, then set the flags `on`. */
+void role_change_flags(const struct resource *r, uint32_t off, uint32_t on);
 
-/* Get a copy of `original`; NULL after the last. */
+/* Get the copy of the set's resource `original` in member `i`; NULL after the last. */
 const struct resource *copy_at(const struct resource *original, unsigned i);
-/* Get the original in whose steps `r` takes part; NULL: none. */
-const struct resource *step_original_of(const struct resource *r);
-/* Return whether an OCF agent runs `r`. */
-bool resource_has_agent(const struct resource *r);
+/* Get the promotable or OCF set resource that `r` is, copies or promotes; NULL: none. */
+const struct resource *clone_definition_of(const struct resource *r);
+bool resource_is_ocf_agent(const struct resource *r);
 
-/* Get the value of `Of`; NULL: it is not in the list. */
+/* Get the property `Of`, which names the resource to promote; NULL if not in the list. */
 const char *promotion_original_name(const struct property_list *properties);
 /* Get why `original` cannot be promoted, as the rest of a sentence; NULL: it can. */
-const char *promotion_obstacle(const struct resource *original);
-/* Link `r` to the original that its `Of` names, if `r` is the definition of a promotion. Returns
- * false if that original cannot get this promotion. */
-bool promotion_link(struct cluster *c, struct resource_record *r);
+const char *why_not_promotable(const struct resource *original);
+/* Link the Promotion resource `r` to the set's resource that its `Of` names; ignore other resources
+ * and copies. Returns false if the named resource is not promotable or has another Promotion. */
+bool link_promotion_to_target(struct cluster *c, struct resource_record *r);
 void promotion_unlink(struct resource_record *r);
 
-/* Return whether the state remembers the last primary of `original`. It does if there is one
- * primary at a time, and the type does not know itself which copies may be promoted. */
-bool role_tracks_primary(const struct resource *original);
-/* Get the copy with ROLE_LAST; NULL: none. */
+/* Return whether the cluster records the last primary of `original`. True if there is one primary
+ * at a time, and the resource type does not itself know which copies may be promoted. */
+bool tracks_last_primary(const struct resource *original);
 const struct resource *last_primary(const struct resource *original);
 /* Call this before the stopped resource `r` starts. A copy that has missed over a minute of the
  * primary's writes loses ROLE_FOLLOWED, because some servers boot as primaries. */
-void role_before_restart(const struct resource *r);
-/* Note that the promote of `copy` begins; that `copy` has been promoted. */
-void role_note_promote(const struct resource *copy);
-void role_note_primary(const struct resource *copy);
+void clear_stale_standby_flag(const struct resource *r);
+/* Record that the promote action of `copy` begins, or that it has succeeded. */
+void record_promote_started(const struct resource *copy);
+void record_new_primary(const struct resource *copy);
 
-/* Update the roles after `r` has changed its state. */
 void role_on_state_change(const struct resource *r, enum resource_state from);
-/* Schedule the elections and steps of an original, or of those that `g` takes part in, to run
- * before the command ends. */
-void role_wake(const struct resource *original);
-void roles_wake_group(const struct group_record *g);
-/* Call `work` for each original that has been woken since the last call. False: there was none. */
-bool roles_run_woken(struct cluster *c, enum role_work kind,
-                     void (*work)(struct cluster *, const struct resource *original));
+/* Schedule the election of a primary and the next action on the copies, for one set resource or for
+ * all that `g` takes part in. Both run before the command ends. */
+void schedule_role_update(const struct resource *original);
+void schedule_group_role_updates(const struct group_record *g);
+/* Call `work` for each set resource scheduled since the last call. False if there was none. */
+bool run_scheduled_role_updates(struct cluster *c, enum role_work kind,
+                                void (*work)(struct cluster *, const struct resource *original));
 /* Add `r` to cluster_step_changes(). */
-void role_note_change(const struct resource *r);
+void record_role_change(const struct resource *r);
 void roles_free(struct roles *roles);
 
-/* The fields of a resource in a snapshot. Call promotions_link() once all resources are read. */
+/* Write and read a resource's promotion state. Call link_all_promotions() once all are read. */
 void role_write(const struct resource_record *r, struct field_writer *w);
 void role_read(struct resource_record *r, struct field_reader *reader);
-bool promotions_link(struct cluster *c);
+bool link_all_promotions(struct cluster *c);
 
 #endif

@@ -2,7 +2,7 @@
 
 #include "groupmgr/state/predicates.h"
 
-bool member_is_expected(const struct group *member)
+bool member_is_expected_to_run(const struct group *member)
 {
     enum cause wait = member->operation.wait;
 
@@ -15,7 +15,7 @@ bool member_is_expected(const struct group *member)
 bool member_waits_as_standby(const struct group *g)
 {
     return g->set != NULL && g->set->copies == COPIES_ALL && g->operation.queued &&
-           !member_is_expected(g);
+           !member_is_expected_to_run(g);
 }
 
 struct set_state_summary set_state_summary(const struct group *set)
@@ -26,8 +26,8 @@ struct set_state_summary set_state_summary(const struct group *set)
         const struct group *m = set->members[i];
 
         in[m->state]++;
-        expected +=
-            set->copies == COPIES_ALL ? member_is_expected(m) : group_is_desired(group_record(m));
+        expected += set->copies == COPIES_ALL ? member_is_expected_to_run(m)
+                                              : group_is_desired(group_record(m));
     }
     struct set_state_summary census = {.online = in[GROUP_ONLINE],
                                        .expected = expected < set->copies ? expected : set->copies};

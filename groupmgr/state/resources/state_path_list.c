@@ -15,7 +15,7 @@ uint64_t resource_last_run(const struct resource *r)
     return resource_record(r)->last_run;
 }
 
-static bool keeps_state_paths(const struct cluster *c, const struct resource *r)
+static bool resource_tracks_state_paths(const struct cluster *c, const struct resource *r)
 {
     return c->level >= STATE_PATHS_LEVEL && strcmp(r->type, "Virtual Machine") == 0;
 }
@@ -26,14 +26,14 @@ static void state_path_append(struct resource_record *r, const char *path)
     r->state_paths[r->state_path_count++] = xstrdup(path);
 }
 
-/* A full list drops its newest value, which was superseded before a stop could use it. Half of the
- * space is kept for changes during a stop, so that they do not displace the value of that stop. */
+/* A full list drops its newest StatePath, which was superseded before a stop could use it. Half of
+ * the list is kept for changes during a stop, so that the path of that stop is not dropped. */
 void state_paths_add(const struct cluster *c, struct resource_record *r)
 {
     unsigned max = r->resource.state == RESOURCE_ONLINE ? STATE_PATHS_MAX / 2 : STATE_PATHS_MAX;
     const char *path;
 
-    if (!keeps_state_paths(c, &r->resource))
+    if (!resource_tracks_state_paths(c, &r->resource))
         return;
     path = resource_private_text(&r->resource, "StatePath");
     for (unsigned i = 0; i < r->state_path_count; i++)
@@ -44,17 +44,17 @@ void state_paths_add(const struct cluster *c, struct resource_record *r)
     state_path_append(r, path);
 }
 
-/* A start that fails adds nothing: a mistyped StatePath must not hold up the next start. */
+/* A failed start records no path: a mistyped StatePath must not block the next start. */
 void state_paths_on_state_change(const struct cluster *c, struct resource_record *r,
                                  enum resource_state from)
 {
     const struct resource *res = &r->resource;
 
     if (from == RESOURCE_ONLINE_PENDING && res->state == RESOURCE_ONLINE &&
-        keeps_state_paths(c, res)) {
+        resource_tracks_state_paths(c, res)) {
         r->last_run = res->operation;
-        /* The start has used up all states. But after a change during the start, the guest may run
-         * with a former value. */
+        /* The start has consumed all saved memory images. But if the settings changed during the
+         * start, the VM may run with a former StatePath. */
         if (res->changed_index <= res->operation)
             state_paths_forget(r);
     }

@@ -1,4 +1,4 @@
-/* Keeps the list of groupmgr/state_paths.h. The caller touches the resource's digest. */
+/* Maintains a VM's former StatePath values (state_paths.h). The caller calls digest_touch(). */
 #ifndef HOLDFAST_GROUPMGR_STATE_STATE_PATH_LIST_H
 #define HOLDFAST_GROUPMGR_STATE_STATE_PATH_LIST_H
 
@@ -6,14 +6,14 @@
 #include "groupmgr/state/record.h"
 #include "groupmgr/state_paths.h"
 
-/* Add the present StatePath of `r`, if `r` is a guest. */
+/* Remember the current StatePath of `r`, if `r` is a virtual machine. */
 void state_paths_add(const struct cluster *c, struct resource_record *r);
-/* Update the list after `r` has left the state `from`. */
+/* Update the remembered StatePath values after `r` has left the state `from`. */
 void state_paths_on_state_change(const struct cluster *c, struct resource_record *r,
                                  enum resource_state from);
 void state_paths_forget(struct resource_record *r);
 
-/* Write and read the list among the fields of a resource. */
+/* Write and read the remembered StatePath values in a resource's snapshot. */
 void state_paths_write(const struct resource_record *r, struct field_writer *w);
 void state_paths_read(struct field_reader *reader, struct resource_record *r);
 

@@ -7,13 +7,13 @@
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
 
-/* An attribute with the id of its node, as snapshots have it. */
+/* An attribute together with its node's id, as stored in snapshots. */
 struct entry {
     const struct attribute *attribute;
     uint32_t node;
 };
 
-static void entry_fields(const void *object, struct field_writer *w)
+static void write_attribute_fields(const void *object, struct field_writer *w)
 {
     const struct entry *e = object;
 
@@ -30,7 +30,7 @@ static uint64_t attribute_digest(const struct attribute *a)
     struct digest_sink d;
 
     digest_sink_begin(&d);
-    fields_write(&(struct entry){a, 0}, entry_fields, &d.sink);
+    fields_write(&(struct entry){a, 0}, write_attribute_fields, &d.sink);
     return digest_mix(digest_sink_end(&d));
 }
 
@@ -70,7 +70,7 @@ const struct attribute *attribute_find(const struct cluster *c, const struct nod
     return store_find(n != NULL ? &n->attributes : &c->attributes, name, lifetime);
 }
 
-const char *attribute_configured(const struct node_record *n, const char *name)
+const char *attribute_from_node_property(const struct node_record *n, const char *name)
 {
     const struct strings *list = &n->node.attributes;
     size_t len = strlen(name);
@@ -88,7 +88,7 @@ static const char *node_value_with_lifetime(const struct node_record *n, const c
 
     if (a != NULL)
         return a->value;
-    return lifetime == ATTRIBUTE_FOREVER ? attribute_configured(n, name) : NULL;
+    return lifetime == ATTRIBUTE_FOREVER ? attribute_from_node_property(n, name) : NULL;
 }
 
 static const char *node_effective_value(const struct node_record *n, const char *name)
@@ -193,17 +193,17 @@ void attributes_expire(struct cluster *c, struct node_record *n)
     for (unsigned at = n->attributes.count; at-- > 0;)
         if (n->attributes.items[at].lifetime == ATTRIBUTE_REBOOT)
             store_remove(&n->attributes, at);
-    /* If the node is up again within this command, the queue's inputs show no change. */
+    /* Wake groups with Requires: the queue misses a node that is up again within this command. */
     for (unsigned i = 0; i < c->requiring.count; i++)
-        queue_note_group(c->requiring.groups[i]);
+        queue_on_group_changed(c->requiring.groups[i]);
 }
 
-void attributes_drop_shadowing(struct node_record *n)
+void drop_attributes_hiding_property(struct node_record *n)
 {
     for (unsigned at = n->attributes.count; at-- > 0;) {
         const struct attribute *a = &n->attributes.items[at];
 
-        if (a->lifetime == ATTRIBUTE_FOREVER && attribute_configured(n, a->name) != NULL)
+        if (a->lifetime == ATTRIBUTE_FOREVER && attribute_from_node_property(n, a->name) != NULL)
             store_remove(&n->attributes, at);
     }
 }
@@ -232,7 +232,7 @@ uint64_t attributes_digest(const struct cluster *c)
 static void store_write(const struct attribute_store *store, uint32_t node, struct sink *s)
 {
     for (unsigned i = 0; i < store->count; i++)
-        fields_write(&(struct entry){&store->items[i], node}, entry_fields, s);
+        fields_write(&(struct entry){&store->items[i], node}, write_attribute_fields, s);
 }
 
 void attributes_write(const struct cluster *c, struct field_writer *w)
@@ -280,8 +280,8 @@ bool attributes_read(struct cluster *c, struct field_reader *r)
     return true;
 }
 
-static const char *store_fault(const struct cluster *c, const struct attribute_store *store,
-                               bool has_incarnation)
+static const char *verify_attribute_store(const struct cluster *c,
+                                          const struct attribute_store *store, bool has_incarnation)
 {
     uint64_t sum = 0;
 
@@ -297,11 +297,11 @@ static const char *store_fault(const struct cluster *c, const struct attribute_s
     return NULL;
 }
 
-const char *attributes_fault(const struct cluster *c)
+const char *verify_attributes(const struct cluster *c)
 {
-    const char *fault = store_fault(c, &c->attributes, false);
+    const char *fault = verify_attribute_store(c, &c->attributes, false);
 
     for (unsigned i = 0; fault == NULL && i < c->node_count; i++)
-        fault = store_fault(c, &c->nodes[i]->attributes, node_is_up(c->nodes[i]));
+        fault = verify_attribute_store(c, &c->nodes[i]->attributes, node_is_up(c->nodes[i]));
     return fault;
 }

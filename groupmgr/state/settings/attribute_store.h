@@ -9,20 +9,19 @@
 
 const struct attribute *attribute_find(const struct cluster *c, const struct node_record *n,
                                        const char *name, enum attribute_lifetime lifetime);
-/* Store a copy of `a`. A new attribute must not exceed ATTRIBUTES_MAX. */
+/* Store a copy of the attribute `a`. The caller ensures that ATTRIBUTES_MAX is not exceeded. */
 void attribute_put(struct cluster *c, struct node_record *n, const struct attribute *a);
-/* Remove an attribute, if it exists. */
 void attribute_remove(struct cluster *c, struct node_record *n, const char *name,
                       enum attribute_lifetime lifetime);
-/* Remove the attributes that last only as long as the incarnation of `n`. */
+/* Remove the attributes of node `n` with the lifetime ATTRIBUTE_REBOOT. */
 void attributes_expire(struct cluster *c, struct node_record *n);
 /* Remove the permanent attributes that would hide a value of the property Attributes. */
-void attributes_drop_shadowing(struct node_record *n);
+void drop_attributes_hiding_property(struct node_record *n);
 /* Get the value that the property Attributes has for `name`, or NULL. */
-const char *attribute_configured(const struct node_record *n, const char *name);
+const char *attribute_from_node_property(const struct node_record *n, const char *name);
 void attribute_store_release(struct attribute_store *store);
 
-/* Get the first of `conditions` that `n` does not meet; NULL: it meets all. */
+/* Get the first of `conditions` that the attributes of node `n` do not meet; NULL: none. */
 const char *first_unmet_condition(const struct strings *conditions, const struct node_record *n);
 
 /* Get the digest of all attributes; 0 if no attribute is stored. */
@@ -30,7 +29,7 @@ uint64_t attributes_digest(const struct cluster *c);
 /* Write and read the field "attributes" of a snapshot. Reading needs the nodes. */
 void attributes_write(const struct cluster *c, struct field_writer *w);
 bool attributes_read(struct cluster *c, struct field_reader *r);
-/* Get what is wrong with the attributes; NULL: nothing. */
-const char *attributes_fault(const struct cluster *c);
+/* Check the consistency of the attributes: returns the violated condition, or NULL. */
+const char *verify_attributes(const struct cluster *c);
 
 #endif

@@ -1,4 +1,4 @@
-/* The syntax of attributes and conditions. Like common_table.c, it needs no state. */
+/* Parses node attributes and conditions on them. Needs no cluster state. */
 #include <string.h>
 
 #include "groupmgr/attributes.h"
@@ -27,7 +27,7 @@ bool attribute_value_is_valid(const char *value)
 
 /* Floating point is avoided, since its parsing depends on the locale. */
 struct decimal {
-    int64_t whole, fraction; /* Both have the sign. The fraction is in units of 1e-18. */
+    int64_t whole, fraction; /* Both carry the sign; `fraction` is in units of 1e-18. */
 };
 
 static bool is_digit(char c)
@@ -70,10 +70,10 @@ bool attribute_number(const char *text, int64_t *ret)
 
 /* ------------------------------------------------------------- conditions */
 
-/* The results of a comparison. An operator is the set of those that it accepts. */
+/* Results of a comparison, as bits. An operator is the mask of the results that it accepts. */
 enum { LESS = 1, EQUAL = 2, GREATER = 4, UNORDERED = 8, UNEQUAL = LESS | GREATER | UNORDERED };
 
-/* Get the operator after the name, or 0, and the text that follows it. */
+/* Parse the operator after a condition's attribute name (0: none), and find the operand. */
 static unsigned operator_parse(const char *condition, const char **ret_operand)
 {
     static const struct {
@@ -107,7 +107,7 @@ bool attribute_condition_is_valid(const char *condition)
         return *operand == '\0';
     if (accepts != EQUAL && accepts != UNEQUAL)
         return decimal_parse(operand, &(struct decimal){0});
-    /* A mistyped "a==1" or "a=>1" would never hold, and stop the group. */
+    /* Reject typos such as "a==1" or "a=>1": they would never be true, and so stop the group. */
     return strspn(operand, "=<> ") == 0 && attribute_value_is_valid(operand);
 }
 

@@ -4,7 +4,7 @@
 #include "groupmgr/state/fields.h"
 #include "groupmgr/state/resources/members.h"
 
-/* Set `*index` to the present command, in the object `t`; NULL: in the cluster itself. */
+/* Store the current command's index in `*index`, a member of object `t` (NULL: the cluster). */
 static void set_changed_index(struct cluster *c, uint64_t *index, struct tracked *t)
 {
     if (c->level < CHANGED_LEVEL)
@@ -35,10 +35,10 @@ void resource_settings_changed(struct cluster *c, struct resource_record *r)
     group_settings_changed(c, group_record(r->resource.group));
 }
 
-void all_settings_changed(struct cluster *c)
+void mark_all_settings_changed(struct cluster *c)
 {
     cluster_settings_changed(c);
-    group_name_freed(c);
+    record_group_name_freed(c);
     for (unsigned i = 0; i < c->node_count; i++)
         node_settings_changed(c, c->nodes[i]);
     for (struct group_record *g = NULL; (g = next_set_or_group(c, g)) != NULL;) {
@@ -48,17 +48,17 @@ void all_settings_changed(struct cluster *c)
     }
 }
 
-void group_name_freed(struct cluster *c)
+void record_group_name_freed(struct cluster *c)
 {
     set_changed_index(c, &c->settings.removed_index, NULL);
 }
 
-void desired_state_changed(struct cluster *c, struct group_record *g)
+void record_desired_state_change(struct cluster *c, struct group_record *g)
 {
     set_changed_index(c, &g->group.wanted_index, &g->tracked);
 }
 
-uint64_t changed_index_read(const struct cluster *c, struct field_reader *r, const char *key)
+uint64_t read_changed_index(const struct cluster *c, struct field_reader *r, const char *key)
 {
     return read_uint(r, key, c->level >= CHANGED_LEVEL ? index_in_epoch(c->index, c->epoch) : 0);
 }

@@ -12,22 +12,22 @@
 
 #include "groupmgr/state/record.h"
 
-/* Note that the present command changes the settings. Those of the cluster include fence devices
- * and networks; those of a group include its resources'. */
+/* Record that the current command changes an object's settings. The cluster's settings include
+ * fence devices and networks; a group's settings include those of its resources. */
 void cluster_settings_changed(struct cluster *c);
 void node_settings_changed(struct cluster *c, struct node_record *n);
 void group_settings_changed(struct cluster *c, struct group_record *g);
 void resource_settings_changed(struct cluster *c, struct resource_record *r);
-/* Note a change of all settings: when counting begins, and when a recovery may have undone any. */
-void all_settings_changed(struct cluster *c);
+/* Mark all settings as changed: on reaching CHANGED_LEVEL, and after a cluster recovery. */
+void mark_all_settings_changed(struct cluster *c);
 
-/* Note that the name of a group is free again, since no object is left to record that. */
-void group_name_freed(struct cluster *c);
-/* Note a change of the desired state of `g`, or of a resource of it. */
-void desired_state_changed(struct cluster *c, struct group_record *g);
+/* Record in the cluster that a group's name is free again; no group is left to store the index. */
+void record_group_name_freed(struct cluster *c);
+/* Record that the desired state of `g`, or of one of its resources, has changed. */
+void record_desired_state_change(struct cluster *c, struct group_record *g);
 
-/* Read one of these indices from a snapshot, after the cluster's index, level and epoch. */
+/* Read a `changed_index` from a snapshot, after the cluster's index, level and epoch. */
 struct field_reader;
-uint64_t changed_index_read(const struct cluster *c, struct field_reader *r, const char *key);
+uint64_t read_changed_index(const struct cluster *c, struct field_reader *r, const char *key);
 
 #endif

@@ -143,15 +143,15 @@ static const struct common_meaning fence_meanings[] = {
 };
 /* clang-format on */
 
-static const struct common_meaning *find_meaning_by_name(const struct common_meaning *table,
-                                                         size_t count, const char *name)
+static const struct common_meaning *find_property_description(const struct common_meaning *table,
+                                                              size_t count, const char *name)
 {
     for (size_t i = 0; i < count; i++)
         if (name_equal(table[i].name, name))
             return &table[i];
     return NULL;
 }
-#define FIND(table, name) find_meaning_by_name(table, sizeof(table) / sizeof((table)[0]), name)
+#define FIND(table, name) find_property_description(table, sizeof(table) / sizeof((table)[0]), name)
 
 const struct common_meaning *common_meaning(enum object_kind object, const char *name)
 {

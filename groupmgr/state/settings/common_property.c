@@ -9,7 +9,7 @@
 const struct common *common_find(enum object_kind object, const char *name, uint32_t level)
 {
     size_t count;
-    const struct common *table = common_table(object, &count);
+    const struct common *table = common_property_table(object, &count);
 
     for (size_t i = 0; i < count; i++)
         if (name_equal(table[i].property.name, name))
@@ -249,7 +249,7 @@ bool common_property_value(enum object_kind object, const void *of, const char *
 void commons_preset(enum object_kind object, void *of)
 {
     size_t count;
-    const struct common *table = common_table(object, &count);
+    const struct common *table = common_property_table(object, &count);
 
     for (size_t i = 0; i < count; i++) {
         if (table[i].property.type == PROPERTY_DWORD)
@@ -264,7 +264,7 @@ void commons_preset(enum object_kind object, void *of)
 void commons_release(enum object_kind object, void *of)
 {
     size_t count;
-    const struct common *table = common_table(object, &count);
+    const struct common *table = common_property_table(object, &count);
 
     for (size_t i = 0; i < count; i++) {
         if (table[i].property.type == PROPERTY_SZ)
@@ -282,7 +282,7 @@ static uint32_t omitted_number(const struct common *common)
 void commons_write(enum object_kind object, const void *of, struct field_writer *w)
 {
     size_t count;
-    const struct common *table = common_table(object, &count);
+    const struct common *table = common_property_table(object, &count);
 
     for (size_t i = 0; i < count; i++) {
         const struct common_property *p = &table[i].property;
@@ -325,7 +325,7 @@ static void common_read(const struct common *common, void *of, struct field_read
 void commons_read(enum object_kind object, void *of, struct field_reader *r)
 {
     size_t count;
-    const struct common *table = common_table(object, &count);
+    const struct common *table = common_property_table(object, &count);
 
     for (size_t i = 0; i < count; i++)
         common_read(&table[i], of, r);

@@ -24,7 +24,7 @@ struct common {
 };
 
 /* Get the table of one kind of object (common_table.c). */
-const struct common *common_table(enum object_kind object, size_t *ret_count);
+const struct common *common_property_table(enum object_kind object, size_t *ret_count);
 /* Find a common property by name; NULL if it does not exist at the functional level `level`. */
 const struct common *common_find(enum object_kind object, const char *name, uint32_t level);
 /* Check `p` as a value of the property at that functional level: 0, or an error code with

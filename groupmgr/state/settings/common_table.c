@@ -26,7 +26,7 @@ bool quantity_parse(const char *text, size_t *ret_name_len, uint64_t *ret_amount
     return true;
 }
 
-static bool same_quantity(const char *a, const char *b, size_t name_len)
+static bool quantity_names_equal(const char *a, const char *b, size_t name_len)
 {
     for (size_t i = 0; i <= name_len; i++)
         if (ascii_lower((unsigned char)a[i]) != ascii_lower((unsigned char)b[i]))
@@ -55,13 +55,13 @@ static bool quantities_are_valid(const char *text, size_t len)
         if (!quantity_parse(text + at, &name_len, &amount))
             return false;
         for (size_t before = 0; before < at; before += strlen(text + before) + 1)
-            if (same_quantity(text + before, text + at, name_len))
+            if (quantity_names_equal(text + before, text + at, name_len))
                 return false;
     }
     return true;
 }
 
-static bool classes_are_valid(const char *text, size_t len)
+static bool affinity_classes_are_valid(const char *text, size_t len)
 {
     return list_length(text, len) <= CLASSES_MAX;
 }
@@ -133,7 +133,7 @@ static bool subnets_are_valid(const char *text, size_t len)
     }
 #define MINUS_ONE .property.or_minus_one = true
 #define HANDLER .for_handler = true
-#define CLASSES .is_valid = classes_are_valid, .wants = "at most 32 names"
+#define CLASSES .is_valid = affinity_classes_are_valid, .wants = "at most 32 names"
 #define CONDITIONS                                                                                 \
     .is_valid = conditions_are_valid,                                                              \
     .wants = "at most 32 conditions: NAME, NAME=VALUE, NAME!=VALUE, or NAME with < <= > >= and a " \
@@ -230,7 +230,7 @@ static const struct common cluster_common[] = {
 };
 /* clang-format on */
 
-const struct common *common_table(enum object_kind object, size_t *ret_count)
+const struct common *common_property_table(enum object_kind object, size_t *ret_count)
 {
     switch (object) {
     case OBJECT_NODE:
@@ -252,14 +252,14 @@ const struct common *common_table(enum object_kind object, size_t *ret_count)
         *ret_count = 0;
         return NULL;
     }
-    assert(false); /* Not an object of a known kind. */
+    assert(false); /* The object kind is invalid. */
     return NULL;
 }
 
 const struct common_property *common_property(enum object_kind object, unsigned position)
 {
     size_t count;
-    const struct common *table = common_table(object, &count);
+    const struct common *table = common_property_table(object, &count);
 
     return position < count ? &table[position].property : NULL;
 }

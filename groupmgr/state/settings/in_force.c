@@ -7,7 +7,7 @@
 #include "groupmgr/state/settings/common_property.h"
 #include "groupmgr/state/settings/property.h"
 
-static struct property *find_value_in_force(const struct resource *r, const char *name)
+static struct property *find_running_value(const struct resource *r, const char *name)
 {
     for (unsigned i = 0; i < r->in_force_count; i++)
         if (name_equal(r->in_force[i].name, name))
@@ -15,7 +15,7 @@ static struct property *find_value_in_force(const struct resource *r, const char
     return NULL;
 }
 
-/* Get the value that is set now, borrowed from the resource; an empty text if none is. */
+/* Get a property's configured value, borrowed from the resource; an empty string if unset. */
 static struct property configured_property_value(const struct cluster *c, const struct resource *r,
                                                  const char *name)
 {
@@ -39,7 +39,7 @@ static bool property_values_equal(const struct property *a, const struct propert
            (a->text_len == 0 || memcmp(a->text, b->text, a->text_len) == 0);
 }
 
-void in_force_add(struct resource *r, const struct property *p)
+void running_values_add(struct resource *r, const struct property *p)
 {
     struct property *own;
 
@@ -56,8 +56,8 @@ void in_force_add(struct resource *r, const struct property *p)
         memcpy(own->text, p->text, p->text_len);
 }
 
-void in_force_save(const struct cluster *c, struct resource_record *r,
-                   const struct property_list *list)
+void running_values_save(const struct cluster *c, struct resource_record *r,
+                         const struct property_list *list)
 {
     if (c->level < IN_FORCE_LEVEL || !resource_runs(r))
         return;
@@ -65,14 +65,14 @@ void in_force_save(const struct cluster *c, struct resource_record *r,
         const char *name = list->items[i].name;
 
         if (resource_property_needs_restart(c, &r->resource, name) &&
-            find_value_in_force(&r->resource, name) == NULL) {
+            find_running_value(&r->resource, name) == NULL) {
             struct property now = configured_property_value(c, &r->resource, name);
-            in_force_add(&r->resource, &now);
+            running_values_add(&r->resource, &now);
         }
     }
 }
 
-void in_force_prune(const struct cluster *c, struct resource_record *record)
+void running_values_prune(const struct cluster *c, struct resource_record *record)
 {
     struct resource *r = &record->resource;
     unsigned kept = 0;
@@ -87,10 +87,10 @@ void in_force_prune(const struct cluster *c, struct resource_record *record)
     }
     r->in_force_count = kept;
     if (kept == 0)
-        in_force_forget(r);
+        running_values_clear(r);
 }
 
-void in_force_forget(struct resource *r)
+void running_values_clear(struct resource *r)
 {
     for (unsigned i = 0; i < r->in_force_count; i++)
         property_release(&r->in_force[i]);

@@ -10,14 +10,14 @@
 
 #include "groupmgr/state/record.h"
 
-/* Keep the values that `r` runs with. Call it before `list` is set on `r`. */
-void in_force_save(const struct cluster *c, struct resource_record *r,
-                   const struct property_list *list);
-/* Forget kept values that equal what is set now. Call it after the properties of `r` were set. */
-void in_force_prune(const struct cluster *c, struct resource_record *r);
-/* Forget the values in force, because `r` has stopped. */
-void in_force_forget(struct resource *r);
-/* Add a copy of `p`, read from a snapshot, to the values in force. */
-void in_force_add(struct resource *r, const struct property *p);
+/* Save the property values that `r` is running with, before `list` overwrites them. */
+void running_values_save(const struct cluster *c, struct resource_record *r,
+                         const struct property_list *list);
+/* After setting properties of `r`, drop the saved running values that equal the new settings. */
+void running_values_prune(const struct cluster *c, struct resource_record *r);
+/* Forget the property values that `r` was running with, because `r` has stopped. */
+void running_values_clear(struct resource *r);
+/* Add a copy of property `p`, read from a snapshot, to the values that `r` is running with. */
+void running_values_add(struct resource *r, const struct property *p);
 
 #endif

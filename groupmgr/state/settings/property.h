@@ -6,18 +6,18 @@
 
 #include "groupmgr/state/record.h"
 
-/* Check all of `list`: 0, or an error code with detail. */
+/* Validate all properties in `list`: 0, or an error code with detail. */
 uint32_t commons_check(const struct cluster *c, enum object_kind object,
                        const struct property_list *list, struct reply *reply);
 uint32_t resource_properties_check(const struct cluster *c, const struct resource_record *r,
                                    const struct property_list *list, struct reply *reply);
-/* Set properties that were checked. resource_properties_set() returns true if something changed
- * that the resource's handler learns only with its next online. */
+/* Set validated properties. resource_properties_set() returns true if a change takes effect only at
+ * the resource's next start. */
 void commons_set(const struct cluster *c, enum object_kind object, void *of,
                  const struct property_list *list);
 bool resource_properties_set(const struct cluster *c, struct resource_record *r,
                              const struct property_list *list);
-/* True if a resource's handler learns of a change of property `name` only with the next online. */
+/* True if a change of the property `name` takes effect only at the resource's next start. */
 bool resource_property_needs_restart(const struct cluster *c, const struct resource *r,
                                      const char *name);
 /* Convert each private property that has the name of a common property at `level`. If its value is

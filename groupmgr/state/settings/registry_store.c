@@ -50,7 +50,7 @@ struct key_record *registry_find(const struct cluster *c, const char *path)
     char name[NAME_BYTES_MAX + 1];
 
     while (k != NULL && path[0] != '\0') {
-        path = path_next(path, name);
+        path = split_first_path_component(path, name);
         k = key_find(k, name);
     }
     return k;
@@ -186,7 +186,7 @@ bool registry_allows_subkey(const struct cluster *c, const struct key_record *pa
     return true;
 }
 
-static const struct object_branch *branch_of_object_kind(enum object_kind object)
+static const struct object_branch *parent_key_for_object_kind(enum object_kind object)
 {
     unsigned at = 0;
 
@@ -199,13 +199,13 @@ static const struct object_branch *branch_of_object_kind(enum object_kind object
 static struct key_record *find_object_key(const struct cluster *c, enum object_kind object,
                                           uint64_t id)
 {
-    const struct object_branch *object_branch = branch_of_object_kind(object);
+    const struct object_branch *object_branch = parent_key_for_object_kind(object);
 
     return key_find(key_find(c->registry.root, object_branch->name),
                     object_key_name(object_branch, id).text);
 }
 
-void registry_forget(struct cluster *c, enum object_kind object, uint64_t id)
+void registry_delete_object_key(struct cluster *c, enum object_kind object, uint64_t id)
 {
     struct key_record *k = find_object_key(c, object, id);
 
@@ -225,7 +225,7 @@ void registry_renumber_node(struct cluster *c, uint32_t old, uint32_t next)
         return;
     struct key_record *nodes = k->parent;
     key_detach(k);
-    key_rename(k, object_key_name(branch_of_object_kind(OBJECT_NODE), next).text);
+    key_rename(k, object_key_name(parent_key_for_object_kind(OBJECT_NODE), next).text);
     key_attach(nodes, k);
     key_set_time(nodes, c->now_ms);
     c->registry.renumbered = true;
@@ -240,16 +240,16 @@ uint64_t registry_digest(const struct cluster *c)
     return r->number != 0 ? digest_mix(key_digest(r->root) + digest_mix(r->number)) : 0;
 }
 
-void registry_reread(struct cluster *c, unsigned part, unsigned parts)
+void registry_recompute_digests(struct cluster *c, unsigned part, unsigned parts)
 {
     uint64_t share = c->registry.root->below.entries / parts + 1;
 
-    key_reread(c->registry.root, part * share, share);
+    key_recompute_digests(c->registry.root, part * share, share);
 }
 
-const char *registry_fault(const struct cluster *c)
+const char *verify_registry(const struct cluster *c)
 {
-    /* The id of a replaced node may have more digits than its former one. */
+    /* Allow extra bytes: a replaced node's key is renamed to an id that may have more digits. */
     enum { RENUMBERING_BYTES = 10 * NODES_MAX };
     const struct key_record *root = c->registry.root;
 
@@ -264,5 +264,5 @@ const char *registry_fault(const struct cluster *c)
         for (unsigned j = 0; k != NULL && j < k->key.subkey_count; j++)
             MUST(names_an_object(c, &object_branches[i], k->key.subkeys[j]->name));
     }
-    return key_tree_fault(root);
+    return verify_registry_tree(root);
 }

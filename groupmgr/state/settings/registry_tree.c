@@ -18,7 +18,7 @@ bool value_name_is_valid(const char *name)
     return name[0] == '\0' || name_is_valid(name);
 }
 
-const char *path_next(const char *path, char ret[NAME_BYTES_MAX + 1])
+const char *split_first_path_component(const char *path, char ret[NAME_BYTES_MAX + 1])
 {
     size_t len = strcspn(path, "\\");
 
@@ -42,7 +42,7 @@ const char *registry_path_fault(const char *path)
             return "keys are at most 32 levels deep";
         if (strcspn(path, "\\") > NAME_BYTES_MAX)
             return "the name of a key has at most 255 bytes";
-        path = path_next(path, name);
+        path = split_first_path_component(path, name);
         if (!name_is_valid(name))
             return "the name of a key is UTF-8 without control characters, and not empty";
     }
@@ -106,7 +106,7 @@ static void totals_add(struct registry_totals *sum, struct registry_totals t)
     sum->digest += t.digest;
 }
 
-/* Add `t` to what is below `k`, and carry the difference up to the root. */
+/* Add `t` to the subtree totals of the key `k`, and update all its ancestors. */
 static void totals_propagate(struct key_record *k, struct registry_totals t)
 {
     for (; k != NULL; k = k->parent) {
@@ -117,7 +117,7 @@ static void totals_propagate(struct key_record *k, struct registry_totals t)
     }
 }
 
-/* Notify the parent that the digest of `k` is no longer `before`. */
+/* Update the ancestors' totals if the digest of the key `k` is no longer `before`. */
 static void propagate_digest_change(struct key_record *k, uint64_t before)
 {
     if (key_digest(k) != before)
@@ -132,7 +132,7 @@ void key_set_time(struct key_record *k, uint64_t written_ms)
     propagate_digest_change(k, before);
 }
 
-void key_reread(struct key_record *k, uint64_t first, uint64_t count)
+void key_recompute_digests(struct key_record *k, uint64_t first, uint64_t count)
 {
     uint64_t at = k->key.value_count, end = first + count;
 
@@ -155,7 +155,7 @@ void key_reread(struct key_record *k, uint64_t first, uint64_t count)
         }
         uint64_t from = first > at ? first : at;
         if (from < end && from < at + sub->below.entries)
-            key_reread(sub, from - at, end - from);
+            key_recompute_digests(sub, from - at, end - from);
         at += sub->below.entries;
     }
 }
@@ -190,7 +190,7 @@ static unsigned array_search_name(const void *array, unsigned count, const char 
     return low;
 }
 
-/* Make a gap at `at`. Returns the array, whose capacity is the next power of two. */
+/* Open a slot at index `at`. Returns the array, whose capacity grows in powers of two. */
 static void *array_open_gap(void *array, unsigned count, unsigned at)
 {
     const size_t size = sizeof(void *);
@@ -317,7 +317,7 @@ void value_detach(struct key_record *k, struct value_record *v)
 
 /* ------------------------------------------------------------- invariants */
 
-static const char *subtree_fault(const struct key_record *k, unsigned depth)
+static const char *verify_registry_subtree(const struct key_record *k, unsigned depth)
 {
     struct registry_totals sum = {0};
 
@@ -331,7 +331,7 @@ static const char *subtree_fault(const struct key_record *k, unsigned depth)
     }
     for (unsigned i = 0; i < k->key.subkey_count; i++) {
         const struct key_record *sub = key_record(k->key.subkeys[i]);
-        const char *fault = subtree_fault(sub, depth + 1);
+        const char *fault = verify_registry_subtree(sub, depth + 1);
 
         if (fault != NULL)
             return fault;
@@ -344,8 +344,8 @@ static const char *subtree_fault(const struct key_record *k, unsigned depth)
     return NULL;
 }
 
-const char *key_tree_fault(const struct key_record *root)
+const char *verify_registry_tree(const struct key_record *root)
 {
     MUST(root->parent == NULL && root->key.name[0] == '\0');
-    return subtree_fault(root, 0);
+    return verify_registry_subtree(root, 0);
 }

@@ -31,34 +31,34 @@ static inline struct key_record *key_record(const struct registry_key *key)
     return (struct key_record *)key;
 }
 
-/* Make a key or value that is in no tree yet; all arguments are copied. free() frees a value. */
+/* Create a detached registry key or value; all arguments are copied. Free a value with free(). */
 struct key_record *key_new(const char *name, uint64_t written_ms);
 struct value_record *value_new(const struct registry_value *from);
-/* Free a key that is in no tree, with everything below it. */
+/* Free a detached registry key with all its subkeys and values. */
 void key_free(struct key_record *k);
 
 /* Find a subkey or value by name; NULL if there is none. `k` may be NULL. */
 struct key_record *key_find(const struct key_record *k, const char *name);
 struct value_record *value_find(const struct key_record *k, const char *name);
 
-/* Add a key or value under a name that is free, or remove it from the tree without freeing it. */
+/* Attach a registry key or value under an unused name, or detach it without freeing it. */
 void key_attach(struct key_record *parent, struct key_record *k);
 void key_detach(struct key_record *k);
 void value_attach(struct key_record *k, struct value_record *v);
 void value_detach(struct key_record *k, struct value_record *v);
 void key_set_time(struct key_record *k, uint64_t written_ms);
-/* Give another name to a key that is in no tree. */
+/* Rename a registry key, which must be detached from the tree. */
 void key_rename(struct key_record *k, const char *name);
 
-/* Get the digest of `k` with everything below it. */
+/* Get the digest of the registry key `k`, including its subkeys and values. */
 uint64_t key_digest(const struct key_record *k);
-/* Digest `count` of the entries below `k` again, beginning with the one at position `first`. */
-void key_reread(struct key_record *k, uint64_t first, uint64_t count);
-/* Get the first invariant that does not hold for the tree of `root`; NULL if all do. */
-const char *key_tree_fault(const struct key_record *root);
+/* Recompute the digests of `count` entries below the key `k`, from position `first`. */
+void key_recompute_digests(struct key_record *k, uint64_t first, uint64_t count);
+/* Check the consistency of the registry tree: returns the violated condition, or NULL. */
+const char *verify_registry_tree(const struct key_record *root);
 
 /* Copy the first name of the valid path `path` to `ret`. Returns the rest of the path. */
-const char *path_next(const char *path, char ret[NAME_BYTES_MAX + 1]);
+const char *split_first_path_component(const char *path, char ret[NAME_BYTES_MAX + 1]);
 bool key_name_is_valid(const char *name);
 bool value_name_is_valid(const char *name);
 

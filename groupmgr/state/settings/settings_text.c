@@ -6,7 +6,7 @@
 #include "base/format/reason.h"
 
 /* Append `item` to the list. If it does not fit, end the list with "..." and return false. */
-static bool item_append(struct phrase *list, const char *item)
+static bool append_setting_name(struct phrase *list, const char *item)
 {
     size_t len = strlen(list->text);
     bool fits = len + strlen(item) + sizeof ", , ..." <= sizeof list->text;
@@ -19,7 +19,8 @@ static bool item_append(struct phrase *list, const char *item)
     return fits;
 }
 
-const char *settings_text(const struct cluster *c, const struct command *cmd, struct phrase *ret)
+const char *list_changed_setting_names(const struct cluster *c, const struct command *cmd,
+                                       struct phrase *ret)
 {
     const struct property_list *list = &cmd->settings.properties;
 
@@ -27,13 +28,13 @@ const char *settings_text(const struct cluster *c, const struct command *cmd, st
         return NULL;
     ret->text[0] = '\0';
     if (cmd->settings.has_owners && cmd->kind == COMMAND_GROUP_SET)
-        item_append(ret, SETTING_PREFERRED_OWNERS);
+        append_setting_name(ret, SETTING_PREFERRED_OWNERS);
     if (cmd->settings.has_owners && cmd->kind == COMMAND_RESOURCE_SET)
-        item_append(ret, SETTING_POSSIBLE_OWNERS);
+        append_setting_name(ret, SETTING_POSSIBLE_OWNERS);
     if (cmd->settings.persistent != PERSISTENT_KEEP &&
         (cmd->kind == COMMAND_GROUP_SET || cmd->kind == COMMAND_RESOURCE_SET))
-        item_append(ret, "PersistentState");
-    for (unsigned i = 0; i < list->count && item_append(ret, list->items[i].name); i++)
+        append_setting_name(ret, "PersistentState");
+    for (unsigned i = 0; i < list->count && append_setting_name(ret, list->items[i].name); i++)
         ;
     return ret->text[0] != '\0' ? ret->text : NULL;
 }

@@ -59,7 +59,7 @@ static unsigned count_descriptions(const struct cluster *c)
     return count;
 }
 
-static void description_fields(const void *object, struct field_writer *w)
+static void write_description_fields(const void *object, struct field_writer *w)
 {
     const struct description *d = object;
 
@@ -88,7 +88,7 @@ void description_store(struct cluster *c, const char *type, const uint8_t *data,
     d->len = len;
     c->descriptions_digest -= d->digest;
     digest_sink_begin(&digest);
-    fields_write(d, description_fields, &digest.sink);
+    fields_write(d, write_description_fields, &digest.sink);
     d->digest = digest_sink_end(&digest);
     c->descriptions_digest += d->digest;
 }
@@ -102,7 +102,7 @@ static void description_remove(struct cluster *c, struct description *d)
     free(d);
 }
 
-void description_use(struct cluster *c, const char *type)
+void type_description_ref(struct cluster *c, const char *type)
 {
     struct description *d = find_type_description(c, type);
 
@@ -110,7 +110,7 @@ void description_use(struct cluster *c, const char *type)
         d->users++;
 }
 
-void description_unuse(struct cluster *c, const char *type)
+void type_description_unref(struct cluster *c, const char *type)
 {
     struct description *d = find_type_description(c, type);
 
@@ -128,7 +128,7 @@ void descriptions_write(const struct cluster *c, struct field_writer *w)
 {
     if (field_array(w, "type_descriptions", count_descriptions(c)))
         for (const struct description *d = c->descriptions; d != NULL; d = d->next)
-            fields_write(d, description_fields, w->s);
+            fields_write(d, write_description_fields, w->s);
 }
 
 bool descriptions_read(struct cluster *c, struct field_reader *r)
@@ -152,7 +152,7 @@ bool descriptions_read(struct cluster *c, struct field_reader *r)
     return true;
 }
 
-const char *descriptions_fault(const struct cluster *c)
+const char *verify_type_descriptions(const struct cluster *c)
 {
     for (const struct description *d = c->descriptions; d != NULL; d = d->next)
         MUST(d->users > 0 && d->users == count_resources_of_type(c, d->type));

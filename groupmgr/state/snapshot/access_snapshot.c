@@ -1,4 +1,4 @@
-/* Writes the lists of access into a snapshot, reads them, and says what must hold for them. */
+/* Writes the access lists to a snapshot, reads them back, and checks their consistency. */
 #include <string.h>
 
 #include "base/digest.h"
@@ -7,7 +7,7 @@
 
 /* ---------------------------------------------------------------- writing */
 
-static void entry_fields(const void *object, struct field_writer *w)
+static void write_access_entry_fields(const void *object, struct field_writer *w)
 {
     const struct access_entry *e = object;
 
@@ -18,7 +18,7 @@ static void entry_fields(const void *object, struct field_writer *w)
     field_str(w, "by", e->by);
 }
 
-static void node_keys_fields(const void *object, struct field_writer *w)
+static void write_node_keys_fields(const void *object, struct field_writer *w)
 {
     const struct node_keys *n = object;
 
@@ -27,7 +27,7 @@ static void node_keys_fields(const void *object, struct field_writer *w)
     field_fixed(w, "next_key", &n->keys[1], sizeof n->keys[1]);
 }
 
-static void invitation_fields(const void *object, struct field_writer *w)
+static void write_invitation_fields(const void *object, struct field_writer *w)
 {
     const struct invitation *i = object;
 
@@ -41,7 +41,7 @@ static void invitation_fields(const void *object, struct field_writer *w)
     field_str(w, "by", i->by_name);
 }
 
-static void access_lists_fields(const void *object, struct field_writer *w)
+static void write_access_lists_fields(const void *object, struct field_writer *w)
 {
     const struct access_lists *a = object;
 
@@ -50,13 +50,13 @@ static void access_lists_fields(const void *object, struct field_writer *w)
     field_bool(w, "opened", a->opened);
     if (field_array(w, "entries", a->entry_count))
         for (unsigned i = 0; i < a->entry_count; i++)
-            fields_write(&a->entries[i], entry_fields, w->s);
+            fields_write(&a->entries[i], write_access_entry_fields, w->s);
     if (field_array(w, "nodes", a->node_count))
         for (unsigned i = 0; i < a->node_count; i++)
-            fields_write(&a->nodes[i], node_keys_fields, w->s);
+            fields_write(&a->nodes[i], write_node_keys_fields, w->s);
     if (field_array(w, "invitations", a->invitation_count))
         for (unsigned i = 0; i < a->invitation_count; i++)
-            fields_write(&a->invitations[i], invitation_fields, w->s);
+            fields_write(&a->invitations[i], write_invitation_fields, w->s);
 }
 
 static bool access_lists_are_used(const struct access_lists *a)
@@ -67,7 +67,7 @@ static bool access_lists_are_used(const struct access_lists *a)
 void access_write(const struct cluster *c, struct field_writer *w)
 {
     if (field_object(w, "access", access_lists_are_used(&c->access)))
-        fields_write(&c->access, access_lists_fields, w->s);
+        fields_write(&c->access, write_access_lists_fields, w->s);
 }
 
 uint64_t access_digest(struct cluster *c)
@@ -78,7 +78,7 @@ uint64_t access_digest(struct cluster *c)
         return 0;
     if (!c->access.digested) {
         digest_sink_begin(&d);
-        fields_write(&c->access, access_lists_fields, &d.sink);
+        fields_write(&c->access, write_access_lists_fields, &d.sink);
         c->access.digest = digest_sink_end(&d);
         c->access.digested = true;
     }
@@ -98,7 +98,7 @@ static bool entry_read(struct cluster *c, struct field_reader *r)
     read_fixed(r, "key", &e->key, sizeof e->key);
     e->granted = (enum access)read_uint(r, "granted", ACCESS_FULL);
     e->denied = read_bool(r, "denied");
-    entry_set_by(e, read_str(r, "by"));
+    entry_set_grantor(e, read_str(r, "by"));
     return true;
 }
 
@@ -160,7 +160,7 @@ bool access_read(struct cluster *c, struct field_reader *r)
     if (v == NULL)
         return true;
     fields_begin(&lists, v);
-    c->access.index = read_uint(&lists, "index", access_index_now(c));
+    c->access.index = read_uint(&lists, "index", access_index_of_command(c));
     c->access.secured = read_bool(&lists, "secured");
     c->access.opened = read_bool(&lists, "opened");
     return list_read(c, &lists, "entries", entry_read) &&
@@ -170,37 +170,37 @@ bool access_read(struct cluster *c, struct field_reader *r)
 
 /* --------------------------------------------------------------- checking */
 
-static const char *entry_fault(const struct cluster *c, const struct access_entry *e)
+static const char *verify_access_entry(const struct cluster *c, const struct access_entry *e)
 {
     uint32_t number = 0;
-    enum entry_form form = entry_form_from_name(e->name, &number);
+    enum entry_form form = classify_entry_name(e->name, &number);
 
     MUST(form != ENTRY_INVALID);
     MUST(form != ENTRY_UID || number != 0);
     MUST(number != UNMAPPED_ID || e->granted == ACCESS_NONE);
     MUST(e->denied || e->granted != ACCESS_NONE);
     MUST((form == ENTRY_USER || form == ENTRY_TOKEN) == !key_id_is_none(&e->key));
-    MUST(key_id_is_none(&e->key) || entry_with_key(c, &e->key) == e);
+    MUST(key_id_is_none(&e->key) || entry_find_by_key(c, &e->key) == e);
     MUST(form == ENTRY_TOKEN || e->granted != ACCESS_OPERATE);
-    MUST(node_with_key(c, &e->key) == 0);
+    MUST(node_id_by_key(c, &e->key) == 0);
     return NULL;
 }
 
-static const char *node_keys_fault(const struct cluster *c, const struct node_keys *n)
+static const char *verify_node_keys(const struct cluster *c, const struct node_keys *n)
 {
     MUST(n->node != 0 && !node_is_gone(c, n->node));
-    MUST(node_with_key(c, &n->keys[0]) == n->node);
-    MUST(key_id_is_none(&n->keys[1]) || node_with_key(c, &n->keys[1]) == n->node);
+    MUST(node_id_by_key(c, &n->keys[0]) == n->node);
+    MUST(key_id_is_none(&n->keys[1]) || node_id_by_key(c, &n->keys[1]) == n->node);
     MUST(!key_id_equal(&n->keys[0], &n->keys[1]));
     return NULL;
 }
 
-static const char *invitation_fault(const struct cluster *c, const struct invitation *i)
+static const char *verify_invitation(const struct cluster *c, const struct invitation *i)
 {
     uint32_t number;
 
     MUST(!invitation_id_is_none(&i->id) && i->role != 0 && name_is_valid(i->name));
-    MUST(i->role == INVITE_NODE || entry_form_from_name(i->name, &number) == ENTRY_USER);
+    MUST(i->role == INVITE_NODE || classify_entry_name(i->name, &number) == ENTRY_USER);
     MUST(author_is_valid(&i->by));
     MUST(!key_id_is_none(&i->used_by) || author_may_invite(c, &i->by));
     return NULL;
@@ -215,13 +215,13 @@ const char *access_fault(const struct cluster *c)
     MUST(c->level >= ACCESS_LEVEL || !access_lists_are_used(a));
     MUST(a->index != 0 || (!a->secured && !a->opened && a->entry_count + a->node_count == 0));
     for (unsigned i = 0; fault == NULL && i < a->entry_count; i++)
-        fault = entry_fault(c, &a->entries[i]);
+        fault = verify_access_entry(c, &a->entries[i]);
     for (unsigned i = 0; fault == NULL && i < a->node_count; i++) {
-        fault = node_keys_fault(c, &a->nodes[i]);
+        fault = verify_node_keys(c, &a->nodes[i]);
         unknown += find_node(c, a->nodes[i].node) == NULL;
     }
     for (unsigned i = 0; fault == NULL && i < a->invitation_count; i++)
-        fault = invitation_fault(c, &a->invitations[i]);
+        fault = verify_invitation(c, &a->invitations[i]);
     MUST(unknown <= NODES_MAX);
     return fault;
 }

@@ -1,5 +1,5 @@
-/* Writes, reads, digests and checks networks and interfaces. States and the names of interfaces are
- * not written: they follow from the rest. */
+/* Writes, reads, digests and checks networks and interfaces. Their states, and the names of
+ * interfaces, are derived and so are not written. */
 #include <string.h>
 
 #include "base/digest.h"
@@ -9,7 +9,7 @@
 
 /* ---------------------------------------------------------------- writing */
 
-void interface_facts_fields(const void *object, struct field_writer *w)
+void write_interface_facts(const void *object, struct field_writer *w)
 {
     const struct interface_facts *f = object;
 
@@ -24,17 +24,17 @@ void interface_facts_fields(const void *object, struct field_writer *w)
     field_uint(w, "hearing", f->hearing);
 }
 
-static void interface_fields(const void *object, struct field_writer *w)
+static void write_interface_fields(const void *object, struct field_writer *w)
 {
     const struct net_interface *i = object;
 
     field_uint(w, "id", i->id);
     field_uint(w, "node", i->node);
     field_uint(w, "ordinal", i->ordinal);
-    interface_facts_fields(&i->facts, w);
+    write_interface_facts(&i->facts, w);
 }
 
-static void network_fields(const void *object, struct field_writer *w)
+static void write_network_fields(const void *object, struct field_writer *w)
 {
     const struct network *n = object;
 
@@ -43,7 +43,7 @@ static void network_fields(const void *object, struct field_writer *w)
     commons_write(OBJECT_NETWORK, n, w);
     if (field_array(w, "interfaces", n->interface_count))
         for (unsigned i = 0; i < n->interface_count; i++)
-            fields_write(n->interfaces[i], interface_fields, w->s);
+            fields_write(n->interfaces[i], write_interface_fields, w->s);
 }
 
 void networks_write(const struct cluster *c, struct field_writer *w)
@@ -51,7 +51,7 @@ void networks_write(const struct cluster *c, struct field_writer *w)
     field_uint(w, "network_id_max", c->networks.id_max);
     if (field_array(w, "networks", c->networks.count))
         for (unsigned i = 0; i < c->networks.count; i++)
-            fields_write(c->networks.items[i], network_fields, w->s);
+            fields_write(c->networks.items[i], write_network_fields, w->s);
 }
 
 uint64_t networks_digest(struct cluster *c)
@@ -64,7 +64,7 @@ uint64_t networks_digest(struct cluster *c)
 
         if (!r->digested) {
             digest_sink_begin(&d);
-            fields_write(&r->network, network_fields, &d.sink);
+            fields_write(&r->network, write_network_fields, &d.sink);
             r->digest = digest_mix(digest_sink_end(&d));
             r->digested = true;
         }
@@ -85,8 +85,8 @@ static void text_read(struct field_reader *r, const char *key, char *ret, size_t
         r->bad = true;
 }
 
-/* Check only the form, as for all parts of a command. */
-static void facts_read(struct field_reader *r, struct interface_facts *ret)
+/* Check only the encoding here; the values are validated later, as in every command. */
+static void read_interface_facts(struct field_reader *r, struct interface_facts *ret)
 {
     size_t len;
 
@@ -117,7 +117,7 @@ bool interface_list_read(struct field_reader *r, const char *key, struct arena *
         struct field_reader item;
 
         fields_begin(&item, &items[i]);
-        facts_read(&item, &facts[i]);
+        read_interface_facts(&item, &facts[i]);
         if (!fields_end(&item))
             return false;
     }
@@ -134,7 +134,7 @@ static bool interface_read(struct cluster *c, struct network *in, const struct v
     uint64_t id = read_uint(&r, "id", UINT64_MAX);
     struct node_record *n = find_node(c, read_u32(&r, "node"));
     uint32_t ordinal = read_u32(&r, "ordinal");
-    facts_read(&r, &facts);
+    read_interface_facts(&r, &facts);
     if (!fields_end(&r) || !interface_facts_are_valid(&facts) || n == NULL ||
         n->node.interface_count == NODE_INTERFACES_MAX)
         return false;
@@ -178,7 +178,7 @@ bool networks_read(struct cluster *c, struct field_reader *r)
 
 /* ------------------------------------------------------------- invariants */
 
-static const char *network_fault(const struct cluster *c, const struct network *n)
+static const char *verify_network(const struct cluster *c, const struct network *n)
 {
     MUST(n->id > 0 && n->id <= c->networks.id_max && n->interface_count > 0);
     MUST(network_name_is_allowed(n, n->name) && cluster_network_by_name(c, n->name) == n);
@@ -197,7 +197,7 @@ static const char *network_fault(const struct cluster *c, const struct network *
     return NULL;
 }
 
-static const char *node_fault(const struct node *n)
+static const char *verify_node_interfaces(const struct node *n)
 {
     MUST(n->interface_count <= NODE_INTERFACES_MAX);
     for (unsigned k = 0; k < n->interface_count; k++) {
@@ -216,7 +216,7 @@ static const char *node_fault(const struct node *n)
     return NULL;
 }
 
-const char *networks_fault(const struct cluster *c)
+const char *verify_all_networks(const struct cluster *c)
 {
     const char *fault = NULL;
     unsigned of_networks = 0, of_nodes = 0;
@@ -224,11 +224,11 @@ const char *networks_fault(const struct cluster *c)
     MUST(c->networks.id_max == 0 || c->level >= NETWORKS_LEVEL);
     for (unsigned i = 0; fault == NULL && i < c->networks.count; i++) {
         MUST(i == 0 || c->networks.items[i - 1]->id < c->networks.items[i]->id);
-        fault = network_fault(c, c->networks.items[i]);
+        fault = verify_network(c, c->networks.items[i]);
         of_networks += c->networks.items[i]->interface_count;
     }
     for (unsigned i = 0; fault == NULL && i < c->node_count; i++) {
-        fault = node_fault(&c->nodes[i]->node);
+        fault = verify_node_interfaces(&c->nodes[i]->node);
         of_nodes += c->nodes[i]->node.interface_count;
     }
     if (fault != NULL)

@@ -11,7 +11,7 @@ struct placed_key {
     unsigned depth;
 };
 
-static void value_fields(const void *object, struct field_writer *w)
+static void write_registry_value_fields(const void *object, struct field_writer *w)
 {
     const struct registry_value *v = object;
 
@@ -20,7 +20,7 @@ static void value_fields(const void *object, struct field_writer *w)
     field_bin(w, "data", v->data, v->len);
 }
 
-static void key_fields(const void *object, struct field_writer *w)
+static void write_registry_key_fields(const void *object, struct field_writer *w)
 {
     const struct placed_key *p = object;
 
@@ -29,7 +29,7 @@ static void key_fields(const void *object, struct field_writer *w)
     field_uint(w, "ms", p->key->written_ms);
     if (field_array(w, "values", p->key->value_count))
         for (unsigned i = 0; i < p->key->value_count; i++)
-            fields_write(p->key->values[i], value_fields, w->s);
+            fields_write(p->key->values[i], write_registry_value_fields, w->s);
 }
 
 static uint32_t keys_count(const struct registry_key *key)
@@ -43,7 +43,7 @@ static uint32_t keys_count(const struct registry_key *key)
 
 static void keys_write(const struct registry_key *key, unsigned depth, struct sink *s)
 {
-    fields_write(&(struct placed_key){key, depth}, key_fields, s);
+    fields_write(&(struct placed_key){key, depth}, write_registry_key_fields, s);
     for (unsigned i = 0; i < key->subkey_count; i++)
         keys_write(key->subkeys[i], depth + 1, s);
 }
@@ -58,7 +58,7 @@ void registry_write(const struct cluster *c, struct field_writer *w)
 }
 
 /* ---------------------------------------------------------------- reading
- * Check only what building the tree needs: registry_fault() checks names and limits afterwards. */
+ * Check only what building the tree needs: verify_registry() checks names and limits afterwards. */
 
 static bool values_read(struct key_record *k, struct field_reader *r)
 {
@@ -81,7 +81,7 @@ static bool values_read(struct key_record *k, struct field_reader *r)
     return true;
 }
 
-/* The keys that lead to the one that was read last, the root first. */
+/* The path of registry keys from the root to the key that was read last. */
 struct key_ancestors {
     struct key_record *keys[REGISTRY_DEPTH_MAX + 1];
     unsigned count;
@@ -125,7 +125,7 @@ bool registry_read(struct cluster *c, struct field_reader *r)
 
 /* ------------------------------------------------------------------ steps */
 
-void registry_step_fields(const void *object, struct field_writer *w)
+void write_registry_step_fields(const void *object, struct field_writer *w)
 {
     const struct registry_step *step = object;
 

@@ -129,19 +129,19 @@ bool group_read(struct cluster *c, const struct value *v)
         return false;
     if (group_is_set(group))
         group_convert_to_set(c, g);
-    set_member_read(c, g, &r);
+    read_set_membership(c, g, &r);
     group->token = read_uint(&r, "token", UINT64_MAX);
     group->persistent_online = read_bool(&r, "persistent_online");
     operation_read(c, &r, "operation", &group->operation);
     operation_read(c, &r, "next", &group->next);
     if (group->operation.queued)
-        queue_link(c, g);
+        queue_add_group(c, g);
     g->shown_operation = group->operation.id;
     group->state = (enum group_state)read_uint(&r, "state", GROUP_PENDING);
     group->since_ms = read_uint(&r, "since_ms", UINT64_MAX);
     why_read(&r, "why", &group->why);
-    group->changed_index = changed_index_read(c, &r, "changed");
-    group->wanted_index = changed_index_read(c, &r, "wanted");
+    group->changed_index = read_changed_index(c, &r, "changed");
+    group->wanted_index = read_changed_index(c, &r, "wanted");
     group->asked = authorship_read(c, &r, "asked");
     placement_read(&r, "placement", true, &group->placement);
     placement_read(&r, "nowhere", false, &group->nowhere);
@@ -168,7 +168,7 @@ bool group_read(struct cluster *c, const struct value *v)
     group->ending_since_ms = read_uint(&r, "ending_since_ms", UINT64_MAX);
     group->fencing_resource = read_uint(&r, "fencing_resource", UINT64_MAX);
     group->disk_tag = (uint16_t)read_uint(&r, "disk_tag", UINT16_MAX - 1);
-    group_links_read(g, &r);
+    group_dependencies_read(g, &r);
     g->set_undo = (unsigned)read_uint(&r, "set_undo", FORMER_MAX);
     g->awaits_lost_dependent = read_bool(&r, "awaits_lost_dependent");
     g->drained_online = read_bool(&r, "drained_online");
@@ -244,7 +244,7 @@ static bool in_force_read(struct field_reader *r, struct resource *res)
         sound = property_read(&items[i], &a, &p) && name_is_valid(p.name) &&
                 p.text_len <= PROPERTY_BYTES_MAX;
         if (sound)
-            in_force_add(res, &p);
+            running_values_add(res, &p);
     }
     arena_release(&a);
     return sound;
@@ -273,7 +273,7 @@ static bool resource_read_life(struct field_reader *r, struct resource_record *r
     res->since_ms = read_uint(r, "since_ms", UINT64_MAX);
     why_read(r, "why", &res->why);
     why_read(r, "verdict", &res->verdict);
-    res->changed_index = changed_index_read(group_record(res->group)->cluster, r, "changed");
+    res->changed_index = read_changed_index(group_record(res->group)->cluster, r, "changed");
     res->persistent = (int)read_uint(r, "persistent", 2) - 1;
     res->was_persistent = (unsigned)read_uint(r, "was_persistent", FORMER_MAX);
     record->set_undo = (unsigned)read_uint(r, "set_undo", FORMER_MAX);
@@ -336,7 +336,8 @@ bool resource_read(struct cluster *c, const struct value *v)
     if (g->group.resource_count > 0 && g->group.resources[g->group.resource_count - 1]->id >= id)
         return false;
     record = resource_insert(c, id, name, g);
-    if (!copy_read(record) || !text_take(&record->resource.type, read_str(&r, "type")) ||
+    if (!link_copy_to_original(record) ||
+        !text_take(&record->resource.type, read_str(&r, "type")) ||
         !resource_read_life(&r, record) || !properties_read(c, &r, record) ||
         !in_force_read(&r, &record->resource))
         return false;
@@ -367,5 +368,6 @@ bool providers_read(struct cluster *c, const struct value *v)
                 return false;
         dependency_add(r, p);
     }
-    return resource_expression_fault(r) == NULL; /* The checks of other groups may evaluate it. */
+    return validate_dependency_expression(r) ==
+           NULL; /* The checks of other groups may evaluate it. */
 }

@@ -6,7 +6,7 @@
 
 bool group_read(struct cluster *c, const struct value *v); /* restore_group.c */
 bool resource_read(struct cluster *c, const struct value *v);
-/* Set what a resource depends on. Call this only after all resources have been read. */
+/* Read a resource's dependencies. Call this only after all resources have been read. */
 bool providers_read(struct cluster *c, const struct value *v);
 
 #endif

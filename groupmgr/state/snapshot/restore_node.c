@@ -128,7 +128,7 @@ bool node_read(struct cluster *c, const struct value *v)
     whole &= fencing_read(&r, &n->node.fencing);
     whole &= fence_levels_read(&r, &n->node.fence_levels);
     (void)read_uint(&r, "types", UINT64_MAX); /* type_sets_read() takes it. */
-    n->node.changed_index = changed_index_read(c, &r, "changed");
+    n->node.changed_index = read_changed_index(c, &r, "changed");
     commons_read(OBJECT_NODE, &n->node, &r);
     whole &= lapse_read(&r, &n->node.lapse);
     if (!fields_end(&r) || !whole)

@@ -4,7 +4,7 @@
 
 #include "groupmgr/state/record.h"
 
-/* Each inserts the object that `v` describes; false if that is impossible. */
+/* Insert the fence device or node that the snapshot map `v` describes; false if `v` is invalid. */
 bool fence_device_read(struct cluster *c, const struct value *v); /* restore_node.c */
 bool node_read(struct cluster *c, const struct value *v);
 

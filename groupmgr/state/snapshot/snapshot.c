@@ -217,7 +217,7 @@ static void group_fields(const void *object, struct field_writer *w)
     field_uint(w, "ending_since_ms", g->ending_since_ms);
     field_uint(w, "fencing_resource", g->fencing_resource);
     field_uint(w, "disk_tag", g->disk_tag);
-    group_links_write(record, w);
+    group_dependencies_write(record, w);
     field_uint(w, "set_undo", record->set_undo);
     field_bool(w, "awaits_lost_dependent", record->awaits_lost_dependent);
     field_bool(w, "drained_online", record->drained_online);

@@ -64,7 +64,7 @@ static void check_marks(const struct cluster *c)
 {
     const struct group *g = cluster_group_by_name(c, "web");
     const struct node *owner = cluster_node(c, g->owner);
-    bool is_allowed = group_first_without_alternative(g, owner) == g->resource_count;
+    bool is_allowed = first_resource_lacking_provider(g, owner) == g->resource_count;
     struct cluster *again = NULL;
     struct arena a = {0};
 

@@ -176,7 +176,7 @@ static void check_end(struct world *w, unsigned seed)
             cr_assert(node_meets_requirements(g->owner, g), "seed %u: %s", seed, g->group.name);
         else if (group_is_wanted(g) && (g->group.operation.queued || !node_is_up(g->owner)))
             cr_assert(!placement_exists(w->cluster, g, &anywhere) &&
-                          displacement_node(w->cluster, g, &anywhere) == NULL,
+                          node_to_preempt_on(w->cluster, g, &anywhere) == NULL,
                       "seed %u: %s could run", seed, g->group.name);
     }
 }
