@@ -1,4 +1,4 @@
-/* The list of the handlers that are a part of the monitor. */
+/* The resource handlers that are built into the monitor process. */
 #include "base/array.h"
 #include "resources/handler/handler.h"
 

@@ -18,7 +18,7 @@ static void try_ocf(const char *xml, size_t len, struct arena *a)
 
     if (metadata_parse(xml, len, a, m) != NULL)
         return;
-    t = metadata_describe(m, &agent, a);
+    t = metadata_to_type(m, &agent, a);
     msgpack_sink_init(&sink, &description);
     type_write(&t, &sink.sink);
     read = member_read(t.name, (struct blob){description.data, description.len}, a);

@@ -16,7 +16,7 @@ static void plan(const struct life *life)
 
     type_ending_ms(life->context.type, life->context.properties);
     if (life->ops == &process_handler)
-        process_make_plan(&h);
+        process_build_guardian_config(&h);
     arena_release(&h.arena);
 }
 

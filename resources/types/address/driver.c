@@ -36,7 +36,7 @@ enum { PROBES_AFTER_CONFLICT = 3, SILENCE_MS = 2500, HANDOVER_PROBE_MS = 24 };
 enum { TOPIC_CONFLICT, TOPIC_REMOVED, TOPIC_AMBIGUOUS, TOPIC_CARRIER };
 enum { TOPIC_ROUTES = TOPIC_AMBIGUOUS }; /* Topics are limited to four; these two rarely meet. */
 
-/* A process is the driver of one resource, so these are the state of the process. */
+/* Each driver process serves one resource, so static variables hold that resource's state. */
 static struct hold hold;
 static char address_text[INET6_ADDRSTRLEN], interface_name[IF_NAMESIZE];
 static struct neighbours neighbours = {.fd = -1, .hold = &hold};
@@ -44,9 +44,9 @@ static int changes = -1; /* See interfaces_watch(). */
 static unsigned announced;
 static uint64_t renew_ms, announce_ms; /* When the next renewal and announcement are due. */
 static uint64_t expiry_ms;   /* The kernel keeps the address at least until then; 0: unknown. */
-static unsigned probes_left; /* A conflict is over when this many more probes get no answer. */
+static unsigned probes_left; /* Unanswered probes still needed to clear a conflict. */
 static struct outage outage;
-static uint64_t link_due_ms; /* When the present outage fails the resource; UINT64_MAX: never. */
+static uint64_t link_due_ms; /* When the link outage fails the resource; UINT64_MAX: never. */
 
 static enum driver_outcome fail_with_errno(const char *what, int error)
 {
@@ -62,24 +62,24 @@ static bool has_link(const struct interface *interface)
     return interface->up && interface->carrier;
 }
 
-static enum driver_outcome fail_link_gone(enum driver_outcome outcome)
+static enum driver_outcome fail_interface_gone(enum driver_outcome outcome)
 {
     return driver_set_answer(outcome, ERROR_NETWORK_NOT_AVAILABLE, "interface %s is gone",
                              interface_name);
 }
 
-/* Read the interface's state. If it no longer exists, fail with `outcome`. */
-static enum driver_outcome find_interface(enum driver_outcome outcome, struct interface *ret)
+/* If the interface no longer exists, fail with `outcome`. */
+static enum driver_outcome read_interface(enum driver_outcome outcome, struct interface *ret)
 {
     int error = interface_get(hold.address.interface, ret);
 
     if (error == ENODEV)
-        return fail_link_gone(outcome);
+        return fail_interface_gone(outcome);
     return error == 0 ? DRIVER_DONE : fail_with_errno("check the link for", error);
 }
 
-static enum driver_outcome fail_no_link(enum driver_outcome outcome,
-                                        const struct interface *interface)
+static enum driver_outcome fail_link_down(enum driver_outcome outcome,
+                                          const struct interface *interface)
 {
     return driver_set_answer(outcome, ERROR_NETWORK_NOT_AVAILABLE, "interface %s %s",
                              interface_name,
@@ -91,11 +91,11 @@ static enum driver_outcome fail_no_link(enum driver_outcome outcome,
 static enum driver_outcome check_link_for_start(void)
 {
     struct interface interface;
-    enum driver_outcome outcome = find_interface(DRIVER_NOT_HERE, &interface);
+    enum driver_outcome outcome = read_interface(DRIVER_NOT_HERE, &interface);
 
     if (outcome != DRIVER_DONE || has_link(&interface))
         return outcome;
-    return fail_no_link(DRIVER_NOT_HERE, &interface);
+    return fail_link_down(DRIVER_NOT_HERE, &interface);
 }
 
 static bool has_announcements_left(const struct driver *d)
@@ -110,8 +110,8 @@ static void restart_announcements(void)
     announce_ms = 0;
 }
 
-/* Return whether packets arrive again after a silence. A port that forwards nothing keeps its link,
- * so this is the only sign that the announcements of that time were lost. */
+/* Return whether packets arrive again after a silence. A switch port that forwards nothing keeps
+ * its link up, so this is the only sign that gratuitous ARPs were lost meanwhile. */
 static bool traffic_has_resumed(const struct interface *interface)
 {
     static uint64_t packets, received_ms, resumed_ms;
@@ -125,11 +125,11 @@ static bool traffic_has_resumed(const struct interface *interface)
         received_ms = now_ms;
     is_silent = now_ms - received_ms >= SILENCE_MS;
     packets = interface->packets;
-    /* The first packet may have been a stray one, just before the port has returned. */
+    /* The first packet may be a stray one, from just before the switch port forwards again. */
     return has_received && resumed_ms != 0 && now_ms - resumed_ms < UINT64_C(2) * SILENCE_MS;
 }
 
-static void announce_if_due(const struct driver *d, const struct interface *interface)
+static void announce_address_if_due(const struct driver *d, const struct interface *interface)
 {
     if (memcmp(neighbours.mac, interface->mac, ETH_ALEN) != 0)
         restart_announcements();
@@ -143,8 +143,8 @@ static void announce_if_due(const struct driver *d, const struct interface *inte
     announce_ms = clock_boot_ms() + ((uint64_t)FIRST_PAUSE_MS << announced++);
 }
 
-/* Read the interface, and fail once its link has been down for LinkTimeout. The notices get into
- * the monitor's log; driver_log() could wait for a disk until the address expires. */
+/* Read the interface, and fail once its link has been down for LinkTimeout. Notices are logged by
+ * the monitor process; driver_log() could block on a disk until the address expires. */
 static enum driver_outcome track_link_state(struct driver *d, struct interface *ret)
 {
     uint64_t now_ms = clock_boot_ms(), began_ms = outage.began_ms;
@@ -155,11 +155,12 @@ static enum driver_outcome track_link_state(struct driver *d, struct interface *
     else if (error != 0)
         return fail_with_errno("check the link for", error);
     uint64_t left_ms =
-        outage_note(&outage, !has_link(ret), now_ms, driver_number(d, "LinkTimeout"));
-    /* In maintenance a failure would let the address expire. */
+        outage_update(&outage, !has_link(ret), now_ms, driver_number(d, "LinkTimeout"));
+    /* In maintenance mode, do not fail the resource: its IP address would then expire. */
     link_due_ms = has_link(ret) || driver_in_maintenance() ? UINT64_MAX : now_ms + left_ms;
     if (link_due_ms <= now_ms)
-        return error == ENODEV ? fail_link_gone(DRIVER_FAILED) : fail_no_link(DRIVER_FAILED, ret);
+        return error == ENODEV ? fail_interface_gone(DRIVER_FAILED)
+                               : fail_link_down(DRIVER_FAILED, ret);
     if (!has_link(ret)) {
         driver_report_notice(TOPIC_CARRIER, NOTICE_WARNING, "interface %s %s", interface_name,
                              ret->up ? "has no carrier" : "is down");
@@ -171,9 +172,9 @@ static enum driver_outcome track_link_state(struct driver *d, struct interface *
     return DRIVER_DONE;
 }
 
-/* ifdown deletes a VLAN, bond or bridge, and ifup makes one with the same name and another index.
- * Move the hold there. The address has gone with the old interface, and this does not add it.
- * hold.path keeps the name for later drivers. */
+/* ifdown deletes a VLAN, bond or bridge, and ifup recreates it under another index. Point the
+ * cleanup record at the new interface, without adding the lost IP address again. hold.path keeps
+ * the interface name for later driver processes. */
 static enum driver_outcome follow_recreated_interface(const struct driver *d)
 {
     const struct hold former = hold;
@@ -195,17 +196,17 @@ static enum driver_outcome follow_recreated_interface(const struct driver *d)
     return neighbours_open(&neighbours) ? DRIVER_DONE : fail_with_errno("announce", errno);
 }
 
-static bool detects_conflicts(const struct driver *d)
+static bool conflict_detection_is_on(const struct driver *d)
 {
     return neighbours.fd >= 0 && driver_number(d, "ProbeTime") != 0;
 }
 
-/* A conflict does not fail the resource: no other node could start it. */
-static void report_conflict(struct driver *d)
+/* A duplicate IP address does not fail the resource: no other node could start it either. */
+static void report_duplicate_address(struct driver *d)
 {
     uint8_t mac[ETH_ALEN];
 
-    if (!detects_conflicts(d) || !neighbours_receive_conflict(&neighbours, mac))
+    if (!conflict_detection_is_on(d) || !neighbours_receive_conflict(&neighbours, mac))
         return;
     probes_left = PROBES_AFTER_CONFLICT + 1;
     driver_report_notice(TOPIC_CONFLICT, NOTICE_WARNING,
@@ -229,8 +230,8 @@ static int renew_address(struct driver *d, const struct assigned_list *list)
     bool with_route = place_needs_subnet_route(list, &hold);
 
     schedule_renewal(d);
-    /* The IPv6 addresses of a subnet share one route, which gets the lifetime of each renewal. So
-     * leave that route alone if it was ever the node's: its address may return at any moment. */
+    /* The IPv6 addresses of a subnet share one route, which gets the lifetime of each renewal.
+     * Leave that route alone if the node's own address ever used it: that address may return. */
     shares_route |= hold.address.family == AF_INET6 && !with_route;
     int error = interface_put_address(&hold, lifetime_s, with_route && !shares_route);
     return error == 0 && with_route && shares_route ? interface_put_route(&hold, lifetime_s)
@@ -238,31 +239,31 @@ static int renew_address(struct driver *d, const struct assigned_list *list)
 }
 
 /* Removing the first address of an IPv4 subnet must not take the others along. */
-static int protect_secondaries(void)
+static int enable_promote_secondaries(void)
 {
     return hold.address.family == AF_INET ? interface_promote_secondaries(hold.address.interface)
                                           : 0;
 }
 
-/* Connections survive this: the address is missing only between two system calls. */
+/* TCP connections survive the re-adding: the address is missing only between two system calls. */
 static int readd_address(struct driver *d, const struct assigned_list *list)
 {
-    int error = protect_secondaries();
+    int error = enable_promote_secondaries();
 
     if (error != 0)
         return error;
-    routes_note_added(false);
+    routes_on_address_added(false);
     return hold_address_remove(&hold) ? renew_address(d, list) : errno;
 }
 
-static enum driver_outcome fail_ip_gone(const char *why)
+static enum driver_outcome fail_address_gone(const char *why)
 {
     return driver_fail(ERROR_RESOURCE_FAILED, "%s is gone from %s: %s", address_text,
                        interface_name, why);
 }
 
-/* Count a removal, and return how many there were in the present period. */
-static unsigned count_removal(void)
+/* Returns how often the address has been removed in the current RESTORE_PERIOD_MS. */
+static unsigned count_address_removal(void)
 {
     static uint64_t period_end_ms;
     static unsigned count;
@@ -285,36 +286,37 @@ static enum driver_outcome restore_address(struct driver *d)
     int error = 0;
 
     if (clock_boot_ms() >= expiry_ms)
-        return fail_ip_gone("the IP address was removed, or expired because Holdfast stalled for "
-                            "longer than its Lifetime");
+        return fail_address_gone(
+            "the IP address was removed, or expired because Holdfast stalled for "
+            "longer than its Lifetime");
     if (driver_in_maintenance() || driver_number(d, "RestoreLimit") == 0)
-        return fail_ip_gone("another program has removed the address");
+        return fail_address_gone("another program has removed the address");
     if (outage.began_ms != 0) { /* Without a link, no probe could detect a duplicate. */
         schedule_renewal(d);
         return DRIVER_DONE;
     }
-    if (count_removal() > driver_number(d, "RestoreLimit"))
-        return fail_ip_gone(
+    if (count_address_removal() > driver_number(d, "RestoreLimit"))
+        return fail_address_gone(
             "another program keeps removing the address; check the network manager");
     poll(NULL, 0, CONFLICT_PAUSE_MS); /* `ip address flush` repeats until no address is left. */
-    if (detects_conflicts(d))
+    if (conflict_detection_is_on(d))
         error = neighbours_probe(&neighbours, probe_ms, mac);
     if (error == EADDRINUSE)
-        return fail_ip_gone(arena_printf(&d->call,
-                                         "the host with MAC address %s now uses the IP address",
-                                         neighbours_format_mac(mac, &d->call)));
+        return fail_address_gone(
+            arena_printf(&d->call, "the host with MAC address %s now uses the IP address",
+                         neighbours_format_mac(mac, &d->call)));
     if (track_link_state(d, &interface) != DRIVER_DONE)
         return DRIVER_FAILED;
-    if (!has_link(&interface) || error == ENETDOWN) /* That change of the link wakes the driver. */
+    if (!has_link(&interface) || error == ENETDOWN) /* The link change wakes the driver. */
         return DRIVER_DONE;
     if (holds_lease_expiry_ms(d->holds) != 0)
-        return fail_ip_gone("the lease has expired");
+        return fail_address_gone("the lease has expired");
     if (error == 0)
         error = interfaces_list_addresses(hold.address.family, &d->call, &list);
-    if (error != 0 || (error = protect_secondaries()) != 0 ||
+    if (error != 0 || (error = enable_promote_secondaries()) != 0 ||
         (error = renew_address(d, &list)) != 0)
         return fail_with_errno("restore", error);
-    routes_note_added(false);
+    routes_on_address_added(false);
     restart_announcements();
     driver_report_notice(TOPIC_REMOVED, NOTICE_INFO,
                          "another program removed %s from %s, and Holdfast put it back",
@@ -329,9 +331,9 @@ static enum driver_outcome ensure_address_assigned(struct driver *d)
 
     if (error != 0)
         return fail_with_errno("look for", error);
-    if (place_find(&list, &hold) == NULL)
+    if (place_find_ip(&list, &hold) == NULL)
         return restore_address(d);
-    if (place_needs_readd(&list, &hold))
+    if (place_must_readd_address(&list, &hold))
         error = readd_address(d, &list);
     else if (clock_boot_ms() >= renew_ms)
         error = renew_address(d, &list);
@@ -339,19 +341,19 @@ static enum driver_outcome ensure_address_assigned(struct driver *d)
 }
 
 /* Check interface and address, renew and announce if due, and schedule the next wake-up. */
-static enum driver_outcome maintain_ip(struct driver *d)
+static enum driver_outcome maintain_address(struct driver *d)
 {
     struct interface interface = {0};
     enum driver_outcome outcome;
 
-    interfaces_drain(changes);
+    interfaces_discard_events(changes);
     if ((outcome = follow_recreated_interface(d)) != DRIVER_DONE ||
         (outcome = track_link_state(d, &interface)) != DRIVER_DONE ||
         (outcome = ensure_address_assigned(d)) != DRIVER_DONE)
         return outcome;
     routes_maintain(d, has_link(&interface));
-    report_conflict(d);
-    announce_if_due(d, &interface);
+    report_duplicate_address(d);
+    announce_address_if_due(d, &interface);
     uint64_t next_ms = MIN(has_announcements_left(d) ? announce_ms : link_due_ms, renew_ms);
     uint64_t now_ms = clock_boot_ms();
     driver_wake_in(next_ms > now_ms ? (uint32_t)(next_ms - now_ms) : 0);
@@ -363,24 +365,24 @@ static enum driver_outcome maintain_ip(struct driver *d)
 static enum driver_outcome begin_maintaining_address(struct driver *d)
 {
     mlockall(MCL_CURRENT | MCL_ONFAULT);
-    return maintain_ip(d);
+    return maintain_address(d);
 }
 
 /* ------------------------------------------------------------------ starting */
 
-/* Do what online() and find() both need, once `hold` is known. */
+/* Set up what online() and find() both need. `hold` must already name the IP address. */
 static enum driver_outcome claim_and_watch_address(enum driver_outcome if_unusable, struct arena *a)
 {
     struct interface interface;
     enum driver_outcome outcome;
 
-    /* Neither a renewal nor the probes of a start, during which no client is served, may wait for
-     * the CPU. So take real-time priority, if that is permitted. */
+    /* Use real-time priority if permitted: neither the renewal of the address's lifetime nor the
+     * ARP probes of a start, during which no client is served, may wait for the CPU. */
     sched_setscheduler(0, SCHED_FIFO, &(struct sched_param){.sched_priority = 1});
     inet_ntop(hold.address.family, hold.address.bytes, address_text, sizeof address_text);
     if_indextoname(hold.address.interface, interface_name);
     const char *zone =
-        place_is_link_local(&hold) ? arena_printf(a, "%%%u", hold.address.interface) : "";
+        place_address_is_link_local(&hold) ? arena_printf(a, "%%%u", hold.address.interface) : "";
     if (!claim_take(arena_printf(a, "address %s%s", address_text, zone)))
         return errno != EWOULDBLOCK
                    ? fail_with_errno("claim", errno)
@@ -390,7 +392,7 @@ static enum driver_outcome claim_and_watch_address(enum driver_outcome if_unusab
     if ((changes = interfaces_watch(hold.address.family)) < 0)
         return fail_with_errno("watch", errno);
     driver_watch(changes);
-    if ((outcome = find_interface(if_unusable, &interface)) != DRIVER_DONE)
+    if ((outcome = read_interface(if_unusable, &interface)) != DRIVER_DONE)
         return outcome;
     memcpy(neighbours.mac, interface.mac, ETH_ALEN);
     if (interface.has_neighbours && !neighbours_open(&neighbours))
@@ -407,7 +409,7 @@ static enum driver_outcome wait_until_address_unused(struct driver *d)
     uint8_t mac[ETH_ALEN];
     int error;
 
-    if (!detects_conflicts(d))
+    if (!conflict_detection_is_on(d))
         return DRIVER_DONE;
     driver_progress(probe_ms, "the duplicate address check of %s", address_text);
     while ((error = neighbours_probe(&neighbours, probe_ms, mac)) == EADDRINUSE) {
@@ -429,50 +431,49 @@ static enum driver_outcome wait_until_address_unused(struct driver *d)
     return error == 0 ? DRIVER_DONE : fail_with_errno("check for duplicates of", error);
 }
 
-/* Take the hold, and add the address or take it over. */
-static enum driver_outcome add_ip(struct driver *d, bool *ret_found)
+static enum driver_outcome hold_and_add_address(struct driver *d, bool *ret_found)
 {
     struct assigned_list list;
     int error = interfaces_list_addresses(hold.address.family, &d->call, &list);
 
     if (error != 0)
         return fail_with_errno("look for", error);
-    if ((error = protect_secondaries()) != 0)
+    if ((error = enable_promote_secondaries()) != 0)
         return fail_with_errno("set promote_secondaries for", error);
     if (!holds_take(d->holds, &hold))
         return fail_with_errno("write the cleanup record for", errno);
-    const struct assigned *found = place_find(&list, &hold);
-    if (found != NULL && found->tentative) /* A renewal would not make it usable. */
+    const struct assigned *found = place_find_ip(&list, &hold);
+    if (found != NULL && found->tentative) /* A renewal leaves the address tentative. */
         hold_address_remove(&hold);
     if ((error = renew_address(d, &list)) != 0) {
         if (error == EPERM) /* The guardian would try forever to remove the address. */
             holds_drop(d->holds, HOLD_ADDRESS);
         return fail_with_errno("add", error);
     }
-    if (driver_text(d, "Interface")[0] == '\0' && place_is_ambiguous(&list, &hold))
+    if (driver_text(d, "Interface")[0] == '\0' && place_interface_is_ambiguous(&list, &hold))
         driver_report_notice(TOPIC_AMBIGUOUS, NOTICE_WARNING,
                              "the link-local address %s matches several interfaces, and was put on "
                              "%s: set Interface",
                              address_text, interface_name);
-    routes_note_added(found != NULL);
+    routes_on_address_added(found != NULL);
     *ret_found = found != NULL;
     return DRIVER_DONE;
 }
 
-/* In a move or failover no client is served during the probe, and the cluster has had the address
- * until a moment ago. So it is added after a first, short series of probes, which a former owner's
- * kernel answers in time on any LAN. The start still lasts for all of ProbeTime, and a slower
- * answer takes the address off again. Any other start must not announce a slow host's address. */
+/* In a move or failover, clients wait during the duplicate check, and the cluster had the address
+ * until just now. So add the address after a first, short series of probes, which a former owner's
+ * kernel answers in time on any LAN. The start still lasts all of ProbeTime, and a slower answer
+ * removes the address again. Any other start must not announce a slow host's address. */
 static enum driver_outcome add_address_when_unused(struct driver *d, bool *ret_found)
 {
     enum driver_outcome outcome;
     uint8_t mac[ETH_ALEN];
 
-    if (d->last_run != 0 && detects_conflicts(d) &&
+    if (d->last_run != 0 && conflict_detection_is_on(d) &&
         !type_has(d->type, d->properties, "ProbeTime") &&
         neighbours_probe(&neighbours, HANDOVER_PROBE_MS, mac) == 0) {
-        if ((outcome = add_ip(d, ret_found)) != DRIVER_DONE ||
-            (outcome = maintain_ip(d)) != DRIVER_DONE)
+        if ((outcome = hold_and_add_address(d, ret_found)) != DRIVER_DONE ||
+            (outcome = maintain_address(d)) != DRIVER_DONE)
             return outcome;
         if (neighbours_probe(&neighbours, driver_number(d, "ProbeTime") - HANDOVER_PROBE_MS, mac) ==
             0)
@@ -482,7 +483,7 @@ static enum driver_outcome add_address_when_unused(struct driver *d, bool *ret_f
         restart_announcements();
     }
     outcome = wait_until_address_unused(d);
-    return outcome == DRIVER_DONE ? add_ip(d, ret_found) : outcome;
+    return outcome == DRIVER_DONE ? hold_and_add_address(d, ret_found) : outcome;
 }
 
 static enum driver_outcome address_online(struct driver *d)
@@ -491,8 +492,8 @@ static enum driver_outcome address_online(struct driver *d)
     bool found = false;
 
     if (!holds_find(d->holds, HOLD_ADDRESS, &hold)) {
-        outcome = place_choose(d, &hold);
-        if (!place_is_link_local(&hold)) /* A link-local one is tied to the index. */
+        outcome = place_choose_interface(d, &hold);
+        if (!place_address_is_link_local(&hold)) /* Link-local: tied to the interface index. */
             if_indextoname(hold.address.interface, hold.path);
     }
     if (outcome == DRIVER_DONE)
@@ -501,7 +502,7 @@ static enum driver_outcome address_online(struct driver *d)
         outcome = check_link_for_start();
     if (outcome == DRIVER_DONE)
         outcome = routes_check_gateways(d, &hold);
-    if (outcome == DRIVER_DONE && !routes_begin(d, &hold, TOPIC_ROUTES))
+    if (outcome == DRIVER_DONE && !routes_start_watching(d, &hold, TOPIC_ROUTES))
         outcome = fail_with_errno("watch the routes of", errno);
     if (outcome == DRIVER_DONE)
         outcome = add_address_when_unused(d, &found);
@@ -514,7 +515,7 @@ static enum driver_outcome address_online(struct driver *d)
                              address_text, hold.address.prefix_len, interface_name);
 }
 
-/* Take over from a former driver. The announcements restart: it may not have sent them all. */
+/* Take over from a former driver process, which may not have sent all gratuitous ARPs. */
 static enum driver_outcome continue_existing_run(struct driver *d, bool was_suspended)
 {
     bool found;
@@ -527,10 +528,10 @@ static enum driver_outcome continue_existing_run(struct driver *d, bool was_susp
     enum driver_outcome outcome = follow_recreated_interface(d);
     if (outcome == DRIVER_DONE)
         outcome = claim_and_watch_address(DRIVER_FAILED, &d->call);
-    if (outcome == DRIVER_DONE && !routes_begin(d, &hold, TOPIC_ROUTES))
+    if (outcome == DRIVER_DONE && !routes_start_watching(d, &hold, TOPIC_ROUTES))
         outcome = fail_with_errno("watch the routes of", errno);
     if (outcome == DRIVER_DONE && was_suspended)
-        outcome = add_ip(d, &found);
+        outcome = hold_and_add_address(d, &found);
     return outcome == DRIVER_DONE ? begin_maintaining_address(d) : outcome;
 }
 
@@ -546,10 +547,10 @@ static enum driver_outcome address_resume(struct driver *d)
 
 static enum driver_outcome address_check(struct driver *d, bool thorough)
 {
-    routes_refresh(d, thorough);
-    enum driver_outcome outcome = maintain_ip(d);
+    routes_refresh_peers(d, thorough);
+    enum driver_outcome outcome = maintain_address(d);
 
-    if (outcome != DRIVER_DONE || !detects_conflicts(d))
+    if (outcome != DRIVER_DONE || !conflict_detection_is_on(d))
         return outcome;
     if (probes_left > 0 && --probes_left == 0) {
         driver_drop_notice(TOPIC_CONFLICT);
@@ -567,7 +568,7 @@ static enum driver_outcome address_could_start(struct driver *d)
 
     if (driver_may_be_provided(d, NULL))
         return DRIVER_DONE;
-    if ((outcome = place_choose(d, &hold)) != DRIVER_DONE)
+    if ((outcome = place_choose_interface(d, &hold)) != DRIVER_DONE)
         return outcome;
     if_indextoname(hold.address.interface, interface_name);
     outcome = check_link_for_start();
@@ -588,7 +589,7 @@ static enum driver_outcome address_offline(struct driver *d)
 
 static enum driver_outcome address_probe(struct driver *d, enum presence *ret)
 {
-    enum driver_outcome outcome = place_choose(d, &hold);
+    enum driver_outcome outcome = place_choose_interface(d, &hold);
     struct assigned_list list;
     int error = interfaces_list_addresses(hold.address.family, &d->call, &list);
 
@@ -596,7 +597,7 @@ static enum driver_outcome address_probe(struct driver *d, enum presence *ret)
         return fail_with_errno("look for", error);
     *ret = place_is_on_any_interface(&list, &hold) ? PRESENCE_RUNNING : PRESENCE_STOPPED;
     if (*ret == PRESENCE_STOPPED && value_is_true(d->question, "released"))
-        place_mark_released(d, &hold); /* The other cluster manager may move it here. */
+        place_write_released_marker(d, &hold); /* The other cluster manager may move it here. */
     return outcome == DRIVER_DONE ? address_could_start(d) : outcome;
 }
 
@@ -609,8 +610,8 @@ static enum driver_outcome address_release(struct driver *d)
         return DRIVER_DONE;
     int error = interfaces_list_addresses(hold.address.family, &d->call, &list);
     if (error == 0)
-        error = place_mark_released(d, &hold);
-    if (error == 0 && place_find(&list, &hold) != NULL)
+        error = place_write_released_marker(d, &hold);
+    if (error == 0 && place_find_ip(&list, &hold) != NULL)
         error = interface_put_address(&hold, UINT32_MAX, place_needs_subnet_route(&list, &hold));
     return error == 0 ? DRIVER_DONE
                       : driver_fail(error_from_errno(error), "cannot make %s permanent: %s",
@@ -625,7 +626,7 @@ int main(int argc, char **argv)
         .resume = address_resume,
         .offline = address_offline,
         .check = address_check,
-        .wake = maintain_ip,
+        .wake = maintain_address,
         .could_start = address_could_start,
         .probe = address_probe,
         .release = address_release,

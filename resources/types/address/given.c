@@ -8,7 +8,7 @@
 #include "resources/types/address/given_routes.h"
 
 /* Read "24" or "255.255.255.0". Returns 0 if the text is no prefix length for the address. */
-static uint8_t read_prefix_len(const char *text, const struct given_address *address)
+static uint8_t parse_prefix_len(const char *text, const struct given_address *address)
 {
     size_t digits = strspn(text, "0123456789");
     uint32_t mask;
@@ -51,12 +51,12 @@ const char *given_address_read(const struct type *t, const struct value *propert
             "Address %s has an IPv6 zone suffix: name the network interface in Interface instead",
             text);
     if (inet_pton(given.family, alone, given.bytes) != 1 || !given_address_is_unicast(&given) ||
-        (*slash != '\0' && (given.prefix_len = read_prefix_len(slash + 1, &given)) == 0))
+        (*slash != '\0' && (given.prefix_len = parse_prefix_len(slash + 1, &given)) == 0))
         return arena_printf(a,
                             "Address %s is not a valid host address: give one such as 10.0.0.80/24 "
                             "or 2001:db8::80/64",
                             text);
-    uint8_t len = mask[0] != '\0' ? read_prefix_len(mask, &given) : given.prefix_len;
+    uint8_t len = mask[0] != '\0' ? parse_prefix_len(mask, &given) : given.prefix_len;
     if (mask[0] != '\0' && (len == 0 || (*slash != '\0' && len != given.prefix_len)))
         return arena_printf(a,
                             "SubnetMask %s does not match Address %s: give one such as "
@@ -67,8 +67,8 @@ const char *given_address_read(const struct type *t, const struct value *propert
     return NULL;
 }
 
-const char *given_address_reserved_fault(const char *text, const uint8_t bytes[4],
-                                         uint8_t prefix_len, struct arena *a)
+const char *given_check_host_bits(const char *text, const uint8_t bytes[4], uint8_t prefix_len,
+                                  struct arena *a)
 {
     uint32_t address;
 
@@ -84,7 +84,7 @@ const char *given_address_reserved_fault(const char *text, const uint8_t bytes[4
                         text);
 }
 
-const char *given_interface_fault(const char *text, struct arena *a)
+const char *given_check_interface(const char *text, struct arena *a)
 {
     (void)a;
     if (strlen(text) < IF_NAMESIZE && strpbrk(text, "/ \t\r\n") == NULL)
@@ -92,16 +92,16 @@ const char *given_interface_fault(const char *text, struct arena *a)
     return "give the name of one interface, with at most 15 characters, such as eth0";
 }
 
-const char *given_address_fault(const struct type *t, const struct value *properties,
+const char *given_check_address(const struct type *t, const struct value *properties,
                                 struct arena *a)
 {
     struct given_address given = {0};
     const char *fault = given_address_read(t, properties, a, &given);
 
     if (fault == NULL)
-        fault = given_routes_fault(t, properties, &given, a);
+        fault = given_check_routes(t, properties, &given, a);
     if (fault != NULL || given.family != AF_INET)
         return fault;
-    return given_address_reserved_fault(type_get_text(t, properties, "Address", a), given.bytes,
-                                        given.prefix_len, a);
+    return given_check_host_bits(type_get_text(t, properties, "Address", a), given.bytes,
+                                 given.prefix_len, a);
 }

@@ -50,7 +50,7 @@ static void on_address_message(const struct nlmsghdr *m, void *data)
     const struct ifa_cacheinfo *times =
         netlink_find(m, sizeof *fixed, IFA_CACHEINFO, sizeof *times);
     const uint32_t *flags = netlink_find(m, sizeof *fixed, IFA_FLAGS, sizeof *flags);
-    /* Where both are there, IFA_ADDRESS is the peer of a point-to-point link. */
+    /* If a message has both IFA_LOCAL and IFA_ADDRESS, the latter is a point-to-point peer. */
     const uint8_t *bytes = netlink_find(m, sizeof *fixed, IFA_LOCAL, len);
 
     if (bytes == NULL)
@@ -89,7 +89,7 @@ int interfaces_list_addresses(uint8_t family, struct arena *a, struct assigned_l
     return error;
 }
 
-bool assigned_contains(const struct assigned *own, const uint8_t *bytes)
+bool assigned_subnet_contains(const struct assigned *own, const uint8_t *bytes)
 {
     unsigned whole = own->prefix_len / 8, rest = own->prefix_len % 8;
 
@@ -102,7 +102,7 @@ bool assigned_contains(const struct assigned *own, const uint8_t *bytes)
 int interface_put_address(const struct hold *hold, uint32_t lifetime_s, bool with_route)
 {
     bool is_v4 = hold->address.family == AF_INET;
-    /* IPv6 takes a deprecated address as the source of a connection only if it has no other. */
+    /* Mark an IPv6 address as deprecated, so outgoing connections prefer any other source. */
     const struct ifa_cacheinfo times = {.ifa_prefered = is_v4 ? lifetime_s : 0,
                                         .ifa_valid = lifetime_s};
     uint32_t flags = (is_v4 ? 0 : IFA_F_NODAD) | (with_route ? 0 : IFA_F_NOPREFIXROUTE);
@@ -188,7 +188,7 @@ int interfaces_watch(uint8_t family)
     return fd;
 }
 
-void interfaces_drain(int fd)
+void interfaces_discard_events(int fd)
 {
     char unread;
 

@@ -10,21 +10,21 @@
 
 struct interface {
     bool up, carrier;
-    bool has_neighbours; /* An Ethernet on which addresses are resolved. */
+    bool has_neighbours; /* The interface is an Ethernet that uses ARP. */
     uint8_t mac[ETH_ALEN];
     uint64_t packets; /* netlink_packets_received(). */
 };
 
-/* An address that an interface has. */
+/* An IP address that is assigned to a network interface. */
 struct assigned {
     uint32_t interface;
     uint8_t prefix_len;
     uint8_t bytes[16];
-    bool lasting;     /* Its lifetime exceeds LIFETIME_S_MAX, so no resource manages it. */
+    bool lasting;     /* The lifetime exceeds LIFETIME_S_MAX, so no resource manages the address. */
     bool secondary;   /* IPv4: the interface has an older address with the same subnet. */
-    bool tentative;   /* IPv6: it cannot be used yet, or never. */
+    bool tentative;   /* IPv6: the address is not usable yet, or never will be. */
     bool with_route;  /* The address adds a route to its subnet, unless it is secondary. */
-    uint32_t made_cs; /* When it was added, in hundredths of a second since the boot. */
+    uint32_t made_cs; /* When the address was added, in hundredths of a second since boot. */
 };
 
 struct assigned_list {
@@ -33,15 +33,14 @@ struct assigned_list {
 };
 
 int interface_get(uint32_t index, struct interface *ret);
-/* List the addresses of one family on all interfaces. The list lives in `a`. */
+/* List the addresses of one family on all interfaces. The list is allocated in the arena. */
 int interfaces_list_addresses(uint8_t family, struct arena *a, struct assigned_list *ret);
-/* Return whether the subnet of `own` contains the address `bytes`. */
-bool assigned_contains(const struct assigned *own, const uint8_t *bytes);
+bool assigned_subnet_contains(const struct assigned *own, const uint8_t *bytes);
 
-/* Add the address of `hold`, or renew it. It is usable at once. Without `with_route` the kernel
- * adds no route to its subnet. A renewal does not change that for IPv4. */
+/* Add the IP address of `hold`, usable at once, or renew its lifetime. Without `with_route` the
+ * kernel adds no subnet route. For IPv4, a renewal neither adds nor removes that route. */
 int interface_put_address(const struct hold *hold, uint32_t lifetime_s, bool with_route);
-/* Add or renew a route to the subnet of the IPv6 address of `hold`, apart from the node's own. */
+/* Add or renew a subnet route for the IPv6 address of `hold`, separate from the node's route. */
 int interface_put_route(const struct hold *hold, uint32_t lifetime_s);
 /* Have the kernel keep the other IPv4 addresses of a subnet when the first one is removed. */
 int interface_promote_secondaries(uint32_t index);
@@ -49,8 +48,8 @@ int interface_promote_secondaries(uint32_t index);
 /* Get a descriptor for the messages of netlink's `groups`; -1 with errno. */
 int interfaces_subscribe(uint32_t groups);
 /* Get a descriptor that is readable when an interface has changed, an address of `family` was
- * removed, or a permanent one was added; -1 with errno. interfaces_drain() reads the events. */
+ * removed, or a permanent one was added; -1 with errno. See interfaces_discard_events(). */
 int interfaces_watch(uint8_t family);
-void interfaces_drain(int fd);
+void interfaces_discard_events(int fd);
 
 #endif

@@ -29,28 +29,28 @@ union packet {
     struct discovery discovery;
 };
 
-static bool is_v4(const struct neighbours *n)
+static bool address_is_ipv4(const struct neighbours *n)
 {
     return n->hold->address.family == AF_INET;
 }
 
-static struct sockaddr_ll link_address(const struct neighbours *n)
+static struct sockaddr_ll make_link_sockaddr(const struct neighbours *n)
 {
     return (struct sockaddr_ll){.sll_family = AF_PACKET,
-                                .sll_protocol = htons(is_v4(n) ? ETH_P_ARP : ETH_P_IPV6),
+                                .sll_protocol = htons(address_is_ipv4(n) ? ETH_P_ARP : ETH_P_IPV6),
                                 .sll_ifindex = (int)n->hold->address.interface,
                                 .sll_halen = ETH_ALEN};
 }
 
-/* Let only packets through that name the last four bytes of the address where an answer has them.
- * On a busy network the others would fill the socket, and the answer would be lost. */
-static bool attach_filter(const struct neighbours *n)
+/* Accept only packets that have the IP address's last four bytes where a probe's answer has them.
+ * On a busy network other packets would fill the socket, and the answer would be lost. */
+static bool attach_packet_filter(const struct neighbours *n)
 {
-    size_t at = is_v4(n) ? offsetof(struct ether_arp, arp_spa)
-                         : offsetof(struct discovery, message.nd_na_target) + 12;
+    size_t at = address_is_ipv4(n) ? offsetof(struct ether_arp, arp_spa)
+                                   : offsetof(struct discovery, message.nd_na_target) + 12;
     uint32_t last;
 
-    memcpy(&last, n->hold->address.bytes + (is_v4(n) ? 0 : 12), sizeof last);
+    memcpy(&last, n->hold->address.bytes + (address_is_ipv4(n) ? 0 : 12), sizeof last);
     struct sock_filter steps[] = {
         BPF_STMT(BPF_LD | BPF_W | BPF_ABS, (uint32_t)at),
         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ntohl(last), 0, 1),
@@ -64,12 +64,12 @@ static bool attach_filter(const struct neighbours *n)
 
 bool neighbours_open(struct neighbours *n)
 {
-    const struct sockaddr_ll own = link_address(n);
+    const struct sockaddr_ll own = make_link_sockaddr(n);
 
     n->fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (n->fd < 0)
         return false;
-    if (attach_filter(n) && bind(n->fd, (const struct sockaddr *)&own, sizeof own) == 0)
+    if (attach_packet_filter(n) && bind(n->fd, (const struct sockaddr *)&own, sizeof own) == 0)
         return true;
     int error = errno;
     close(n->fd);
@@ -80,12 +80,12 @@ bool neighbours_open(struct neighbours *n)
 
 /* ------------------------------------------------------------------- sending */
 
-/* A probe has no sender address, so that no neighbour learns anything from it. */
+/* An ARP probe has no sender address, so that it changes no neighbour's ARP cache. */
 static bool send_arp(const struct neighbours *n, uint16_t operation, bool is_probe)
 {
     struct ether_arp arp = {
         .ea_hdr = {htons(ARPHRD_ETHER), htons(ETH_P_IP), ETH_ALEN, 4, htons(operation)}};
-    struct sockaddr_ll to = link_address(n);
+    struct sockaddr_ll to = make_link_sockaddr(n);
 
     memset(to.sll_addr, 0xff, ETH_ALEN);
     memcpy(arp.arp_sha, n->mac, ETH_ALEN);
@@ -97,8 +97,8 @@ static bool send_arp(const struct neighbours *n, uint16_t operation, bool is_pro
     return sendto(n->fd, &arp, sizeof arp, 0, (const struct sockaddr *)&to, sizeof to) > 0;
 }
 
-/* The sum covers both addresses, length and protocol, and the message (RFC 8200, 8.1). */
-static uint16_t checksum(const struct discovery *p, size_t len)
+/* The checksum covers both addresses, length and protocol, and the message (RFC 8200, 8.1). */
+static uint16_t compute_icmpv6_checksum(const struct discovery *p, size_t len)
 {
     const uint8_t *bytes = (const uint8_t *)p;
     size_t sum = len - sizeof p->ip + IPPROTO_ICMPV6;
@@ -110,16 +110,16 @@ static uint16_t checksum(const struct discovery *p, size_t len)
     return htons((uint16_t)~sum);
 }
 
-/* A solicitation goes from no address to the group of those that may have the address. An
- * advertisement goes from the address to all nodes. */
-static bool send_discovery(const struct neighbours *n, uint8_t type)
+/* A neighbour solicitation goes from the unspecified address to the solicited-node multicast group.
+ * An advertisement goes from the resource's address to all nodes. */
+static bool send_ndp_packet(const struct neighbours *n, uint8_t type)
 {
     const uint8_t *address = n->hold->address.bytes;
     size_t len =
         type == ND_NEIGHBOR_ADVERT ? sizeof(struct discovery) : offsetof(struct discovery, option);
     struct discovery p = {.ip = {.ip6_dst.s6_addr = {0xff, 0x02, [15] = 1}},
                           .option = {ND_OPT_TARGET_LINKADDR, 1}};
-    struct sockaddr_ll to = link_address(n);
+    struct sockaddr_ll to = make_link_sockaddr(n);
 
     p.ip.ip6_flow = htonl(6u << 28);
     p.ip.ip6_plen = htons((uint16_t)(len - sizeof p.ip));
@@ -136,7 +136,7 @@ static bool send_discovery(const struct neighbours *n, uint8_t type)
         p.ip.ip6_dst.s6_addr[12] = 0xff;
         memcpy(p.ip.ip6_dst.s6_addr + 13, address + 13, 3);
     }
-    p.message.nd_na_cksum = checksum(&p, len);
+    p.message.nd_na_cksum = compute_icmpv6_checksum(&p, len);
     to.sll_addr[0] = to.sll_addr[1] = 0x33;
     memcpy(to.sll_addr + 2, p.ip.ip6_dst.s6_addr + 12, 4);
     return sendto(n->fd, &p, len, 0, (const struct sockaddr *)&to, sizeof to) > 0;
@@ -144,22 +144,23 @@ static bool send_discovery(const struct neighbours *n, uint8_t type)
 
 bool neighbours_send_probe(const struct neighbours *n)
 {
-    return is_v4(n) ? send_arp(n, ARPOP_REQUEST, true) : send_discovery(n, ND_NEIGHBOR_SOLICIT);
+    return address_is_ipv4(n) ? send_arp(n, ARPOP_REQUEST, true)
+                              : send_ndp_packet(n, ND_NEIGHBOR_SOLICIT);
 }
 
 void neighbours_announce(const struct neighbours *n)
 {
-    if (is_v4(n)) { /* Some devices learn only from requests, others only from replies. */
+    if (address_is_ipv4(n)) { /* Some devices learn only from requests, others only from replies. */
         send_arp(n, ARPOP_REQUEST, false);
         send_arp(n, ARPOP_REPLY, false);
     } else {
-        send_discovery(n, ND_NEIGHBOR_ADVERT);
+        send_ndp_packet(n, ND_NEIGHBOR_ADVERT);
     }
 }
 
 /* ------------------------------------------------------------------- probing */
 
-/* Linux answers for an address on all its interfaces, and two of them may be on one network. */
+/* Linux answers ARP on all its interfaces, and two local interfaces may share a network. */
 static bool is_local_mac(const uint8_t *mac)
 {
     struct ifaddrs *all;
@@ -181,7 +182,7 @@ static bool packet_claims_address(const struct neighbours *n, const union packet
 {
     const uint8_t *address = n->hold->address.bytes;
 
-    if (is_v4(n)) /* A switch may answer on behalf of this machine. */
+    if (address_is_ipv4(n)) /* A switch may answer on behalf of this machine. */
         return len >= sizeof p->arp && memcmp(p->arp.arp_spa, address, 4) == 0 &&
                memcmp(p->arp.arp_sha, n->mac, ETH_ALEN) != 0;
     return len >= offsetof(struct discovery, option) && p->discovery.ip.ip6_nxt == IPPROTO_ICMPV6 &&
@@ -190,7 +191,7 @@ static bool packet_claims_address(const struct neighbours *n, const union packet
            memcmp(&p->discovery.message.nd_na_target, address, 16) == 0;
 }
 
-static void discard_received(const struct neighbours *n)
+static void discard_received_packets(const struct neighbours *n)
 {
     char unread;
 
@@ -206,11 +207,11 @@ bool neighbours_receive_conflict(const struct neighbours *n, uint8_t ret_mac[ETH
     ssize_t len;
 
     while ((len = recvfrom(n->fd, &p, sizeof p, 0, (struct sockaddr *)&from, &from_len)) >= 0) {
-        /* PACKET_OTHERHOST: it may belong to a VLAN, where the address means something else. */
+        /* Skip PACKET_OTHERHOST: the packet may be from a VLAN with unrelated addresses. */
         if (from.sll_pkttype != PACKET_OTHERHOST && packet_claims_address(n, &p, (size_t)len) &&
             !is_local_mac(from.sll_addr)) {
             memcpy(ret_mac, from.sll_addr, ETH_ALEN);
-            discard_received(n);
+            discard_received_packets(n);
             return true;
         }
     }
@@ -221,7 +222,7 @@ int neighbours_probe(const struct neighbours *n, uint32_t ms, uint8_t ret_mac[ET
 {
     struct pollfd answer = {.fd = n->fd, .events = POLLIN};
 
-    discard_received(n); /* Answers to earlier probes. */
+    discard_received_packets(n); /* Answers to earlier probes. */
     for (unsigned i = 0; i < PROBES; i++) {
         if (!neighbours_send_probe(n))
             return errno;

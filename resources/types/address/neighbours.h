@@ -12,23 +12,22 @@
 #include "resources/holds/holds.h"
 
 struct neighbours {
-    int fd;                  /* A packet socket. Closing it takes the kernel some 10 ms. */
+    int fd;                  /* A packet socket; close() on it takes about 10 ms. */
     const struct hold *hold; /* The address; borrowed. */
-    uint8_t mac[ETH_ALEN];   /* Of the address's interface. */
+    uint8_t mac[ETH_ALEN];   /* The MAC address of the IP address's interface. */
 };
 
 /* Open `n->fd`; the caller has set the other members, and closes it. False with errno. */
 bool neighbours_open(struct neighbours *n);
-/* Probe three times within `ms`. Returns EADDRINUSE as soon as another machine answers, with its
- * hardware address in `ret_mac`; 0 if none has; another errno if no probe could be sent. */
+/* Send three duplicate address probes within `ms`. Returns EADDRINUSE as soon as a machine answers,
+ * with its MAC in `ret_mac`; 0 if none does; another errno if no probe could be sent. */
 int neighbours_probe(const struct neighbours *n, uint32_t ms, uint8_t ret_mac[ETH_ALEN]);
-/* Send one probe, and do not wait for an answer. False with errno. */
+/* Send one duplicate address probe, without waiting for an answer. False with errno. */
 bool neighbours_send_probe(const struct neighbours *n);
 /* Return whether another machine has used the address, or answered for it, since the last call. */
 bool neighbours_receive_conflict(const struct neighbours *n, uint8_t ret_mac[ETH_ALEN]);
-/* Write a hardware address as `ip link` does. */
 const char *neighbours_format_mac(const uint8_t mac[ETH_ALEN], struct arena *a);
-/* Announce to all neighbours once where the address is now. */
+/* Send one gratuitous ARP or unsolicited neighbour advertisement for the IP address. */
 void neighbours_announce(const struct neighbours *n);
 
 #endif

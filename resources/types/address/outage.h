@@ -7,15 +7,16 @@
 #include <stdint.h>
 #include <sys/param.h>
 
-/* Zeroed: the link has always worked. */
+/* A zeroed struct means that the link has never been down. */
 struct outage {
     uint64_t began_ms; /* 0: the link works. */
     uint64_t noted_ms;
-    uint64_t used_ms; /* Of the limit, as of `noted_ms`. */
+    uint64_t used_ms; /* Accumulated downtime, up to the limit, as of `noted_ms`. */
 };
 
 /* Record the state of the link. Returns how much longer it may stay down. */
-static inline uint64_t outage_note(struct outage *o, bool down, uint64_t now_ms, uint64_t limit_ms)
+static inline uint64_t outage_update(struct outage *o, bool down, uint64_t now_ms,
+                                     uint64_t limit_ms)
 {
     uint64_t passed_ms = now_ms - o->noted_ms;
 

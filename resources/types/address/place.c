@@ -16,7 +16,7 @@
 
 /* ---------------------------------------------------------------- properties */
 
-/* Leaves the prefix length at 0 if the properties give none. */
+/* The prefix length stays 0 if neither Address nor SubnetMask gives one. */
 static enum driver_outcome read_address(struct driver *d, struct hold *hold)
 {
     struct given_address given;
@@ -32,7 +32,7 @@ static enum driver_outcome read_address(struct driver *d, struct hold *hold)
 
 /* ------------------------------------------------- the machine's addresses */
 
-bool place_is_link_local(const struct hold *hold)
+bool place_address_is_link_local(const struct hold *hold)
 {
     const uint8_t *bytes = hold->address.bytes;
 
@@ -41,26 +41,27 @@ bool place_is_link_local(const struct hold *hold)
     return bytes[0] == 0xfe && (bytes[1] & 0xc0) == 0x80;
 }
 
-static bool is_held_ip(const struct assigned *one, const struct hold *hold)
+static bool is_own_ip(const struct assigned *one, const struct hold *hold)
 {
     bool on_other_link = hold->address.interface != 0 && one->interface != hold->address.interface;
 
     return memcmp(one->bytes, hold->address.bytes, sizeof one->bytes) == 0 &&
-           !(on_other_link && place_is_link_local(hold));
+           !(on_other_link && place_address_is_link_local(hold));
 }
 
-/* Return whether `one` is another, lasting address whose subnet contains the held one, on the held
- * one's interface if that is known. */
-static bool covers_ip(const struct assigned *one, const struct hold *hold)
+/* Return whether `one` is another, permanent address whose subnet contains the resource's address,
+ * on the resource's interface if that is known. */
+static bool subnet_has_ip(const struct assigned *one, const struct hold *hold)
 {
-    return one->lasting && !is_held_ip(one, hold) && assigned_contains(one, hold->address.bytes) &&
+    return one->lasting && !is_own_ip(one, hold) &&
+           assigned_subnet_contains(one, hold->address.bytes) &&
            (hold->address.interface == 0 || one->interface == hold->address.interface);
 }
 
-const struct assigned *place_find(const struct assigned_list *list, const struct hold *hold)
+const struct assigned *place_find_ip(const struct assigned_list *list, const struct hold *hold)
 {
     for (size_t i = 0; i < list->count; i++)
-        if (is_held_ip(&list->all[i], hold) && list->all[i].interface == hold->address.interface &&
+        if (is_own_ip(&list->all[i], hold) && list->all[i].interface == hold->address.interface &&
             list->all[i].prefix_len == hold->address.prefix_len)
             return &list->all[i];
     return NULL;
@@ -69,7 +70,7 @@ const struct assigned *place_find(const struct assigned_list *list, const struct
 bool place_is_on_any_interface(const struct assigned_list *list, const struct hold *hold)
 {
     for (size_t i = 0; i < list->count; i++)
-        if (is_held_ip(&list->all[i], hold))
+        if (is_own_ip(&list->all[i], hold))
             return true;
     return false;
 }
@@ -77,7 +78,8 @@ bool place_is_on_any_interface(const struct assigned_list *list, const struct ho
 static bool node_has_route(const struct assigned_list *list, const struct hold *hold)
 {
     for (size_t i = 0; i < list->count; i++)
-        if (covers_ip(&list->all[i], hold) && list->all[i].prefix_len <= hold->address.prefix_len)
+        if (subnet_has_ip(&list->all[i], hold) &&
+            list->all[i].prefix_len <= hold->address.prefix_len)
             return true;
     return false;
 }
@@ -85,7 +87,8 @@ static bool node_has_route(const struct assigned_list *list, const struct hold *
 static bool node_has_same_subnet(const struct assigned_list *list, const struct hold *hold)
 {
     for (size_t i = 0; i < list->count; i++)
-        if (covers_ip(&list->all[i], hold) && list->all[i].prefix_len == hold->address.prefix_len)
+        if (subnet_has_ip(&list->all[i], hold) &&
+            list->all[i].prefix_len == hold->address.prefix_len)
             return true;
     return false;
 }
@@ -96,26 +99,26 @@ bool place_needs_subnet_route(const struct assigned_list *list, const struct hol
            (hold->address.family == AF_INET && node_has_same_subnet(list, hold));
 }
 
-bool place_needs_readd(const struct assigned_list *list, const struct hold *hold)
+bool place_must_readd_address(const struct assigned_list *list, const struct hold *hold)
 {
-    const struct assigned *found = place_find(list, hold);
+    const struct assigned *found = place_find_ip(list, hold);
 
     if (hold->address.family != AF_INET || hold->address.prefix_len == 32 || found == NULL ||
         found->secondary)
         return false;
     for (size_t i = 0; i < list->count; i++)
-        if (covers_ip(&list->all[i], hold) && list->all[i].secondary &&
+        if (subnet_has_ip(&list->all[i], hold) && list->all[i].secondary &&
             list->all[i].prefix_len == found->prefix_len)
             return true;
     return found->with_route != place_needs_subnet_route(list, hold);
 }
 
-bool place_is_ambiguous(const struct assigned_list *list, const struct hold *hold)
+bool place_interface_is_ambiguous(const struct assigned_list *list, const struct hold *hold)
 {
     for (size_t i = 0; i < list->count; i++)
         if (list->all[i].interface != hold->address.interface &&
-            assigned_contains(&list->all[i], hold->address.bytes))
-            return place_is_link_local(hold);
+            assigned_subnet_contains(&list->all[i], hold->address.bytes))
+            return place_address_is_link_local(hold);
     return false;
 }
 
@@ -129,20 +132,20 @@ static bool is_node_address(const struct assigned_list *list, const struct assig
     for (size_t i = 0; i < list->count; i++) {
         const struct assigned *one = &list->all[i];
 
-        if (covers_ip(one, hold) && one->interface == found->interface && !one->secondary &&
+        if (subnet_has_ip(one, hold) && one->interface == found->interface && !one->secondary &&
             one->made_cs < found->made_cs)
             return false;
     }
     return true;
 }
 
-/* Find the narrowest subnet of the machine that contains the held address; NULL if none does. */
+/* Find the machine's narrowest subnet that contains the resource's address; NULL if none does. */
 static const struct assigned *find_subnet(const struct assigned_list *list, const struct hold *hold)
 {
     const struct assigned *best = NULL;
 
     for (size_t i = 0; i < list->count; i++)
-        if (covers_ip(&list->all[i], hold) &&
+        if (subnet_has_ip(&list->all[i], hold) &&
             (best == NULL || list->all[i].prefix_len > best->prefix_len))
             best = &list->all[i];
     return best;
@@ -156,7 +159,7 @@ static const char *released_marker_path(struct driver *d, const struct hold *hol
     return arena_printf(&d->call, "%s/released-%s", d->dir, text);
 }
 
-int place_mark_released(struct driver *d, const struct hold *hold)
+int place_write_released_marker(struct driver *d, const struct hold *hold)
 {
     int fd = open(released_marker_path(d, hold), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 
@@ -171,7 +174,7 @@ check_existing_address(struct driver *d, const struct assigned_list *list, const
         const struct assigned *one = &list->all[i];
         char name[IF_NAMESIZE] = "?";
 
-        if (!is_held_ip(one, hold))
+        if (!is_own_ip(one, hold))
             continue;
         if_indextoname(one->interface, name);
         if (is_node_address(list, one, hold) && access(released_marker_path(d, hold), F_OK) != 0)
@@ -180,7 +183,7 @@ check_existing_address(struct driver *d, const struct assigned_list *list, const
                 "%s is this machine's own address on %s, and moving it would cut the "
                 "machine off: choose an unused address",
                 driver_text(d, "Address"), name);
-        if (hold->address.interface != 0 && one != place_find(list, hold))
+        if (hold->address.interface != 0 && one != place_find_ip(list, hold))
             return driver_set_answer(
                 DRIVER_NOT_HERE, ERROR_ADDRESS_IN_USE,
                 "this machine has %s already, but on %s with prefix length %u: "
@@ -190,7 +193,7 @@ check_existing_address(struct driver *d, const struct assigned_list *list, const
     return DRIVER_DONE;
 }
 
-enum driver_outcome place_choose(struct driver *d, struct hold *ret)
+enum driver_outcome place_choose_interface(struct driver *d, struct hold *ret)
 {
     const char *name = driver_text(d, "Interface"), *text = driver_text(d, "Address");
     struct assigned_list list;
@@ -223,9 +226,9 @@ enum driver_outcome place_choose(struct driver *d, struct hold *ret)
             "%s is not in any subnet of %s: correct Address, or give both Interface "
             "and a prefix length",
             text, name[0] != '\0' ? name : "this node");
-    const char *fault = ret->address.family != AF_INET
-                            ? NULL
-                            : given_address_reserved_fault(text, ret->address.bytes,
-                                                           ret->address.prefix_len, &d->call);
+    const char *fault =
+        ret->address.family != AF_INET
+            ? NULL
+            : given_check_host_bits(text, ret->address.bytes, ret->address.prefix_len, &d->call);
     return fault != NULL ? misconfigured("%s", fault) : DRIVER_DONE;
 }

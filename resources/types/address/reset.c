@@ -23,7 +23,7 @@ struct search {
     uint64_t began_ms;
     struct bytes own;   /* The inodes of the daemon's sockets, as uint32_t. */
     struct bytes found; /* Each a struct tcp_socket. */
-    bool is_sending;    /* A connection that the service has closed has data for a living client. */
+    bool is_sending;    /* A connection closed by the service still has data for a live client. */
 };
 
 /* Spare holdfastd's sockets: the client that requested this stop may use the address. */
@@ -54,8 +54,8 @@ static bool is_daemon_socket(const struct search *search, const struct tcp_socke
     return false;
 }
 
-/* A client that reads slowly still acknowledges what it is sent. The service may have written only
- * just now, so a long silence before the stop proves nothing. */
+/* A slow client still acknowledges the data that it is sent. The service may have written only just
+ * now, so a long silence before the stop does not prove that the client is gone. */
 static bool client_has_vanished(const struct search *search, const struct tcp_socket *s)
 {
     uint64_t silence_ms = MIN(s->quiet_ms, clock_boot_ms() - search->began_ms);
@@ -80,7 +80,7 @@ static void collect_socket(const struct tcp_socket *s, void *data)
     bytes_append(&search->found, s, sizeof *s);
 }
 
-/* There is one pass of resets. A client that reconnects at once would keep further ones busy. */
+/* Reset connections in one pass only: a client that reconnects at once would keep a loop busy. */
 void reset_connections(const struct driver *d, const struct hold *hold)
 {
     struct search search = {.hold = hold, .began_ms = clock_boot_ms()};
@@ -88,7 +88,7 @@ void reset_connections(const struct driver *d, const struct hold *hold)
 
     if (driver_number(d, "ResetConnections") == 0 || holds_lease_expiry_ms(d->holds) != 0)
         return;
-    /* At real-time priority, thousands of sockets would keep the monitor from the CPU. */
+    /* Drop real-time priority: thousands of sockets would starve the monitor process of CPU. */
     sched_setscheduler(0, SCHED_OTHER, &(struct sched_param){0});
     list_daemon_sockets(&search.own);
     while ((error = tcp_sockets_walk(true, collect_socket, &search)) == 0 && search.is_sending &&

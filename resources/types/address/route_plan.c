@@ -14,7 +14,7 @@ static bool network_covers(const uint8_t *network, unsigned network_len, const u
     struct assigned subnet = {.prefix_len = (uint8_t)network_len};
 
     memcpy(subnet.bytes, network, sizeof subnet.bytes);
-    return network_len <= len && assigned_contains(&subnet, bytes);
+    return network_len <= len && assigned_subnet_contains(&subnet, bytes);
 }
 
 bool route_covers(const struct route *r, const uint8_t *bytes, unsigned len)
@@ -22,7 +22,7 @@ bool route_covers(const struct route *r, const uint8_t *bytes, unsigned len)
     return network_covers(r->destination, r->fixed.rtm_dst_len, bytes, len);
 }
 
-bool route_self_restores(const struct route *r)
+bool route_is_automatic(const struct route *r)
 {
     uint8_t p = r->fixed.rtm_protocol;
 
@@ -35,7 +35,7 @@ bool route_needs_address(const struct route_facts *f, const struct route *r)
     for (const struct assigned *own = f->addresses.all; own < f->addresses.all + f->addresses.count;
          own++)
         if (own->lasting && own->interface == r->interface &&
-            (!route_address_is_set(r->gateway) || assigned_contains(own, r->gateway)))
+            (!route_address_is_set(r->gateway) || assigned_subnet_contains(own, r->gateway)))
             return false;
     return r->interface == f->hold->address.interface;
 }
@@ -84,8 +84,8 @@ static const struct route *best_route(const struct route_list *list, const struc
     return best;
 }
 
-/* Get a route of Holdfast to a network, with the next hop of `model`. It has the best metric there
- * is. IPv4 puts a new route before those with an equal metric. */
+/* Build a Holdfast route to a network, with the next hop of `model` and the best possible metric.
+ * IPv4 puts a new route before those with an equal metric. */
 static struct route derive_route(const struct route *model, const uint8_t *bytes, unsigned len)
 {
     struct route r = *model;
@@ -97,7 +97,7 @@ static struct route derive_route(const struct route *model, const uint8_t *bytes
     return r;
 }
 
-/* A route with the address as its source also goes when the kernel lets the address expire. */
+/* A route whose source is the floating IP is also deleted when the kernel expires that IP. */
 static void add_configured_route(const struct route_facts *f, const struct given_route *given,
                                  struct route_list *out)
 {
@@ -159,7 +159,7 @@ static bool has_route_within(const struct route_list *list, const struct given_a
     return false;
 }
 
-/* Narrow networks come first, so that each finds the node's route and not a wider copy. */
+/* Handle narrow networks first, so each finds the node's route, not a wider Holdfast route. */
 static int add_source_routes(const struct route_facts *f, struct route_list *out)
 {
     const struct route *end = f->foreign->items + f->foreign->count;
@@ -184,9 +184,9 @@ bool route_plan_is_needed(const struct route_facts *f)
     return f->route_count + f->source_count > 0;
 }
 
-/* The cluster's own connections would break whenever the address moves. So a node that one of the
- * routes would capture gets a host route with its present next hop, which is added before them. */
-int route_plan(const struct route_facts *f, struct route_list *out)
+/* Connections between cluster nodes would break whenever the address moves. So each peer that a
+ * planned route would capture first gets a host route with its current next hop. */
+int route_plan_compute(const struct route_facts *f, struct route_list *out)
 {
     struct route_list *desired = xmalloc(sizeof *desired);
     unsigned host_len = 8 * (unsigned)hold_address_len(f->hold);

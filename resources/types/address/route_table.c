@@ -89,7 +89,7 @@ static bool read_route(const struct nlmsghdr *m, struct route *ret)
     return true;
 }
 
-static bool leads_to_peer_or_source(const struct route_facts *f, const struct route *r)
+static bool route_leads_to_peer_or_source(const struct route_facts *f, const struct route *r)
 {
     bool leads = false;
 
@@ -102,7 +102,7 @@ static bool leads_to_peer_or_source(const struct route_facts *f, const struct ro
 
 static bool is_from_routing_daemon(const struct route *r)
 {
-    return route_self_restores(r) && r->fixed.rtm_protocol != RTPROT_KERNEL &&
+    return route_is_automatic(r) && r->fixed.rtm_protocol != RTPROT_KERNEL &&
            r->fixed.rtm_protocol != RTPROT_RA;
 }
 
@@ -113,14 +113,14 @@ static void on_route_message(const struct nlmsghdr *m, void *data)
     struct route_list *list = reading->list;
     struct route r;
 
-    /* A million routes take half a second, and the monitor has no higher priority than this. */
+    /* Yield: a million routes take 0.5 s, and the monitor process has no higher priority. */
     if (++reading->seen % ROUTES_PER_YIELD == 0)
         sched_yield();
     if (fixed->rtm_table == RT_TABLE_LOCAL || fixed->rtm_protocol == ROUTE_PROTOCOL ||
         (fixed->rtm_flags & RTM_F_CLONED) != 0 || list->count == ROUTES_MAX || !read_route(m, &r))
         return;
     if ((!is_from_routing_daemon(&r) && list->count < ROUTE_TABLE_FULL) ||
-        leads_to_peer_or_source(reading->facts, &r))
+        route_leads_to_peer_or_source(reading->facts, &r))
         list->items[list->count++] = r;
     else if (reading->bypass->table == 0 && route_lacks_source(reading->facts, &r))
         *reading->bypass = r;
@@ -141,7 +141,7 @@ int route_table_read(const struct route_facts *f, struct route_list *ret, struct
     return error;
 }
 
-/* Let a route pass if its destination begins with the same 16 bits. */
+/* Append BPF steps that accept a route whose destination shares 16 leading bits with `address`. */
 static void filter_accept_prefix(struct bytes *filter, const uint8_t *address)
 {
     const struct sock_filter steps[] = {
@@ -186,8 +186,9 @@ void route_table_attach_filter(int fd, const struct route_facts *f)
     bytes_release(&filter);
 }
 
-/* Each relevant change costs a dump of all tables. */
-static bool needs_reread(const struct route_facts *f, const struct nlmsghdr *m, bool remembers)
+/* Be selective: each route change for which this returns true costs a dump of all tables. */
+static bool must_reread_routes(const struct route_facts *f, const struct nlmsghdr *m,
+                               bool remembers)
 {
     bool is_new = m->nlmsg_type == RTM_NEWROUTE;
     struct route r;
@@ -197,14 +198,14 @@ static bool needs_reread(const struct route_facts *f, const struct nlmsghdr *m, 
     if (is_new && r.fixed.rtm_protocol == ROUTE_PROTOCOL)
         return false;
     if (route_plan_is_needed(f))
-        return !is_from_routing_daemon(&r) || leads_to_peer_or_source(f, &r);
-    return !(is_new && route_self_restores(&r)) &&
+        return !is_from_routing_daemon(&r) || route_leads_to_peer_or_source(f, &r);
+    return !(is_new && route_is_automatic(&r)) &&
            (remembers || r.interface == f->hold->address.interface ||
             memcmp(r.source, f->hold->address.bytes, sizeof r.source) == 0);
 }
 
-void route_table_drain(int fd, const struct route_facts *f, bool remembers, bool *changed,
-                       bool *flushed)
+void route_table_read_events(int fd, const struct route_facts *f, bool remembers, bool *changed,
+                             bool *flushed)
 {
     struct {
         struct nlmsghdr header;
@@ -219,7 +220,7 @@ void route_table_drain(int fd, const struct route_facts *f, bool remembers, bool
             *flushed |= m.link.ifi_index == (int)f->hold->address.interface &&
                         (m.link.ifi_flags & IFF_UP) == 0;
         } else {
-            *changed |= len <= 0 || len == sizeof m || needs_reread(f, &m.header, remembers);
+            *changed |= len <= 0 || len == sizeof m || must_reread_routes(f, &m.header, remembers);
         }
     }
 }

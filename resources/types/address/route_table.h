@@ -4,20 +4,20 @@
 
 #include "resources/types/address/route_plan.h"
 
-/* The rest of a list is kept for the routes that lead to a peer or to an item of Source. */
+/* The last entries of a route list are reserved for routes to peers and to Source networks. */
 enum { ROUTE_TABLE_FULL = ROUTES_MAX - 64 };
 
-/* List the routes of the held address's family that are not Holdfast's. A routing daemon may have a
- * million, so of its routes only those count that lead to a peer or to an item of Source.
- * `ret_bypass` gets another one that Source should apply to, or table 0. Returns 0 or an errno. */
+/* List the routes of the address's family that are not Holdfast's. A routing daemon may have a
+ * million, so only those of its routes count that lead to a peer or a Source network. `ret_bypass`
+ * gets an omitted route that Source should apply to, or table 0. Returns 0 or errno. */
 int route_table_read(const struct route_facts *f, struct route_list *ret, struct route *ret_bypass);
 
-/* `fd` is subscribed to routes and interfaces. Have the kernel drop most of a routing daemon's
- * changes that do not count for `f`. Call this again when the peers have changed. */
+/* Filter the netlink socket `fd`, subscribed to routes and interfaces, so the kernel drops most
+ * irrelevant changes by a routing daemon. Call this again when the peers have changed. */
 void route_table_attach_filter(int fd, const struct route_facts *f);
-/* Drain `fd`. Sets *changed if the address's routes may have to change, and *flushed if its
- * interface was down, which deletes IPv4 routes in silence. `remembers`: routes are listed. */
-void route_table_drain(int fd, const struct route_facts *f, bool remembers, bool *changed,
-                       bool *flushed);
+/* Read the netlink events of `fd`. Sets *changed if the address's routes may have to change, and
+ * *flushed if its link was down, which silently deletes IPv4 routes. `remembers`: has routes. */
+void route_table_read_events(int fd, const struct route_facts *f, bool remembers, bool *changed,
+                             bool *flushed);
 
 #endif

@@ -13,10 +13,10 @@
 enum { FIRST_ANSWER_MS = 2000, ANSWER_MS = 200, PEERS_MAX = 576 };
 enum { TENTATIVE_PAUSE_MS = 2, TENTATIVE_TRIES = 100 };
 
-/* A process is the driver of one resource, so these are the state of the process. */
+/* Each driver process serves one resource, so static variables hold that resource's state. */
 static struct route_list foreign; /* The node's routes, as last read. */
 static struct route bypass;       /* See route_table_read(). */
-static struct route_list listed;  /* As in the file: the own routes, then the remembered ones. */
+static struct route_list listed;  /* As in the file: Holdfast's routes, then remembered ones. */
 static uint8_t peers[PEERS_MAX][16];
 static struct route_facts facts = {.foreign = &foreign};
 static int changes = -1;
@@ -34,11 +34,11 @@ static const struct given_route *parse_routes(struct driver *d, const char *name
     struct given_route *all = arena_alloc(&d->arena, (count + 1) * sizeof *all);
 
     for (*ret_count = 0; *items != NULL; items++)
-        *ret_count += given_route_read(*items, &d->call, &all[*ret_count]) == NULL;
+        *ret_count += given_parse_route(*items, &d->call, &all[*ret_count]) == NULL;
     return all;
 }
 
-static const char *address_text(const uint8_t *bytes, struct arena *a)
+static const char *format_ip(const uint8_t *bytes, struct arena *a)
 {
     return inet_ntop(facts.hold->address.family, bytes, arena_alloc(a, INET6_ADDRSTRLEN),
                      INET6_ADDRSTRLEN);
@@ -58,21 +58,21 @@ enum driver_outcome routes_check_gateways(struct driver *d, const struct hold *h
         struct route probe = {.interface = hold->address.interface};
 
         memcpy(probe.gateway, r->gateway.bytes, sizeof probe.gateway);
-        if (r->gateway.family != 0 && !assigned_contains(&subnet, probe.gateway) &&
+        if (r->gateway.family != 0 && !assigned_subnet_contains(&subnet, probe.gateway) &&
             route_needs_address(&facts, &probe))
             return driver_set_answer(
                 DRIVER_NOT_HERE, ERROR_CLUSTER_NETWORK_NOT_FOUND_FOR_IP,
                 "the gateway %s is in no subnet of the interface for %s: correct "
                 "Routes, or the prefix length of Address",
-                address_text(probe.gateway, &d->call), driver_text(d, "Address"));
+                format_ip(probe.gateway, &d->call), driver_text(d, "Address"));
     }
     return DRIVER_DONE;
 }
 
 /* --------------------------------------------------------- the cluster's nodes */
 
-static void add_peer(const struct value *owner, const char *field, uint8_t (*found)[16],
-                     size_t *count)
+static void add_peer_address(const struct value *owner, const char *field, uint8_t (*found)[16],
+                             size_t *count)
 {
     struct address parsed;
     const char *text;
@@ -82,7 +82,7 @@ static void add_peer(const struct value *owner, const char *field, uint8_t (*fou
         *count += inet_pton(facts.hold->address.family, parsed.host, found[*count]) == 1;
 }
 
-static void read_peers(struct driver *d, uint32_t limit_ms)
+static void read_peer_addresses(struct driver *d, uint32_t limit_ms)
 {
     const struct value *nodes = daemon_read("node.list", NULL, NULL, limit_ms, &d->call);
     uint8_t(*found)[16] = arena_alloc(&d->call, sizeof peers);
@@ -93,10 +93,10 @@ static void read_peers(struct driver *d, uint32_t limit_ms)
     VALUE_EACH (node, nodes) {
         if (strcmp(value_text(node, "name"), d->node) == 0)
             continue;
-        add_peer(node, "address", found, &count);
-        add_peer(node, "reached_at", found, &count); /* A name may lead to a NAT gateway. */
+        add_peer_address(node, "address", found, &count);
+        add_peer_address(node, "reached_at", found, &count); /* A name may lead to a NAT gateway. */
         VALUE_EACH (link, value_get(node, "interfaces"))
-            add_peer(link, "address", found, &count);
+            add_peer_address(link, "address", found, &count);
     }
     if (knows_peers && memcmp(peers, found, sizeof peers) == 0)
         return;
@@ -109,7 +109,7 @@ static void read_peers(struct driver *d, uint32_t limit_ms)
 
 /* -------------------------------------------------------------------- routes */
 
-static bool is_own_route(const struct route *r)
+static bool is_holdfast_route(const struct route *r)
 {
     return r->fixed.rtm_protocol == ROUTE_PROTOCOL;
 }
@@ -119,7 +119,7 @@ static bool has_address_as_source(const struct route *r)
     return memcmp(r->source, facts.hold->address.bytes, sizeof r->source) == 0;
 }
 
-/* Find a route of the node with the destination and table of `r`, and its gateway if `same_way`. */
+/* Find a node route with the destination and table of `r`, and its gateway if `same_way`. */
 static const struct route *find_similar(const struct route *r, bool same_way)
 {
     for (const struct route *one = foreign.items; one < foreign.items + foreign.count; one++)
@@ -131,15 +131,15 @@ static const struct route *find_similar(const struct route *r, bool same_way)
     return NULL;
 }
 
-/* Add a route. The kernel keeps IPv6 routes when their source is gone, so own ones get the
- * address's Lifetime, which adding them again renews. */
+/* Add a route. The kernel keeps IPv6 routes when their source address is gone, so Holdfast's routes
+ * expire after the address's Lifetime; adding a route again renews it. */
 static int add_route(const struct driver *d, const struct route *r, uint16_t flags)
 {
     uint32_t lifetime_s = driver_number(d, "Lifetime");
     struct netlink_request request;
 
     route_request(r, RTM_NEWROUTE, NLM_F_CREATE | flags, &request);
-    if (is_own_route(r) && r->fixed.rtm_family == AF_INET6)
+    if (is_holdfast_route(r) && r->fixed.rtm_family == AF_INET6)
         netlink_add(&request, RTA_EXPIRES, &lifetime_s, sizeof lifetime_s);
     int error = netlink_transact(&request, NULL, NULL);
     return error == EEXIST ? 0 : error;
@@ -147,18 +147,18 @@ static int add_route(const struct driver *d, const struct route *r, uint16_t fla
 
 static const char *describe_add_failure(struct driver *d, const struct route *r, int error)
 {
-    return arena_printf(
-        &d->call, "the route to %s/%u cannot be added (%s): %s",
-        address_text(r->destination, &d->call), r->fixed.rtm_dst_len, strerror(error),
-        is_own_route(r) ? "check Routes, Source and the node's routes"
-                        : "it went with the address, so restart the service that adds it");
+    return arena_printf(&d->call, "the route to %s/%u cannot be added (%s): %s",
+                        format_ip(r->destination, &d->call), r->fixed.rtm_dst_len, strerror(error),
+                        is_holdfast_route(r)
+                            ? "check Routes, Source and the node's routes"
+                            : "it went with the address, so restart the service that adds it");
 }
 
 /* Put the missing routes back, those without a gateway first, and note them in `next`. Returns why
  * one is still missing, or NULL. */
 static const char *restore_missing_routes(struct driver *d, struct route_list *next)
 {
-    const char *trouble = NULL;
+    const char *warning = NULL;
 
     for (size_t i = 0; i < 2 * listed.count; i++) {
         struct route r = listed.items[i < listed.count ? i : i - listed.count];
@@ -175,13 +175,13 @@ static const char *restore_missing_routes(struct driver *d, struct route_list *n
         r.is_missing = error != 0;
         route_list_add(next, &r);
         if (error != 0)
-            trouble = describe_add_failure(d, &r, error);
+            warning = describe_add_failure(d, &r, error);
     }
-    return trouble;
+    return warning;
 }
 
-/* Take over the routes that the agents Route and IPsrcaddr have made for an adopted address. The
- * latter has given the node's own routes the address as their source, so they would go with it. */
+/* Take over the routes that the agents Route and IPsrcaddr made for an adopted address. IPsrcaddr
+ * set the address as the source of the node's own routes, so they would be deleted with it. */
 static void adopt_agent_routes(const struct driver *d)
 {
     for (struct route *r = foreign.items; r < foreign.items + foreign.count; r++) {
@@ -192,7 +192,7 @@ static void adopt_agent_routes(const struct driver *d)
         add_route(d, r, NLM_F_REPLACE);
     }
     for (const struct route *r = listed.items; r < listed.items + listed.count; r++) {
-        const struct route *like = is_own_route(r) ? find_similar(r, true) : NULL;
+        const struct route *like = is_holdfast_route(r) ? find_similar(r, true) : NULL;
 
         for (size_t i = 0; like != NULL && i < facts.route_count; i++)
             if (like->fixed.rtm_protocol == RTPROT_BOOT &&
@@ -211,7 +211,7 @@ static bool read_routes_and_addresses(struct driver *d)
     for (unsigned i = 0; i < TENTATIVE_TRIES; i++, poll(NULL, 0, TENTATIVE_PAUSE_MS)) {
         if (interfaces_list_addresses(facts.hold->address.family, &d->call, &facts.addresses) != 0)
             return false;
-        const struct assigned *found = place_find(&facts.addresses, facts.hold);
+        const struct assigned *found = place_find_ip(&facts.addresses, facts.hold);
 
         if (found == NULL || !found->tentative) /* A new IPv6 address is briefly tentative. */
             return found != NULL;
@@ -219,30 +219,30 @@ static bool read_routes_and_addresses(struct driver *d)
     return false;
 }
 
-/* Compute the routes that should exist. Returns what needs attention, or NULL. */
+/* Compute the routes that should exist. Returns a warning for the administrator, or NULL. */
 static const char *plan_routes(struct driver *d, struct route_list *next)
 {
-    int unrouted = knows_peers ? route_plan(&facts, next) : -1;
+    int unrouted = knows_peers ? route_plan_compute(&facts, next) : -1;
 
-    for (size_t i = 0; !knows_peers && i < listed.count && is_own_route(&listed.items[i]); i++)
+    for (size_t i = 0; !knows_peers && i < listed.count && is_holdfast_route(&listed.items[i]); i++)
         route_list_add(next, &listed.items[i]);
-    const char *trouble = restore_missing_routes(d, next);
+    const char *warning = restore_missing_routes(d, next);
 
     for (const struct route *r = foreign.items; r < foreign.items + foreign.count; r++)
-        if (!route_self_restores(r) && (has_address_as_source(r) || route_needs_address(&facts, r)))
+        if (!route_is_automatic(r) && (has_address_as_source(r) || route_needs_address(&facts, r)))
             route_list_add(next, r);
     if (route_plan_is_needed(&facts) &&
         (foreign.count >= ROUTE_TABLE_FULL || next->count == ROUTES_MAX))
         return "the node has too many routes for Routes and Source: use a routing daemon";
     if (route_plan_is_needed(&facts) && next->count == 0 && !knows_peers)
         return "Routes and Source wait for the list of nodes from holdfastd: check that it runs";
-    if (unrouted < 0 && trouble == NULL && bypass.table != 0)
+    if (unrouted < 0 && warning == NULL && bypass.table != 0)
         return arena_printf(&d->call,
                             "Source does not apply to a routing daemon's route to %s/%u: add that "
                             "network to Source, or have the daemon set the source address",
-                            address_text(bypass.destination, &d->call), bypass.fixed.rtm_dst_len);
+                            format_ip(bypass.destination, &d->call), bypass.fixed.rtm_dst_len);
     if (unrouted < 0)
-        return trouble;
+        return warning;
     return arena_printf(&d->call,
                         "Source %s has no effect, because the address's interface has no route "
                         "there: add one to Routes",
@@ -256,14 +256,14 @@ static void reconcile_routes(struct driver *d)
     for (struct route *r = listed.items; r < listed.items + listed.count; r++) {
         if (r->interface == interface)
             r->interface = facts.hold->address.interface;
-        r->is_missing |= was_flushed && !is_own_route(r);
+        r->is_missing |= was_flushed && !is_holdfast_route(r);
     }
     interface = facts.hold->address.interface;
     next.count = 0;
-    const char *trouble = plan_routes(d, &next);
+    const char *warning = plan_routes(d, &next);
 
     for (const struct route *r = listed.items + listed.count; r-- > listed.items;)
-        if (is_own_route(r) && (was_flushed || !route_list_has(&next, r)))
+        if (is_holdfast_route(r) && (was_flushed || !route_list_has(&next, r)))
             route_delete(r);
     if (listed.count + next.count > 0 && !hold_routes_save(facts.hold, &next)) {
         driver_report_notice(topic, NOTICE_WARNING,
@@ -274,26 +274,26 @@ static void reconcile_routes(struct driver *d)
     }
     listed.count = next.count;
     memcpy(listed.items, next.items, next.count * sizeof *next.items);
-    for (const struct route *r = listed.items; r < listed.items + listed.count && is_own_route(r);
-         r++) {
+    for (const struct route *r = listed.items;
+         r < listed.items + listed.count && is_holdfast_route(r); r++) {
         int error = add_route(d, r, 0);
 
-        trouble = error != 0 ? describe_add_failure(d, r, error) : trouble;
+        warning = error != 0 ? describe_add_failure(d, r, error) : warning;
     }
     if (adopts && knows_peers)
         adopt_agent_routes(d);
-    if (trouble != NULL)
-        driver_report_notice(topic, NOTICE_WARNING, "%s", trouble);
+    if (warning != NULL)
+        driver_report_notice(topic, NOTICE_WARNING, "%s", warning);
     else if (has_notice)
         driver_drop_notice(topic);
-    has_notice = trouble != NULL;
+    has_notice = warning != NULL;
     adopts &= !knows_peers;
     has_changed = was_flushed = false;
 }
 
 /* ---------------------------------------------------------------- the driver */
 
-bool routes_begin(struct driver *d, const struct hold *hold, unsigned notice_topic)
+bool routes_start_watching(struct driver *d, const struct hold *hold, unsigned notice_topic)
 {
     facts.hold = hold;
     facts.routes = parse_routes(d, "Routes", &facts.route_count);
@@ -313,11 +313,11 @@ bool routes_begin(struct driver *d, const struct hold *hold, unsigned notice_top
     has_notice =
         route_plan_is_needed(&facts) || listed.count > 0; /* A former driver's notice may remain. */
     if (route_plan_is_needed(&facts))
-        read_peers(d, FIRST_ANSWER_MS);
+        read_peer_addresses(d, FIRST_ANSWER_MS);
     return true;
 }
 
-void routes_note_added(bool taken_over)
+void routes_on_address_added(bool taken_over)
 {
     has_changed = taken_over; /* No route needs a new address yet. */
     adopts = taken_over && route_plan_is_needed(&facts);
@@ -326,20 +326,20 @@ void routes_note_added(bool taken_over)
 
 void routes_maintain(struct driver *d, bool has_link)
 {
-    route_table_drain(changes, &facts, listed.count > 0, &has_changed, &was_flushed);
+    route_table_read_events(changes, &facts, listed.count > 0, &has_changed, &was_flushed);
     if (!has_link)
         return;
     if ((was_flushed || (has_changed && !driver_in_maintenance())) && read_routes_and_addresses(d))
         reconcile_routes(d);
     else if (facts.hold->address.family == AF_INET6)
-        for (size_t i = 0; i < listed.count && is_own_route(&listed.items[i]); i++)
+        for (size_t i = 0; i < listed.count && is_holdfast_route(&listed.items[i]); i++)
             add_route(d, &listed.items[i], 0);
 }
 
-void routes_refresh(struct driver *d, bool thorough)
+void routes_refresh_peers(struct driver *d, bool thorough)
 {
     if (!route_plan_is_needed(&facts))
         return;
-    read_peers(d, ANSWER_MS);
+    read_peer_addresses(d, ANSWER_MS);
     has_changed |= thorough;
 }

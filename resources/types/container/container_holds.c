@@ -12,11 +12,10 @@
 #include "resources/os/cgroup.h"
 #include "resources/types/container/engine.h"
 
-/* The C library of most images keeps two real-time signals for itself, as engines assume. */
+/* The C library of most images reserves two real-time signals, and the engines assume so. */
 enum { ENGINE_SIGRTMIN = 34, ENGINE_SIGRTMAX = 64 };
 enum { CLEAN_UP_MS = 30000 };
 
-/* Copy `text` into the arena, and free it. */
 static const char *move_to_arena(char *text, struct arena *a)
 {
     const char *copy = text != NULL ? arena_printf(a, "%s", text) : NULL;
@@ -25,7 +24,7 @@ static const char *move_to_arena(char *text, struct arena *a)
     return copy;
 }
 
-static bool take_path_hold(struct driver *d, enum hold_kind kind, const char *path)
+static bool record_path_for_cleanup(struct driver *d, enum hold_kind kind, const char *path)
 {
     struct hold hold = {.kind = kind};
 
@@ -36,19 +35,19 @@ static bool take_path_hold(struct driver *d, enum hold_kind kind, const char *pa
 
 /* -------------------------------------------------------------------- permit */
 
-const char *container_permit_path(struct driver *d)
+const char *container_start_permit_path(struct driver *d)
 {
     const char *holds = move_to_arena(holds_path(d->dir, d->id), &d->call);
 
     return holds != NULL ? arena_printf(&d->call, "%s.permit", holds) : NULL;
 }
 
-enum driver_outcome container_create_permit(struct driver *d)
+enum driver_outcome container_create_start_permit(struct driver *d)
 {
-    const char *path = container_permit_path(d);
+    const char *path = container_start_permit_path(d);
     int fd;
 
-    if (path == NULL || !take_path_hold(d, HOLD_PERMIT, path))
+    if (path == NULL || !record_path_for_cleanup(d, HOLD_PERMIT, path))
         return driver_fail_to_hold(errno);
     fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     if (fd < 0)
@@ -57,7 +56,7 @@ enum driver_outcome container_create_permit(struct driver *d)
     return DRIVER_DONE;
 }
 
-static int open_permit(const struct driver *d, int flags)
+static int open_start_permit_file(const struct driver *d, int flags)
 {
     struct hold permit;
 
@@ -65,7 +64,7 @@ static int open_permit(const struct driver *d, int flags)
     return holds_find(d->holds, HOLD_PERMIT, &permit) ? open(permit.path, flags | O_CLOEXEC) : -1;
 }
 
-/* Read "15", "TERM", "SIGTERM" or "SIGRTMIN+3". */
+/* Parse a signal name such as "15", "TERM", "SIGTERM" or "SIGRTMIN+3". */
 static int parse_signal(const char *name)
 {
     if (isdigit((unsigned char)name[0]))
@@ -82,13 +81,13 @@ static int parse_signal(const char *name)
     return SIGTERM;
 }
 
-static bool save_facts(struct driver *d, const json_t *container)
+static bool save_container_details(struct driver *d, const json_t *container)
 {
     struct container_facts facts = {
         .stop_signal = parse_signal(json_text(json_nested(container, "Config", "StopSignal"))),
         .has_terminal = json_is_true(json_nested(container, "Config", "Tty")),
     };
-    int fd = open_permit(d, O_WRONLY);
+    int fd = open_start_permit_file(d, O_WRONLY);
     bool written;
 
     if (fd < 0)
@@ -99,10 +98,10 @@ static bool save_facts(struct driver *d, const json_t *container)
     return written;
 }
 
-bool container_read_facts(struct driver *d, struct container_facts *ret)
+bool container_read_info(struct driver *d, struct container_facts *ret)
 {
     struct container_facts facts = {0};
-    int fd = open_permit(d, O_RDONLY);
+    int fd = open_start_permit_file(d, O_RDONLY);
     bool noted = fd >= 0 && read(fd, &facts, sizeof facts) > 0;
 
     if (fd >= 0)
@@ -125,7 +124,7 @@ static const char *slice_path(const char *slice, struct arena *a)
     return arena_printf(a, "%s/%s", path, slice);
 }
 
-/* Hold the cgroups that Docker would make with each of its two cgroup drivers. */
+/* Record for cleanup the cgroups that Docker would create with either of its cgroup drivers. */
 static bool hold_docker_cgroups(struct driver *d, const char *top, const json_t *container)
 {
     const char *id = json_text(json_object_get(container, "Id"));
@@ -133,9 +132,10 @@ static bool hold_docker_cgroups(struct driver *d, const char *top, const json_t 
     const char *slice = slice_path(parent[0] != '\0' ? parent : "system.slice", &d->call);
     const char *dir = parent[0] != '\0' ? parent + (parent[0] == '/') : "docker";
 
-    return take_path_hold(d, HOLD_CGROUP,
-                          arena_printf(&d->call, "%s%s/docker-%s.scope", top, slice, id)) &&
-           take_path_hold(d, HOLD_CGROUP, arena_printf(&d->call, "%s/%s/%s", top, dir, id));
+    return record_path_for_cleanup(
+               d, HOLD_CGROUP, arena_printf(&d->call, "%s%s/docker-%s.scope", top, slice, id)) &&
+           record_path_for_cleanup(d, HOLD_CGROUP,
+                                   arena_printf(&d->call, "%s/%s/%s", top, dir, id));
 }
 
 static bool has_own_pid_namespace(const json_t *container)
@@ -153,9 +153,9 @@ static enum driver_outcome refuse_without_cgroup(void)
         "later, and this container has no such cgroup; leave PidMode out");
 }
 
-/* Get the directory of the cgroups; NULL if the kernel cannot kill one. The guardian would then
- * wait forever for a held cgroup to become empty. The topmost cgroup never has cgroup.kill. */
-static const char *killable_cgroup_root(struct arena *a)
+/* Get the cgroup mount point; NULL if the kernel lacks cgroup.kill, where the guardian process
+ * would wait forever for a cgroup to become empty. The root cgroup never has cgroup.kill. */
+static const char *find_killable_cgroup_root(struct arena *a)
 {
     const char *top = move_to_arena(cgroup_mount_point(), a);
     glob_t found;
@@ -169,7 +169,7 @@ static const char *killable_cgroup_root(struct arena *a)
 enum driver_outcome container_hold_before_start(struct driver *d, const json_t *container)
 {
     const struct hold undo = {.kind = HOLD_UNDO, .undo.limit_ms = CLEAN_UP_MS};
-    const char *top = killable_cgroup_root(&d->call);
+    const char *top = find_killable_cgroup_root(&d->call);
 
     if (top == NULL && !has_own_pid_namespace(container))
         return refuse_without_cgroup();
@@ -184,7 +184,7 @@ enum driver_outcome container_hold_pid(struct driver *d, const json_t *container
 {
     const char *id = json_text(json_object_get(container, "Id"));
     pid_t pid = (pid_t)json_number_value(json_nested(container, "State", "Pid"));
-    const char *top = killable_cgroup_root(&d->call), *cgroup;
+    const char *top = find_killable_cgroup_root(&d->call), *cgroup;
     struct hold process;
 
     *ret_gone = !hold_process_init(&process, pid);
@@ -199,7 +199,7 @@ enum driver_outcome container_hold_pid(struct driver *d, const json_t *container
         return driver_set_answer(
             DRIVER_NOT_HERE, ERROR_ACCESS_DENIED,
             "Holdfast is not permitted to kill the container's process; run Holdfast as root");
-    if (!holds_take(d->holds, &process) || !save_facts(d, container))
+    if (!holds_take(d->holds, &process) || !save_container_details(d, container))
         return driver_fail_to_hold(errno);
     cgroup = move_to_arena(cgroup_path_of(pid), &d->call);
     /* A cgroup that is not named after the container may have other processes, too. */
@@ -207,8 +207,8 @@ enum driver_outcome container_hold_pid(struct driver *d, const json_t *container
         access(arena_printf(&d->call, "%s%s/cgroup.kill", top, cgroup), W_OK) == 0) {
         const char *end = strchrnul(strstr(cgroup, id), '/');
 
-        if (!take_path_hold(d, HOLD_CGROUP,
-                            arena_printf(&d->call, "%s%.*s", top, (int)(end - cgroup), cgroup)))
+        if (!record_path_for_cleanup(
+                d, HOLD_CGROUP, arena_printf(&d->call, "%s%.*s", top, (int)(end - cgroup), cgroup)))
             return driver_fail_to_hold(errno);
     } else if (!has_own_pid_namespace(container)) {
         return refuse_without_cgroup();

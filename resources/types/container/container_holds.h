@@ -22,32 +22,32 @@
 
 #include "resources/driver/driver.h"
 
-/* Facts with which a driver watches and stops the container while the engine hangs. Kept in the
- * permit, for the driver's successors. Members are only added at the end. */
+/* What a driver needs to watch and stop the container while the engine hangs. Saved in the start
+ * permit file, for later driver processes. Members are only added at the end. */
 struct container_facts {
     char id[80];
     int32_t stop_signal;
     bool has_terminal; /* The output is one stream, without frames. */
 };
 
-/* Get the path of the permit; NULL with errno. Valid during the driver's call. */
-const char *container_permit_path(struct driver *d);
-/* Take a hold on the permit file, and create the file. */
-enum driver_outcome container_create_permit(struct driver *d);
+/* Get the path of the start permit file; NULL with errno. Valid during the driver's call. */
+const char *container_start_permit_path(struct driver *d);
+/* Create the file without which the container cannot start, and record it for cleanup. */
+enum driver_outcome container_create_start_permit(struct driver *d);
 
-/* Below, `container` is what the engine answers to an inspection. */
+/* In the functions below, `container` is the JSON from the engine's inspect request. */
 
-/* Take the holds that must stand before the engine is asked to make the container's process. */
+/* Write the cleanup records that must exist before the engine creates the container's process. */
 enum driver_outcome container_hold_before_start(struct driver *d, const json_t *container);
-/* Hold the container's process and cgroup, save the facts, and drop HOLD_UNDO. Sets *ret_exited
- * instead if the process has exited already. */
+/* Record the container's process and cgroup for the guardian, save its container_facts, and drop
+ * HOLD_UNDO. Sets *ret_gone instead if the process has exited already. */
 enum driver_outcome container_hold_pid(struct driver *d, const json_t *container, bool *ret_gone);
 
-/* Read what container_hold_pid() has saved; false if it has not run. */
-bool container_read_facts(struct driver *d, struct container_facts *ret);
-/* Drop the holds on a container that the engine has removed. The permit stays. */
+/* Read the container_facts that container_hold_pid() has saved; false if it has not run. */
+bool container_read_info(struct driver *d, struct container_facts *ret);
+/* Drop the cleanup records of a removed container, except that of the start permit file. */
 void container_drop_holds(struct driver *d);
-/* Report whether the guardian may freeze the held container. The engine takes no part in that. */
+/* Report whether the guardian process may freeze the container, which needs no engine. */
 void container_report_suspendable(struct driver *d, pid_t pid);
 
 #endif

@@ -1,5 +1,5 @@
 /* The driver of "docker" and "podman". It needs the engine to start a container, but neither to
- * watch nor to stop it: container_holds.h says how it is held. */
+ * watch nor to stop it: container_holds.h says how the guardian process can kill a container. */
 #include <errno.h>
 #include <unistd.h>
 
@@ -17,9 +17,9 @@
 enum { INSTRUCTION_KILL = 0 };
 enum { HEALTH_EVERY_MS = 250, KILL_MS = 2000, UNDO_MS = 10000 };
 
-/* A process is the driver of one resource, so these are the state of the process. */
+/* Each driver process serves one resource, so static variables hold that resource's state. */
 static struct container_facts facts;
-static enum health sent_health = HEALTH_UNKNOWN; /* As last sent to the monitor. */
+static enum health sent_health = HEALTH_UNKNOWN; /* As last sent to the monitor process. */
 static bool engine_is_silent, is_outdated;       /* As of the last check. */
 
 /* Have wake() called when the container's process exits. Its output is logged from `since_ms`. */
@@ -28,13 +28,13 @@ static enum driver_outcome watch_container(struct driver *d, uint64_t since_ms)
     struct hold process;
     int fd;
 
-    if (!container_read_facts(d, &facts) || !holds_find(d->holds, HOLD_PROCESS, &process))
+    if (!container_read_info(d, &facts) || !holds_find(d->holds, HOLD_PROCESS, &process))
         return driver_fail(ERROR_RESOURCE_FAILED,
                            "the container's start permit file in /run/holdfast-holds was removed");
-    output_follow(d, &facts, since_ms);
+    output_start_copy(d, &facts, since_ms);
     fd = hold_process_open(&process);
     if (fd < 0 && errno == ESRCH)
-        return state_fail_exited(d, facts.id);
+        return fail_because_container_exited(d, facts.id);
     if (fd < 0)
         return driver_fail(error_from_errno(errno), "cannot watch the container's process: %s",
                            strerror(errno));
@@ -52,12 +52,12 @@ static enum driver_outcome wait_until_healthy(struct driver *d)
 
     driver_progress(limit_ms, "the container's health check to succeed");
     for (;;) {
-        enum health health = state_health(d, facts.id, &text);
+        enum health health = container_query_health(d, facts.id, &text);
 
         if (health == HEALTH_GOOD)
             return DRIVER_DONE;
-        if (state_exits_within(d, HEALTH_EVERY_MS))
-            return state_fail_exited(d, facts.id);
+        if (container_exits_within(d, HEALTH_EVERY_MS))
+            return fail_because_container_exited(d, facts.id);
         if (health == HEALTH_UNCHECKED)
             return driver_set_answer(
                 DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
@@ -84,16 +84,16 @@ static enum driver_outcome container_online(struct driver *d)
     return outcome;
 }
 
-/* Hold the container's new process, if an administrator has restarted it in maintenance. */
+/* Record the container's new process for cleanup, if it was restarted in maintenance mode. */
 static enum driver_outcome adopt_restarted_container(struct driver *d)
 {
     struct hold former;
     bool exited = true;
 
-    if (!holds_find(d->holds, HOLD_PROCESS, &former) || !state_exits_within(d, 0) ||
-        !container_read_facts(d, &facts))
+    if (!holds_find(d->holds, HOLD_PROCESS, &former) || !container_exits_within(d, 0) ||
+        !container_read_info(d, &facts))
         return DRIVER_DONE;
-    struct engine_answer a = engine_ask_about(d, "GET", facts.id, "/json", ENGINE_BRIEF_MS);
+    struct engine_answer a = engine_call_container(d, "GET", facts.id, "/json", ENGINE_BRIEF_MS);
     if (!json_is_true(json_nested(a.body, "State", "Running")) ||
         (pid_t)json_number_value(json_nested(a.body, "State", "Pid")) == former.process.pid)
         return DRIVER_DONE;
@@ -112,13 +112,13 @@ static enum driver_outcome container_find(struct driver *d)
 
 static enum driver_outcome container_resume(struct driver *d)
 {
-    state_note_thaw();
+    container_record_thaw();
     return container_find(d);
 }
 
 static enum driver_outcome container_wake(struct driver *d)
 {
-    return state_fail_exited(d, facts.id);
+    return fail_because_container_exited(d, facts.id);
 }
 
 static enum driver_outcome container_check(struct driver *d, bool thorough)
@@ -126,13 +126,13 @@ static enum driver_outcome container_check(struct driver *d, bool thorough)
     enum health health;
     const char *text;
 
-    if (state_exits_within(d, 0))
-        return state_fail_exited(d, facts.id);
-    output_follow(d, &facts, clock_wall_ms());
-    /* Spare the engine: without a health check it can only report a pause. */
+    if (container_exits_within(d, 0))
+        return fail_because_container_exited(d, facts.id);
+    output_start_copy(d, &facts, clock_wall_ms());
+    /* Skip the engine request: without a health check it could only report a paused container. */
     if (!thorough && sent_health == HEALTH_UNCHECKED)
         return DRIVER_DONE;
-    health = state_health(d, facts.id, &text);
+    health = container_query_health(d, facts.id, &text);
     if (health == HEALTH_UNKNOWN && !engine_is_silent)
         driver_log("the container runs, but its health is unknown: %s", text);
     engine_is_silent = health == HEALTH_UNKNOWN;
@@ -150,7 +150,7 @@ static enum driver_outcome container_check(struct driver *d, bool thorough)
 }
 
 /* Send the image's stop signal. Returns whether the container has exited within `limit_ms`. */
-static bool stop_gracefully(struct driver *d, uint32_t limit_ms)
+static bool stop_container_gracefully(struct driver *d, uint32_t limit_ms)
 {
     struct hold process;
     int fd = holds_find(d->holds, HOLD_PROCESS, &process) ? hold_process_open(&process) : -1;
@@ -160,10 +160,10 @@ static bool stop_gracefully(struct driver *d, uint32_t limit_ms)
         close(fd);
     }
     driver_progress(limit_ms, "the container to stop after signal %d", (int)facts.stop_signal);
-    return state_exits_within(d, limit_ms);
+    return container_exits_within(d, limit_ms);
 }
 
-/* The guardian kills whatever is still held afterwards. */
+/* After this stop, the guardian process kills whatever still has a cleanup record. */
 static enum driver_outcome container_offline(struct driver *d)
 {
     uint32_t limit_ms = type_get_dword(d->type, d->newest, "StopTimeout");
@@ -176,16 +176,16 @@ static enum driver_outcome container_offline(struct driver *d)
         return DRIVER_DONE; /* No container was created. */
     if (holds_lease_expiry_ms(d->holds) == 0 && adopt_restarted_container(d) != DRIVER_DONE)
         return DRIVER_FAILED;
-    signaled = !at_once && (facts.id[0] != '\0' || container_read_facts(d, &facts));
-    is_killed_unsignaled = !at_once && !signaled && !state_exits_within(d, 0);
-    overdue = signaled && !stop_gracefully(d, limit_ms);
+    signaled = !at_once && (facts.id[0] != '\0' || container_read_info(d, &facts));
+    is_killed_unsignaled = !at_once && !signaled && !container_exits_within(d, 0);
+    overdue = signaled && !stop_container_gracefully(d, limit_ms);
     driver_progress(KILL_MS + 5 * ENGINE_BRIEF_MS, "the container to exit");
     holds_release_all(d->holds, false);
-    if (state_exits_within(d, KILL_MS)) {
-        output_finish(d);
+    if (container_exits_within(d, KILL_MS)) {
+        output_await_copy(d);
         if (signaled && !overdue)
-            crash = state_crash_signal(d, facts.id);
-        start_remove_container(d, ENGINE_BRIEF_MS);
+            crash = container_query_crash_signal(d, facts.id);
+        remove_own_container(d, ENGINE_BRIEF_MS);
     }
     if (overdue) /* A StopTimeout of 0 asks for the kill. */
         return driver_set_answer(DRIVER_DONE, limit_ms != 0 ? ERROR_RESOURCE_CALL_TIMED_OUT : 0,
@@ -201,10 +201,10 @@ static enum driver_outcome container_offline(struct driver *d)
     return DRIVER_DONE;
 }
 
-/* A container that stays behind has no permit and cannot run. The next start here replaces it. */
+/* A leftover container cannot run without its start permit file. The next start replaces it. */
 static void container_clean_up(struct driver *d)
 {
-    start_remove_container(d, holds_find(d->holds, HOLD_UNDO, NULL) ? UNDO_MS : ENGINE_BRIEF_MS);
+    remove_own_container(d, holds_find(d->holds, HOLD_UNDO, NULL) ? UNDO_MS : ENGINE_BRIEF_MS);
 }
 
 int main(int argc, char **argv)
@@ -217,7 +217,7 @@ int main(int argc, char **argv)
         .check = container_check,
         .wake = container_wake,
         .clean_up = container_clean_up,
-        .could_start = start_is_possible,
+        .could_start = container_could_start,
     };
 
     return driver_main(argc, argv, &ops);

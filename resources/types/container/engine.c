@@ -10,7 +10,7 @@
 
 enum { ANSWER_BYTES_MAX = 16 << 20, PREFIX_BYTES = 24 };
 
-/* The prefixes of paths, such as "/v1.41", as the engine has reported them; "" if it has not. */
+/* API version prefixes for URL paths, such as "/v1.41"; "" if the engine has reported none. */
 static struct versions {
     bool known;
     char docker[PREFIX_BYTES], libpod[PREFIX_BYTES];
@@ -22,24 +22,24 @@ struct transfer {
     struct bytes arrived;
 };
 
-static bool is_success(long status)
+static bool http_status_is_success(long status)
 {
     return status / 100 == 2 || status == 304; /* 304: nothing had to change. */
 }
 
-static size_t on_data(char *data, size_t size, size_t count, void *argument)
+static size_t on_response_data(char *data, size_t size, size_t count, void *argument)
 {
     struct transfer *t = argument;
     long status = 0;
 
     bytes_append(&t->arrived, data, size * count);
     curl_easy_getinfo(t->curl, CURLINFO_RESPONSE_CODE, &status);
-    if (t->request->receive != NULL && is_success(status))
+    if (t->request->receive != NULL && http_status_is_success(status))
         t->request->receive(&t->arrived, t->request->data);
     return t->arrived.len <= ANSWER_BYTES_MAX ? size * count : 0;
 }
 
-static void read_version(const char *line, const char *header, char prefix[PREFIX_BYTES])
+static void read_api_version(const char *line, const char *header, char prefix[PREFIX_BYTES])
 {
     char number[16];
 
@@ -48,12 +48,12 @@ static void read_version(const char *line, const char *header, char prefix[PREFI
         snprintf(prefix, PREFIX_BYTES, "/v%s", number);
 }
 
-static size_t on_header(char *data, size_t size, size_t count, void *arena)
+static size_t on_response_header(char *data, size_t size, size_t count, void *arena)
 {
     const char *line = arena_strndup(arena, data, size * count);
 
-    read_version(line, "API-Version:", versions.docker);
-    read_version(line, "Libpod-API-Version:", versions.libpod);
+    read_api_version(line, "API-Version:", versions.docker);
+    read_api_version(line, "Libpod-API-Version:", versions.libpod);
     return size * count;
 }
 
@@ -79,9 +79,9 @@ static CURLcode perform_request(struct driver *d, struct transfer *t)
     curl_easy_setopt(t->curl, CURLOPT_TIMEOUT_MS,
                      (long)(r->limit_ms < INT32_MAX ? r->limit_ms : INT32_MAX));
     curl_easy_setopt(t->curl, CURLOPT_NOSIGNAL, 1L);
-    curl_easy_setopt(t->curl, CURLOPT_WRITEFUNCTION, on_data);
+    curl_easy_setopt(t->curl, CURLOPT_WRITEFUNCTION, on_response_data);
     curl_easy_setopt(t->curl, CURLOPT_WRITEDATA, t);
-    curl_easy_setopt(t->curl, CURLOPT_HEADERFUNCTION, on_header);
+    curl_easy_setopt(t->curl, CURLOPT_HEADERFUNCTION, on_response_header);
     curl_easy_setopt(t->curl, CURLOPT_HEADERDATA, &d->call);
     rc = curl_easy_perform(t->curl);
     curl_slist_free_all(headers);
@@ -119,14 +119,14 @@ static struct engine_answer send_request(struct driver *d, const struct engine_r
     json_decref(last_body);
     a.body = last_body = json_loadb((const char *)t.arrived.data, t.arrived.len,
                                     JSON_DECODE_INT_AS_REAL | JSON_ALLOW_NUL, NULL);
-    a.ok = is_success(a.status);
+    a.ok = http_status_is_success(a.status);
     a.text = a.ok ? "" : describe_failure(d, &a, rc);
     curl_easy_cleanup(t.curl);
     bytes_release(&t.arrived);
     return a;
 }
 
-struct engine_answer engine_ask(struct driver *d, const struct engine_request *r)
+struct engine_answer engine_call_api(struct driver *d, const struct engine_request *r)
 {
     const struct engine_request ping = {.method = "GET", .path = "/_ping", .limit_ms = r->limit_ms};
     uint64_t begin_ms = clock_boot_ms();
@@ -146,8 +146,9 @@ struct engine_answer engine_ask(struct driver *d, const struct engine_request *r
     return send_request(d, &rest);
 }
 
-struct engine_answer engine_ask_about(struct driver *d, const char *method, const char *container,
-                                      const char *rest, uint32_t limit_ms)
+struct engine_answer engine_call_container(struct driver *d, const char *method,
+                                           const char *container, const char *rest,
+                                           uint32_t limit_ms)
 {
     const struct engine_request r = {
         .method = method,
@@ -156,16 +157,16 @@ struct engine_answer engine_ask_about(struct driver *d, const char *method, cons
         .limit_ms = limit_ms,
     };
 
-    return engine_ask(d, &r);
+    return engine_call_api(d, &r);
 }
 
-enum driver_outcome engine_fail(const struct engine_answer *a, const char *what)
+enum driver_outcome fail_with_reply(const struct engine_answer *a, const char *what)
 {
     return driver_fail(a->timed_out ? ERROR_RESOURCE_CALL_TIMED_OUT : ERROR_RESOURCE_FAILED,
                        "cannot %s: %s", what, a->text);
 }
 
-enum driver_outcome engine_check(struct driver *d)
+enum driver_outcome engine_check_usable(struct driver *d)
 {
     const char *path = driver_text(d, "Socket");
     struct ucred engine = {0};

@@ -19,33 +19,33 @@ struct engine_request {
     const json_t *body; /* NULL: none. */
     const char *header; /* One more header line; NULL: none. */
     uint32_t limit_ms;  /* For the whole request; 0: no limit. */
-    /* If set, this gets the body of a successful answer as it arrives, and consumes what it has
-     * understood. */
+    /* Optional callback that gets the body of a successful response as it arrives, and consumes the
+     * bytes that it has parsed. */
     void (*receive)(struct bytes *arrived, void *data);
     void *data;
 };
 
 struct engine_answer {
-    bool ok;          /* The answer is complete, and its status says success. */
-    long status;      /* HTTP's; 0: no complete answer, so the engine may still act. */
+    bool ok;          /* The response is complete, with a success status. */
+    long status;      /* HTTP status; 0: no complete response, so the engine may still act. */
     bool timed_out;   /* `limit_ms` has passed. */
-    json_t *body;     /* NULL if it is no JSON. Borrowed until the next request. */
-    const char *text; /* Why it is not `ok`, for people. Valid during the driver's call. */
+    json_t *body;     /* NULL unless the response is JSON. Borrowed until the next request. */
+    const char *text; /* The error message unless `ok`. Valid during the driver's call. */
 };
 
-struct engine_answer engine_ask(struct driver *d, const struct engine_request *r);
+struct engine_answer engine_call_api(struct driver *d, const struct engine_request *r);
 /* Send a request without a body to /containers/`container``rest`. */
-struct engine_answer engine_ask_about(struct driver *d, const char *method, const char *container,
-                                      const char *rest, uint32_t limit_ms);
-/* Fail with "cannot `what`" and the reason that `a` gives. */
-enum driver_outcome engine_fail(const struct engine_answer *a, const char *what);
+struct engine_answer engine_call_container(struct driver *d, const char *method,
+                                           const char *container, const char *rest,
+                                           uint32_t limit_ms);
+/* Fail the operation with "cannot `what`" and the error message of the engine's response. */
+enum driver_outcome fail_with_reply(const struct engine_answer *a, const char *what);
 
 /* Check that the engine listens, and that this process could kill what the engine starts. Returns
  * DRIVER_DONE or DRIVER_NOT_HERE. */
-enum driver_outcome engine_check(struct driver *d);
+enum driver_outcome engine_check_usable(struct driver *d);
 bool engine_is_podman(const struct driver *d);
 
-/* Get `text` as it may stand in a URL. */
 const char *engine_url_escape(const char *text, struct arena *a);
 /* Get member `inner` of member `outer` of `object`; NULL if any is missing. */
 json_t *json_nested(const json_t *object, const char *outer, const char *inner);

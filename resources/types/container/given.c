@@ -13,7 +13,7 @@ enum { DOCKER_MEMORY_MIB_MIN = 6 };
 /* ------------------------------------------------------------------- command */
 
 /* Read the word at `*at` into `word`, and move on. False if a quote is not closed. */
-static bool read_word(const char **at, struct bytes *word)
+static bool read_shell_word(const char **at, struct bytes *word)
 {
     const char *c = *at;
     char quote = '\0';
@@ -33,7 +33,7 @@ static bool read_word(const char **at, struct bytes *word)
     return quote == '\0';
 }
 
-const char **given_command_words(const char *text, struct arena *a)
+const char **given_split_command(const char *text, struct arena *a)
 {
     const char **words = arena_alloc(a, (strlen(text) / 2 + 2) * sizeof *words), **next = words;
     struct bytes word = BYTES_INIT;
@@ -45,7 +45,7 @@ const char **given_command_words(const char *text, struct arena *a)
             continue;
         }
         bytes_clear(&word);
-        closed = read_word(&text, &word);
+        closed = read_shell_word(&text, &word);
         bytes_append(&word, "", 1);
         *next++ = arena_printf(a, "%s", (const char *)word.data);
     }
@@ -53,9 +53,9 @@ const char **given_command_words(const char *text, struct arena *a)
     return closed ? words : NULL;
 }
 
-const char *given_command_fault(const char *text, struct arena *a)
+const char *given_check_command(const char *text, struct arena *a)
 {
-    return given_command_words(text, a) == NULL ? "the command has a quote that is not closed"
+    return given_split_command(text, a) == NULL ? "the command has a quote that is not closed"
                                                 : NULL;
 }
 
@@ -71,8 +71,7 @@ static char *split_at_last(char *text, char separator)
     return at;
 }
 
-/* Returns 0 if `text` is no port. */
-static unsigned read_port(const char *text)
+static unsigned parse_port(const char *text)
 {
     char *end;
     unsigned long port = strtoul(text, &end, 10);
@@ -82,10 +81,10 @@ static unsigned read_port(const char *text)
 }
 
 /* Read PORT or FIRST-LAST. Returns the number of ports, or 0 if `text` is neither. */
-static unsigned read_range(char *text, unsigned *ret_first)
+static unsigned parse_port_range(char *text, unsigned *ret_first)
 {
     const char *end = split_at_last(text, '-');
-    unsigned first = read_port(text), last = end != NULL ? read_port(end) : first;
+    unsigned first = parse_port(text), last = end != NULL ? parse_port(end) : first;
 
     if (first == 0 || last < first)
         return 0;
@@ -105,10 +104,10 @@ const char *given_ports_read(const char *text, struct arena *a, struct given_por
     const char *protocol = split_at_last(rest, '/');
     char *inside = split_at_last(rest, ':'), *outside = split_at_last(rest, ':');
     struct given_ports ports = {.address = "", .protocol = protocol != NULL ? protocol : "tcp"};
-    unsigned inside_count = inside != NULL ? read_range(inside, &ports.inside) : 0;
+    unsigned inside_count = inside != NULL ? parse_port_range(inside, &ports.inside) : 0;
     struct in6_addr unused;
 
-    ports.count = read_range(outside != NULL ? outside : rest, &ports.outside);
+    ports.count = parse_port_range(outside != NULL ? outside : rest, &ports.outside);
     if (ports.count == 0 || inside_count == 0 || !is_protocol(ports.protocol))
         return "expected [ADDRESS:]OUTSIDE:INSIDE[/udp], with ports from 1 to 65535 or ranges such "
                "as 8000-8010";
@@ -125,14 +124,14 @@ const char *given_ports_read(const char *text, struct arena *a, struct given_por
     return NULL;
 }
 
-const char *given_ports_fault(const char *text, struct arena *a)
+const char *given_check_ports(const char *text, struct arena *a)
 {
     return given_ports_read(text, a, &(struct given_ports){0});
 }
 
 /* ---------------------------------------------------------- other properties */
 
-const char *given_volume_fault(const char *text, struct arena *a)
+const char *given_check_volume(const char *text, struct arena *a)
 {
     size_t len = strcspn(text, ":");
 
@@ -144,7 +143,7 @@ const char *given_volume_fault(const char *text, struct arena *a)
     return NULL;
 }
 
-const char *given_container_name_fault(const char *text, struct arena *a)
+const char *given_check_container_name(const char *text, struct arena *a)
 {
     const char *name = text + (text[0] == '/'); /* Docker shows names with a slash. */
     bool valid = isalnum((unsigned char)name[0]) != 0;
@@ -155,7 +154,7 @@ const char *given_container_name_fault(const char *text, struct arena *a)
     return valid ? NULL : "give a letter or digit, followed by letters, digits and _ . -";
 }
 
-const char *given_image_fault(const char *text, struct arena *a)
+const char *given_check_image(const char *text, struct arena *a)
 {
     const char *slash = strrchr(text, '/');
     bool valid = strpbrk(text, " \t\r\n") == NULL && strncmp(text, "http://", 7) != 0 &&
@@ -167,7 +166,7 @@ const char *given_image_fault(const char *text, struct arena *a)
     return valid ? NULL : "expected [REGISTRY/]NAME[:TAG], with NAME in lower case";
 }
 
-const char *given_socket_fault(const char *text, struct arena *a)
+const char *given_check_socket(const char *text, struct arena *a)
 {
     struct sockaddr_un address;
 
@@ -175,7 +174,7 @@ const char *given_socket_fault(const char *text, struct arena *a)
                                                    : type_path_fault(text, a);
 }
 
-const char *given_docker_fault(const struct type *t, const struct value *properties,
+const char *given_check_docker(const struct type *t, const struct value *properties,
                                struct arena *a)
 {
     uint32_t mib = type_get_dword(t, properties, "MemoryLimit");

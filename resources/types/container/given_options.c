@@ -7,12 +7,12 @@
 
 enum { DEPTH_MAX = 32, COMPARED_KEYS_MAX = 64 };
 
-/* The objects whose members have rules. */
+/* The JSON objects in Options whose members are restricted. */
 enum scope { SCOPE_OTHER, SCOPE_TOP, SCOPE_HOST, SCOPE_RESTART };
 
 struct scanner {
     const char *at;
-    const char *fault; /* Of a member. NULL after an error of syntax. */
+    const char *fault; /* Why a member is refused. NULL after a syntax error. */
     struct arena *arena;
 };
 
@@ -23,8 +23,7 @@ static bool starts_with(const char *text, const char *prefix)
     return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
-/* Skip `token`, if it is next, and the white space around it. */
-static bool skip(struct scanner *s, const char *token)
+static bool skip_token(struct scanner *s, const char *token)
 {
     s->at += strspn(s->at, " \t\r\n");
     if (!starts_with(s->at, token))
@@ -76,9 +75,9 @@ static bool scan_string(struct scanner *s)
     return true;
 }
 
-/* Get the fault of the member `key`, whose value is next. The engines read keys without regard to
- * case, so a key in another case could undo what Holdfast sets. */
-static const char *member_fault(const struct scanner *s, enum scope scope, const char *key)
+/* Return an error message if the member `key`, whose value is next, is not allowed. The engines
+ * ignore the case of keys, so a key in another case could override what Holdfast sets. */
+static const char *validate_json_member(const struct scanner *s, enum scope scope, const char *key)
 {
     static const char *const own[] = {"HostConfig", "Labels", "Mounts", "RestartPolicy",
                                       "AutoRemove"};
@@ -97,19 +96,19 @@ static const char *member_fault(const struct scanner *s, enum scope scope, const
     return NULL;
 }
 
-static enum scope scope_within(enum scope scope, const char *key)
+static enum scope scope_of_member(enum scope scope, const char *key)
 {
     if (scope == SCOPE_TOP && strcmp(key, "HostConfig") == 0)
         return SCOPE_HOST;
     return scope == SCOPE_HOST && strcmp(key, "RestartPolicy") == 0 ? SCOPE_RESTART : SCOPE_OTHER;
 }
 
-static bool scan_members(struct scanner *s, enum scope scope, unsigned depth)
+static bool scan_object_members(struct scanner *s, enum scope scope, unsigned depth)
 {
     const char *keys[COMPARED_KEYS_MAX];
     size_t count = 0;
 
-    if (skip(s, "}"))
+    if (skip_token(s, "}"))
         return true;
     do {
         const char *from = s->at;
@@ -117,49 +116,50 @@ static bool scan_members(struct scanner *s, enum scope scope, unsigned depth)
         if (!scan_string(s))
             return false;
         const char *key = arena_strndup(s->arena, from + 1, (size_t)(s->at - from) - 2);
-        if (!skip(s, ":"))
+        if (!skip_token(s, ":"))
             return false;
-        s->fault = member_fault(s, scope, key);
+        s->fault = validate_json_member(s, scope, key);
         for (size_t i = 0; i < count; i++)
             if (strcmp(keys[i], key) == 0)
                 s->fault = "a JSON object has the same key twice; merge the two entries";
         if (count < COMPARED_KEYS_MAX)
             keys[count++] = key;
-        if (s->fault != NULL || !scan_value(s, scope_within(scope, key), depth))
+        if (s->fault != NULL || !scan_value(s, scope_of_member(scope, key), depth))
             return false;
-    } while (skip(s, ","));
-    return skip(s, "}");
+    } while (skip_token(s, ","));
+    return skip_token(s, "}");
 }
 
-static bool scan_items(struct scanner *s, unsigned depth)
+static bool scan_array_items(struct scanner *s, unsigned depth)
 {
-    if (skip(s, "]"))
+    if (skip_token(s, "]"))
         return true;
     do {
         if (!scan_value(s, SCOPE_OTHER, depth))
             return false;
-    } while (skip(s, ","));
-    return skip(s, "]");
+    } while (skip_token(s, ","));
+    return skip_token(s, "]");
 }
 
 static bool scan_value(struct scanner *s, enum scope scope, unsigned depth)
 {
     if (depth == DEPTH_MAX)
         return false;
-    if (skip(s, "{"))
-        return scan_members(s, scope, depth + 1);
-    if (skip(s, "["))
-        return scan_items(s, depth + 1);
+    if (skip_token(s, "{"))
+        return scan_object_members(s, scope, depth + 1);
+    if (skip_token(s, "["))
+        return scan_array_items(s, depth + 1);
     if (*s->at == '"')
         return scan_string(s);
-    return skip(s, "true") || skip(s, "false") || skip(s, "null") || scan_number(s);
+    return skip_token(s, "true") || skip_token(s, "false") || skip_token(s, "null") ||
+           scan_number(s);
 }
 
-const char *given_container_options_fault(const char *text, struct arena *a)
+const char *given_check_container_options(const char *text, struct arena *a)
 {
     struct scanner s = {.at = text, .arena = a};
 
-    if (skip(&s, "{") && scan_members(&s, SCOPE_TOP, 1) && *s.at == '\0')
+    if (skip_token(&s, "{") && scan_object_members(&s, SCOPE_TOP, 1) && *s.at == '\0')
         return NULL;
     if (s.fault != NULL)
         return s.fault;

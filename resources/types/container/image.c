@@ -17,8 +17,8 @@ struct pull {
     const char *error; /* NULL: none so far. */
 };
 
-/* Encode in base64 with the alphabet for URLs, as the engines want a login. */
-static const char *base64_url(const char *text, struct arena *a)
+/* Encode in URL-safe base64, which the engines require for a registry login. */
+static const char *encode_base64_url(const char *text, struct arena *a)
 {
     static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
     size_t len = strlen(text);
@@ -36,7 +36,7 @@ static const char *base64_url(const char *text, struct arena *a)
 }
 
 /* Get the header line for RegistryLogin; NULL if that is not set. */
-static const char *login_header(struct driver *d)
+static const char *build_registry_auth_header(struct driver *d)
 {
     const char *login = driver_secret(d, "RegistryLogin"), *header;
     size_t len = login != NULL ? strcspn(login, ":") : 0;
@@ -49,19 +49,19 @@ static const char *login_header(struct driver *d)
                      login[len] == ':' ? login + len + 1 : "");
     text = json_dumps(both, JSON_COMPACT);
     header = arena_printf(&d->call, "X-Registry-Auth: %s",
-                          base64_url(text != NULL ? text : "{}", &d->call));
+                          encode_base64_url(text != NULL ? text : "{}", &d->call));
     free(text);
     json_decref(both);
     return header;
 }
 
-static void report_progress(struct pull *p)
+static void report_pull_progress(struct pull *p)
 {
     p->reported_ms = clock_boot_ms();
     driver_progress(p->limit_ms, "the image %s from its registry", p->image);
 }
 
-/* The engine reports in lines of JSON, and reports a failure there although the status was 200. */
+/* The engine streams pull progress as JSON lines, and reports a failure there despite HTTP 200. */
 static void on_pull_progress(struct bytes *arrived, void *data)
 {
     struct pull *p = data;
@@ -80,7 +80,7 @@ static void on_pull_progress(struct bytes *arrived, void *data)
         bytes_consume(arrived, len);
     }
     if (clock_boot_ms() - p->reported_ms >= PROGRESS_EVERY_MS)
-        report_progress(p);
+        report_pull_progress(p);
 }
 
 /* Returns why the pull has failed, or NULL. */
@@ -94,7 +94,7 @@ static const char *pull_image(struct driver *d, const char *image)
         .method = "POST",
         .path = arena_printf(&d->call, "/images/create?fromImage=%s%s",
                              engine_url_escape(image, &d->call), tag),
-        .header = login_header(d),
+        .header = build_registry_auth_header(d),
         .limit_ms = p.limit_ms,
         .receive = on_pull_progress,
         .data = &p,
@@ -102,8 +102,8 @@ static const char *pull_image(struct driver *d, const char *image)
     struct engine_answer answer;
 
     driver_log("pulling %s", image);
-    report_progress(&p);
-    answer = engine_ask(d, &request);
+    report_pull_progress(&p);
+    answer = engine_call_api(d, &request);
     if (answer.timed_out)
         return "PullTimeout expired";
     return answer.ok ? p.error : answer.text;
@@ -121,9 +121,9 @@ enum driver_outcome image_ensure_present(struct driver *d)
     struct engine_answer found;
 
     driver_progress(inspection.limit_ms, "the container engine to look for the image");
-    found = engine_ask(d, &inspection);
+    found = engine_call_api(d, &inspection);
     if (!found.ok && found.status != HTTP_NOT_FOUND)
-        return engine_fail(&found, "look for the image");
+        return fail_with_reply(&found, "look for the image");
     if (found.ok && policy != PULL_ALWAYS)
         return DRIVER_DONE;
     if (policy == PULL_NEVER)
@@ -142,7 +142,7 @@ enum driver_outcome image_ensure_present(struct driver *d)
     return DRIVER_DONE;
 }
 
-enum driver_outcome image_check(struct driver *d)
+enum driver_outcome image_check_available(struct driver *d)
 {
     bool matters = driver_number(d, "Pull") == PULL_NEVER || standby_is_thorough(d->question);
 

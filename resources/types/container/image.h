@@ -4,10 +4,10 @@
 
 #include "resources/driver/driver.h"
 
-/* Returns DRIVER_DONE once the engine has the image. A copy that is there already is good enough if
- * the registry fails: a failover must not depend on a registry. */
+/* Returns DRIVER_DONE once the engine has the image. If the registry fails, a local copy of the
+ * image is good enough: a failover must not depend on a registry. */
 enum driver_outcome image_ensure_present(struct driver *d);
 /* Refuse an image that the engine lacks and may not pull. Pulls nothing. */
-enum driver_outcome image_check(struct driver *d);
+enum driver_outcome image_check_available(struct driver *d);
 
 #endif

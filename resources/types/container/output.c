@@ -21,8 +21,8 @@ struct follower {
     struct timespec since; /* When the last output arrived. */
 };
 
-/* A frame has four bytes that name the stream, the length in four more, and then the text. */
-static void on_output(struct bytes *arrived, void *data)
+/* A log frame has four bytes that name the stream, four bytes of length, and then the text. */
+static void on_container_output(struct bytes *arrived, void *data)
 {
     struct follower *f = data;
     size_t used = f->facts->has_terminal ? arrived->len : 0;
@@ -41,10 +41,10 @@ static void on_output(struct bytes *arrived, void *data)
     bytes_consume(arrived, used);
 }
 
-static _Noreturn void run_follower(struct driver *d, struct follower *f)
+static _Noreturn void run_log_follower(struct driver *d, struct follower *f)
 {
     struct pollfd process = {.fd = -1, .events = POLLIN};
-    struct engine_request request = {.method = "GET", .receive = on_output, .data = f};
+    struct engine_request request = {.method = "GET", .receive = on_container_output, .data = f};
     struct engine_answer answer;
     struct hold hold;
 
@@ -55,15 +55,15 @@ static _Noreturn void run_follower(struct driver *d, struct follower *f)
         request.path = arena_printf(
             &d->call, "/containers/%s/logs?stdout=1&stderr=1&follow=1&since=%" PRId64 ".%09ld",
             f->facts->id, (int64_t)f->since.tv_sec, f->since.tv_nsec);
-        answer = engine_ask(d, &request);
+        answer = engine_call_api(d, &request);
     } while (process.fd >= 0 && poll(&process, 1, RECONNECT_MS) == 0);
     if (!answer.ok && answer.status != HTTP_NOT_FOUND)
         driver_log("the container's output may be incomplete: %s", answer.text);
     _exit(0);
 }
 
-/* Take the lock that a follower holds until it exits. Returns its descriptor, or -1. */
-static int take_follower_lock(const struct driver *d)
+/* Take the lock that the log follower process holds until it exits. Returns an fd, or -1. */
+static int take_log_follower_lock(const struct driver *d)
 {
     /* Open the file again: all processes share the inherited descriptor, and so its lock. */
     char path[32];
@@ -78,28 +78,28 @@ static int take_follower_lock(const struct driver *d)
     return fd;
 }
 
-void output_follow(struct driver *d, const struct container_facts *facts, uint64_t since_ms)
+void output_start_copy(struct driver *d, const struct container_facts *facts, uint64_t since_ms)
 {
     struct follower f = {facts, {(time_t)(since_ms / 1000), (long)(since_ms % 1000) * 1000000}};
-    int fd = take_follower_lock(d);
+    int fd = take_log_follower_lock(d);
 
     if (fd < 0)
         return;
     waitpid(-1, NULL, WNOHANG); /* A former follower. */
     if (fork() == 0) {
-        setpgid(0, 0); /* The guardian kills the group of a driver that has exited. */
+        setpgid(0, 0); /* The guardian kills the process group of an exited driver. */
         close(GUARDIAN_DRIVER_LINK);
-        run_follower(d, &f);
+        run_log_follower(d, &f);
     }
     close(fd);
 }
 
-void output_finish(struct driver *d)
+void output_await_copy(struct driver *d)
 {
     uint64_t end_ms = clock_boot_ms() + ENGINE_BRIEF_MS;
     int fd;
 
-    while ((fd = take_follower_lock(d)) < 0 && clock_boot_ms() < end_ms)
+    while ((fd = take_log_follower_lock(d)) < 0 && clock_boot_ms() < end_ms)
         poll(NULL, 0, FINISH_STEP_MS);
     if (fd >= 0)
         close(fd);

@@ -6,11 +6,11 @@
 
 #include "resources/types/container/container_holds.h"
 
-/* Start a follower unless one runs. It copies what was printed after `since_ms` of the wall clock;
- * 0: everything. */
-void output_follow(struct driver *d, const struct container_facts *facts, uint64_t since_ms);
-/* Wait until the follower has copied the last output of a container that has exited, but not for an
- * engine that hangs. */
-void output_finish(struct driver *d);
+/* Start the process that copies the container's output to the log, unless it runs. It copies what
+ * was printed after the wall-clock time `since_ms`; 0: everything. */
+void output_start_copy(struct driver *d, const struct container_facts *facts, uint64_t since_ms);
+/* Wait until the last output of an exited container is copied to the log, but not for an engine
+ * that hangs. */
+void output_await_copy(struct driver *d);
 
 #endif

@@ -32,13 +32,13 @@ const char *spec_name(struct driver *d)
     }
     if (!changed)
         return name;
-    /* "a b" and "a+b" must not share a container. */
+    /* Append a hash: resources named "a b" and "a+b" must not share a container. */
     return arena_printf(&d->call, "%s-%08" PRIx32, name,
                         (uint32_t)digest_bytes(d->resource, strlen(d->resource)));
 }
 
-/* Get the member `key` of `object`; add it with `make` if it is missing or of another kind. */
-static json_t *get_or_add(json_t *object, const char *key, json_t *(*make)(void))
+/* Get the JSON member `key` of `object`; create it with `make` if missing or of another type. */
+static json_t *ensure_member(json_t *object, const char *key, json_t *(*make)(void))
 {
     json_t *found = json_object_get(object, key), *made = make();
 
@@ -50,7 +50,7 @@ static json_t *get_or_add(json_t *object, const char *key, json_t *(*make)(void)
     return made;
 }
 
-static void set_text(json_t *object, const char *key, const char *text)
+static void set_text_if_nonempty(json_t *object, const char *key, const char *text)
 {
     if (text[0] != '\0')
         json_object_set_new(object, key, json_string(text));
@@ -58,14 +58,14 @@ static void set_text(json_t *object, const char *key, const char *text)
 
 static void add_command(struct driver *d, json_t *spec)
 {
-    for (const char **word = given_command_words(driver_text(d, "Command"), &d->call);
+    for (const char **word = given_split_command(driver_text(d, "Command"), &d->call);
          *word != NULL; word++)
-        json_array_append_new(get_or_add(spec, "Cmd", json_array), json_string(*word));
+        json_array_append_new(ensure_member(spec, "Cmd", json_array), json_string(*word));
 }
 
 static void add_environment(struct driver *d, json_t *spec)
 {
-    json_t *all = get_or_add(spec, "Env", json_array);
+    json_t *all = ensure_member(spec, "Env", json_array);
 
     for (const char **entry = driver_strings(d, "Environment"); *entry != NULL; entry++)
         json_array_append_new(all, json_string(*entry));
@@ -75,29 +75,30 @@ static void add_environment(struct driver *d, json_t *spec)
     json_array_append_new(all, json_sprintf("HOLDFAST_TOKEN=%" PRIu64, d->token));
 }
 
-/* The engine gets only the path of the secrets: it keeps its configuration, and shows it. */
+/* Pass only the path of the secrets: the engine stores and displays a container's settings. */
 static void add_credentials(json_t *spec, json_t *host)
 {
     if (driver_credentials() == NULL)
         return;
-    json_array_append_new(get_or_add(host, "Mounts", json_array),
+    json_array_append_new(ensure_member(host, "Mounts", json_array),
                           json_pack("{ss ss ss sb}", "Type", "bind", "Source", driver_credentials(),
                                     "Target", CREDENTIALS_TARGET, "ReadOnly", true));
-    json_array_append_new(get_or_add(spec, "Env", json_array),
+    json_array_append_new(ensure_member(spec, "Env", json_array),
                           json_string("CREDENTIALS_DIRECTORY=" CREDENTIALS_TARGET));
 }
 
 static void add_ports(struct driver *d, json_t *spec, const char *text)
 {
-    json_t *bindings = get_or_add(json_object_get(spec, "HostConfig"), "PortBindings", json_object);
+    json_t *bindings =
+        ensure_member(json_object_get(spec, "HostConfig"), "PortBindings", json_object);
     struct given_ports ports = {0};
 
     given_ports_read(text, &d->call, &ports);
     for (unsigned i = 0; i < ports.count; i++) {
         const char *key = arena_printf(&d->call, "%u/%s", ports.inside + i, ports.protocol);
 
-        get_or_add(get_or_add(spec, "ExposedPorts", json_object), key, json_object);
-        json_array_append_new(get_or_add(bindings, key, json_array),
+        ensure_member(ensure_member(spec, "ExposedPorts", json_object), key, json_object);
+        json_array_append_new(ensure_member(bindings, key, json_array),
                               json_pack("{ss so}", "HostIp", ports.address, "HostPort",
                                         json_sprintf("%u", ports.outside + i)));
     }
@@ -110,12 +111,12 @@ static void add_memory_limit(const struct driver *d, json_t *host)
     if (bytes == 0)
         return;
     json_object_set_new(host, "Memory", json_integer(bytes));
-    /* This limits memory and swap together. The engines' default is twice the memory. */
+    /* MemorySwap limits memory and swap together. The engines' default is twice the memory. */
     if (json_object_get(host, "MemorySwap") == NULL)
         json_object_set_new(host, "MemorySwap", json_integer(bytes));
 }
 
-/* Read Options. They are the base to which the other properties are added. */
+/* Parse the property Options, the base JSON to which the other properties are added. */
 static enum driver_outcome read_options(struct driver *d, json_t **ret)
 {
     const char *text = driver_text(d, "Options");
@@ -125,50 +126,50 @@ static enum driver_outcome read_options(struct driver *d, json_t **ret)
     if (!json_is_object(*ret))
         return INVALID("Options is not a JSON object%s%s", *ret == NULL ? ": " : "",
                        *ret == NULL ? error.text : "");
-    /* Check it again with the escapes in its keys resolved. */
+    /* Validate Options again, now that the escapes in its keys are resolved. */
     char *plain = json_dumps(*ret, JSON_COMPACT);
-    const char *fault = given_container_options_fault(plain, &d->call);
+    const char *fault = given_check_container_options(plain, &d->call);
     free(plain);
     return fault != NULL ? INVALID("property Options: %s", fault) : DRIVER_DONE;
 }
 
 static void add_properties(struct driver *d, json_t *spec)
 {
-    json_t *host = get_or_add(spec, "HostConfig", json_object);
+    json_t *host = ensure_member(spec, "HostConfig", json_object);
 
     add_command(d, spec);
-    set_text(spec, "Image", driver_text(d, "Image"));
-    set_text(spec, "User", driver_text(d, "User"));
-    set_text(host, "NetworkMode", driver_text(d, "Network"));
+    set_text_if_nonempty(spec, "Image", driver_text(d, "Image"));
+    set_text_if_nonempty(spec, "User", driver_text(d, "User"));
+    set_text_if_nonempty(host, "NetworkMode", driver_text(d, "Network"));
     add_memory_limit(d, host);
     add_environment(d, spec);
     add_credentials(spec, host);
     for (const char **volume = driver_strings(d, "Volumes"); *volume != NULL; volume++)
-        json_array_append_new(get_or_add(host, "Binds", json_array), json_string(*volume));
+        json_array_append_new(ensure_member(host, "Binds", json_array), json_string(*volume));
     for (const char **ports = driver_strings(d, "Ports"); *ports != NULL; ports++)
         add_ports(d, spec, *ports);
 }
 
-static void add_safeguards(struct driver *d, json_t *spec, const char *permit)
+static void add_start_guard_and_labels(struct driver *d, json_t *spec, const char *permit)
 {
     json_t *host = json_object_get(spec, "HostConfig"),
-           *labels = get_or_add(spec, "Labels", json_object);
+           *labels = ensure_member(spec, "Labels", json_object);
     char *all;
 
-    /* Use Mounts, not Binds: for Binds the engine would create a missing permit. */
-    json_array_append_new(get_or_add(host, "Mounts", json_array),
+    /* Use Mounts, not Binds: for Binds the engine would create a missing start permit file. */
+    json_array_append_new(ensure_member(host, "Mounts", json_array),
                           json_pack("{ss ss ss sb}", "Type", "bind", "Source", permit, "Target",
                                     SPEC_PERMIT_TARGET, "ReadOnly", true));
     json_object_set_new(host, "RestartPolicy", json_pack("{ss}", "Name", "no"));
-    set_text(labels, LABEL_RESOURCE, d->resource);
-    set_text(labels, LABEL_DIR, d->dir);
+    set_text_if_nonempty(labels, LABEL_RESOURCE, d->resource);
+    set_text_if_nonempty(labels, LABEL_DIR, d->dir);
     all = json_dumps(spec, JSON_SORT_KEYS);
     json_object_set_new(labels, LABEL_DIGEST,
                         json_sprintf("%016" PRIx64, digest_bytes(all, strlen(all))));
     free(all);
 }
 
-enum driver_outcome spec_make(struct driver *d, const char *permit, json_t **ret)
+enum driver_outcome spec_build_create_request(struct driver *d, const char *permit, json_t **ret)
 {
     const char *fault = type_start_fault(d->type, d->properties, &d->call);
     json_t *spec = NULL;
@@ -179,7 +180,7 @@ enum driver_outcome spec_make(struct driver *d, const char *permit, json_t **ret
         return outcome;
     }
     add_properties(d, spec);
-    add_safeguards(d, spec, permit);
+    add_start_guard_and_labels(d, spec, permit);
     *ret = spec;
     return DRIVER_DONE;
 }

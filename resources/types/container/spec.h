@@ -7,21 +7,21 @@
 
 #include "resources/driver/driver.h"
 
-/* Where the container sees its permit (container_holds.h). */
+/* The path of the start permit file inside the container (container_holds.h). */
 #define SPEC_PERMIT_TARGET "/.holdfast-permit"
 
 /* How closely an existing container matches the resource. */
 enum spec_match {
-    SPEC_FOREIGN,       /* Not made for a resource of this name. */
-    SPEC_SAME_RESOURCE, /* Made for such a resource by another node on this machine. */
+    SPEC_FOREIGN,       /* Not created for a resource of this name. */
+    SPEC_SAME_RESOURCE, /* Created for this resource name by another node on this machine. */
     SPEC_SAME_NODE,     /* Made by this node, with other properties or another fencing token. */
     SPEC_SAME,
 };
 
 /* Get the container's name. Valid during the driver's call. */
 const char *spec_name(struct driver *d);
-/* Make the body; the caller owns it. Returns DRIVER_DONE, or says which property is wrong. */
-enum driver_outcome spec_make(struct driver *d, const char *permit, json_t **ret);
+/* Build the JSON body of the create request; the caller owns it. Fails on an invalid property. */
+enum driver_outcome spec_build_create_request(struct driver *d, const char *permit, json_t **ret);
 /* Compare the engine's description of a container with `spec`. With NULL for `spec` the result is
  * SPEC_SAME_NODE at most. */
 enum spec_match spec_match(const struct driver *d, const json_t *spec, const json_t *container);

@@ -14,20 +14,20 @@
 #include "resources/types/container/state.h"
 #include "resources/types/container/volumes.h"
 
-/* Also removes the volumes that have no name: no later container would find them. */
+/* Removal includes the container's anonymous volumes: no later container would find them. */
 #define REMOVAL "?force=1&v=1"
 
 enum { REMOVE_AGAIN_MS = 100 };
 
-/* Send one request of the start, and say what the resource waits for. */
-static struct engine_answer api_step(struct driver *d, const char *what, const char *method,
-                                     const char *path, const json_t *body)
+/* Send one engine request during a start, and report it as what the resource waits for. */
+static struct engine_answer call_engine(struct driver *d, const char *what, const char *method,
+                                        const char *path, const json_t *body)
 {
     const struct engine_request r = {
         .method = method, .path = path, .body = body, .limit_ms = driver_number(d, "StartTimeout")};
 
     driver_progress(r.limit_ms, "the engine to %s", what);
-    return engine_ask(d, &r);
+    return engine_call_api(d, &r);
 }
 
 static const char *api_path(struct driver *d, const char *container, const char *rest)
@@ -37,16 +37,16 @@ static const char *api_path(struct driver *d, const char *container, const char 
 
 static struct engine_answer inspect_container(struct driver *d, const char *container)
 {
-    return api_step(d, "inspect the container", "GET", api_path(d, container, "/json"), NULL);
+    return call_engine(d, "inspect the container", "GET", api_path(d, container, "/json"), NULL);
 }
 
-static const char *container_id(struct driver *d, const json_t *container)
+static const char *copy_container_id(struct driver *d, const json_t *container)
 {
     return arena_printf(&d->call, "%s", json_text(json_object_get(container, "Id")));
 }
 
-/* Take the holds on container `id`; fail if its process has exited. */
-static enum driver_outcome hold_container(struct driver *d, const char *id)
+/* Write the cleanup records for container `id`; fail if its process has exited. */
+static enum driver_outcome record_container(struct driver *d, const char *id)
 {
     struct engine_answer a = inspect_container(d, id);
     struct container_facts facts = {0};
@@ -54,44 +54,45 @@ static enum driver_outcome hold_container(struct driver *d, const char *id)
     bool ended;
 
     if (!a.ok)
-        return engine_fail(&a, "find the container's process");
+        return fail_with_reply(&a, "find the container's process");
     outcome = container_hold_pid(d, a.body, &ended);
     if (outcome != DRIVER_DONE || !ended)
         return outcome;
     snprintf(facts.id, sizeof facts.id, "%s", id);
     facts.has_terminal = json_is_true(json_nested(a.body, "Config", "Tty"));
-    output_follow(d, &facts, 0);
-    return state_fail_exited(d, id);
+    output_start_copy(d, &facts, 0);
+    return fail_because_container_exited(d, id);
 }
 
 static enum driver_outcome run_container(struct driver *d, const char *id)
 {
     struct engine_answer a = inspect_container(d, id);
-    enum driver_outcome outcome =
-        a.ok ? container_hold_before_start(d, a.body) : engine_fail(&a, "find the new container");
+    enum driver_outcome outcome = a.ok ? container_hold_before_start(d, a.body)
+                                       : fail_with_reply(&a, "find the new container");
 
     if (outcome == DRIVER_DONE && engine_is_podman(d)) {
-        a = api_step(d, "prepare the container", "POST",
-                     arena_printf(&d->call, "/libpod%s", api_path(d, id, "/init")), NULL);
-        outcome = a.ok ? hold_container(d, id) : engine_fail(&a, "start the container");
+        a = call_engine(d, "prepare the container", "POST",
+                        arena_printf(&d->call, "/libpod%s", api_path(d, id, "/init")), NULL);
+        outcome = a.ok ? record_container(d, id) : fail_with_reply(&a, "start the container");
     }
     if (outcome != DRIVER_DONE)
         return outcome;
-    a = api_step(d, "start the container", "POST", api_path(d, id, "/start"), NULL);
+    a = call_engine(d, "start the container", "POST", api_path(d, id, "/start"), NULL);
     if (!a.ok)
-        return engine_fail(&a, "start the container");
-    return engine_is_podman(d) ? DRIVER_DONE : hold_container(d, id);
+        return fail_with_reply(&a, "start the container");
+    return engine_is_podman(d) ? DRIVER_DONE : record_container(d, id);
 }
 
 /* A power cut can leave a container in Podman's storage that its database lacks. It cannot run, but
- * keeps its name. Its labels are lost, so only the default name shows whose it was. Without
+ * keeps its name. Its labels are lost, so only the default name identifies its resource. Without
  * `force`, Podman removes no storage that is mounted. */
 static void remove_orphaned_storage(struct driver *d)
 {
     if (driver_text(d, "ContainerName")[0] != '\0' ||
         inspect_container(d, spec_name(d)).status != HTTP_NOT_FOUND)
         return;
-    if (api_step(d, "remove the previous container", "DELETE", api_path(d, spec_name(d), ""), NULL)
+    if (call_engine(d, "remove the previous container", "DELETE", api_path(d, spec_name(d), ""),
+                    NULL)
             .ok)
         driver_log("removed the orphaned storage of a previous container");
 }
@@ -100,15 +101,15 @@ static struct engine_answer create_container(struct driver *d, const json_t *spe
 {
     const char *path = arena_printf(&d->call, "/containers/create?name=%s",
                                     engine_url_escape(spec_name(d), &d->call));
-    struct engine_answer a = api_step(d, "create the container", "POST", path, spec);
+    struct engine_answer a = call_engine(d, "create the container", "POST", path, spec);
 
     if (a.ok || !engine_is_podman(d) || strstr(a.text, "already in use") == NULL)
         return a;
     remove_orphaned_storage(d);
-    return api_step(d, "create the container", "POST", path, spec);
+    return call_engine(d, "create the container", "POST", path, spec);
 }
 
-static enum driver_outcome create_and_run(struct driver *d, const json_t *spec)
+static enum driver_outcome create_and_run_container(struct driver *d, const json_t *spec)
 {
     const char *id;
     enum driver_outcome outcome = image_ensure_present(d);
@@ -117,14 +118,14 @@ static enum driver_outcome create_and_run(struct driver *d, const json_t *spec)
 
     container_drop_holds(d); /* A former driver may have held a container that is gone now. */
     if (outcome == DRIVER_DONE)
-        outcome = container_create_permit(d);
+        outcome = container_create_start_permit(d);
     if (outcome != DRIVER_DONE)
         return outcome;
     a = create_container(d, spec);
-    id = container_id(d, a.body);
+    id = copy_container_id(d, a.body);
     if (!a.ok)
-        return engine_fail(&a, "create the container");
-    if (id[0] == '\0') /* Holds on cgroups are made from it. */
+        return fail_with_reply(&a, "create the container");
+    if (id[0] == '\0') /* Cgroup paths are built from the id. */
         return driver_fail(ERROR_INVALID_DATA, "the service at %s is not a container engine",
                            driver_text(d, "Socket"));
     warnings = json_object_get(a.body, "Warnings");
@@ -135,10 +136,10 @@ static enum driver_outcome create_and_run(struct driver *d, const json_t *spec)
 
 static enum driver_outcome take_over_container(struct driver *d, const char *id)
 {
-    enum driver_outcome outcome = container_create_permit(d);
+    enum driver_outcome outcome = container_create_start_permit(d);
 
     if (outcome == DRIVER_DONE)
-        outcome = hold_container(d, id);
+        outcome = record_container(d, id);
     if (outcome != DRIVER_DONE)
         return outcome;
     return driver_set_answer(DRIVER_DONE, 0, "taken over: the container was already running");
@@ -150,17 +151,17 @@ static struct engine_answer remove_old_container(struct driver *d, const char *i
     uint32_t limit_ms = driver_number(d, "StartTimeout");
     uint64_t end_ms = clock_boot_ms() + limit_ms;
     struct engine_answer a =
-        api_step(d, "remove the previous container", "DELETE", api_path(d, id, REMOVAL), NULL);
+        call_engine(d, "remove the previous container", "DELETE", api_path(d, id, REMOVAL), NULL);
 
     while (a.status == HTTP_CONFLICT && clock_boot_ms() < end_ms) {
         poll(NULL, 0, REMOVE_AGAIN_MS);
-        a = engine_ask_about(d, "DELETE", id, REMOVAL, ENGINE_BRIEF_MS);
+        a = engine_call_container(d, "DELETE", id, REMOVAL, ENGINE_BRIEF_MS);
     }
     return a;
 }
 
-/* Deal with whatever has the container's name. The engine lets only one container have it, so the
- * resource cannot run twice on this node. */
+/* Take over, replace or refuse an existing container of the same name. The engine keeps names
+ * unique, so the resource cannot run twice on this node. */
 static enum driver_outcome start_from_spec(struct driver *d, const json_t *spec)
 {
     const char *name = spec_name(d), *id;
@@ -169,79 +170,79 @@ static enum driver_outcome start_from_spec(struct driver *d, const json_t *spec)
     enum spec_match match = spec_match(d, spec, a.body);
 
     if (a.status == HTTP_NOT_FOUND)
-        return create_and_run(d, spec);
+        return create_and_run_container(d, spec);
     if (!a.ok)
-        return engine_fail(&a, "look for the container");
+        return fail_with_reply(&a, "look for the container");
     if (match == SPEC_FOREIGN || (runs && match == SPEC_SAME_RESOURCE))
         /* A running container may be the same service, started manually on the same data. */
         return driver_set_answer(runs ? DRIVER_NOWHERE : DRIVER_NOT_HERE, ERROR_ALREADY_EXISTS,
                                  "there is a container %s that this node did not create for this "
                                  "resource; remove it, or set ContainerName",
                                  name);
-    id = container_id(d, a.body);
+    id = copy_container_id(d, a.body);
     if (runs && match == SPEC_SAME)
         return take_over_container(d, id);
     if (runs)
         driver_log("replacing the container %s, which runs with another configuration", name);
     a = remove_old_container(d, id);
     if (!a.ok && a.status != HTTP_NOT_FOUND)
-        return engine_fail(&a, "remove the previous container");
-    return create_and_run(d, spec);
+        return fail_with_reply(&a, "remove the previous container");
+    return create_and_run_container(d, spec);
 }
 
 enum driver_outcome start_container(struct driver *d)
 {
-    const char *permit = container_permit_path(d);
+    const char *permit = container_start_permit_path(d);
     enum driver_outcome outcome;
     json_t *spec = NULL;
 
     if (permit == NULL)
         return driver_fail_to_hold(errno);
-    outcome = spec_make(d, permit, &spec);
+    outcome = spec_build_create_request(d, permit, &spec);
     if (outcome == DRIVER_DONE)
-        outcome = engine_check(d);
+        outcome = engine_check_usable(d);
     if (outcome == DRIVER_DONE)
-        outcome = volumes_check(d, spec);
+        outcome = volumes_check_present(d, spec);
     if (outcome == DRIVER_DONE)
         outcome = start_from_spec(d, spec);
     if (outcome == DRIVER_DONE)
-        volumes_warn(d, spec);
+        volumes_warn_if_not_shared(d, spec);
     json_decref(spec);
     return outcome;
 }
 
-/* A provider may create the volumes, or start the engine. */
+/* Check only the image: a dependency may still create the volumes, or start the engine. */
 static enum driver_outcome check_image_only(struct driver *d)
 {
-    if (engine_check(d) != DRIVER_DONE)
+    if (engine_check_usable(d) != DRIVER_DONE)
         return driver_fail(ERROR_NOT_READY, STANDBY_UNSURE "the container engine cannot be used");
-    return image_check(d);
+    return image_check_available(d);
 }
 
-enum driver_outcome start_is_possible(struct driver *d)
+enum driver_outcome container_could_start(struct driver *d)
 {
     enum driver_outcome outcome;
     json_t *spec = NULL;
 
     if (driver_may_be_provided(d, NULL))
         return standby_is_thorough(d->question) ? check_image_only(d) : DRIVER_DONE;
-    outcome = spec_make(d, "", &spec);
+    outcome = spec_build_create_request(d, "", &spec);
     if (outcome == DRIVER_DONE)
-        outcome = engine_check(d);
+        outcome = engine_check_usable(d);
     if (outcome == DRIVER_DONE)
-        outcome = volumes_check(d, spec);
+        outcome = volumes_check_present(d, spec);
     if (outcome == DRIVER_DONE)
-        outcome = image_check(d);
+        outcome = image_check_available(d);
     json_decref(spec);
     return outcome;
 }
 
-void start_remove_container(struct driver *d, uint32_t limit_ms)
+void remove_own_container(struct driver *d, uint32_t limit_ms)
 {
-    struct engine_answer a = engine_ask_about(d, "GET", spec_name(d), "/json", limit_ms);
+    struct engine_answer a = engine_call_container(d, "GET", spec_name(d), "/json", limit_ms);
 
     if (a.ok && spec_match(d, NULL, a.body) == SPEC_SAME_NODE)
-        a = engine_ask_about(d, "DELETE", container_id(d, a.body), REMOVAL, limit_ms);
+        a = engine_call_container(d, "DELETE", copy_container_id(d, a.body), REMOVAL, limit_ms);
     if (!a.ok && a.status != HTTP_NOT_FOUND) {
         driver_log("cannot remove the container yet: %s", a.text);
         return;

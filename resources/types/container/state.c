@@ -13,7 +13,7 @@
 
 enum { ASK_AGAIN_MS = 20, SIGNAL_BASE = 128, SIGNAL_MAX = 64 };
 
-bool state_exits_within(const struct driver *d, uint32_t wait_ms)
+bool container_exits_within(const struct driver *d, uint32_t wait_ms)
 {
     struct pollfd process = {.events = POLLIN};
     struct hold hold;
@@ -41,15 +41,15 @@ static const char *describe_failed_health_check(const json_t *health, struct are
 
 static bool is_just_thawed;
 
-void state_note_thaw(void)
+void container_record_thaw(void)
 {
     is_just_thawed = true;
 }
 
-/* Return whether each of the consecutive failed checks may have begun before the last thaw. */
+/* Return whether all consecutive failed health checks may date from the container's freeze. */
 static bool failures_predate_thaw(const json_t *health)
 {
-    static int excused; /* The failures counted at the thaw, and one that was under way. */
+    static int excused; /* Failed checks at the thaw, plus one that was in progress. */
     int streak = (int)json_number_value(json_object_get(health, "FailingStreak"));
 
     if (is_just_thawed)
@@ -60,9 +60,9 @@ static bool failures_predate_thaw(const json_t *health)
     return streak > 0 && streak <= excused;
 }
 
-enum health state_health(struct driver *d, const char *id, const char **ret_text)
+enum health container_query_health(struct driver *d, const char *id, const char **ret_text)
 {
-    struct engine_answer a = engine_ask_about(d, "GET", id, "/json", ENGINE_BRIEF_MS);
+    struct engine_answer a = engine_call_container(d, "GET", id, "/json", ENGINE_BRIEF_MS);
     const json_t *health = json_nested(a.body, "State", "Health");
     const char *status = json_text(json_object_get(health, "Status"));
 
@@ -84,10 +84,10 @@ enum health state_health(struct driver *d, const char *id, const char **ret_text
     return strcmp(status, "starting") == 0 ? HEALTH_STARTING : HEALTH_UNCHECKED;
 }
 
-static enum driver_outcome fail_with_status(const json_t *container)
+static enum driver_outcome fail_with_exit_status(const json_t *container)
 {
     int status = (int)json_number_value(json_nested(container, "State", "ExitCode"));
-    /* Docker sets this when any process of the container is killed, and keeps it. */
+    /* Docker sets OOMKilled for good when any process of the container is OOM-killed. */
     bool had_oom_kill = json_is_true(json_nested(container, "State", "OOMKilled"));
 
     if (had_oom_kill && status == SIGNAL_BASE + SIGKILL)
@@ -104,42 +104,42 @@ static enum driver_outcome fail_with_status(const json_t *container)
                                     : "");
 }
 
-static bool shows_exit(const struct engine_answer *a)
+static bool response_shows_exit(const struct engine_answer *a)
 {
     return a->ok && !json_is_true(json_nested(a->body, "State", "Running"));
 }
 
-/* Inspect a container that has exited. The engine learns of that a moment later than the kernel. */
-static struct engine_answer inspect_exited(struct driver *d, const char *id)
+/* Inspect an exited container. The engine learns of the exit a moment later than the kernel. */
+static struct engine_answer inspect_exited_container(struct driver *d, const char *id)
 {
     for (uint64_t end_ms = clock_boot_ms() + ENGINE_BRIEF_MS;; poll(NULL, 0, ASK_AGAIN_MS)) {
-        struct engine_answer a = engine_ask_about(d, "GET", id, "/json", ENGINE_BRIEF_MS);
+        struct engine_answer a = engine_call_container(d, "GET", id, "/json", ENGINE_BRIEF_MS);
 
-        if (!a.ok || shows_exit(&a) || clock_boot_ms() >= end_ms)
+        if (!a.ok || response_shows_exit(&a) || clock_boot_ms() >= end_ms)
             return a;
     }
 }
 
-int state_crash_signal(struct driver *d, const char *id)
+int container_query_crash_signal(struct driver *d, const char *id)
 {
-    struct engine_answer a = inspect_exited(d, id);
+    struct engine_answer a = inspect_exited_container(d, id);
     int number = (int)json_number_value(json_nested(a.body, "State", "ExitCode")) - SIGNAL_BASE;
     bool is_crash = number == SIGKILL || number == SIGSEGV || number == SIGBUS ||
                     number == SIGILL || number == SIGFPE || number == SIGABRT;
 
-    return shows_exit(&a) && is_crash ? number : 0;
+    return response_shows_exit(&a) && is_crash ? number : 0;
 }
 
-enum driver_outcome state_fail_exited(struct driver *d, const char *id)
+enum driver_outcome fail_because_container_exited(struct driver *d, const char *id)
 {
     struct engine_answer a;
 
     driver_progress(3 * ENGINE_BRIEF_MS,
                     "the container engine to report the container's exit status");
-    output_finish(d);
-    a = inspect_exited(d, id);
-    if (shows_exit(&a))
-        return fail_with_status(a.body);
+    output_await_copy(d);
+    a = inspect_exited_container(d, id);
+    if (response_shows_exit(&a))
+        return fail_with_exit_status(a.body);
     return driver_fail(
         ERROR_RESOURCE_FAILED, "the container's process is gone, and %s",
         a.ok ? "the engine has not noticed that, or reports PIDs from another PID namespace"

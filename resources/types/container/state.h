@@ -6,7 +6,7 @@
 #include "resources/driver/driver.h"
 
 enum health {
-    HEALTH_UNKNOWN,   /* The engine does not report it. */
+    HEALTH_UNKNOWN,   /* The engine does not report the health. */
     HEALTH_UNCHECKED, /* The container has no health check. */
     HEALTH_STARTING,
     HEALTH_GOOD,
@@ -14,17 +14,17 @@ enum health {
     HEALTH_OUTDATED, /* The health check has failed, but perhaps only because of a suspension. */
 };
 
-/* Return whether the held process has exited, or does so within `wait_ms`. */
-bool state_exits_within(const struct driver *d, uint32_t wait_ms);
+/* Return whether the container's main process has exited, or exits within `wait_ms`. */
+bool container_exits_within(const struct driver *d, uint32_t wait_ms);
 /* Ask for the health of container `id`. For HEALTH_UNKNOWN and HEALTH_BAD, *ret_text says why; it
  * lives as long as the driver's call. */
-enum health state_health(struct driver *d, const char *id, const char **ret_text);
-/* Note that the container was frozen until now. The engine has gone on with its health checks. */
-void state_note_thaw(void);
+enum health container_query_health(struct driver *d, const char *id, const char **ret_text);
+/* Record that the container was frozen until now, while the engine kept running health checks. */
+void container_record_thaw(void);
 /* Get the signal with which container `id`, which has exited, crashed or was killed; 0 if it did
  * not, or the engine does not answer. Takes up to twice ENGINE_BRIEF_MS. */
-int state_crash_signal(struct driver *d, const char *id);
+int container_query_crash_signal(struct driver *d, const char *id);
 /* Fail, and say how the process of container `id` has exited. */
-enum driver_outcome state_fail_exited(struct driver *d, const char *id);
+enum driver_outcome fail_because_container_exited(struct driver *d, const char *id);
 
 #endif

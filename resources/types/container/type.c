@@ -9,26 +9,26 @@ static const struct measure_word pulls[] = {{"never", 0}, {"missing", 1}, {"alwa
 
 #define PROPERTIES(socket_)                                                                        \
     TEXT("Image", "", "image to run, such as docker.io/library/nginx:1.27", .required = true,      \
-         .fault = given_image_fault),                                                              \
+         .fault = given_check_image),                                                              \
         TEXT("Command", "",                                                                        \
              "command to run, with shell quoting but no expansion; empty: the image's default",    \
-             .fault = given_command_fault),                                                        \
+             .fault = given_check_command),                                                        \
         TEXTS("Environment", "extra environment variables, each NAME=VALUE", .assignments = true), \
         CREDENTIALS,                                                                               \
         TEXTS("Volumes", "mounts, each SOURCE:TARGET[:OPTIONS]; SOURCE is a path or volume name",  \
-              .fault = given_volume_fault),                                                        \
+              .fault = given_check_volume),                                                        \
         SWITCH("ScratchVolumes", 0,                                                                \
                "the volumes hold only scratch data: create missing volumes, and do not warn",      \
                .level = 4),                                                                        \
         TEXTS("Ports", "ports or ranges to publish, each [ADDRESS:]OUTSIDE:INSIDE[/udp]",          \
-              .fault = given_ports_fault),                                                         \
+              .fault = given_check_ports),                                                         \
         TEXT("Network", "", "host, none, or the name of a network; empty: the engine's default"),  \
         TEXT("User", "", "USER[:GROUP] in the container; empty: the image's default"),             \
         NUMBER("MemoryLimit", 0, UINT32_MAX, "memory limit of the container in MiB; 0: no limit"), \
         TEXT("Options", "", "JSON object that is merged into the request to create a container",   \
-             .fault = given_container_options_fault),                                              \
+             .fault = given_check_container_options),                                              \
         TEXT("ContainerName", "", "container name; empty: holdfast- and the resource's name",      \
-             .fault = given_container_name_fault),                                                 \
+             .fault = given_check_container_name),                                                 \
         NUMBER("Pull", 1, 2, "when to pull the image from its registry",                           \
                .measure = {.words = pulls}),                                                       \
         TEXT("RegistryLogin", "", "USER:PASSWORD for the registry", .secret = true),               \
@@ -40,13 +40,13 @@ static const struct measure_word pulls[] = {{"never", 0}, {"missing", 1}, {"alwa
                .min = 1),                                                                          \
         NUMBER("StopTimeout", 10000, UINT32_MAX,                                                   \
                "time between the stop signal and killing the container", MS),                      \
-        TEXT("Socket", socket_, "Unix socket of the engine's API", .fault = given_socket_fault),   \
+        TEXT("Socket", socket_, "Unix socket of the engine's API", .fault = given_check_socket),   \
         CHECKS
 
-/* The kernel of a frozen container still answers for the container's address. On a macvlan network
- * or the like, the successor has the same one. */
-static struct suspendability rate_suspension(const struct type *t, const struct value *set,
-                                             uint32_t budget_ms)
+/* The kernel still answers for the IP address of a frozen container. On a macvlan or similar
+ * network, the container's replacement on another node has the same address. */
+static struct suspendability get_suspendability(const struct type *t, const struct value *set,
+                                                uint32_t budget_ms)
 {
     struct arena a = {0};
     const char *network = type_get_text(t, set, "Network", &a);
@@ -64,7 +64,7 @@ static struct suspendability rate_suspension(const struct type *t, const struct 
     .looks_alive_ms = 5000, .is_alive_ms = 60000, .properties = (properties_),    \
     .property_count = COUNT(properties_), .instruction_max = 1,                   \
     .instruction = {.words = kill_or_stop}, .ready_property = "WaitUntilHealthy", \
-    .suspension = rate_suspension, .is_container = true, .driver = "container", .level = 3
+    .suspension = get_suspendability, .is_container = true, .driver = "container", .level = 3
 
 static const struct type_property docker_properties[] = {PROPERTIES("/run/docker.sock")};
 static const struct type_property podman_properties[] = {PROPERTIES("/run/podman/podman.sock")};
@@ -73,7 +73,7 @@ const struct type docker_type = {
     .name = "Docker Container",
     .alias = "docker",
     .description = "runs a container through Docker's engine",
-    .fault = given_docker_fault,
+    .fault = given_check_docker,
     COMMON(docker_properties),
 };
 

@@ -11,18 +11,18 @@
 enum { TOPIC_LOCAL, TOPIC_ANONYMOUS };
 
 struct volume {
-    const char *source; /* A path or a name; NULL after the last. */
+    const char *source; /* A path or a volume name; NULL ends the list. */
     bool is_defined;    /* The request specifies where the volume's data are. */
 };
 
-/* The driver "local" keeps a volume in the engine's directory, unless it is to mount a device. */
+/* The volume driver "local" keeps data in the engine's directory, unless it mounts a device. */
 static bool is_local_storage(const char *driver, const json_t *options)
 {
     return (driver[0] == '\0' || strcmp(driver, "local") == 0) &&
            json_object_get(options, "device") == NULL;
 }
 
-/* List what the engine would create. The engine itself refuses a missing path in Mounts. */
+/* List the volumes that the engine would create if missing; it refuses missing paths in Mounts. */
 static const struct volume *list_volumes(struct driver *d, const json_t *spec)
 {
     const json_t *binds = json_nested(spec, "HostConfig", "Binds");
@@ -59,10 +59,10 @@ static struct engine_answer inspect_volume(struct driver *d, const char *name)
     };
 
     driver_progress(r.limit_ms, "the container engine to describe the volume %s", name);
-    return engine_ask(d, &r);
+    return engine_call_api(d, &r);
 }
 
-static enum driver_outcome check_path(const struct driver *d, const char *path)
+static enum driver_outcome check_host_path_exists(const struct driver *d, const char *path)
 {
     if (access(path, F_OK) == 0 || errno != ENOENT ||
         (d->question != NULL && driver_may_be_provided(d, path)))
@@ -79,8 +79,8 @@ static enum driver_outcome check_named_volume(struct driver *d, const char *name
     struct engine_answer a = inspect_volume(d, name);
 
     if (!a.ok && a.status != HTTP_NOT_FOUND)
-        return engine_fail(&a, arena_printf(&d->call, "look for the volume %s", name));
-    /* Podman also answers with a volume whose name only begins like this one. */
+        return fail_with_reply(&a, arena_printf(&d->call, "look for the volume %s", name));
+    /* Compare the name: Podman also returns a volume whose name only starts with `name`. */
     if (a.ok && strcmp(json_text(json_object_get(a.body, "Name")), name) == 0)
         return DRIVER_DONE;
     return driver_set_answer(
@@ -90,22 +90,22 @@ static enum driver_outcome check_named_volume(struct driver *d, const char *name
         name, d->type->alias, shell_word(name).text);
 }
 
-enum driver_outcome volumes_check(struct driver *d, const json_t *spec)
+enum driver_outcome volumes_check_present(struct driver *d, const json_t *spec)
 {
     enum driver_outcome outcome = DRIVER_DONE;
 
     for (const struct volume *v = list_volumes(d, spec);
          v->source != NULL && outcome == DRIVER_DONE; v++) {
         if (v->source[0] == '/')
-            outcome = check_path(d, v->source);
+            outcome = check_host_path_exists(d, v->source);
         else if (!v->is_defined && driver_number(d, "ScratchVolumes") == 0)
             outcome = check_named_volume(d, v->source);
     }
     return outcome;
 }
 
-/* VolumesFrom brings another container's volumes, which outlive this one. */
-static bool is_anonymous(struct driver *d, const json_t *spec, const char *name)
+/* VolumesFrom adds another container's volumes, which outlive this container. */
+static bool volume_is_anonymous(struct driver *d, const json_t *spec, const char *name)
 {
     for (const struct volume *v = list_volumes(d, spec); v->source != NULL; v++)
         if (strcmp(v->source, name) == 0)
@@ -126,7 +126,7 @@ static const char *list_append(const char *list, const char *item, struct arena 
     return list != NULL ? arena_printf(a, "%s, %s", list, item) : item;
 }
 
-void volumes_warn(struct driver *d, const json_t *spec)
+void volumes_warn_if_not_shared(struct driver *d, const json_t *spec)
 {
     uint32_t limit_ms = driver_number(d, "StartTimeout");
     const char *local = NULL, *anonymous = NULL;
@@ -134,7 +134,7 @@ void volumes_warn(struct driver *d, const json_t *spec)
     if (driver_number(d, "ScratchVolumes") != 0)
         return;
     driver_progress(limit_ms, "the container engine to list the container's volumes");
-    struct engine_answer a = engine_ask_about(d, "GET", spec_name(d), "/json", limit_ms);
+    struct engine_answer a = engine_call_container(d, "GET", spec_name(d), "/json", limit_ms);
     json_t *mounts = json_incref(json_object_get(a.body, "Mounts"));
     for (size_t i = 0; i < json_array_size(mounts); i++) {
         const json_t *mount = json_array_get(mounts, i);
@@ -143,7 +143,7 @@ void volumes_warn(struct driver *d, const json_t *spec)
         if (strcmp(json_text(json_object_get(mount, "Type")), "volume") != 0 ||
             !json_is_true(json_object_get(mount, "RW")) || !is_local_volume(d, name))
             continue;
-        if (is_anonymous(d, spec, name))
+        if (volume_is_anonymous(d, spec, name))
             anonymous =
                 list_append(anonymous, json_text(json_object_get(mount, "Destination")), &d->call);
         else

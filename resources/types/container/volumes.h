@@ -1,6 +1,6 @@
 /* Keeps a container from starting on empty storage unnoticed. The engines create any directory or
- * volume that they do not find. `spec` is from spec_make(), so the mounts of Options count, too.
- * Blocks. */
+ * volume that they do not find. `spec` is from spec_build_create_request(), so the mounts of
+ * Options count, too. Blocks. */
 #ifndef HOLDFAST_RESOURCES_CONTAINER_VOLUMES_H
 #define HOLDFAST_RESOURCES_CONTAINER_VOLUMES_H
 
@@ -9,8 +9,8 @@
 #include "resources/driver/driver.h"
 
 /* Refuse a path or a named volume that this node lacks, unless another resource may provide it. */
-enum driver_outcome volumes_check(struct driver *d, const json_t *spec);
-/* Warn if the container writes to volumes that stay on this node, or are deleted with it. */
-void volumes_warn(struct driver *d, const json_t *spec);
+enum driver_outcome volumes_check_present(struct driver *d, const json_t *spec);
+/* Warn if the container writes to node-local volumes, or to volumes deleted when it stops. */
+void volumes_warn_if_not_shared(struct driver *d, const json_t *spec);
 
 #endif

@@ -31,12 +31,12 @@
 enum {
     BRIEF_USE_MS = 1000, /* Programs such as udev's claim a device for a moment. */
     POLL_MS = 100,
-    CLEAN_UP_MS = 600000, /* The pauses between two clean-ups would use up a watchdog's budget. */
+    CLEAN_UP_MS = 600000, /* Long, as pauses between cleanups would use up the watchdog time. */
 };
 
-/* A process is the driver of one resource, so these are the state of the process. */
-static dev_t named;  /* What Device stands for. */
-static dev_t device; /* What is guarded: `named`, or the disk whose only partition that is. */
+/* Each driver process serves one resource, so static variables hold that resource's state. */
+static dev_t named;  /* The block device that the property Device resolves to. */
+static dev_t device; /* The protected device: `named`, or the disk whose only partition that is. */
 static bool is_adopted; /* The device was found in use, and is taken over like a mount. */
 
 static const char *sysfs_dir(struct driver *d)
@@ -44,7 +44,7 @@ static const char *sysfs_dir(struct driver *d)
     return block_directory(device, &d->call);
 }
 
-/* Set `named` and `device`, and get the path of `named`. */
+/* Resolve the property Device: set `named` and `device`, and get the path of `named`. */
 static enum driver_outcome find_device(struct driver *d, const char **ret)
 {
     const char *given = driver_text(d, "Device");
@@ -62,8 +62,8 @@ static enum driver_outcome find_device(struct driver *d, const char **ret)
     return DRIVER_DONE;
 }
 
-/* Wait until the device at `where` is unused; else describe its use after `ms`. */
-static const char *await_unused(struct driver *d, const char *where, uint32_t ms)
+/* Wait up to `ms` for the device at `where` to be unused. Returns NULL, or describes its use. */
+static const char *wait_until_device_unused(struct driver *d, const char *where, uint32_t ms)
 {
     for (uint64_t end_ms = clock_boot_ms() + ms; clock_boot_ms() < end_ms; poll(NULL, 0, POLL_MS)) {
         struct arena a = {0};
@@ -90,8 +90,8 @@ static enum driver_outcome claim_disk(struct driver *d, uint64_t key)
         driver_text(d, "Device"));
 }
 
-/* Record the guarded device, for other drivers and for clean_up(). It replaces a former record. */
-static enum driver_outcome record_disk(struct driver *d)
+/* Write or replace the disk's cleanup record, which other drivers and clean_up() read. */
+static enum driver_outcome write_disk_cleanup_record(struct driver *d)
 {
     struct hold hold, former;
     bool has_former = holds_find(d->holds, HOLD_UNDO, &former);
@@ -111,7 +111,7 @@ static enum driver_outcome record_disk(struct driver *d)
 
 /* ------------------------------------------------------------------ starting */
 
-static enum driver_outcome check_identity(struct driver *d, const char *node)
+static enum driver_outcome check_fstab_labels(struct driver *d, const char *node)
 {
     for (const char **one = block_list_above(sysfs_dir(d), &d->call); *one != NULL; one++)
         if (machine_fstab_mounts(block_number(*one, &d->call), "", &d->call))
@@ -123,7 +123,7 @@ static enum driver_outcome check_identity(struct driver *d, const char *node)
     return duplicate_labels_check(d, node, named);
 }
 
-/* `cluster adopt` has made sure that no other node uses the disk. */
+/* During an adoption, `cluster adopt` has made sure that no other node uses the disk. */
 static bool cluster_is_adopting(struct driver *d)
 {
     const struct value *cluster =
@@ -135,8 +135,8 @@ static bool cluster_is_adopting(struct driver *d)
     return false;
 }
 
-/* Unless a reservation keeps this node out, no other node may start the resource. */
-static enum driver_outcome refuse_if_used(struct driver *d, const char *use)
+/* If the disk is in use here, no other node may start it, unless a reservation fences this one. */
+static enum driver_outcome refuse_if_busy(struct driver *d, const char *use)
 {
     if (use == NULL || d->disk.fencing == DISK_FENCING_NONE)
         return DRIVER_DONE;
@@ -150,7 +150,7 @@ static enum driver_outcome refuse_if_used(struct driver *d, const char *use)
         driver_text(d, "Device"), use, d->resource);
 }
 
-/* Nothing on a raw disk shows that it is the wrong one. */
+/* Kernel names can change, and no data on a raw disk would reveal that it is the wrong disk. */
 static void warn_of_unstable_name(struct driver *d, const char *node)
 {
     if (strcmp(driver_text(d, "Device"), node) != 0 || strncmp(node, "/dev/drbd", 9) == 0)
@@ -166,7 +166,7 @@ static void warn_of_unstable_name(struct driver *d, const char *node)
     }
 }
 
-static enum driver_outcome apply_disk_guard(struct driver *d, const char *node)
+static enum driver_outcome protect_disk(struct driver *d, const char *node)
 {
     struct guard g = {.name = node, .device = device, .is_mounted = is_adopted};
     enum driver_outcome outcome = guard_plan(d, &g);
@@ -192,9 +192,10 @@ static enum driver_outcome disk_online(struct driver *d)
     driver_progress(INT32_MAX, "%s to answer", driver_text(d, "Device"));
     if ((outcome = find_device(d, &node)) != DRIVER_DONE ||
         (outcome = claim_disk(d, 0)) != DRIVER_DONE ||
-        (outcome = refuse_if_used(d, await_unused(d, sysfs_dir(d), BRIEF_USE_MS))) != DRIVER_DONE ||
-        (outcome = check_identity(d, node)) != DRIVER_DONE ||
-        (outcome = apply_disk_guard(d, node)) != DRIVER_DONE ||
+        (outcome = refuse_if_busy(d, wait_until_device_unused(d, sysfs_dir(d), BRIEF_USE_MS))) !=
+            DRIVER_DONE ||
+        (outcome = check_fstab_labels(d, node)) != DRIVER_DONE ||
+        (outcome = protect_disk(d, node)) != DRIVER_DONE ||
         (outcome = refresh_storage(d, device, REFRESH_ABOVE)) != DRIVER_DONE)
         return outcome;
     driver_progress(INT32_MAX, "%s to answer", driver_text(d, "Device"));
@@ -203,7 +204,7 @@ static enum driver_outcome disk_online(struct driver *d)
                            strerror(error));
     warn_of_unstable_name(d, node);
     holder_report_suspendable(d);
-    outcome = record_disk(d);
+    outcome = write_disk_cleanup_record(d);
     return outcome == DRIVER_DONE ? driver_set_answer(DRIVER_DONE, 0, "%s", node) : outcome;
 }
 
@@ -214,10 +215,10 @@ static enum driver_outcome disk_could_start(struct driver *d)
 
     if (outcome != DRIVER_DONE)
         return driver_may_be_provided(d, driver_text(d, "Device")) ? DRIVER_DONE : outcome;
-    if ((outcome = check_identity(d, node)) != DRIVER_DONE ||
-        (outcome = apply_disk_guard(d, node)) != DRIVER_DONE || disk_claim_covers(node, &d->call))
+    if ((outcome = check_fstab_labels(d, node)) != DRIVER_DONE ||
+        (outcome = protect_disk(d, node)) != DRIVER_DONE || disk_claim_covers(node, &d->call))
         return outcome;
-    if ((outcome = refuse_if_used(d, device_use_find_array(sysfs_dir(d), &d->call))) !=
+    if ((outcome = refuse_if_busy(d, device_use_find_array(sysfs_dir(d), &d->call))) !=
             DRIVER_DONE ||
         (outcome = refresh_predict(d, device, REFRESH_ABOVE)) != DRIVER_DONE)
         return outcome;
@@ -228,12 +229,12 @@ static enum driver_outcome disk_probe(struct driver *d, enum presence *ret)
 {
     const char *node;
 
-    is_adopted =
-        find_device(d, &node) == DRIVER_DONE && await_unused(d, sysfs_dir(d), BRIEF_USE_MS) != NULL;
+    is_adopted = find_device(d, &node) == DRIVER_DONE &&
+                 wait_until_device_unused(d, sysfs_dir(d), BRIEF_USE_MS) != NULL;
     *ret = is_adopted ? PRESENCE_RUNNING : PRESENCE_STOPPED;
     if (!is_adopted)
         return DRIVER_DONE;
-    return check_identity(d, node) == DRIVER_DONE ? apply_disk_guard(d, node) : DRIVER_FAILED;
+    return check_fstab_labels(d, node) == DRIVER_DONE ? protect_disk(d, node) : DRIVER_FAILED;
 }
 
 /* ------------------------------------------------------------------ watching */
@@ -247,8 +248,8 @@ static enum driver_outcome disk_check_health(struct driver *d, bool thorough)
     return holder_check(d, device, thorough);
 }
 
-/* Stay with the recorded device while it is in use: its users may have changed its label. Else it
- * may have come back under another number after maintenance. */
+/* Keep the recorded device while it is in use: its users may have changed its label. An unused disk
+ * may have come back under another device number after maintenance. */
 static enum driver_outcome disk_find(struct driver *d)
 {
     enum driver_outcome outcome;
@@ -261,7 +262,8 @@ static enum driver_outcome disk_find(struct driver *d)
     if ((device == 0 || device_use_find(hold.path, &d->call) == NULL) &&
         find_device(d, &node) != DRIVER_DONE)
         return DRIVER_FAILED;
-    if ((outcome = claim_disk(d, 0)) != DRIVER_DONE || (outcome = record_disk(d)) != DRIVER_DONE)
+    if ((outcome = claim_disk(d, 0)) != DRIVER_DONE ||
+        (outcome = write_disk_cleanup_record(d)) != DRIVER_DONE)
         return outcome;
     return disk_check_health(d, true);
 }
@@ -302,14 +304,15 @@ static void disk_clean_up(struct driver *d)
     struct hold hold;
 
     for (unsigned cursor = 0; holds_next(d->holds, HOLD_UNDO, &cursor, &hold);) {
-        const char *use = hold.undo.note != 0 ? await_unused(d, hold.path, BRIEF_USE_MS) : NULL;
+        const char *use =
+            hold.undo.note != 0 ? wait_until_device_unused(d, hold.path, BRIEF_USE_MS) : NULL;
 
         if (use != NULL) {
             driver_log("the stop waits until %s is unused: %s", driver_text(d, "Device"), use);
-            if (await_unused(d, hold.path, CLEAN_UP_MS) != NULL)
+            if (wait_until_device_unused(d, hold.path, CLEAN_UP_MS) != NULL)
                 return;
         }
-        /* A reader keeps the cache alive, and the kernel would write it under the next owner. */
+        /* Flush: a reader keeps the page cache alive, which could be written after a takeover. */
         if (hold.undo.note != 0)
             device_drop_caches(hold.path, &d->call);
         holds_drop_one(d->holds, &hold);

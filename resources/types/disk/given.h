@@ -7,10 +7,10 @@
 #define DISK_FENCING_PROPERTY                                                                 \
     TEXT("DiskFencing", "auto",                                                               \
          "what keeps a former owner from writing: auto, reservation, watchdog, wait or none", \
-         .level = 4, .fault = given_disk_fencing_fault)
+         .level = 4, .fault = given_check_disk_fencing)
 
-const char *given_disk_fencing_fault(const char *text, struct arena *a);
-/* For `suspension`: DiskFencing must allow a reservation. The driver reports whether it has one. */
+const char *given_check_disk_fencing(const char *text, struct arena *a);
+/* Get whether a disk can be suspended: DiskFencing must allow a SCSI reservation. */
 struct suspendability disk_suspension(const struct type *t, const struct value *set,
                                       uint32_t budget_ms);
 

@@ -11,7 +11,7 @@
 
 enum { PV_NAME, PV_GROUP, PV_SIZE, DEVICE_SIZE };
 
-/* Get the row of `node`; NULL if LVM does not list it. Sets `*status` as in struct lvm_report. */
+/* Get the `pvs` row of device `node`; NULL if there is none. `*status` is as in lvm_report. */
 static const struct lvm_row *find_pv(struct driver *d, const char *node, bool foreign, int *status)
 {
     struct lvm_report all = lvm_report(d, "pvs", "pv_name,vg_name,pv_size,dev_size", foreign, NULL);
@@ -23,7 +23,7 @@ static const struct lvm_row *find_pv(struct driver *d, const char *node, bool fo
     return NULL;
 }
 
-/* A node that has activated such a volume at boot refuses the disk, and may damage the volume. */
+/* A node that autoactivates a thin, cache or RAID volume refuses the disk, and may damage data. */
 static enum driver_outcome check_autoactivation(struct driver *d, const char *group)
 {
     enum { GROUP, ATTRIBUTES, BY_VOLUME, BY_GROUP };
@@ -43,7 +43,8 @@ static enum driver_outcome check_autoactivation(struct driver *d, const char *gr
                        group, shell_word(group).text);
 }
 
-static enum driver_outcome check_volume(struct driver *d, const char *node, bool is_encrypted)
+static enum driver_outcome check_physical_volume(struct driver *d, const char *node,
+                                                 bool is_encrypted)
 {
     bool thorough = standby_is_thorough(d->question);
     int status;
@@ -60,7 +61,7 @@ static enum driver_outcome check_volume(struct driver *d, const char *node, bool
         return DRIVER_DONE;
     if (status != 0 && r == NULL)
         return driver_fail(ERROR_TIMEOUT, STANDBY_UNCHECKED "LVM's `pvs` has failed or timed out");
-    /* A guest may have the disk to itself. */
+    /* Warn more mildly if a virtual machine may have the disk to itself. */
     const char *severity = value_is_true(d->question, "has_guest") ? STANDBY_CAVEAT : STANDBY_RISK;
     if (r == NULL)
         return driver_fail(ERROR_NOT_FOUND,
@@ -77,7 +78,7 @@ static enum driver_outcome check_volume(struct driver *d, const char *node, bool
     return check_autoactivation(d, r->fields[PV_GROUP]);
 }
 
-/* Only the size of LUKS is checked regularly: no start can change it without the passphrase. */
+/* Routine checks cover only the size of LUKS devices: a start lacks the passphrase to resize. */
 enum driver_outcome lvm_setup_check(struct driver *d, const char *directory)
 {
     struct arena *a = &d->call;
@@ -86,7 +87,7 @@ enum driver_outcome lvm_setup_check(struct driver *d, const char *directory)
         bool is_encrypted = block_is_mapping(*one, "CRYPT-", a);
 
         if ((is_encrypted || standby_is_thorough(d->question)) && lvm_is_physical_volume(*one, a) &&
-            check_volume(d, block_node(*one, a), is_encrypted) != DRIVER_DONE)
+            check_physical_volume(d, block_node(*one, a), is_encrypted) != DRIVER_DONE)
             return DRIVER_NOT_HERE;
     }
     return DRIVER_DONE;

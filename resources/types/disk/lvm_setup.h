@@ -4,7 +4,7 @@
 
 #include "resources/driver/driver.h"
 
-/* `directory` names the disk as in resources/disk/block.h. */
+/* `directory` is the disk's directory in sysfs, as in resources/disk/block.h. */
 enum driver_outcome lvm_setup_check(struct driver *d, const char *directory);
 
 #endif

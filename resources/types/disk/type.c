@@ -5,7 +5,7 @@
 
 enum { IN_FLIGHT_MS = 250 }; /* Time for writes that are already in flight. */
 
-const char *given_disk_fencing_fault(const char *text, struct arena *a)
+const char *given_check_disk_fencing(const char *text, struct arena *a)
 {
     enum disk_fencing fencing;
 
@@ -27,7 +27,7 @@ struct suspendability disk_suspension(const struct type *t, const struct value *
     return type_always_suspends(t, set, budget_ms);
 }
 
-static const char *device_fault(const char *text, struct arena *a)
+static const char *validate_device_property(const char *text, struct arena *a)
 {
     (void)a;
     if (text[0] == '/' || (device_is_tag(text) && text[strcspn(text, "=") + 1] != '\0'))
@@ -37,7 +37,7 @@ static const char *device_fault(const char *text, struct arena *a)
 
 static const struct type_property properties[] = {
     TEXT("Device", "", "block device such as /dev/disk/by-id/..., LABEL=... or UUID=...",
-         .required = true, .fault = device_fault),
+         .required = true, .fault = validate_device_property),
     DISK_FENCING_PROPERTY,
     CHECKS,
 };

@@ -14,7 +14,7 @@
 
 enum { BLOCK_BYTES = 4096 };
 
-static bool wants_read_only(struct driver *d)
+static bool options_say_read_only(struct driver *d)
 {
     return list_has(driver_text(d, "Options"), "ro");
 }
@@ -30,7 +30,7 @@ enum driver_outcome check_mounted(struct driver *d, const struct hold *hold)
         return driver_fail(ERROR_RESOURCE_FAILED,
                            "%s is not mounted at %s: another program has unmounted it",
                            driver_text(d, "Device"), hold->path);
-    if (made->read_only && !wants_read_only(d))
+    if (made->read_only && !options_say_read_only(d))
         return driver_fail(ERROR_IO_DEVICE,
                            "%s is read-only: look for errors of %s in the kernel's log", hold->path,
                            driver_text(d, "Device"));
@@ -55,7 +55,7 @@ static int read_device(const char *node)
 }
 
 /* Write a block to `fd`, and read it back. `flags` is O_DIRECT or 0. */
-static int write_and_read(int fd, int flags)
+static int write_and_verify_block(int fd, int flags)
 {
     _Alignas(BLOCK_BYTES) char written[BLOCK_BYTES] = "", back[BLOCK_BYTES];
     int error;
@@ -72,7 +72,7 @@ static int write_and_read(int fd, int flags)
     return memcmp(written, back, sizeof back) == 0 ? 0 : EIO;
 }
 
-/* The file has a name only for an instant, so that no service or backup stumbles over it. */
+/* The test file is unlinked at once, so that no service or backup stumbles over it. */
 static int test_file_io(const char *path)
 {
     unlink(path);
@@ -80,15 +80,15 @@ static int test_file_io(const char *path)
     if (fd < 0)
         return errno;
     unlink(path);
-    error = write_and_read(fd, O_DIRECT);
+    error = write_and_verify_block(fd, O_DIRECT);
     if (error == EINVAL) /* The file system has no direct I/O. */
-        error = write_and_read(fd, 0);
+        error = write_and_verify_block(fd, 0);
     close(fd);
     return error;
 }
 
 /* A file system that is full, or does not let root write, would be no better on another node. */
-static bool is_full_or_forbidden(int error)
+static bool errno_is_full_or_forbidden(int error)
 {
     return error == ENOSPC || error == EDQUOT || error == EACCES || error == EPERM ||
            error == EEXIST;
@@ -104,11 +104,11 @@ enum driver_outcome check_read_write(struct driver *d, const struct hold *hold)
     error = statvfs(hold->path, &space) != 0 ? errno : 0;
     if (error == 0 && hold->mount.device != 0 && (error = read_device(hold_mount_node(hold))) != 0)
         where = hold_mount_node(hold);
-    if (error == 0 && driver_number(d, "WriteCheck") != 0 && !wants_read_only(d)) {
+    if (error == 0 && driver_number(d, "WriteCheck") != 0 && !options_say_read_only(d)) {
         what = "written";
         error = test_file_io(arena_printf(&d->call, "%s/.holdfast-check-%" PRIu64, where, d->id));
     }
-    if (error == 0 || is_full_or_forbidden(error))
+    if (error == 0 || errno_is_full_or_forbidden(error))
         return DRIVER_DONE;
     return driver_fail(ERROR_IO_DEVICE, "%s cannot be %s: %s; see the kernel's log", where, what,
                        strerror(error));

@@ -17,7 +17,7 @@ static uint64_t read_u64_at(blkid_probe probe, off_t offset)
                : 0;
 }
 
-static bool has_more_devices(blkid_probe probe, const char *type, const char *options)
+static bool filesystem_spans_devices(blkid_probe probe, const char *type, const char *options)
 {
     return blkid_probe_has_value(probe, "EXT_JOURNAL") || strstr(options, "logdev=") != NULL ||
            strstr(options, "rtdev=") != NULL || list_has("bcachefs,zfs_member", type) ||
@@ -25,7 +25,7 @@ static bool has_more_devices(blkid_probe probe, const char *type, const char *op
            (strcmp(type, "f2fs") == 0 && read_u64_at(probe, F2FS_SECOND_DEVICE) != 0);
 }
 
-/* Look only for `type`, which also saves reads. The driver of ext4 mounts its predecessors. */
+/* Probe only for `type`, which also saves reads. The ext4 driver also mounts ext2 and ext3. */
 static void restrict_probe_to_type(blkid_probe probe, const char *type, struct arena *a)
 {
     char *own[] = {arena_printf(a, "%s", type), NULL};
@@ -36,7 +36,7 @@ static void restrict_probe_to_type(blkid_probe probe, const char *type, struct a
                                             list_has("ext2,ext3,ext4", type) ? ext : own);
 }
 
-struct content content_read(struct driver *d, const struct source *s)
+struct content content_probe_filesystem(struct driver *d, const struct source *s)
 {
     blkid_probe probe = blkid_new_probe_from_filename(s->name);
     const char *type = "", *usage = "";
@@ -54,7 +54,7 @@ struct content content_read(struct driver *d, const struct source *s)
     found.fits = strcmp(usage, "filesystem") == 0;
     if (list_has("gfs,gfs2,ocfs2,VMFS", type))
         found.obstacle = "has a cluster file system, to which other nodes must be able to write";
-    else if (has_more_devices(probe, type, driver_text(d, "Options")))
+    else if (filesystem_spans_devices(probe, type, driver_text(d, "Options")))
         found.obstacle = "has a file system that extends to other devices";
     blkid_free_probe(probe);
     return found;

@@ -6,10 +6,10 @@
 
 struct content {
     bool fits; /* The device has a file system that Type may stand for. */
-    /* Why a reservation of its disk cannot guard that file system; NULL: it can. Static. */
+    /* Why a disk reservation cannot protect the file system; NULL: it can. A static string. */
     const char *obstacle;
 };
 
-struct content content_read(struct driver *d, const struct source *s);
+struct content content_probe_filesystem(struct driver *d, const struct source *s);
 
 #endif

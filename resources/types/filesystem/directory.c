@@ -10,7 +10,7 @@
 #include "base/error.h"
 #include "resources/driver/system_paths.h"
 
-/* Make the directory and its parents. The caller notices if that has failed. */
+/* Create the directory and its parents. Errors are ignored: the caller checks the result. */
 static void make_dirs(char *path)
 {
     for (char *slash = path; (slash = strchr(slash + 1, '/')) != NULL;) {

@@ -1,4 +1,4 @@
-/* Finds, checks and makes the Directory of a "File System". */
+/* Resolves, checks and creates the mount point (property Directory) of a "File System". */
 #ifndef HOLDFAST_RESOURCES_FILESYSTEM_DIRECTORY_H
 #define HOLDFAST_RESOURCES_FILESYSTEM_DIRECTORY_H
 

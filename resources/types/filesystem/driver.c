@@ -1,15 +1,14 @@
 /* The driver of "File System". The guardian releases its hold as resources/holds/mount.h says.
  *
- * Invariant: the hold stands from before fsck until the guardian drops it; offline() does not
- * drop it. A mount(2) of a killed driver may still be under way, and may succeed
- * after the next driver has found nothing mounted. The guardian checks only when all processes
- * below it are gone.
+ * Invariant: the hold stands from before fsck until the guardian drops it; offline() does not drop
+ * it. A mount(2) of a killed driver may still be under way, and may succeed after the next driver
+ * has found nothing mounted. The guardian checks only when all processes below it are gone.
  *
  * Invariant: a hold is taken only on a device that is unused, or mounted at Directory and nowhere
  * else. So releasing it never shuts down or unmounts a foreign file system.
  *
- * Invariant: the guard is in force before the cache is dropped for the last time, and so before
- * fsck and mount. All that they read is newer than the last write of a former owner.
+ * Invariant: disk protection is in force before the cache is dropped for the last time, and so
+ * before fsck and mount. All that they read is newer than the last write of a former owner.
  *
  * mount(8) may put another device at Directory than the held one: a loop device of its own, or that
  * of a helper. So a second hold, on the bare path, stands until the mount was seen to be right. */
@@ -42,7 +41,7 @@
 
 enum { CLAIM_WAIT_MS = 1000 }; /* Programs such as udev's claim a device for a moment. */
 
-/* A process is the driver of one resource, so these are the state of the process. */
+/* Each driver process serves one resource, so static variables hold that resource's state. */
 static struct hold hold;
 static int changes = -1; /* Readable when the table of mounts has changed. */
 
@@ -71,8 +70,8 @@ static enum driver_outcome claim_mount(struct driver *d, const char *point, uint
     return claim_name(d, arena_printf(&d->call, "device %" PRIu64, device), "Device");
 }
 
-/* mountinfo reports a change as POLLPRI; the epoll descriptor turns that into POLLIN. If it cannot
- * be made, the cheap check still notices an unmount. */
+/* mountinfo reports a change as POLLPRI; an epoll descriptor turns that into POLLIN. If epoll
+ * cannot be set up, the looks-alive check still notices an unmount. */
 static enum driver_outcome watch_mount_table(struct driver *d)
 {
     struct epoll_event event = {.events = EPOLLPRI};
@@ -123,9 +122,9 @@ static enum driver_outcome filesystem_resume(struct driver *d)
     return outcome == DRIVER_DONE ? holder_confirm(d, hold.mount.device) : outcome;
 }
 
-/* A mount may write although it needs no guard: a bind mount of a network file system, or an
- * adopted mount that is not as read-only as its Options. */
-static void report_suspendable(struct driver *d)
+/* A mount without disk protection may still write: a bind mount of a network file system, or an
+ * adopted mount that is writable although Options say read-only. */
+static void report_mount_suspendable(struct driver *d)
 {
     const struct mount_entry *made = NULL;
     struct mount_table mounts;
@@ -151,8 +150,7 @@ static enum driver_outcome filesystem_offline(struct driver *d)
 
 /* ------------------------------------------------------------------ starting */
 
-/* Refuse if the source is the machine's own or mounted elsewhere, or if other mounts are in the
- * way. */
+/* Refuse a device that is in fstab or mounted elsewhere, or a mount point that is occupied. */
 static enum driver_outcome check_other_mounts(struct driver *d, const struct mount_table *mounts,
                                               const struct source *s, const char *point)
 {
@@ -190,7 +188,6 @@ static enum driver_outcome check_other_mounts(struct driver *d, const struct mou
     return DRIVER_DONE;
 }
 
-/* Fill in `hold`. */
 static enum driver_outcome init_mount_hold(const struct source *s, const char *point)
 {
     uint32_t flags = 0;
@@ -207,7 +204,8 @@ static enum driver_outcome init_mount_hold(const struct source *s, const char *p
                        point, strerror(errno));
 }
 
-static enum driver_outcome take_hold(struct driver *d, const struct source *s, const char *point)
+static enum driver_outcome write_mount_cleanup_record(struct driver *d, const struct source *s,
+                                                      const char *point)
 {
     enum driver_outcome outcome = init_mount_hold(s, point);
 
@@ -216,7 +214,6 @@ static enum driver_outcome take_hold(struct driver *d, const struct source *s, c
     return driver_fail_to_hold(errno);
 }
 
-/* Return whether the device of `hold` is free, or becomes so within `ms`. */
 static bool wait_until_device_free(uint32_t ms)
 {
     uint64_t end_ms = clock_boot_ms() + ms;
@@ -227,7 +224,7 @@ static bool wait_until_device_free(uint32_t ms)
     return true;
 }
 
-static struct hold mount_point_hold(void)
+static struct hold make_mount_point_hold(void)
 {
     struct hold bare;
 
@@ -240,18 +237,18 @@ static enum driver_outcome mount_write_protected(struct driver *d, const struct 
 {
     enum driver_outcome outcome = protection_set_read_only(d, s->name);
 
-    if (outcome == DRIVER_DONE && (outcome = mounting_mount(d, s, point)) != DRIVER_DONE)
+    if (outcome == DRIVER_DONE && (outcome = mounting_run_mount(d, s, point)) != DRIVER_DONE)
         driver_append_answer(
             " (a read-only mount may not replay a journal: if the file system needs "
             "recovery, start it once without the option ro)");
-    protection_undo(d);
+    protection_clear_read_only(d);
     return outcome;
 }
 
 static enum driver_outcome mount_device(struct driver *d, const struct source *s, const char *point)
 {
-    const struct hold bare = mount_point_hold();
-    enum driver_outcome outcome = mounting_fsck(d, s);
+    const struct hold bare = make_mount_point_hold();
+    enum driver_outcome outcome = mounting_fsck_if_needed(d, s);
     struct mount_table mounts;
 
     if (outcome != DRIVER_DONE)
@@ -259,7 +256,7 @@ static enum driver_outcome mount_device(struct driver *d, const struct source *s
     if (!holds_take(d->holds, &bare))
         return driver_fail_to_hold(errno);
     outcome = fencing_forbids_writes(d) ? mount_write_protected(d, s, point)
-                                        : mounting_mount(d, s, point);
+                                        : mounting_run_mount(d, s, point);
     if (outcome != DRIVER_DONE)
         return outcome;
     if (mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &d->call, &mounts) &&
@@ -272,19 +269,19 @@ static enum driver_outcome mount_device(struct driver *d, const struct source *s
     return DRIVER_DONE;
 }
 
-/* Make sure that the unmounted device is the right one, and that this node sees it as it is now. */
+/* Make sure that the unmounted device is the right one, and that no stale cache hides its state. */
 static enum driver_outcome prepare_device(struct driver *d, struct source *s)
 {
-    enum driver_outcome outcome = source_probe(d, s);
+    enum driver_outcome outcome = source_detect_fs_type(d, s);
 
     if (outcome == DRIVER_DONE && !s->is_unique)
         outcome = duplicate_labels_check(d, s->name, s->device);
-    return outcome == DRIVER_DONE ? size_check(d, s) : outcome;
+    return outcome == DRIVER_DONE ? size_check_fits_device(d, s) : outcome;
 }
 
-/* A whole disk is rescanned once reserved. Disks below a volume were reserved by other resources,
- * and the guard must cover those to which another node has extended or moved the volume. */
-static enum driver_outcome guard_and_refresh(struct driver *d, struct source *s)
+/* A whole disk is rescanned once reserved. Disks below a volume were reserved by other resources;
+ * disk protection must also cover those to which another node has extended or moved the volume. */
+static enum driver_outcome protect_and_rescan_disk(struct driver *d, struct source *s)
 {
     bool is_whole =
         s->device == 0 || block_fills_disk(block_directory(s->device, &d->call), &d->call);
@@ -308,17 +305,17 @@ static enum driver_outcome prepare_and_mount(struct driver *d, struct source *s,
             "fsck, LVM or multipath: release the device, or correct Device",
             driver_text(d, "Device"));
     if (outcome == DRIVER_DONE)
-        outcome = guard_and_refresh(d, s);
+        outcome = protect_and_rescan_disk(d, s);
     if (outcome == DRIVER_DONE && s->device != 0)
         outcome = prepare_device(d, s);
     if (outcome == DRIVER_DONE)
-        outcome = take_hold(d, s, point);
+        outcome = write_mount_cleanup_record(d, s, point);
     if (outcome != DRIVER_DONE)
         return outcome;
-    return s->device != 0 ? mount_device(d, s, point) : mounting_mount(d, s, point);
+    return s->device != 0 ? mount_device(d, s, point) : mounting_run_mount(d, s, point);
 }
 
-/* Refuse a mount that cannot be taken over, or else put its guard in force. */
+/* Refuse an existing mount that cannot be taken over; otherwise apply its disk protection. */
 static enum driver_outcome check_existing_mount(struct driver *d, struct source *s,
                                                 const struct mount_entry *found)
 {
@@ -326,7 +323,7 @@ static enum driver_outcome check_existing_mount(struct driver *d, struct source 
         return driver_set_answer(DRIVER_NOWHERE, ERROR_BUSY,
                                  "%s is mounted at %s already, but read-only: unmount it",
                                  driver_text(d, "Device"), found->point);
-    /* The TerminateBudget was chosen for Type. */
+    /* The TerminateBudget was derived from the property Type, so the actual type must match. */
     if (s->device != 0 && filesystem_can_shut_down(s->type) &&
         !filesystem_can_shut_down(found->type))
         return driver_set_answer(
@@ -346,10 +343,10 @@ static enum driver_outcome take_over_mount(struct driver *d, struct source *s,
 {
     enum driver_outcome outcome = check_existing_mount(d, s, found);
 
-    return outcome == DRIVER_DONE ? take_hold(d, s, found->point) : outcome;
+    return outcome == DRIVER_DONE ? write_mount_cleanup_record(d, s, found->point) : outcome;
 }
 
-/* Wait until the fsck or mount of a former driver has either died or succeeded. */
+/* Wait until an fsck or mount started by a former driver process has died or succeeded. */
 static void wait_for_former_driver(struct driver *d)
 {
     struct mount_table mounts;
@@ -363,12 +360,12 @@ static void wait_for_former_driver(struct driver *d)
                   mount_table_find(&mounts, &hold) != NULL;
         arena_release(&a);
     }
-    /* An image gets another loop device now, and find() must not come upon the old hold. */
+    /* An image file gets a new loop device now, so find() must not see the old cleanup record. */
     if (!mounted && (hold.mount.flags & HOLD_MOUNT_LOOP) != 0)
         holds_drop_one(d->holds, &hold);
 }
 
-/* Return whether the resource's device is in a use that its guardian will not release. */
+/* Return whether the device is in use without a cleanup record, so no stop would release it. */
 static bool device_is_used_without_hold(struct driver *d)
 {
     struct hold other;
@@ -391,7 +388,7 @@ static enum driver_outcome mount_or_take_over(struct driver *d)
 
     if (holds_find(d->holds, HOLD_MOUNT, &hold))
         wait_for_former_driver(d);
-    protection_undo(d);
+    protection_clear_read_only(d);
     driver_progress(UNLIMITED_MS, "%s to answer", driver_text(d, "Device"));
     if ((outcome = directory_prepare(d, &point)) != DRIVER_DONE)
         return outcome;
@@ -400,7 +397,7 @@ static enum driver_outcome mount_or_take_over(struct driver *d)
                                  "only root can mount: holdfastd must run as root");
     if (!mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &d->call, &mounts))
         return driver_fail(error_from_errno(errno), "cannot list the mounts: %s", strerror(errno));
-    outcome = source_find(d, &mounts, &s);
+    outcome = source_locate_and_attach(d, &mounts, &s);
     if (outcome == DRIVER_DONE)
         outcome = claim_mount(d, point, s.device);
     if (outcome == DRIVER_DONE)
@@ -415,15 +412,15 @@ static enum driver_outcome mount_or_take_over(struct driver *d)
         driver_append_answer("; a likely cause: %s", s.doubt);
     if (outcome != DRIVER_DONE || (outcome = watch_mount_table(d)) != DRIVER_DONE)
         return outcome;
-    const struct hold bare = mount_point_hold();
+    const struct hold bare = make_mount_point_hold();
     if (s.device != 0)
         holds_drop_one(d->holds, &bare);
-    report_suspendable(d);
+    report_mount_suspendable(d);
     return driver_set_answer(DRIVER_DONE, 0, "%s%s at %s", found != NULL ? "taken over: " : "",
                              s.name, point);
 }
 
-/* No other node may try a device that is mounted here, whatever the refusal was. */
+/* If the start fails while the device is in use on this node, no other node may try it. */
 static enum driver_outcome filesystem_online(struct driver *d)
 {
     enum driver_outcome outcome =
@@ -460,7 +457,7 @@ static enum driver_outcome filesystem_could_start(struct driver *d)
     if (outcome != DRIVER_DONE || s.device == 0)
         return outcome;
     if (!refresh_updates_size(s.device, &d->call))
-        outcome = size_check(d, &s);
+        outcome = size_check_fits_device(d, &s);
     if (outcome == DRIVER_DONE)
         outcome = duplicate_labels_check(d, s.name, s.device);
     return outcome == DRIVER_DONE ? refresh_predict(d, s.device, REFRESH_BELOW) : outcome;
@@ -501,7 +498,7 @@ int main(int argc, char **argv)
         .offline = filesystem_offline,
         .check = filesystem_check,
         .wake = filesystem_wake,
-        .clean_up = protection_undo,
+        .clean_up = protection_clear_read_only,
         .could_start = filesystem_could_start,
         .probe = filesystem_probe,
         .release = filesystem_release,

@@ -29,7 +29,7 @@ static enum driver_outcome check_before_reserving(struct driver *d, struct sourc
                            "check Type, and that it is the right device and can be read; a new one "
                            "needs mkfs",
                            s->type, s->type[0] != '\0' ? " " : "", driver_text(d, "Device"));
-    /* The search through all processes would delay a failover. */
+    /* Skip this for the group's own disk: searching all processes would delay a failover. */
     if (!g->is_groups)
         use =
             device_use_find(*block_disks(block_directory(s->device, &d->call), &d->call), &d->call);
@@ -64,7 +64,7 @@ enum driver_outcome fencing_apply(struct driver *d, struct source *s,
          * caller drops the cache again: the former owner can write until the disk is reserved. */
         if (mounts && (outcome = source_drop_cache(s)) != DRIVER_DONE)
             return outcome;
-        content = content_read(d, s);
+        content = content_probe_filesystem(d, s);
         g.obstacle = content.obstacle;
     }
     outcome = guard_plan(d, &g);

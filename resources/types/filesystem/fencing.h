@@ -4,11 +4,11 @@
 
 #include "resources/types/filesystem/source.h"
 
-/* Put the guard in force, or predict it in could_start(). `found` is the mount that is taken over;
+/* Apply disk protection, or predict it in could_start(). `found` is the mount that is taken over;
  * if it is NULL, the caller has found the device unclaimed. Sets `is_unique` and `doubt` of `s`. */
 enum driver_outcome fencing_apply(struct driver *d, struct source *s,
                                   const struct mount_entry *found);
-/* Return whether the mount is unguarded only because of the option "ro", so it must not write. */
+/* Return whether the mount skips disk protection only because of "ro", so it must not write. */
 bool fencing_forbids_writes(struct driver *d);
 
 #endif

@@ -19,7 +19,7 @@ static bool directory_contains(const char *directory, const char *path)
     return strncmp(path, directory, len) == 0 && (path[len] == '\0' || path[len] == '/');
 }
 
-const char *given_directory_fault(const char *text, struct arena *a)
+const char *given_check_mount_point(const char *text, struct arena *a)
 {
     bool needed = false;
 
@@ -31,7 +31,7 @@ const char *given_directory_fault(const char *text, struct arena *a)
                   : type_path_fault(text, a);
 }
 
-const char *given_mount_options_fault(const char *text, struct arena *a)
+const char *given_check_mount_options(const char *text, struct arena *a)
 {
     (void)a;
     /* Only the value of an option may contain a space. */
@@ -49,8 +49,8 @@ bool given_device_is_opaque(const char *device, const char *type, const char *op
             !mount_options_are_bind(options));
 }
 
-const char *given_device_fault(const struct type *t, const struct value *properties,
-                               struct arena *a)
+const char *given_check_mount_device(const struct type *t, const struct value *properties,
+                                     struct arena *a)
 {
     const char *device = type_get_text(t, properties, "Device", a);
     const char *type = type_get_text(t, properties, "Type", a);

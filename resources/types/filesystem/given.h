@@ -4,16 +4,16 @@
 
 #include "resources/schema/types.h"
 
-/* Directories that no mount may hide, and those below which none may lie. NULL follows the last. */
+/* Directories that no mount may hide, and directories that may contain no mount. NULL ends each. */
 extern const char *const given_system_directories[], *const given_kernel_directories[];
 
 /* Return whether only the file system knows what `device` means, as with a server's export. */
 bool given_device_is_opaque(const char *device, const char *type, const char *options);
 
 /* Validate Directory, Options, and the properties together. Each returns an error, or NULL. */
-const char *given_directory_fault(const char *text, struct arena *a);
-const char *given_mount_options_fault(const char *text, struct arena *a);
-const char *given_device_fault(const struct type *t, const struct value *properties,
-                               struct arena *a);
+const char *given_check_mount_point(const char *text, struct arena *a);
+const char *given_check_mount_options(const char *text, struct arena *a);
+const char *given_check_mount_device(const struct type *t, const struct value *properties,
+                                     struct arena *a);
 
 #endif

@@ -19,31 +19,31 @@ enum {
     PROGRESS_PAUSE_MS = 250,
 };
 
-/* A daemon's PATH may lack the directories of administrators' programs. */
-static char *search_path(struct driver *d)
+/* Append the sbin directories, which a daemon's PATH may lack. */
+static char *build_search_path(struct driver *d)
 {
     const char *path = getenv("PATH");
 
     return arena_printf(&d->call, "%s:/usr/sbin:/sbin", path != NULL ? path : "/usr/bin:/bin");
 }
 
-static const char *const *tool_environment(struct driver *d)
+static const char *const *build_tool_environment(struct driver *d)
 {
     const char **all = arena_alloc(&d->call, 2 * sizeof *all);
 
-    all[0] = arena_printf(&d->call, "PATH=%s", search_path(d));
+    all[0] = arena_printf(&d->call, "PATH=%s", build_search_path(d));
     return all;
 }
 
-static bool is_installed(struct driver *d, const char *program)
+static bool program_is_installed(struct driver *d, const char *program)
 {
-    for (char *rest = search_path(d); rest != NULL;)
+    for (char *rest = build_search_path(d); rest != NULL;)
         if (access(arena_printf(&d->call, "%s/%s", strsep(&rest, ":"), program), X_OK) == 0)
             return true;
     return false;
 }
 
-static bool wants_fsck(struct driver *d, const struct source *s)
+static bool fsck_is_needed(struct driver *d, const struct source *s)
 {
     return driver_number(d, "Fsck") != 0 && filesystem_needs_fsck(s->type) &&
            !list_has(driver_text(d, "Options"), "ro");
@@ -53,13 +53,13 @@ enum driver_outcome mounting_check_programs(struct driver *d, const struct sourc
 {
     const char *needed = "mount";
 
-    if (!s->is_bind && wants_fsck(d, s))
+    if (!s->is_bind && fsck_is_needed(d, s))
         needed = arena_printf(&d->call, "fsck.%s", s->type);
-    /* The kernel needs no helper if Options has the server's address. */
+    /* The kernel needs no mount.nfs helper if Options has the server's address. */
     if (!s->is_bind && filesystem_is_nfs(s->type, s->name) &&
         strstr(driver_text(d, "Options"), "addr=") == NULL)
         needed = "mount.nfs";
-    if (is_installed(d, needed))
+    if (program_is_installed(d, needed))
         return DRIVER_DONE;
     return driver_set_answer(DRIVER_NOT_HERE, ERROR_FILE_NOT_FOUND,
                              "this node has no %s: install it", needed);
@@ -67,7 +67,7 @@ enum driver_outcome mounting_check_programs(struct driver *d, const struct sourc
 
 /* Pass on what `e2fsck -C` writes, a line "PASS DONE ALL DEVICE" for each step. Runs in a thread,
  * while the driver waits for e2fsck. */
-static void *relay_progress(void *file)
+static void *relay_fsck_progress(void *file)
 {
     uint64_t next_ms = 0;
     char line[256];
@@ -83,12 +83,12 @@ static void *relay_progress(void *file)
     return NULL;
 }
 
-/* Run the checker itself, not fsck(8): only a child of the driver dies with the driver. */
+/* Run fsck.TYPE directly, not through fsck(8): only a direct child dies with the driver. */
 static void run_fsck(struct driver *d, const struct source *s, struct program_result *ret)
 {
     const char *argv[] = {arena_printf(&d->call, "fsck.%s", s->type), "-p", s->name, NULL, NULL};
     const struct program fsck = {
-        .argv = argv, .environment = tool_environment(d), .limit_ms = UNLIMITED_MS};
+        .argv = argv, .environment = build_tool_environment(d), .limit_ms = UNLIMITED_MS};
     FILE *progress = NULL;
     pthread_t thread;
     int ends[2];
@@ -99,7 +99,8 @@ static void run_fsck(struct driver *d, const struct source *s, struct program_re
         return;
     }
     progress = fdopen(ends[0], "r");
-    bool shows = progress != NULL && pthread_create(&thread, NULL, relay_progress, progress) == 0;
+    bool shows =
+        progress != NULL && pthread_create(&thread, NULL, relay_fsck_progress, progress) == 0;
     if (shows) {
         argv[2] = arena_printf(&d->call, "-C%d", ends[1]);
         argv[3] = s->name;
@@ -114,11 +115,11 @@ static void run_fsck(struct driver *d, const struct source *s, struct program_re
         close(ends[0]);
 }
 
-enum driver_outcome mounting_fsck(struct driver *d, const struct source *s)
+enum driver_outcome mounting_fsck_if_needed(struct driver *d, const struct source *s)
 {
     struct program_result r;
 
-    if (!wants_fsck(d, s))
+    if (!fsck_is_needed(d, s))
         return DRIVER_DONE;
     run_fsck(d, s, &r);
     if (r.status >= 0 && (r.status & ~FSCK_REPAIRED) == 0)
@@ -140,7 +141,7 @@ enum driver_outcome mounting_fsck(struct driver *d, const struct source *s)
 }
 
 /* Get Options with the directory of the secrets in the place of "{secrets}". */
-static char *options_with_secrets(struct driver *d)
+static char *expand_secrets_in_options(struct driver *d)
 {
     static const char word[] = "{secrets}";
     const char *done = "", *rest = driver_text(d, "Options"), *at;
@@ -152,10 +153,10 @@ static char *options_with_secrets(struct driver *d)
     return arena_printf(&d->call, "%s%s", done, rest);
 }
 
-/* Leave out the option "loop": an image is attached already. */
-static const char *options_without_loop(struct driver *d)
+/* Leave out the mount option "loop": the driver has already attached the image file. */
+static const char *strip_loop_option(struct driver *d)
 {
-    char *rest = options_with_secrets(d);
+    char *rest = expand_secrets_in_options(d);
     const char *options = "defaults", *option;
 
     if (!list_has(rest, "loop"))
@@ -166,22 +167,23 @@ static const char *options_without_loop(struct driver *d)
     return options;
 }
 
-/* NFS gets a superblock of its own, so that a forced unmount aborts no calls of other mounts. */
-static const char *options_for(struct driver *d, const struct source *s)
+/* An NFS mount gets its own superblock, so a forced unmount aborts no I/O of other mounts. */
+static const char *build_mount_options(struct driver *d, const struct source *s)
 {
-    const char *options = options_without_loop(d);
+    const char *options = strip_loop_option(d);
 
     if (s->is_bind || !filesystem_is_nfs(s->type, s->name) || strstr(options, "sharecache") != NULL)
         return options;
     return arena_printf(&d->call, "%s,nosharecache", options);
 }
 
-enum driver_outcome mounting_mount(struct driver *d, const struct source *s, const char *point)
+enum driver_outcome mounting_run_mount(struct driver *d, const struct source *s, const char *point)
 {
-    const char *argv[] = {"mount", "-o", options_for(d, s), "--source", s->name, "--target",
-                          point,   NULL, s->type,           NULL};
+    const char *argv[] = {
+        "mount", "-o", build_mount_options(d, s), "--source", s->name, "--target", point, NULL,
+        s->type, NULL};
     const struct program mount = {
-        .argv = argv, .environment = tool_environment(d), .limit_ms = UNLIMITED_MS};
+        .argv = argv, .environment = build_tool_environment(d), .limit_ms = UNLIMITED_MS};
     struct program_result r;
 
     if (s->type[0] != '\0')

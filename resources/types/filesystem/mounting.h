@@ -7,10 +7,10 @@
 
 enum { UNLIMITED_MS = INT32_MAX };
 
-/* Check that this node has the programs that a start would run for `s`. */
+/* Check that this node has the fsck or mount program that a start would run for `s`. */
 enum driver_outcome mounting_check_programs(struct driver *d, const struct source *s);
 /* Check and repair the block device of `s`, if its type and the properties ask for that. */
-enum driver_outcome mounting_fsck(struct driver *d, const struct source *s);
-enum driver_outcome mounting_mount(struct driver *d, const struct source *s, const char *point);
+enum driver_outcome mounting_fsck_if_needed(struct driver *d, const struct source *s);
+enum driver_outcome mounting_run_mount(struct driver *d, const struct source *s, const char *point);
 
 #endif

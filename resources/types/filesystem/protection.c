@@ -35,7 +35,7 @@ enum driver_outcome protection_set_read_only(struct driver *d, const char *node)
                        strerror(error));
 }
 
-void protection_undo(struct driver *d)
+void protection_clear_read_only(struct driver *d)
 {
     struct hold hold;
 

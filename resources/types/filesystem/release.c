@@ -8,7 +8,7 @@
 #include "resources/holds/mount.h"
 #include "resources/types/filesystem/mounting.h"
 
-enum { RELEASE_WAIT_MS = 10000 }; /* For killed users to exit, and for the kernel to let go. */
+enum { RELEASE_WAIT_MS = 10000 }; /* Time for killed processes to exit and release the mount. */
 
 void sleep_with_backoff(int *pause_ms)
 {
@@ -46,7 +46,7 @@ enum driver_outcome release_mount(struct driver *d, const struct hold *hold, uin
     end_ms = clock_boot_ms() + RELEASE_WAIT_MS;
     for (pause_ms = PAUSE_MS; users.count > 0 || !hold_mount_unmount(hold);) {
         if (clock_boot_ms() >= end_ms) {
-            hold_mount_flush(hold); /* The guardian shuts it down next. */
+            hold_mount_flush(hold); /* The guardian shuts the file system down next. */
             return fail_as_busy(d, hold, &users);
         }
         if (pause_ms > PAUSE_MS && hold_mount_evict(hold))

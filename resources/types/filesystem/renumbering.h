@@ -1,6 +1,6 @@
-/* A hold names its device by number. A logical volume, iSCSI disk or image that is detached in
- * maintenance may come back under another number, and another disk may get the old one. The hold
- * would then miss the resource's file system, and unmount a foreign one.
+/* A cleanup record (hold) names its device by number. A logical volume, iSCSI disk or image that is
+ * detached in maintenance may come back under another number, and another disk may get the old one.
+ * Cleanup would then miss the resource's file system, and unmount a foreign one.
  *
  * Both functions change `hold` and the table of holds together. They block. */
 #ifndef HOLDFAST_RESOURCES_FILESYSTEM_RENUMBERING_H
@@ -8,9 +8,9 @@
 
 #include "resources/driver/driver.h"
 
-/* If the device is gone, hold only the mount point: HOLD_MOUNT_VACANT. */
+/* If the device is gone, keep only the mount point in the cleanup record: HOLD_MOUNT_VACANT. */
 void renumbering_drop_missing_device(struct driver *d, struct hold *hold);
-/* Hold the device that Device stands for now, if it has taken the place of the held one. */
+/* Update the cleanup record if the property Device now resolves to another block device. */
 void renumbering_follow_device(struct driver *d, struct hold *hold);
 
 #endif

@@ -22,7 +22,7 @@ enum {
 };
 enum { EXT_FEATURE_64BIT = 0x80, EXT_BLOCK_SHIFT_MAX = 6 };
 
-static uint64_t little_endian(const uint8_t *at)
+static uint64_t read_le32(const uint8_t *at)
 {
     uint32_t word;
 
@@ -30,11 +30,11 @@ static uint64_t little_endian(const uint8_t *at)
     return le32toh(word);
 }
 
-/* Get the size that the superblock in `head` states; 0 if it is of another kind. */
-static uint64_t superblock_bytes(const uint8_t *head, const char *type)
+/* Get the file system size from the superblock in `head`; 0 unless it is ext or XFS. */
+static uint64_t read_size_from_superblock(const uint8_t *head, const char *type)
 {
-    uint64_t shift = little_endian(head + EXT_BLOCK_SHIFT);
-    uint64_t blocks = little_endian(head + EXT_BLOCKS_LOW);
+    uint64_t shift = read_le32(head + EXT_BLOCK_SHIFT);
+    uint64_t blocks = read_le32(head + EXT_BLOCKS_LOW);
 
     if (strcmp(type, "xfs") == 0 && memcmp(head, "XFSB", 4) == 0)
         return (big_endian(head + XFS_BLOCKS_HIGH, 4) << 32 |
@@ -43,12 +43,12 @@ static uint64_t superblock_bytes(const uint8_t *head, const char *type)
     if (strncmp(type, "ext", 3) != 0 || memcmp(head + EXT_MAGIC, "\x53\xef", 2) != 0 ||
         shift > EXT_BLOCK_SHIFT_MAX)
         return 0;
-    if ((little_endian(head + EXT_FEATURES) & EXT_FEATURE_64BIT) != 0)
-        blocks |= little_endian(head + EXT_BLOCKS_HIGH) << 32;
+    if ((read_le32(head + EXT_FEATURES) & EXT_FEATURE_64BIT) != 0)
+        blocks |= read_le32(head + EXT_BLOCKS_HIGH) << 32;
     return blocks * 1024 << shift;
 }
 
-enum driver_outcome size_check(struct driver *d, const struct source *s)
+enum driver_outcome size_check_fits_device(struct driver *d, const struct source *s)
 {
     int fd = open(s->name, O_RDONLY | O_CLOEXEC);
     uint8_t head[HEAD_BYTES];
@@ -56,7 +56,7 @@ enum driver_outcome size_check(struct driver *d, const struct source *s)
     if (fd < 0)
         return DRIVER_DONE; /* The mount reports that. */
     uint64_t needed =
-        read(fd, head, sizeof head) == HEAD_BYTES ? superblock_bytes(head, s->type) : 0;
+        read(fd, head, sizeof head) == HEAD_BYTES ? read_size_from_superblock(head, s->type) : 0;
     uint64_t present = (uint64_t)lseek(fd, 0, SEEK_END);
     close(fd);
     if (needed <= present)

@@ -6,6 +6,6 @@
 
 /* Refuse an ext or XFS file system that is larger than the device's size as this node sees it, as
  * after both were grown on another node. fsck would report it as damaged. */
-enum driver_outcome size_check(struct driver *d, const struct source *s);
+enum driver_outcome size_check_fits_device(struct driver *d, const struct source *s);
 
 #endif

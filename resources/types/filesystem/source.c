@@ -24,7 +24,8 @@ enum { ATTACH_TRIES = 20 };
 /* -------------------------------------------------------------------- images */
 
 /* Find the loop device through which `image` is mounted; NULL if there is none. */
-static const char *find_loop(const char *image, const struct mount_table *mounts, struct arena *a)
+static const char *find_loop_dev(const char *image, const struct mount_table *mounts,
+                                 struct arena *a)
 {
     for (size_t i = 0; i < mounts->count; i++) {
         const char *node = mounts->entries[i].source;
@@ -45,7 +46,7 @@ static const char *find_loop(const char *image, const struct mount_table *mounts
 /* Attach the image `s->name`, and make `s` name the loop device. Returns 0 or an errno. mount(8)
  * could do this, but the hold must name the device before it is mounted. Direct I/O keeps writes
  * from lingering in the cache of the file system that has the image. */
-static int attach_loop(struct source *s, bool read_only, struct arena *a)
+static int attach_loop_device(struct source *s, bool read_only, struct arena *a)
 {
     int mode = (read_only ? O_RDONLY : O_RDWR) | O_CLOEXEC;
     int image = open(s->name, mode);
@@ -82,14 +83,14 @@ static int attach_loop(struct source *s, bool read_only, struct arena *a)
 static enum driver_outcome find_or_attach_loop(struct driver *d, const struct mount_table *mounts,
                                                struct source *s)
 {
-    const char *node = find_loop(s->name, mounts, &d->call);
+    const char *node = find_loop_dev(s->name, mounts, &d->call);
     struct stat loop;
     int error = 0;
 
     if (node != NULL)
         s->name = node;
     else
-        error = attach_loop(s, list_has(driver_text(d, "Options"), "ro"), &d->call);
+        error = attach_loop_device(s, list_has(driver_text(d, "Options"), "ro"), &d->call);
     if (error == 0 && stat(s->name, &loop) == 0) {
         s->device = loop.st_rdev;
         return DRIVER_DONE;
@@ -104,7 +105,7 @@ static enum driver_outcome find_or_attach_loop(struct driver *d, const struct mo
 enum driver_outcome source_locate(struct driver *d, struct source *ret)
 {
     const char *device = driver_text(d, "Device");
-    const char *fault = given_device_fault(d->type, d->properties, &d->call);
+    const char *fault = given_check_mount_device(d->type, d->properties, &d->call);
     struct stat s;
 
     *ret = (struct source){.name = device,
@@ -135,8 +136,8 @@ enum driver_outcome source_locate(struct driver *d, struct source *ret)
     return DRIVER_DONE;
 }
 
-enum driver_outcome source_find(struct driver *d, const struct mount_table *mounts,
-                                struct source *ret)
+enum driver_outcome source_locate_and_attach(struct driver *d, const struct mount_table *mounts,
+                                             struct source *ret)
 {
     enum driver_outcome outcome = source_locate(d, ret);
 
@@ -153,7 +154,7 @@ const char *source_block_device(struct driver *d, const struct mount_table *moun
     if (path == NULL || stat(path, &s) != 0)
         return NULL;
     if (S_ISREG(s.st_mode))
-        return find_loop(path, mounts, &d->call);
+        return find_loop_dev(path, mounts, &d->call);
     return S_ISBLK(s.st_mode) ? path : NULL;
 }
 
@@ -186,7 +187,7 @@ enum driver_outcome source_drop_cache(const struct source *s)
     return driver_fail(error_from_errno(error), "cannot use %s: %s", s->name, strerror(error));
 }
 
-enum driver_outcome source_probe(struct driver *d, struct source *s)
+enum driver_outcome source_detect_fs_type(struct driver *d, struct source *s)
 {
     enum driver_outcome outcome = source_drop_cache(s);
     const char *type = NULL;

@@ -1,15 +1,15 @@
-/* Finds what the Device of a "File System" stands for on this machine. Blocks. */
+/* Resolves the property Device of a "File System" on this machine. Blocks. */
 #ifndef HOLDFAST_RESOURCES_FILESYSTEM_SOURCE_H
 #define HOLDFAST_RESOURCES_FILESYSTEM_SOURCE_H
 
 #include "resources/driver/driver.h"
 #include "resources/holds/mount_table.h"
 
-/* The texts live as long as the call. */
+/* The strings are valid until the current driver call returns. */
 struct source {
     const char *name; /* For mount(8): the path of the block device, or else Device. */
     const char *type; /* "": mount(8) finds it out. */
-    dev_t device;     /* 0: it is no block device. */
+    dev_t device;     /* 0: the source is not a block device. */
     bool is_bind, is_image;
     bool is_unique;    /* duplicate_labels_check() is done. */
     const char *doubt; /* Why writes may fail, or NULL. */
@@ -18,18 +18,17 @@ struct source {
     int loop;
 };
 
-/* Fill in `ret`, or say why not. Changes nothing: an image gets no loop device. */
+/* Resolve the property Device into `ret`, or fail. An image file gets no loop device here. */
 enum driver_outcome source_locate(struct driver *d, struct source *ret);
 /* Like source_locate(), and give an image its loop device. `mounts` are those of the machine. */
-enum driver_outcome source_find(struct driver *d, const struct mount_table *mounts,
-                                struct source *ret);
-/* Get the block device that Device stands for now, attaching nothing; NULL if there is none. */
+enum driver_outcome source_locate_and_attach(struct driver *d, const struct mount_table *mounts,
+                                             struct source *ret);
+/* Get the block device that the property Device resolves to now, attaching nothing; or NULL. */
 const char *source_block_device(struct driver *d, const struct mount_table *mounts);
-/* Return whether `m` is a mount of the source. */
 bool source_is_mounted_as(const struct source *s, const struct mount_entry *m);
 /* Drop what the kernel has cached of the block device, since other nodes have written to it. */
 enum driver_outcome source_drop_cache(const struct source *s);
 /* Drop the cache, and set `s->type` if it is "". The device must not be mounted. */
-enum driver_outcome source_probe(struct driver *d, struct source *s);
+enum driver_outcome source_detect_fs_type(struct driver *d, struct source *s);
 
 #endif

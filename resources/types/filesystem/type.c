@@ -5,7 +5,7 @@
 #include "resources/types/filesystem/given.h"
 
 enum {
-    /* With a shutdown of the file system: time for writes in flight, and for the unmount. */
+    /* Stop time if the file system can be shut down: for writes in flight, and the unmount. */
     SHUTDOWN_MS = 250,
     UNMOUNT_MS = 60000, /* Without a shutdown: time to flush all dirty data. */
 };
@@ -15,10 +15,10 @@ static const struct type_property properties[] = {
          "block device, LABEL=..., UUID=..., image file, or a source such as HOST:/PATH",
          .required = true),
     TEXT("Directory", "", "mount point; created if it is missing", .required = true,
-         .fault = given_directory_fault),
+         .fault = given_check_mount_point),
     TEXT("Type", "", "ext4, xfs, nfs, ...; empty: autodetected, with a long TerminateBudget"),
     TEXT("Options", "", "options for mount, separated by commas",
-         .fault = given_mount_options_fault),
+         .fault = given_check_mount_options),
     SECRETS("secret files ({secrets}/NAME in Options), each NAME=VALUE or NAME=file:/PATH"),
     SWITCH("Fsck", 1, "run fsck -p before mounting, for the types that need it"),
     SWITCH("WriteCheck", 1, "the is-alive check writes a file and reads it back"),
@@ -47,8 +47,8 @@ static uint32_t ending_ms_for(const struct type *t, const struct value *set)
     return ms;
 }
 
-static struct suspendability rate_suspension(const struct type *t, const struct value *set,
-                                             uint32_t budget_ms)
+static struct suspendability get_mount_suspendability(const struct type *t, const struct value *set,
+                                                      uint32_t budget_ms)
 {
     struct arena a = {0};
     bool writes =
@@ -68,11 +68,11 @@ const struct type filesystem_type = {
     .properties = properties,
     .property_count = COUNT(properties),
     .is_rechecked = true,
-    .fault = given_device_fault,
+    .fault = given_check_mount_device,
     .driver = "filesystem",
     .ending_ms = UNMOUNT_MS,
     .ending_ms_for = ending_ms_for,
     .ends_at_once = true,
-    .suspension = rate_suspension,
+    .suspension = get_mount_suspendability,
     .resumes_first = true,
 };

@@ -24,17 +24,17 @@ enum { DNS_PORT = 53, POLL_MS = 1000, FIRST_PAUSE_MS = 1000, RETRY_MS_MAX = 1000
 enum { LOSSES_TO_WARN = 3, ANSWER_MS = 1000 };
 enum { TOPIC_UNREGISTERED };
 
-/* A process is the driver of one resource, so these are the state of the process. */
+/* Each driver process serves one resource, so static variables hold that resource's state. */
 static struct nsupdate nsupdate;
-static char *update;       /* The commands that write the desired records; NULL: there are none. */
-static char *verification; /* The commands that succeed only if exactly these records exist. */
+static char *update;       /* nsupdate commands that write the desired records; NULL: none. */
+static char *verification; /* nsupdate commands that succeed only if exactly those exist. */
 static bool is_registered;
-static unsigned losses; /* How many verifications in a row have failed, each after an update. */
-static unsigned server; /* The position in DnsServers of the present or last attempt. */
-static char *trouble;   /* The first server's error in this round of attempts. */
+static unsigned losses;   /* Consecutive verifications that failed after an update. */
+static unsigned server;   /* The position in DnsServers of the present or last attempt. */
+static char *first_error; /* The first DNS server's error in this round of attempts. */
 static uint64_t due_ms, pause_ms;
 
-static const char *full_name(struct driver *d)
+static const char *get_fqdn(struct driver *d)
 {
     const char *name = driver_text(d, "DnsName"), *suffix = driver_text(d, "DnsSuffix");
 
@@ -45,18 +45,18 @@ static const char *full_name(struct driver *d)
     return arena_printf(&d->call, "%s.%s", name, suffix);
 }
 
-static void warn_dns(struct driver *d, const char *why)
+static void warn_dns_error(struct driver *d, const char *why)
 {
-    const char *name = full_name(d);
+    const char *name = get_fqdn(d);
 
     driver_report_notice(TOPIC_UNREGISTERED, NOTICE_WARNING, "%s is not registered in DNS: %s",
                          name[0] != '\0' ? name : "the name", why);
 }
 
-/* Get the commands for nsupdate. It sends them as one message, which the server applies whole. */
-static char *nsupdate_commands(struct driver *d, const char **addresses, bool verifies)
+/* Build the nsupdate script. nsupdate sends one message, which the server applies atomically. */
+static char *build_nsupdate_commands(struct driver *d, const char **addresses, bool verifies)
 {
-    const char *name = full_name(d), *text = "";
+    const char *name = get_fqdn(d), *text = "";
 
     for (int is_v6 = 0; is_v6 <= 1; is_v6++) {
         const char *kind = is_v6 ? "AAAA" : "A", *lines = "";
@@ -77,10 +77,10 @@ static char *nsupdate_commands(struct driver *d, const char **addresses, bool ve
     return xstrdup(text);
 }
 
-/* Restart the registration with these addresses, unless they are unchanged. */
+/* Restart the DNS registration with these addresses, unless they are unchanged. */
 static void set_desired_addresses(struct driver *d, const char **addresses)
 {
-    char *commands = addresses[0] != NULL ? nsupdate_commands(d, addresses, false) : NULL;
+    char *commands = addresses[0] != NULL ? build_nsupdate_commands(d, addresses, false) : NULL;
 
     if (commands != NULL && update != NULL && strcmp(commands, update) == 0) {
         free(commands);
@@ -90,14 +90,14 @@ static void set_desired_addresses(struct driver *d, const char **addresses)
     free(update);
     free(verification);
     update = commands;
-    verification = nsupdate_commands(d, addresses, true);
+    verification = build_nsupdate_commands(d, addresses, true);
     is_registered = false;
     server = losses = 0;
     due_ms = pause_ms = 0;
 }
 
 struct providers {
-    unsigned count;      /* Of the direct providers that are addresses, in any state. */
+    unsigned count;      /* Number of IP address dependencies, in any state. */
     const char **online; /* The Online addresses, without prefix length; NULL after the last. */
 };
 
@@ -110,19 +110,19 @@ static const struct {
     {"ocf:heartbeat:IPv6addr", "ipv6addr"},
 };
 
-static const struct value *resource_get(const char *name, struct arena *a)
+static const struct value *fetch_resource_from_daemon(const char *name, struct arena *a)
 {
     return daemon_read("resource.get", "name", name, ANSWER_MS, a);
 }
 
-static bool field_is(const struct value *resource, const char *field, const char *text)
+static bool resource_field_equals(const struct value *resource, const char *field, const char *text)
 {
     return strcmp(value_text(resource, field), text) == 0;
 }
 
-/* Get the address that the resource runs with, which a changed property does not affect yet. */
-static const char *active_address(const struct value *resource, const char *property,
-                                  struct arena *a)
+/* Get the IP address that the resource runs with, ignoring a pending property change. */
+static const char *get_active_address(const struct value *resource, const char *property,
+                                      struct arena *a)
 {
     const char *text = "";
     struct in6_addr bytes;
@@ -134,78 +134,80 @@ static const char *active_address(const struct value *resource, const char *prop
                                                                                         : NULL;
 }
 
-/* Ask the daemon of this node for the addresses that the name depends on. Returns false if it does
- * not answer, or if its replica does not show the name as running on this node. The result lives as
- * long as the call. */
-static bool providers_read(struct driver *d, struct providers *ret)
+/* Ask the local daemon for the IP addresses that the DNS name depends on. Returns false if the
+ * daemon does not answer, or does not show the name resource as running on this node. The result is
+ * valid until the driver call returns. */
+static bool read_dependency_addresses(struct driver *d, struct providers *ret)
 {
-    const struct value *self = resource_get(d->resource, &d->call);
+    const struct value *self = fetch_resource_from_daemon(d->resource, &d->call);
     const struct value *names = value_get_array(self, "providers");
     unsigned online = 0;
 
-    if (names == NULL || !field_is(self, "owner", d->node) ||
-        !(field_is(self, "state", "Online") || field_is(self, "state", "OnlinePending")))
+    if (names == NULL || !resource_field_equals(self, "owner", d->node) ||
+        !(resource_field_equals(self, "state", "Online") ||
+          resource_field_equals(self, "state", "OnlinePending")))
         return false;
     *ret = (struct providers){.online = arena_alloc(&d->call, (names->len + 1) * sizeof(char *))};
     VALUE_EACH (name, names) {
-        const struct value *provider = resource_get(name->str, &d->call);
+        const struct value *provider = fetch_resource_from_daemon(name->str, &d->call);
 
         if (provider == NULL)
             return false;
         for (size_t k = 0; k < COUNT(address_types); k++) {
-            if (!field_is(provider, "type", address_types[k].type))
+            if (!resource_field_equals(provider, "type", address_types[k].type))
                 continue;
-            const char *address = active_address(provider, address_types[k].property, &d->call);
+            const char *address = get_active_address(provider, address_types[k].property, &d->call);
 
             ret->count++;
-            if (address != NULL && field_is(provider, "state", "Online"))
+            if (address != NULL && resource_field_equals(provider, "state", "Online"))
                 ret->online[online++] = address;
         }
     }
     return true;
 }
 
-static void sync_with_providers(struct driver *d)
+static void follow_dependency_addresses(struct driver *d)
 {
     struct providers providers;
 
-    if (strchr(full_name(d), '.') == NULL) {
-        warn_dns(d, "set DnsName to a name with its domain, and restart the resource");
-    } else if (providers_read(d, &providers)) {
+    if (strchr(get_fqdn(d), '.') == NULL) {
+        warn_dns_error(d, "set DnsName to a name with its domain, and restart the resource");
+    } else if (read_dependency_addresses(d, &providers)) {
         if (providers.count == 0)
-            warn_dns(d, "it depends on no address: add one with `holdfast resource depend`");
+            warn_dns_error(d, "it depends on no address: add one with `holdfast resource depend`");
         set_desired_addresses(d, providers.online);
     }
 }
 
-static void back_off(uint32_t limit_ms)
+static void delay_retry(uint32_t limit_ms)
 {
     pause_ms = MIN(pause_ms == 0 ? FIRST_PAUSE_MS : 2 * pause_ms, limit_ms);
     due_ms = clock_boot_ms() + pause_ms;
 }
 
-/* Handle nsupdate's result; `why` NULL: success. Without back_off(), it runs again at once. */
-static void finish_attempt(struct driver *d, const char *why)
+/* Handle nsupdate's result; `why` NULL: success. Without a backoff, nsupdate reruns at once. */
+static void handle_nsupdate_result(struct driver *d, const char *why)
 {
     const char **servers = driver_strings(d, "DnsServers");
 
     if (why == NULL && !is_registered && losses >= LOSSES_TO_WARN) {
         is_registered = true;
-        warn_dns(d, "the DNS server accepts each update, but does not keep the records: delete the "
-                    "name's CNAME record, or stop whatever else registers this name");
-        back_off(RETRY_MS_MAX);
+        warn_dns_error(
+            d, "the DNS server accepts each update, but does not keep the records: delete the "
+               "name's CNAME record, or stop whatever else registers this name");
+        delay_retry(RETRY_MS_MAX);
         return;
     }
     if (why == NULL) {
         if (is_registered) {
             losses = 0;
         } else {
-            driver_log("registered %s in DNS", full_name(d));
+            driver_log("registered %s in DNS", get_fqdn(d));
             pause_ms = 0;
         }
         is_registered = true;
         driver_drop_notice(TOPIC_UNREGISTERED);
-        back_off(driver_number(d, "RefreshInterval"));
+        delay_retry(driver_number(d, "RefreshInterval"));
         return;
     }
     if (is_registered) { /* An update is the remedy for any failed verification. */
@@ -216,17 +218,17 @@ static void finish_attempt(struct driver *d, const char *why)
         return;
     }
     if (server == 0) {
-        free(trouble);
-        trouble = xstrdup(why);
+        free(first_error);
+        first_error = xstrdup(why);
     }
     if (servers[0] != NULL && servers[++server] != NULL)
         return;
-    warn_dns(d, trouble);
+    warn_dns_error(d, first_error);
     server = 0;
-    back_off(RETRY_MS_MAX);
+    delay_retry(RETRY_MS_MAX);
 }
 
-static void begin_attempt(struct driver *d)
+static void start_nsupdate_attempt(struct driver *d)
 {
     const char *given = driver_strings(d, "DnsServers")[server], *zone = driver_text(d, "Zone");
     const char *script = is_registered ? verification : update;
@@ -238,8 +240,8 @@ static void begin_attempt(struct driver *d)
         script = arena_printf(&d->call, "server %s %u\n%s", to.host, to.port, script);
     if (!nsupdate_start(&nsupdate, arena_printf(&d->call, "%ssend\n", script),
                         driver_strings(d, "Secrets")))
-        finish_attempt(d,
-                       arena_printf(&d->call, "nsupdate cannot be started: %s", strerror(errno)));
+        handle_nsupdate_result(
+            d, arena_printf(&d->call, "nsupdate cannot be started: %s", strerror(errno)));
 }
 
 static enum driver_outcome name_wake(struct driver *d)
@@ -247,12 +249,12 @@ static enum driver_outcome name_wake(struct driver *d)
     const char *why;
 
     if (nsupdate.pid != 0 && nsupdate_has_exited(&nsupdate, &d->call, &why))
-        finish_attempt(d, why);
-    sync_with_providers(d);
-    /* In maintenance the records are the administrator's. */
+        handle_nsupdate_result(d, why);
+    follow_dependency_addresses(d);
+    /* In maintenance mode, leave the DNS records to the administrator. */
     if (nsupdate.pid == 0 && update != NULL && clock_boot_ms() >= due_ms &&
         holds_lease_expiry_ms(d->holds) == 0 && !driver_in_maintenance())
-        begin_attempt(d);
+        start_nsupdate_attempt(d);
     driver_wake_in(POLL_MS);
     return DRIVER_DONE;
 }
@@ -261,7 +263,7 @@ static enum driver_outcome name_online(struct driver *d)
 {
     driver_report_suspendable(SUSPEND_BY_DEFAULT, NULL);
     driver_wake_in(0);
-    return driver_set_answer(DRIVER_DONE, 0, "%s", full_name(d));
+    return driver_set_answer(DRIVER_DONE, 0, "%s", get_fqdn(d));
 }
 
 static enum driver_outcome name_offline(struct driver *d)

@@ -20,12 +20,12 @@
 #define REFUSAL "update failed: "
 
 enum { LIMIT_MS = 10000 };
-enum { EXIT_EXPLAINED = 125 }; /* The output is a sentence of exec_nsupdate(), not nsupdate's. */
+enum { EXIT_EXPLAINED = 125 }; /* Exit status: the output is our message, not nsupdate's. */
 
 /* The first entry that matches nsupdate's output applies. nsupdate skips a malformed key. */
 static const struct {
-    const char *printed, *trouble;
-} troubles[] = {
+    const char *printed, *message;
+} known_errors[] = {
     {" key ", "the key in Secrets is malformed: give all that `tsig-keygen` prints"},
     {"BADKEY", "the DNS server does not know the key: correct its name or algorithm in Secrets"},
     {"BADSIG", "the DNS server has another secret for the key: correct the key in Secrets"},
@@ -57,8 +57,8 @@ static _Noreturn void exit_saying(const char *why)
     _exit(EXIT_EXPLAINED);
 }
 
-/* Get the path of a file with these bytes, which only this process and its program can open. */
-static const char *file_in_memory(const char *bytes, size_t len, struct arena *a)
+/* Create a memfd with these bytes and get its path; only this process and nsupdate can open it. */
+static const char *create_memory_file(const char *bytes, size_t len, struct arena *a)
 {
     int fd = memfd_create("nsupdate", 0);
 
@@ -79,11 +79,11 @@ static _Noreturn void exec_nsupdate(const char *script, const char *const *items
     if (!secrets_read_credentials(&secrets, items))
         exit_saying(secrets.why);
     const struct secret *key = secrets.first;
-    const char *commands = file_in_memory(script, strlen(script), &a);
+    const char *commands = create_memory_file(script, strlen(script), &a);
 
     if (key != NULL)
-        execlp("nsupdate", "nsupdate", "-u1", "-r2", "-k", file_in_memory(key->bytes, key->len, &a),
-               commands, NULL);
+        execlp("nsupdate", "nsupdate", "-u1", "-r2", "-k",
+               create_memory_file(key->bytes, key->len, &a), commands, NULL);
     else
         execlp("nsupdate", "nsupdate", "-u1", "-r2", commands, NULL);
     exit_saying(errno == ENOENT ? NSUPDATE_MISSING
@@ -115,31 +115,31 @@ bool nsupdate_start(struct nsupdate *n, const char *script, const char *const *s
     return true;
 }
 
-static void close_output(struct nsupdate *n)
+static void close_nsupdate_output(struct nsupdate *n)
 {
     driver_unwatch(n->fd);
     close(n->fd);
     n->pid = 0;
 }
 
-/* This does not wait: the process may hang in the file system of the key. */
+/* Do not wait for the exit: nsupdate may hang in the file system that holds the TSIG key. */
 void nsupdate_kill(struct nsupdate *n)
 {
     if (n->pid == 0)
         return;
     kill(n->pid, SIGKILL);
-    close_output(n);
+    close_nsupdate_output(n);
 }
 
-static const char *explain_failure(const char *output, int status, struct arena *a)
+static const char *explain_nsupdate_failure(const char *output, int status, struct arena *a)
 {
     const char *refusal = strstr(output, REFUSAL);
 
     if (WIFEXITED(status) && WEXITSTATUS(status) == EXIT_EXPLAINED)
         return arena_printf(a, "%s", output);
-    for (size_t i = 0; i < COUNT(troubles); i++)
-        if (strstr(output, troubles[i].printed) != NULL)
-            return troubles[i].trouble;
+    for (size_t i = 0; i < COUNT(known_errors); i++)
+        if (strstr(output, known_errors[i].printed) != NULL)
+            return known_errors[i].message;
     if (refusal == NULL)
         return "nsupdate has failed: run it manually on this node to see why";
     refusal += strlen(REFUSAL);
@@ -147,7 +147,7 @@ static const char *explain_failure(const char *output, int status, struct arena 
                         (int)strspn(refusal, "ABCDEFGHIJKLMNOPQRSTUVWXYZ()"), refusal);
 }
 
-bool nsupdate_has_exited(struct nsupdate *n, struct arena *a, const char **ret_trouble)
+bool nsupdate_has_exited(struct nsupdate *n, struct arena *a, const char **ret_error)
 {
     ssize_t got;
     int status = 0;
@@ -158,13 +158,13 @@ bool nsupdate_has_exited(struct nsupdate *n, struct arena *a, const char **ret_t
         return false;
     if (got < 0) {
         nsupdate_kill(n);
-        *ret_trouble = NO_ANSWER;
+        *ret_error = NO_ANSWER;
         return true;
     }
     if (n->len == sizeof n->output - 1) /* nsupdate has not closed its output. */
         kill(n->pid, SIGKILL);
     waitpid(n->pid, &status, 0);
-    close_output(n);
-    *ret_trouble = status == 0 ? NULL : explain_failure(n->output, status, a);
+    close_nsupdate_output(n);
+    *ret_error = status == 0 ? NULL : explain_nsupdate_failure(n->output, status, a);
     return true;
 }

@@ -13,7 +13,7 @@
 
 /* One run of nsupdate. Zeroed: none is running. */
 struct nsupdate {
-    pid_t pid; /* 0: it does not run. */
+    pid_t pid; /* 0: nsupdate is not running. */
     int fd;    /* The output of nsupdate, which wakes the driver. */
     uint64_t end_ms;
     size_t len;
@@ -24,9 +24,9 @@ bool nsupdate_is_installed(struct arena *a);
 /* Start nsupdate with `script`. `secrets` are the items of Secrets; a file among them is read each
  * time, so a corrected key needs no restart. Returns false with errno. */
 bool nsupdate_start(struct nsupdate *n, const char *script, const char *const *secrets);
-/* Return whether nsupdate has exited, or has timed out. Then *ret_trouble is NULL after a success,
- * or else cause and remedy, in `a`. */
-bool nsupdate_has_exited(struct nsupdate *n, struct arena *a, const char **ret_trouble);
+/* Return whether nsupdate has exited or timed out. Then *ret_error is NULL after a success, or else
+ * a message with cause and remedy, allocated in the arena. */
+bool nsupdate_has_exited(struct nsupdate *n, struct arena *a, const char **ret_error);
 void nsupdate_kill(struct nsupdate *n);
 
 #endif

@@ -5,7 +5,7 @@
 enum { LABEL_BYTES_MAX = 63, DNS_NAME_BYTES_MAX = 253 };
 
 /* Validate a DNS name. It is put into a script for nsupdate, so this also prevents injection. */
-static const char *dns_name_fault(const char *text, struct arena *a)
+static const char *validate_dns_name(const char *text, struct arena *a)
 {
     bool is_valid = strlen(text) <= DNS_NAME_BYTES_MAX;
 
@@ -19,7 +19,7 @@ static const char *dns_name_fault(const char *text, struct arena *a)
                       "app.example.com";
 }
 
-static const char *server_fault(const char *text, struct arena *a)
+static const char *validate_dns_server(const char *text, struct arena *a)
 {
     struct address server;
 
@@ -29,7 +29,8 @@ static const char *server_fault(const char *text, struct arena *a)
     return "give one server in each item, such as 10.0.0.53 or [2001:db8::53]:5353";
 }
 
-static const char *name_fault(const struct type *t, const struct value *set, struct arena *a)
+static const char *check_single_secret(const struct type *t, const struct value *set,
+                                       struct arena *a)
 {
     const char **secrets = type_get_strings(t, set, "Secrets", a);
 
@@ -39,12 +40,12 @@ static const char *name_fault(const struct type *t, const struct value *set, str
 }
 
 static const struct type_property properties[] = {
-    TEXT("DnsName", "", "the name to register", .fault = dns_name_fault),
-    TEXT("Name", "", "stands in for an empty DnsName", .fault = dns_name_fault),
-    TEXT("DnsSuffix", "", "domain to append to the name", .fault = dns_name_fault),
+    TEXT("DnsName", "", "the name to register", .fault = validate_dns_name),
+    TEXT("Name", "", "stands in for an empty DnsName", .fault = validate_dns_name),
+    TEXT("DnsSuffix", "", "domain to append to the name", .fault = validate_dns_name),
     TEXTS("DnsServers", "each HOST[:PORT], tried in turn; empty: the zone's primary",
-          .fault = server_fault),
-    TEXT("Zone", "", "empty: looked up", .fault = dns_name_fault),
+          .fault = validate_dns_server),
+    TEXT("Zone", "", "empty: looked up", .fault = validate_dns_name),
     NUMBER("HostRecordTTL", 10, INT32_MAX, "how long clients may cache the records",
            .measure = {.unit = UNIT_S}),
     NUMBER("RefreshInterval", 60000, UINT32_MAX, "how often the records are verified", MS,
@@ -62,7 +63,7 @@ const struct type name_type = {
     .is_alive_ms = 60000,
     .properties = properties,
     .property_count = COUNT(properties),
-    .fault = name_fault,
+    .fault = check_single_secret,
     .driver = "name",
     .suspension = type_always_suspends,
 };

@@ -31,9 +31,9 @@ static void add_env(struct variables *v, const char *assignment)
     v->all[v->count++] = assignment;
 }
 
-/* Get the name by which the agent knows the resource. Agents put it into paths and commands without
- * quotes, so other characters are replaced, and the id then keeps the name unique. */
-static const char *instance_name(struct driver *d)
+/* Get the value of OCF_RESOURCE_INSTANCE. Agents put it unquoted into paths and commands, so unsafe
+ * characters are replaced, and the resource id then keeps the name unique. */
+static const char *build_ocf_instance_name(struct driver *d)
 {
     const char *given = d->copy.instance != NULL ? d->copy.instance : d->resource;
     char *name = arena_printf(&d->call, "%s", given);
@@ -44,11 +44,11 @@ static const char *instance_name(struct driver *d)
     return changed ? arena_printf(&d->call, "%.200s-%" PRIu64, name, d->id) : name;
 }
 
-/* Get the directory in which agents keep their state until the next reboot. On a machine without
- * Pacemaker nobody else may have made it. */
-static const char *state_dir(struct arena *a)
+/* Get the directory in which agents keep their state until the next reboot (HA_RSCTMP). Create it,
+ * since it may be missing on a machine without Pacemaker. */
+static const char *ensure_agent_state_dir(struct arena *a)
 {
-    const char *own = geteuid() != 0 ? files_dir("ocf-state", a) : NULL;
+    const char *own = geteuid() != 0 ? make_run_dir("ocf-state", a) : NULL;
 
     if (own != NULL)
         return own;
@@ -65,14 +65,14 @@ static void add_standard_env(struct variables *v, const struct instance *in)
     add_env(v, arena_printf(a, "OCF_ROOT=%s", agent_root()));
     add_env(v, "OCF_RA_VERSION_MAJOR=1");
     add_env(v, "OCF_RA_VERSION_MINOR=1");
-    add_env(v, arena_printf(a, "OCF_RESOURCE_INSTANCE=%s", instance_name(in->d)));
+    add_env(v, arena_printf(a, "OCF_RESOURCE_INSTANCE=%s", build_ocf_instance_name(in->d)));
     add_env(v, arena_printf(a, "OCF_RESOURCE_PROVIDER=%s", in->agent.provider));
     add_env(v, arena_printf(a, "OCF_RESOURCE_TYPE=%s", in->agent.name));
     add_env(v, "OCF_EXIT_REASON_PREFIX=" REASON_PREFIX);
     add_env(v, "OCF_RESKEY_crm_feature_set=3.16.2"); /* As Pacemaker 2.1.5 sets it. */
     add_env(v, "HA_debug=0");
     add_env(v, "HA_logfacility=none");
-    add_env(v, arena_printf(a, "HA_RSCTMP=%s", state_dir(a)));
+    add_env(v, arena_printf(a, "HA_RSCTMP=%s", ensure_agent_state_dir(a)));
     add_env(v, arena_printf(a, "HA_SBIN_DIR=%s", tools));
     add_env(v,
             arena_printf(a, "PATH=%s:%s:/usr/sbin:/sbin", tools, path != NULL ? path : "/usr/bin"));
@@ -94,7 +94,7 @@ static void add_request_env(struct variables *v, const struct instance *in, cons
     if (r->level != 0)
         add_env(v, arena_printf(a, "OCF_CHECK_LEVEL=%" PRIu32, r->level));
     if (r->recurring && (in->role != ROLE_NONE || in->d->copy.promotable))
-        add_env(v, role_is_held(in) ? META "role=Promoted" : META "role=Unpromoted");
+        add_env(v, resource_is_promoted(in) ? META "role=Promoted" : META "role=Unpromoted");
 }
 
 /* Present the resource as a promotable clone with one copy, in old and new variable names. */
@@ -111,8 +111,8 @@ static void add_clone_env(struct variables *v)
         add_env(v, clone[i]);
 }
 
-/* Get the meta values of a copy, as lines. A monitor action gets no notification lists. */
-static char *copy_meta_lines(const struct instance *in, const struct request *r)
+/* Get the CRM_meta variables of a copy, as lines. A monitor action gets no notification lists. */
+static char *format_clone_meta_lines(const struct instance *in, const struct request *r)
 {
     const struct copy_terms *copy = &in->d->copy;
     const char *lists = r->lists != NULL ? r->lists : copy->lists;
@@ -125,8 +125,8 @@ static char *copy_meta_lines(const struct instance *in, const struct request *r)
                         notifies && lists != NULL && r->action != ACTION_MONITOR ? lists : "");
 }
 
-/* Add the parameters that are set, spelled as the agent does. The agent knows its own defaults. */
-static void add_parameters(struct variables *v, const struct instance *in)
+/* Add OCF_RESKEY variables only for parameters that are set; the agent knows its defaults. */
+static void add_parameter_env(struct variables *v, const struct instance *in)
 {
     struct driver *d = in->d;
 
@@ -138,7 +138,7 @@ static void add_parameters(struct variables *v, const struct instance *in)
 
         if (type_find_property(d->type, name) != NULL)
             continue;
-        if (secret != NULL) /* Agents take parameters in no other way. */
+        if (secret != NULL) /* Agents accept even secrets only in the environment. */
             add_env(v, arena_printf(&d->call, "OCF_RESKEY_%s=%s", name, secret));
         else if (pair->value.type == VALUE_UINT)
             add_env(v, arena_printf(&d->call, "OCF_RESKEY_%s=%" PRIu64, name, pair->value.uint));
@@ -151,7 +151,7 @@ static const char *const *agent_env(const struct instance *in, const struct requ
 {
     const char **own = driver_strings(in->d, "Environment");
     size_t capacity = FIXED_VARIABLES_MAX + (size_t)in->d->properties->len;
-    char *lines = copy_meta_lines(in, r);
+    char *lines = format_clone_meta_lines(in, r);
     struct variables v = {0};
 
     for (const char *c = lines; *c != '\0'; c++)
@@ -165,7 +165,7 @@ static const char *const *agent_env(const struct instance *in, const struct requ
         add_clone_env(&v);
     for (const char *line = strsep(&lines, "\n"); lines != NULL; line = strsep(&lines, "\n"))
         add_env(&v, arena_printf(&in->d->call, META "%s", line));
-    add_parameters(&v, in);
+    add_parameter_env(&v, in);
     for (const char **entry = own; *entry != NULL; entry++)
         add_env(&v, *entry);
     if (in->override != NULL)
@@ -230,7 +230,7 @@ static const char *find_exit_reason(const struct program_result *r, struct arena
     return line;
 }
 
-static const char *timeout_property(const struct instance *in, enum action action)
+static const char *timeout_property_for_action(const struct instance *in, enum action action)
 {
     if (action == ACTION_DEMOTE && in->d->copy.promotable)
         return "DemoteTimeout";
@@ -241,8 +241,7 @@ static const char *timeout_property(const struct instance *in, enum action actio
     return action == ACTION_STOP || action == ACTION_DEMOTE ? "StopTimeout" : "MonitorTimeout";
 }
 
-/* Get the action's name for people, such as "notify (pre promote)". */
-static const char *action_label(const struct instance *in, const struct request *r)
+static const char *format_action_label(const struct instance *in, const struct request *r)
 {
     const char *lists = r->lists != NULL ? r->lists : in->d->copy.lists;
     char type[8], operation[8];
@@ -261,7 +260,7 @@ struct action_result action_run(const struct instance *in, struct request reques
         .argv = (const char *const[]){in->agent.path, action, NULL},
         .environment = agent_env(in, &request),
         .limit_ms = request.limit_ms,
-        .progress = arena_printf(a, "the agent's %s", action_label(in, &request)),
+        .progress = arena_printf(a, "the agent's %s", format_action_label(in, &request)),
         .within_budget = request.within_budget ? in->d : NULL,
     };
     struct program_result r;
@@ -272,7 +271,7 @@ struct action_result action_run(const struct instance *in, struct request reques
     summary = arena_printf(a, "%s %s", p.progress, program_describe(&r, a));
     if (r.timed_out && !r.overtaken)
         summary = arena_printf(a, "%s (%" PRIu32 " ms; see %s)", summary, p.limit_ms,
-                               timeout_property(in, request.action));
+                               timeout_property_for_action(in, request.action));
     else if (m.text != NULL)
         summary = arena_printf(a, "%s (%s)", summary, m.text);
     if (!request.recurring)
@@ -290,7 +289,7 @@ struct action_result action_run(const struct instance *in, struct request reques
 
 int action_exec(const struct instance *in, const char *name, uint32_t time_ms)
 {
-    /* The output is not the reply, and may hold a secret: it goes to the log, as always. */
+    /* The agent's output is no reply to the control code, and may hold a secret: log it. */
     dup2(STDERR_FILENO, STDOUT_FILENO);
     driver_log("running the agent's %s action for a control code", name);
     return program_exec(&(struct program){

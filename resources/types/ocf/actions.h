@@ -23,18 +23,18 @@ enum {
     OCF_DEGRADED_PROMOTED,
 };
 
-/* A resource and its agent. */
+/* An OCF resource and its agent. */
 struct instance {
     struct driver *d;
     struct agent agent;
     struct metadata metadata;
-    struct type type;    /* The agent's description. */
-    enum role role;      /* The property Role; a copy has none. */
-    bool is_killed;      /* This is the clean-up: the guardian has killed all processes. */
-    bool expects_demote; /* The copy has had its own `pre demote`, and the demote is to come. */
-    bool role_is_dead;   /* In the clean-up: the role is known to have died with its processes. */
+    struct type type;     /* The resource type, derived from the agent's metadata. */
+    enum role role;       /* The property Role; unset for a copy (clone instance). */
+    bool is_killed;       /* In the cleanup, after the guardian process has killed everything. */
+    bool expects_demote;  /* The copy got its `pre demote` notification; the demote follows. */
+    bool role_is_dead;    /* In the cleanup: the promoted role has died with its processes. */
     const char *override; /* Not NULL: an assignment that overrides the agent's other variables. */
-    const char *tools;   /* Directory of the substitutes for Pacemaker's tools; NULL: none. */
+    const char *tools;    /* Directory of the substitutes for Pacemaker's tools; NULL: none. */
 };
 
 struct request {
@@ -43,33 +43,32 @@ struct request {
     uint32_t limit_ms;
     uint32_t agent_ms;  /* The timeout passed to the agent; 0: `limit_ms`. */
     bool within_budget; /* See program.h. */
-    bool recurring;     /* A monitor of a running resource. Any other monitor is a probe. */
-    const char *lists;  /* Not NULL: in place of the lists of the driver's call. */
+    bool recurring;     /* A recurring monitor operation; otherwise it is a probe. */
+    const char *lists;  /* Notification lists that replace those of the call, or NULL. */
     uint32_t level;     /* OCF_CHECK_LEVEL; 0: not set. */
 };
 
 struct action_result {
-    int status; /* -1: the agent has not exited on its own. */
+    int status; /* Exit status; -1: the agent has not exited on its own. */
     /* The outcome if this action has failed: DRIVER_FAILED, DRIVER_NOT_HERE or DRIVER_NOWHERE. */
     enum driver_outcome outcome;
     uint32_t code;
-    const char *text; /* Action, status and the agent's reason. Valid during the call. */
+    const char *text;    /* Action, status and the agent's reason. Valid during the call. */
     bool failed_to_exec; /* The agent's program could not be started. */
-    bool overtaken;   /* The action was killed early, for `within_budget`. */
+    bool overtaken;      /* The action was killed early because of `within_budget`. */
 };
 
-/* Interpret the result of a monitor action. */
 static inline bool result_runs_promoted(struct action_result e)
 {
     return e.status == OCF_RUNNING_PROMOTED || e.status == OCF_DEGRADED_PROMOTED;
 }
 
-static inline bool result_running(struct action_result e)
+static inline bool result_is_running(struct action_result e)
 {
     return e.status == OCF_SUCCESS || e.status == OCF_DEGRADED || result_runs_promoted(e);
 }
 
-static inline bool result_promoted(struct action_result e)
+static inline bool result_is_promoted(struct action_result e)
 {
     return result_runs_promoted(e) || e.status == OCF_FAILED_PROMOTED;
 }
@@ -77,7 +76,7 @@ static inline bool result_promoted(struct action_result e)
 struct action_result action_run(const struct instance *in, struct request request);
 /* Replace this process by the agent's action `name`, as program_exec() does. */
 int action_exec(const struct instance *in, const char *name, uint32_t time_ms);
-/* Get a parameter as the agent gets it; "" if it is not set. Valid during the call. */
+/* Get a parameter's value as passed to the agent; "" if unset. Valid during the driver call. */
 const char *action_parameter(const struct instance *in, const char *name);
 
 #endif

@@ -13,7 +13,7 @@
 
 #define FAMILY "ocf:"
 
-enum { PART_BYTES_MAX = 120 }; /* Two parts and the family fit into NAME_BYTES_MAX. */
+enum { PART_BYTES_MAX = 120 }; /* So ocf:PROVIDER:AGENT fits into NAME_BYTES_MAX. */
 
 const char *agent_root(void)
 {
@@ -48,8 +48,8 @@ static const char **list_valid_names(const char *dir, struct arena *a)
     return names;
 }
 
-/* Get `part` as it is spelled in `dir`; `part` itself if it is not there. */
-static const char *spelling_on_disk(const char *dir, const char *part, struct arena *a)
+/* Get `part` in the upper and lower case that its file in `dir` has; unchanged if missing. */
+static const char *find_spelling_on_disk(const char *dir, const char *part, struct arena *a)
 {
     if (access(arena_printf(a, "%s/%s", dir, part), F_OK) == 0)
         return part;
@@ -59,7 +59,7 @@ static const char *spelling_on_disk(const char *dir, const char *part, struct ar
     return part;
 }
 
-static bool is_program(const char *path)
+static bool is_executable_file(const char *path)
 {
     struct stat s;
 
@@ -94,11 +94,11 @@ enum agent_search agent_find(const char *type_name, struct arena *a, struct agen
                                 type_name);
         return AGENT_MISNAMED;
     }
-    found.provider = spelling_on_disk(dir, found.provider, a);
+    found.provider = find_spelling_on_disk(dir, found.provider, a);
     dir = arena_printf(a, "%s/%s", dir, found.provider);
-    found.name = spelling_on_disk(dir, found.name, a);
+    found.name = find_spelling_on_disk(dir, found.name, a);
     found.path = arena_printf(a, "%s/%s", dir, found.name);
-    if (!is_program(found.path)) {
+    if (!is_executable_file(found.path)) {
         *ret_why = arena_printf(a, "this node has no program %s: install the agent", found.path);
         return AGENT_MISSING;
     }
@@ -115,7 +115,7 @@ void agents_list(FILE *out)
         const char *dir = arena_printf(&a, "%s/%s", top, *provider);
 
         for (const char **name = list_valid_names(dir, &a); *name != NULL; name++)
-            if (is_program(arena_printf(&a, "%s/%s", dir, *name)))
+            if (is_executable_file(arena_printf(&a, "%s/%s", dir, *name)))
                 fprintf(out, FAMILY "%s:%s\n", *provider, *name);
     }
     arena_release(&a);

@@ -8,7 +8,7 @@
 #include "base/value.h"
 
 struct agent {
-    const char *provider, *name; /* Spelled as the files are. */
+    const char *provider, *name; /* Spelled as in the agent's path on disk. */
     const char *path;
 };
 
@@ -18,10 +18,9 @@ enum agent_search { AGENT_FOUND, AGENT_MISSING, AGENT_MISNAMED };
 const char *agent_root(void);
 /* Find the agent of a type such as "ocf:heartbeat:Dummy". Case counts only between files whose
  * names differ in nothing else. No name escapes the agents' directory. Unless the agent is found,
- * `*ret_why` gives cause and remedy. Texts are in `a`. */
+ * `*ret_why` gives cause and remedy. Strings are allocated in the arena. */
 enum agent_search agent_find(const char *type_name, struct arena *a, struct agent *ret,
                              const char **ret_why);
-/* Print the type of each agent on a line of its own, sorted. */
 void agents_list(FILE *out);
 
 #endif

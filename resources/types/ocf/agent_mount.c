@@ -34,7 +34,7 @@ static const char *canonical_path(const char *path, struct arena *a)
     return arena_printf(a, "%s/%s", strcmp(parent, "/") == 0 ? "" : parent, name);
 }
 
-/* Turn the options of mount(8) that the agent takes as `device` into tags. */
+/* Convert -U and -L, which the agent accepts in `device`, to UUID= and LABEL= tags. */
 static const char *device_option_to_tag(const char *device, struct arena *a)
 {
     static const char *const options[][2] = {
@@ -50,8 +50,8 @@ static const char *device_option_to_tag(const char *device, struct arena *a)
     return device;
 }
 
-/* Get the path of the resource's block device; "" if it has none that may be held. */
-static const char *holdable_device(const struct instance *in)
+/* Get the path of the resource's block device; "" if none, or if it is unsafe to force. */
+static const char *find_device_safe_to_force(const struct instance *in)
 {
     struct arena *a = &in->d->call;
     const char *device = device_option_to_tag(action_parameter(in, "device"), a), *node;
@@ -67,27 +67,27 @@ static const char *holdable_device(const struct instance *in)
     return machine_fstab_mounts(s.st_rdev, node, a) ? "" : node;
 }
 
-/* In `undo->path`, the device's path follows the mount point and its NUL. */
-void agent_mount_prepare(const struct instance *in, struct hold *undo)
+/* `undo->path` stores the mount point, a NUL, and then the device's path. */
+void agent_mount_record_paths(const struct instance *in, struct hold *undo)
 {
     const char *directory = action_parameter(in, "directory");
     const char *point = directory[0] == '/' ? canonical_path(directory, &in->d->call) : NULL;
 
     if (point == NULL || machine_needs_path(in->d, point) ||
-        snprintf(undo->path, sizeof undo->path, "%s%c%s", point, '\0', holdable_device(in)) >=
-            (int)sizeof undo->path)
+        snprintf(undo->path, sizeof undo->path, "%s%c%s", point, '\0',
+                 find_device_safe_to_force(in)) >= (int)sizeof undo->path)
         memset(undo->path, 0, sizeof undo->path);
 }
 
-static const char *recorded_device(const struct hold *undo)
+static const char *get_recorded_device(const struct hold *undo)
 {
     return undo->path + strlen(undo->path) + 1;
 }
 
-/* Return whether `made` is the mount of `node` that all its other mounts stem from. The kernel
- * lists mounts in the order in which they were made. */
-static bool owns_device(const struct driver *d, const struct mount_table *mounts,
-                        const struct mount_entry *made, const char *node)
+/* Return whether `made` is the original mount of device `node`, from which its other mounts stem.
+ * The kernel lists mounts in the order in which they were made. */
+static bool is_original_mount(const struct driver *d, const struct mount_table *mounts,
+                              const struct mount_entry *made, const char *node)
 {
     struct stat s;
 
@@ -104,27 +104,27 @@ static bool read_mounts(const struct instance *in, struct mount_table *ret)
     return mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &in->d->call, ret);
 }
 
-/* Fill in a hold on the mount at `directory`; false if there is none. */
+/* Fill in a cleanup record for the mount at the agent's `directory`; false if not mounted. */
 static bool find_mount_hold(const struct instance *in, const struct mount_table *mounts,
                             const struct hold *undo, struct hold *ret)
 {
-    const char *point = undo->path, *node = recorded_device(undo);
+    const char *point = undo->path, *node = get_recorded_device(undo);
     const struct mount_entry *made;
 
     if (!hold_mount_init(ret, point, NULL, 0) || (made = mount_table_find(mounts, ret)) == NULL)
         return false;
-    if (owns_device(in->d, mounts, made, node))
+    if (is_original_mount(in->d, mounts, made, node))
         return hold_mount_init(ret, point, node,
                                filesystem_can_shut_down(made->type) ? HOLD_MOUNT_SHUTS_DOWN : 0);
     return hold_mount_init(
         ret, point, NULL, filesystem_is_network(made->type, made->source) ? HOLD_MOUNT_NETWORK : 0);
 }
 
-/* Fill in a hold on the device, wherever it is mounted. Returns the note that stands for the medium
- * in it, or 0: once a volume is released, another one may get its number. */
+/* Fill in a cleanup record for the device, wherever it is mounted. Returns a number that identifies
+ * the medium, or 0: once a volume is released, another may get its device number. */
 static uint32_t init_device_hold(const struct hold *undo, struct hold *ret)
 {
-    if (!hold_mount_init(ret, undo->path, recorded_device(undo), HOLD_MOUNT_LOOP))
+    if (!hold_mount_init(ret, undo->path, get_recorded_device(undo), HOLD_MOUNT_LOOP))
         return 0;
     return (uint32_t)ret->mount.disk_sequence + 1;
 }
@@ -143,8 +143,8 @@ void agent_mount_record_ownership(const struct instance *in)
         holds_drop_one(in->d->holds, &undo);
 }
 
-/* Fill in a hold on the device, if agent_mount_record_ownership() has found it to be the resource's
- * own and the kernel has not released it. */
+/* Fill in a cleanup record for the device, if agent_mount_record_ownership() has found it to belong
+ * to the resource and the kernel has not released it. */
 static bool find_device_hold(const struct instance *in, const struct mount_table *mounts,
                              const struct hold *undo, struct hold *ret)
 {
@@ -185,7 +185,7 @@ const char *agent_mount_release(const struct instance *in)
     return arena_printf(a,
                         "the agent reports %s as stopped, but %s is not released: %s; release the "
                         "device, or reboot the node",
-                        hold.path, recorded_device(&undo),
+                        hold.path, get_recorded_device(&undo),
                         users.one != 0 ? arena_printf(a, "process %d uses it", (int)users.one)
                                        : mount_users_explain(&users, a));
 }
@@ -199,8 +199,8 @@ static void log_mount_busy(const struct instance *in, const struct hold *hold)
                hold->path, mount_users_explain(&users, &in->d->call));
 }
 
-/* Never call the agent while the guardian may unmount: a stop that finds the directory unmounted
- * between two of its steps kills the users of the file system below, which may be /. */
+/* Never call the agent while the guardian process may unmount: a stop that finds the directory
+ * unmounted between two steps kills the users of the file system below, which may be /. */
 void agent_mount_force_unmount(const struct instance *in)
 {
     uint64_t slow_ms = clock_boot_ms() + SLOW_AFTER_MS;

@@ -14,12 +14,12 @@
 #include "resources/types/ocf/files.h"
 #include "resources/types/ocf/tool_call.h"
 
-static bool is_local_key(struct attribute_key key)
+static bool key_is_local(struct attribute_key key)
 {
-    return key.node != NULL && name_equal(key.node, tool_node());
+    return key.node != NULL && name_equal(key.node, tool_node_name());
 }
 
-static const char *store_file(const char *path, const char *text)
+static const char *write_or_delete_file(const char *path, const char *text)
 {
     if (path == NULL)
         return strerror(errno);
@@ -37,10 +37,10 @@ static const char *attribute_dir(bool lasting, struct arena *a)
 
     if (own != NULL && lasting)
         return arena_printf(a, "%s/ocf-attributes", own);
-    return files_node_dir("ocf-attributes", a);
+    return make_node_run_dir("ocf-attributes", a);
 }
 
-/* Make a file's name of `name`: other characters, and a dot at the beginning, become %XX. */
+/* Percent-encode `name` for use as a file name: unsafe characters and a leading dot become %XX. */
 static const char *encode_file_name(const char *name, struct arena *a)
 {
     const char *encoded = "";
@@ -63,7 +63,7 @@ static const char *local_attribute_path(struct attribute_key key, struct arena *
 
 static const char *read_local_file(struct attribute_key key, struct arena *a)
 {
-    const char *path = is_local_key(key) ? local_attribute_path(key, a) : NULL;
+    const char *path = key_is_local(key) ? local_attribute_path(key, a) : NULL;
 
     return path != NULL ? file_read(path, a) : NULL;
 }
@@ -72,31 +72,31 @@ static const char *write_local_file(struct attribute_key key, const char *value,
 {
     const char *dir = attribute_dir(key.lasting, a);
 
-    /* The probe of a hand-over changes nothing, but ping exits with the status of its write. */
+    /* A probe before adoption must change nothing, but the ping agent fails if its write does. */
     if (getenv(ORPHANS_VARIABLE) == NULL &&
-        strcmp(either(tool_meta("name", a), ""), "monitor") == 0)
+        strcmp(either(tool_get_meta("name", a), ""), "monitor") == 0)
         return NULL;
     if (dir != NULL)
         mkdir(dir, 0700);
-    return store_file(local_attribute_path(key, a), value);
+    return write_or_delete_file(local_attribute_path(key, a), value);
 }
 
 /* ------------------------------------------------------------- after the lease */
 
-/* The file holds the time at which the lease expired, then "=" and the value unless it is deleted.
- * The time invalidates the write under a later lease. */
-static const char *unsent_path(struct attribute_key key, struct arena *a)
+/* An attribute written after lease expiry goes to a file: the expiry time, then "=" and the value
+ * unless it is deleted. The time invalidates the write under a later lease. */
+static const char *unsent_value_path(struct attribute_key key, struct arena *a)
 {
-    const char *dir = files_node_dir("ocf-unsent", a);
+    const char *dir = make_node_run_dir("ocf-unsent", a);
     const char *id = arena_printf(a, "%s\n%d\n%s", either(key.node, ""), key.lasting, key.name);
 
     return dir != NULL ? arena_printf(a, "%s/%016" PRIx64, dir, digest_bytes(id, strlen(id)))
                        : NULL;
 }
 
-static bool read_unsent(struct attribute_key key, struct arena *a, const char **ret)
+static bool read_unsent_value(struct attribute_key key, struct arena *a, const char **ret)
 {
-    const char *path = unsent_path(key, a), *text = path != NULL ? file_read(path, a) : NULL;
+    const char *path = unsent_value_path(key, a), *text = path != NULL ? file_read(path, a) : NULL;
     char *rest;
 
     if (text == NULL || strtoull(text, &rest, 10) != cluster_view_lease_end_ms())
@@ -105,44 +105,44 @@ static bool read_unsent(struct attribute_key key, struct arena *a, const char **
     return true;
 }
 
-/* Only a stop or demote may treat an unsent write as a success. The monitor of pgsql, even a probe,
- * marks a standby as stale and then acknowledges commits without it. */
-static bool may_write_unsent(struct attribute_key key, struct arena *a)
+/* Only a stop or demote may treat an uncommitted attribute write as a success. pgsql's monitor
+ * action, even a probe, marks a standby as stale and then acknowledges commits without it. */
+static bool action_may_write_uncommitted(struct attribute_key key, struct arena *a)
 {
-    const char *action = either(tool_meta("name", a), "");
+    const char *action = either(tool_get_meta("name", a), "");
 
     if (strcmp(action, "monitor") == 0)
-        return is_local_key(key) && strcmp(either(tool_meta("interval", a), ""), "0") == 0;
-    if (strcmp(action, "notify") == 0 && is_local_key(key))
-        action = either(tool_meta("notify_operation", a), "");
+        return key_is_local(key) && strcmp(either(tool_get_meta("interval", a), ""), "0") == 0;
+    if (strcmp(action, "notify") == 0 && key_is_local(key))
+        action = either(tool_get_meta("notify_operation", a), "");
     return strcmp(action, "demote") == 0 || strcmp(action, "stop") == 0;
 }
 
-/* The file lists the temporary attributes of this node that the resource has changed after its
- * lease, one name on each line. */
-static const char *stale_list_path(struct arena *a)
+/* Get the file that lists, one per line, the transient node attributes that the resource has
+ * changed after lease expiry. */
+static const char *stale_attribute_list_path(struct arena *a)
 {
-    const char *dir = files_node_dir("ocf-stale", a), *id = tool_variable("OCF_RESOURCE_INSTANCE");
+    const char *dir = make_node_run_dir("ocf-stale", a), *id = tool_getenv("OCF_RESOURCE_INSTANCE");
 
     return dir != NULL ? arena_printf(a, "%s/%016" PRIx64, dir, digest_bytes(id, strlen(id)))
                        : NULL;
 }
 
-static void add_to_stale_list(const char *name, struct arena *a)
+static void record_stale_attribute(const char *name, struct arena *a)
 {
-    const char *path = stale_list_path(a);
+    const char *path = stale_attribute_list_path(a);
     const char *names = either(path != NULL ? file_read(path, a) : NULL, "\n");
 
     if (strstr(names, arena_printf(a, "\n%s\n", name)) == NULL)
-        store_file(path, arena_printf(a, "%s%s\n", names, name));
+        write_or_delete_file(path, arena_printf(a, "%s%s\n", names, name));
 }
 
 struct cluster_view attributes_get_view(struct arena *a)
 {
     const struct cluster_view v = cluster_view_get(VIEW_ATTRIBUTES, a);
-    const char *path = v.kind == VIEW_CURRENT ? stale_list_path(a) : NULL, *why;
+    const char *path = v.kind == VIEW_CURRENT ? stale_attribute_list_path(a) : NULL, *why;
     const char *names = path != NULL ? file_read(path, a) : NULL;
-    struct attribute_change deletion = {.key.node = tool_node()};
+    struct attribute_change deletion = {.key.node = tool_node_name()};
 
     if (names == NULL)
         return v;
@@ -151,22 +151,22 @@ struct cluster_view attributes_get_view(struct arena *a)
         if (cluster_view_attribute(&v, deletion.key) != NULL)
             cluster_view_commit(&deletion, a, &why);
     }
-    /* Under a lease the list must go, or a later call would delete what this one writes. */
+    /* With a valid lease, delete the list, or a later call would delete newly written values. */
     if (cluster_view_lease_end_ms() == 0)
         unlink(path);
     return cluster_view_get(VIEW_ATTRIBUTES, a);
 }
 
-static const char *write_unsent(struct attribute_key key, const char *value, struct arena *a)
+static const char *write_unsent_value(struct attribute_key key, const char *value, struct arena *a)
 {
     const char *text = arena_printf(a, "%" PRIu64 "%s%s", cluster_view_lease_end_ms(),
                                     value != NULL ? "=" : "", either(value, ""));
 
-    if (!may_write_unsent(key, a))
+    if (!action_may_write_uncommitted(key, a))
         return "this node has lost its lease";
-    if (is_local_key(key) && !key.lasting)
-        add_to_stale_list(key.name, a);
-    return store_file(unsent_path(key, a), text);
+    if (key_is_local(key) && !key.lasting)
+        record_stale_attribute(key.name, a);
+    return write_or_delete_file(unsent_value_path(key, a), text);
 }
 
 /* -------------------------------------------------------------- in the cluster */
@@ -187,8 +187,8 @@ const char *attribute_write(const struct cluster_view *v, struct attribute_key k
     if (v->kind != VIEW_AFTER_LEASE && !values_equal(cluster_view_attribute(v, key), value))
         code = cluster_view_commit(&(struct attribute_change){.key = key, .value = value}, a, &why);
     if (cluster_view_lease_end_ms() != 0)
-        return write_unsent(key, value, a);
-    /* A node that is down would have lost the attribute anyway. pgsql repeats failures forever. */
+        return write_unsent_value(key, value, a);
+    /* A node that is down loses the attribute anyway, and pgsql retries a failed write forever. */
     if (code != 0 && code != ERROR_CLUSTER_NODE_DOWN)
         return why;
     return read_local_file(key, a) != NULL ? write_local_file(key, NULL, a) : NULL;
@@ -200,13 +200,13 @@ const char *attribute_read(const struct cluster_view *v, struct attribute_key ke
 
     if (v->kind == VIEW_NONE)
         return read_local_file(key, a);
-    if (v->kind == VIEW_AFTER_LEASE && read_unsent(key, a, &value))
+    if (v->kind == VIEW_AFTER_LEASE && read_unsent_value(key, a, &value))
         return value;
     value = cluster_view_attribute(v, key);
     if (value != NULL)
         return value;
     value = read_local_file(key, a);
-    /* An agent does not rewrite a value that is already set, so move it into the cluster now. */
+    /* Migrate a local file's value to the cluster now: agents do not rewrite a value once set. */
     if (value != NULL && v->kind == VIEW_CURRENT)
         attribute_write(v, key, value, a);
     return value;

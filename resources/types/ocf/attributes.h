@@ -11,9 +11,9 @@
 
 #include "resources/types/ocf/cluster_view.h"
 
-/* Get the view for the two functions below. A node whose lease has expired is not always declared
- * down, and then keeps its temporary attributes. So first delete those that this resource has
- * changed after its last lease: a stopped primary must not come back with its old score. */
+/* Get the cluster view for reading and writing attributes. A node whose lease has expired is not
+ * always declared down, and then keeps its transient attributes. So first delete those that this
+ * resource changed after lease expiry: a stopped primary must not come back with its old score. */
 struct cluster_view attributes_get_view(struct arena *a);
 /* NULL: the attribute is not set. */
 const char *attribute_read(const struct cluster_view *v, struct attribute_key key, struct arena *a);

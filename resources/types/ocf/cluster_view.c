@@ -29,7 +29,7 @@ uint64_t cluster_view_lease_end_ms(void)
         return 0;
     fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
-        return errno == ENOENT; /* The caller has outlived its run. */
+        return errno == ENOENT; /* The resource's run has already ended. */
     end_ms = holds_lease_expiry_ms(fd);
     close(fd);
     return end_ms;
@@ -40,16 +40,16 @@ static bool lease_has_expired(void)
     return cluster_view_lease_end_ms() != 0;
 }
 
-static bool is_copy(void)
+static bool resource_is_clone_instance(void)
 {
     return getenv(COPY_VARIABLE) != NULL;
 }
 
 /* Releases `params`. */
-static struct daemon_answer ask_daemon(const char *method, struct message *params,
-                                       uint32_t limit_ms, struct arena *a)
+static struct daemon_answer call_daemon_api(const char *method, struct message *params,
+                                            uint32_t limit_ms, struct arena *a)
 {
-    const struct daemon_request request = {.socket = tool_variable(DAEMON_SOCKET_VARIABLE),
+    const struct daemon_request request = {.socket = tool_getenv(DAEMON_SOCKET_VARIABLE),
                                            .method = method,
                                            .params = message_bytes(params),
                                            .limit_ms = limit_ms,
@@ -82,7 +82,7 @@ static struct cluster_view parse_view(enum view_kind kind, const struct value *a
 
 static const char *view_cache_path(enum view_extent extent, struct arena *a)
 {
-    const char *dir = files_node_dir("ocf-view", a);
+    const char *dir = make_node_run_dir("ocf-view", a);
 
     if (dir == NULL)
         return NULL;
@@ -120,32 +120,32 @@ static struct daemon_answer request_view(enum view_extent extent, struct arena *
     struct message params;
 
     sink_kv_bool(message_begin_map(&params), "resources", extent == VIEW_WITH_RESOURCES);
-    answer = ask_daemon("attribute.view", &params, READ_MS, a);
+    answer = call_daemon_api("attribute.view", &params, READ_MS, a);
     if (answer.code == 0)
         cache_view(extent, answer.result, a);
     return answer;
 }
 
-void cluster_view_prepare(struct arena *a)
+void cluster_view_fill_cache(struct arena *a)
 {
     if (getenv(DAEMON_SOCKET_VARIABLE) != NULL && !lease_has_expired())
         request_view(VIEW_ATTRIBUTES, a);
 }
 
-static struct cluster_view view_from_cache(enum view_extent extent, struct arena *a)
+static struct cluster_view get_view_from_cache(enum view_extent extent, struct arena *a)
 {
     const struct value *answer = load_cached_view(extent, a);
 
     if (answer == NULL)
         answer = load_cached_view(VIEW_ATTRIBUTES, a);
-    if (answer == NULL && !is_copy())
+    if (answer == NULL && !resource_is_clone_instance())
         return parse_view(VIEW_NONE, NULL);
     return parse_view(lease_has_expired() ? VIEW_AFTER_LEASE : VIEW_CACHED, answer);
 }
 
 struct cluster_view cluster_view_get(enum view_extent extent, struct arena *a)
 {
-    uint64_t end_ms = is_copy() ? UINT64_MAX : clock_boot_ms() + READ_MS;
+    uint64_t end_ms = resource_is_clone_instance() ? UINT64_MAX : clock_boot_ms() + READ_MS;
 
     if (getenv(DAEMON_SOCKET_VARIABLE) == NULL) /* COMPAT(level 3): an older monitor. */
         return parse_view(VIEW_NONE, NULL);
@@ -159,12 +159,12 @@ struct cluster_view cluster_view_get(enum view_extent extent, struct arena *a)
             return parse_view(VIEW_NONE, NULL);
         poll(NULL, 0, AGAIN_MS);
     }
-    return view_from_cache(extent, a);
+    return get_view_from_cache(extent, a);
 }
 
 const char *cluster_view_attribute(const struct cluster_view *v, struct attribute_key key)
 {
-    /* A written value follows the configured one that it hides. */
+    /* Search backwards: a value set at runtime follows the configured value that it overrides. */
     for (uint32_t i = v->attributes->len; i-- > 0;) {
         const struct value *item = &v->attributes->items[i];
 
@@ -178,16 +178,17 @@ const char *cluster_view_attribute(const struct cluster_view *v, struct attribut
 
 /* --------------------------------------------------------------------- writing */
 
-/* All attempts have one `client` and sequence. So an attempt that is delayed on its way cannot
- * undo the agent's next write. */
-static struct daemon_answer send_change(const struct attribute_change *change, uint64_t client,
-                                        uint64_t incarnation, struct arena *a)
+/* All retries of a write share one client id and sequence number, so a delayed attempt cannot undo
+ * the agent's next write. */
+static struct daemon_answer send_attribute_change(const struct attribute_change *change,
+                                                  uint64_t client, uint64_t incarnation,
+                                                  struct arena *a)
 {
     struct daemon_answer time;
     struct message params;
 
     message_begin_map(&params);
-    time = ask_daemon("cluster.time", &params, READ_MS, a);
+    time = call_daemon_api("cluster.time", &params, READ_MS, a);
     if (time.code != 0 || lease_has_expired())
         return (struct daemon_answer){.code = ERROR_TIMEOUT, .message = time.message};
     struct sink *out = message_begin_map(&params);
@@ -198,24 +199,24 @@ static struct daemon_answer send_change(const struct attribute_change *change, u
         sink_kv_str(out, "value", change->value);
     else
         sink_kv_str(out, "if_value", change->if_value);
-    sink_kv_str(out, "writer", tool_node());
+    sink_kv_str(out, "writer", tool_node_name());
     sink_kv_uint(out, "incarnation", incarnation);
     sink_kv_uint(out, "client", client);
     sink_kv_uint(out, "seq", 1);
     sink_kv_uint(out, "until_ms", value_number(time.result, "until_ms"));
     sink_kv_uint(out, "timeout_ms", WRITE_MS);
-    return ask_daemon(change->value != NULL ? "attribute.set" : "attribute.delete", &params,
-                      WRITE_MS, a);
+    return call_daemon_api(change->value != NULL ? "attribute.set" : "attribute.delete", &params,
+                           WRITE_MS, a);
 }
 
-static bool is_retryable(uint32_t code)
+static bool error_is_retryable(uint32_t code)
 {
     switch (code) {
     case ERROR_CLUSTER_NO_QUORUM:
     case ERROR_CLUSTER_NODE_NOT_READY:
     case ERROR_CLUSTER_NODE_SHUTTING_DOWN:
     case ERROR_CONNECTION_ABORTED:
-    case ERROR_INVALID_STATE: /* The node is deposed, so its lease is about to expire. */
+    case ERROR_INVALID_STATE: /* The node was declared down; its lease will expire. */
     case ERROR_NOT_READY:
     case ERROR_TIMEOUT:
     case RPC_S_CALL_FAILED:
@@ -234,8 +235,8 @@ static uint64_t new_client_id(void)
     return getrandom(&id, sizeof id, 0) == sizeof id ? id | 1 : clock_boot_ns();
 }
 
-/* The leader answers before this node has applied the write. */
-static void wait_until_applied(uint64_t index, uint64_t end_ms)
+/* The Raft leader confirms a write before this node has applied it. */
+static void wait_until_write_applied(uint64_t index, uint64_t end_ms)
 {
     for (int pause_ms = APPLY_MS;; pause_ms = pause_ms < AGAIN_MS ? 2 * pause_ms : pause_ms) {
         struct arena a = {0};
@@ -251,8 +252,8 @@ static void wait_until_applied(uint64_t index, uint64_t end_ms)
 uint32_t cluster_view_commit(const struct attribute_change *change, struct arena *a,
                              const char **ret_why)
 {
-    uint64_t action_ms = strtoull(either(tool_meta("timeout", a), "20000"), NULL, 10);
-    uint64_t end_ms = is_copy() ? UINT64_MAX : clock_boot_ms() + action_ms / 2;
+    uint64_t action_ms = strtoull(either(tool_get_meta("timeout", a), "20000"), NULL, 10);
+    uint64_t end_ms = resource_is_clone_instance() ? UINT64_MAX : clock_boot_ms() + action_ms / 2;
     uint64_t client = new_client_id(), incarnation = 0;
 
     do {
@@ -261,11 +262,11 @@ uint32_t cluster_view_commit(const struct attribute_change *change, struct arena
         if (incarnation == 0)
             incarnation = value_number(request_view(VIEW_ATTRIBUTES, a).result, "incarnation");
         if (incarnation != 0)
-            answer = send_change(change, client, incarnation, a);
+            answer = send_attribute_change(change, client, incarnation, a);
         if (answer.code == 0)
-            wait_until_applied(value_number(answer.result, "index"), end_ms);
+            wait_until_write_applied(value_number(answer.result, "index"), end_ms);
         *ret_why = answer.message;
-        if (!is_retryable(answer.code))
+        if (!error_is_retryable(answer.code))
             return answer.code;
         poll(NULL, 0, AGAIN_MS);
     } while (!lease_has_expired() && clock_boot_ms() < end_ms);

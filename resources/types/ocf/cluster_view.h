@@ -12,14 +12,14 @@
 
 #include "base/value.h"
 
-/* The driver sets these for its agent. */
-#define HOLDS_VARIABLE "HOLDFAST_HOLDS" /* Path of the run's file of holds. */
+/* Environment variables that the driver sets for its OCF agent. */
+#define HOLDS_VARIABLE "HOLDFAST_HOLDS" /* Path of the run's file of cleanup records. */
 #define COPY_VARIABLE "HOLDFAST_COPY"   /* Set if the resource is a copy. */
 
 enum view_kind {
     VIEW_CURRENT,
-    /* The daemon has not answered in time. Never for a copy: its agent decides on data by what it
-     * reads, and takes a failed read for an unset attribute. So it waits. */
+    /* The daemon did not answer in time. A copy (clone instance) waits instead: its agent decides
+     * about data by what it reads, and takes a failed read for an unset attribute. */
     VIEW_CACHED,
     VIEW_AFTER_LEASE,
     VIEW_NONE, /* COMPAT(level 3): the cluster keeps no attributes. */
@@ -28,22 +28,22 @@ enum view_kind {
 struct cluster_view {
     enum view_kind kind;
     uint64_t index;
-    /* Arrays, as attribute.view has them. */
+    /* Arrays, as returned by the API call attribute.view. */
     const struct value *nodes, *attributes, *resources, *requirements;
 };
 
 enum view_extent { VIEW_ATTRIBUTES, VIEW_WITH_RESOURCES };
 
 struct cluster_view cluster_view_get(enum view_extent extent, struct arena *a);
-/* Try once to cache a view, for an agent that calls its first tool after lease expiry. */
-void cluster_view_prepare(struct arena *a);
-/* Get when the lease of this run has expired, by clock_boot_ms(); 0: it has not. */
+/* Try once to cache the cluster state, in case an agent first calls a tool after lease expiry. */
+void cluster_view_fill_cache(struct arena *a);
+/* Get the time at which this run's lease expired, by clock_boot_ms(); 0: it has not expired. */
 uint64_t cluster_view_lease_end_ms(void);
 
 struct attribute_key {
     const char *node; /* NULL: the cluster. */
     const char *name;
-    bool lasting; /* The attribute outlives the node's incarnation. */
+    bool lasting; /* The attribute is permanent (lifetime "forever"). */
 };
 
 /* NULL: the attribute is not set. */
@@ -52,12 +52,12 @@ const char *cluster_view_attribute(const struct cluster_view *v, struct attribut
 struct attribute_change {
     struct attribute_key key;
     const char *value;    /* NULL: delete it. */
-    const char *if_value; /* Not NULL: a deletion leaves any other value alone. */
+    const char *if_value; /* If not NULL, delete only if the attribute has this value. */
 };
 
-/* Commit a change, repeating it across elections and restarts of the daemon. Returns 0, or a code
+/* Commit an attribute change, retrying across elections and daemon restarts. Returns 0, or a code
  * with *ret_why. After ERROR_TIMEOUT the change may or may not be committed: the lease has expired,
- * or a resource that is no copy has waited for half of its action's timeout. */
+ * or a resource that is not a copy has waited for half of its action's timeout. */
 uint32_t cluster_view_commit(const struct attribute_change *change, struct arena *a,
                              const char **ret_why);
 

@@ -32,7 +32,7 @@ static int describe_agent(const char *type_name)
     if (agent_find(type_name, &a, &agent, &wrong) == AGENT_FOUND)
         wrong = metadata_load(&agent, false, &a, m);
     if (wrong == NULL) {
-        struct type t = metadata_describe(m, &agent, &a);
+        struct type t = metadata_to_type(m, &agent, &a);
 
         print_type(&t);
         status = flush_output();
@@ -56,7 +56,7 @@ int commands_run(int argc, char **argv)
     if (argc == 2 && strcmp(argv[1], "drbd-unfence-peer") == 0)
         return drbd_unfence_peer();
     if (argc == 2 && strcmp(argv[1], "drbd-resume") == 0)
-        return drbd_resume();
+        return drbd_fence_and_resume_io();
     if (argc == 2 && strcmp(argv[1], "drbd-fence-stale-peers") == 0)
         return drbd_fence_stale_peers();
     if (argc == 2 && strcmp(argv[1], "drbd-fence-failed-disks") == 0)

@@ -1,4 +1,4 @@
-/* Makes a type of an agent's metadata: metadata_describe() of metadata.h. */
+/* Derives a resource type from an agent's metadata: metadata_to_type() of metadata.h. */
 #include <inttypes.h>
 
 #include "base/text.h"
@@ -26,7 +26,7 @@ static uint32_t advised_timeout_ms(const struct metadata *m, const char *propert
     return 0;
 }
 
-/* Return whether the agent has a parameter that takes the place of `p`, by another spelling. */
+/* Return whether an agent parameter hides property `p`, having its name in another case. */
 static bool is_shadowed_by_parameter(const struct metadata *m, const struct type_property *p)
 {
     for (unsigned i = 0; i < m->parameter_count; i++)
@@ -35,7 +35,7 @@ static bool is_shadowed_by_parameter(const struct metadata *m, const struct type
     return false;
 }
 
-void metadata_assume(const struct value *properties, struct metadata *ret)
+void metadata_derive_from_properties(const struct value *properties, struct metadata *ret)
 {
     *ret = (struct metadata){.description = ""};
     for (uint32_t i = 0; i < properties->len && i < METADATA_PARAMETERS_MAX; i++) {
@@ -50,7 +50,7 @@ void metadata_assume(const struct value *properties, struct metadata *ret)
     }
 }
 
-struct type metadata_describe(const struct metadata *m, const struct agent *agent, struct arena *a)
+struct type metadata_to_type(const struct metadata *m, const struct agent *agent, struct arena *a)
 {
     const struct type *family = type_find("ocf");
     struct type t = *family;
@@ -58,7 +58,7 @@ struct type metadata_describe(const struct metadata *m, const struct agent *agen
         arena_alloc(a, ((size_t)m->parameter_count + family->property_count) * sizeof *all);
     unsigned count = 0;
 
-    /* A parameter that is named like a property of the family can be set through Environment. */
+    /* Skip a parameter named like a generic OCF property; it can be set through Environment. */
     for (unsigned i = 0; i < m->parameter_count; i++)
         if (type_find_property(family, m->parameters[i].name) == NULL)
             all[count++] = m->parameters[i];

@@ -11,7 +11,7 @@
 #include "resources/guardian/orphans.h"
 #include "resources/holds/holds.h"
 
-const char *files_dir(const char *name, struct arena *a)
+const char *make_run_dir(const char *name, struct arena *a)
 {
     char *top = holds_dir();
     const char *dir;
@@ -23,7 +23,7 @@ const char *files_dir(const char *name, struct arena *a)
     return mkdir(dir, 0700) == 0 || errno == EEXIST ? dir : NULL;
 }
 
-const char *files_node_dir(const char *name, struct arena *a)
+const char *make_node_run_dir(const char *name, struct arena *a)
 {
     const char *own = getenv(ORPHANS_VARIABLE);
 
@@ -31,7 +31,7 @@ const char *files_node_dir(const char *name, struct arena *a)
         errno = EINVAL;
         return NULL;
     }
-    return files_dir(arena_printf(a, "%s-%016" PRIx64, name, digest_bytes(own, strlen(own))), a);
+    return make_run_dir(arena_printf(a, "%s-%016" PRIx64, name, digest_bytes(own, strlen(own))), a);
 }
 
 const char *file_read_fd(int fd, struct arena *a)

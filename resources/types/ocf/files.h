@@ -11,9 +11,9 @@ enum { FILE_BYTES_MAX = 1 << 20 };
 
 /* Get a directory in memory that only this user can write to, and that a reboot empties. It is made
  * if it is missing. NULL with errno. */
-const char *files_dir(const char *name, struct arena *a);
-/* Like files_dir(), for the node of $HOLDFAST_FOLDER: a machine may run several. */
-const char *files_node_dir(const char *name, struct arena *a);
+const char *make_run_dir(const char *name, struct arena *a);
+/* Get a runtime directory for this node ($HOLDFAST_FOLDER): a machine may run several nodes. */
+const char *make_node_run_dir(const char *name, struct arena *a);
 /* Read a file of at most FILE_BYTES_MAX bytes from its beginning, and append a NUL. NULL with
  * errno. */
 const char *file_read_fd(int fd, struct arena *a);

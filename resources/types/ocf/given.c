@@ -5,7 +5,7 @@
 #include "resources/schema/control.h"
 #include "resources/schema/describe.h"
 
-const char *given_control_action(const char *item, uint32_t *ret_function)
+const char *given_parse_control_action(const char *item, uint32_t *ret_function)
 {
     size_t digits = strspn(item, "0123456789");
     unsigned long function = strtoul(item, NULL, 10);
@@ -17,8 +17,8 @@ const char *given_control_action(const char *item, uint32_t *ret_function)
     return item + digits + 1;
 }
 
-/* Return whether the action changes where or in which role the service runs. A control may be
- * killed at any instant, and the cluster would not know of such a change. */
+/* Return whether the action changes where or in which role the service runs. An action run by a
+ * control code may be killed at any time, and the cluster would not know of such a change. */
 static bool is_reserved_action(const char *action)
 {
     static const char *const reserved[] = {"start",  "stop",       "promote",
@@ -30,10 +30,10 @@ static bool is_reserved_action(const char *action)
     return false;
 }
 
-const char *given_control_action_fault(const char *item, struct arena *a)
+const char *given_check_control_action(const char *item, struct arena *a)
 {
     uint32_t function;
-    const char *action = given_control_action(item, &function);
+    const char *action = given_parse_control_action(item, &function);
 
     (void)a;
     if (action == NULL)

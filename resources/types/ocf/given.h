@@ -5,9 +5,8 @@
 #include "base/value.h"
 
 /* Split FUNCTION:ACTION. Returns the action, or NULL if `item` has another form. */
-const char *given_control_action(const char *item, uint32_t *ret_function);
-/* Validate one item of ControlActions. */
-const char *given_control_action_fault(const char *item, struct arena *a);
+const char *given_parse_control_action(const char *item, uint32_t *ret_function);
+const char *given_check_control_action(const char *item, struct arena *a);
 
 /* The values of the property Role of OCF agents. They are stored: never renumber them. */
 enum role { ROLE_NONE, ROLE_PROMOTED, ROLE_UNPROMOTED };

@@ -5,10 +5,10 @@
 
 #include <stdbool.h>
 
-/* Get why the agent of a type such as "ocf:heartbeat:clvm" cannot work under Holdfast, as a clause.
- * NULL if no obstacle is known, or the type is no agent. */
+/* Explain why the agent of a type such as "ocf:heartbeat:clvm" cannot work under Holdfast, as a
+ * clause. NULL if no reason is known, or the type is not an OCF agent. */
 const char *given_agent_obstacle(const char *type_name);
-/* Return whether a parameter of this name is taken for a secret. */
+/* Return whether an agent parameter of this name is treated as a secret. */
 bool given_name_suggests_secret(const char *name);
 
 #endif

@@ -35,7 +35,7 @@ static void record_guest_name(const struct instance *in, struct hold *undo)
 
     if (!is_local_qemu(action_parameter(in, "hypervisor")))
         return;
-    /* The agent, too, takes the name from the text without parsing it. */
+    /* Find the guest's name by text search, without parsing the XML, as VirtualDomain does. */
     xml = file_read(action_parameter(in, "config"), &in->d->call);
     name = xml != NULL ? strstr(xml, "<name>") : NULL;
     if (name == NULL)
@@ -101,20 +101,20 @@ static bool find_address(const struct instance *in, struct hold *ret)
 
 /* ------------------------------------------------------------------ releasing */
 
-bool last_resort_is_slow(const struct instance *in)
+bool last_resort_cleanup_is_slow(const struct instance *in)
 {
     return is_agent(in, "Filesystem");
 }
 
-void last_resort_prepare(const struct instance *in, struct hold *undo)
+void last_resort_prepare_record(const struct instance *in, struct hold *undo)
 {
     if (is_agent(in, "VirtualDomain"))
         record_guest_name(in, undo);
     else if (is_agent(in, "Filesystem"))
-        agent_mount_prepare(in, undo);
+        agent_mount_record_paths(in, undo);
 }
 
-void last_resort_note_start(const struct instance *in)
+void last_resort_complete_record(const struct instance *in)
 {
     if (is_agent(in, "Filesystem"))
         agent_mount_record_ownership(in);
@@ -131,26 +131,26 @@ static bool find_leftover(const struct instance *in, struct hold *ret)
     return is_agent(in, "IPaddr2") ? find_address(in, ret) : find_guest(in, undo.path, ret);
 }
 
-void last_resort_hold(const struct instance *in)
+void last_resort_record_leftover(const struct instance *in)
 {
     bool is_first = !holds_find(in->d->holds, HOLD_MOUNT, NULL);
     struct hold hold;
 
     if (!find_leftover(in, &hold) || !holds_take(in->d->holds, &hold) || hold.kind != HOLD_MOUNT)
         return;
-    if (is_first) /* The guardian cannot report it, should the driver hang from here on. */
+    if (is_first) /* Log now: the guardian process cannot, if the driver hangs later. */
         driver_log("the lease expired: %s will be unmounted by force unless it is released in time",
                    hold.path);
     driver_progress(in->d->budget_ms, "%s to flush its cached writes", hold.path);
     hold_mount_flush(&hold);
 }
 
-void last_resort_release(const struct instance *in)
+void last_resort_remove_leftover(const struct instance *in)
 {
     struct hold hold;
     bool found = find_leftover(in, &hold) && holds_take(in->d->holds, &hold);
 
-    agent_mount_force_unmount(in); /* Also if nothing is found: a detached mount goes on writing. */
+    agent_mount_force_unmount(in); /* Always: even a detached mount goes on writing. */
     if (!found || hold.kind == HOLD_MOUNT)
         return;
     holds_release_nonblocking(in->d->holds);

@@ -1,32 +1,32 @@
-/* Cleans up after a well-known agent without its help: the QEMU of VirtualDomain, the
- * address of IPaddr2, and the mount of Filesystem. These get the holds that the native types have
- * (resources/holds/holds.h).
+/* Cleans up after a well-known agent without its help: the QEMU of VirtualDomain, the address of
+ * IPaddr2, and the mount of Filesystem. These get the cleanup records (holds) that the native types
+ * have (resources/holds/holds.h).
  *
- * A guardian releases all holds after any failure. So these holds are taken only once the lease has
- * expired: until then the group waits on the node, and the agent may go on trying to stop
+ * The guardian process releases all holds after any failure. So these holds are taken only once the
+ * lease has expired: until then the group waits on the node, and the agent may go on trying to stop
  * gracefully. Nothing here asks a daemon. */
 #ifndef HOLDFAST_RESOURCES_OCF_LAST_RESORT_H
 #define HOLDFAST_RESOURCES_OCF_LAST_RESORT_H
 
 #include "resources/types/ocf/actions.h"
 
-/* Return whether the release takes time, as that of a mount does: its users have to die, and the
- * kernel has to let go. The agent then gets only holds_stop_share_ms() of the budget, and its stop
- * is not noted as timely. The guardian also releases the hold at 3/4 of the budget. */
-bool last_resort_is_slow(const struct instance *in);
-/* Record in `undo`, the HOLD_UNDO that is about to be taken, what cannot be found out later: lease
- * expiry may unmount the file that has the guest's name. */
-void last_resort_prepare(const struct instance *in, struct hold *undo);
-/* Complete the record in the HOLD_UNDO after a successful start or adoption. */
-void last_resort_note_start(const struct instance *in);
-/* Hold what the agent has in the machine now, so that the guardian releases it. Does nothing unless
- * the lease has expired and a HOLD_UNDO stands. Blocks while a file system flushes its cache. */
-void last_resort_hold(const struct instance *in);
-/* Like last_resort_hold(), then release at once, writing nothing. Blocks during an unmount. */
-void last_resort_release(const struct instance *in);
-/* Check an agent that says that nothing is left. Returns NULL if that is true, else what is left,
- * for people. VirtualDomain calls a guest stopped whose `config` it cannot read. Filesystem
- * overlooks a detached mount, and copies in other namespaces: idle copies are unmounted here. */
+/* Return whether forced cleanup takes time, as for a mount, whose users must die first. The agent
+ * then gets only holds_stop_share_ms() of the TerminateBudget, and its stop is not recorded as
+ * timely. The guardian process also begins the cleanup at 3/4 of the budget. */
+bool last_resort_cleanup_is_slow(const struct instance *in);
+/* Save in the new cleanup record `undo` what cannot be looked up later: lease expiry may unmount
+ * the file that has the guest's name. */
+void last_resort_prepare_record(const struct instance *in, struct hold *undo);
+/* Complete the resource's cleanup record (HOLD_UNDO) after a successful start or adoption. */
+void last_resort_complete_record(const struct instance *in);
+/* Record the agent's guest, address or mount for cleanup by the guardian process. Does nothing
+ * unless the lease has expired and a HOLD_UNDO exists. Blocks while a file system flushes. */
+void last_resort_record_leftover(const struct instance *in);
+/* After lease expiry, remove the agent's guest, address or mount now, unflushed. May block. */
+void last_resort_remove_leftover(const struct instance *in);
+/* Verify a stop that the agent reports as complete. Returns NULL, or a message about what is left.
+ * VirtualDomain reports a guest as stopped if it cannot read `config`. Filesystem overlooks a
+ * detached mount, and mounts in other namespaces: idle ones are unmounted here. */
 const char *last_resort_check_stop(const struct instance *in);
 
 #endif

@@ -25,13 +25,13 @@ const char *action_name(enum action action)
     return names[action];
 }
 
-static bool is_true(const char *text)
+static bool text_means_true(const char *text)
 {
     return strcmp(text, "1") == 0 || name_equal(text, "true") || name_equal(text, "yes");
 }
 
 /* Make one line of `text`, of at most `bytes_max` bytes, cut between characters. */
-static const char *one_line(const char *text, size_t len, size_t bytes_max, struct arena *a)
+static const char *join_lines(const char *text, size_t len, size_t bytes_max, struct arena *a)
 {
     char *line = arena_alloc(a, (len < bytes_max ? len : bytes_max) + 1);
     size_t n = 0;
@@ -47,7 +47,7 @@ static const char *one_line(const char *text, size_t len, size_t bytes_max, stru
     return line;
 }
 
-uint32_t metadata_time_ms(const char *text)
+uint32_t metadata_parse_time_ms(const char *text)
 {
     static const struct measure_word units[] = {
         {"", 1000},   {"s", 1000},    {"sec", 1000},  {"ms", 1},       {"msec", 1},
@@ -63,8 +63,8 @@ uint32_t metadata_time_ms(const char *text)
     return 0;
 }
 
-/* Get the text of `e` from the last start tag in it, as one line. `*ret_last` gets that element. */
-static const char *final_text(const struct xml *e, const struct xml **ret_last)
+/* Get the text of `e` after its last start tag, as one line. `*ret_last` gets that element. */
+static const char *get_text_after_last_tag(const struct xml *e, const struct xml **ret_last)
 {
     struct bytes text = BYTES_INIT;
     const struct xml *last = e;
@@ -74,7 +74,8 @@ static const char *final_text(const struct xml *e, const struct xml **ret_last)
         last = at;
     for (const struct xml *at = last; at != e->parent; at = at->parent)
         bytes_append(&text, at->text, strlen(at->text));
-    const char *line = one_line((const char *)text.data, text.len, DESCRIPTION_BYTES_MAX, e->arena);
+    const char *line =
+        join_lines((const char *)text.data, text.len, DESCRIPTION_BYTES_MAX, e->arena);
     bytes_release(&text);
     *ret_last = last;
     return line;
@@ -88,27 +89,27 @@ static void read_description(const struct xml *e, const char **description)
 
     if (!e->is_closed || (!is_short && strcmp(e->name, "longdesc") != 0))
         return;
-    const char *text = final_text(e, &last), *language = xml_get(last, "lang");
+    const char *text = get_text_after_last_tag(e, &last), *language = xml_get(last, "lang");
     bool is_english = language[0] == '\0' || strncasecmp(language, "en", 2) == 0;
 
     if ((*description)[0] == '\0' || (is_short && is_english && text[0] != '\0'))
         *description = text;
 }
 
-static void read_content(const struct xml *e, struct type_property *parameter)
+static void parse_content_element(const struct xml *e, struct type_property *parameter)
 {
     const char *preset = xml_get(e, "default");
 
-    parameter->default_text = one_line(preset, strlen(preset), DEFAULT_BYTES_MAX, e->arena);
-    /* Some agents call a parameter required, and yet fill in their default for it. */
+    parameter->default_text = join_lines(preset, strlen(preset), DEFAULT_BYTES_MAX, e->arena);
+    /* Some agents mark a parameter as required although they have a default for it. */
     if (parameter->default_text[0] != '\0')
         parameter->required = false;
     if (xml_is(e, "type", "password"))
         parameter->secret = true;
 }
 
-/* Skips an invalid or repeated name. Returns false if there are too many parameters. */
-static bool read_parameter(const struct xml *e, struct metadata *m)
+/* Skips a parameter with an invalid or repeated name. Returns false if there are too many. */
+static bool parse_parameter_element(const struct xml *e, struct metadata *m)
 {
     const char *name = xml_get(e, "name");
 
@@ -124,14 +125,14 @@ static bool read_parameter(const struct xml *e, struct metadata *m)
     *parameter = (struct type_property){
         .name = name,
         .kind = TYPE_SZ,
-        .required = is_true(xml_get(e, "required")),
-        .secret = is_true(xml_get(e, "private")) || given_name_suggests_secret(name),
+        .required = text_means_true(xml_get(e, "required")),
+        .secret = text_means_true(xml_get(e, "private")) || given_name_suggests_secret(name),
         .default_text = "",
         .description = "",
     };
     for (const struct xml *child = e->children; child != NULL; child = child->next) {
         if (strcmp(child->name, "content") == 0)
-            read_content(child, parameter);
+            parse_content_element(child, parameter);
         else if (strcmp(child->name, "deprecated") == 0)
             parameter->required = false;
         else
@@ -140,9 +141,9 @@ static bool read_parameter(const struct xml *e, struct metadata *m)
     return true;
 }
 
-static void read_action(const struct xml *e, struct metadata *m)
+static void parse_action_element(const struct xml *e, struct metadata *m)
 {
-    uint32_t ms = metadata_time_ms(xml_get(e, "timeout"));
+    uint32_t ms = metadata_parse_time_ms(xml_get(e, "timeout"));
 
     for (unsigned i = 0; i < ACTION_COUNT; i++) {
         if (!xml_is(e, "name", action_name((enum action)i)))
@@ -154,18 +155,18 @@ static void read_action(const struct xml *e, struct metadata *m)
 }
 
 /* Read a child of the root. Returns false if there are too many parameters. */
-static bool read_section(const struct xml *section, struct metadata *m)
+static bool parse_top_level_element(const struct xml *section, struct metadata *m)
 {
     const struct xml *last;
     bool fits = true;
 
     if (section->is_closed && strcmp(section->name, "version") == 0)
-        m->follows_1_1 = strverscmp(final_text(section, &last), "1.1") >= 0;
+        m->follows_1_1 = strverscmp(get_text_after_last_tag(section, &last), "1.1") >= 0;
     read_description(section, &m->description);
     for (const struct xml *e = xml_find(section, "parameter"); e != NULL; e = xml_next(e))
-        fits &= read_parameter(e, m);
+        fits &= parse_parameter_element(e, m);
     for (const struct xml *e = xml_find(section, "action"); e != NULL; e = xml_next(e))
-        read_action(e, m);
+        parse_action_element(e, m);
     return fits;
 }
 
@@ -180,7 +181,7 @@ const char *metadata_parse(const char *xml, size_t len, struct arena *a, struct 
         if (root->name[0] != '\0')
             ret->is_absent = strcmp(root->name, "resource-agent") != 0;
         for (const struct xml *section = root->children; section != NULL; section = section->next)
-            fits &= read_section(section, ret);
+            fits &= parse_top_level_element(section, ret);
     }
     if (ret->is_absent)
         return "has no element resource-agent";

@@ -27,10 +27,10 @@ static const char *file_identity(const char *path, struct arena *a)
                         (intmax_t)s.st_size, (intmax_t)s.st_ctim.tv_sec, s.st_ctim.tv_nsec);
 }
 
-/* Run `p` with files in memory as its standard streams, and with a limit to their size. Returns its
- * standard output; NULL with errno. */
-static const char *run_captured(const struct program *p, struct arena *a,
-                                struct program_result *ret)
+/* Run program `p` with size-limited memory files as its standard streams. Returns its standard
+ * output; NULL with errno. */
+static const char *run_and_capture_output(const struct program *p, struct arena *a,
+                                          struct program_result *ret)
 {
     int saved[STREAMS], count = 0, error;
     const char *output = NULL;
@@ -72,7 +72,7 @@ static const char *run_meta_data(const struct agent *agent, struct arena *a, con
                 arena_printf(a, "OCF_ROOT=%s", agent_root()),
                 arena_printf(a, "OCF_RESOURCE_PROVIDER=%s", agent->provider),
                 arena_printf(a, "OCF_RESOURCE_TYPE=%s", agent->name),
-                "OCF_RESOURCE_INSTANCE=NAME", /* Agents make defaults of it. */
+                "OCF_RESOURCE_INSTANCE=NAME", /* Agents derive default values from this. */
                 "OCF_RA_VERSION_MAJOR=1",
                 "OCF_RA_VERSION_MINOR=1",
                 "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
@@ -82,7 +82,7 @@ static const char *run_meta_data(const struct agent *agent, struct arena *a, con
         .limit_ms = METADATA_LIMIT_MS,
     };
     struct program_result r;
-    const char *xml = run_captured(&p, a, &r), *line;
+    const char *xml = run_and_capture_output(&p, a, &r), *line;
 
     if (xml == NULL)
         return arena_printf(a, "cannot be read: %s", strerror(errno));
@@ -96,7 +96,7 @@ static const char *run_meta_data(const struct agent *agent, struct arena *a, con
                         line);
 }
 
-/* Get the XML of a cached file; NULL if there is none for `identity` ("": for any). */
+/* Get cached metadata XML; NULL unless it is from the agent version `identity` ("": any). */
 static const char *read_cached_xml(const char *path, const char *identity, struct arena *a)
 {
     const char *text = file_read(path, a);
@@ -109,7 +109,7 @@ static const char *read_cached_xml(const char *path, const char *identity, struc
 const char *metadata_load(const struct agent *agent, bool may_be_old, struct arena *a,
                           struct metadata *ret)
 {
-    const char *identity = file_identity(agent->path, a), *dir = files_dir("ocf-metadata", a);
+    const char *identity = file_identity(agent->path, a), *dir = make_run_dir("ocf-metadata", a);
     const char *path = NULL, *xml = NULL, *wrong;
 
     if (dir != NULL) {

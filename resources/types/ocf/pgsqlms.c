@@ -23,7 +23,7 @@ static bool is_pgsqlms(const struct instance *in)
     return strcmp(in->agent.provider, "heartbeat") == 0 && strcmp(in->agent.name, "pgsqlms") == 0;
 }
 
-static const char *parameter_or(const struct instance *in, const char *name, const char *otherwise)
+static const char *get_parameter(const struct instance *in, const char *name, const char *otherwise)
 {
     const char *value = action_parameter(in, name);
 
@@ -32,19 +32,19 @@ static const char *parameter_or(const struct instance *in, const char *name, con
 
 static const char *config_dir(const struct instance *in)
 {
-    return parameter_or(in, "pgdata", "/var/lib/pgsql/data");
+    return get_parameter(in, "pgdata", "/var/lib/pgsql/data");
 }
 
 static const char *data_path(const struct instance *in, const char *name)
 {
-    return arena_printf(&in->d->call, "%s/%s", parameter_or(in, "datadir", config_dir(in)), name);
+    return arena_printf(&in->d->call, "%s/%s", get_parameter(in, "datadir", config_dir(in)), name);
 }
 
 /* ------------------------------------------------------------------ the process */
 
 enum server { SERVER_UNKNOWN, SERVER_RUNS, SERVER_KILLED, SERVER_EXITED };
 
-static enum server server_state(const struct instance *in)
+static enum server detect_server_state(const struct instance *in)
 {
     struct stat data, cwd;
 
@@ -61,28 +61,28 @@ static enum server server_state(const struct instance *in)
         return SERVER_UNKNOWN;
     if (kill(pid, 0) != 0 && errno == ESRCH)
         return SERVER_KILLED;
-    /* After a reboot another process may have the PID. A server works in its data directory. */
+    /* After a reboot another process may have the PID. PostgreSQL's cwd is its data directory. */
     if (stat(arena_printf(&in->d->call, "/proc/%d/cwd", (int)pid), &cwd) != 0)
         return SERVER_UNKNOWN;
     return cwd.st_dev == data.st_dev && cwd.st_ino == data.st_ino ? SERVER_RUNS : SERVER_KILLED;
 }
 
-bool pgsqlms_is_up(const struct instance *in)
+bool pgsqlms_server_is_up(const struct instance *in)
 {
-    return server_state(in) == SERVER_RUNS;
+    return detect_server_state(in) == SERVER_RUNS;
 }
 
-bool pgsqlms_is_down(const struct instance *in)
+bool pgsqlms_server_is_down(const struct instance *in)
 {
-    return server_state(in) >= SERVER_KILLED;
+    return detect_server_state(in) >= SERVER_KILLED;
 }
 
-bool pgsqlms_lacks_data(const struct instance *in)
+bool pgsqlms_data_is_unreadable(const struct instance *in)
 {
     return is_pgsqlms(in) && file_read(data_path(in, "PG_VERSION"), &in->d->call) == NULL;
 }
 
-bool pgsqlms_lacks_space(const struct instance *in)
+bool pgsqlms_disk_is_full(const struct instance *in)
 {
     enum { FREE_BYTES_MIN = 64 << 10 };
     struct statvfs disk;
@@ -93,19 +93,19 @@ bool pgsqlms_lacks_space(const struct instance *in)
 
 enum driver_outcome pgsqlms_check_space(const struct instance *in)
 {
-    if (!pgsqlms_lacks_space(in))
+    if (!pgsqlms_disk_is_full(in))
         return DRIVER_DONE;
     return driver_set_answer(DRIVER_NOT_HERE, ERROR_DISK_FULL,
                              "the disk of %s is full, so commits fail: free some space there",
                              data_path(in, "base"));
 }
 
-bool pgsqlms_is_restored(const struct instance *in)
+bool pgsqlms_data_is_from_backup(const struct instance *in)
 {
     return is_pgsqlms(in) && access(data_path(in, "backup_label"), F_OK) == 0;
 }
 
-bool pgsqlms_is_election(const struct instance *in)
+bool pgsqlms_notify_is_pre_promote(const struct instance *in)
 {
     const char *lists = in->d->copy.lists;
 
@@ -113,29 +113,29 @@ bool pgsqlms_is_election(const struct instance *in)
            strstr(lists, "notify_type=pre\nnotify_operation=promote\n") != NULL;
 }
 
-bool pgsqlms_is_dead(const struct instance *in, struct action_result probe)
+bool pgsqlms_server_is_dead(const struct instance *in, struct action_result probe)
 {
-    if (!is_pgsqlms(in) || result_running(probe))
+    if (!is_pgsqlms(in) || result_is_running(probe))
         return false;
     /* The agent says "promoted and failed" only after it has found no server process. Before the
      * guardian's kill, a server without a PID file may be just starting. */
     return probe.status == OCF_FAILED_PROMOTED ||
-           (in->is_killed ? pgsqlms_is_down(in) : server_state(in) == SERVER_KILLED);
+           (in->is_killed ? pgsqlms_server_is_down(in) : detect_server_state(in) == SERVER_KILLED);
 }
 
 bool pgsqlms_has_crashed(const struct instance *in, struct action_result probe)
 {
     return is_pgsqlms(in) &&
            (probe.status == OCF_FAILED_PROMOTED ||
-            (probe.code == ERROR_RESOURCE_CALL_TIMED_OUT && pgsqlms_is_down(in))) &&
+            (probe.code == ERROR_RESOURCE_CALL_TIMED_OUT && pgsqlms_server_is_down(in))) &&
            access(data_path(in, "standby.signal"), F_OK) != 0 &&
            access(data_path(in, "recovery.conf"), F_OK) != 0;
 }
 
 /* Run `script` as the server's user. Its function `server` runs postgres with the agent's options,
  * which are words for a shell. $1 is the directory of the programs, and $2 that of the data. */
-static void run_script(const struct instance *in, const char *script, const char *timeout,
-                       const char *progress, struct program_result *ret)
+static void run_as_db_user(const struct instance *in, const char *script, const char *timeout,
+                           const char *progress, struct program_result *ret)
 {
     const char *text = arena_printf(
         &in->d->call, "cd /; b=$1 c=$3; server() { \"$b/postgres\" \"$@\" -D \"$c\" %s $db; }\n%s",
@@ -143,10 +143,10 @@ static void run_script(const struct instance *in, const char *script, const char
 
     program_run(
         &(struct program){.argv = (const char *const[]){"/bin/sh", "-c", text, "sh",
-                                                        parameter_or(in, "bindir", "/usr/bin"),
+                                                        get_parameter(in, "bindir", "/usr/bin"),
                                                         data_path(in, "."), config_dir(in), NULL},
                           .environment = (const char *const[]){"LC_ALL=C", "db=", NULL},
-                          .user = parameter_or(in, "system_user", "postgres"),
+                          .user = get_parameter(in, "system_user", "postgres"),
                           .limit_ms = type_get_dword(&in->type, in->d->newest, timeout),
                           .progress = progress},
         ret);
@@ -158,8 +158,8 @@ enum driver_outcome pgsqlms_recover(const struct instance *in)
     struct program_result r;
 
     driver_log("no other copy has been promoted since this primary crashed: recovering it");
-    run_script(in, "db=template1; server --single </dev/null >/dev/null", "StartTimeout",
-               "the crash recovery of the last primary", &r);
+    run_as_db_user(in, "db=template1; server --single </dev/null >/dev/null", "StartTimeout",
+                   "the crash recovery of the last primary", &r);
     if (r.status == 0)
         return DRIVER_DONE;
     const char *line = strstr(r.tail, "PANIC:");
@@ -173,7 +173,7 @@ enum driver_outcome pgsqlms_recover(const struct instance *in)
 
 /* --------------------------------------------------------------------- warnings */
 
-void pgsqlms_keep_limits(struct instance *in)
+void pgsqlms_keep_control_file_limits(struct instance *in)
 {
     static const char script[] =
         "control=$(\"$1/pg_controldata\" \"$2\") kept=\n"
@@ -189,7 +189,7 @@ void pgsqlms_keep_limits(struct instance *in)
     if (!is_pgsqlms(in) || holds_lease_expiry_ms(in->d->holds) != 0)
         return;
     in->override = NULL;
-    run_script(in, script, "MonitorTimeout", "the server's settings", &r);
+    run_as_db_user(in, script, "MonitorTimeout", "the server's settings", &r);
     const char *kept = program_last_line(&r, KEPT_PREFIX, &in->d->call);
 
     if (kept[0] == '\0') {
@@ -205,8 +205,8 @@ void pgsqlms_keep_limits(struct instance *in)
                          kept);
 }
 
-/* A standby fetches the history of a new timeline at once, and writes a segment of that timeline
- * when it has reached the fork. One that is past the fork never does. */
+/* A standby fetches the history of a new timeline at once, and writes a WAL segment of that
+ * timeline on reaching the fork point. A standby that has diverged past the fork never does. */
 void pgsqlms_check_timeline(const struct instance *in)
 {
     DIR *dir = is_pgsqlms(in) ? opendir(data_path(in, "pg_wal")) : NULL;

@@ -11,21 +11,21 @@
 
 enum { TOPIC_COPY = 3 };
 
-bool role_is_held(const struct instance *in)
+bool resource_is_promoted(const struct instance *in)
 {
     return in->role == ROLE_PROMOTED || holds_find(in->d->holds, HOLD_ROLE, NULL);
 }
 
-void role_update(const struct instance *in, struct action_result monitor)
+void update_role_record(const struct instance *in, struct action_result monitor)
 {
-    /* A role that is given up in `pre demote` is not lost, and the agent still needs its demote. */
-    if (!in->d->copy.promotable || (in->expects_demote && role_is_held(in)))
+    /* An agent that drops the promoted role in `pre demote` is fine, and needs its demote. */
+    if (!in->d->copy.promotable || (in->expects_demote && resource_is_promoted(in)))
         return;
-    if (result_promoted(monitor)) {
-        if (!role_is_held(in) && holds_find(in->d->holds, HOLD_UNDO, NULL) &&
-            (result_running(monitor) || !in->role_is_dead))
+    if (result_is_promoted(monitor)) {
+        if (!resource_is_promoted(in) && holds_find(in->d->holds, HOLD_UNDO, NULL) &&
+            (result_is_running(monitor) || !in->role_is_dead))
             holds_take_role(in->d->holds, 0, false);
-    } else if (result_running(monitor) || (monitor.status == OCF_NOT_RUNNING && in->is_killed)) {
+    } else if (result_is_running(monitor) || (monitor.status == OCF_NOT_RUNNING && in->is_killed)) {
         holds_drop(in->d->holds, HOLD_ROLE);
     }
 }
@@ -39,7 +39,7 @@ enum role_reach role_reach(const struct instance *in)
                : ROLE_BEYOND_KILL;
 }
 
-void role_set_reach(const struct instance *in, enum role_reach reach)
+void role_record_effect_of_kill(const struct instance *in, enum role_reach reach)
 {
     struct hold undo, noted;
 
@@ -53,7 +53,7 @@ void role_set_reach(const struct instance *in, enum role_reach reach)
         holds_drop_one(in->d->holds, &undo);
 }
 
-uint32_t role_time_left_ms(const struct instance *in)
+uint32_t demote_time_left_ms(const struct instance *in)
 {
     uint64_t end_ms = holds_lease_expiry_ms(in->d->holds), now_ms = clock_boot_ms();
     struct hold hold;
@@ -86,7 +86,7 @@ enum driver_outcome copy_check_properties(const struct instance *in)
     return DRIVER_DONE;
 }
 
-void copy_warn(const struct instance *in, bool is_adopted)
+void copy_warn_after_start(const struct instance *in, bool is_adopted)
 {
     struct utsname machine;
 
@@ -105,9 +105,9 @@ void copy_warn(const struct instance *in, bool is_adopted)
 
 /* ------------------------------------------------------- local notifications */
 
-/* An agent that finds itself in the list `promote` may start its server as a primary. So that list
- * is empty unless the copy recovers, and the cluster has given this node the role. */
-static const char *local_notify_lists(const struct instance *in, enum action action, bool recovers)
+/* An agent that finds itself in the notification list `promote` may start as a primary. So that
+ * list is empty unless the copy is recovering, and the cluster has promoted this node. */
+static const char *build_notify_lists(const struct instance *in, enum action action, bool recovers)
 {
     struct driver *d = in->d;
     struct hold hold;
@@ -132,7 +132,7 @@ static const char *local_notify_lists(const struct instance *in, enum action act
     return text;
 }
 
-/* The action itself gets no lists: pgsql would take an empty `slave` for the whole set's. */
+/* Only the notification gets lists, not the action: pgsql would take an empty `slave` as real. */
 static void notify_locally(struct instance *in, enum action action, bool recovers)
 {
     struct driver *d = in->d;
@@ -143,10 +143,10 @@ static void notify_locally(struct instance *in, enum action action, bool recover
     if (d->copy.instance == NULL || !in->metadata.has[ACTION_NOTIFY])
         return;
     if (!r.within_budget)
-        r.limit_ms = MIN(driver_stop_ms(d, r.limit_ms), role_time_left_ms(in)) / 2 + 1;
+        r.limit_ms = MIN(driver_stop_ms(d, r.limit_ms), demote_time_left_ms(in)) / 2 + 1;
     if (recovers && action == ACTION_DEMOTE) /* The demote that follows has the same deadline. */
         r.limit_ms = MIN(r.limit_ms, type_get_dword(&in->type, d->newest, "DemoteTimeout") / 2 + 1);
-    r.lists = local_notify_lists(in, action, recovers);
+    r.lists = build_notify_lists(in, action, recovers);
     in->expects_demote = !action_run(in, r).overtaken && action == ACTION_DEMOTE;
 }
 
@@ -162,8 +162,7 @@ void copy_notify_demote(struct instance *in)
         notify_locally(in, ACTION_DEMOTE, false);
 }
 
-/* Return whether the cluster's notification is a `pre demote` that names this node. */
-static bool announces_own_demote(struct driver *d)
+static bool notify_announces_local_demote(struct driver *d)
 {
     static const char head[] = "notify_type=pre\nnotify_operation=demote\n";
     static const char key[] = "\nnotify_demote_uname=";
@@ -190,7 +189,7 @@ static enum driver_outcome promote_copy(const struct instance *in)
 {
     struct action_result e;
 
-    if (!role_is_held(in))
+    if (!resource_is_promoted(in))
         return driver_fail(ERROR_INVALID_STATE,
                            "%s was started before it had a promotion: restart it", in->d->resource);
     if (in->d->copy.keeps_role &&
@@ -212,14 +211,14 @@ static enum driver_outcome demote_and_verify(struct instance *in)
 {
     copy_notify_demote(in);
     in->expects_demote = false;
-    pgsqlms_keep_limits(in);
+    pgsqlms_keep_control_file_limits(in);
     struct action_result e = run_action(in, ACTION_DEMOTE, "DemoteTimeout"), probe;
 
     if (e.status < 0)
         return driver_fail(e.code, "%s", e.text);
     probe = run_action(in, ACTION_MONITOR, "MonitorTimeout");
-    role_update(in, probe);
-    if (result_running(probe) && !result_promoted(probe))
+    update_role_record(in, probe);
+    if (result_is_running(probe) && !result_is_promoted(probe))
         return DRIVER_DONE;
     if (e.status != OCF_SUCCESS)
         return driver_fail(e.code, "%s", e.text);
@@ -235,18 +234,18 @@ static enum driver_outcome run_notify(const struct instance *in)
         return DRIVER_DONE;
     struct action_result e = run_action(in, ACTION_NOTIFY, "NotifyTimeout");
 
-    /* The election is held again without a copy that fails. */
-    if (e.status != OCF_SUCCESS && e.outcome != DRIVER_FAILED && pgsqlms_is_election(in))
+    /* Fail the copy, so that pgsqlms compares WAL positions again without it. */
+    if (e.status != OCF_SUCCESS && e.outcome != DRIVER_FAILED && pgsqlms_notify_is_pre_promote(in))
         return driver_set_answer(DRIVER_BROKEN, e.code, "%s", e.text);
     return e.status == OCF_SUCCESS ? DRIVER_DONE : driver_fail(e.code, "%s", e.text);
 }
 
-enum driver_outcome copy_act(struct instance *in, enum copy_action action)
+enum driver_outcome copy_run_action(struct instance *in, enum copy_action action)
 {
     if (action == COPY_DEMOTE)
         return demote_and_verify(in);
     if (holds_lease_expiry_ms(in->d->holds) != 0)
         return driver_fail(ERROR_CLUSTER_NODE_DOWN, "lease expired");
-    in->expects_demote = action == COPY_NOTIFY && announces_own_demote(in->d);
+    in->expects_demote = action == COPY_NOTIFY && notify_announces_local_demote(in->d);
     return action == COPY_PROMOTE ? promote_copy(in) : run_notify(in);
 }

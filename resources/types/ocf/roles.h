@@ -10,33 +10,33 @@
 #include "resources/types/ocf/actions.h"
 
 /* Return whether the resource has to be demoted before its stop. */
-bool role_is_held(const struct instance *in);
-/* Update the HOLD_ROLE of a promotable copy from the result of a monitor action. */
-void role_update(const struct instance *in, struct action_result monitor);
-/* Whether the guardian's kill removes the role. The HOLD_UNDO keeps this for clean-ups. */
+bool resource_is_promoted(const struct instance *in);
+/* Update the record of a copy's promoted role (HOLD_ROLE) from a monitor action's result. */
+void update_role_record(const struct instance *in, struct action_result monitor);
+/* Whether killing the resource's processes ends its promoted role. Saved in the HOLD_UNDO. */
 enum role_reach {
-    ROLE_BEYOND_KILL,  /* The last good check has found no process below the guardian. */
-    ROLE_IN_PROCESSES, /* The last good check has found processes there. */
+    ROLE_BEYOND_KILL,  /* The last successful health check found no service process. */
+    ROLE_IN_PROCESSES, /* The last successful health check found service processes. */
     ROLE_GIVEN_UP,     /* The copy had processes, has failed, and has not recovered in time. */
 };
 enum role_reach role_reach(const struct instance *in);
-void role_set_reach(const struct instance *in, enum role_reach reach);
+void role_record_effect_of_kill(const struct instance *in, enum role_reach reach);
 /* Get the time that is left to demote after lease expiry; UINT32_MAX: no such limit applies. */
-uint32_t role_time_left_ms(const struct instance *in);
+uint32_t demote_time_left_ms(const struct instance *in);
 
-/* Refuse a copy that its agent or its properties do not allow. */
+/* Refuse to run as a copy (clone instance) if the agent or the properties do not allow it. */
 enum driver_outcome copy_check_properties(const struct instance *in);
-/* Warn of an adopted promotable copy, or else of a node that is not named like its machine. */
-void copy_warn(const struct instance *in, bool is_adopted);
+/* Warn about an adopted promotable copy, or else about a node name that is not the host name. */
+void copy_warn_after_start(const struct instance *in, bool is_adopted);
 /* Promote, demote or notify a copy: act() of struct driver_ops. */
-enum driver_outcome copy_act(struct instance *in, enum copy_action action);
-/* Give a failed copy its own notification before `action`, a demote or a stop. The cluster learns
+enum driver_outcome copy_run_action(struct instance *in, enum copy_action action);
+/* Send a failed copy a local pre-notification for `action`, a demote or a stop. The cluster learns
  * of a failure only after the stop, and some agents cannot stop a crashed server without this. Does
  * nothing after lease expiry. */
 void copy_notify_recovery(struct instance *in, enum action action);
-/* Call this before a demote. It gives a copy its own `pre demote`, unless that was the copy's last
- * notification: mysql and mariadb become read-only there, and not in their demote. After lease
- * expiry it takes at most half of the time that is left to demote. */
+/* Send a copy a local `pre demote` before its demote, unless that was its last notification: mysql
+ * and mariadb become read-only there, and not in their demote. After lease expiry this takes at
+ * most half of the time that is left to demote. */
 void copy_notify_demote(struct instance *in);
 
 #endif

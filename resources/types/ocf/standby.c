@@ -17,7 +17,7 @@
 #include "resources/types/ocf/agent.h"
 
 /* Return whether the agents of the provider heartbeat use `name` for a file that must exist. */
-static bool names_a_file(const char *name)
+static bool parameter_names_a_file(const char *name)
 {
     static const char *const names[] = {"binary",     "binfile", "config",
                                         "configfile", "httpd",   "pgctl"};
@@ -42,7 +42,7 @@ static const char *find_missing_parameter_file(struct driver *d, const struct ag
         /* A value with a space may be a command with its options. */
         if (name->type != VALUE_STR || path->type != VALUE_STR || strchr(path->str, ' ') != NULL)
             continue;
-        if (names_a_file(name->str) ||
+        if (parameter_names_a_file(name->str) ||
             (strcmp(agent->name, "Filesystem") == 0 && strncmp(path->str, "/dev/", 5) == 0 &&
              name_equal(name->str, "device")))
             lack = standby_lacks_file(d->question, name->str, path->str, &d->call);
@@ -69,7 +69,7 @@ const char *ocf_validation_side_effect(const struct instance *in)
 
     if (strcmp(in->agent.provider, "heartbeat") != 0)
         return NULL;
-    /* PostgreSQL then cannot start until the agent's start has written the included file. */
+    /* PostgreSQL cannot start after that until the agent's start has written the included file. */
     if (strcmp(name, "pgsql") == 0 && mode[0] != '\0' && strcmp(mode, "none") != 0)
         return "add an include to postgresql.conf";
     if (strcmp(name, "rabbitmq-server-ha") == 0)
@@ -80,7 +80,7 @@ const char *ocf_validation_side_effect(const struct instance *in)
     return NULL;
 }
 
-/* Without the socket and the node's directory, the tools can write no attribute. */
+/* Unset the daemon socket and node directory, so crm_attribute and the like can write nothing. */
 static void isolate_environment(struct driver *d)
 {
     const struct handler_context context = {

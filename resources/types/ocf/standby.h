@@ -1,5 +1,5 @@
-/* The standby check of an agent. Only a thorough one runs the agent: even validate-all may change
- * the node. */
+/* Checks whether a standby node could start an agent. Only a thorough check runs the agent: even
+ * validate-all may change the node. */
 #ifndef HOLDFAST_RESOURCES_OCF_STANDBY_H
 #define HOLDFAST_RESOURCES_OCF_STANDBY_H
 
@@ -8,8 +8,8 @@
 
 /* Check that the agent and the files in its parameters exist. */
 enum driver_outcome ocf_check_files(struct driver *d);
-/* Get what the agent's validate-all is known to do that is safe only before a start, as in "it
- * could ..."; NULL: nothing. */
+/* Describe a known side effect of the agent's validate-all that is safe only before a start, to
+ * follow the words "it could"; NULL if none is known. */
 const char *ocf_validation_side_effect(const struct instance *in);
 /* Call `check` in the environment of a start, but with Pacemaker's tools cut off from the cluster.
  * The agent's output goes to memory, in place of the resource's log. */

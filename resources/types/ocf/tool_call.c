@@ -36,10 +36,10 @@ int tool_refuse(const struct tool_call *c, const char *reason)
 {
     const char *call = c->tool;
 
-    if (c->argc > 1) /* Later words may be secret values. */
+    if (c->argc > 1) /* Log only the first argument: others may be secrets. */
         call = arena_printf(c->a, "%s %.*s", call, (int)strcspn(c->argv[1], "="), c->argv[1]);
     fprintf(stderr, TOOLS_REFUSAL_PREFIX "%s: %s\n", call, reason);
-    tool_note_refusal(call, reason, c->a);
+    tool_record_refusal(call, reason, c->a);
     return TOOL_UNIMPLEMENTED;
 }
 
@@ -48,7 +48,7 @@ int tool_refuse_option(const struct tool_call *c)
     return tool_refuse(c, "one of the given options is not supported");
 }
 
-int tool_refuse_level(const struct tool_call *c)
+int tool_refuse_functional_level(const struct tool_call *c)
 {
     return tool_refuse(c, "agents see only their own node below functional level 4: upgrade and "
                           "restart all nodes, then run `holdfast cluster update-level`");
@@ -60,12 +60,12 @@ int tool_fail(const struct tool_call *c, int status, const char *subject, const 
     return status;
 }
 
-const char *tool_variable(const char *name)
+const char *tool_getenv(const char *name)
 {
     return either(getenv(name), "");
 }
 
-const char *tool_meta(const char *name, struct arena *a)
+const char *tool_get_meta(const char *name, struct arena *a)
 {
     char *variable = arena_printf(a, "OCF_RESKEY_CRM_meta_%s", name);
 
@@ -74,21 +74,21 @@ const char *tool_meta(const char *name, struct arena *a)
     return getenv(variable);
 }
 
-const char *tool_node(void)
+const char *tool_node_name(void)
 {
-    return tool_variable("HOLDFAST_NODE");
+    return tool_getenv("HOLDFAST_NODE");
 }
 
 bool tool_agent_is(const char *name)
 {
-    return strcmp(tool_variable("OCF_RESOURCE_TYPE"), name) == 0;
+    return strcmp(tool_getenv("OCF_RESOURCE_TYPE"), name) == 0;
 }
 
-/* Many agents take the machine's name for the node's. */
+/* Also accept the host name: many agents assume that it equals the node name. */
 bool tool_is_this_node(const char *node)
 {
     struct utsname machine;
 
-    return node == NULL || name_equal(node, tool_node()) || name_equal(node, "localhost") ||
+    return node == NULL || name_equal(node, tool_node_name()) || name_equal(node, "localhost") ||
            name_equal(node, "auto") || (uname(&machine) == 0 && name_equal(node, machine.nodename));
 }

@@ -14,23 +14,24 @@ struct tool_call {
     const char *tool;
     int argc;
     char **argv;
-    /* The options by their letters: the argument, "" without one, NULL if it was not given. */
+    /* Each option's argument, by its letter; "" without one, NULL if the option is not given. */
     const char *option[CHAR_MAX + 1];
     int last_option;
     struct arena *a;
 };
 
-/* Return false if there is an unknown option. */
+/* Parse the tool's command line. Returns false if there is an unknown option. */
 bool tool_read_options(struct tool_call *c, const char *letters, const struct option *long_options);
 /* Print why a tool fails, and return its exit status. A refusal also raises a warning. */
 int tool_refuse(const struct tool_call *c, const char *reason);
 int tool_refuse_option(const struct tool_call *c);
-int tool_refuse_level(const struct tool_call *c);
+int tool_refuse_functional_level(const struct tool_call *c);
 int tool_fail(const struct tool_call *c, int status, const char *subject, const char *reason);
 
-const char *tool_variable(const char *name);              /* "" if it is not set. */
-const char *tool_meta(const char *name, struct arena *a); /* OCF_RESKEY_CRM_meta_NAME, or NULL. */
-const char *tool_node(void);
+const char *tool_getenv(const char *name); /* "" if it is not set. */
+const char *tool_get_meta(const char *name,
+                          struct arena *a); /* OCF_RESKEY_CRM_meta_NAME, or NULL. */
+const char *tool_node_name(void);
 bool tool_agent_is(const char *name);
 /* Return whether `node`, which may be NULL, is one of the ways to name this node. */
 bool tool_is_this_node(const char *node);

@@ -15,17 +15,17 @@
 #define DAMPENING "dampening"
 #define DAMPENED_ATTRIBUTE "dampened-attribute"
 
-/* The path is "" outside a run, as in a standby check. */
-static const char *note_path(const char *kind, struct arena *a)
+/* The path is "" unless the resource is running, for example in a check on a standby node. */
+static const char *warning_path(const char *kind, struct arena *a)
 {
-    const char *dir = files_node_dir("ocf-notes", a), *id = tool_variable("HOLDFAST_RESOURCE");
+    const char *dir = make_node_run_dir("ocf-notes", a), *id = tool_getenv("HOLDFAST_RESOURCE");
 
     if (dir == NULL)
         return "";
     return arena_printf(a, "%s/%016" PRIx64 ".%s", dir, digest_bytes(id, strlen(id)), kind);
 }
 
-static void write_note(const char *path, const char *text, bool keep_existing)
+static void save_warning(const char *path, const char *text, bool keep_existing)
 {
     if (path[0] != '\0')
         file_replace(
@@ -33,23 +33,25 @@ static void write_note(const char *path, const char *text, bool keep_existing)
             (struct file_options){.keep_existing = keep_existing, .durability = FILE_SYNC_NOTHING});
 }
 
-/* The first refusal stays, because each new text of a warning is replicated. */
-void tool_note_refusal(const char *call, const char *reason, struct arena *a)
+/* Keep only the first refusal: each change of a warning's text is replicated to all nodes. */
+void tool_record_refusal(const char *call, const char *reason, struct arena *a)
 {
-    const char *action = either(tool_meta("name", a), "action");
+    const char *action = either(tool_get_meta("name", a), "action");
     const char *text = arena_printf(a,
                                     "the agent may work wrongly, because its %s called `%s`, which "
                                     "Holdfast refused: %s. Correct or replace the agent, and "
                                     "restart the resource",
                                     action, call, reason);
 
-    write_note(note_path(strcmp(action, "stop") == 0 ? REFUSAL_IN_STOP : REFUSAL, a), text, true);
+    save_warning(warning_path(strcmp(action, "stop") == 0 ? REFUSAL_IN_STOP : REFUSAL, a), text,
+                 true);
 }
 
-/* An agent may write several attributes, and only that of the note may remove it. */
-void tool_note_dampening(const char *attribute, const char *warning, struct arena *a)
+/* An agent may write several attributes; only the one that caused the warning may remove it. */
+void tool_record_ignored_dampening(const char *attribute, const char *warning, struct arena *a)
 {
-    const char *path = note_path(DAMPENING, a), *owner_path = note_path(DAMPENED_ATTRIBUTE, a);
+    const char *path = warning_path(DAMPENING, a),
+               *owner_path = warning_path(DAMPENED_ATTRIBUTE, a);
     const char *owner = access(path, F_OK) == 0 ? file_read(owner_path, a) : NULL;
 
     if (owner != NULL && strcmp(owner, attribute) != 0)
@@ -58,24 +60,24 @@ void tool_note_dampening(const char *attribute, const char *warning, struct aren
         unlink(path);
         return;
     }
-    write_note(owner_path, attribute, false);
-    write_note(path, warning, false);
+    save_warning(owner_path, attribute, false);
+    save_warning(path, warning, false);
 }
 
-void tool_warnings_begin_run(struct arena *a)
+void tool_warnings_clear_for_start(struct arena *a)
 {
-    unlink(note_path(REFUSAL, a));
-    unlink(note_path(DAMPENING, a));
+    unlink(warning_path(REFUSAL, a));
+    unlink(warning_path(DAMPENING, a));
 }
 
-void tool_warnings_begin_stop(struct arena *a)
+void tool_warnings_clear_for_stop(struct arena *a)
 {
-    unlink(note_path(REFUSAL_IN_STOP, a));
+    unlink(warning_path(REFUSAL_IN_STOP, a));
 }
 
-/* Get the first tool that the agent's file names by the path of the original; "" if none. No
- * substitute would notice such a call. */
-static const char *bypassed_tool(const struct instance *in)
+/* Get the first Pacemaker tool that the agent calls by its absolute path; "" if none. Such a call
+ * bypasses Holdfast's substitutes unnoticed. */
+static const char *find_hardcoded_tool_path(const struct instance *in)
 {
     static const char *const paths[] = {
         "/usr/sbin/attrd_updater", "/usr/sbin/cibadmin", "/usr/sbin/crm_attribute",
@@ -90,24 +92,24 @@ static const char *bypassed_tool(const struct instance *in)
     return "";
 }
 
-const char *tool_warning(const struct instance *in)
+const char *tool_get_worst_warning(const struct instance *in)
 {
     static const char *const kinds[] = {REFUSAL, REFUSAL_IN_STOP, DAMPENING};
-    static const char *bypassed; /* A process is the driver of one resource. */
-    const char *obstacle = given_agent_obstacle(in->type.name);
+    static const char *bypassed; /* Each driver process serves one resource. */
+    const char *why_unsupported = given_agent_obstacle(in->type.name);
     struct arena *a = &in->d->call;
 
-    if (obstacle != NULL)
+    if (why_unsupported != NULL)
         return arena_printf(a, "replace %s, which does not work under Holdfast: %s", in->type.name,
-                            obstacle);
+                            why_unsupported);
     for (unsigned i = 0; i < COUNT(kinds); i++) {
-        const char *note = file_read(note_path(kinds[i], a), a);
+        const char *note = file_read(warning_path(kinds[i], a), a);
 
         if (note != NULL)
             return note;
     }
     if (bypassed == NULL)
-        bypassed = bypassed_tool(in);
+        bypassed = find_hardcoded_tool_path(in);
     if (bypassed[0] == '\0')
         return "";
     return arena_printf(a,

@@ -6,16 +6,16 @@
 
 #include "resources/types/ocf/actions.h"
 
-/* In a tool: note that `call` was refused. The note lasts for the run. That of a stop lasts for the
- * next run, since an offline resource shows no warning. */
-void tool_note_refusal(const char *call, const char *reason, struct arena *a);
-/* In a tool: note that the dampening of `attribute` is ignored; NULL drops the note. */
-void tool_note_dampening(const char *attribute, const char *warning, struct arena *a);
+/* Record that a Pacemaker tool substitute refused `call`. The warning lasts for the resource's run;
+ * one from a stop lasts for the next run, since an offline resource shows no warning. */
+void tool_record_refusal(const char *call, const char *reason, struct arena *a);
+/* Record the warning that the dampening of `attribute` is ignored; NULL removes the warning. */
+void tool_record_ignored_dampening(const char *attribute, const char *warning, struct arena *a);
 
-/* In the driver: drop the notes that the beginning of a run, or of its stop, outdates. */
-void tool_warnings_begin_run(struct arena *a);
-void tool_warnings_begin_stop(struct arena *a);
-/* Get the most severe warning, valid during the call; "" if there is none. */
-const char *tool_warning(const struct instance *in);
+/* Delete the recorded tool warnings that a new start, or a new stop, makes obsolete. */
+void tool_warnings_clear_for_start(struct arena *a);
+void tool_warnings_clear_for_stop(struct arena *a);
+/* Get the most severe warning about the agent, valid during the driver call; "" if none. */
+const char *tool_get_worst_warning(const struct instance *in);
 
 #endif

@@ -16,7 +16,7 @@
 #include "resources/types/ocf/tool_call.h"
 #include "resources/types/ocf/tool_warnings.h"
 
-static int ha_logger(struct tool_call *c)
+static int emulate_ha_logger(struct tool_call *c)
 {
     static const struct option no_long_options[] = {{NULL, 0, NULL, 0}};
 
@@ -35,18 +35,18 @@ static int refuse_needs_pacemaker(struct tool_call *c)
                           "Holdfast does not provide it");
 }
 
-static int cibadmin(struct tool_call *c)
+static int emulate_cibadmin(struct tool_call *c)
 {
-    /* These agents only pass the output to crm_mon, in each check. A refusal would fill their log,
-     * and be taken for the reason of any failure. */
+    /* redis and galera only pass the output to crm_mon, in each monitor action. A refusal message
+     * would fill their log, and be taken for the reason of any failure. */
     if (tool_agent_is("redis") || tool_agent_is("galera"))
         return TOOL_UNIMPLEMENTED;
     return refuse_needs_pacemaker(c);
 }
 
-/* Agents ask crm_node for the node's name only if this program shows a version. Otherwise they take
- * the machine's name. Only copies get it: other services may have stored that name. */
-static int pacemakerd(struct tool_call *c)
+/* Agents ask crm_node for the node name only if pacemakerd shows a version; otherwise they use the
+ * host name. Only copies get this substitute: other services may have stored the host name. */
+static int emulate_pacemakerd(struct tool_call *c)
 {
     if (c->argc != 2 || (strcmp(c->argv[1], "-$") != 0 && strcmp(c->argv[1], "--version") != 0))
         return refuse_needs_pacemaker(c);
@@ -63,16 +63,16 @@ static const struct tool {
     {"attrd_updater", tool_attrd_updater},
     {"crm_resource", tool_crm_resource},
     {"crm_node", tool_crm_node},
-    {"ha_logger", ha_logger},
+    {"ha_logger", emulate_ha_logger},
     {"crm_mon", tool_crm_mon},
-    {"cibadmin", cibadmin},
+    {"cibadmin", emulate_cibadmin},
     {"crmadmin", refuse_needs_pacemaker},
     {"crm_simulate", refuse_needs_pacemaker},
     {"crm_standby", refuse_needs_pacemaker},
     {"crm_failcount", refuse_needs_pacemaker},
     {"crm_ticket", refuse_needs_pacemaker},
     {"stonith_admin", refuse_needs_pacemaker},
-    {"pacemakerd", pacemakerd},
+    {"pacemakerd", emulate_pacemakerd},
 };
 
 static const struct tool *tool_find(const char *program)
@@ -116,11 +116,12 @@ static const char *install_tool_links(bool is_copy, struct arena *a)
     if (readlink("/proc/self/exe", own, sizeof own - 1) < 0)
         return NULL;
     /* The directory is named after the driver's path, so its links never have to change. */
-    dir = files_dir(arena_printf(a, "ocf-%stools-%016" PRIx64, is_copy ? "copy-" : "",
-                                 digest_bytes(own, strlen(own))),
-                    a);
+    dir = make_run_dir(arena_printf(a, "ocf-%stools-%016" PRIx64, is_copy ? "copy-" : "",
+                                    digest_bytes(own, strlen(own))),
+                       a);
     for (unsigned i = 0; dir != NULL && i < COUNT(tools); i++)
-        if ((is_copy || tools[i].run != pacemakerd) && !make_symlink(dir, tools[i].name, own, a))
+        if ((is_copy || tools[i].run != emulate_pacemakerd) &&
+            !make_symlink(dir, tools[i].name, own, a))
             return NULL;
     for (unsigned i = 0; dir != NULL && i < COUNT(others); i++)
         if (!make_symlink(dir, others[i], arena_printf(a, "/usr/sbin/%s", others[i]), a))
@@ -130,7 +131,7 @@ static const char *install_tool_links(bool is_copy, struct arena *a)
 
 static const char *ban_path(struct arena *a)
 {
-    return arena_printf(a, "%s.ban", tool_variable(HOLDS_VARIABLE));
+    return arena_printf(a, "%s.ban", tool_getenv(HOLDS_VARIABLE));
 }
 
 const char *tools_install(struct driver *d)
@@ -153,13 +154,13 @@ const char *tools_install(struct driver *d)
         setenv("SHELL", "/bin/bash", 1);
     if (!holds_find(d->holds, HOLD_UNDO, NULL)) { /* The run begins. */
         unlink(ban_path(&d->call));
-        tool_warnings_begin_run(&d->call);
-        cluster_view_prepare(&d->call);
+        tool_warnings_clear_for_start(&d->call);
+        cluster_view_fill_cache(&d->call);
     }
     return install_tool_links(is_copy, &d->arena);
 }
 
-bool tools_note_ban(struct arena *a)
+bool tools_record_ban(struct arena *a)
 {
     return file_replace(ban_path(a), "", 0, (struct file_options){.durability = FILE_SYNC_NOTHING});
 }

@@ -9,14 +9,13 @@
 
 #define TOOLS_REFUSAL_PREFIX "holdfast refuses: "
 
-/* Make the directory, unless it is there, and add what the tools need to this process's
- * environment. Returns the directory's path; NULL with errno. */
+/* Create the directory of Pacemaker tool substitutes if missing, and add what the tools need to
+ * this process's environment. Returns the directory's path; NULL with errno. */
 const char *tools_install(struct driver *d);
 /* Return `outcome`, or DRIVER_NOT_HERE if the agent has just banned its copy from this node. */
 enum driver_outcome tools_apply_ban(struct driver *d, enum driver_outcome outcome);
-/* In a tool: leave a ban for the driver. False with errno. */
-bool tools_note_ban(struct arena *a);
-/* Return whether `program`, a name or a path, is one of the tools. */
+/* Record a `crm_resource --ban` for the driver to act on. False with errno. */
+bool tools_record_ban(struct arena *a);
 bool tools_is_tool_name(const char *program);
 /* Act as the tool that argv[0] names; returns the exit status. */
 int tools_run(int argc, char **argv);

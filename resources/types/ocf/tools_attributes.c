@@ -19,15 +19,15 @@ enum {
     SCORE_INFINITY = 1000000,
 };
 
-/* Nothing in the cluster acts on utilization, so it stays in files of this node. */
+/* Nothing in the cluster acts on utilization attributes, so they stay in local files. */
 static const struct cluster_view files_only = {.kind = VIEW_NONE};
 
 struct access {
-    struct attribute_key key; /* With the node as the agent names it. */
+    struct attribute_key key; /* The node name is as the agent gave it. */
     bool deletes;
     const char *value;          /* To write; NULL: none. */
-    const char *preset;         /* A query prints this for an unset attribute; NULL: it fails. */
-    const char *before, *after; /* A query prints these around the value. */
+    const char *preset;         /* Default that a query prints if unset; NULL: the query fails. */
+    const char *before, *after; /* A query prints these strings around the value. */
 };
 
 /* Get the cluster's name for a node; NULL if it has no such node. */
@@ -37,7 +37,7 @@ static const char *find_node(const struct cluster_view *v, const char *given)
         if (name_equal(value_text(node, "name"), given))
             return value_text(node, "name");
     if (tool_is_this_node(given))
-        return tool_node();
+        return tool_node_name();
     return v->kind == VIEW_AFTER_LEASE ? given : NULL;
 }
 
@@ -64,8 +64,7 @@ static const char *expand_increment(const char *value, const struct cluster_view
     return arena_printf(a, "%ld", MIN(sum, SCORE_INFINITY));
 }
 
-/* Return whether Pacemaker itself acts on the attribute. */
-static bool controls_pacemaker(struct attribute_key key)
+static bool attribute_controls_pacemaker(struct attribute_key key)
 {
     static const char *const of_nodes[] = {"standby", "maintenance", "terminate", NULL};
     static const char *const of_cluster[] = {"maintenance-mode", "stop-all-resources",
@@ -80,19 +79,19 @@ static bool controls_pacemaker(struct attribute_key key)
 static int write_attribute(const struct tool_call *c, const struct cluster_view *v,
                            struct attribute_key key, const char *value)
 {
-    if (value != NULL && controls_pacemaker(key))
+    if (value != NULL && attribute_controls_pacemaker(key))
         return tool_refuse(c, arena_printf(c->a, "setting %s would have no effect", key.name));
     const char *why =
         attribute_write(v, key, value != NULL ? expand_increment(value, v, key, c->a) : NULL, c->a);
     if (why != NULL && value != NULL && strlen(value) > VALUE_BYTES_MAX)
-        tool_note_refusal(c->tool, why, c->a);
+        tool_record_refusal(c->tool, why, c->a);
     return why == NULL ? 0 : tool_fail(c, TOOL_ERROR, key.name, why);
 }
 
-/* Get what Pacemaker itself would have stored under `key`; NULL: nothing. */
+/* Get the value of an attribute that Pacemaker itself would have set; NULL if there is none. */
 static const char *built_in_attribute(const struct cluster_view *v, struct attribute_key key)
 {
-    /* Agents choose their way to list the nodes by this. */
+    /* Agents read cluster-infrastructure to choose how to list the nodes. */
     if (key.node == NULL)
         return strcmp(key.name, "cluster-infrastructure") == 0 ? "corosync" : NULL;
     if (v->kind == VIEW_NONE || !key.lasting || strcmp(key.name, "standby") != 0)
@@ -103,8 +102,8 @@ static const char *built_in_attribute(const struct cluster_view *v, struct attri
     return NULL;
 }
 
-static int access_attribute(const struct tool_call *c, const struct cluster_view *v,
-                            const struct access *x)
+static int query_or_update_attribute(const struct tool_call *c, const struct cluster_view *v,
+                                     const struct access *x)
 {
     struct attribute_key key = x->key;
     const char *value;
@@ -116,14 +115,15 @@ static int access_attribute(const struct tool_call *c, const struct cluster_view
     if (key.node == NULL && v == &files_only)
         return tool_refuse(c, "the utilization of other nodes cannot be reached");
     if (key.node == NULL && v->kind == VIEW_NONE)
-        return tool_refuse_level(c);
+        return tool_refuse_functional_level(c);
     if (key.node == NULL && x->key.node != NULL)
         return tool_fail(c, TOOL_NO_SUCH, x->key.node, "the cluster has no such node");
     if (x->deletes || x->value != NULL)
         return write_attribute(c, v, key, x->deletes ? NULL : x->value);
     value = either(attribute_read(v, key, c->a), built_in_attribute(v, key));
-    if (value == NULL && key.node == NULL && controls_pacemaker(key))
-        tool_note_refusal(c->tool, arena_printf(c->a, "Holdfast has no option %s", key.name), c->a);
+    if (value == NULL && key.node == NULL && attribute_controls_pacemaker(key))
+        tool_record_refusal(c->tool, arena_printf(c->a, "Holdfast has no option %s", key.name),
+                            c->a);
     value = either(value, x->preset);
     if (value == NULL)
         return tool_fail(c, TOOL_NO_SUCH, key.name, "not set");
@@ -136,15 +136,14 @@ static bool is_crm_master(const struct tool_call *c)
     return strcmp(c->tool, "crm_master") == 0;
 }
 
-static const char *score_name(const struct tool_call *c)
+static const char *promotion_score_name(const struct tool_call *c)
 {
     const char *of = either(c->option['r'], either(c->option['p'], ""));
 
     return arena_printf(c->a, "master-%s",
-                        of[0] != '\0' ? of : tool_variable("OCF_RESOURCE_INSTANCE"));
+                        of[0] != '\0' ? of : tool_getenv("OCF_RESOURCE_INSTANCE"));
 }
 
-/* Get the section of Pacemaker's configuration that the options mean. */
 static const char *cib_section(const struct tool_call *c, const char *node)
 {
     const char *const *o = c->option, *given = either(o['l'], o['t']);
@@ -153,7 +152,7 @@ static const char *cib_section(const struct tool_call *c, const char *node)
         return "status";
     if (given != NULL)
         return name_equal(given, "forever") ? "nodes" : given;
-    /* COMPAT(level 3): other resources than copies have stored their scores until the reboot. */
+    /* COMPAT(level 3): resources other than copies stored their scores with lifetime "reboot". */
     if (is_crm_master(c))
         return getenv(COPY_VARIABLE) != NULL ? "nodes" : "status";
     if (o['p'] != NULL)
@@ -181,23 +180,23 @@ int tool_crm_attribute(struct tool_call *c)
     node = either(o['N'], o['U']);
     section = cib_section(c, node);
     x = (struct access){.deletes = o['D'] != NULL, .value = o['v'], .preset = o['d']};
-    x.key.name = o['p'] != NULL || is_crm_master(c) ? score_name(c) : o['n'];
+    x.key.name = o['p'] != NULL || is_crm_master(c) ? promotion_score_name(c) : o['n'];
     x.key.lasting = strcmp(section, "status") != 0;
     if (!x.key.lasting || strcmp(section, "nodes") == 0)
-        x.key.node = either(node, tool_node());
+        x.key.node = either(node, tool_node_name());
     else if (strcmp(section, "crm_config") != 0)
         return tool_refuse(c, "only attributes of nodes and of the cluster are supported");
     if (o['q'] == NULL && o['Q'] == NULL)
         x.before = arena_printf(c->a, "scope=%s  name=%s value=", section, either(x.key.name, ""));
     if (o['z'] != NULL && x.key.name != NULL) {
         x.key.name = arena_printf(c->a, "utilization %s", x.key.name);
-        return access_attribute(c, &files_only, &x);
+        return query_or_update_attribute(c, &files_only, &x);
     }
     v = attributes_get_view(c->a);
-    return access_attribute(c, &v, &x);
+    return query_or_update_attribute(c, &v, &x);
 }
 
-static const char *attrd_prefix(struct attribute_key key, struct arena *a)
+static const char *format_attrd_output_prefix(struct attribute_key key, struct arena *a)
 {
     return arena_printf(a, "name=\"%s\" host=\"%s\" value=\"", either(key.name, ""), key.node);
 }
@@ -208,19 +207,19 @@ static int query_all_nodes(const struct tool_call *c, const struct cluster_view 
     bool is_set = false;
 
     if (v->kind == VIEW_NONE)
-        return tool_refuse_level(c);
+        return tool_refuse_functional_level(c);
     VALUE_EACH (node, v->nodes) {
         key.node = value_text(node, "name");
         const char *value = attribute_read(v, key, c->a);
 
         if (value != NULL)
-            printf("%s%s\"\n", attrd_prefix(key, c->a), value);
+            printf("%s%s\"\n", format_attrd_output_prefix(key, c->a), value);
         is_set |= value != NULL;
     }
     return is_set ? 0 : tool_fail(c, TOOL_NO_SUCH, key.name, "not set");
 }
 
-static bool any_node_has(const struct cluster_view *v, struct attribute_key key)
+static bool any_node_has_attribute(const struct cluster_view *v, struct attribute_key key)
 {
     VALUE_EACH (node, key.name != NULL ? v->nodes : NULL) {
         key.node = value_text(node, "name");
@@ -230,9 +229,9 @@ static bool any_node_has(const struct cluster_view *v, struct attribute_key key)
     return false;
 }
 
-/* A write is never delayed: the ConditionDelay of each group that requires the attribute takes the
- * place of dampening. Get a warning if one is too short for that; else NULL. */
-static const char *short_delay_warning(const char *name, uint32_t dampen_ms, struct arena *a)
+/* attrd's dampening is replaced by the ConditionDelay of each group that requires the attribute.
+ * Get a warning if such a delay is shorter than the requested dampening; else NULL. */
+static const char *check_dampening(const char *name, uint32_t dampen_ms, struct arena *a)
 {
     if (dampen_ms <= CONDITION_DELAY_MS)
         return NULL;
@@ -268,31 +267,31 @@ int tool_attrd_updater(struct tool_call *c)
 
     if (!tool_read_options(c, "n:U:v:B:QDN:d:s:S:pl:qARYV", long_options))
         return tool_refuse_option(c);
-    x = (struct access){.key = {.name = o['n'], .node = either(o['N'], tool_node())},
+    x = (struct access){.key = {.name = o['n'], .node = either(o['N'], tool_node_name())},
                         .deletes = o['D'] != NULL,
                         .value = either(o['U'], either(o['v'], o['B'])),
                         .after = "\""};
-    x.before = attrd_prefix(x.key, c->a);
+    x.before = format_attrd_output_prefix(x.key, c->a);
     bool writes = x.deletes || x.value != NULL;
     if (x.key.name != NULL && o['d'] != NULL)
-        tool_note_dampening(x.key.name,
-                            short_delay_warning(x.key.name, metadata_time_ms(o['d']), c->a), c->a);
+        tool_record_ignored_dampening(
+            x.key.name, check_dampening(x.key.name, metadata_parse_time_ms(o['d']), c->a), c->a);
     if (!writes && (o['R'] != NULL || o['Y'] != NULL))
         return 0;
     v = attributes_get_view(c->a);
     if (!writes && o['A'] != NULL && x.key.name != NULL)
         return query_all_nodes(c, &v, x.key);
-    x.preset = any_node_has(&v, x.key) ? "" : NULL;
-    return access_attribute(c, &v, &x);
+    x.preset = any_node_has_attribute(&v, x.key) ? "" : NULL;
+    return query_or_update_attribute(c, &v, &x);
 }
 
 /* Store the utilization, such as memory and CPUs, that agents of virtual machines report. */
 int tool_resource_utilization(struct tool_call *c)
 {
     const char *const *o = c->option, *name = either(o['g'], either(o['p'], o['d']));
-    struct access x = {.key.node = tool_node(), .deletes = o['d'] != NULL, .value = o['v']};
+    struct access x = {.key.node = tool_node_name(), .deletes = o['d'] != NULL, .value = o['v']};
 
     if (name != NULL)
         x.key.name = arena_printf(c->a, "utilization %s %s", o['r'], name);
-    return access_attribute(c, &files_only, &x);
+    return query_or_update_attribute(c, &files_only, &x);
 }

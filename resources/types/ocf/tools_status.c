@@ -10,22 +10,22 @@
 #include "resources/types/ocf/tool_call.h"
 #include "resources/types/ocf/tools.h"
 
-static const char *name_of(const struct value *item)
+static const char *get_name_field(const struct value *item)
 {
     return value_text(item, "name");
 }
 
-static bool is_online(const struct cluster_view *v, const struct value *node)
+static bool node_is_online(const struct cluster_view *v, const struct value *node)
 {
     if (v->kind == VIEW_AFTER_LEASE)
-        return name_equal(name_of(node), tool_node());
+        return name_equal(get_name_field(node), tool_node_name());
     return value_is_true(node, "up");
 }
 
 static uint64_t node_id(const struct cluster_view *v, const char *name)
 {
     VALUE_EACH (node, v->nodes)
-        if (name_equal(name_of(node), name))
+        if (name_equal(get_name_field(node), name))
             return value_number(node, "id");
     return 0;
 }
@@ -37,14 +37,14 @@ static int print_nodes(const struct tool_call *c)
     const struct cluster_view v = cluster_view_get(VIEW_ATTRIBUTES, c->a);
 
     if (v.kind == VIEW_NONE)
-        return tool_refuse_level(c);
+        return tool_refuse_functional_level(c);
     VALUE_EACH (n, v.nodes) {
         if (c->last_option == 'l')
-            printf("%" PRIu64 " %s %s\n", value_number(n, "id"), name_of(n),
-                   is_online(&v, n) ? "member" : "lost");
-        else if (c->last_option == 'p' && is_online(&v, n))
-            printf("%s ", name_of(n));
-        else if (c->last_option == 'i' && name_equal(name_of(n), tool_node()))
+            printf("%" PRIu64 " %s %s\n", value_number(n, "id"), get_name_field(n),
+                   node_is_online(&v, n) ? "member" : "lost");
+        else if (c->last_option == 'p' && node_is_online(&v, n))
+            printf("%s ", get_name_field(n));
+        else if (c->last_option == 'i' && name_equal(get_name_field(n), tool_node_name()))
             printf("%" PRIu64 "\n", value_number(n, "id"));
     }
     if (c->last_option == 'p')
@@ -64,7 +64,7 @@ int tool_crm_node(struct tool_call *c)
     if (!tool_read_options(c, "nqlpi", long_options) || c->last_option == 0)
         return tool_refuse(c, "only -n, -q, -l, -p and -i are supported");
     if (c->last_option == 'n') {
-        puts(tool_node());
+        puts(tool_node_name());
         return 0;
     }
     if (c->last_option == 'q') {
@@ -106,11 +106,11 @@ static const char *pacemaker_role(const struct value *resource)
 
 static void print_node(const struct cluster_view *v, const struct value *n, struct arena *a)
 {
-    bool is_unknown = v->kind == VIEW_AFTER_LEASE && !is_online(v, n);
+    bool is_unknown = v->kind == VIEW_AFTER_LEASE && !node_is_online(v, n);
 
     printf("    <node name=\"%s\" id=\"%" PRIu64 "\" online=\"%s\" standby=\"%s\" unclean=\"%s\" "
            "type=\"member\"/>\n",
-           xml_escape(name_of(n), a), value_number(n, "id"), xml_bool(is_online(v, n)),
+           xml_escape(get_name_field(n), a), value_number(n, "id"), xml_bool(node_is_online(v, n)),
            xml_bool(value_is_true(n, "paused")),
            xml_bool(is_unknown || value_is_true(n, "unclean")));
 }
@@ -122,15 +122,15 @@ static void print_resource(const struct cluster_view *v, const struct value *r, 
 
     printf("    <resource id=\"%s\" resource_agent=\"%s\" role=\"%s\" active=\"%s\" "
            "orphaned=\"false\" managed=\"%s\" failed=\"%s\" nodes_running_on=\"%d\"%s>\n",
-           xml_escape(name_of(r), a), xml_escape(value_text(r, "type"), a), pacemaker_role(r),
-           xml_bool(is_active), xml_bool(!value_is_true(r, "maintenance")),
+           xml_escape(get_name_field(r), a), xml_escape(value_text(r, "type"), a),
+           pacemaker_role(r), xml_bool(is_active), xml_bool(!value_is_true(r, "maintenance")),
            xml_bool(value_is_true(r, "failed")), is_active, is_active ? "" : "/");
     if (is_active)
         printf("      <node name=\"%s\" id=\"%" PRIu64 "\"/>\n    </resource>\n",
                xml_escape(node, a), node_id(v, node));
 }
 
-/* Agents read this with grep: each element has its own line, and Pacemaker's order of fields. */
+/* Agents grep crm_mon's XML: put each element on its own line, with Pacemaker's field order. */
 int tool_crm_mon(struct tool_call *c)
 {
     static const struct option long_options[] = {
@@ -145,7 +145,7 @@ int tool_crm_mon(struct tool_call *c)
         return tool_refuse(c, "only `crm_mon -1 --output-as=xml` is supported");
     v = cluster_view_get(VIEW_WITH_RESOURCES, c->a);
     if (v.kind == VIEW_NONE)
-        return tool_refuse_level(c);
+        return tool_refuse_functional_level(c);
     root = c->option['X'] != NULL ? "crm_mon" : "pacemaker-result";
     printf("<%s>\n  <nodes>\n", root);
     VALUE_EACH (node, v.nodes)
@@ -162,15 +162,15 @@ int tool_crm_mon(struct tool_call *c)
 static int print_resource_location(const struct tool_call *c, const char *name)
 {
     const struct cluster_view v = cluster_view_get(VIEW_WITH_RESOURCES, c->a);
-    /* The agent of drbd-utils 9.22 knows only the old word. */
+    /* The agent of drbd-utils 9.22 recognizes only the old role name "Master". */
     const char *promoted = tool_agent_is("drbd") ? " Master" : " Promoted";
     bool exists = v.kind == VIEW_AFTER_LEASE, runs = false;
 
     if (v.kind == VIEW_NONE)
-        return tool_refuse_level(c);
+        return tool_refuse_functional_level(c);
     VALUE_EACH (r, v.resources) {
-        exists |= name_equal(name_of(r), name);
-        if (!name_equal(name_of(r), name) || !value_is_true(r, "active"))
+        exists |= name_equal(get_name_field(r), name);
+        if (!name_equal(get_name_field(r), name) || !value_is_true(r, "active"))
             continue;
         runs = true;
         if (c->option['Q'] != NULL)
@@ -188,7 +188,7 @@ static int print_resource_location(const struct tool_call *c, const char *name)
 
 static int print_parameter(const struct tool_call *c, const char *name)
 {
-    const char *value = c->option['m'] != NULL ? tool_meta(name, c->a)
+    const char *value = c->option['m'] != NULL ? tool_get_meta(name, c->a)
                                                : getenv(arena_printf(c->a, "OCF_RESKEY_%s", name));
 
     if (value == NULL)
@@ -221,11 +221,11 @@ int tool_crm_resource(struct tool_call *c)
         return tool_resource_utilization(c);
     if (o['W'] != NULL)
         return print_resource_location(c, o['r']);
-    if (strcmp(o['r'], tool_variable("OCF_RESOURCE_INSTANCE")) != 0)
+    if (strcmp(o['r'], tool_getenv("OCF_RESOURCE_INSTANCE")) != 0)
         return tool_refuse(c, "agents can only locate other resources");
     if (o['g'] != NULL)
         return print_parameter(c, o['g']);
     if (o['B'] == NULL || !tool_is_this_node(o['N']) || getenv(COPY_VARIABLE) == NULL)
         return tool_refuse(c, "the only supported change is that a copy bans itself from its node");
-    return tools_note_ban(c->a) ? 0 : tool_fail(c, TOOL_ERROR, o['r'], strerror(errno));
+    return tools_record_ban(c->a) ? 0 : tool_fail(c, TOOL_ERROR, o['r'], strerror(errno));
 }

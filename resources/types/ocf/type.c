@@ -1,5 +1,5 @@
-/* Describes the family of OCF agents. A member has its agent's parameters, too, and the agent's
- * timeouts as defaults (describe.c). */
+/* Describes the resource types of OCF agents. Each agent's type adds the agent's parameters, and
+ * has the agent's timeouts as defaults (describe.c). */
 #include <stdlib.h>
 
 #include "resources/schema/describe.h"
@@ -32,8 +32,8 @@ static const struct type_property properties[] = {
           .assignments = true),
     CREDENTIALS,
     TEXTS("ControlActions", "actions that control codes run, each FUNCTION:ACTION, as in 1:reload",
-          .fault = given_control_action_fault),
-    CHECK_PROBES(5, 5, .is_exact = true), /* An agent's parameters may have these names. */
+          .fault = given_check_control_action),
+    CHECK_PROBES(5, 5, .is_exact = true), /* Agent parameters may have the same names. */
     CHECK_RETRIES(4),
 };
 

@@ -15,15 +15,15 @@
 
 enum { CALL_MS = 2000, APPLY_MS = 2 };
 
-/* A process is the driver of one copy, so these are the state of the process. */
-static const struct value *answer; /* Of attribute.view; in the instance's arena. */
+/* Each driver process serves one copy, so static variables hold that copy's state. */
+static const struct value *answer; /* The last reply of attribute.view; in the instance's arena. */
 static uint64_t written_index;
 static uint64_t digest, former_digest;
 static bool is_damaged;
 
 /* Releases `params`. */
-static struct daemon_answer ask_daemon(struct instance *in, const char *method,
-                                       struct message *params)
+static struct daemon_answer call_daemon_api(struct instance *in, const char *method,
+                                            struct message *params)
 {
     const char *socket = getenv(DAEMON_SOCKET_VARIABLE);
     const struct daemon_request request = {.socket = socket != NULL ? socket : "",
@@ -44,13 +44,13 @@ static const char *attribute_name(struct instance *in, const char *prefix)
     return instance_text(in, "%s%s", prefix, in->d->copy.instance);
 }
 
-/* Get an attribute of the answer or of one of its copies; "" if it is missing. */
+/* Get an attribute of the cluster or of a copy, whichever `owner` is; "" if it is missing. */
 static const char *get_attribute(struct instance *in, const struct value *owner, const char *prefix)
 {
     return value_text(value_get(owner, "attributes"), attribute_name(in, prefix));
 }
 
-static const struct value *own_copy(const struct instance *in)
+static const struct value *get_local_copy(const struct instance *in)
 {
     return &value_get(answer, "copies")->items[in->view.self];
 }
@@ -69,11 +69,11 @@ static struct copy parse_copy(struct instance *in, const struct value *item)
         .is_promoted = value_is_true(item, "promoted"),
         .has_score = runs && get_attribute(in, item, SCORE_PREFIX)[0] != '\0',
         .accepts_loss = strtoull(get_attribute(in, item, CONSENT_PREFIX), NULL, 10),
-        .report = report_parse(runs ? get_attribute(in, item, COPY_REPORT_PREFIX) : ""),
+        .report = status_parse(runs ? get_attribute(in, item, COPY_REPORT_PREFIX) : ""),
     };
 }
 
-/* Keep the properties beyond the view: a stop must know them when the daemon is gone. */
+/* Copy the properties out of the reply: a stop must know them when the daemon is gone. */
 static void save_properties_and_digest(struct instance *in)
 {
     static struct arena kept;
@@ -92,7 +92,7 @@ static void save_properties_and_digest(struct instance *in)
     bytes_release(&encoded);
 }
 
-static bool parse_view(struct instance *in)
+static bool parse_cluster_view(struct instance *in)
 {
     const struct value *copies = value_get_array(answer, "copies");
     const char *record = get_attribute(in, answer, RECORD_PREFIX);
@@ -115,15 +115,16 @@ static bool parse_view(struct instance *in)
     return true;
 }
 
-/* The leader answers a write before this node has applied it. */
-static bool refresh_view(struct instance *in)
+/* Wait for our last write: the Raft leader confirms a write before this node has applied it. */
+static bool refresh_cluster_view(struct instance *in)
 {
     for (uint64_t begin_ms = clock_boot_ms();; poll(NULL, 0, APPLY_MS)) {
         struct message params;
 
         sink_kv_str(message_begin_map(&params), "copy", in->d->resource);
-        answer = ask_daemon(in, "attribute.view", &params).result;
-        if (answer != NULL && value_number(answer, "index") >= written_index && parse_view(in))
+        answer = call_daemon_api(in, "attribute.view", &params).result;
+        if (answer != NULL && value_number(answer, "index") >= written_index &&
+            parse_cluster_view(in))
             return true;
         if (answer == NULL || is_damaged || elapsed_ms(begin_ms) > CALL_MS)
             break;
@@ -134,10 +135,10 @@ static bool refresh_view(struct instance *in)
     return false;
 }
 
-bool cluster_read(struct instance *in)
+bool cluster_read_state(struct instance *in)
 {
     arena_release(&in->arena);
-    return refresh_view(in);
+    return refresh_cluster_view(in);
 }
 
 bool cluster_record_is_damaged(void)
@@ -145,19 +146,19 @@ bool cluster_record_is_damaged(void)
     return is_damaged;
 }
 
-bool cluster_has_changed(void)
+bool cluster_state_has_changed(void)
 {
     return digest != former_digest;
 }
 
-uint64_t cluster_published_promise(struct instance *in)
+uint64_t cluster_get_published_fenced(struct instance *in)
 {
-    return report_parse(get_attribute(in, own_copy(in), COPY_REPORT_PREFIX)).fenced;
+    return status_parse(get_attribute(in, get_local_copy(in), COPY_REPORT_PREFIX)).fenced;
 }
 
 uint64_t cluster_primary_position(struct instance *in)
 {
-    const struct copy_report r = report_parse(get_attribute(in, answer, REACHED_PREFIX));
+    const struct copy_report r = status_parse(get_attribute(in, answer, REACHED_PREFIX));
     bool is_comparable = r.system == in->database.system && r.lineage == in->database.lineage &&
                          r.timeline == in->database.timeline;
 
@@ -176,7 +177,7 @@ static bool commit_attribute(struct instance *in, enum scope scope, const char *
 
     if (answer == NULL || holds_lease_expiry_ms(in->d->holds) != 0)
         return false;
-    const char *old = get_attribute(in, scope == OF_CLUSTER ? answer : own_copy(in), prefix);
+    const char *old = get_attribute(in, scope == OF_CLUSTER ? answer : get_local_copy(in), prefix);
 
     if (strcmp(old, value) == 0)
         return true;
@@ -191,7 +192,7 @@ static bool commit_attribute(struct instance *in, enum scope scope, const char *
     if (value[0] != '\0')
         sink_kv_str(out, "value", value);
     struct daemon_answer result =
-        ask_daemon(in, value[0] != '\0' ? "attribute.set" : "attribute.delete", &params);
+        call_daemon_api(in, value[0] != '\0' ? "attribute.set" : "attribute.delete", &params);
 
     if (result.code != 0)
         return false;
@@ -199,7 +200,7 @@ static bool commit_attribute(struct instance *in, enum scope scope, const char *
     return true;
 }
 
-/* Commit the attribute, and get a view that has it. */
+/* Commit the attribute, and wait until the local cluster state includes the write. */
 static bool write_attribute(struct instance *in, enum scope scope, const char *prefix,
                             const char *value)
 {
@@ -210,14 +211,14 @@ static bool write_attribute(struct instance *in, enum scope scope, const char *p
         return is_committed;
     written_index = index;
     in->is_busy = true;
-    return refresh_view(in);
+    return refresh_cluster_view(in);
 }
 
-bool cluster_write_record(struct instance *in, struct record r)
+bool cluster_write_replication_record(struct instance *in, struct record r)
 {
     if (answer == NULL)
         return false;
-    r.version = value_number(answer, "index"); /* The index grows across deletions, too. */
+    r.version = value_number(answer, "index"); /* The log index also grows across deletions. */
     return write_attribute(in, OF_CLUSTER, RECORD_PREFIX,
                            record_format(&in->view, &r, &in->arena)) &&
            in->view.record.version == r.version;
@@ -238,14 +239,14 @@ bool cluster_write_primary_position(struct instance *in, uint64_t position)
     uint64_t index = 0;
 
     return commit_attribute(in, OF_CLUSTER, REACHED_PREFIX,
-                            position != 0 ? report_format(&r, &in->arena) : "", &index);
+                            position != 0 ? status_format(&r, &in->arena) : "", &index);
 }
 
-bool cluster_write_report(struct instance *in)
+bool cluster_write_copy_status(struct instance *in)
 {
     in->view.copies[in->view.self].report = in->report;
     return write_attribute(in, OF_INCARNATION, COPY_REPORT_PREFIX,
-                           report_format(&in->report, &in->arena));
+                           status_format(&in->report, &in->arena));
 }
 
 bool cluster_write_score(struct instance *in, unsigned score)
@@ -253,8 +254,8 @@ bool cluster_write_score(struct instance *in, unsigned score)
     const char *text = score != 0 ? instance_text(in, "%u", score) : "";
     bool is_written = write_attribute(in, OF_INCARNATION, SCORE_PREFIX, text);
 
-    /* An agent that had this name before may have left a permanent score. */
-    if (answer != NULL && strcmp(get_attribute(in, own_copy(in), SCORE_PREFIX), text) != 0)
+    /* A former OCF resource of the same name may have left a permanent promotion score. */
+    if (answer != NULL && strcmp(get_attribute(in, get_local_copy(in), SCORE_PREFIX), text) != 0)
         write_attribute(in, OF_NODE, SCORE_PREFIX, "");
     return is_written;
 }
@@ -265,7 +266,7 @@ void cluster_delete_score_and_report(struct instance *in)
         cluster_write_score(in, 0);
 }
 
-void cluster_delete_consent(struct instance *in)
+void cluster_delete_accept_loss(struct instance *in)
 {
     write_attribute(in, OF_NODE, CONSENT_PREFIX, "");
 }

@@ -18,30 +18,30 @@
 #define RECORD_PREFIX "postgresql-"
 #define CONSENT_PREFIX "accept-loss-"
 
-/* Get a new view and the newest properties from this node's replica, and empty `in->arena`. Returns
- * false if there is none now; `in->view` is then empty. */
-bool cluster_read(struct instance *in);
-/* Return whether the last cluster_read() has found something that it does not understand. */
+/* Reload cluster state and properties from this node's replica, and empty `in->arena`. Returns
+ * false if they are unavailable now; `in->view` is then empty. */
+bool cluster_read_state(struct instance *in);
+/* Return whether the last cluster_read_state() found a replication record that it cannot parse. */
 bool cluster_record_is_damaged(void);
-/* Return whether the view differs from the one before it in more than its index. */
-bool cluster_has_changed(void);
+/* Return whether the cluster state differs from the previous read in more than its log index. */
+bool cluster_state_has_changed(void);
 
-/* Each write returns true once the value is committed, and updates the view. Otherwise the value
- * may still be committed later. Only the record is written again if it has not changed. */
-bool cluster_write_record(struct instance *in, struct record r);
+/* Each write returns true once the value is committed, and updates `in->view`. After false the
+ * value may still be committed. Unchanged values are skipped, except the replication record. */
+bool cluster_write_replication_record(struct instance *in, struct record r);
 bool cluster_write_password(struct instance *in, const char *password);
-bool cluster_write_report(struct instance *in);
+bool cluster_write_copy_status(struct instance *in);
 bool cluster_write_score(struct instance *in, unsigned score); /* 0: none. */
-/* Commit the primary's WAL position (0: none), and keep the view. A node whose disk hangs would
- * never apply the write, and a driver without a view cannot detect that its server hangs, too. */
+/* Commit the primary's WAL position (0: none) without reloading the cluster state. A node whose
+ * disk hangs never applies the write, and without that state the driver cannot detect a hang. */
 bool cluster_write_primary_position(struct instance *in, uint64_t position);
-/* Delete this copy's score and report, if the cluster answers. */
+/* Delete this copy's promotion score and status report, if the cluster answers. */
 void cluster_delete_score_and_report(struct instance *in);
-void cluster_delete_consent(struct instance *in);
+void cluster_delete_accept_loss(struct instance *in);
 
-/* Get the `fenced` of this copy's published report, which may be from a former driver. */
-uint64_t cluster_published_promise(struct instance *in);
-/* Get a position that a primary has flushed on this copy's timeline; 0 if none is known. */
+/* Get the field `fenced` of this copy's published status, which a former driver may have set. */
+uint64_t cluster_get_published_fenced(struct instance *in);
+/* Get a WAL position that a primary has flushed on this copy's timeline; 0 if none is known. */
 uint64_t cluster_primary_position(struct instance *in);
 
 #endif

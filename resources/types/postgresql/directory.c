@@ -25,14 +25,14 @@
 
 enum {
     MAJOR_MIN = 15,
-    MAJOR_MAX = 40, /* For the search only. */
+    MAJOR_MAX = 40, /* Upper bound for the search for binaries. */
     CONTROL_MS = 8000,
     QUERY_MS = 2000,
     WAL_READ_MS = 120000,
     FREE_BYTES_MIN = 32 << 20, /* Two WAL segments. */
 };
 
-static bool exists(const char *path)
+static bool path_exists(const char *path)
 {
     return access(path, F_OK) == 0;
 }
@@ -92,7 +92,7 @@ const char *directory_init_paths(struct instance *in, bool creates)
 static bool try_bin_dir(struct instance *in, const char *dir)
 {
     snprintf(in->bin, sizeof in->bin, "%s", dir);
-    return exists(instance_text(in, "%s/postgres", dir));
+    return path_exists(instance_text(in, "%s/postgres", dir));
 }
 
 static bool try_packaged_programs(struct instance *in, uint64_t major)
@@ -148,7 +148,7 @@ const char *control_value(const char *control, const char *label)
     return found + strspn(found, ": ");
 }
 
-static uint64_t control_timeline(const char *control)
+static uint64_t controldata_timeline(const char *control)
 {
     return strtoull(control_value(control, "Latest checkpoint's TimeLineID"), NULL, 10);
 }
@@ -181,7 +181,7 @@ void directory_refresh_state(struct instance *in)
     }
     if (dir != NULL)
         closedir(dir);
-    in->database.is_standby = exists(data_path(in, "standby.signal"));
+    in->database.is_standby = path_exists(data_path(in, "standby.signal"));
 }
 
 const char *directory_inspect(struct instance *in)
@@ -207,7 +207,7 @@ const char *directory_inspect(struct instance *in)
         return instance_text(in,
                              "the database in %s is incomplete (%s): move it aside to get a clone",
                              in->data, tool_error_line(in, control));
-    found.timeline = control_timeline(control);
+    found.timeline = controldata_timeline(control);
     file_read_number(data_path(in, LINEAGE_FILE), &found.lineage);
     in->database = found;
     directory_refresh_state(in);
@@ -229,7 +229,7 @@ const char *directory_check_identity(struct instance *in)
         shell_operand(instance_text(in, RECORD_PREFIX "%s", in->d->copy.instance)).text);
 }
 
-static const char *position_option(struct instance *in, const char *option, uint64_t position)
+static const char *format_lsn_option(struct instance *in, const char *option, uint64_t position)
 {
     return instance_text(in, "%s=%" PRIX64 "/%" PRIX64, option, position >> 32,
                          position & UINT32_MAX);
@@ -246,17 +246,17 @@ static const char *wal_segment_name(struct instance *in, const char *control, ui
 bool directory_wal_ends_before(struct instance *in, uint64_t position)
 {
     const char *control = directory_control_data(in);
-    uint64_t checkpoint = position_parse(control_value(control, "Latest checkpoint location"));
+    uint64_t checkpoint = wal_position_parse(control_value(control, "Latest checkpoint location"));
 
     /* pg_waldump reads only one timeline. */
     if (checkpoint == 0 || position <= checkpoint ||
-        control_timeline(control) != in->database.timeline)
+        controldata_timeline(control) != in->database.timeline)
         return false;
     const struct tool_result result = tool_run(
         in,
         ARGV("pg_waldump", "--quiet", "--path", data_path(in, "pg_wal"), "--timeline",
              instance_text(in, "%" PRIu64, in->database.timeline),
-             position_option(in, "--start", checkpoint), position_option(in, "--end", position),
+             format_lsn_option(in, "--start", checkpoint), format_lsn_option(in, "--end", position),
              wal_segment_name(in, control, checkpoint),
              wal_segment_name(in, control, position - 1)),
         WAL_READ_MS);
@@ -269,7 +269,7 @@ bool directory_wal_ends_before(struct instance *in, uint64_t position)
                                      strstr(result.output, "could not open file") != NULL);
 }
 
-static bool lacks_space(const char *path)
+static bool disk_is_nearly_full(const char *path)
 {
     struct statvfs disk;
 
@@ -278,12 +278,12 @@ static bool lacks_space(const char *path)
 
 bool directory_is_full(struct instance *in)
 {
-    return lacks_space(in->data) || lacks_space(data_path(in, "pg_wal"));
+    return disk_is_nearly_full(in->data) || disk_is_nearly_full(data_path(in, "pg_wal"));
 }
 
-bool directory_is_lost(struct instance *in)
+bool directory_database_is_gone(struct instance *in)
 {
-    return in->database.system != 0 && !exists(data_path(in, "global/pg_control")) &&
+    return in->database.system != 0 && !path_exists(data_path(in, "global/pg_control")) &&
            errno == ENOENT;
 }
 
@@ -298,7 +298,7 @@ static const char *write_file(struct instance *in, const char *path, const char 
 
 bool directory_has_marker(struct instance *in, const char *marker)
 {
-    return exists(work_path(in, marker));
+    return path_exists(work_path(in, marker));
 }
 
 static const char *move_certificates(struct instance *in, const char *from, const char *to,
@@ -312,7 +312,7 @@ static const char *move_certificates(struct instance *in, const char *from, cons
     for (size_t i = 0; i < found.gl_pathc; i++) {
         const char *target = instance_text(in, "%s%s", to, strrchr(found.gl_pathv[i], '/'));
 
-        if ((overwrites || !exists(target)) && rename(found.gl_pathv[i], target) != 0)
+        if ((overwrites || !path_exists(target)) && rename(found.gl_pathv[i], target) != 0)
             fault = file_error(in, "move", found.gl_pathv[i]);
     }
     globfree(&found);
@@ -342,7 +342,7 @@ const char *directory_make_standby(struct instance *in)
     return fault != NULL ? fault : directory_set_marker(in, MARKER_STARTING, false);
 }
 
-const char *directory_undo_half_promotion(struct instance *in)
+const char *directory_undo_partial_promotion(struct instance *in)
 {
     if (in->database.system == 0 || in->database.is_standby)
         return NULL;
@@ -368,7 +368,7 @@ const char *directory_set_lineage(struct instance *in, uint64_t lineage)
 
 /* ---------------------------------------------------------------- replacing */
 
-static const char *now_text(struct instance *in)
+static const char *format_utc_timestamp(struct instance *in)
 {
     time_t now = time(NULL);
     struct tm parts;
@@ -380,10 +380,10 @@ static const char *now_text(struct instance *in)
 
 const char *const *directory_discard_command(struct instance *in)
 {
-    char *rest = instance_read(in, work_path(in, TABLESPACES_FILE));
+    char *rest = instance_read_file(in, work_path(in, TABLESPACES_FILE));
     char wal[PATH_MAX];
 
-    if (!exists(work_path(in, "new")) && rest == NULL)
+    if (!path_exists(work_path(in, "new")) && rest == NULL)
         return NULL;
     const char *const *argv = argv_join(in, ARGV("/bin/rm", "-rf", work_path(in, "new")),
                                         ARGV(realpath(work_path(in, "new/pg_wal"), wal) != NULL
@@ -395,14 +395,14 @@ const char *const *directory_discard_command(struct instance *in)
     return argv_join(in, argv, ARGV(work_path(in, TABLESPACES_FILE)));
 }
 
-static const char *new_directory_in(struct instance *in, const char *parent)
+static const char *build_timestamped_path(struct instance *in, const char *parent)
 {
-    return instance_text(in, "%s/%s-%s", parent, in->d->copy.instance, now_text(in));
+    return instance_text(in, "%s/%s-%s", parent, in->d->copy.instance, format_utc_timestamp(in));
 }
 
 /* Get the directory below which a new database keeps its WAL; "": with the data. A clone keeps it
  * on the disk to which the present pg_wal is linked. */
-static const char *wal_parent(struct instance *in)
+static const char *choose_wal_parent_dir(struct instance *in)
 {
     const char *given = driver_text(in->d, "WalDirectory");
     char wal[PATH_MAX];
@@ -420,13 +420,13 @@ static const char *wal_parent(struct instance *in)
 
 const char *const *directory_new_options(struct instance *in)
 {
-    const char *wal = wal_parent(in);
+    const char *wal = choose_wal_parent_dir(in);
 
     return argv_join(in, ARGV("--pgdata", work_path(in, "new")),
-                     ARGV(wal[0] != '\0' ? "--waldir" : NULL, new_directory_in(in, wal)));
+                     ARGV(wal[0] != '\0' ? "--waldir" : NULL, build_timestamped_path(in, wal)));
 }
 
-/* The primary may be a clone itself, whose paths end with a name from new_directory_in(). */
+/* The primary may itself be a clone, whose tablespace paths end in a timestamped name. */
 static const char tablespaces_query[] =
     "SELECT path, regexp_replace(path, '/[^/]+-[0-9]{8}T[0-9]{6}Z$', '') AS location "
     "FROM pg_tablespace, pg_tablespace_location(oid) AS path WHERE path ~ '^/[^=[:cntrl:]]+$'";
@@ -440,9 +440,9 @@ const char *const *directory_map_tablespaces(struct instance *in, const char *so
                                 tablespaces_query, QUERY_MS) == SQL_DONE;
 
     for (int row = 0; has_answered && row < PQntuples(s.result); row++) {
-        const char *path = new_directory_in(in, sql_text(&s, row, "location"));
+        const char *path = build_timestamped_path(in, sql_text(&s, row, "location"));
 
-        if (exists(path)) /* A listed directory may be deleted, so list only new ones. */
+        if (path_exists(path)) /* Listed directories may be deleted later, so list only new ones. */
             continue;
         list = instance_text(in, "%s%s\n", list, path);
         options = argv_join(
@@ -454,12 +454,12 @@ const char *const *directory_map_tablespaces(struct instance *in, const char *so
                : none;
 }
 
-const char *directory_install_new(struct instance *in, bool as_standby)
+const char *directory_install_new_data(struct instance *in, bool as_standby)
 {
-    const char *aside = instance_text(in, "%s.replaced-%s", in->data, now_text(in));
+    const char *aside = instance_text(in, "%s.replaced-%s", in->data, format_utc_timestamp(in));
     const char *fault = as_standby ? write_file(in, work_path(in, "new/standby.signal"), "") : NULL;
 
-    /* From here on the tablespaces must never be taken for those of an unfinished clone. */
+    /* From here on, the new tablespaces must never be deleted as those of an unfinished clone. */
     fault = fault != NULL ? fault : directory_set_marker(in, TABLESPACES_FILE, false);
     fault = fault != NULL ? fault : directory_set_marker(in, MARKER_REWINDING, true);
     if (fault != NULL)

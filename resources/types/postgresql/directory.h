@@ -13,46 +13,44 @@
 
 /* Set the paths of `in`. With `creates`, make the directories that are missing around the data. */
 const char *directory_init_paths(struct instance *in, bool creates);
-/* Find the programs for a major version; 0: the newest. */
+/* Find the PostgreSQL binaries for a major version; 0: the newest installed. */
 const char *directory_find_programs(struct instance *in, uint64_t major);
-/* Fill `in->database`, and find the programs for it. */
+/* Read the data directory into `in->database`, and find the matching PostgreSQL binaries. */
 const char *directory_inspect(struct instance *in);
-/* Update what a running server changes in `in->database`. */
+/* Update the fields of `in->database` that a running server changes: timeline and standby flag. */
 void directory_refresh_state(struct instance *in);
-/* Check that the database is the one of the record. */
+/* Check that the database's system identifier matches the cluster's replication record. */
 const char *directory_check_identity(struct instance *in);
 
-/* Get the output of pg_controldata, and a value in it; "" if there is none. */
+/* Get the output of pg_controldata, or one value from that output; "" if there is none. */
 const char *directory_control_data(struct instance *in);
 const char *control_value(const char *control, const char *label);
 /* Return whether the WAL of a stopped primary is known to end before `position`. */
 bool directory_wal_ends_before(struct instance *in, uint64_t position);
-/* Return whether the disk of the data or of the WAL has hardly any free space. */
 bool directory_is_full(struct instance *in);
-/* Return whether the database has been removed since directory_inspect() found it. */
-bool directory_is_lost(struct instance *in);
+bool directory_database_is_gone(struct instance *in);
 
 /* Marker files are empty files in DATA.holdfast that outlast a power cut. */
 #define MARKER_REWINDING "rewinding"
-#define MARKER_STARTING "starting" /* While a start as the primary has not succeeded. */
+#define MARKER_STARTING "starting" /* Exists until a start as the primary has succeeded. */
 bool directory_has_marker(struct instance *in, const char *marker);
 const char *directory_set_marker(struct instance *in, const char *marker, bool is_set);
 const char *directory_make_standby(struct instance *in);
-/* Make a standby again of a stopped copy whose promotion was cut short. The server removes
+/* Turn a stopped copy whose promotion was interrupted back into a standby. The server removes
  * standby.signal first, and would then start as a primary on the old timeline. */
-const char *directory_undo_half_promotion(struct instance *in);
+const char *directory_undo_partial_promotion(struct instance *in);
 const char *directory_set_lineage(struct instance *in, uint64_t lineage);
 
-/* Get the command that removes an unfinished new directory; NULL if there is none. */
+/* Get the command that removes an unfinished new data directory; NULL if there is none. */
 const char *const *directory_discard_command(struct instance *in);
 /* Get the options with which initdb and pg_basebackup make the new directory. */
 const char *const *directory_new_options(struct instance *in);
 /* Get the options with which pg_basebackup puts each tablespace of `source` into a new directory
  * below its location. So the present data directory stays whole. Blocks for two seconds at most. */
 const char *const *directory_map_tablespaces(struct instance *in, const char *source);
-/* Put the new directory in place. No server may run. */
-const char *directory_install_new(struct instance *in, bool as_standby);
-/* Get the directories that were moved aside, for people; NULL if there is none. */
+/* Move the new data directory into place. The PostgreSQL server must be stopped. */
+const char *directory_install_new_data(struct instance *in, bool as_standby);
+/* Describe the old data directories that were moved aside, for a message; NULL if none. */
 const char *directory_describe_replaced(struct instance *in);
 
 #endif

@@ -26,16 +26,16 @@
 
 enum {
     BUSY_MS = 10,
-    POLL_MS = 100, /* How soon a change in the cluster is seen. */
+    POLL_MS = 100, /* Polling interval for changes in the cluster state. */
     ROUND_MS = 500,
     FIRST_VIEW_MS = 8000,
     FIRST_ANSWER_MS = 3000,
     NODE_BYTES_MAX = 63, /* The limit of an application_name. */
 };
 
-/* A process is the driver of one copy, so these are the state of the process. */
+/* Each driver process serves one copy, so static variables hold that copy's state. */
 static struct instance copy;
-static bool knows_promise; /* The report includes a former driver's promise (`fenced`). */
+static bool knows_promise; /* The status includes the `fenced` value of a former driver. */
 static uint64_t round_ms;
 
 static bool is_valid_application_name(const char *name)
@@ -44,7 +44,7 @@ static bool is_valid_application_name(const char *name)
            strlen(name) <= NODE_BYTES_MAX;
 }
 
-static enum driver_outcome refuse_on_fault(const char *fault)
+static enum driver_outcome refuse_on_error(const char *fault)
 {
     return fault != NULL ? driver_set_answer(DRIVER_NOT_HERE, ERROR_INVALID_DATA, "%s", fault)
                          : DRIVER_DONE;
@@ -63,57 +63,57 @@ static enum driver_outcome init_instance(struct driver *d, bool creates)
             "this type replicates, so its group needs Copies. For a database on a "
             "shared disk, use the type `process`");
     if (!is_valid_application_name(d->node) || !is_valid_application_name(d->copy.instance))
-        return refuse_on_fault(
+        return refuse_on_error(
             "the names of the node and of the resource must have at most 63 letters, "
             "digits and _-.");
     if (!account_switch_to_user(&copy))
-        return refuse_on_fault(
+        return refuse_on_error(
             instance_text(&copy, "the server cannot run as the user %s: %s", copy.user,
                           errno == ENOENT ? "install PostgreSQL's server, or correct User"
                                           : "set User to another one"));
-    return refuse_on_fault(directory_init_paths(&copy, creates));
+    return refuse_on_error(directory_init_paths(&copy, creates));
 }
 
 /* ------------------------------------------------------------------- rounds */
 
-static bool read_cluster(void)
+static bool load_cluster_state(void)
 {
-    if (!cluster_read(&copy))
+    if (!cluster_read_state(&copy))
         return false;
     if (!knows_promise)
-        copy.report.fenced = cluster_published_promise(&copy);
+        copy.report.fenced = cluster_get_published_fenced(&copy);
     knows_promise = true;
     return true;
 }
 
-static enum driver_outcome schedule_next_round(enum driver_outcome outcome)
+static enum driver_outcome schedule_next_reconcile(enum driver_outcome outcome)
 {
     driver_wake_in(copy.is_busy ? BUSY_MS : POLL_MS);
     return outcome;
 }
 
-static enum driver_outcome run_round(void)
+static enum driver_outcome run_reconcile_pass(void)
 {
     copy.is_busy = false;
     round_ms = clock_boot_ms();
-    enum driver_outcome outcome = round_reconcile(&copy, NULL);
+    enum driver_outcome outcome = reconcile_copy(&copy, NULL);
 
     if (outcome != DRIVER_DONE && driver_in_maintenance()) /* The copy then stays Online. */
         cluster_write_score(&copy, 0);
-    return schedule_next_round(outcome);
+    return schedule_next_reconcile(outcome);
 }
 
 static enum driver_outcome postgresql_wake(struct driver *d)
 {
-    bool has_changed = read_cluster() && cluster_has_changed();
+    bool has_changed = load_cluster_state() && cluster_state_has_changed();
 
     (void)d;
-    if (has_changed || copy.is_busy || elapsed_ms(round_ms) >= ROUND_MS || server_is_gone())
-        return run_round();
-    return schedule_next_round(DRIVER_DONE);
+    if (has_changed || copy.is_busy || elapsed_ms(round_ms) >= ROUND_MS || server_exit_is_pending())
+        return run_reconcile_pass();
+    return schedule_next_reconcile(DRIVER_DONE);
 }
 
-/* Checks would fail a copy that clones, recovers, or waits for a primary. HangTimeout applies. */
+/* Health checks would fail a copy that clones, recovers or has no primary; HangTimeout applies. */
 static void skip_checks_unless_serving(void)
 {
     if (server_is_recovering() ||
@@ -126,29 +126,30 @@ static enum driver_outcome postgresql_check(struct driver *d, bool thorough)
 {
     (void)d;
     (void)thorough;
-    read_cluster();
-    enum driver_outcome outcome = run_round();
+    load_cluster_state();
+    enum driver_outcome outcome = run_reconcile_pass();
     skip_checks_unless_serving();
     return outcome;
 }
 
 /* ----------------------------------------------------------------- starting */
 
-/* Take over what a former driver, or a former run, has left. */
+/* Take over the data directory and server that a former driver process or run has left. */
 static enum driver_outcome inspect_existing_state(struct driver *d)
 {
     enum driver_outcome outcome = init_instance(d, true);
 
     if (outcome != DRIVER_DONE)
         return outcome;
-    if (refuse_on_fault(directory_inspect(&copy)) != DRIVER_DONE ||
-        refuse_on_fault(server_find(&copy)) != DRIVER_DONE)
+    if (refuse_on_error(directory_inspect(&copy)) != DRIVER_DONE ||
+        refuse_on_error(server_adopt_running(&copy)) != DRIVER_DONE)
         return DRIVER_NOT_HERE;
-    if (!server_is_known() && refuse_on_fault(directory_undo_half_promotion(&copy)) != DRIVER_DONE)
+    if (!server_is_tracked() &&
+        refuse_on_error(directory_undo_partial_promotion(&copy)) != DRIVER_DONE)
         return DRIVER_NOT_HERE;
-    /* An interrupted promotion kills the copy, so this promotion has finished. */
-    if (holds_find(d->holds, HOLD_ROLE, NULL) && !copy.database.is_standby && server_is_known())
-        primary_begin(&copy);
+    /* An interrupted promotion kills the server, so a running primary was fully promoted. */
+    if (holds_find(d->holds, HOLD_ROLE, NULL) && !copy.database.is_standby && server_is_tracked())
+        primary_start_managing(&copy);
     driver_report_suspendable(SUSPEND_BY_DEFAULT, NULL);
     return DRIVER_DONE;
 }
@@ -159,11 +160,11 @@ static enum driver_outcome postgresql_find(struct driver *d)
 
     if (outcome != DRIVER_DONE)
         return outcome;
-    if (!server_is_known() && holds_find(d->holds, HOLD_ROLE, NULL))
+    if (!server_is_tracked() && holds_find(d->holds, HOLD_ROLE, NULL))
         return driver_fail(ERROR_RESOURCE_FAILED, "the primary's server has exited");
     server_reload(); /* The former driver may have written a file just before it exited. */
     copy.is_busy = true;
-    return schedule_next_round(DRIVER_DONE);
+    return schedule_next_reconcile(DRIVER_DONE);
 }
 
 static enum driver_outcome postgresql_online(struct driver *d)
@@ -176,12 +177,12 @@ static enum driver_outcome postgresql_online(struct driver *d)
         return outcome;
     if (!holds_take(d->holds, &undo))
         return driver_fail_to_hold(errno);
-    while (!read_cluster() && elapsed_ms(begin_ms) < FIRST_VIEW_MS)
+    while (!load_cluster_state() && elapsed_ms(begin_ms) < FIRST_VIEW_MS)
         poll(NULL, 0, POLL_MS);
-    /* A server that cannot start should fail the start, and an election should know the score. */
-    for (begin_ms = clock_boot_ms();; read_cluster()) {
-        outcome = run_round();
-        if (outcome != DRIVER_DONE || copy.report.role != ROLE_STARTING || !server_is_known() ||
+    /* Wait for the server: a failure should fail the start, and a promotion needs the score. */
+    for (begin_ms = clock_boot_ms();; load_cluster_state()) {
+        outcome = run_reconcile_pass();
+        if (outcome != DRIVER_DONE || copy.report.role != ROLE_STARTING || !server_is_tracked() ||
             elapsed_ms(begin_ms) > FIRST_ANSWER_MS)
             break;
         poll(NULL, 0, BUSY_MS);
@@ -191,11 +192,11 @@ static enum driver_outcome postgresql_online(struct driver *d)
     return outcome == DRIVER_BROKEN ? DRIVER_FAILED : outcome;
 }
 
-static enum driver_outcome postgresql_act(struct driver *d, enum copy_action action)
+static enum driver_outcome postgresql_promote_or_demote(struct driver *d, enum copy_action action)
 {
     enum driver_outcome outcome = DRIVER_DONE;
 
-    read_cluster();
+    load_cluster_state();
     if (action == COPY_PROMOTE)
         outcome = promotion_promote(&copy);
     else if (action == COPY_DEMOTE)
@@ -227,12 +228,12 @@ static enum driver_outcome postgresql_offline(struct driver *d)
         return driver_set_answer(DRIVER_STAYS_ONLINE, ERROR_CLUSTER_RESOURCE_LOCKED_STATUS, "%s",
                                  lock);
     repair_cancel(&copy);
-    if (holds_lease_expiry_ms(d->holds) == 0 && read_cluster())
+    if (holds_lease_expiry_ms(d->holds) == 0 && load_cluster_state())
         cluster_delete_score_and_report(&copy);
     bool is_as_asked = server_stop(&copy, is_instructed ? (enum shutdown_mode)d->instruction->uint
                                                         : SHUTDOWN_FAST);
 
-    if (server_is_known())
+    if (server_is_tracked())
         return driver_fail(ERROR_RESOURCE_CALL_TIMED_OUT, "the server did not shut down");
     if (server_has_exited_cleanly(&copy))
         postgresql_clean_up(d);
@@ -245,12 +246,12 @@ static enum driver_outcome postgresql_offline(struct driver *d)
 
 static enum driver_outcome postgresql_could_start(struct driver *d)
 {
-    /* The question may be about the set's resource, or about its copy. */
+    /* The resource name is either that of the group set's resource, or NAME@NODE of a copy. */
     if (d->copy.instance == NULL)
         d->copy.instance = arena_strndup(&d->arena, d->resource, strcspn(d->resource, "@"));
     enum driver_outcome outcome = init_instance(d, false);
 
-    return outcome != DRIVER_DONE ? outcome : refuse_on_fault(directory_inspect(&copy));
+    return outcome != DRIVER_DONE ? outcome : refuse_on_error(directory_inspect(&copy));
 }
 
 int main(int argc, char **argv)
@@ -260,7 +261,7 @@ int main(int argc, char **argv)
         .find = postgresql_find,
         .offline = postgresql_offline,
         .check = postgresql_check,
-        .act = postgresql_act,
+        .act = postgresql_promote_or_demote,
         .wake = postgresql_wake,
         .clean_up = postgresql_clean_up,
         .could_start = postgresql_could_start,

@@ -42,13 +42,13 @@ bool given_setting_is_managed(const char *name, size_t len)
     return strncasecmp(name, family, strlen(family)) == 0;
 }
 
-const char *given_rule_fault(const char *text, struct arena *a)
+const char *given_check_single_line(const char *text, struct arena *a)
 {
     (void)a;
     return strpbrk(text, "\r\n") != NULL ? "each item must be a single line" : NULL;
 }
 
-const char *given_setting_fault(const char *text, struct arena *a)
+const char *given_check_setting(const char *text, struct arena *a)
 {
     size_t len = given_setting_length(text);
 
@@ -56,10 +56,10 @@ const char *given_setting_fault(const char *text, struct arena *a)
         return "each item must be NAME=VALUE, with the name of a setting of PostgreSQL";
     if (given_setting_is_managed(text, len))
         return "Holdfast manages that setting itself; leave it out";
-    return given_rule_fault(text, a);
+    return given_check_single_line(text, a);
 }
 
-const char *given_database_path_fault(const char *text, struct arena *a)
+const char *given_check_database_path(const char *text, struct arena *a)
 {
     if (strpbrk(text, "'\\\r\n") != NULL)
         return "the path must have no quote, backslash or line break";

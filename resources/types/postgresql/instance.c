@@ -44,7 +44,7 @@ void account_become_root(bool as_root)
     if (seteuid(0) != 0 || setegid(as_root ? getgid() : account.gid) != 0 ||
         (!as_root && seteuid(account.uid) != 0))
         abort();                      /* The driver must not go on as the wrong user. */
-    prctl(PR_SET_PDEATHSIG, SIGKILL); /* A change of the user clears it. */
+    prctl(PR_SET_PDEATHSIG, SIGKILL); /* Changing the user clears the parent-death signal. */
     errno = error;
 }
 
@@ -53,12 +53,12 @@ const char *account_home(void)
     return account.home;
 }
 
-uint32_t instance_number(const struct instance *in, const char *name)
+uint32_t instance_get_numeric_property(const struct instance *in, const char *name)
 {
     return type_get_dword(in->d->type, in->d->newest, name);
 }
 
-char *instance_read(struct instance *in, const char *path)
+char *instance_read_file(struct instance *in, const char *path)
 {
     struct bytes content = BYTES_INIT;
     char *text = NULL;

@@ -13,8 +13,8 @@
 #include "resources/types/postgresql/upkeep.h"
 
 enum {
-    GRACE_MS = 3000, /* Commits go on waiting for a standby that does not stream for this long. */
-    RELOAD_MS = 50,  /* Each process of the server reads a new setting by itself. */
+    GRACE_MS = 3000, /* How long commits keep waiting for a standby that stopped streaming. */
+    RELOAD_MS = 50,  /* Time for each server process to read a reloaded setting. */
     WAITING_MS = 2000,
     BUSY_MS = 2000,
     ADMIT_EVERY_MS = 5000,
@@ -22,8 +22,8 @@ enum {
     PASSWORD_BYTES = 32,
 };
 
-/* One row for each WAL sender, or one without. Commits begin to wait only once the checkpointer has
- * read the setting, which it does not while it syncs files. */
+/* Returns one row per WAL sender, or one row if there is none. Commits begin to wait only once the
+ * checkpointer has read synchronous_standby_names, which it does not while it syncs files. */
 static const char status_query[] =
     "SELECT pg_current_wal_flush_lsn() AS flushed, "
     "current_setting('synchronous_standby_names') AS setting, a.*, r.application_name, "
@@ -34,7 +34,7 @@ static const char status_query[] =
     "bool_or(wait_event IN ('CheckpointerMain', 'CheckpointWriteDelay')) AS checkpointer_rests "
     "FROM pg_stat_get_activity(NULL)) a LEFT JOIN pg_stat_replication r ON r.state <> 'startup'";
 
-/* pg_rewind needs the functions and a checkpoint. */
+/* pg_rewind needs to call these functions and to request a checkpoint. */
 static const char create_user_query[] =
     "DO $$BEGIN CREATE ROLE " REPLICATION_USER "; EXCEPTION WHEN duplicate_object THEN END$$; "
     "GRANT pg_checkpoint TO " REPLICATION_USER "; "
@@ -50,23 +50,23 @@ struct facts {
     uint64_t streaming;
     uint64_t positions[COPIES_MAX];
     bool commits_wait, writes;
-    bool is_settled; /* All of the server's processes seem to have read the setting. */
+    bool is_settled; /* All server processes seem to have read synchronous_standby_names. */
 };
 
-/* A process is the driver of one copy, so this is the state of the process. */
+/* Each driver process serves one copy, so a static variable holds that copy's state. */
 static struct {
     uint64_t streamed_ms[COPIES_MAX]; /* When each standby was last seen to stream. */
-    uint64_t changed_ms;              /* When the standbys last had to change. */
-    bool is_overridden; /* The last change has found another setting than that of role.conf. */
+    uint64_t changed_ms;              /* When the synchronous standbys last had to change. */
+    bool is_overridden; /* At the last change, the active setting differed from role.conf. */
     uint64_t admitted_ms, reached_ms;
     uint64_t promoted_ms; /* 0: the checkpoint after the promotion was requested. */
-    /* While the record lacks the standbys of the setting: since when that has been settled, and the
-     * end of the WAL a little later. 0: not yet. */
+    /* Synchronous standbys that the server has but the replication record lacks yet; when all
+     * server processes had read them; and the WAL position a little later. 0: not yet. */
     struct standbys confirming;
     uint64_t settled_ms, barrier;
-    uint64_t flushed, flowed_ms;      /* The WAL last grew, or had no need to, at that time. */
-    uint64_t acknowledged, served_ms; /* Likewise for the standbys' positions. */
-    uint64_t had_standby_ms;          /* When the record last had a standby. */
+    uint64_t flushed, flowed_ms;      /* When the WAL last grew, or had no need to. */
+    uint64_t acknowledged, served_ms; /* Sum of the standbys' positions; when they last kept up. */
+    uint64_t had_standby_ms;          /* When the replication record last listed a standby. */
 } primary;
 
 static void reset_grace_periods(void)
@@ -77,7 +77,7 @@ static void reset_grace_periods(void)
     primary.settled_ms = primary.barrier = 0;
 }
 
-void primary_begin(struct instance *in)
+void primary_start_managing(struct instance *in)
 {
     reset_grace_periods();
     primary.changed_ms = primary.had_standby_ms = primary.reached_ms = clock_boot_ms();
@@ -86,7 +86,7 @@ void primary_begin(struct instance *in)
     directory_refresh_state(in);
 }
 
-uint64_t primary_stall_ms(void)
+uint64_t primary_wal_stalled_ms(void)
 {
     return elapsed_ms(primary.flowed_ms);
 }
@@ -98,8 +98,8 @@ static bool query_primary_status(struct instance *in, struct facts *ret)
     if (s == NULL)
         return false;
     *ret =
-        (struct facts){.flushed = position_parse(sql_text(s, 0, "flushed")),
-                       .setting = setting_parse(&in->view, sql_text(s, 0, "setting"), &in->arena),
+        (struct facts){.flushed = wal_position_parse(sql_text(s, 0, "flushed")),
+                       .setting = standbys_parse(&in->view, sql_text(s, 0, "setting"), &in->arena),
                        .commits_wait = sql_is_true(s, 0, "commits_wait"),
                        .writes = sql_is_true(s, 0, "writes"),
                        .is_settled = sql_is_true(s, 0, "checkpointer_rests")};
@@ -110,7 +110,7 @@ static bool query_primary_status(struct instance *in, struct facts *ret)
             continue;
         ret->streaming |= COPY_BIT(copy);
         ret->positions[copy] =
-            MAX(ret->positions[copy], position_parse(sql_text(s, row, "flush_lsn")));
+            MAX(ret->positions[copy], wal_position_parse(sql_text(s, row, "flush_lsn")));
         ret->is_settled &=
             sql_is_true(s, row, "counts") == ((ret->setting.members & COPY_BIT(copy)) != 0);
         primary.streamed_ms[copy] = clock_boot_ms();
@@ -120,7 +120,7 @@ static bool query_primary_status(struct instance *in, struct facts *ret)
 
 /* ----------------------------------------------------- synchronous standbys */
 
-static uint64_t standbys_beyond(const struct view *v, const struct facts *f, uint64_t position)
+static uint64_t standbys_past_lsn(const struct view *v, const struct facts *f, uint64_t position)
 {
     uint64_t copies = 0;
 
@@ -130,55 +130,57 @@ static uint64_t standbys_beyond(const struct view *v, const struct facts *f, uin
     return copies;
 }
 
-static struct standbys desired_standbys(struct instance *in, const struct facts *f)
+static struct standbys compute_desired_standbys(struct instance *in, const struct facts *f)
 {
-    enum replication mode = (enum replication)instance_number(in, "Replication");
-    uint64_t fit = f->streaming, lag_max = instance_number(in, "MaxLag");
+    enum replication mode = (enum replication)instance_get_numeric_property(in, "Replication");
+    uint64_t fit = f->streaming, lag_max = instance_get_numeric_property(in, "MaxLag");
 
     if (mode == REPLICATION_ASYNCHRONOUS)
-        fit = standbys_beyond(&in->view, f, f->flushed - MIN(f->flushed, lag_max));
+        fit = standbys_past_lsn(&in->view, f, f->flushed - MIN(f->flushed, lag_max));
     for (unsigned i = 0; i < in->view.count && f->setting.quorum > 0; i++)
         if (elapsed_ms(primary.streamed_ms[i]) < GRACE_MS)
             fit |= f->setting.members & COPY_BIT(i);
     return rules_desired_standbys(&in->view, mode, f->setting, fit);
 }
 
-static bool record_standbys(struct instance *in, struct standbys standbys)
+static bool store_standbys(struct instance *in, struct standbys standbys)
 {
     struct record r = in->view.record;
 
     r.standbys = standbys;
-    return cluster_write_record(in, r);
+    return cluster_write_replication_record(in, r);
 }
 
 static const char *change_standby_setting(struct instance *in, const struct facts *f,
                                           struct standbys desired)
 {
-    const struct standbys setting = rules_server_setting(desired);
+    const struct standbys setting = rules_sync_standbys(desired);
     const char *role = settings_primary_conf(in, setting);
-    const char *names = setting_format(&in->view, setting, &in->arena);
+    const char *names = standbys_format(&in->view, setting, &in->arena);
 
     primary.settled_ms = primary.barrier = 0;
-    /* The file may be ahead of the session, so a second change must wait for the first. If that
-     * lasts, ALTER SYSTEM overrides the file, or the server ignores reloads. */
-    bool is_known = server_has_role(in, settings_primary_conf(in, f->setting));
+    /* role.conf may be newer than what the SQL session shows, so wait before a second change. If
+     * the mismatch lasts, ALTER SYSTEM overrides the file, or the server ignores reloads. */
+    bool is_known = role_conf_equals(in, settings_primary_conf(in, f->setting));
 
     if (!is_known && elapsed_ms(primary.changed_ms) < BUSY_MS / 4)
         return NULL;
-    if (server_has_role(in, role) && in->view.record.standbys.members == 0 && primary.is_overridden)
+    if (role_conf_equals(in, role) && in->view.record.standbys.members == 0 &&
+        primary.is_overridden)
         return NULL;
     primary.is_overridden = !is_known;
-    if (!record_standbys(in, rules_weakened(in->view.record.standbys,
-                                            is_known ? f->setting : (struct standbys){0}, desired)))
+    if (!store_standbys(in, rules_standbys_during_change(
+                                in->view.record.standbys,
+                                is_known ? f->setting : (struct standbys){0}, desired)))
         return NULL;
     primary.changed_ms = clock_boot_ms();
     driver_log("commits now wait for %s", names[0] != '\0' ? names : "no standby");
     if (!is_known)
-        upkeep_run(in, true);
-    return server_set_role(in, role);
+        upkeep_sync_configuration(in, true);
+    return server_write_role_conf(in, role);
 }
 
-static void record_if_caught_up(struct instance *in, const struct facts *f, struct standbys desired)
+static void store_if_caught_up(struct instance *in, const struct facts *f, struct standbys desired)
 {
     if (!standbys_equal(primary.confirming, desired))
         primary.settled_ms = primary.barrier = 0;
@@ -189,29 +191,30 @@ static void record_if_caught_up(struct instance *in, const struct facts *f, stru
         primary.barrier = f->flushed;
     if (desired.quorum == 0 ||
         (primary.barrier != 0 &&
-         rules_is_confirmed(desired, f->streaming, standbys_beyond(&in->view, f, primary.barrier))))
-        record_standbys(in, desired);
+         rules_standbys_have_caught_up(desired, f->streaming,
+                                       standbys_past_lsn(&in->view, f, primary.barrier))))
+        store_standbys(in, desired);
 }
 
 static const char *reconcile_standbys(struct instance *in, const struct facts *f)
 {
-    const struct standbys desired = desired_standbys(in, f);
-    /* A file that the session has not read yet may be in force at any moment. */
-    bool is_set = standbys_equal(f->setting, rules_server_setting(desired)) &&
-                  server_has_role(in, settings_primary_conf(in, f->setting));
+    const struct standbys desired = compute_desired_standbys(in, f);
+    /* Check role.conf too: a file that the server has not read yet may apply at any moment. */
+    bool is_set = standbys_equal(f->setting, rules_sync_standbys(desired)) &&
+                  role_conf_equals(in, settings_primary_conf(in, f->setting));
 
     if (is_set && standbys_equal(in->view.record.standbys, desired))
         return NULL;
     in->is_busy |= elapsed_ms(primary.changed_ms) < BUSY_MS;
     if (!is_set)
         return change_standby_setting(in, f, desired);
-    record_if_caught_up(in, f, desired);
+    store_if_caught_up(in, f, desired);
     return NULL;
 }
 
 /* ------------------------------------------------------ the replication user */
 
-static const char *new_password(struct instance *in)
+static const char *generate_password(struct instance *in)
 {
     uint8_t bytes[PASSWORD_BYTES];
     const char *text = "";
@@ -223,7 +226,6 @@ static const char *new_password(struct instance *in)
     return text;
 }
 
-/* Create the role, or fix it after somebody has changed it. */
 static void ensure_replication_user(struct instance *in)
 {
     bool is_needed = in->password[0] == '\0';
@@ -232,9 +234,9 @@ static void ensure_replication_user(struct instance *in)
         is_needed |= in->view.copies[i].report.refused != 0;
     if (!is_needed || elapsed_ms(primary.admitted_ms) < ADMIT_EVERY_MS)
         return;
-    const char *password = in->password[0] != '\0' ? in->password : new_password(in);
+    const char *password = in->password[0] != '\0' ? in->password : generate_password(in);
     const struct session *s = server_query(in, "");
-    /* The server's log may quote a statement, so it gets only the verifier. */
+    /* The server may log the statement, so send only the SCRAM verifier, not the password. */
     char *verifier =
         s != NULL && password[0] != '\0'
             ? PQencryptPasswordConn(s->conn, password, REPLICATION_USER, "scram-sha-256")
@@ -278,20 +280,20 @@ static void report_replication_state(struct instance *in, const struct facts *f)
 
 /* -------------------------------------------------------------- reconciling */
 
-/* Finish the promotion, release the standbys from their promise, or write a record that an operator
- * has deleted. */
-static void update_record(struct instance *in)
+/* Rewrite the replication record in order to finish a promotion, to release fenced standbys, or
+ * because an operator has deleted it. */
+static void update_replication_record(struct instance *in)
 {
     struct record r = in->view.record;
 
     if (r.timeline == in->database.timeline && !rules_has_fenced_standby(&in->view))
         return;
     if (r.version == 0) {
-        r = rules_claim_record(&in->view, ELIGIBLE_BOOTSTRAP);
+        r = rules_record_for_new_primary(&in->view, ELIGIBLE_BOOTSTRAP);
         r.major = in->database.major;
     }
     r.timeline = in->database.timeline;
-    cluster_write_record(in, r);
+    cluster_write_replication_record(in, r);
 }
 
 enum driver_outcome primary_reconcile(struct instance *in)
@@ -303,9 +305,9 @@ enum driver_outcome primary_reconcile(struct instance *in)
         return driver_set_answer(DRIVER_BROKEN, ERROR_INVALID_STATE,
                                  "%s was promoted in place of this copy",
                                  v->copies[v->record.primary].node);
-    /* The standbys act on the record, so the report must be there first. */
-    if (cluster_write_report(in))
-        update_record(in);
+    /* Publish this copy's status first: the standbys act as soon as the record changes. */
+    if (cluster_write_copy_status(in))
+        update_replication_record(in);
     if (v->record.timeline != in->database.timeline || !query_primary_status(in, &f)) {
         reset_grace_periods(); /* A server that recovers from a crash has closed all connections. */
         return DRIVER_DONE;
@@ -314,17 +316,17 @@ enum driver_outcome primary_reconcile(struct instance *in)
 
     if (fault != NULL)
         return driver_set_answer(DRIVER_BROKEN, ERROR_RESOURCE_FAILED, "%s", fault);
-    if (v->count == 0) /* A write has lost the view. */
+    if (v->count == 0) /* A cluster write has left `in->view` empty. */
         return DRIVER_DONE;
     report_replication_state(in, &f);
     ensure_replication_user(in);
-    upkeep_run(in, false);
-    /* pg_rewind takes a copy's timeline from its last checkpoint, and the server's own is slow. */
+    upkeep_sync_configuration(in, false);
+    /* pg_rewind reads the timeline from the last checkpoint; the automatic one is slow. */
     if (primary.promoted_ms != 0 && elapsed_ms(primary.promoted_ms) > BUSY_MS) {
         primary.promoted_ms = 0;
         server_request_checkpoint(in);
     }
-    /* Without a running standby, only this reveals that the primary's disk was restored. */
+    /* Without a running standby, only a saved WAL position reveals a restored primary disk. */
     if (elapsed_ms(primary.reached_ms) >= REACHED_EVERY_MS) {
         primary.reached_ms = clock_boot_ms();
         cluster_write_primary_position(in, f.flushed);

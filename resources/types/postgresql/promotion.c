@@ -22,8 +22,8 @@
 
 enum {
     POLL_MS = 5,
-    COMPARE_MS = 3000,  /* A comparison without progress for this long is abandoned. */
-    STRAGGLE_MS = 1000, /* The wait for standbys whose position is good to know, but not needed. */
+    COMPARE_MS = 3000,  /* Give up comparing WAL positions after this long without progress. */
+    STRAGGLE_MS = 1000, /* Time to wait for the WAL position of standbys that are optional. */
     INITDB_MS = 300000,
     PROGRESS_EVERY_MS = 1000,
 };
@@ -62,7 +62,7 @@ static const char *create_database(struct instance *in)
 
     if (!result.has_succeeded)
         return instance_text(in, "initdb has failed: %s", tool_error_line(in, result.output));
-    const char *fault = directory_install_new(in, false);
+    const char *fault = directory_install_new_data(in, false);
 
     in->report.role = fault == NULL ? ROLE_STOPPED : ROLE_EMPTY;
     return fault;
@@ -72,14 +72,14 @@ struct candidacy {
     uint64_t begin_ms;
     uint64_t advanced_ms, position;
     int source;      /* The standby to fetch WAL from; -1: none. */
-    const char *why; /* Static: what it waits for. */
+    const char *why; /* What the promotion waits for; a static string. */
 };
 
-/* Return whether a copy that is eligible on this `basis` may write its claim now. */
-static bool may_claim(struct instance *in, enum eligibility basis, struct candidacy *c)
+/* Return whether this copy, eligible on this `basis`, may record itself as the primary now. */
+static bool may_claim_primary_role(struct instance *in, enum eligibility basis, struct candidacy *c)
 {
     const struct view *v = &in->view;
-    const struct comparison compared = rules_compare(v);
+    const struct comparison compared = rules_compare_wal(v);
     bool is_needed = basis == ELIGIBLE_STANDBY;
     bool may_wait = elapsed_ms(c->begin_ms) < STRAGGLE_MS;
 
@@ -101,7 +101,7 @@ static bool may_claim(struct instance *in, enum eligibility basis, struct candid
     }
     if (best == NULL)
         return true;
-    if (standby_position() >= best->position || best->timeline != in->database.timeline ||
+    if (standby_wal_position() >= best->position || best->timeline != in->database.timeline ||
         best->lineage != in->database.lineage)
         return true;
     c->source = compared.best;
@@ -109,26 +109,26 @@ static bool may_claim(struct instance *in, enum eligibility basis, struct candid
     return !is_needed && elapsed_ms(c->advanced_ms) > STRAGGLE_MS;
 }
 
-static bool write_claim(struct instance *in, enum eligibility basis)
+static bool record_self_as_primary(struct instance *in, enum eligibility basis)
 {
-    struct record r = rules_claim_record(&in->view, basis);
-    const char *awaited = copies_format(&in->view, rules_awaited_copies(&in->view), "", &in->arena);
+    struct record r = rules_record_for_new_primary(&in->view, basis);
+    const char *awaited = format_nodes(&in->view, rules_awaited_copies(&in->view), "", &in->arena);
 
     r.major = in->database.major;
-    /* The first primary's database may be an old backup of one whose record was deleted. */
+    /* Reset the saved WAL position: a first primary may be an old backup of a deleted cluster. */
     if ((basis == ELIGIBLE_BOOTSTRAP && !cluster_write_primary_position(in, 0)) ||
-        !cluster_write_record(in, r))
+        !cluster_write_replication_record(in, r))
         return false;
     if (basis == ELIGIBLE_FORCED) {
         driver_log("this promotion is forced: commits that only %s had are lost; their data "
                    "directories will be moved aside",
                    awaited[0] != '\0' ? awaited : "other nodes");
-        cluster_delete_consent(in);
+        cluster_delete_accept_loss(in);
     }
     return in->view.count > 0;
 }
 
-/* Return DRIVER_DONE once the record names this copy as the primary. */
+/* Return DRIVER_DONE once the cluster's replication record names this copy as the primary. */
 static enum driver_outcome claim_primary_role(struct instance *in)
 {
     struct candidacy c = {clock_boot_ms(), clock_boot_ms(), 0, -1, "the cluster to answer"};
@@ -136,11 +136,11 @@ static enum driver_outcome claim_primary_role(struct instance *in)
     if (in->view.count > 0 && rules_eligibility(&in->view) == ELIGIBLE_FORCED)
         in->is_behind = false;
     while (elapsed_ms(c.advanced_ms) < COMPARE_MS && !in->is_behind) {
-        cluster_read(in);
-        /* A later view must still have the source fenced. */
-        bool fetches = c.source >= 0 && c.source == rules_compare(&in->view).best;
+        cluster_read_state(in);
+        /* Fetch WAL from that standby only if the new cluster state still shows it as fenced. */
+        bool fetches = c.source >= 0 && c.source == rules_compare_wal(&in->view).best;
         enum driver_outcome outcome =
-            round_reconcile(in, fetches ? &in->view.copies[c.source] : NULL);
+            reconcile_copy(in, fetches ? &in->view.copies[c.source] : NULL);
         enum eligibility basis = in->view.count > 0 ? rules_eligibility(&in->view) : ELIGIBLE_NOT;
 
         if (outcome != DRIVER_DONE)
@@ -151,18 +151,19 @@ static enum driver_outcome claim_primary_role(struct instance *in)
             if (fault != NULL)
                 return refuse_promotion(in, fault);
             c.advanced_ms = clock_boot_ms();
-        } else if (in->view.count > 0 && may_claim(in, basis, &c) && write_claim(in, basis)) {
+        } else if (in->view.count > 0 && may_claim_primary_role(in, basis, &c) &&
+                   record_self_as_primary(in, basis)) {
             return DRIVER_DONE;
         }
-        if (standby_position() > c.position) {
-            c.position = standby_position();
+        if (standby_wal_position() > c.position) {
+            c.position = standby_wal_position();
             c.advanced_ms = clock_boot_ms();
         }
         report_waiting_for(c.why);
         poll(NULL, 0, POLL_MS);
     }
-    if (cluster_read(in)) /* The cluster uses the score to choose another node. */
-        round_reconcile(in, NULL);
+    if (cluster_read_state(in)) /* The cluster uses the score to choose another node. */
+        reconcile_copy(in, NULL);
     return refuse_promotion(
         in, in->is_behind ? "the copy lacks WAL that it had as the primary, so its disk was "
                             "restored or has lost writes: another copy must take over"
@@ -174,7 +175,7 @@ static enum driver_outcome claim_primary_role(struct instance *in)
 
 /* ------------------------------------------------------------ the promotion */
 
-/* Unlike pg_promote(), this works before the server accepts connections. */
+/* Unlike pg_promote(), the promote file works before the server accepts connections. */
 static const char *signal_promotion(struct instance *in)
 {
     const char *path = instance_text(in, "%s/promote", in->data);
@@ -206,9 +207,9 @@ static const char *wait_until_primary(struct instance *in)
     while (!server_is_primary(in)) {
         if (server_has_exited(POLL_MS))
             return instance_text(in, "the server has exited: %s", server_diagnose_exit(in));
-        if (server_idle_ms(in) > instance_number(in, "HangTimeout"))
+        if (server_stalled_ms(in) > instance_get_numeric_property(in, "HangTimeout"))
             return "the server's recovery has made no progress for HangTimeout: check its disk";
-        /* A server that has only just been started removes the file. */
+        /* Repeat the signal: a server that has only just started removes the promote file. */
         if (in->database.is_standby && elapsed_ms(signalled_ms) > PROGRESS_EVERY_MS) {
             if (signalled_ms != 0)
                 server_query(in, readers_query);
@@ -219,7 +220,7 @@ static const char *wait_until_primary(struct instance *in)
                 return fault;
         }
         report_waiting_for("the server to finish its recovery");
-        cluster_read(in); /* That frees the texts of this iteration. */
+        cluster_read_state(in); /* This frees the strings of this iteration. */
     }
     unlink(instance_text(in, "%s/promote", in->data));
     return NULL;
@@ -227,15 +228,15 @@ static const char *wait_until_primary(struct instance *in)
 
 static const char *become_primary(struct instance *in)
 {
-    enum replication mode = (enum replication)instance_number(in, "Replication");
-    const char *role = settings_primary_conf(in, rules_first_setting(&in->view, mode));
+    enum replication mode = (enum replication)instance_get_numeric_property(in, "Replication");
+    const char *role = settings_primary_conf(in, rules_initial_sync_standbys(&in->view, mode));
     const char *fault = directory_set_lineage(in, in->view.record.lineage);
 
-    /* Only a recovery in place leaves the standbys a chance. A full disk must not prevent it. */
+    /* Ignore a failure to write the marker: a full disk must not prevent recovery in place. */
     if (in->view.record.timeline != 0)
         directory_set_marker(in, MARKER_STARTING, true);
     if (fault == NULL)
-        fault = server_is_known() ? server_set_role(in, role) : server_start(in, role);
+        fault = server_is_tracked() ? server_write_role_conf(in, role) : server_start(in, role);
     if (fault != NULL)
         return fault;
     server_reset_idle_time();
@@ -250,16 +251,16 @@ enum driver_outcome promotion_promote(struct instance *in)
 
     if (outcome != DRIVER_DONE)
         return outcome;
-    bool was_stopped = !server_is_known();
+    bool was_stopped = !server_is_tracked();
     const char *fault = become_primary(in);
 
     if (fault != NULL)
         return driver_set_answer(DRIVER_BROKEN, ERROR_RESOURCE_FAILED, "%s", fault);
-    primary_begin(in);
-    if (was_stopped) /* Clients need the rules of Access from the first moment. */
-        upkeep_run(in, true);
-    cluster_read(in);
-    outcome = round_reconcile(in, NULL);
+    primary_start_managing(in);
+    if (was_stopped) /* Clients need the Access rules in pg_hba.conf from the start. */
+        upkeep_sync_configuration(in, true);
+    cluster_read_state(in);
+    outcome = reconcile_copy(in, NULL);
     directory_set_marker(in, MARKER_STARTING, false);
     return outcome;
 }
@@ -267,12 +268,12 @@ enum driver_outcome promotion_promote(struct instance *in)
 enum driver_outcome promotion_demote(struct instance *in, enum shutdown_mode mode)
 {
     if (in->report.role == ROLE_PRIMARY) {
-        /* Clients are served during this checkpoint, which leaves little for the last one. */
-        if (mode != SHUTDOWN_IMMEDIATE && server_is_known() && !directory_is_full(in))
+        /* Checkpoint while clients are still served, so that the shutdown checkpoint is short. */
+        if (mode != SHUTDOWN_IMMEDIATE && server_is_tracked() && !directory_is_full(in))
             server_checkpoint(in);
         if (!server_stop(in, mode))
             driver_log("the server did not shut down in time, and was stopped in a harder way");
-        if (server_is_known() || !server_has_exited_cleanly(in))
+        if (server_is_tracked() || !server_has_exited_cleanly(in))
             return driver_set_answer(DRIVER_BROKEN, ERROR_RESOURCE_FAILED,
                                      "the server did not shut down, and had to be killed");
         in->report.role = ROLE_STOPPED;

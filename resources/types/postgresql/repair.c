@@ -23,21 +23,21 @@ enum {
 enum phase {
     PHASE_NONE,
     PHASE_STOP,
-    PHASE_CHECKPOINT, /* Until then the control file of a new primary has the old timeline. */
+    PHASE_CHECKPOINT, /* Before a checkpoint, a new primary's control file has the old timeline. */
     PHASE_REWIND,
     PHASE_DISCARD,
     PHASE_CLONE,
 };
 
-/* A process is the driver of one copy, so this is the state of the process. */
+/* Each driver process serves one copy, so a static variable holds that copy's state. */
 static struct {
     enum repair kind;
     enum phase phase;
     struct tool tool;
-    uint64_t since_ms; /* The beginning of the stop, or the last failure. */
+    uint64_t since_ms; /* When the server's stop began, or the repair last failed. */
     uint64_t again_ms;
     bool has_rewound;
-    unsigned clones; /* Finished since the copy last streamed. */
+    unsigned clones; /* Clones finished since the standby last streamed. */
     char failure[DRIVER_TEXT_BYTES];
 } repair;
 
@@ -91,7 +91,7 @@ static void rewind_data(struct instance *in)
         return;
     }
     repair.has_rewound = true;
-    /* A crash recovery by pg_rewind would write records of its own on the old timeline. */
+    /* Skip pg_rewind's crash recovery, which would write new WAL on the old timeline. */
     start_phase(in, PHASE_REWIND,
                 ARGV("pg_rewind", "--no-ensure-shutdown", "--target-pgdata", in->data,
                      "--source-server", primary_conninfo(in)));
@@ -109,7 +109,7 @@ static void finish_repair(struct instance *in, const char *what, const char *fau
         driver_log("%s has finished", what);
 }
 
-/* Take the next step, now that the server has stopped or the program has exited. */
+/* Take the next repair step, now that the server has stopped or the repair tool has exited. */
 static void advance_repair(struct instance *in, const char *fault)
 {
     if (repair.phase == PHASE_REWIND) {
@@ -119,7 +119,8 @@ static void advance_repair(struct instance *in, const char *fault)
     } else if (repair.phase == PHASE_CLONE) {
         repair.has_rewound = false;
         repair.clones += fault == NULL;
-        finish_repair(in, "the clone", fault != NULL ? fault : directory_install_new(in, true));
+        finish_repair(in, "the clone",
+                      fault != NULL ? fault : directory_install_new_data(in, true));
     } else if (fault != NULL) {
         fail_repair(repair.kind == REPAIR_CLONE ? "the clone" : "the rewind", fault);
     } else if (repair.kind == REPAIR_RESTART || !rules_primary_is_running(&in->view)) {
@@ -141,7 +142,7 @@ void repair_begin(struct instance *in, enum repair kind, const char *why)
 
     if (repair.failure[0] != '\0' && elapsed_ms(repair.since_ms) < repair.again_ms)
         return;
-    if (kind != REPAIR_RESTART && repair.clones >= CLONES_MAX) { /* Each one keeps a directory. */
+    if (kind != REPAIR_RESTART && repair.clones >= CLONES_MAX) { /* Clones keep directories. */
         snprintf(repair.failure, sizeof repair.failure,
                  "this copy cannot follow even after %d clones, because %s: raise wal_keep_size in "
                  "Settings, and restart the copy",
@@ -157,7 +158,7 @@ void repair_begin(struct instance *in, enum repair kind, const char *why)
 }
 
 /* pg_basebackup prints lines such as "1024/4096 kB (25%), 0/1 tablespace". */
-static void note_progress(struct instance *in, const char *output)
+static void parse_basebackup_progress(struct instance *in, const char *output)
 {
     const char *last = NULL;
 
@@ -177,13 +178,13 @@ bool repair_continue(struct instance *in)
     if (repair.phase == PHASE_STOP) {
         if (server_has_exited(0))
             advance_repair(in, NULL);
-        else if (elapsed_ms(repair.since_ms) > instance_number(in, "HangTimeout"))
+        else if (elapsed_ms(repair.since_ms) > instance_get_numeric_property(in, "HangTimeout"))
             server_signal(SIGQUIT);
     } else if (tool_exited(in, &repair.tool, 0, &result)) {
         holds_record_program(in->d->holds, 0);
         advance_repair(in, result.has_succeeded ? NULL : tool_error_line(in, result.output));
     } else {
-        note_progress(in, result.output);
+        parse_basebackup_progress(in, result.output);
     }
     if (repair.phase == PHASE_NONE) {
         in->report.progress = 0;
@@ -195,17 +196,17 @@ bool repair_continue(struct instance *in)
     return true;
 }
 
-const char *repair_failure(void)
+const char *repair_last_error(void)
 {
     return repair.failure[0] != '\0' ? repair.failure : NULL;
 }
 
-bool repair_is_unverified(void)
+bool repair_rewind_is_unverified(void)
 {
     return repair.has_rewound;
 }
 
-void repair_note_streaming(void)
+void repair_reset_on_streaming(void)
 {
     repair.has_rewound = false;
     repair.clones = 0;

@@ -8,17 +8,16 @@
 
 enum repair { REPAIR_RESTART, REPAIR_REWIND, REPAIR_CLONE };
 
-/* Begin a repair, unless one has failed a short time ago. `why` is a clause for the log. A rewind
- * becomes a clone if the last repair was one, too. All but a restart need a primary. */
+/* Begin a restart, rewind or clone, unless one failed recently. `why` is a clause for the log. A
+ * second rewind in a row becomes a clone. All but a restart need a running primary. */
 void repair_begin(struct instance *in, enum repair kind, const char *why);
-/* Advance the repair, and report it. Returns false if there is none. No server runs after it. */
+/* Advance and report a restart, rewind or clone; false if none runs. Leaves the server stopped. */
 bool repair_continue(struct instance *in);
-/* Get why the last repair has failed; NULL if it has not. */
-const char *repair_failure(void);
+/* Get why the last restart, rewind or clone failed; NULL if it did not. */
+const char *repair_last_error(void);
 /* Return whether the copy was rewound, and has not streamed since. */
-bool repair_is_unverified(void);
-/* Note that the copy streams. */
-void repair_note_streaming(void);
+bool repair_rewind_is_unverified(void);
+void repair_reset_on_streaming(void);
 void repair_cancel(struct instance *in);
 
 #endif

@@ -12,7 +12,7 @@
 
 enum { SILENCE_SHOWN_MS = 3000 };
 
-void round_update_report(struct instance *in)
+void update_status_from_database(struct instance *in)
 {
     in->report.system = in->database.system;
     in->report.lineage = in->database.lineage;
@@ -20,7 +20,7 @@ void round_update_report(struct instance *in)
     in->view.copies[in->view.self].report = in->report;
 }
 
-static enum fitness copy_fitness(struct instance *in)
+static enum fitness assess_promotion_fitness(struct instance *in)
 {
     if (in->is_behind)
         return FITNESS_BEHIND;
@@ -29,14 +29,14 @@ static enum fitness copy_fitness(struct instance *in)
     return directory_has_marker(in, MARKER_STARTING) ? FITNESS_FAILED : FITNESS_GOOD;
 }
 
-/* A standby that is not consistent yet may wait for WAL for any time. */
+/* A standby that is not consistent yet may wait for WAL indefinitely, which is no hang. */
 static uint64_t server_hang_ms(struct instance *in)
 {
     if (in->report.role == ROLE_PRIMARY)
-        return MAX(server_silence_ms(in), in->view.count > 0 ? primary_stall_ms() : 0);
-    if (!server_is_known() || server_is_recovering() || in->report.role < ROLE_STARTING)
+        return MAX(server_unresponsive_ms(in), in->view.count > 0 ? primary_wal_stalled_ms() : 0);
+    if (!server_is_tracked() || server_is_recovering() || in->report.role < ROLE_STARTING)
         return 0;
-    return server_silence_ms(in);
+    return server_unresponsive_ms(in);
 }
 
 static enum driver_outcome check_server_health(struct instance *in, enum fitness fitness)
@@ -44,7 +44,7 @@ static enum driver_outcome check_server_health(struct instance *in, enum fitness
     uint64_t silence_ms = server_hang_ms(in);
     const char *replaced = directory_describe_replaced(in), *text = "";
 
-    if (silence_ms > instance_number(in, "HangTimeout"))
+    if (silence_ms > instance_get_numeric_property(in, "HangTimeout"))
         return driver_set_answer(DRIVER_BROKEN, ERROR_RESOURCE_CALL_TIMED_OUT,
                                  "the server has hung for %" PRIu64
                                  " s (HangTimeout): check its disk",
@@ -58,9 +58,9 @@ static enum driver_outcome check_server_health(struct instance *in, enum fitness
         text = "the server does not answer, or cannot write; it is killed after HangTimeout";
     else if (fitness == FITNESS_DISK_FULL)
         text = instance_text(in, "the disk of %s or of its WAL is full: free some space", in->data);
-    else if (server_is_known() && server_refusal() != NULL)
+    else if (server_is_tracked() && server_last_query_error() != NULL)
         text = instance_text(in, "Holdfast cannot manage the server, which refuses it: %s",
-                             server_refusal());
+                             server_last_query_error());
     else if (in->report.role == ROLE_PRIMARY && server_is_recovering())
         text = "the server has crashed, and is recovering in place";
     driver_report_notice(TOPIC_HEALTH, NOTICE_WARNING, "%s", text);
@@ -77,41 +77,41 @@ static enum driver_outcome check_server_health(struct instance *in, enum fitness
 
 static enum driver_outcome reconcile_role(struct instance *in, const struct copy *source)
 {
-    static uint64_t major; /* For which an empty copy has found its programs. */
+    static uint64_t major; /* The major version whose binaries were last looked up. */
     const char *fault = directory_check_identity(in);
 
     if (fault == NULL && in->database.system == 0 && major != in->view.record.major)
         fault = directory_find_programs(in, major = in->view.record.major);
     if (fault != NULL)
         return driver_set_answer(DRIVER_NOT_HERE, ERROR_INVALID_DATA, "%s", fault);
-    round_update_report(in);
+    update_status_from_database(in);
     return in->report.role == ROLE_PRIMARY ? primary_reconcile(in) : standby_reconcile(in, source);
 }
 
-enum driver_outcome round_reconcile(struct instance *in, const struct copy *source)
+enum driver_outcome reconcile_copy(struct instance *in, const struct copy *source)
 {
     enum driver_outcome outcome = DRIVER_DONE;
 
-    /* Without a view nothing is changed, but a server must not go unwatched. */
-    if ((in->report.role == ROLE_PRIMARY || in->view.count == 0) && server_is_known() &&
+    /* Without the cluster state nothing is changed, but the server must still be watched. */
+    if ((in->report.role == ROLE_PRIMARY || in->view.count == 0) && server_is_tracked() &&
         server_has_exited(0))
         return driver_set_answer(DRIVER_BROKEN, ERROR_RESOURCE_FAILED, "the server has exited: %s",
                                  server_diagnose_exit(in));
-    /* The server would go on for a minute, and write commits to files that no longer exist. */
-    if (server_is_known() && directory_is_lost(in))
+    /* The server would run on for a minute, and write commits to files that no longer exist. */
+    if (server_is_tracked() && directory_database_is_gone(in))
         return driver_set_answer(DRIVER_BROKEN, ERROR_RESOURCE_FAILED,
                                  "the database in %s was removed or unmounted while its server ran",
                                  in->data);
     if (in->view.count > 0)
         outcome = reconcile_role(in, source);
-    else if (server_is_known())
+    else if (server_is_tracked())
         server_query(in, "");
     if (outcome != DRIVER_DONE)
         return outcome;
-    enum fitness fitness = copy_fitness(in);
+    enum fitness fitness = assess_promotion_fitness(in);
 
-    round_update_report(in);
-    if (cluster_write_report(in))
-        cluster_write_score(in, rules_score(&in->view, fitness));
+    update_status_from_database(in);
+    if (cluster_write_copy_status(in))
+        cluster_write_score(in, rules_promotion_score(&in->view, fitness));
     return check_server_health(in, fitness);
 }

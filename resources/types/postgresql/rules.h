@@ -27,70 +27,69 @@
 
 /* ----------------------------------------------------------------- standbys */
 
-/* Return whether the node that the record names runs as the primary. */
 bool rules_primary_is_running(const struct view *v);
-/* Return whether this copy may connect to the primary, as far as the cluster is concerned. If not,
- * it must stop receiving, and should then report that it is fenced. */
-bool rules_may_follow(const struct view *v);
+/* Return whether the cluster state allows this copy to connect to the primary. If not, the copy
+ * must stop receiving WAL, and should then report that it is fenced. */
+bool rules_may_follow_primary(const struct view *v);
 /* Return whether WAL that ends at `position` of `timeline` is a part of the history of a later
  * timeline, whose history file has the text `history`. */
-bool rules_is_on_history(const char *history, uint64_t timeline, uint64_t position);
+bool rules_wal_is_in_history(const char *history, uint64_t timeline, uint64_t position);
 
 /* ---------------------------------------------------------------- promotion */
 
-/* Why this copy could be promoted. */
+/* The grounds on which a copy may be promoted. */
 enum eligibility {
     ELIGIBLE_NOT,
-    ELIGIBLE_BOOTSTRAP, /* There is no record. The copy has the only database, or nobody has one. */
+    ELIGIBLE_BOOTSTRAP, /* No replication record yet, and no other copy has a database. */
     ELIGIBLE_LAST_PRIMARY,
-    ELIGIBLE_STANDBY, /* Enough recorded standbys run for a comparison. */
+    ELIGIBLE_STANDBY, /* Enough recorded standbys run to compare their WAL positions. */
     ELIGIBLE_FORCED,
 };
 enum eligibility rules_eligibility(const struct view *v);
-/* Get the value of `accepts_loss` that forces a promotion. It is valid for one record only. */
-uint64_t rules_consent_value(const struct view *v);
+/* Get the accept-loss value that forces a promotion; valid for one version of the record. */
+uint64_t rules_accept_loss_value(const struct view *v);
 /* Get the copies whose absence keeps the others from being eligible for promotion. */
 uint64_t rules_awaited_copies(const struct view *v);
 
 struct comparison {
     bool is_enough;   /* One of the compared copies has every acknowledged commit. */
-    bool is_complete; /* No further standby is going to report. */
+    bool is_complete; /* No further standby is going to report its WAL position. */
     int best;         /* The fenced copy with the most WAL; -1: none is fenced. */
 };
-struct comparison rules_compare(const struct view *v);
+struct comparison rules_compare_wal(const struct view *v);
 
 enum fitness {
     FITNESS_GOOD,
-    FITNESS_FAILED,    /* Its last start as the primary has not finished. */
-    FITNESS_DISK_FULL, /* It would fail soon. */
+    FITNESS_FAILED,    /* The copy's last start as the primary did not finish. */
+    FITNESS_DISK_FULL, /* The copy would fail soon as the primary. */
     FITNESS_BEHIND,    /* The last primary lacks WAL that it had: its disk was restored. */
 };
-/* Get this copy's score; 0: none. It only guides the cluster; the promotion checks again. */
-unsigned rules_score(const struct view *v, enum fitness fitness);
+/* Get this copy's promotion score; 0: none. It only guides placement; promotion checks again. */
+unsigned rules_promotion_score(const struct view *v, enum fitness fitness);
 
-/* Get the record that this copy must write before it becomes the primary, but for a new `version`.
- * A standby must first have as much WAL as the best of a comparison that is enough. */
-struct record rules_claim_record(const struct view *v, enum eligibility basis);
-/* Get the setting with which this copy begins as the primary, once it has written its claim. */
-struct standbys rules_first_setting(const struct view *v, enum replication mode);
+/* Build the replication record, except `version`, that this copy must write to become primary. A
+ * standby must first have as much WAL as the best of a sufficient set of fenced standbys. */
+struct record rules_record_for_new_primary(const struct view *v, enum eligibility basis);
+/* Get the synchronous standbys with which a copy starts, once it is recorded as the primary. */
+struct standbys rules_initial_sync_standbys(const struct view *v, enum replication mode);
 
 /* ------------------------------------------------------------------ primary */
 
-/* Return whether a standby's promise keeps it from following, until the record is written again. */
+/* Return whether a standby has fenced itself until the replication record is written again. */
 bool rules_has_fenced_standby(const struct view *v);
-/* Get the standbys that the record should have. `fit` are those that stream, or are in `setting`
- * and have streamed a moment ago. */
+/* Get the standbys that the replication record should list. `fit` are those that stream, or are in
+ * the server's `setting` and streamed a moment ago. */
 struct standbys rules_desired_standbys(const struct view *v, enum replication mode,
                                        struct standbys setting, uint64_t fit);
 /* Get the server's synchronous_standby_names for the desired standbys. */
-struct standbys rules_server_setting(struct standbys desired);
-/* Get the standbys to record before the server goes from `setting` to that of `desired`. Write them
- * even if they are recorded already: that defeats an earlier write which is still on its way. */
-struct standbys rules_weakened(struct standbys recorded, struct standbys setting,
-                               struct standbys desired);
-/* Return whether `desired` may be recorded. `caught_up` are the standbys that have flushed all that
- * the primary had when its setting took effect. */
-bool rules_is_confirmed(struct standbys desired, uint64_t streaming, uint64_t caught_up);
+struct standbys rules_sync_standbys(struct standbys desired);
+/* Get the standbys to record before synchronous_standby_names changes from `setting` to `desired`.
+ * Write them even if already recorded: that defeats an earlier write that is still in flight. */
+struct standbys rules_standbys_during_change(struct standbys recorded, struct standbys setting,
+                                             struct standbys desired);
+/* Return whether the standbys `desired` may be recorded. `caught_up` are the standbys that have
+ * flushed all WAL that the primary had when synchronous_standby_names took effect. */
+bool rules_standbys_have_caught_up(struct standbys desired, uint64_t streaming, uint64_t caught_up);
 bool standbys_equal(struct standbys a, struct standbys b);
 
 #endif

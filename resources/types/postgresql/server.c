@@ -24,7 +24,7 @@
 
 enum {
     QUERY_MS = 1000,
-    PROBE_EVERY_MS = 5000, /* A new connection shows that the postmaster works. */
+    PROBE_EVERY_MS = 5000, /* Interval of new connections that test the postmaster. */
     QUIT_MS = 6000,        /* The postmaster kills its processes after five seconds. */
     ARCHIVE_S = 5,         /* A shutdown waits this long for each WAL file to be archived. */
     POLL_MS = 200,
@@ -34,7 +34,7 @@ enum {
     LINE_STATUS = 8,
 };
 
-/* A process is the driver of one copy, so this is the state of the process. */
+/* Each driver process serves one copy, so a static variable holds that copy's state. */
 static struct {
     pid_t pid; /* 0: none is known. */
     int process;
@@ -53,9 +53,9 @@ static const char *pid_file_path(struct instance *in)
     return instance_text(in, "%s/postmaster.pid", in->data);
 }
 
-static const char *pid_file_line(struct instance *in, unsigned number)
+static const char *read_pid_file_line(struct instance *in, unsigned number)
 {
-    char *rest = instance_read(in, pid_file_path(in));
+    char *rest = instance_read_file(in, pid_file_path(in));
     const char *line = NULL;
 
     while (number-- > 0)
@@ -83,14 +83,14 @@ static bool runs_in_data_directory(struct instance *in, pid_t pid)
            data.st_dev == current.st_dev && data.st_ino == current.st_ino;
 }
 
-const char *server_find(struct instance *in)
+const char *server_adopt_running(struct instance *in)
 {
-    pid_t pid = (pid_t)labs(strtol(pid_file_line(in, LINE_PID), NULL, 10));
+    pid_t pid = (pid_t)labs(strtol(read_pid_file_line(in, LINE_PID), NULL, 10));
     int process = pid > 1 ? pidfd_of(pid) : -1;
 
     if (process < 0)
         return NULL;
-    const char *options = instance_read(in, instance_text(in, "%s/postmaster.opts", in->data));
+    const char *options = instance_read_file(in, instance_text(in, "%s/postmaster.opts", in->data));
     bool is_server = runs_in_data_directory(in, pid);
 
     if (is_server && options != NULL && strstr(options, in->work) != NULL) {
@@ -104,19 +104,19 @@ const char *server_find(struct instance *in)
                              "a server that Holdfast has not started runs in %s (process %d): stop "
                              "it, and disable its systemd unit",
                              in->data, pid);
-    unlink(pid_file_path(in)); /* Since a reboot the PID was reused, which misleads a start. */
+    unlink(pid_file_path(in)); /* The PID was reused after a reboot, and would block a start. */
     return NULL;
 }
 
 const char *server_start(struct instance *in, const char *role)
 {
     const char *const *argv = NULL;
-    const char *fault = server_find(in);
+    const char *fault = server_adopt_running(in);
 
     if (fault == NULL && server.pid == 0)
         fault = settings_prepare_start(in, role, &argv);
     if (fault != NULL || argv == NULL)
-        return fault != NULL ? fault : server_set_role(in, role);
+        return fault != NULL ? fault : server_write_role_conf(in, role);
     server.log_from = program_log_size();
     pid_t pid = tool_spawn(in, argv, STDERR_FILENO, false);
     int process = pid > 0 ? pidfd_of(pid) : -1;
@@ -128,7 +128,7 @@ const char *server_start(struct instance *in, const char *role)
     return NULL;
 }
 
-bool server_is_known(void)
+bool server_is_tracked(void)
 {
     return server.pid != 0;
 }
@@ -144,7 +144,7 @@ static bool exits_within(uint32_t wait_ms)
     return poll(&(struct pollfd){.fd = server.process, .events = POLLIN}, 1, (int)wait_ms) > 0;
 }
 
-bool server_is_gone(void)
+bool server_exit_is_pending(void)
 {
     return server.pid != 0 && exits_within(0);
 }
@@ -182,7 +182,7 @@ const char *server_diagnose_exit(struct instance *in)
     if (strstr(tail, "FATAL:") == NULL && strstr(tail, "PANIC:") == NULL)
         return "its log has no error, so it was probably killed or shut down";
     if (server.is_untried)
-        settings_note_start(in, false);
+        settings_record_start_result(in, false);
     return tool_error_line(in, tail);
 }
 
@@ -192,7 +192,7 @@ bool server_has_exited_cleanly(struct instance *in)
 }
 
 /* A postmaster that has only just begun has no handlers yet, and would die of any signal. */
-static bool handles_signals(void)
+static bool postmaster_handles_signals(void)
 {
     char mask[32] = "", path[64];
 
@@ -207,7 +207,7 @@ void server_signal(int signal_number)
 
     if (server.pid == 0)
         return;
-    while (!handles_signals() && elapsed_ms(begin_ms) < QUIT_MS && !exits_within(5))
+    while (!postmaster_handles_signals() && elapsed_ms(begin_ms) < QUIT_MS && !exits_within(5))
         continue;
     pidfd_kill(server.process, signal_number);
 }
@@ -223,14 +223,14 @@ void server_reload(void)
     server_signal(SIGHUP);
 }
 
-bool server_has_role(struct instance *in, const char *role)
+bool role_conf_equals(struct instance *in, const char *role)
 {
-    const char *text = instance_read(in, instance_text(in, "%s/role.conf", in->work));
+    const char *text = instance_read_file(in, instance_text(in, "%s/role.conf", in->work));
 
     return text != NULL && strcmp(text, role) == 0;
 }
 
-const char *server_set_role(struct instance *in, const char *role)
+const char *server_write_role_conf(struct instance *in, const char *role)
 {
     bool changed = false;
     const char *fault = settings_write(in, "role.conf", role, &changed);
@@ -252,7 +252,7 @@ static uint64_t proc_counter(struct instance *in, pid_t pid, const char *file, c
     return strtoull(line, NULL, 10);
 }
 
-uint64_t server_child_reads(struct instance *in, pid_t pid)
+uint64_t server_child_read_count(struct instance *in, pid_t pid)
 {
     return proc_counter(in, pid, "io", "syscr:");
 }
@@ -289,7 +289,7 @@ void server_reset_idle_time(void)
     server.worked_ms = clock_boot_ms();
 }
 
-uint64_t server_idle_ms(struct instance *in)
+uint64_t server_stalled_ms(struct instance *in)
 {
     if (elapsed_ms(server.worked_ms) >= QUERY_MS) {
         uint64_t work = progress_counter(in);
@@ -301,29 +301,28 @@ uint64_t server_idle_ms(struct instance *in)
     return elapsed_ms(server.worked_ms);
 }
 
-/* Get the time since the last answer or work. */
 static uint64_t ms_without_activity(struct instance *in)
 {
     uint64_t unanswered_ms = elapsed_ms(server.alive_ms);
 
-    return unanswered_ms < QUERY_MS ? unanswered_ms : MIN(unanswered_ms, server_idle_ms(in));
+    return unanswered_ms < QUERY_MS ? unanswered_ms : MIN(unanswered_ms, server_stalled_ms(in));
 }
 
-static bool is_progressing(struct instance *in, const char *what)
+static bool server_is_making_progress(struct instance *in, const char *what)
 {
     driver_progress(0, "%s", what);
-    return ms_without_activity(in) < instance_number(in, "HangTimeout");
+    return ms_without_activity(in) < instance_get_numeric_property(in, "HangTimeout");
 }
 
 /* ----------------------------------------------------------------- queries */
 
-/* NULL: the server does not listen yet. */
+/* Returns NULL if the server does not listen yet. */
 static const char *local_conninfo(struct instance *in)
 {
-    const char *dir = pid_file_line(in, LINE_SOCKET_DIR);
+    const char *dir = read_pid_file_line(in, LINE_SOCKET_DIR);
 
-    if (strtol(pid_file_line(in, LINE_PID), NULL, 10) != server.pid ||
-        pid_file_line(in, LINE_STATUS)[0] == '\0')
+    if (strtol(read_pid_file_line(in, LINE_PID), NULL, 10) != server.pid ||
+        read_pid_file_line(in, LINE_STATUS)[0] == '\0')
         return NULL;
     return instance_text(in,
                          "host='%s' port=%" PRIu32 " user='%s' dbname=postgres connect_timeout=2 "
@@ -342,7 +341,7 @@ struct session *server_query(struct instance *in, const char *query)
 
     /* Each refused connection would write a line to the server's log. */
     if (target == NULL ||
-        (target[0] != '\0' && strncmp(pid_file_line(in, LINE_STATUS), "starting", 8) == 0))
+        (target[0] != '\0' && strncmp(read_pid_file_line(in, LINE_STATUS), "starting", 8) == 0))
         return NULL;
     enum sql_outcome outcome = sql_run(&server.session, target, query, QUERY_MS);
     PGPing ping =
@@ -355,12 +354,12 @@ struct session *server_query(struct instance *in, const char *query)
     if (outcome != SQL_DONE)
         return NULL;
     if (server.is_untried)
-        settings_note_start(in, true);
+        settings_record_start_result(in, true);
     server.is_untried = false;
     return &server.session;
 }
 
-const char *server_refusal(void)
+const char *server_last_query_error(void)
 {
     return server.refuses ? server.session.error : NULL;
 }
@@ -370,7 +369,7 @@ bool server_is_recovering(void)
     return server.is_recovering;
 }
 
-uint64_t server_silence_ms(struct instance *in)
+uint64_t server_unresponsive_ms(struct instance *in)
 {
     uint64_t unprobed_ms = elapsed_ms(server.probed_ms);
 
@@ -378,7 +377,7 @@ uint64_t server_silence_ms(struct instance *in)
         return ms_without_activity(in);
     const char *target = server.is_recovering ? NULL : local_conninfo(in);
 
-    /* Any result of the attempt will do, a refusal too. */
+    /* Any response to the connection attempt proves the postmaster alive, even a refusal. */
     if (target != NULL && sql_run(&server.probe, target, "", POLL_MS) == SQL_SILENT &&
         server.probe.polling != PGRES_POLLING_OK)
         return MAX(unprobed_ms - PROBE_EVERY_MS, ms_without_activity(in));
@@ -401,14 +400,14 @@ void server_checkpoint(struct instance *in)
 {
     if (server_query(in, "CHECKPOINT") != NULL)
         return;
-    while (is_progressing(in, "a checkpoint") && sql_await(&server.session, QUERY_MS) == SQL_SILENT)
+    while (server_is_making_progress(in, "a checkpoint") &&
+           sql_await(&server.session, QUERY_MS) == SQL_SILENT)
         continue;
 }
 
 /* ---------------------------------------------------------------- stopping */
 
-/* Return whether the shutdown waits only for an archive_command that makes no progress. */
-static bool archiver_hangs(struct instance *in)
+static bool shutdown_is_blocked_by_archiver(struct instance *in)
 {
     struct stat status;
     const char *path = instance_text(in, "%s/pg_wal/archive_status", in->data);
@@ -434,15 +433,16 @@ bool server_stop(struct instance *in, enum shutdown_mode mode)
     if (mode == SHUTDOWN_SMART) {
         server_signal(SIGTERM);
         while (!server_has_exited(POLL_MS) &&
-               elapsed_ms(begin_ms) < instance_number(in, "StopTimeout"))
+               elapsed_ms(begin_ms) < instance_get_numeric_property(in, "StopTimeout"))
             driver_progress(0, "the sessions to end");
         is_as_asked = server.pid == 0;
         server.alive_ms = clock_boot_ms();
     }
     if (mode != SHUTDOWN_IMMEDIATE) {
         server_signal(SIGINT);
-        while (!server_has_exited(POLL_MS) && is_progressing(in, "the server to shut down") &&
-               !archiver_hangs(in))
+        while (!server_has_exited(POLL_MS) &&
+               server_is_making_progress(in, "the server to shut down") &&
+               !shutdown_is_blocked_by_archiver(in))
             continue;
         is_as_asked = is_as_asked && server.pid == 0;
     }

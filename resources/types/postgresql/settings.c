@@ -29,8 +29,8 @@ const struct limit settings_limits[LIMIT_COUNT] = {
     {"max_locks_per_transaction", "max_locks_per_xact setting", 64},
 };
 
-/* wal_keep_size does what replication slots with a limit would, and also holds on the standbys: a
- * new primary has the WAL that the others lack, and a former one the WAL that its rewind reads. */
+/* wal_keep_size replaces size-limited replication slots, and also applies on the standbys: a new
+ * primary has the WAL that the others lack, and a former one the WAL that its rewind reads. */
 static const char defaults[] = "wal_keep_size = 1GB\n"
                                "recovery_init_sync_method = syncfs\n"
                                "wal_receiver_status_interval = 1s\n"
@@ -40,13 +40,13 @@ static const char required[] = "listen_addresses = '*'\n"
 
 /* ------------------------------------------------------- the node's own files */
 
-static bool line_is(const char *line, const char *name)
+static bool line_sets_parameter(const char *line, const char *name)
 {
     return given_setting_length(line) == strlen(name) && strncasecmp(line, name, strlen(name)) == 0;
 }
 
-/* Get the value of a line whose value has no quote inside. */
-static const char *line_value(struct instance *in, const char *line)
+/* Get the value of a postgresql.conf line; the value must not contain a quote. */
+static const char *parse_line_value(struct instance *in, const char *line)
 {
     line += given_setting_length(line);
     line += strspn(line, " \t=");
@@ -70,16 +70,16 @@ struct reading {
 
 static void read_settings(struct instance *in, struct reading *r, const char *path, unsigned depth);
 
-static void read_included(struct instance *in, struct reading *r, const char *line,
-                          const char *from, unsigned depth)
+static void read_included_files(struct instance *in, struct reading *r, const char *line,
+                                const char *from, unsigned depth)
 {
-    const char *path = line_value(in, line);
+    const char *path = parse_line_value(in, line);
     glob_t found;
 
     if (path[0] != '/')
         path = instance_text(in, "%s/%s", dirname(instance_text(in, "%s", from)), path);
-    if (!line_is(line, "include_dir")) {
-        if (line_is(line, "include") || access(path, F_OK) == 0)
+    if (!line_sets_parameter(line, "include_dir")) {
+        if (line_sets_parameter(line, "include") || access(path, F_OK) == 0)
             read_settings(in, r, path, depth);
     } else if (glob(instance_text(in, "%s/*.conf", path), 0, NULL, &found) == 0) {
         for (size_t i = 0; i < found.gl_pathc; i++)
@@ -88,27 +88,28 @@ static void read_included(struct instance *in, struct reading *r, const char *li
     }
 }
 
-/* Append the lines of a file and of those that it includes, but no comment or managed setting. */
+/* Append a configuration file and its includes, without comments and managed settings. */
 static void read_settings(struct instance *in, struct reading *r, const char *path, unsigned depth)
 {
-    char *rest = depth <= INCLUDE_DEPTH_MAX ? instance_read(in, path) : NULL;
+    char *rest = depth <= INCLUDE_DEPTH_MAX ? instance_read_file(in, path) : NULL;
 
     if (rest == NULL)
         r->fault = instance_text(in, "%s cannot be read: %s", path,
                                  strerror(depth <= INCLUDE_DEPTH_MAX ? errno : ELOOP));
     for (const char *line = NULL; r->fault == NULL && (line = next_line(&rest)) != NULL;) {
-        if (line_is(line, "include") || line_is(line, "include_if_exists") ||
-            line_is(line, "include_dir"))
-            read_included(in, r, line, path, depth + 1);
-        else if (line_is(line, "hba_file"))
-            r->access_file = line_value(in, line);
+        if (line_sets_parameter(line, "include") ||
+            line_sets_parameter(line, "include_if_exists") ||
+            line_sets_parameter(line, "include_dir"))
+            read_included_files(in, r, line, path, depth + 1);
+        else if (line_sets_parameter(line, "hba_file"))
+            r->access_file = parse_line_value(in, line);
         else if (*line != '\0' && *line != '#' &&
                  !given_setting_is_managed(line, given_setting_length(line)))
             bytes_printf(&r->text, "%s # %s\n", line, path);
     }
 }
 
-/* The caller releases the text. */
+/* The caller releases the member `text` of the result. */
 static struct reading read_node_settings(struct instance *in)
 {
     struct reading r = {.access_file = instance_text(in, "%s/pg_hba.conf", in->data)};
@@ -130,8 +131,8 @@ static const char *work_path(struct instance *in, const char *name)
     return instance_text(in, "%s/%s", in->work, name);
 }
 
-static const char *write_text(struct instance *in, const char *path, const char *text,
-                              enum file_durability durability)
+static const char *write_text_file(struct instance *in, const char *path, const char *text,
+                                   enum file_durability durability)
 {
     const struct file_options options = {.suffix = ".new", .durability = durability};
 
@@ -143,17 +144,17 @@ static const char *write_text(struct instance *in, const char *path, const char 
 const char *settings_write(struct instance *in, const char *name, const char *text,
                            bool *ret_changed)
 {
-    const char *old = instance_read(in, work_path(in, name));
+    const char *old = instance_read_file(in, work_path(in, name));
 
     if (old != NULL && strcmp(old, text) == 0)
         return NULL;
     *ret_changed = true;
-    /* A failover waits for role.conf, and each start writes it again. */
-    return write_text(in, work_path(in, name), text,
-                      strcmp(name, "role.conf") == 0 ? FILE_SYNC_NOTHING : FILE_SYNC_CONTENTS);
+    /* Skip fsync for role.conf: a failover waits for it, and each start writes it again. */
+    return write_text_file(in, work_path(in, name), text,
+                           strcmp(name, "role.conf") == 0 ? FILE_SYNC_NOTHING : FILE_SYNC_CONTENTS);
 }
 
-static const char **newest_strings(struct instance *in, const char *name)
+static const char **get_latest_list_property(struct instance *in, const char *name)
 {
     return type_get_strings(in->d->type, in->d->newest, name, &in->arena);
 }
@@ -168,25 +169,25 @@ static void append_setting(struct bytes *out, const char *item)
     bytes_printf(out, "' # the property Settings\n");
 }
 
-static bool is_kept_in_cluster(struct instance *in, const char *line)
+static bool setting_is_managed_by_cluster(struct instance *in, const char *line)
 {
     size_t len = given_setting_length(line);
 
-    for (const char **item = newest_strings(in, "Settings"); *item != NULL; item++)
+    for (const char **item = get_latest_list_property(in, "Settings"); *item != NULL; item++)
         if (len > 0 && strncasecmp(*item, line, len) == 0 && (*item)[len] == '=')
             return true;
     return given_setting_is_managed(line, len);
 }
 
-/* The file of ALTER SYSTEM would override Holdfast's. */
+/* Settings from ALTER SYSTEM (postgresql.auto.conf) would override those of Holdfast. */
 static const char *undo_alter_system(struct instance *in, bool *ret_changed)
 {
     const char *path = instance_text(in, "%s/postgresql.auto.conf", in->data), *kept = "";
-    char *rest = instance_read(in, path);
+    char *rest = instance_read_file(in, path);
     bool has_dropped = false;
 
     for (const char *line = NULL; (line = next_line(&rest)) != NULL;) {
-        if (is_kept_in_cluster(in, line)) {
+        if (setting_is_managed_by_cluster(in, line)) {
             driver_log("removing %.*s from %s: the cluster keeps that setting",
                        (int)given_setting_length(line), line, path);
             has_dropped = *ret_changed = true;
@@ -194,11 +195,11 @@ static const char *undo_alter_system(struct instance *in, bool *ret_changed)
             kept = instance_text(in, "%s%s\n", kept, line);
         }
     }
-    return has_dropped ? write_text(in, path, kept, FILE_SYNC_DIRECTORY) : NULL;
+    return has_dropped ? write_text_file(in, path, kept, FILE_SYNC_DIRECTORY) : NULL;
 }
 
-/* Describe the parser's error, with the line in place of its number in Holdfast's file. */
-static const char *explain_refusal(struct instance *in, const char *output, const char *text)
+/* Describe PostgreSQL's configuration error, quoting the line instead of its number. */
+static const char *explain_config_error(struct instance *in, const char *output, const char *text)
 {
     static const char line_prefix[] = "new.conf\" line ";
     const char *number = strstr(output, line_prefix), *said = strstr(output, "LOG:  ");
@@ -218,7 +219,7 @@ static const char *validate_settings(struct instance *in, const char *text)
     static uint64_t refused_digest;
     static char refusal[DRIVER_TEXT_BYTES];
     const char *path = work_path(in, "new.conf"), *fault = NULL;
-    const char *failed = instance_read(in, work_path(in, "refused.conf"));
+    const char *failed = instance_read_file(in, work_path(in, "refused.conf"));
     uint64_t digest = digest_bytes(text, strlen(text));
 
     if (failed != NULL && strcmp(failed, text) == 0)
@@ -228,7 +229,7 @@ static const char *validate_settings(struct instance *in, const char *text)
                              work_path(in, "refused.conf"));
     if (digest == refused_digest)
         return refusal;
-    fault = write_text(in, path, text, FILE_SYNC_NOTHING);
+    fault = write_text_file(in, path, text, FILE_SYNC_NOTHING);
     if (fault != NULL)
         return fault;
     const struct tool_result result = tool_run(in,
@@ -241,18 +242,18 @@ static const char *validate_settings(struct instance *in, const char *text)
         return NULL;
     if (strstr(result.output, "new.conf") != NULL)
         refused_digest = digest;
-    snprintf(refusal, sizeof refusal, "%s", explain_refusal(in, result.output, text));
+    snprintf(refusal, sizeof refusal, "%s", explain_config_error(in, result.output, text));
     return refusal;
 }
 
 const char *settings_update(struct instance *in, bool *ret_changed)
 {
     struct reading r = read_node_settings(in);
-    const char *old = instance_read(in, work_path(in, "postgresql.conf"));
+    const char *old = instance_read_file(in, work_path(in, "postgresql.conf"));
     const char *fault = undo_alter_system(in, ret_changed);
 
     bytes_printf(&r.text, "%s", required);
-    for (const char **item = newest_strings(in, "Settings"); *item != NULL; item++)
+    for (const char **item = get_latest_list_property(in, "Settings"); *item != NULL; item++)
         append_setting(&r.text, *item);
     const char *text = instance_text(in, "%.*sinclude 'role.conf'\n", (int)r.text.len, r.text.data);
 
@@ -277,12 +278,12 @@ static const char *holdfast_access_rules(struct instance *in)
 const char *settings_hba_text(struct instance *in)
 {
     struct reading r = read_node_settings(in);
-    const char *text = holdfast_access_rules(in), *file = instance_read(in, r.access_file);
+    const char *text = holdfast_access_rules(in), *file = instance_read_file(in, r.access_file);
 
     bytes_release(&r.text);
-    if (r.fault != NULL) /* The file's name may be in the part that was not read. */
+    if (r.fault != NULL) /* hba_file may be set in a file that could not be read. */
         return NULL;
-    for (const char **item = newest_strings(in, "Access"); *item != NULL; item++)
+    for (const char **item = get_latest_list_property(in, "Access"); *item != NULL; item++)
         text = instance_text(in, "%s%s\n", text, *item);
     return instance_text(in, "%s# %s\n%s", text, r.access_file, file != NULL ? file : "");
 }
@@ -291,25 +292,25 @@ const char *settings_hba_text(struct instance *in)
 
 const char *settings_standby_conf(struct instance *in, const char *conninfo)
 {
-    /* A standby that is promoted manually must not commit. Each retry writes a line to the log. */
+    /* A manually promoted standby must not commit. Each WAL retry writes a line to the log. */
     return instance_text(in,
                          HEADING "# timeline %" PRIu64 "\nprimary_conninfo = '%s'\n"
                                  "wal_retrieve_retry_interval = %s\n"
                                  "synchronous_standby_names = '%s'\n",
                          conninfo[0] != '\0' ? in->view.record.timeline : 0, conninfo,
                          conninfo[0] != '\0' ? "200ms" : "1min",
-                         setting_format(&in->view, (struct standbys){.quorum = 1}, &in->arena));
+                         standbys_format(&in->view, (struct standbys){.quorum = 1}, &in->arena));
 }
 
 const char *settings_primary_conf(struct instance *in, struct standbys setting)
 {
     return instance_text(in, HEADING "synchronous_standby_names = '%s'\n",
-                         setting_format(&in->view, setting, &in->arena));
+                         standbys_format(&in->view, setting, &in->arena));
 }
 
 const char *settings_conninfo(struct instance *in, const struct copy *copy, uint32_t timeout_ms)
 {
-    /* The password is not in the string, which the server would write to its log. */
+    /* Keep the password out of the connection string, which the server writes to its log. */
     settings_write(in, "pgpass", instance_text(in, "*:*:*:" REPLICATION_USER ":%s\n", in->password),
                    &(bool){false});
     const char *file = "";
@@ -325,7 +326,6 @@ const char *settings_conninfo(struct instance *in, const struct copy *copy, uint
 
 /* ---------------------------------------------------------------- the start */
 
-/* Get the number that the files give a setting. */
 static uint64_t configured_limit(struct instance *in, const struct limit *limit)
 {
     const char *const files[] = {work_path(in, "postgresql.conf"),
@@ -333,16 +333,16 @@ static uint64_t configured_limit(struct instance *in, const struct limit *limit)
     uint64_t number = limit->preset;
 
     for (size_t i = 0; i < COUNT(files); i++) {
-        char *rest = instance_read(in, files[i]);
+        char *rest = instance_read_file(in, files[i]);
 
         for (const char *line = NULL; (line = next_line(&rest)) != NULL;)
-            if (line_is(line, limit->name))
-                number = strtoull(line_value(in, line), NULL, 0);
+            if (line_sets_parameter(line, limit->name))
+                number = strtoull(parse_line_value(in, line), NULL, 0);
     }
     return number;
 }
 
-/* A standby does not start with less than its primary last had. */
+/* A standby refuses to start if max_connections or the like is below its primary's last value. */
 static const char *const *add_limit_options(struct instance *in, const char *const *options)
 {
     const char *control = directory_control_data(in);
@@ -368,7 +368,7 @@ const char *settings_prepare_start(struct instance *in, const char *role, const 
     if (fault != NULL)
         return fault;
     fault = settings_update(in, &changed);
-    if (fault != NULL && access(conf, F_OK) != 0) /* Otherwise the last good one will do. */
+    if (fault != NULL && access(conf, F_OK) != 0) /* Else start with the last good file. */
         return fault;
     *ret = argv_join(in, ARGV("postgres", "-D", in->data),
                      ARGV("-c", instance_text(in, "config_file=%s", conf), "-c",
@@ -379,10 +379,10 @@ const char *settings_prepare_start(struct instance *in, const char *role, const 
     return NULL;
 }
 
-void settings_note_start(struct instance *in, bool has_answered)
+void settings_record_start_result(struct instance *in, bool has_answered)
 {
-    const char *tried = instance_read(in, work_path(in, "postgresql.conf"));
-    const char *good = instance_read(in, work_path(in, "started.conf"));
+    const char *tried = instance_read_file(in, work_path(in, "postgresql.conf"));
+    const char *good = instance_read_file(in, work_path(in, "started.conf"));
     bool changed = false;
 
     if (tried != NULL && has_answered)

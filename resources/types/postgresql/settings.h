@@ -16,7 +16,7 @@
 
 #include "resources/types/postgresql/instance.h"
 
-/* The settings of which a standby needs at least as much as its primary. */
+/* A setting such as max_connections, which a standby needs at least as high as its primary. */
 struct limit {
     const char *name;
     const char *label; /* In the output of pg_controldata. */
@@ -30,18 +30,18 @@ extern const struct limit settings_limits[LIMIT_COUNT];
 const char *settings_update(struct instance *in, bool *ret_changed);
 /* Get the text that pg_hba.conf should have. Only a running server can check it. */
 const char *settings_hba_text(struct instance *in);
-/* Write a file of DATA.holdfast, if its text differs, and then set *ret_changed. */
+/* Write a file in DATA.holdfast if its text differs, and in that case set *ret_changed. */
 const char *settings_write(struct instance *in, const char *name, const char *text,
                            bool *ret_changed);
 /* Get the text of role.conf for a standby that follows `conninfo`, which may be "". */
 const char *settings_standby_conf(struct instance *in, const char *conninfo);
 const char *settings_primary_conf(struct instance *in, struct standbys setting);
-/* Write all files for a start with this role.conf, and get the server's options in *ret. */
+/* Write all configuration files for a start, and get the server's command line in *ret. */
 const char *settings_prepare_start(struct instance *in, const char *role, const char *const **ret);
 
-/* Note whether the server has got as far as to answer. Some settings pass the parser and still
- * prevent a start, such as a missing library. The next start then has the last text that did. */
-void settings_note_start(struct instance *in, bool has_answered);
+/* Record whether the started server has answered. Some settings pass the parser and still prevent a
+ * start, such as a missing library; the next start then uses the last good postgresql.conf. */
+void settings_record_start_result(struct instance *in, bool has_answered);
 
 /* Get the connection string for REPLICATION_USER at the node of `copy`, and keep pgpass current. */
 const char *settings_conninfo(struct instance *in, const struct copy *copy, uint32_t timeout_ms);

@@ -15,10 +15,9 @@ static bool wait_for_socket(const struct session *s, short events, uint64_t end_
                 end_ms > now_ms ? (int)(end_ms - now_ms) : 0) > 0;
 }
 
-static void note_error(struct session *s, const char *text)
+static void save_error_message(struct session *s, const char *text)
 {
-    const char *refusal =
-        strstr(text, "FATAL:"); /* There is a line for each host that was tried. */
+    const char *refusal = strstr(text, "FATAL:"); /* libpq prints a line for each host tried. */
 
     text = refusal != NULL ? refusal : text;
     snprintf(s->error, sizeof s->error, "%.*s", (int)strcspn(text, "\n"), text);
@@ -26,7 +25,7 @@ static void note_error(struct session *s, const char *text)
 
 static enum sql_outcome close_after_error(struct session *s)
 {
-    note_error(s, PQerrorMessage(s->conn));
+    save_error_message(s, PQerrorMessage(s->conn));
     sql_close(s);
     return SQL_UNREACHED;
 }
@@ -76,26 +75,26 @@ static enum sql_outcome await_result_until(struct session *s, uint64_t end_ms)
     s->answered_ms = clock_boot_ms();
     if (PQresultStatus(s->result) != PGRES_FATAL_ERROR)
         return SQL_DONE;
-    note_error(s, PQresultErrorMessage(s->result));
+    save_error_message(s, PQresultErrorMessage(s->result));
     return SQL_FAILED;
 }
 
-static bool is_in_query(const struct session *s)
+static bool query_is_in_progress(const struct session *s)
 {
     return s->polling == PGRES_POLLING_OK && PQtransactionStatus(s->conn) == PQTRANS_ACTIVE;
 }
 
 enum sql_outcome sql_await(struct session *s, uint32_t limit_ms)
 {
-    return is_in_query(s) ? await_result_until(s, clock_boot_ms() + limit_ms) : SQL_FAILED;
+    return query_is_in_progress(s) ? await_result_until(s, clock_boot_ms() + limit_ms) : SQL_FAILED;
 }
 
 enum sql_outcome sql_run(struct session *s, const char *conninfo, const char *query,
                          uint32_t limit_ms)
 {
     uint64_t end_ms = clock_boot_ms() + limit_ms;
-    enum sql_outcome outcome =
-        is_in_query(s) ? await_result_until(s, end_ms) : connect_until(s, conninfo, end_ms);
+    enum sql_outcome outcome = query_is_in_progress(s) ? await_result_until(s, end_ms)
+                                                       : connect_until(s, conninfo, end_ms);
 
     if (outcome == SQL_SILENT || outcome == SQL_UNREACHED)
         return outcome;

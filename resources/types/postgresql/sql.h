@@ -1,5 +1,5 @@
-/* Sessions with a server, by libpq. No call waits longer than it is allowed to. What has not
- * finished by then goes on, so a slow server is not burdened with one new session after another. */
+/* SQL sessions with a server, by libpq. Each call has a timeout. A connection attempt or query that
+ * times out keeps running, so a slow server does not get one new session after another. */
 #ifndef HOLDFAST_RESOURCES_POSTGRESQL_SQL_H
 #define HOLDFAST_RESOURCES_POSTGRESQL_SQL_H
 
@@ -11,14 +11,14 @@
 struct session {
     PGconn *conn;
     PostgresPollingStatusType polling;
-    PGresult *result;     /* The last one of the last query. */
+    PGresult *result;     /* The last result of the last query. */
     uint64_t answered_ms; /* When the server last finished a query, by clock_boot_ms(). */
     char error[256];      /* One line, after SQL_FAILED or SQL_UNREACHED. */
 };
 
 enum sql_outcome {
     SQL_DONE,
-    SQL_SILENT,    /* The time is over. */
+    SQL_SILENT,    /* The call has timed out. */
     SQL_FAILED,    /* The server has refused the query. */
     SQL_UNREACHED, /* The connection has failed, or was refused. The session is closed. */
 };
@@ -27,11 +27,11 @@ enum sql_outcome {
  * thrown away. */
 enum sql_outcome sql_run(struct session *s, const char *conninfo, const char *query,
                          uint32_t limit_ms);
-/* Go on waiting for the query after SQL_SILENT. SQL_FAILED if it was not even sent. */
+/* Keep waiting for a query that timed out (SQL_SILENT). SQL_FAILED if it was never sent. */
 enum sql_outcome sql_await(struct session *s, uint32_t limit_ms);
 void sql_close(struct session *s);
 
-/* Read the result after SQL_DONE. NULL reads as "", 0 or false. */
+/* Read a column of the query result after SQL_DONE. SQL NULL reads as "", 0 or false. */
 const char *sql_text(const struct session *s, int row, const char *column);
 uint64_t sql_number(const struct session *s, int row, const char *column);
 bool sql_is_true(const struct session *s, int row, const char *column);

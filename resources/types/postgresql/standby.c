@@ -17,7 +17,7 @@
 #include "resources/types/postgresql/upkeep.h"
 
 enum {
-    /* The primary drops a dead connection sooner than its standby does. So it does not count one
+    /* The primary drops a dead connection sooner than its standby does, so it never counts one
      * standby twice, by a dead connection and by a new one. */
     STREAM_TIMEOUT_MS = 3000,
     PROBE_MS = 500,
@@ -46,53 +46,54 @@ struct facts {
     bool are_known;
     bool in_recovery, streams, is_cut_off, is_paused;
     bool is_idle;  /* The server has replayed all of its WAL, and has no receiver. */
-    bool is_quiet; /* It has no receiver, and is not about to start one. */
+    bool is_quiet; /* No WAL receiver runs, and none is about to start. */
     pid_t startup, receiver;
     uint64_t replayed, position, lag_bytes, segment_bytes;
 };
 
-/* A process is the driver of one copy, so this is the state of the process. */
+/* Each driver process serves one copy, so a static variable holds that copy's state. */
 static struct {
     struct facts facts;
     uint64_t well_ms; /* When the copy last streamed, or had no primary to stream from. */
     uint64_t probed_ms, lag_ms, cut_ms;
-    pid_t alerted; /* The startup process that is known to have got the signal for role.conf. */
+    pid_t alerted; /* The startup process that has surely been told to reload role.conf. */
     struct {
         pid_t startup;
         uint64_t received, reads;
-    } woken; /* See has_reread_wal(). */
+    } woken; /* See startup_process_has_reread_wal(). */
     uint64_t stuck_at, stuck_probes;
     struct session probe;
-    char trouble[DRIVER_TEXT_BYTES];
+    char last_error[DRIVER_TEXT_BYTES];
 } standby;
 
-uint64_t standby_position(void)
+uint64_t standby_wal_position(void)
 {
     return standby.facts.position;
 }
 
-/* When its WAL receiver exits, the server may sleep before it reads the last of what that has
- * written. So wake it, and see it read, before its sleep is taken for the end of the WAL. */
-static bool has_reread_wal(struct instance *in, pid_t startup, uint64_t received, uint64_t reads)
+/* After its WAL receiver exits, the startup process may sleep before reading the last WAL received.
+ * So wake it and wait for a read, before its sleep is taken for the end of the WAL. */
+static bool startup_process_has_reread_wal(struct instance *in, pid_t startup, uint64_t received,
+                                           uint64_t reads)
 {
     if (standby.woken.startup == startup && standby.woken.received == received)
         return reads != standby.woken.reads;
     standby.woken.startup = startup;
     standby.woken.received = received;
-    standby.woken.reads = server_child_reads(in, startup);
+    standby.woken.reads = server_child_read_count(in, startup);
     server_signal_child(startup, SIGHUP);
     return false;
 }
 
 static struct facts query_standby_status(struct instance *in)
 {
-    uint64_t reads = server_child_reads(in, standby.woken.startup);
+    uint64_t reads = server_child_read_count(in, standby.woken.startup);
     const struct session *s = server_query(in, status_query);
 
     if (s == NULL)
         return (struct facts){0};
-    uint64_t received = position_parse(sql_text(s, 0, "received"));
-    uint64_t sent = position_parse(sql_text(s, 0, "latest_end_lsn"));
+    uint64_t received = wal_position_parse(sql_text(s, 0, "received"));
+    uint64_t sent = wal_position_parse(sql_text(s, 0, "latest_end_lsn"));
     const char *wait = sql_text(s, 0, "wait_event");
     struct facts f = {.are_known = true,
                       .in_recovery = sql_is_true(s, 0, "in_recovery"),
@@ -101,17 +102,17 @@ static struct facts query_standby_status(struct instance *in)
                       .is_paused = sql_is_true(s, 0, "paused"),
                       .startup = (pid_t)sql_number(s, 0, "startup"),
                       .receiver = (pid_t)sql_number(s, 0, "receiver"),
-                      .replayed = position_parse(sql_text(s, 0, "replayed")),
+                      .replayed = wal_position_parse(sql_text(s, 0, "replayed")),
                       .segment_bytes = sql_number(s, 0, "segment_bytes")};
 
     bool sleeps = f.receiver == 0 && strcmp(wait, "RecoveryRetrieveRetryInterval") == 0;
 
-    f.is_idle =
-        sleeps && (f.replayed >= received || has_reread_wal(in, f.startup, received, reads));
+    f.is_idle = sleeps && (f.replayed >= received ||
+                           startup_process_has_reread_wal(in, f.startup, received, reads));
     f.is_quiet =
         sleeps || (f.receiver == 0 && received != 0 && (f.replayed < received || f.is_paused) &&
                    strcmp(wait, "RecoveryWalStream") != 0);
-    /* After a start, `received` is unknown until the server has replayed what it had. */
+    /* After a start, `received` is unknown until the server has replayed its local WAL. */
     f.position = f.is_idle || received != 0 ? MAX(received, f.replayed) : 0;
     f.lag_bytes = MAX(MAX(sent, received), f.replayed) - f.replayed;
     return f;
@@ -119,17 +120,17 @@ static struct facts query_standby_status(struct instance *in)
 
 /* ------------------------------------------------------------------ fencing */
 
-static const char *stop_receiving(struct instance *in)
+static const char *stop_receiving_wal(struct instance *in)
 {
     const char *role = settings_standby_conf(in, "");
     const struct facts *f = &standby.facts;
 
-    if (!server_has_role(in, role)) {
+    if (!role_conf_equals(in, role)) {
         standby.alerted = 0;
         standby.cut_ms = clock_boot_ms();
-        return server_set_role(in, role);
+        return server_write_role_conf(in, role);
     }
-    /* The server would stop its receiver only after it has replayed all that it has received. */
+    /* Stop the WAL receiver now: the server would first replay all WAL that it has received. */
     if (f->are_known && f->is_cut_off && (standby.alerted != f->startup || f->receiver != 0)) {
         server_signal_child(f->startup, SIGHUP);
         server_signal_child(f->receiver, SIGTERM);
@@ -137,15 +138,15 @@ static const char *stop_receiving(struct instance *in)
     return NULL;
 }
 
-/* Stop receiving WAL. Returns true if the last status was read after that was certain to last. */
-static bool ensure_cut_off(struct instance *in, const char **ret_fault)
+/* Stop receiving WAL. Returns true if the last status was read after reception ended for good. */
+static bool ensure_wal_receiver_stopped(struct instance *in, const char **ret_fault)
 {
     const struct facts *f = &standby.facts;
     bool was_alerted = f->are_known && standby.alerted == f->startup &&
-                       server_has_role(in, settings_standby_conf(in, ""));
-    bool is_alerted = f->is_cut_off && server_has_role(in, settings_standby_conf(in, ""));
+                       role_conf_equals(in, settings_standby_conf(in, ""));
+    bool is_alerted = f->is_cut_off && role_conf_equals(in, settings_standby_conf(in, ""));
 
-    *ret_fault = stop_receiving(in);
+    *ret_fault = stop_receiving_wal(in);
     if (is_alerted)
         standby.alerted = f->startup;
     in->is_busy |= !(was_alerted && f->is_idle) && elapsed_ms(standby.cut_ms) < BUSY_MS;
@@ -158,8 +159,8 @@ static const char *fence_standby(struct instance *in)
     const char *fault = NULL;
 
     sql_close(&standby.probe);
-    snprintf(standby.trouble, sizeof standby.trouble, "see the server's log");
-    if (ensure_cut_off(in, &fault)) {
+    snprintf(standby.last_error, sizeof standby.last_error, "see the server's log");
+    if (ensure_wal_receiver_stopped(in, &fault)) {
         in->report.fenced = in->view.record.version;
         in->report.position = f->is_idle ? f->replayed : f->position;
         in->report.is_exact = f->is_idle;
@@ -169,9 +170,9 @@ static const char *fence_standby(struct instance *in)
 
 /* ---------------------------------------------------------------- following */
 
-static const char *role_to_follow(struct instance *in, const struct copy *copy, bool is_primary)
+static const char *make_follow_conf(struct instance *in, const struct copy *copy, bool is_primary)
 {
-    /* A former primary may be a standby on another history by now. */
+    /* Require a primary: the node that was the primary may be a diverged standby by now. */
     const char *conninfo = instance_text(
         in, "%s application_name=%s target_session_attrs=%s options='" SENDER_OPTIONS "'",
         settings_conninfo(in, copy, STREAM_TIMEOUT_MS), in->d->node,
@@ -207,7 +208,7 @@ static const struct session *probe_primary(struct instance *in)
     standby.probed_ms = clock_boot_ms();
     in->report.refused =
         outcome == SQL_FAILED || (outcome == SQL_UNREACHED && strstr(s->error, "FATAL") != NULL);
-    snprintf(standby.trouble, sizeof standby.trouble, "%s",
+    snprintf(standby.last_error, sizeof standby.last_error, "%s",
              outcome == SQL_DONE     ? "see the server's log"
              : outcome == SQL_SILENT ? "it does not answer; check that the firewall allows its port"
                                      : s->error);
@@ -226,8 +227,8 @@ static bool primary_lacks_needed_wal(const struct session *s)
     return f->position != 0 && needed < strtoull(sql_text(s, 0, "oldest"), NULL, 16);
 }
 
-/* Count a probe that the primary has answered while the replay stood still. A primary whose disk
- * was restored while no standby ran has written other WAL on the same timeline. */
+/* Count a probe that the primary has answered while WAL replay stood still. A primary whose disk
+ * was restored while no standby ran has written different WAL on the same timeline. */
 static bool replay_is_stuck(void)
 {
     standby.stuck_probes =
@@ -242,31 +243,32 @@ static const char *follow_new_timeline(struct instance *in, const char *role)
     const struct session *s = NULL;
     const char *fault = NULL;
 
-    if (!ensure_cut_off(in, &fault) || !standby.facts.is_idle || (s = probe_primary(in)) == NULL)
+    if (!ensure_wal_receiver_stopped(in, &fault) || !standby.facts.is_idle ||
+        (s = probe_primary(in)) == NULL)
         return fault;
-    bool is_on_history = rules_is_on_history(sql_text(s, 0, "history"), in->database.timeline,
-                                             standby.facts.replayed);
+    bool is_on_history = rules_wal_is_in_history(sql_text(s, 0, "history"), in->database.timeline,
+                                                 standby.facts.replayed);
 
     sql_close(&standby.probe);
     if (is_on_history)
-        return server_set_role(in, role);
+        return server_write_role_conf(in, role);
     repair_begin(in, REPAIR_REWIND, "it has WAL that the primary does not have");
     return NULL;
 }
 
 static const char *follow_primary(struct instance *in)
 {
-    const char *role = role_to_follow(in, &in->view.copies[in->view.record.primary], true);
+    const char *role = make_follow_conf(in, &in->view.copies[in->view.record.primary], true);
     const struct facts *f = &standby.facts;
     const struct session *s = NULL;
 
     if (in->database.lineage != in->view.record.lineage) {
         repair_begin(in, REPAIR_CLONE, "another copy was promoted by force");
     } else if (server_is_recovering() &&
-               server_silence_ms(in) > instance_number(in, "HangTimeout")) {
+               server_unresponsive_ms(in) > instance_get_numeric_property(in, "HangTimeout")) {
         repair_begin(in, REPAIR_REWIND, "its recovery does not reach a consistent state");
-    } else if (!server_has_role(in, role)) {
-        return in->database.timeline == in->view.record.timeline ? server_set_role(in, role)
+    } else if (!role_conf_equals(in, role)) {
+        return in->database.timeline == in->view.record.timeline ? server_write_role_conf(in, role)
                                                                  : follow_new_timeline(in, role);
     } else if (!f->streams && elapsed_ms(standby.well_ms) > BUSY_MS &&
                (s = probe_primary(in)) != NULL) {
@@ -289,8 +291,8 @@ static void clone_when_possible(struct instance *in)
     repair_begin(in, REPAIR_CLONE, "it has no usable data");
 }
 
-/* The server pauses its replay when the primary has raised a limit beyond the server's own. */
-static void restart_for_limits(struct instance *in)
+/* A standby pauses WAL replay when the primary raises max_connections or the like above its own. */
+static void restart_if_primary_raised_limits(struct instance *in)
 {
     const char *control = directory_control_data(in), *query = "SELECT false";
 
@@ -305,13 +307,13 @@ static void restart_for_limits(struct instance *in)
 
 /* ---------------------------------------------------------------- reporting */
 
-static const char *why_no_primary(struct instance *in)
+static const char *explain_missing_primary(struct instance *in)
 {
     const struct view *v = &in->view;
-    const char *awaited = copies_format(v, rules_awaited_copies(v), "", &in->arena);
+    const char *awaited = format_nodes(v, rules_awaited_copies(v), "", &in->arena);
     const char *record = instance_text(in, RECORD_PREFIX "%s", in->d->copy.instance);
     const char *consent = instance_text(in, CONSENT_PREFIX "%s=%" PRIu64, in->d->copy.instance,
-                                        rules_consent_value(v));
+                                        rules_accept_loss_value(v));
     const char *force = instance_text(in, "`holdfast attribute set %s`",
                                       shell_operand_with(consent, "--node", in->d->node).text);
 
@@ -356,15 +358,15 @@ static void report_replication_problem(struct instance *in)
         standby.well_ms = clock_boot_ms();
     if (elapsed_ms(standby.well_ms) > PATIENCE_MS)
         text = !rules_primary_is_running(v)
-                   ? why_no_primary(in)
+                   ? explain_missing_primary(in)
                    : instance_text(in, "this copy does not replicate from %s: %s",
-                                   v->copies[v->record.primary].node, standby.trouble);
-    text = repair_failure() != NULL ? repair_failure() : text;
+                                   v->copies[v->record.primary].node, standby.last_error);
+    text = repair_last_error() != NULL ? repair_last_error() : text;
     driver_report_notice(TOPIC_REPLICATION, NOTICE_WARNING, "%s", text != NULL ? text : "");
 }
 
-/* The lag is rounded and seldom renewed, because each change is written to the Raft log. */
-static void note_lag(struct instance *in, uint64_t bytes)
+/* Round the replication lag and update it rarely: each change is written to the Raft log. */
+static void update_reported_lag(struct instance *in, uint64_t bytes)
 {
     if (bytes < LAG_BYTES_MIN) {
         in->report.lag_bytes = 0;
@@ -402,19 +404,19 @@ static const char *reconcile_running_standby(struct instance *in, const struct c
     if (f->streams) {
         in->report.refused = 0;
         sql_close(&standby.probe);
-        repair_note_streaming();
+        repair_reset_on_streaming();
     }
     if (f->are_known) {
-        note_lag(in, f->lag_bytes);
-        upkeep_run(in, false);
+        update_reported_lag(in, f->lag_bytes);
+        upkeep_sync_configuration(in, false);
     }
     if (f->is_paused && !driver_in_maintenance())
-        restart_for_limits(in);
+        restart_if_primary_raised_limits(in);
     if (repair_continue(in))
         return NULL;
     if (source != NULL)
-        return server_set_role(in, role_to_follow(in, source, false));
-    return rules_may_follow(&in->view) ? follow_primary(in) : fence_standby(in);
+        return server_write_role_conf(in, make_follow_conf(in, source, false));
+    return rules_may_follow_primary(&in->view) ? follow_primary(in) : fence_standby(in);
 }
 
 static const char *reconcile_standby(struct instance *in, const struct copy *source)
@@ -424,11 +426,11 @@ static const char *reconcile_standby(struct instance *in, const struct copy *sou
     standby.facts = (struct facts){0};
     if (repair_continue(in))
         return NULL;
-    if (server_is_known() && server_has_exited(0)) {
-        if (!repair_is_unverified() || !rules_primary_is_running(&in->view))
+    if (server_is_tracked() && server_has_exited(0)) {
+        if (!repair_rewind_is_unverified() || !rules_primary_is_running(&in->view))
             return instance_text(in, "the standby has exited: %s", server_diagnose_exit(in));
         repair_begin(in, REPAIR_CLONE, "it does not start after its rewind");
-    } else if (server_is_known()) {
+    } else if (server_is_tracked()) {
         return reconcile_running_standby(in, source);
     } else if (in->database.system == 0) {
         clone_when_possible(in);
@@ -452,7 +454,7 @@ enum driver_outcome standby_reconcile(struct instance *in, const struct copy *so
 
     if (fault != NULL)
         return driver_set_answer(DRIVER_BROKEN, ERROR_RESOURCE_FAILED, "%s", fault);
-    if (!server_is_known())
+    if (!server_is_tracked())
         upkeep_clear_notices(in);
     report_replication_problem(in);
     return DRIVER_DONE;

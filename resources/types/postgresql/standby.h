@@ -5,10 +5,10 @@
 
 #include "resources/types/postgresql/instance.h"
 
-/* Run one reconcile step, and update `in->report`. Needs a view. If `source` is not NULL, the
- * server fetches WAL from that standby, which must be fenced on the same timeline. */
+/* Run one reconcile step for a standby, and update `in->report`. Needs a loaded `in->view`. A
+ * non-NULL `source` is a fenced standby on the same timeline from which to fetch WAL. */
 enum driver_outcome standby_reconcile(struct instance *in, const struct copy *source);
-/* Get the end of the WAL that the server had at the last step; 0: it is not known. */
-uint64_t standby_position(void);
+/* Get the standby's end of WAL as of the last reconcile step; 0: unknown. */
+uint64_t standby_wal_position(void);
 
 #endif

@@ -5,7 +5,7 @@
 
 #include "base/text.h"
 
-/* No node has this name, so commits wait forever. */
+/* A standby name that no node has, so that commits wait forever. */
 #define NOBODY "\"no standby yet\""
 
 struct field {
@@ -74,7 +74,7 @@ static const char *append_fields(const char *text, const struct field *fields, c
     return text;
 }
 
-static void read_fields(const char *text, const struct field *fields, void *object)
+static void parse_numeric_fields(const char *text, const struct field *fields, void *object)
 {
     for (const struct field *f = fields; f->key != NULL; f++) {
         uint64_t number = strtoull(value_after_key(text, f->key), NULL, 10);
@@ -83,7 +83,7 @@ static void read_fields(const char *text, const struct field *fields, void *obje
     }
 }
 
-uint64_t position_parse(const char *text)
+uint64_t wal_position_parse(const char *text)
 {
     char *rest = NULL;
     uint64_t high = strtoull(text, &rest, 16);
@@ -101,8 +101,7 @@ int copy_find(const struct view *v, const char *node)
     return -1;
 }
 
-const char *copies_format(const struct view *v, uint64_t members, const char *quote,
-                          struct arena *a)
+const char *format_nodes(const struct view *v, uint64_t members, const char *quote, struct arena *a)
 {
     const char *text = "";
 
@@ -113,8 +112,8 @@ const char *copies_format(const struct view *v, uint64_t members, const char *qu
     return text;
 }
 
-/* Read the nodes with which `list` begins, and add those that the view lacks. */
-static bool read_nodes(struct view *v, const char *list, struct arena *a, uint64_t *ret)
+/* Parse the comma-separated nodes at the start of `list`, and add unknown ones to `v`. */
+static bool parse_node_list(struct view *v, const char *list, struct arena *a, uint64_t *ret)
 {
     char *rest = arena_strndup(a, list, strcspn(list, " "));
 
@@ -136,18 +135,18 @@ static bool read_nodes(struct view *v, const char *list, struct arena *a, uint64
 
 /* ------------------------------------------------------- report and record */
 
-const char *report_format(const struct copy_report *r, struct arena *a)
+const char *status_format(const struct copy_report *r, struct arena *a)
 {
     return append_fields(arena_printf(a, "role=%s", role_names[r->role]), report_fields, r, a);
 }
 
-struct copy_report report_parse(const char *text)
+struct copy_report status_parse(const char *text)
 {
     const char *role = value_after_key(text, "role");
     size_t len = strcspn(role, " ");
     struct copy_report r = {0};
 
-    read_fields(text, report_fields, &r);
+    parse_numeric_fields(text, report_fields, &r);
     for (enum copy_role one = ROLE_EMPTY; one <= ROLE_PRIMARY; one++)
         if (strlen(role_names[one]) == len && strncmp(role, role_names[one], len) == 0)
             r.role = one;
@@ -157,7 +156,7 @@ struct copy_report report_parse(const char *text)
 const char *record_format(const struct view *v, const struct record *r, struct arena *a)
 {
     const char *nodes = arena_printf(a, "primary=%s standbys=%s", v->copies[r->primary].node,
-                                     copies_format(v, r->standbys.members, "", a));
+                                     format_nodes(v, r->standbys.members, "", a));
 
     return append_fields(nodes, record_fields, r, a);
 }
@@ -167,10 +166,10 @@ bool record_parse(struct view *v, const char *text, struct arena *a)
     struct record r = {0};
     uint64_t primary = 0;
 
-    read_fields(text, record_fields, &r);
+    parse_numeric_fields(text, record_fields, &r);
     if (r.version == 0 || r.system == 0 ||
-        !read_nodes(v, value_after_key(text, "primary"), a, &primary) ||
-        !read_nodes(v, value_after_key(text, "standbys"), a, &r.standbys.members) ||
+        !parse_node_list(v, value_after_key(text, "primary"), a, &primary) ||
+        !parse_node_list(v, value_after_key(text, "standbys"), a, &r.standbys.members) ||
         __builtin_popcountll(primary) != 1 ||
         r.standbys.quorum > (uint64_t)__builtin_popcountll(r.standbys.members))
         return false;
@@ -181,15 +180,15 @@ bool record_parse(struct view *v, const char *text, struct arena *a)
 
 /* ---------------------------------------------------- the server's setting */
 
-const char *setting_format(const struct view *v, struct standbys s, struct arena *a)
+const char *standbys_format(const struct view *v, struct standbys s, struct arena *a)
 {
     if (s.quorum == 0)
         return "";
     return arena_printf(a, "ANY %" PRIu64 " (%s)", s.quorum,
-                        s.members != 0 ? copies_format(v, s.members, "\"", a) : NOBODY);
+                        s.members != 0 ? format_nodes(v, s.members, "\"", a) : NOBODY);
 }
 
-struct standbys setting_parse(const struct view *v, const char *text, struct arena *a)
+struct standbys standbys_parse(const struct view *v, const char *text, struct arena *a)
 {
     struct standbys s = {0};
 
@@ -198,6 +197,6 @@ struct standbys setting_parse(const struct view *v, const char *text, struct are
     for (unsigned i = 0; i < v->count; i++)
         if (strstr(text, arena_printf(a, "\"%s\"", v->copies[i].node)) != NULL)
             s.members |= COPY_BIT(i);
-    return strcmp(text, setting_format(v, s, a)) == 0 ? s
-                                                      : (struct standbys){.members = UINT64_MAX};
+    return strcmp(text, standbys_format(v, s, a)) == 0 ? s
+                                                       : (struct standbys){.members = UINT64_MAX};
 }

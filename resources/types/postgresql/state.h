@@ -1,5 +1,5 @@
-/* What the copies of a replicated PostgreSQL know of each other, and its text in attributes.
- * rules.h has the invariants. Pure. */
+/* The state that the copies of a replicated PostgreSQL share, and its encoding in cluster
+ * attributes. rules.h has the invariants. Pure. */
 #ifndef HOLDFAST_RESOURCES_POSTGRESQL_STATE_H
 #define HOLDFAST_RESOURCES_POSTGRESQL_STATE_H
 
@@ -7,24 +7,24 @@
 
 enum { COPIES_MAX = 64 };
 
-/* A set of copies has one bit for each position in the view. */
+/* A set of copies is a bitmask over the indexes of `copies` in struct view. */
 #define COPY_BIT(position) (UINT64_C(1) << (position))
 
-/* In the record: each acknowledged commit is on `quorum` of the members. As the server's setting:
- * each commit waits for that many. */
+/* A set of synchronous standbys. In the replication record, each acknowledged commit is on `quorum`
+ * of the members. As the server's setting, each commit waits for that many. */
 struct standbys {
     uint64_t members;
     uint64_t quorum;
     uint64_t is_lossy; /* Asynchronous: a member may take over although it may lack commits. */
 };
 
-/* The cluster's record of the database. */
+/* The replication record: what the cluster stores about the database and its last primary. */
 struct record {
     uint64_t version;  /* Grows with each write; 0: there is no record. */
     uint64_t system;   /* The system identifier. */
     uint64_t major;    /* PostgreSQL's major version. */
     uint64_t lineage;  /* Changes with each forced promotion. */
-    uint64_t timeline; /* 0: the promotion of `primary` has not finished. */
+    uint64_t timeline; /* The primary's timeline; 0: its promotion has not finished. */
     unsigned primary;  /* The last primary. */
     struct standbys standbys;
 };
@@ -45,13 +45,13 @@ enum copy_role {
 struct copy_report {
     enum copy_role role;
     uint64_t system, lineage, timeline;
-    /* A promise: until the record has another version than this, the copy receives nothing from a
-     * primary, and so acknowledges nothing. 0: none. */
+    /* The standby promises to receive and acknowledge no WAL from a primary for as long as the
+     * replication record has this version. 0: no promise. */
     uint64_t fenced;
-    uint64_t position; /* With `fenced`: the end of its WAL. */
+    uint64_t position; /* The end of the copy's WAL; valid only with `fenced`. */
     uint64_t is_exact; /* `position` is the end of a whole WAL record. */
     uint64_t refused;  /* The primary rejects the copy's connections. */
-    /* These are only shown. */
+    /* The members below are for display only. */
     uint64_t lag_bytes, progress, restart, waiting, synchronous;
 };
 
@@ -59,9 +59,9 @@ struct copy {
     const char *node;
     const char *hosts; /* Addresses, with commas between them. */
     bool is_wanted, runs;
-    bool is_promoted; /* The promotion is on its node, perhaps starting or stopping. */
+    bool is_promoted; /* The promotion resource is on this node, perhaps starting or stopping. */
     bool has_score;
-    uint64_t accepts_loss;     /* The operator's consent: see rules_consent_value(). */
+    uint64_t accepts_loss;     /* The operator's consent: see rules_accept_loss_value(). */
     struct copy_report report; /* All zero unless the copy runs. */
 };
 
@@ -69,29 +69,29 @@ struct view {
     struct record record;
     struct copy copies[COPIES_MAX];
     unsigned count;
-    unsigned self; /* Its report is the newest, even if that is not published yet. */
+    unsigned self; /* This node's copy, whose status may be newer than the published one. */
 };
 
-/* Texts are words of KEY=VALUE. Readers skip keys that they do not know. */
-const char *report_format(const struct copy_report *r, struct arena *a);
-struct copy_report report_parse(const char *text);
+/* Attribute values consist of KEY=VALUE words. Parsers skip unknown keys. */
+const char *status_format(const struct copy_report *r, struct arena *a);
+struct copy_report status_parse(const char *text);
 const char *record_format(const struct view *v, const struct record *r, struct arena *a);
-/* Set the record of `v`. A node that it names, and that has no copy any more, is added to the view
- * as one that does not run. Returns false if the text is no record. */
+/* Parse the replication record into `v`. A node that it names and that no longer has a copy is
+ * added to `v` as a stopped copy. Returns false if the text is invalid. */
 bool record_parse(struct view *v, const char *text, struct arena *a);
 
-/* Get the nodes of `members`, each between two `quote`, with commas between them. */
-const char *copies_format(const struct view *v, uint64_t members, const char *quote,
-                          struct arena *a);
-/* Get the position of the copy on `node`; -1 if there is none. */
+/* Format the node names of `members` as a comma-separated list, each enclosed in `quote`. */
+const char *format_nodes(const struct view *v, uint64_t members, const char *quote,
+                         struct arena *a);
+/* Get the index in `v->copies` of the copy on `node`; -1 if there is none. */
 int copy_find(const struct view *v, const char *node);
 
-/* Convert to and from the server's synchronous_standby_names. A text that setting_format() cannot
+/* Convert to and from the server's synchronous_standby_names. A text that standbys_format() cannot
  * have made gives a setting that equals no other and promises nothing. */
-const char *setting_format(const struct view *v, struct standbys s, struct arena *a);
-struct standbys setting_parse(const struct view *v, const char *text, struct arena *a);
+const char *standbys_format(const struct view *v, struct standbys s, struct arena *a);
+struct standbys standbys_parse(const struct view *v, const char *text, struct arena *a);
 
-/* Read a position such as "0/16B3748"; 0 if `text` is none. */
-uint64_t position_parse(const char *text);
+/* Parse a WAL position such as "0/16B3748"; 0 if `text` is not one. */
+uint64_t wal_position_parse(const char *text);
 
 #endif

@@ -96,7 +96,7 @@ void tool_kill(struct tool *t)
 {
     if (t->pid <= 0)
         return;
-    account_become_root(true); /* The process may not have changed its user yet, nor its group. */
+    account_become_root(true); /* The child may not have changed its user or process group yet. */
     kill(-t->pid, SIGKILL);
     kill(t->pid, SIGKILL);
     account_become_root(false);

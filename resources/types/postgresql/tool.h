@@ -18,14 +18,13 @@ struct tool_result {
     const char *output; /* The last part of the output; in the instance's arena. */
 };
 
-/* Join two lists of arguments. */
 const char *const *argv_join(struct instance *in, const char *const *first,
                              const char *const *second);
 /* Fork a process that executes `argv`, and writes to `output`. A program without a slash is one of
  * PostgreSQL's. The process outlives the driver, unless `is_tool`. Returns -1 with errno. */
 pid_t tool_spawn(struct instance *in, const char *const *argv, int output, bool is_tool);
 
-/* Start a program. If that fails, its result says so. */
+/* Start a program in the background. A failure to start shows up in the program's result. */
 void tool_start(struct instance *in, struct tool *t, const char *const *argv);
 /* Wait up to `wait_ms`, and return whether the program has exited. `ret` gets the output so far. */
 bool tool_exited(struct instance *in, struct tool *t, uint32_t wait_ms, struct tool_result *ret);

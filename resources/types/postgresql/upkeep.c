@@ -9,7 +9,7 @@
 
 enum { UPKEEP_EVERY_MS = 2000 };
 
-/* Only a limit that was raised for a standby's start comes from the command line. */
+/* A max_* setting comes from the command line only if it was raised for a standby's start. */
 static const char pending_query[] =
     "SELECT (SELECT string_agg(name, ', ') FROM pg_settings WHERE pending_restart OR "
     "(source = 'command line' AND name LIKE 'max\\_%')) AS pending, "
@@ -29,18 +29,18 @@ static const char pending_query[] =
     "modification < now() - interval '1 min' LIMIT 1) AS unarchived, "
     "current_setting('recovery_min_apply_delay') <> '0' AS is_delayed";
 
-/* A clone of Holdfast's own simply begins again. */
+/* Ignore base backups for Holdfast's own clones: an interrupted clone simply begins again. */
 static const char backup_query[] =
     "SELECT 1 FROM pg_stat_replication WHERE state = 'backup' AND usename <> '" REPLICATION_USER
     "' UNION SELECT 1 FROM pg_stat_activity WHERE application_name = 'pgBackRest [backup]'";
 
 /* The view pg_hba_file_rules reads the file, and not the rules that are in force. */
-static const char *update_access(struct instance *in, bool *ret_changed)
+static const char *update_pg_hba_conf(struct instance *in, bool *ret_changed)
 {
     static uint64_t refused_digest;
     static char refusal[DRIVER_TEXT_BYTES];
     const char *text = settings_hba_text(in);
-    const char *old = instance_read(in, instance_text(in, "%s/pg_hba.conf", in->work));
+    const char *old = instance_read_file(in, instance_text(in, "%s/pg_hba.conf", in->work));
 
     if (text == NULL || old == NULL || strcmp(old, text) == 0)
         return NULL;
@@ -81,7 +81,7 @@ static void report_settings_problems(struct instance *in, const char *fault)
                              "the server keeps its last good configuration, because %s. Correct it",
                              fault);
     else if (sql_text(s, 0, "unsafe")[0] != '\0' &&
-             instance_number(in, "Replication") != REPLICATION_ASYNCHRONOUS)
+             instance_get_numeric_property(in, "Replication") != REPLICATION_ASYNCHRONOUS)
         driver_report_notice(
             TOPIC_SETTINGS, NOTICE_WARNING,
             "the server, a database or a role has %s, so a failover can lose commits: "
@@ -115,25 +115,26 @@ static void report_settings_problems(struct instance *in, const char *fault)
 
 const char *upkeep_lock_for_backup(struct instance *in)
 {
-    const struct session *s = server_is_known() ? server_query(in, backup_query) : NULL;
+    const struct session *s = server_is_tracked() ? server_query(in, backup_query) : NULL;
     const char *reason = s != NULL && PQntuples(s->result) > 0 ? "a base backup is running" : NULL;
 
     driver_report_locked(reason);
     return reason;
 }
 
-void upkeep_run(struct instance *in, bool is_urgent)
+void upkeep_sync_configuration(struct instance *in, bool is_urgent)
 {
     static uint64_t last_ms;
     bool changed = false;
 
     if (!is_urgent && elapsed_ms(last_ms) < UPKEEP_EVERY_MS)
         return;
-    const char *fault = settings_update(in, &changed), *access_fault = update_access(in, &changed);
+    const char *fault = settings_update(in, &changed),
+               *access_fault = update_pg_hba_conf(in, &changed);
 
     if (changed)
         server_reload();
-    last_ms = changed ? 0 : clock_boot_ms(); /* The next call sees what the reload has done. */
+    last_ms = changed ? 0 : clock_boot_ms(); /* The next call checks the reload's effect. */
     report_settings_problems(in, fault != NULL ? fault : access_fault);
     upkeep_lock_for_backup(in);
 }

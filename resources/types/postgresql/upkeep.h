@@ -6,10 +6,10 @@
 #include "resources/types/postgresql/instance.h"
 
 /* Update a running server's configuration and notices: every few seconds, or now if `is_urgent`. */
-void upkeep_run(struct instance *in, bool is_urgent);
-/* Lock the copy while a base backup reads from it. Returns the reason, or NULL. */
+void upkeep_sync_configuration(struct instance *in, bool is_urgent);
+/* Lock the resource against stops while a base backup reads from it. Returns why, or NULL. */
 const char *upkeep_lock_for_backup(struct instance *in);
-/* Drop the notices and the lock of a server that has stopped. */
+/* Drop the warnings and the backup lock of a server that has stopped. */
 void upkeep_clear_notices(struct instance *in);
 
 #endif

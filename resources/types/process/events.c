@@ -1,4 +1,4 @@
-/* Follows a process by the events of its guardian, and reports to the monitor. */
+/* Tracks a process resource by the events of its guardian process, and reports its status. */
 #include <assert.h>
 #include <inttypes.h>
 #include <signal.h>
@@ -22,8 +22,9 @@ static void send_status(const struct handler *h, enum handler_status s, uint32_t
     h->context->events->status(s, code, text, h->context->data);
 }
 
-/* Report a failure once; later failures follow from it and are not reported. */
-static void fail_as(struct handler *h, enum handler_status how, uint32_t code, const char *text)
+/* Report only the first failure: later failures are its consequences. */
+static void report_first_failure(struct handler *h, enum handler_status how, uint32_t code,
+                                 const char *text)
 {
     if (h->state == PROCESS_FAILED || h->state == PROCESS_TERMINATING || h->state == PROCESS_GONE)
         return;
@@ -34,10 +35,10 @@ static void fail_as(struct handler *h, enum handler_status how, uint32_t code, c
 
 static void report_failure(struct handler *h, uint32_t code, const char *text)
 {
-    fail_as(h, HANDLER_FAILED, code, text);
+    report_first_failure(h, HANDLER_FAILED, code, text);
 }
 
-const char *process_with_status(const struct handler *h, const char *text, struct arena *a)
+const char *process_add_status(const struct handler *h, const char *text, struct arena *a)
 {
     if (h->warning[0] != '\0')
         text = arena_printf(a, "%s; %s", text, h->warning);
@@ -64,7 +65,7 @@ const char *process_namespace_hint(const struct handler *h, const char *command,
     return "";
 }
 
-/* Wait for READY=1 if that is asked for. */
+/* Wait for the service's READY=1 if ReadyNotify is set; otherwise report it online now. */
 static void await_readiness(struct handler *h)
 {
     h->state = h->awaits_notice ? PROCESS_WAITING : PROCESS_ONLINE;
@@ -74,7 +75,7 @@ static void await_readiness(struct handler *h)
                                          : "online");
 }
 
-static void on_started(pid_t pid, void *data)
+static void on_main_process_started(pid_t pid, void *data)
 {
     struct handler *h = data;
 
@@ -84,16 +85,17 @@ static void on_started(pid_t pid, void *data)
         await_readiness(h);
 }
 
-static void on_not_started(uint32_t code, const char *text, void *data)
+static void on_start_failed(uint32_t code, const char *text, void *data)
 {
-    /* Another node may have the controller that a limit needs. */
-    fail_as(data, code == ERROR_NOT_SUPPORTED ? HANDLER_CANNOT_ONLINE_HERE : HANDLER_FAILED, code,
-            text);
+    /* Another node may have the cgroup controller that a resource limit needs. */
+    report_first_failure(data,
+                         code == ERROR_NOT_SUPPORTED ? HANDLER_CANNOT_ONLINE_HERE : HANDLER_FAILED,
+                         code, text);
 }
 
 /* Return whether the command seems to have gone into the background: it exited with 0 soon after
  * its start. */
-static bool is_backgrounded(const struct handler *h, int wait_status)
+static bool command_seems_daemonized(const struct handler *h, int wait_status)
 {
     enum { SOON_MS = 10000 };
 
@@ -101,8 +103,8 @@ static bool is_backgrounded(const struct handler *h, int wait_status)
            clock_boot_ms() - h->started_ms < SOON_MS;
 }
 
-/* Record the first way in which the running stop deviates from the request. */
-static void note_deviation(struct handler *h, uint32_t code, const char *text)
+/* Record the first way in which the stop in progress deviates from the requested stop. */
+static void record_stop_deviation(struct handler *h, uint32_t code, const char *text)
 {
     if (h->state != PROCESS_STOPPING || h->kills || h->cut_code != 0)
         return;
@@ -113,7 +115,7 @@ static void note_deviation(struct handler *h, uint32_t code, const char *text)
 /* Return whether the main process has crashed, or was killed by a third party. Any signal that
  * StopSignal or StopCommand may have sent is fine in a stop. So is any exit status, except those by
  * which a shell reports such a death of its program. */
-static bool has_crashed(const struct handler *h, int wait_status)
+static bool main_process_has_crashed(const struct handler *h, int wait_status)
 {
     enum { SHELL_SIGNAL_BASE = 128 };
     int signal_number = WIFSIGNALED(wait_status) ? WTERMSIG(wait_status)
@@ -127,7 +129,7 @@ static bool has_crashed(const struct handler *h, int wait_status)
            signal_number == SIGFPE || signal_number == SIGABRT;
 }
 
-static void on_exited(int wait_status, void *data)
+static void on_main_process_exited(int wait_status, void *data)
 {
     struct handler *h = data;
     const char *text = describe_exit(&h->arena, "", wait_status);
@@ -145,24 +147,25 @@ static void on_exited(int wait_status, void *data)
     }
     if (h->remark[0] != '\0')
         text = arena_printf(&h->arena, "%s: %s", text, h->remark);
-    else if (is_backgrounded(h, wait_status))
+    else if (command_seems_daemonized(h, wait_status))
         text = arena_printf(&h->arena,
                             "%s soon after its start: CommandLine must stay in the "
                             "foreground",
                             text);
-    if (has_crashed(h, wait_status))
-        note_deviation(h, ERROR_PROCESS_ABORTED,
-                       arena_printf(&h->arena, "the graceful stop was interrupted: %s", text));
+    if (main_process_has_crashed(h, wait_status))
+        record_stop_deviation(
+            h, ERROR_PROCESS_ABORTED,
+            arena_printf(&h->arena, "the graceful stop was interrupted: %s", text));
     if (h->state != PROCESS_STOPPING)
-        report_failure(h, ERROR_RESOURCE_FAILED, process_with_status(h, text, &h->arena));
+        report_failure(h, ERROR_RESOURCE_FAILED, process_add_status(h, text, &h->arena));
 }
 
-static void on_exited_behind_shell(int wait_status, void *data)
+static void on_shell_child_exited(int wait_status, void *data)
 {
     struct handler *h = data;
 
-    if (has_crashed(h, wait_status))
-        note_deviation(
+    if (main_process_has_crashed(h, wait_status))
+        record_stop_deviation(
             h, ERROR_PROCESS_ABORTED,
             describe_exit(&h->arena, "the graceful stop was interrupted: ", wait_status));
 }
@@ -177,12 +180,13 @@ static void stop_by_signal(struct handler *h, int wait_status)
 
     log_warn("process", "%s: %s; sending %s", h->context->resource, failure, name);
     if (h->context->was_ready && !h->exited && !is_meant)
-        note_deviation(h, ERROR_RESOURCE_FAILED,
-                       arena_printf(&h->arena, "%s, so the service got %s instead", failure, name));
+        record_stop_deviation(
+            h, ERROR_RESOURCE_FAILED,
+            arena_printf(&h->arena, "%s, so the service got %s instead", failure, name));
     guardian_stop(h->guardian, true);
 }
 
-static void on_ran(enum guardian_command command, int wait_status, void *data)
+static void on_stop_command_exited(enum guardian_command command, int wait_status, void *data)
 {
     struct handler *h = data;
     bool good = WIFEXITED(wait_status) && WEXITSTATUS(wait_status) == 0;
@@ -205,21 +209,21 @@ static void on_ran(enum guardian_command command, int wait_status, void *data)
     }
 }
 
-static void on_controlled(int wait_status, void *data)
+static void on_control_command_exited(int wait_status, void *data)
 {
     struct handler *h = data;
 
     control_command_on_exit(&h->control, wait_status);
 }
 
-static void on_remark(const char *text, void *data)
+static void on_limit_message(const char *text, void *data)
 {
     struct handler *h = data;
 
     snprintf(h->remark, sizeof h->remark, "%s", text);
 }
 
-static void on_warned(const char *text, void *data)
+static void on_guardian_warning(const char *text, void *data)
 {
     struct handler *h = data;
 
@@ -229,8 +233,8 @@ static void on_warned(const char *text, void *data)
     h->context->events->notice(0, true, text, h->context->data);
 }
 
-/* Keep PendingTimeout from running out while the time lasts that the service has asked for. */
-static void on_extension(uv_timer_t *timer)
+/* Hold off PendingTimeout for the extra time that the service has requested by sd_notify. */
+static void on_timeout_extension_tick(uv_timer_t *timer)
 {
     struct handler *h = timer->data;
     bool is_starting = h->state <= PROCESS_ONLINE && !h->context->was_ready;
@@ -241,7 +245,7 @@ static void on_extension(uv_timer_t *timer)
         h->context->events->checkpoint(++h->checkpoint, h->context->data);
 }
 
-static void on_notified(const struct guardian_notice *notice, void *data)
+static void on_sd_notify_message(const struct guardian_notice *notice, void *data)
 {
     enum { CHECKPOINT_MS = 200 };
     struct handler *h = data;
@@ -249,7 +253,7 @@ static void on_notified(const struct guardian_notice *notice, void *data)
     snprintf(h->status, sizeof h->status, "%s", notice->status);
     if (notice->extend_ms != 0) {
         h->extended_ms = clock_boot_ms() + notice->extend_ms;
-        uv_timer_start(&h->extension, on_extension, 0, CHECKPOINT_MS);
+        uv_timer_start(&h->extension, on_timeout_extension_tick, 0, CHECKPOINT_MS);
     }
     if (!notice->ready || !h->awaits_notice)
         return;
@@ -258,7 +262,7 @@ static void on_notified(const struct guardian_notice *notice, void *data)
         await_readiness(h);
 }
 
-static void on_stalled(void *data)
+static void on_service_watchdog_timeout(void *data)
 {
     struct handler *h = data;
     char text[80];
@@ -269,28 +273,28 @@ static void on_stalled(void *data)
     snprintf(text, sizeof text,
              "the service hangs: no WATCHDOG=1 in WatchdogTimeout (%" PRIu32 " ms)",
              h->plan.watchdog_ms);
-    report_failure(h, ERROR_RESOURCE_FAILED, process_with_status(h, text, &h->arena));
+    report_failure(h, ERROR_RESOURCE_FAILED, process_add_status(h, text, &h->arena));
 }
 
-static void on_exceeded(const char *text, void *data)
+static void on_resource_limit_exceeded(const char *text, void *data)
 {
     report_failure(data, ERROR_RESOURCE_FAILED, text);
 }
 
-static void on_expired(void *data)
+static void on_killed_after_lease_expiry(void *data)
 {
-    note_deviation(data, ERROR_CLUSTER_NODE_DOWN,
-                   "killed: still running when the lease and TerminateBudget expired");
+    record_stop_deviation(data, ERROR_CLUSTER_NODE_DOWN,
+                          "killed: still running when the lease and TerminateBudget expired");
 }
 
-static void on_suspension(enum suspension_news news, const char *text, void *data)
+static void on_suspension_changed(enum suspension_news news, const char *text, void *data)
 {
     struct handler *h = data;
 
     h->context->events->suspension(news, text, h->context->data);
 }
 
-static void on_lost(void *data)
+static void on_guardian_process_killed(void *data)
 {
     struct handler *h = data;
 
@@ -300,9 +304,9 @@ static void on_lost(void *data)
     report_failure(h, ERROR_RESOURCE_FAILED, "the resource's guardian process was killed");
 }
 
-static void report_gone(struct handler *h)
+static void report_stop_finished(struct handler *h)
 {
-    /* A one-shot command is undone only by StopCommand: if that fails, the stop has failed. */
+    /* Only StopCommand undoes a OneShot command, so its failure fails the stop. */
     bool is_left = h->state == PROCESS_STOPPING && h->plan.one_shot && h->stop_status != 0;
 
     h->state = PROCESS_GONE;
@@ -325,14 +329,14 @@ static void report_gone(struct handler *h)
         send_status(h, HANDLER_OFFLINE, 0, "offline");
 }
 
-void process_on_late_gone(uv_timer_t *timer)
+void process_on_stop_report_timer(uv_timer_t *timer)
 {
-    report_gone(timer->data);
+    report_stop_finished(timer->data);
 }
 
-/* If the guardian was killed and could not run StopCommand, start a new guardian to run it. This is
- * tried only once. Returns whether a guardian was started. */
-static bool undo_for_lost_guardian(struct handler *h)
+/* If the guardian process was killed before it could run StopCommand, start a new guardian to run
+ * it. This is tried only once. Returns whether a guardian was started. */
+static bool run_stop_command_in_new_guardian(struct handler *h)
 {
     if (!h->lost || h->hurried || h->plan.only_undo || h->started_ms == 0 ||
         h->plan.commands[GUARDIAN_STOP] == NULL)
@@ -343,41 +347,41 @@ static bool undo_for_lost_guardian(struct handler *h)
     return true;
 }
 
-static void on_gone(void *data)
+static void on_all_processes_gone(void *data)
 {
     struct handler *h = data;
 
     uv_timer_stop(&h->timer);
     guardian_free(h->guardian);
     h->guardian = NULL;
-    if (undo_for_lost_guardian(h))
+    if (run_stop_command_in_new_guardian(h))
         return;
-    /* If the second guardian has failed, too, wait out the TerminateBudget, as for a lost node. */
+    /* If the second guardian process fails too, wait out TerminateBudget, as for a lost node. */
     if (h->plan.only_undo && !h->undone && !h->hurried) {
-        uv_timer_start(&h->timer, process_on_late_gone, h->plan.budget_ms, 0);
+        uv_timer_start(&h->timer, process_on_stop_report_timer, h->plan.budget_ms, 0);
         return;
     }
-    /* If the service exits without an order to stop, terminate() follows, and finds no guardian. */
+    /* After an unrequested exit, report a failure; the later terminate() has nothing to do. */
     if (h->state == PROCESS_STOPPING || h->state == PROCESS_TERMINATING)
-        report_gone(h);
+        report_stop_finished(h);
     else
         report_failure(h, ERROR_RESOURCE_FAILED, "the service's processes are gone");
 }
 
 const struct guardian_events process_guardian_events = {
-    .started = on_started,
-    .not_started = on_not_started,
-    .exited = on_exited,
-    .exited_behind_shell = on_exited_behind_shell,
-    .ran = on_ran,
-    .controlled = on_controlled,
-    .remark = on_remark,
-    .warned = on_warned,
-    .notified = on_notified,
-    .stalled = on_stalled,
-    .exceeded = on_exceeded,
-    .expired = on_expired,
-    .suspension = on_suspension,
-    .lost = on_lost,
-    .gone = on_gone,
+    .started = on_main_process_started,
+    .not_started = on_start_failed,
+    .exited = on_main_process_exited,
+    .exited_behind_shell = on_shell_child_exited,
+    .ran = on_stop_command_exited,
+    .controlled = on_control_command_exited,
+    .remark = on_limit_message,
+    .warned = on_guardian_warning,
+    .notified = on_sd_notify_message,
+    .stalled = on_service_watchdog_timeout,
+    .exceeded = on_resource_limit_exceeded,
+    .expired = on_killed_after_lease_expiry,
+    .suspension = on_suspension_changed,
+    .lost = on_guardian_process_killed,
+    .gone = on_all_processes_gone,
 };

@@ -6,7 +6,7 @@
 #include "resources/schema/rlimits.h"
 #include "resources/schema/types.h"
 
-const char *given_rlimit_fault(const char *text, struct arena *a)
+const char *given_check_rlimit(const char *text, struct arena *a)
 {
     struct rlimit_setting s;
     const char *why = rlimit_parse(text, &s);
@@ -18,12 +18,12 @@ const char *given_rlimit_fault(const char *text, struct arena *a)
     return why;
 }
 
-const char *given_environment_file_fault(const char *text, struct arena *a)
+const char *given_check_environment_file(const char *text, struct arena *a)
 {
     return type_path_fault(text + (text[0] == '-'), a);
 }
 
-const char *given_account_fault(const char *text, struct arena *a)
+const char *given_check_account(const char *text, struct arena *a)
 {
     (void)a;
     if (strpbrk(text, ":\r\n") != NULL || text[0] == ' ' || text[strlen(text) - 1] == ' ')
@@ -31,7 +31,7 @@ const char *given_account_fault(const char *text, struct arena *a)
     return NULL;
 }
 
-const char *given_literal_path_fault(const char *text, struct arena *a)
+const char *given_check_literal_path(const char *text, struct arena *a)
 {
     if (strchr("~$\"'", text[0]) != NULL)
         return "the path is not expanded: give it in full, without ~, variables or quotes";

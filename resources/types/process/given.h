@@ -1,17 +1,16 @@
-/* Validates the properties of a process: see `fault` in struct type_property. Pure. */
+/* Validates the properties of a process resource. Pure. Functions return an error or NULL. */
 #ifndef HOLDFAST_RESOURCES_TYPES_PROCESS_GIVEN_H
 #define HOLDFAST_RESOURCES_TYPES_PROCESS_GIVEN_H
 
 #include "base/value.h"
 
-const char *given_rlimit_fault(const char *text, struct arena *a);
-const char *given_environment_file_fault(const char *text, struct arena *a);
-/* Validate the name of a user or of a group. */
-const char *given_account_fault(const char *text, struct arena *a);
-/* Validate a path that no shell reads. It may be relative. */
-const char *given_literal_path_fault(const char *text, struct arena *a);
-/* Validate a command for /bin/sh. This finds only a first line that is certainly incomplete: the
- * shell differs between nodes, and runs the lines before a wrong one. (given_shell.c) */
+const char *given_check_rlimit(const char *text, struct arena *a);
+const char *given_check_environment_file(const char *text, struct arena *a);
+const char *given_check_account(const char *text, struct arena *a);
+/* Validate a path that is used without shell expansion. It may be relative. */
+const char *given_check_literal_path(const char *text, struct arena *a);
+/* Validate a command for /bin/sh. Only a first line that is certainly incomplete is refused: shells
+ * differ between nodes, and run the lines before a syntax error. (given_shell.c) */
 const char *given_shell_command_fault(const char *text, struct arena *a);
 
 #endif

@@ -10,7 +10,7 @@ static bool starts_with(const char *text, const char *prefix)
 }
 
 /* Return whether a construct with its own rules for quotes begins at `at`. */
-static bool is_beyond_scan(const char *at, bool in_quotes)
+static bool syntax_is_too_complex(const char *at, bool in_quotes)
 {
     if (*at == '`' || starts_with(at, "\\\n") || starts_with(at, "$["))
         return true;
@@ -25,11 +25,11 @@ static bool is_beyond_scan(const char *at, bool in_quotes)
 const char *given_shell_command_fault(const char *text, struct arena *a)
 {
     bool in_quotes = false, awaits_command = false;
-    int depth = 0; /* The patterns of `case` may take it below 0. */
+    int depth = 0; /* Parenthesis depth; `case` patterns may take it below 0. */
 
     (void)a;
     for (const char *at = text; *at != '\0'; at++) {
-        if (is_beyond_scan(at, in_quotes))
+        if (syntax_is_too_complex(at, in_quotes))
             return NULL;
         if (*at != ' ' && *at != '\t')
             awaits_command = *at == '|' || starts_with(at, "&&");

@@ -38,7 +38,7 @@ static void on_misconfigured(uv_timer_t *timer)
 
 static void process_online(struct handler *h, const uint8_t *instructions, size_t len)
 {
-    const char *wrong = process_make_plan(h);
+    const char *wrong = process_build_guardian_config(h);
 
     (void)instructions;
     (void)len;
@@ -101,7 +101,7 @@ static void process_offline(struct handler *h, const uint8_t *instructions, size
     h->misinstructed = (rc != 0 && rc != ERROR_FILE_NOT_FOUND) || orderly > 1;
     h->state = PROCESS_STOPPING;
     if (h->guardian == NULL) {
-        uv_timer_start(&h->timer, process_on_late_gone, 0, 0);
+        uv_timer_start(&h->timer, process_on_stop_report_timer, 0, 0);
         return;
     }
     guardian_set_undo(h->guardian, process_stop_timeout_ms(h));
@@ -136,7 +136,7 @@ static void process_terminate(struct handler *h)
     if (h->guardian != NULL)
         guardian_kill(h->guardian);
     else
-        uv_timer_start(&h->timer, process_on_late_gone, 0, 0);
+        uv_timer_start(&h->timer, process_on_stop_report_timer, 0, 0);
 }
 
 static void process_hurry(struct handler *h)
@@ -145,7 +145,7 @@ static void process_hurry(struct handler *h)
     if (h->guardian != NULL)
         guardian_kill_at_once(h->guardian);
     else
-        uv_timer_start(&h->timer, process_on_late_gone, 0, 0);
+        uv_timer_start(&h->timer, process_on_stop_report_timer, 0, 0);
 }
 
 /* --------------------------------------------------------------- suspension */
@@ -200,7 +200,7 @@ static void process_cancel_control(struct handler *h)
 static const char *process_explain_check(const struct handler *h, const char *command,
                                          struct arena *a)
 {
-    return process_with_status(h, command != NULL ? process_namespace_hint(h, command, a) : "", a);
+    return process_add_status(h, command != NULL ? process_namespace_hint(h, command, a) : "", a);
 }
 
 /* The command line comes last in the text, since the cluster cuts long texts. */
@@ -227,7 +227,7 @@ static const char *process_waits_for(const struct handler *h, struct arena *a)
 
     if (text == NULL && h->status[0] != '\0')
         text = "the service has not exited";
-    return text != NULL ? process_with_status(h, text, a) : NULL;
+    return text != NULL ? process_add_status(h, text, a) : NULL;
 }
 
 static void on_closed(uv_handle_t *handle)

@@ -12,26 +12,26 @@ struct inquiry {
     struct arena a;
 };
 
-static const char *text_property(struct inquiry *q, const char *name)
+static const char *get_text_property(struct inquiry *q, const char *name)
 {
     return type_get_text(q->type, q->properties, name, &q->a);
 }
 
 static const char *find_missing_account(struct inquiry *q)
 {
-    const char *group = text_property(q, "Group");
+    const char *group = get_text_property(q, "Group");
 
     if (group[0] != '\0' && getgrnam(group) == NULL)
         return arena_printf(&q->a, "the user group %s does not exist", group);
-    return standby_lacks_user(text_property(q, "User"), &q->a);
+    return standby_lacks_user(get_text_property(q, "User"), &q->a);
 }
 
-/* An optional file begins with "-", so it is no absolute path and lacks nothing. */
+/* An optional environment file begins with "-", so it is not an absolute path and is skipped. */
 static const char *find_missing_file(struct inquiry *q)
 {
     const char **file = type_get_strings(q->type, q->properties, "EnvironmentFiles", &q->a);
     const char *lack = standby_lacks_file(q->question, "the directory",
-                                          text_property(q, "CurrentDirectory"), &q->a);
+                                          get_text_property(q, "CurrentDirectory"), &q->a);
 
     for (; lack == NULL && *file != NULL; file++)
         lack = standby_lacks_file(q->question, "the environment file", *file, &q->a);

@@ -24,7 +24,7 @@ static const struct type_property properties[] = {
         .description = "command to run with /bin/sh -c; it must stay in the foreground",
         .fault = given_shell_command_fault,
     },
-    TEXT("CurrentDirectory", "/", "working directory", .fault = given_literal_path_fault),
+    TEXT("CurrentDirectory", "/", "working directory", .fault = given_check_literal_path),
     {
         .name = "Environment",
         .kind = TYPE_MULTI_SZ,
@@ -45,16 +45,16 @@ static const struct type_property properties[] = {
         MS,
         .description = "milliseconds to wait for a graceful stop before all processes are killed",
     },
-    TEXT("User", "", "user to run as; empty: the monitor's user", .fault = given_account_fault),
+    TEXT("User", "", "user to run as; empty: the monitor's user", .fault = given_check_account),
     SWITCH("HostProcesses", 0,
            "1: use the host's PID namespace; the service may survive if all Holdfast processes are "
            "killed at once",
            .level = 3),
     TEXT("Group", "", "Unix group to run as; empty: the primary group of User", .level = 3,
-         .fault = given_account_fault),
+         .fault = given_check_account),
     TEXTS("EnvironmentFiles",
           "files of NAME=VALUE lines; a - before the path makes a file optional", .level = 3,
-          .fault = given_environment_file_fault),
+          .fault = given_check_environment_file),
     CREDENTIALS_WITH(.level = 3),
     SWITCH("OneShot", 0, "1: online once CommandLine has exited with 0; StopCommand undoes it",
            .level = 3),
@@ -66,7 +66,7 @@ static const struct type_property properties[] = {
            "the service fails if it sends no WATCHDOG=1 by sd_notify for this long",
            .measure = {.unit = UNIT_MS, .words = never}, .level = 3),
     TEXTS("Limits", "limits of each process, as prlimit names them: nofile=65536, core=0:unlimited",
-          .assignments = true, .level = 3, .fault = given_rlimit_fault),
+          .assignments = true, .level = 3, .fault = given_check_rlimit),
     NUMBER("MemoryMax", 0, UINT32_MAX, "memory limit of the service in MiB",
            .measure = {.words = unlimited}, .level = 3),
     NUMBER("CpuMax", 0, 1000000, "CPU limit of the service, in percent of one CPU",
@@ -85,13 +85,13 @@ static const struct type_property properties[] = {
     CHECK_RETRIES(4),
 };
 
-static struct suspendability rate_suspension(const struct type *t, const struct value *set,
-                                             uint32_t budget_ms)
+static struct suspendability get_process_suspendability(const struct type *t,
+                                                        const struct value *set, uint32_t budget_ms)
 {
     if (type_get_dword(t, set, "OneShot") != 0)
         return (struct suspendability){SUSPEND_NEVER,
                                        "it has OneShot, so no process can be frozen"};
-    /* Without a budget, lease expiry skips a StopCommand anyway. */
+    /* With a TerminateBudget of 0, lease expiry skips StopCommand anyway. */
     return type_suspends_without_budget(t, set, budget_ms);
 }
 
@@ -104,7 +104,7 @@ const struct type process_type = {
     .is_alive_ms = 60000,
     .properties = properties,
     .property_count = COUNT(properties),
-    .suspension = rate_suspension,
+    .suspension = get_process_suspendability,
     .instruction_max = 1,
     .instruction = {.words = kill_or_stop},
     .ready_property = "ReadyNotify OneShot",

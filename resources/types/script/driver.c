@@ -1,6 +1,6 @@
-/* The driver of "Generic Script": each call of the monitor is one run of the user's program. What
- * the program has done to the machine only the program can undo, so a HOLD_UNDO stands from before
- * its first run until it says that nothing is left. */
+/* The driver of "Generic Script": each call from the monitor process runs the user's script once.
+ * Only the script can undo what it has done to the machine, so a cleanup record (HOLD_UNDO) exists
+ * from before its first run until it reports that nothing is left. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -18,7 +18,7 @@
 static const char *const *script_environment(struct driver *d, const char *verb, uint32_t time_ms)
 {
     bool stops = strcmp(verb, "offline") == 0;
-    /* Any other verb would get the instruction of the start, which is not meant for it. */
+    /* Only online and offline get instructions; other actions would see those of the start. */
     const struct value *instruction = stops || strcmp(verb, "online") == 0 ? d->instruction : NULL;
     const char **own = driver_strings(d, "Environment"), **all;
     size_t count = 0;
@@ -39,8 +39,8 @@ static const char *const *script_environment(struct driver *d, const char *verb,
     return all;
 }
 
-/* Get the time that `verb` really has. After lease expiry the guardian kills offline at three
- * quarters of the budget, and terminate has the rest. */
+/* Get the time that the script's action really has. After lease expiry the guardian process kills
+ * offline at three quarters of the TerminateBudget, and terminate has the rest. */
 static uint32_t effective_timeout_ms(const struct driver *d, const char *verb, uint32_t limit_ms)
 {
     uint64_t now_ms = clock_boot_ms(), due_ms = driver_budget_deadline_ms(d), kill_ms;
@@ -58,8 +58,8 @@ static uint32_t effective_timeout_ms(const struct driver *d, const char *verb, u
 }
 
 /* Run the script with `verb`. Returns whether it has succeeded. */
-static bool run_verb_for(struct driver *d, const char *verb, uint32_t limit_ms,
-                         struct program_result *ret)
+static bool run_action_with_limit(struct driver *d, const char *verb, uint32_t limit_ms,
+                                  struct program_result *ret)
 {
     const char *user = driver_text(d, "User");
     const struct program script = {
@@ -74,11 +74,11 @@ static bool run_verb_for(struct driver *d, const char *verb, uint32_t limit_ms,
     return ret->status == 0;
 }
 
-/* Like run_verb_for(), for as long as the property `timeout` allows. */
-static bool run_verb(struct driver *d, const char *verb, const char *timeout,
-                     struct program_result *ret)
+/* Run the script's action with the time limit from the property named `timeout`. */
+static bool run_script_action(struct driver *d, const char *verb, const char *timeout,
+                              struct program_result *ret)
 {
-    return run_verb_for(d, verb, type_get_dword(d->type, d->newest, timeout), ret);
+    return run_action_with_limit(d, verb, type_get_dword(d->type, d->newest, timeout), ret);
 }
 
 static enum driver_outcome report_exit(struct driver *d, enum driver_outcome outcome,
@@ -95,7 +95,7 @@ static enum driver_outcome report_exit(struct driver *d, enum driver_outcome out
 /* Return whether is-alive has said that nothing runs. A script that was broken by an edit fails,
  * too, with a status that shells keep for their own errors. Such a status counts only if is-alive
  * gave it before the start: a script that never worked must not keep its group forever. */
-static bool reports_stopped(const struct driver *d, const struct program_result *r)
+static bool script_says_stopped(const struct driver *d, const struct program_result *r)
 {
     enum { SYNTAX_ERROR = 2, NOT_EXECUTABLE = 126, NOT_FOUND = 127 };
     struct hold undo = {0};
@@ -113,8 +113,8 @@ static enum driver_outcome script_online(struct driver *d)
     struct program_result r;
     bool runs;
 
-    /* When the lease expires, such a file system goes first. terminate could then never run, and
-     * the group would wait forever. */
+    /* At lease expiry a File System resource is unmounted first. The script's terminate could then
+     * never run, and the group would wait forever. */
     if (claim_covers_file(driver_text(d, "ScriptFilepath"), &d->call))
         return driver_set_answer(
             DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
@@ -123,14 +123,14 @@ static enum driver_outcome script_online(struct driver *d)
             driver_text(d, "ScriptFilepath"));
     if (driver_secrets_provide(d, d->type, &reader) != DRIVER_DONE)
         return DRIVER_FAILED;
-    runs = run_verb(d, "is-alive", "CheckTimeout", &r);
+    runs = run_script_action(d, "is-alive", "CheckTimeout", &r);
     if (r.error != 0)
         return driver_set_answer(DRIVER_NOT_HERE, error_from_errno(r.error), "%s %s%s",
                                  driver_text(d, "ScriptFilepath"), program_describe(&r, &d->call),
                                  reader.user != NULL ? "; or its User is unknown here" : "");
     if (r.status < 0) /* The service may run already, and must not be started twice. */
         return report_exit(d, DRIVER_FAILED, "is-alive", &r);
-    /* The clean-up may have to run two verbs. */
+    /* The cleanup may have to run both terminate and is-alive. */
     uint64_t limit_ms =
         (uint64_t)driver_number(d, "StopTimeout") + driver_number(d, "CheckTimeout");
     undo.undo.limit_ms = limit_ms < UINT32_MAX ? (uint32_t)limit_ms : UINT32_MAX;
@@ -140,8 +140,9 @@ static enum driver_outcome script_online(struct driver *d)
     if (runs)
         return driver_set_answer(
             DRIVER_DONE, 0, "taken over: the script's is-alive found the service already running");
-    return run_verb(d, "online", "StartTimeout", &r) ? DRIVER_DONE
-                                                     : report_exit(d, DRIVER_FAILED, "online", &r);
+    return run_script_action(d, "online", "StartTimeout", &r)
+               ? DRIVER_DONE
+               : report_exit(d, DRIVER_FAILED, "online", &r);
 }
 
 static enum driver_outcome script_check(struct driver *d, bool thorough)
@@ -149,13 +150,13 @@ static enum driver_outcome script_check(struct driver *d, bool thorough)
     const char *verb = thorough ? "is-alive" : "looks-alive";
     struct program_result r;
 
-    return run_verb(d, verb, "CheckTimeout", &r) ? DRIVER_DONE
-                                                 : report_exit(d, DRIVER_FAILED, verb, &r);
+    return run_script_action(d, verb, "CheckTimeout", &r) ? DRIVER_DONE
+                                                          : report_exit(d, DRIVER_FAILED, verb, &r);
 }
 
 static enum driver_outcome script_find(struct driver *d)
 {
-    (void)d; /* Only the script knows anything, and the next check asks it. */
+    (void)d; /* Nothing to look up: the next health check asks the script. */
     return DRIVER_DONE;
 }
 
@@ -165,10 +166,10 @@ static enum driver_outcome script_offline(struct driver *d)
 
     if (!holds_find(d->holds, HOLD_UNDO, NULL))
         return DRIVER_DONE; /* No start was attempted. */
-    if (!run_verb(d, "offline", "StopTimeout", &r))
+    if (!run_script_action(d, "offline", "StopTimeout", &r))
         return report_exit(d, r.status == EX_TEMPFAIL ? DRIVER_STAYS_ONLINE : DRIVER_FAILED,
                            "offline", &r);
-    if (run_verb(d, "is-alive", "CheckTimeout", &r))
+    if (run_script_action(d, "is-alive", "CheckTimeout", &r))
         return driver_fail(
             ERROR_RESOURCE_FAILED,
             "the script's offline succeeded, but is-alive still reports the service as running");
@@ -177,8 +178,8 @@ static enum driver_outcome script_offline(struct driver *d)
     return DRIVER_DONE;
 }
 
-/* A terminate that succeeds is believed unless is-alive contradicts it. One that fails may just
- * have found nothing to stop, but then is-alive has to say so. */
+/* Trust the script's successful terminate unless is-alive contradicts it. A failed terminate may
+ * just have found nothing to stop, but then is-alive has to confirm that. */
 static void script_clean_up(struct driver *d)
 {
     uint32_t limit_ms = driver_undo_ms(d, driver_number(d, "StopTimeout"));
@@ -187,15 +188,15 @@ static void script_clean_up(struct driver *d)
 
     if (!holds_find(d->holds, HOLD_UNDO, NULL))
         return;
-    terminated = run_verb_for(d, "terminate", limit_ms, &r);
+    terminated = run_action_with_limit(d, "terminate", limit_ms, &r);
     if (r.timed_out)
         driver_undo_timed_out(d, limit_ms);
     if (!terminated)
         driver_log("the script's terminate %s", program_describe(&r, &d->call));
-    if (run_verb(d, "is-alive", "CheckTimeout", &r))
+    if (run_script_action(d, "is-alive", "CheckTimeout", &r))
         driver_log(
             "the script's is-alive still succeeds after terminate: the service is still running");
-    else if (terminated || reports_stopped(d, &r))
+    else if (terminated || script_says_stopped(d, &r))
         holds_drop(d->holds, HOLD_UNDO);
 }
 
@@ -228,11 +229,11 @@ static enum driver_outcome script_probe(struct driver *d, enum presence *ret)
 {
     struct program_result r;
 
-    if (run_verb(d, "is-alive", "CheckTimeout", &r)) {
+    if (run_script_action(d, "is-alive", "CheckTimeout", &r)) {
         *ret = PRESENCE_RUNNING;
         return DRIVER_DONE;
     }
-    *ret = r.error == ENOENT || reports_stopped(d, &r) ? PRESENCE_STOPPED : PRESENCE_UNKNOWN;
+    *ret = r.error == ENOENT || script_says_stopped(d, &r) ? PRESENCE_STOPPED : PRESENCE_UNKNOWN;
     return report_exit(d, DRIVER_FAILED, "is-alive", &r);
 }
 

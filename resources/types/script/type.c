@@ -5,10 +5,10 @@
 static const struct type_property properties[] = {
     TEXT("ScriptFilepath", "",
          "program that is called with online, offline, terminate, looks-alive or is-alive",
-         .required = true, .fault = given_literal_path_fault),
+         .required = true, .fault = given_check_literal_path),
     TEXTS("Environment", "extra environment variables, each NAME=VALUE", .assignments = true),
     CREDENTIALS,
-    TEXT("User", "", "user to run as; empty: the monitor's user", .fault = given_account_fault),
+    TEXT("User", "", "user to run as; empty: the monitor's user", .fault = given_check_account),
     NUMBER("StartTimeout", 60000, UINT32_MAX, "timeout of the online action", MS, .min = 1),
     NUMBER("CheckTimeout", 10000, UINT32_MAX, "timeout of looks-alive and is-alive", MS, .min = 1),
     NUMBER("StopTimeout", 10000, UINT32_MAX, "timeout of the offline and terminate actions", MS,

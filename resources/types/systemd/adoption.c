@@ -14,22 +14,22 @@
 #include "resources/types/systemd/refusal.h"
 #include "resources/types/systemd/runtime_file.h"
 
-enum { ANSWER_MS = 45000 }; /* For systemd, whose daemon-reload may be slow; or for a script. */
+enum { ANSWER_MS = 45000 }; /* Timeout for systemd's slow daemon-reload, or for an init script. */
 
-static struct manager manager; /* A process is the driver of one resource. */
+static struct manager manager; /* Each driver process serves one resource. */
 
-static enum driver_outcome fail_call(const char *what)
+static enum driver_outcome fail_with_systemd_error(const char *what)
 {
     return driver_fail(ERROR_SERVICE_REQUEST_TIMEOUT, "cannot %s: %s", what, manager.error);
 }
 
-/* Load and read a unit. Returns false after driver_fail(). */
+/* Have systemd load a unit, and read its state. On an error, calls driver_fail(); returns false. */
 static bool read_unit(struct driver *d, const char *name, struct service *ret)
 {
     if (manager_invoke(&manager, "LoadUnit", "s", name) >= 0 &&
         service_read(&manager, name, &d->call, ret) >= 0)
         return true;
-    fail_call("read the unit");
+    fail_with_systemd_error("read the unit");
     return false;
 }
 
@@ -38,7 +38,7 @@ static const char *unit_name(struct driver *d)
     return given_unit_name(driver_text(d, "ServiceName"), &d->call);
 }
 
-/* Returns how many files were removed, or says why not and returns -1. */
+/* Returns how many files were removed, or reports the error and returns -1. */
 static int remove_files(const char *pattern)
 {
     int count = 0;
@@ -56,7 +56,6 @@ static int remove_files(const char *pattern)
     return count;
 }
 
-/* Count the units that drivers have reserved with gate_reserve_unit(). */
 static unsigned count_reserved_units(void)
 {
     unsigned count = 0;
@@ -76,12 +75,12 @@ static unsigned count_reserved_units(void)
     return count;
 }
 
-/* The drop-ins of all units go at once, also those of former resources: that takes one reload. The
- * permits go afterwards. They would let a unit past the drop-in of a later adoption.
+/* Remove the drop-ins of all units at once, also of former resources, to need only one reload. Then
+ * remove the start permit files, which would let a unit start despite a later drop-in.
  *
  * Invariant: nothing is removed while another driver manages a unit, since the release may be
  * cancelled. The last driver removes the files, or else the probe that finishes the release. */
-static enum driver_outcome remove_gates(struct driver *d, unsigned own_reservations)
+static enum driver_outcome remove_all_drop_ins(struct driver *d, unsigned own_reservations)
 {
     struct service s;
 
@@ -95,7 +94,7 @@ static enum driver_outcome remove_gates(struct driver *d, unsigned own_reservati
     if (!read_unit(d, unit_name(d), &s))
         return DRIVER_FAILED;
     if ((removed > 0 || s.need_daemon_reload) && manager_invoke(&manager, "Reload", "") < 0)
-        return fail_call("reload systemd");
+        return fail_with_systemd_error("reload systemd");
     if (remove_files(PERMITS "/*.start") < 0 || remove_files(PERMITS "/*.exec") < 0 ||
         remove_files(PERMITS "/*.fifo") < 0)
         return DRIVER_FAILED;
@@ -104,7 +103,7 @@ static enum driver_outcome remove_gates(struct driver *d, unsigned own_reservati
 
 enum driver_outcome unit_release(struct driver *d)
 {
-    return remove_gates(d, 1);
+    return remove_all_drop_ins(d, 1);
 }
 
 /* An init script that does not redirect to systemctl runs its daemon while its unit is inactive. */
@@ -135,11 +134,11 @@ enum driver_outcome unit_probe(struct driver *d, enum presence *ret)
 {
     struct service s, triggered;
 
-    if (refusal_check_machine() != DRIVER_DONE) {
+    if (check_systemd_is_usable() != DRIVER_DONE) {
         *ret = geteuid() == 0 ? PRESENCE_STOPPED : PRESENCE_UNKNOWN;
         return DRIVER_FAILED;
     }
-    if (value_is_true(d->question, "released") && remove_gates(d, 0) != DRIVER_DONE)
+    if (value_is_true(d->question, "released") && remove_all_drop_ins(d, 0) != DRIVER_DONE)
         return DRIVER_STAYS_ONLINE;
     manager_set_timeout(&manager, ANSWER_MS);
     if (!read_unit(d, unit_name(d), &s))
@@ -150,8 +149,8 @@ enum driver_outcome unit_probe(struct driver *d, enum presence *ret)
         return driver_fail(ERROR_INVALID_STATE, "%s is %s", s.id, s.active_state);
     *ret = PRESENCE_RUNNING;
     if (!service_has_suffix(s.id, ".timer"))
-        return refusal_check(d, &manager, &s);
+        return check_unit_is_manageable(d, &manager, &s);
     if (!read_unit(d, s.triggers, &triggered))
         return DRIVER_FAILED;
-    return refusal_check_timer(d, &manager, &s, &triggered);
+    return check_timer_is_manageable(d, &manager, &s, &triggered);
 }

@@ -24,10 +24,10 @@ void companions_release(struct companions *c)
     *c = (struct companions){0};
 }
 
-/* Returns false if another driver has the lock. Other errors show when the gate is opened. */
-static bool try_lock_start(struct companions *c, struct driver *d, const char *unit)
+/* Returns false if another driver has the lock. Other errors show when the start is allowed. */
+static bool try_lock_unit_start(struct companions *c, struct driver *d, const char *unit)
 {
-    int fd = gate_lock_start(d, unit);
+    int fd = unit_take_start_lock(d, unit);
 
     if (fd < 0)
         return errno != EWOULDBLOCK;
@@ -38,9 +38,9 @@ static bool try_lock_start(struct companions *c, struct driver *d, const char *u
 static bool try_lock_all_starts(struct companions *c, struct driver *d, const char *own)
 {
     for (const struct pulled *p = c->pulled; p != NULL; p = p->next)
-        if (p->verdict == PULLED_ALLOWED && !try_lock_start(c, d, p->unit.id))
+        if (p->verdict == PULLED_ALLOWED && !try_lock_unit_start(c, d, p->unit.id))
             return false;
-    return try_lock_start(c, d, own);
+    return try_lock_unit_start(c, d, own);
 }
 
 static const struct pulled *find_blocked_requirement(const struct companions *c)
@@ -55,9 +55,9 @@ static enum driver_outcome refuse_for_required_unit(const struct service *s, con
 {
     enum driver_outcome outcome = p->verdict == PULLED_ELSEWHERE ? DRIVER_NOT_HERE : DRIVER_FAILED;
 
-    /* A refused unit that runs is left alone, so no other node may start it. */
+    /* A unit that is refused but running is left alone, so no other node may start it. */
     if (!service_is_down(s) ||
-        (p->verdict == PULLED_OFFLINE && roster_state_is(p->resource, "Offline")))
+        (p->verdict == PULLED_OFFLINE && resource_state_is(p->resource, "Offline")))
         outcome = DRIVER_NOWHERE;
     return driver_set_answer(outcome, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
                              "%s requires %s, whose resource %s %s", s->id, p->unit.id,
@@ -70,33 +70,33 @@ enum driver_outcome companions_wait_until_startable(struct companions *c, struct
     bool has_reported = false;
 
     for (int wait_ms = POLL_MS;; wait_ms += wait_ms < POLL_MS_MAX ? POLL_MS : 0) {
-        if (pulled_find(d, m, s, &c->arena, &c->pulled) < 0)
+        if (find_pulled_in_units(d, m, s, &c->arena, &c->pulled) < 0)
             return driver_fail(ERROR_SERVICE_REQUEST_TIMEOUT, "cannot check what %s pulls in: %s",
                                s->id, m->error);
-        const struct pulled *obstacle = find_blocked_requirement(c);
-        if (obstacle == NULL && try_lock_all_starts(c, d, s->id))
+        const struct pulled *blocker = find_blocked_requirement(c);
+        if (blocker == NULL && try_lock_all_starts(c, d, s->id))
             return DRIVER_DONE;
-        if (obstacle == NULL || (obstacle->verdict == PULLED_LATER && obstacle->unit.job != 0))
-            jobs_extend_start(d, m, obstacle != NULL ? obstacle->unit.id : s->id);
+        if (blocker == NULL || (blocker->verdict == PULLED_LATER && blocker->unit.job != 0))
+            jobs_extend_start_deadline(d, m, blocker != NULL ? blocker->unit.id : s->id);
         bool is_late = clock_boot_ms() + (uint64_t)wait_ms * 2 >= m->deadline_ms;
-        if (obstacle != NULL && (is_late || obstacle->verdict != PULLED_LATER))
-            return refuse_for_required_unit(s, obstacle);
+        if (blocker != NULL && (is_late || blocker->verdict != PULLED_LATER))
+            return refuse_for_required_unit(s, blocker);
         if (is_late)
             return driver_fail(ERROR_RESOURCE_CALL_TIMED_OUT,
                                "%s still waits for the start of another resource's unit after "
                                "StartTimeout: see `systemctl list-jobs`",
                                s->id);
-        if (obstacle != NULL && !has_reported)
-            driver_log("waiting for %s, whose resource %s", obstacle->unit.id, obstacle->why);
-        has_reported |= obstacle != NULL;
+        if (blocker != NULL && !has_reported)
+            driver_log("waiting for %s, whose resource %s", blocker->unit.id, blocker->why);
+        has_reported |= blocker != NULL;
         companions_release(c);
         poll(NULL, 0, wait_ms);
     }
 }
 
-/* Give a stopped unit a gate if it is a resource, and remove that of a deleted resource. A unit
- * that its own resource will refuse stays as it is. Returns as manager_call(). */
-static int update_gate(struct driver *d, struct manager *m, struct pulled *p)
+/* Install the drop-in of a stopped unit that is a resource, or remove that of a deleted resource. A
+ * unit that its own resource will refuse stays as it is. Returns as manager_call(). */
+static int update_pulled_unit_drop_in(struct driver *d, struct manager *m, struct pulled *p)
 {
     struct service *s = &p->unit;
     int rc = service_read(m, s->id, &d->call, s);
@@ -104,39 +104,40 @@ static int update_gate(struct driver *d, struct manager *m, struct pulled *p)
 
     if (rc < 0 || !service_is_down(s))
         return rc;
-    bool has_gate = gate_is_loaded(s, &d->call);
+    bool has_gate = unit_drop_in_is_loaded(s, &d->call);
     if (!is_resource)
-        return has_gate && gate_remove(d, s->id) ? manager_invoke(m, "Reload", "") : 0;
+        return has_gate && unit_remove_drop_in(d, s->id) ? manager_invoke(m, "Reload", "") : 0;
     if (has_gate
             ? p->verdict != PULLED_ALLOWED
             : strcmp(s->standard_input, "null") != 0 || strcmp(s->unit_file_state, "enabled") == 0)
         return 0;
-    return gate_load(d, m, s, p->verdict == PULLED_ALLOWED ? GATE_PLAIN : GATE_ANY);
+    return unit_load_drop_in(d, m, s, p->verdict == PULLED_ALLOWED ? GATE_PLAIN : GATE_ANY);
 }
 
-static bool hold_and_lend_permit(struct driver *d, const char *own, const struct service *s)
+static bool record_and_allow_pulled_unit(struct driver *d, const char *own, const struct service *s)
 {
     struct hold undo = {.kind = HOLD_UNDO};
 
     undo.undo.limit_ms = driver_number(d, "StopTimeout");
     undo.undo.note = UNDO_OF_COMPANIONS;
-    return (!service_needs_undo(s) || holds_take(d->holds, &undo)) &&
-           unit_cgroup_hold(d, s, CGROUP_OF_COMPANION) && gate_lend_permits(d, own, s->id);
+    return (!service_needs_exec_stop(s) || holds_take(d->holds, &undo)) &&
+           unit_cgroup_record(d, s, CGROUP_OF_COMPANION) &&
+           unit_share_start_permission(d, own, s->id);
 }
 
-enum driver_outcome companions_permit(struct companions *c, struct driver *d, struct manager *m)
+enum driver_outcome allow_pulled_units(struct companions *c, struct driver *d, struct manager *m)
 {
     for (struct pulled *p = c->pulled; p != NULL; p = p->next) {
         const char *unit = p->unit.id;
 
-        if (update_gate(d, m, p) < 0)
+        if (update_pulled_unit_drop_in(d, m, p) < 0)
             return driver_fail(ERROR_RESOURCE_FAILED, "cannot prepare %s, which %s pulls in: %s",
                                unit, m->unit, m->error);
-        if (p->verdict != PULLED_ALLOWED || service_is_idle(&p->unit) ||
-            !gate_is_loaded(&p->unit, &d->call))
+        if (p->verdict != PULLED_ALLOWED || service_is_up_without_job(&p->unit) ||
+            !unit_drop_in_is_loaded(&p->unit, &d->call))
             continue;
         manager_invoke(m, "ResetFailedUnit", "s", unit); /* Clears the unit's start count. */
-        if (!hold_and_lend_permit(d, m->unit, &p->unit) && p->is_required)
+        if (!record_and_allow_pulled_unit(d, m->unit, &p->unit) && p->is_required)
             return driver_fail(
                 error_from_errno(errno),
                 "cannot start %s along with %s (%s): add a dependency on resource %s", unit,
@@ -146,7 +147,7 @@ enum driver_outcome companions_permit(struct companions *c, struct driver *d, st
     return DRIVER_DONE;
 }
 
-bool companions_are_busy(struct driver *d, struct manager *m)
+bool companions_have_systemd_job(struct driver *d, struct manager *m)
 {
     struct service s;
     struct hold hold;
@@ -157,7 +158,7 @@ bool companions_are_busy(struct driver *d, struct manager *m)
     return false;
 }
 
-static void drop_companion_undo_holds(struct driver *d)
+static void drop_pulled_in_cleanup_records(struct driver *d)
 {
     struct hold hold;
 
@@ -172,7 +173,7 @@ bool companions_drop_taken_over(struct driver *d)
     struct hold hold;
 
     for (unsigned at = 0; unit_cgroup_next(d, CGROUP_OF_COMPANION, &at, &hold);) {
-        if (gate_is_lent(d, unit_cgroup_unit_name(&hold))) {
+        if (unit_has_shared_permission(d, unit_cgroup_unit_name(&hold))) {
             any_left = true;
         } else {
             holds_drop_one(d->holds, &hold);
@@ -180,12 +181,12 @@ bool companions_drop_taken_over(struct driver *d)
         }
     }
     if (any_taken && !any_left)
-        drop_companion_undo_holds(d);
+        drop_pulled_in_cleanup_records(d);
     return any_left;
 }
 
-/* Returns whether the unit is not starting any more. */
-static bool cancel_start(struct driver *d, struct manager *m, const char *unit)
+/* Returns whether the systemd unit has left the state "activating". */
+static bool cancel_unit_start(struct driver *d, struct manager *m, const char *unit)
 {
     struct service s;
 
@@ -199,24 +200,24 @@ static bool cancel_start(struct driver *d, struct manager *m, const char *unit)
 }
 
 /* Returns whether the unit is down. */
-static bool stop_companion(struct driver *d, struct manager *m, const char *unit)
+static bool stop_pulled_in_unit(struct driver *d, struct manager *m, const char *unit)
 {
     struct service s;
 
     while (service_read(m, unit, &d->call, &s) == 0) {
         if (service_is_down(&s))
-            return gate_end_loan(d, unit);
+            return unit_revoke_shared_permission(d, unit);
         if (service_is_up(&s)) {
-            gate_allow_commands(d, m->unit); /* The companion's permit is a link to this one. */
+            unit_allow_commands(d, m->unit); /* Pulled-in units share this permit file. */
             manager_invoke(m, "StopUnit", "ss", unit,
-                           handover_has_begun(m, &d->call) ? "ignore-dependencies" : "replace");
+                           holdfast_is_stopping(m, &d->call) ? "ignore-dependencies" : "replace");
         }
         poll(NULL, 0, POLL_MS);
     }
     return false;
 }
 
-/* In a clean-up the cgroup holds are already dropped, so find the units by their permits. */
+/* In a cleanup the cgroup records are already dropped, so find the units by their permit files. */
 void companions_stop(struct driver *d, struct manager *m)
 {
     bool are_down = true;
@@ -224,15 +225,15 @@ void companions_stop(struct driver *d, struct manager *m)
     companions_drop_taken_over(d);
     if (m->unit[0] == '\0') /* systemd has not answered yet. */
         return;
-    const char **units = gate_borrowers(d, m->unit);
-    /* A stop renews the shared permit, which must not let a half-done start go on. */
-    if (*units != NULL && !cancel_start(d, m, m->unit))
+    const char **units = list_units_sharing_permission(d, m->unit);
+    /* Cancel starts first: a stop renews the shared permit file, which would let them go on. */
+    if (*units != NULL && !cancel_unit_start(d, m, m->unit))
         return;
     for (const char **unit = units; *unit != NULL; unit++)
-        if (!cancel_start(d, m, *unit))
+        if (!cancel_unit_start(d, m, *unit))
             return;
     for (const char **unit = units; *unit != NULL; unit++)
-        are_down &= stop_companion(d, m, *unit);
+        are_down &= stop_pulled_in_unit(d, m, *unit);
     if (are_down)
-        drop_companion_undo_holds(d);
+        drop_pulled_in_cleanup_records(d);
 }

@@ -8,30 +8,29 @@
 
 #include "resources/types/systemd/pulled.h"
 
-/* The note of a HOLD_UNDO. */
+/* Stored in a cleanup record (HOLD_UNDO): which units must be stopped through systemd. */
 enum { UNDO_OF_UNIT, UNDO_OF_COMPANIONS, UNDO_OF_PARTS };
 
 /* The state of one start of the driver's unit. A zeroed struct is valid. */
 struct companions {
     struct arena arena;
     struct pulled *pulled;
-    struct bytes locks; /* Descriptors of gate_lock_start(). */
+    struct bytes locks; /* Descriptors of unit_take_start_lock(). */
 };
 
-/* Wait until all that `s` requires may start, and no other driver is starting any of the units. */
+/* Wait until all units that `s` requires may start, and no other driver is starting any of them. */
 enum driver_outcome companions_wait_until_startable(struct companions *c, struct driver *d,
                                                     struct manager *m, const struct service *s);
-/* Give each resource that is pulled in a gate, and open it for those that may start. The gate of
- * the own unit must be open. */
-enum driver_outcome companions_permit(struct companions *c, struct driver *d, struct manager *m);
+/* Install the start-blocking drop-in for each resource that the unit pulls in, and allow the start
+ * of those that may start. The driver's own unit must already be allowed to start. */
+enum driver_outcome allow_pulled_units(struct companions *c, struct driver *d, struct manager *m);
 void companions_release(struct companions *c);
 
-/* Return whether systemd has a job for a companion. */
-bool companions_are_busy(struct driver *d, struct manager *m);
-/* Drop the holds of companions that their own drivers have taken over. Returns whether any is
- * left. */
+/* Return whether systemd has a job for a unit of another resource that this unit pulled in. */
+bool companions_have_systemd_job(struct driver *d, struct manager *m);
+/* Drop the cleanup records of pulled-in units whose own drivers took over; true if any remain. */
 bool companions_drop_taken_over(struct driver *d);
-/* Stop the companions that are left, by the manager's deadline. */
+/* Stop the remaining pulled-in units, within the deadline of the systemd connection `m`. */
 void companions_stop(struct driver *d, struct manager *m);
 
 #endif

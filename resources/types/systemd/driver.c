@@ -1,6 +1,6 @@
 /* The driver of "Generic Service". systemd starts and stops the unit, but is not needed to stop it:
- * the guardian kills the unit's cgroup (unit_cgroup.h), and the gate (gate.h) keeps it from coming
- * back. Only a unit that stays active without processes needs systemd, and has a HOLD_UNDO. */
+ * the guardian process kills the unit's cgroup (unit_cgroup.h), and a drop-in (gate.h) blocks a
+ * restart. Only a unit that stays active without processes needs systemd, and has a HOLD_UNDO. */
 #include <errno.h>
 #include <inttypes.h>
 #include <poll.h>
@@ -29,28 +29,29 @@
 #include "resources/types/systemd/unit_cgroup.h"
 
 enum {
-    CONTACT_MS = 15000,  /* A systemd that is silent for this long is not asked to start a unit. */
-    POLL_MS = 1000,      /* Time for an answer about a running unit, and between two polls. */
-    STOP_POST_MS = 1000, /* Time for the ExecStopPost of a unit that has failed. */
-    COMPANION_MS = 100,  /* Time between two polls of companions, which send no signals here. */
-    BRIEF_MS = 300,      /* Time for an answer in a clean-up that may have nothing to do. */
-    CRASH_JOURNAL_MS = 20,      /* Time for journald after a crash, whose recovery must not wait. */
-    JOB_JOURNAL_MS = 500,       /* Time for journald after a failed start or stop. */
-    EXTEND_AHEAD_MS = 20000,    /* A stop gets more time this long before its deadline. */
-    UNIT_STOP_MS_MAX = 3600000, /* The longest TimeoutStopSec that counts; it may be infinite. */
+    CONTACT_MS = 15000,      /* If systemd does not answer within this time, the start fails. */
+    POLL_MS = 1000,          /* Timeout of a status query, and the interval between polls. */
+    STOP_POST_MS = 1000,     /* Time for the ExecStopPost of a unit that has failed. */
+    COMPANION_MS = 100,      /* Polling interval for pulled-in units, whose signals are ignored. */
+    BRIEF_MS = 300,          /* systemd timeout in a cleanup that may have nothing to do. */
+    CRASH_JOURNAL_MS = 20,   /* Short wait for journald after a crash; recovery must not wait. */
+    JOB_JOURNAL_MS = 500,    /* Time for journald after a failed start or stop. */
+    EXTEND_AHEAD_MS = 20000, /* A stop's deadline is extended this long before it passes. */
+    UNIT_STOP_MS_MAX = 3600000, /* Cap on a unit's TimeoutStopSec, which may be infinite. */
 };
 
 enum { TOPIC_STRAY };
 
-/* A process is the driver of one resource, so these are the state of the process. */
-static struct manager manager = {.on_change = jobs_on_change, .is_job_relevant = parts_may_include};
+/* Each driver process serves one resource, so static variables hold that resource's state. */
+static struct manager manager = {.on_change = on_unit_changed,
+                                 .is_job_relevant = unit_is_not_a_resource};
 static struct {
     bool reserved;
-    bool is_ordered;   /* The order of the unit at a shutdown was checked. */
+    bool is_ordered;   /* The unit's ordering at system shutdown has been checked. */
     bool silent;       /* systemd has not answered the last poll. */
     bool had_daemon;   /* A forking unit was seen with processes. */
-    bool has_unheld;   /* A process that has left the cgroup could not be held. */
-    bool restarts;     /* A job has taken the unit down, and is not over. */
+    bool has_unheld;   /* A process that left the cgroup could not be recorded for cleanup. */
+    bool restarts;     /* A systemd job has taken the unit down, and is still running. */
     uint64_t since_ms; /* When the unit was first seen to stop; 0: it was not. */
     uint64_t stop_ms;  /* When stop_unit() last began. */
     uint32_t pid;
@@ -62,7 +63,7 @@ static const char *unit_name(struct driver *d)
     return given_unit_name(driver_text(d, "ServiceName"), &d->call);
 }
 
-static bool find_own_undo(struct driver *d, struct hold *ret)
+static bool find_unit_cleanup_record(struct driver *d, struct hold *ret)
 {
     for (unsigned at = 0; holds_next(d->holds, HOLD_UNDO, &at, ret);)
         if (ret->undo.note == UNDO_OF_UNIT)
@@ -70,11 +71,11 @@ static bool find_own_undo(struct driver *d, struct hold *ret)
     return false;
 }
 
-static bool has_own_undo(struct driver *d)
+static bool unit_needs_exec_stop(struct driver *d)
 {
     struct hold hold;
 
-    return find_own_undo(d, &hold);
+    return find_unit_cleanup_record(d, &hold);
 }
 
 static int read_unit(struct driver *d, struct service *ret)
@@ -91,7 +92,7 @@ static int read_unit(struct driver *d, struct service *ret)
     return rc;
 }
 
-static enum driver_outcome fail_call(struct driver *d, int rc, const char *verb)
+static enum driver_outcome fail_with_systemd_error(struct driver *d, int rc, const char *verb)
 {
     return driver_fail(rc == -ETIMEDOUT ? ERROR_SERVICE_REQUEST_TIMEOUT : ERROR_RESOURCE_FAILED,
                        "cannot %s %s: %s", verb, unit_name(d), manager.error);
@@ -108,10 +109,10 @@ static void forget_main_process(void)
     seen.pid_fd = -1;
 }
 
-static void hold_strays(struct driver *d, const struct service *s, bool orphans)
+static void record_escaped_processes(struct driver *d, const struct service *s, bool orphans)
 {
     manager.scope_changed = false;
-    pid_t unheld = strays_hold(d, &manager, s, orphans);
+    pid_t unheld = record_escaped_pids(d, &manager, s, orphans);
     seen.has_unheld = unheld != 0;
     if (unheld == 0)
         driver_drop_notice(TOPIC_STRAY);
@@ -123,35 +124,35 @@ static void hold_strays(struct driver *d, const struct service *s, bool orphans)
             s->id);
 }
 
-/* Keep the gate open in maintenance, and tie it afterwards or when a job was signalled. This needs
- * no answer from systemd. A new driver polls again once it knows the unit's name. */
-static void update_gate_for_maintenance(struct driver *d)
+/* In maintenance mode, allow any start of the unit; afterwards or on a job signal, only while this
+ * driver lives. Needs no systemd answer. A new driver polls again once it knows the unit name. */
+static void allow_starts_for_maintenance(struct driver *d)
 {
     if (manager.unit[0] == '\0')
         return;
     if (driver_in_maintenance()) {
         manager.has_exited = false;
-        if (!gate_open(d, manager.unit))
+        if (!unit_allow_start(d, manager.unit))
             driver_log("cannot permit manual starts: %s", strerror(errno));
     } else if (holds_find(d->holds, HOLD_PERMIT, NULL) &&
-               (!manager.is_idle || gate_is_open(d, manager.unit))) {
-        gate_tie_to_driver(d, manager.unit, true);
+               (!manager.is_idle || unit_start_is_allowed(d, manager.unit))) {
+        unit_tie_start_to_driver(d, manager.unit, true);
     }
 }
 
-/* Permit restarts while the unit is up. Once it is down with no job, only Holdfast starts it. */
-static void update_gate_for_state(struct driver *d, const struct service *s)
+/* Allow restarts while the unit is up. Once it is down with no job, only Holdfast may start it. */
+static void allow_restarts_while_unit_is_up(struct driver *d, const struct service *s)
 {
-    if (!manager.changed) /* Otherwise a signal may be newer than `s`. */
-        manager.is_idle = service_is_idle(s);
+    if (!manager.changed) /* Otherwise a D-Bus signal may be newer than `s`. */
+        manager.is_idle = service_is_up_without_job(s);
     if (driver_in_maintenance() || (!service_is_up(s) && !holds_find(d->holds, HOLD_PERMIT, NULL)))
         return;
-    gate_tie_to_driver(d, s->id, !manager.is_idle || !service_runs_command_after_kill(s));
-    if (!service_is_up(s) && s->job == 0 && gate_close(d, s->id))
+    unit_tie_start_to_driver(d, s->id, !manager.is_idle || !service_runs_command_after_kill(s));
+    if (!service_is_up(s) && s->job == 0 && unit_block_start(d, s->id))
         holds_drop(d->holds, HOLD_PERMIT);
 }
 
-/* A service notifies twice in each WatchdogSec, so this outlasts the default SuspendTimeout. */
+/* Services ping twice per WatchdogSec, so one this long outlasts the default SuspendTimeout. */
 enum { LONG_WATCHDOG_US = 60 * 1000 * 1000 };
 
 static const char *why_never_suspendable(const struct driver *d, const struct service *s,
@@ -161,7 +162,7 @@ static const char *why_never_suspendable(const struct driver *d, const struct se
         return "the unit is not active";
     if (driver_in_maintenance())
         return "the unit may be started manually";
-    if (parts_are_held(d))
+    if (parts_have_cleanup_record(d))
         return "units with PartOf= or Requires= on it would keep running";
     if (holds_find(d->holds, HOLD_UNDO, NULL))
         return "only a stop command undoes the unit's start";
@@ -170,13 +171,13 @@ static const char *why_never_suspendable(const struct driver *d, const struct se
     return NULL;
 }
 
-static const char *why_only_on_request(const struct service *s)
+static const char *why_suspension_is_risky(const struct service *s)
 {
     if (service_runs_command_after_kill(s))
         return "the unit's stop commands could run after another node has taken over";
     if (s->bound_by[0] != NULL) /* After a kill, systemd stops those units. */
         return "units with BindsTo= on it would keep running";
-    if (s->delegate) /* cgroup_seal() leaves them where they are. */
+    if (s->delegate) /* cgroup_seal() does not move processes out of sub-cgroups. */
         return "systemd could thaw the processes in the unit's own cgroups (Delegate=)";
     if (s->watchdog_us != 0 && s->watchdog_us < LONG_WATCHDOG_US)
         return "systemd would abort the frozen unit after its WatchdogSec";
@@ -186,19 +187,20 @@ static const char *why_only_on_request(const struct service *s)
 /* Report whether the unit may be suspended. The guardian freezes the unit's cgroup directly, so
  * systemd still regards the unit as running. systemd's own FreezeUnit needs a systemd that answers,
  * and can leave a unit that is killed while frozen unable to start. */
-static void freezing_report_unit(struct driver *d, const struct service *s, bool has_unheld_process)
+static void report_unit_suspendable(struct driver *d, const struct service *s,
+                                    bool has_unheld_process)
 {
     struct suspendability r = {SUSPEND_NEVER, why_never_suspendable(d, s, has_unheld_process)};
 
     if (r.why == NULL)
-        r = (struct suspendability){SUSPEND_ON_REQUEST, why_only_on_request(s)};
+        r = (struct suspendability){SUSPEND_ON_REQUEST, why_suspension_is_risky(s)};
     if (r.why == NULL)
         r = shared_storage_rate(s->main_pid != 0 ? (pid_t)s->main_pid : getpid(), &d->call);
     driver_report_suspendable(r.rating, r.why);
 }
 
-/* For a thorough could_start(): warn of a WatchdogSec that a longer SuspendTimeout outlasts. */
-static enum driver_outcome freezing_check_watchdog(const struct driver *d, const struct service *s)
+/* In a thorough could_start(), warn if a suspension could outlast the unit's WatchdogSec. */
+static enum driver_outcome check_watchdog_timeout(const struct driver *d, const struct service *s)
 {
     uint64_t safe_s = s->watchdog_us / 2 / 1000000;
 
@@ -215,19 +217,19 @@ static enum driver_outcome freezing_check_watchdog(const struct driver *d, const
 /* Watch the main process too: a systemd that hangs does not report its exit. */
 static void track_unit_state(struct driver *d, const struct service *s)
 {
-    seen.reserved = seen.reserved || gate_reserve_unit(d, s->id);
+    seen.reserved = seen.reserved || unit_reserve_for_driver(d, s->id);
     seen.had_daemon |= strcmp(s->type, "forking") == 0 && strcmp(s->sub_state, "running") == 0;
     bool has_restarted = seen.restarts && service_is_up(s);
     if (manager.scope_changed || s->main_pid != seen.pid || has_restarted)
-        hold_strays(d, s, has_restarted);
+        record_escaped_processes(d, s, has_restarted);
     seen.restarts = !service_is_up(s) && s->job != 0 && !manager.has_exited;
     if (!service_is_down(s) || seen.restarts) {
-        unit_cgroup_hold(d, s, CGROUP_OF_UNIT); /* A restart may bring another slice. */
-        parts_update_hold(d, s);
-        journal_follow(d, s->id);
+        unit_cgroup_record(d, s, CGROUP_OF_UNIT); /* A restart may change the unit's slice. */
+        parts_update_cleanup_record(d, s);
+        journal_start_copying(d, s->id);
     }
-    update_gate_for_state(d, s);
-    freezing_report_unit(d, s, seen.has_unheld);
+    allow_restarts_while_unit_is_up(d, s);
+    report_unit_suspendable(d, s, seen.has_unheld);
     if (s->main_pid == seen.pid)
         return;
     forget_main_process();
@@ -238,15 +240,15 @@ static void track_unit_state(struct driver *d, const struct service *s)
         driver_watch(seen.pid_fd);
 }
 
-static bool is_up_again(struct driver *d)
+static bool unit_is_up_again(struct driver *d)
 {
     struct service s;
 
     return service_read(&manager, manager.unit, &d->call, &s) == 0 && service_is_up(&s);
 }
 
-/* Evaluate a unit that is not up. The guardian kills what is left of a failed resource, so a stop
- * that is under way gets its time first. */
+/* Decide whether a unit that is not up has failed. The guardian process kills what is left of a
+ * failed resource, so first give a stop in progress time to finish. */
 static enum driver_outcome evaluate_stopped_unit(struct driver *d, const struct service *s)
 {
     bool clean = strcmp(s->result, "success") == 0;
@@ -259,13 +261,13 @@ static enum driver_outcome evaluate_stopped_unit(struct driver *d, const struct 
         driver_wake_in(POLL_MS);
         return DRIVER_DONE;
     }
-    if (!service_was_interrupted(s) && pulled_down_by_cluster(d, &manager, s)) {
+    if (!service_was_interrupted(s) && cluster_stops_dependency(d, &manager, s)) {
         manager.has_exited = false;
         driver_wake_in(POLL_MS);
         return DRIVER_DONE;
     }
     manager_dispatch(&manager);
-    if (manager.changed && is_up_again(d))
+    if (manager.changed && unit_is_up_again(d))
         return DRIVER_DONE;
     if (clean)
         return driver_fail(
@@ -274,16 +276,15 @@ static enum driver_outcome evaluate_stopped_unit(struct driver *d, const struct 
             "restarted; to stop it, use `holdfast resource offline` or maintenance",
             s->id);
     return driver_fail(ERROR_RESOURCE_FAILED, "%s has failed: %s%s", s->id,
-                       service_describe_result(s, &d->call), journal_finish(d, CRASH_JOURNAL_MS));
+                       service_describe_result(s, &d->call), journal_drain(d, CRASH_JOURNAL_MS));
 }
 
-/* Evaluate the unit by its cgroup alone. */
-static enum driver_outcome evaluate_without_systemd(struct driver *d)
+static enum driver_outcome check_unit_by_cgroup(struct driver *d)
 {
     if (!seen.silent)
         driver_log("%s; the unit counts as running while it has processes", manager.error);
     seen.silent = true;
-    if (!has_own_undo(d) && unit_cgroup_is_empty(d))
+    if (!unit_needs_exec_stop(d) && unit_cgroup_is_empty(d))
         return driver_fail(ERROR_RESOURCE_FAILED, "%s has no process left, and %s", unit_name(d),
                            manager.error);
     driver_wake_in(POLL_MS);
@@ -294,13 +295,12 @@ static enum driver_outcome evaluate_without_systemd(struct driver *d)
 static void adopt_running_unit(struct driver *d, const struct service *s)
 {
     seen.since_ms = 0;
-    /* COMPAT(level 3): an earlier version of the driver has ordered the unit before Holdfast
-     * itself. */
+    /* COMPAT(level 3): older drivers wrote a drop-in that orders the unit before holdfastd. */
     if (!seen.is_ordered) {
         struct service copy = *s;
 
-        seen.is_ordered = handover_is_ordered_after(s, &d->call) ||
-                          gate_load(d, &manager, &copy, GATE_OWN) != -ETIMEDOUT;
+        seen.is_ordered = unit_has_shutdown_ordering(s, &d->call) ||
+                          unit_load_drop_in(d, &manager, &copy, GATE_OWN) != -ETIMEDOUT;
     }
 }
 
@@ -310,21 +310,21 @@ static enum driver_outcome poll_unit(struct driver *d)
     enum driver_outcome outcome;
 
     manager_set_timeout(&manager, POLL_MS);
-    update_gate_for_maintenance(d);
+    allow_starts_for_maintenance(d);
     if (companions_drop_taken_over(d))
         driver_wake_in(COMPANION_MS);
     if (read_unit(d, &s) < 0)
-        return evaluate_without_systemd(d);
+        return check_unit_by_cgroup(d);
     seen.silent = false;
     if (service_is_up(&s))
         adopt_running_unit(d, &s);
     track_unit_state(d, &s);
-    outcome = jobs_follow_restart(d, &s, seen.restarts);
+    outcome = check_unit_restart(d, &s, seen.restarts);
     bool runs = service_is_up(&s) || strcmp(s.active_state, "activating") == 0;
     if (manager.has_exited && runs && !manager.changed)
         outcome = driver_fail(ERROR_RESOURCE_FAILED,
                               "%s has exited, and was started again outside of the cluster%s", s.id,
-                              journal_finish(d, 0));
+                              journal_drain(d, 0));
     else if (seen.restarts || (manager.has_exited && runs))
         driver_wake_in(POLL_MS);
     else if (!service_is_up(&s))
@@ -361,22 +361,22 @@ static enum driver_outcome systemd_wake(struct driver *d)
         manager.changed = true;
     }
     if (manager.changed || seen.silent || seen.restarts || seen.since_ms != 0 ||
-        driver_in_maintenance() != gate_is_open(d, manager.unit))
+        driver_in_maintenance() != unit_start_is_allowed(d, manager.unit))
         return poll_unit(d);
     if (companions_drop_taken_over(d))
         driver_wake_in(COMPANION_MS);
-    return DRIVER_DONE; /* The signals were about other units. */
+    return DRIVER_DONE; /* The D-Bus signals were about other units. */
 }
 
 /* ------------------------------------------------------------------ starting */
 
-/* Take all holds, and open the gate. `s` is read again. */
-static enum driver_outcome take_holds_and_open_gate(struct driver *d, struct service *s)
+/* Write all cleanup records, and allow the unit to start. `s` is read again. */
+static enum driver_outcome record_unit_and_allow_start(struct driver *d, struct service *s)
 {
     struct hold undo = {.kind = HOLD_UNDO};
     int rc;
 
-    seen.reserved = gate_reserve_unit(d, s->id);
+    seen.reserved = unit_reserve_for_driver(d, s->id);
     if (!seen.reserved && errno == EWOULDBLOCK)
         return driver_set_answer(DRIVER_NOWHERE, ERROR_ALREADY_EXISTS,
                                  "another resource runs %s on this node: delete one of the two",
@@ -384,29 +384,29 @@ static enum driver_outcome take_holds_and_open_gate(struct driver *d, struct ser
     if (driver_secrets_provide(d, d->type, &(struct credentials_reader){0}) != DRIVER_DONE)
         return service_is_down(s) ? DRIVER_FAILED : DRIVER_NOWHERE;
     undo.undo.limit_ms = driver_number(d, "StopTimeout");
-    /* Opening the gate ends a loan, and with it the lender's duty to undo the start. */
-    bool inherits_undo = gate_is_lent(d, s->id) && service_needs_undo(s);
-    if (!seen.reserved || !unit_cgroup_hold(d, s, CGROUP_OF_UNIT) ||
-        (inherits_undo && !holds_take(d->holds, &undo)) || !gate_open(d, s->id))
+    /* If another resource pulled this unit in, take over that resource's duty to stop it. */
+    bool inherits_undo = unit_has_shared_permission(d, s->id) && service_needs_exec_stop(s);
+    if (!seen.reserved || !unit_cgroup_record(d, s, CGROUP_OF_UNIT) ||
+        (inherits_undo && !holds_take(d->holds, &undo)) || !unit_allow_start(d, s->id))
         return driver_set_answer(service_is_down(s) ? DRIVER_NOT_HERE : DRIVER_NOWHERE,
                                  error_from_errno(errno), "cannot take control of %s: %s", s->id,
                                  errno == ENOTSUP ? "cgroup v2 and Linux 5.14 are required"
                                                   : strerror(errno));
-    rc = gate_load(d, &manager, s, GATE_OWN);
+    rc = unit_load_drop_in(d, &manager, s, GATE_OWN);
     if (rc < 0)
-        return fail_call(d, rc, "prepare");
-    if (!gate_is_loaded(s, &d->call))
+        return fail_with_systemd_error(d, rc, "prepare");
+    if (!unit_drop_in_is_loaded(s, &d->call))
         return driver_fail(ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
                            "another file overrides zz-holdfast.conf: see `systemctl cat %s`",
                            shell_word(s->id).text);
-    /* The reload may have brought another slice. */
-    if (!unit_cgroup_hold(d, s, CGROUP_OF_UNIT) ||
-        (service_needs_undo(s) && !holds_take(d->holds, &undo)))
+    /* The daemon-reload may have moved the unit to another slice. */
+    if (!unit_cgroup_record(d, s, CGROUP_OF_UNIT) ||
+        (service_needs_exec_stop(s) && !holds_take(d->holds, &undo)))
         return driver_fail_to_hold(errno);
     return DRIVER_DONE;
 }
 
-static enum driver_outcome fail_start(struct driver *d, const struct service *s)
+static enum driver_outcome report_start_failure(struct driver *d, const struct service *s)
 {
     const char *why = "one of the unit's conditions is not met, or it exited immediately";
 
@@ -417,7 +417,7 @@ static enum driver_outcome fail_start(struct driver *d, const struct service *s)
     else if (strcmp(manager.job_result, "canceled") == 0)
         why = "the unit was stopped outside of the cluster";
     return driver_fail(ERROR_RESOURCE_FAILED, "%s did not start: %s%s", s->id, why,
-                       journal_finish(d, strcmp(s->result, "success") != 0 ? JOB_JOURNAL_MS : 0));
+                       journal_drain(d, strcmp(s->result, "success") != 0 ? JOB_JOURNAL_MS : 0));
 }
 
 /* If the unit is up or starting already, systemd merges the job, and nothing starts twice. */
@@ -425,50 +425,50 @@ static enum driver_outcome start_unit(struct driver *d, struct service *s)
 {
     int rc;
 
-    parts_update_hold(d, s);
-    journal_begin(d);
-    journal_follow(d, s->id);
+    parts_update_cleanup_record(d, s);
+    journal_skip_older_entries(d);
+    journal_start_copying(d, s->id);
     /* Clear systemd's count of starts: the resource's restart policy sets the limit. */
     manager_invoke(&manager, "ResetFailedUnit", "s", manager.unit);
     rc = manager_invoke(&manager, "StartUnit", "ss", manager.unit, "replace");
     while (rc == 0 && (rc = read_unit(d, s)) == 0 &&
-           (s->job != 0 || companions_are_busy(d, &manager))) {
+           (s->job != 0 || companions_have_systemd_job(d, &manager))) {
         if (manager.scope_changed)
-            hold_strays(d, s, false);
-        jobs_extend_start(d, &manager, s->id);
+            record_escaped_processes(d, s, false);
+        jobs_extend_start_deadline(d, &manager, s->id);
         if (!manager_wait(&manager, s->job != 0 ? POLL_MS : COMPANION_MS))
             return driver_fail(ERROR_RESOURCE_CALL_TIMED_OUT,
                                "%s is still %s (%s) after StartTimeout: see `systemctl list-jobs`",
                                s->id, s->active_state, s->sub_state);
     }
-    if (rc == 0 && !gate_close(d, manager.unit))
+    if (rc == 0 && !unit_block_start(d, manager.unit))
         return driver_fail(error_from_errno(errno),
                            "cannot remove the unit's start permit file: %s", strerror(errno));
-    /* Check again: a manual restart may have slipped through before the gate closed. */
+    /* Check again: a manual restart may have slipped through before starts were blocked. */
     rc = rc < 0 ? rc : read_unit(d, s);
     if (rc < 0)
-        return fail_call(d, rc, "start");
-    hold_strays(d, s, true);
+        return fail_with_systemd_error(d, rc, "start");
+    record_escaped_processes(d, s, true);
     if (!service_is_up(s))
-        return fail_start(d, s);
-    if (!unit_cgroup_hold(d, s, CGROUP_OF_UNIT))
+        return report_start_failure(d, s);
+    if (!unit_cgroup_record(d, s, CGROUP_OF_UNIT))
         return driver_fail_to_hold(errno);
-    manager.has_exited &= manager.changed; /* An exit before the last poll was a former run's. */
+    manager.has_exited &= manager.changed; /* Ignore an earlier run's exit before the last poll. */
     return DRIVER_DONE;
 }
 
-static enum driver_outcome start_with_companions(struct driver *d, struct service *s)
+static enum driver_outcome start_with_pulled_in_units(struct driver *d, struct service *s)
 {
     static struct companions companions;
     enum driver_outcome outcome = companions_wait_until_startable(&companions, d, &manager, s);
 
     if (outcome == DRIVER_DONE)
-        outcome = take_holds_and_open_gate(d, s);
+        outcome = record_unit_and_allow_start(d, s);
     if (outcome == DRIVER_DONE)
-        outcome = companions_permit(&companions, d, &manager);
+        outcome = allow_pulled_units(&companions, d, &manager);
     if (outcome == DRIVER_DONE)
         outcome = start_unit(d, s);
-    /* After a failure the locks stay until the guardian kills this process and the companions. */
+    /* After a failure, keep the start locks until the guardian process has killed everything. */
     if (outcome == DRIVER_DONE)
         companions_release(&companions);
     return outcome;
@@ -478,7 +478,7 @@ static enum driver_outcome systemd_could_start(struct driver *d)
 {
     struct service s;
 
-    if (refusal_check_machine() != DRIVER_DONE)
+    if (check_systemd_is_usable() != DRIVER_DONE)
         return DRIVER_NOT_HERE;
     manager_set_timeout(&manager, DRIVER_SILENCE_MS / 2);
     if (manager_invoke(&manager, "LoadUnit", "s", unit_name(d)) < 0 || read_unit(d, &s) < 0)
@@ -486,12 +486,12 @@ static enum driver_outcome systemd_could_start(struct driver *d)
                    ? driver_fail(ERROR_NOT_READY, STANDBY_UNCHECKED "systemd did not describe %s",
                                  unit_name(d))
                    : DRIVER_DONE;
-    enum driver_outcome outcome = refusal_predict(d, &manager, &s);
+    enum driver_outcome outcome = check_unit_manageable_on_standby(d, &manager, &s);
     if (outcome == DRIVER_DONE && value_is_true(d->question, "guards"))
-        gate_install_on_standby(d, &manager, &s);
+        install_standby_drop_in(d, &manager, &s);
     if (outcome == DRIVER_DONE)
-        outcome = unit_check_needs(d, &manager, &s);
-    return outcome == DRIVER_DONE ? freezing_check_watchdog(d, &s) : outcome;
+        outcome = check_unit_prereqs(d, &manager, &s);
+    return outcome == DRIVER_DONE ? check_watchdog_timeout(d, &s) : outcome;
 }
 
 static enum driver_outcome systemd_online(struct driver *d)
@@ -502,7 +502,7 @@ static enum driver_outcome systemd_online(struct driver *d)
     bool was_up;
     int rc;
 
-    if (refusal_check_machine() != DRIVER_DONE)
+    if (check_systemd_is_usable() != DRIVER_DONE)
         return DRIVER_NOT_HERE;
     driver_wake_for_maintenance();
     driver_progress(CONTACT_MS, "an answer from systemd");
@@ -513,18 +513,18 @@ static enum driver_outcome systemd_online(struct driver *d)
                                  manager.error);
     rc = rc < 0 ? rc : read_unit(d, &s);
     if (rc < 0)
-        return fail_call(d, rc, "load");
-    was_up = service_is_up(&s) && !gate_is_lent(d, s.id);
+        return fail_with_systemd_error(d, rc, "load");
+    was_up = service_is_up(&s) && !unit_has_shared_permission(d, s.id);
     driver_progress(limit_ms, "systemd to start %s", s.id);
     manager_set_timeout(&manager, limit_ms);
-    outcome = refusal_check(d, &manager, &s);
+    outcome = check_unit_is_manageable(d, &manager, &s);
     if (outcome == DRIVER_DONE)
-        outcome = start_with_companions(d, &s);
+        outcome = start_with_pulled_in_units(d, &s);
     if (outcome != DRIVER_DONE)
         return outcome;
     track_unit_state(d, &s);
     driver_wake_in(0);
-    /* systemd calls these units active as soon as their process exists. */
+    /* systemd reports simple, exec and idle units as active as soon as their process exists. */
     if (!was_up && list_has("simple,exec,idle", s.type))
         driver_report_unproved();
     return was_up ? driver_set_answer(DRIVER_DONE, 0, "taken over: %s was running", s.id)
@@ -547,25 +547,25 @@ static void extend_stop_deadline(const struct service *s, uint64_t began_ms)
 }
 
 /* Stop the unit, and wait until it is down. If `patient`, a longer TimeoutStopSec replaces the
- * manager's deadline. Returns as manager_call(). */
+ * deadline of the systemd connection. Returns as manager_call(). */
 static int stop_unit(struct driver *d, bool patient, struct service *s)
 {
     int rc = read_unit(d, s);
 
     seen.stop_ms = clock_boot_ms();
-    /* Read again: a restart may have slipped through before the gate closed. */
-    if (rc == 0 && holds_find(d->holds, HOLD_PERMIT, NULL) && gate_close(d, s->id))
+    /* Read again: a restart may have slipped through before starts were blocked. */
+    if (rc == 0 && holds_find(d->holds, HOLD_PERMIT, NULL) && unit_block_start(d, s->id))
         rc = read_unit(d, s);
     if (rc < 0 || (service_is_down(s) && s->job == 0))
         return rc;
-    if (service_is_up(s)) /* The guardian may have aborted a start in its last moment. */
-        gate_allow_commands(d, s->id);
-    if (strcmp(s->freezer_state, "frozen") == 0) /* systemd 257 refuses to stop such a unit. */
+    if (service_is_up(s)) /* An aborted start may have removed the permit file. */
+        unit_allow_commands(d, s->id);
+    if (strcmp(s->freezer_state, "frozen") == 0) /* systemd 257 cannot stop a frozen unit. */
         manager_invoke(&manager, "ThawUnit", "s", manager.unit);
     rc = manager_invoke(&manager, "StopUnit", "ss", manager.unit, "replace");
     while (rc == 0 && (rc = read_unit(d, s)) == 0 && !service_is_down(s)) {
-        /* The drop-in orders this job after the handover, which in turn waits for it. */
-        if (service_is_up(s) && handover_has_begun(&manager, &d->call))
+        /* At shutdown this stop job is ordered after Holdfast's exit, which waits for it. */
+        if (service_is_up(s) && holdfast_is_stopping(&manager, &d->call))
             rc = manager_invoke(&manager, "StopUnit", "ss", manager.unit, "ignore-dependencies");
         if (patient)
             extend_stop_deadline(s, seen.stop_ms);
@@ -578,8 +578,8 @@ static int stop_unit(struct driver *d, bool patient, struct service *s)
     return rc;
 }
 
-/* Report how a stop has gone. systemd's own job succeeds however the unit went down. Its timeout is
- * part of the unit's way to stop, unless a process is left, or the stop was to undo something. */
+/* Report the result of a stop. systemd's stop job succeeds however the unit went down. Reaching
+ * TimeoutStopSec counts as normal, unless a process is left or ExecStop had to undo something. */
 static enum driver_outcome report_stop_result(struct driver *d, const struct service *s)
 {
     const char *end = service_describe_result(s, &d->call);
@@ -587,8 +587,8 @@ static enum driver_outcome report_stop_result(struct driver *d, const struct ser
 
     if (is_clean && clock_boot_ms() - seen.stop_ms < s->timeout_stop_us / 1000)
         return DRIVER_DONE;
-    if (is_clean ||
-        (strcmp(s->result, "timeout") == 0 && !service_needs_undo(s) && unit_cgroup_is_empty(d))) {
+    if (is_clean || (strcmp(s->result, "timeout") == 0 && !service_needs_exec_stop(s) &&
+                     unit_cgroup_is_empty(d))) {
         driver_log_answer();
         return driver_set_answer(
             DRIVER_DONE, 0,
@@ -600,14 +600,14 @@ static enum driver_outcome report_stop_result(struct driver *d, const struct ser
         return driver_deviate(ERROR_PROCESS_ABORTED, "the graceful stop was interrupted: %s", end);
     if (s->exec_stop.failed)
         return driver_deviate(ERROR_RESOURCE_FAILED, "the unit's ExecStop has failed: %s%s", end,
-                              journal_finish(d, JOB_JOURNAL_MS));
+                              journal_drain(d, JOB_JOURNAL_MS));
     return driver_set_answer(DRIVER_DONE, 0, "stopped: %s", end);
 }
 
-/* Stop a unit that has a HOLD_UNDO. systemd cannot repeat an ExecStop that has failed, so then the
- * hold stays until an administrator has cleaned up and reset the unit. A unit whose file is gone
- * would be stopped without its ExecStop. */
-static enum driver_outcome stop_with_undo(struct driver *d, bool patient)
+/* Stop a unit that only its ExecStop can stop. systemd cannot repeat a failed ExecStop, so then the
+ * cleanup record stays until an administrator has cleaned up and reset the unit. A unit whose file
+ * is gone would be stopped without its ExecStop. */
+static enum driver_outcome stop_unit_requiring_exec_stop(struct driver *d, bool patient)
 {
     struct service s;
     int rc = read_unit(d, &s);
@@ -621,7 +621,7 @@ static enum driver_outcome stop_with_undo(struct driver *d, bool patient)
     }
     rc = rc < 0 ? rc : stop_unit(d, patient, &s);
     if (rc < 0)
-        return fail_call(d, rc, "stop");
+        return fail_with_systemd_error(d, rc, "stop");
     if (strcmp(s.type, "oneshot") == 0 && strcmp(s.active_state, "failed") == 0 &&
         s.active_enter_us >= s.inactive_exit_us) {
         const char *text = arena_printf(&d->call,
@@ -632,12 +632,12 @@ static enum driver_outcome stop_with_undo(struct driver *d, bool patient)
         snprintf(manager.error, sizeof manager.error, "%s", text);
         return driver_fail(ERROR_RESOURCE_FAILED, "%s", text);
     }
-    for (struct hold hold; find_own_undo(d, &hold);)
+    for (struct hold hold; find_unit_cleanup_record(d, &hold);)
         holds_drop_one(d->holds, &hold);
     return report_stop_result(d, &s);
 }
 
-/* The hold on the cgroup stays, so that the guardian kills what KillMode= has spared. */
+/* Keep the cgroup's cleanup record, so the guardian process kills what KillMode= has spared. */
 static enum driver_outcome systemd_offline(struct driver *d)
 {
     uint32_t limit_ms = type_get_dword(d->type, d->newest, "StopTimeout");
@@ -649,18 +649,18 @@ static enum driver_outcome systemd_offline(struct driver *d)
         return DRIVER_DONE; /* No start was attempted. */
     driver_progress(limit_ms, "systemd to stop %s", unit_name(d));
     manager_set_timeout(&manager, limit_ms);
-    if (has_own_undo(d))
-        outcome = stop_with_undo(d, patient);
+    if (unit_needs_exec_stop(d))
+        outcome = stop_unit_requiring_exec_stop(d, patient);
     else if (stop_unit(d, patient, &s) < 0)
         outcome = driver_deviate(ERROR_PROCESS_ABORTED, "killed: %s", manager.error);
     else
         outcome = report_stop_result(d, &s);
     if (read_unit(d, &s) == 0) {
-        parts_update_hold(d, &s);
-        parts_stop(d, &manager, &s);
+        parts_update_cleanup_record(d, &s);
+        parts_stop_dependent_units(d, &manager, &s);
     }
     companions_stop(d, &manager);
-    journal_finish(d, 0);
+    journal_drain(d, 0);
     return outcome;
 }
 
@@ -668,21 +668,21 @@ static void systemd_clean_up(struct driver *d)
 {
     struct service s;
 
-    /* With the hold, the guardian repeats a clean-up that needs more time. A unit that was refused
-     * has no gate, is still up, or is reserved by another resource. */
+    /* While a cleanup record exists, the guardian process repeats a cleanup that needs more time. A
+     * unit that was refused has no drop-in, is still up, or is reserved by another resource. */
     manager_set_timeout(&manager, BRIEF_MS);
-    if (refusal_check_machine() == DRIVER_DONE && read_unit(d, &s) == 0 && !service_is_up(&s) &&
-        gate_is_loaded(&s, &d->call) && gate_reserve_unit(d, s.id))
-        parts_update_hold(d, &s);
+    if (check_systemd_is_usable() == DRIVER_DONE && read_unit(d, &s) == 0 && !service_is_up(&s) &&
+        unit_drop_in_is_loaded(&s, &d->call) && unit_reserve_for_driver(d, s.id))
+        parts_update_cleanup_record(d, &s);
     manager_set_timeout(&manager, driver_number(d, "StopTimeout"));
-    if (has_own_undo(d) && stop_with_undo(d, false) != DRIVER_DONE)
+    if (unit_needs_exec_stop(d) && stop_unit_requiring_exec_stop(d, false) != DRIVER_DONE)
         driver_log("%s", manager.error);
     if (holds_find(d->holds, HOLD_UNDO, NULL) && read_unit(d, &s) == 0) {
-        parts_stop(d, &manager, &s);
+        parts_stop_dependent_units(d, &manager, &s);
         companions_stop(d, &manager);
     }
-    journal_follow(d, manager.unit[0] != '\0' ? manager.unit : unit_name(d));
-    journal_finish(d, 0);
+    journal_start_copying(d, manager.unit[0] != '\0' ? manager.unit : unit_name(d));
+    journal_drain(d, 0);
 }
 
 int main(int argc, char **argv)
@@ -697,7 +697,7 @@ int main(int argc, char **argv)
         .check = systemd_check,
         .wake = systemd_wake,
         .clean_up = systemd_clean_up,
-        .variant = timer_variant,
+        .variant = timer_select_driver_ops,
     };
 
     return driver_main(argc, argv, &ops);

@@ -42,13 +42,13 @@ static int lock_file(const char *path)
     return -1;
 }
 
-/* The descriptor stays open until the process exits. */
-bool gate_reserve_unit(struct driver *d, const char *unit)
+/* The lock's descriptor deliberately stays open until the process exits. */
+bool unit_reserve_for_driver(struct driver *d, const char *unit)
 {
     return lock_file(permit_path(d, unit, "lock")) >= 0;
 }
 
-int gate_lock_start(struct driver *d, const char *unit)
+int unit_take_start_lock(struct driver *d, const char *unit)
 {
     return lock_file(permit_path(d, unit, "starting"));
 }
@@ -67,26 +67,26 @@ static const char *credential_lines(struct driver *d)
     return lines;
 }
 
-static const char *variable_line(struct driver *d, const char *name, const char *value)
+static const char *format_environment_line(struct driver *d, const char *name, const char *value)
 {
     bool is_quotable = value != NULL && strchr(value, '\'') == NULL;
 
     return is_quotable ? arena_printf(&d->call, "%s='%s'\n", name, value) : "";
 }
 
-/* Give the unit what it needs to lock its resource. In the drop-in itself, the name would cost a
- * daemon-reload whenever the driver of another resource has written that file. */
+/* Write the environment file with which a service can lock its resource. In the drop-in, the
+ * resource name would cost a daemon-reload whenever another resource's driver had written it. */
 static bool write_environment(struct driver *d, const char *unit)
 {
-    const char *text =
-        arena_printf(&d->call, "%s%s", variable_line(d, "HOLDFAST_RESOURCE", d->resource),
-                     variable_line(d, DAEMON_SOCKET_VARIABLE, getenv(DAEMON_SOCKET_VARIABLE)));
+    const char *text = arena_printf(
+        &d->call, "%s%s", format_environment_line(d, "HOLDFAST_RESOURCE", d->resource),
+        format_environment_line(d, DAEMON_SOCKET_VARIABLE, getenv(DAEMON_SOCKET_VARIABLE)));
 
     return (mkdir(PERMITS, 0755) == 0 || errno == EEXIST) &&
            runtime_file_write(permit_path(d, unit, "env"), text, &d->call);
 }
 
-bool gate_exists(const char *unit, struct arena *a)
+bool unit_has_drop_in(const char *unit, struct arena *a)
 {
     return access(drop_in_path(unit, a), F_OK) == 0;
 }
@@ -96,22 +96,22 @@ bool gate_exists(const char *unit, struct arena *a)
 static bool write_drop_in(struct driver *d, const char *unit, enum gate_drop_in kind)
 {
     const char *path = drop_in_path(unit, &d->call);
-    const char *text =
-        arena_printf(&d->call,
-                     "# Holdfast starts and stops this unit: see `holdfast resource list`.\n"
-                     "# To release it, remove this file and run `systemctl daemon-reload`.\n"
-                     "[Unit]\n"
-                     "AssertPathExists=" PERMITS "/%%n.start\n"
-                     "Before=%s\n"
-                     "[Service]\n"
-                     "Environment=XDG_SESSION_CLASS=none\n"
-                     "EnvironmentFile=-" PERMITS "/%%n.env\n"
-                     "Restart=no\n"
-                     "RestartForceExitStatus=\n"
-                     "StandardInput=file:" PERMITS "/%%n.exec\n%s",
-                     handover_unit(&d->call), kind == GATE_OWN ? credential_lines(d) : "");
+    const char *text = arena_printf(
+        &d->call,
+        "# Holdfast starts and stops this unit: see `holdfast resource list`.\n"
+        "# To release it, remove this file and run `systemctl daemon-reload`.\n"
+        "[Unit]\n"
+        "AssertPathExists=" PERMITS "/%%n.start\n"
+        "Before=%s\n"
+        "[Service]\n"
+        "Environment=XDG_SESSION_CLASS=none\n"
+        "EnvironmentFile=-" PERMITS "/%%n.env\n"
+        "Restart=no\n"
+        "RestartForceExitStatus=\n"
+        "StandardInput=file:" PERMITS "/%%n.exec\n%s",
+        handover_helper_unit_name(&d->call), kind == GATE_OWN ? credential_lines(d) : "");
 
-    if (kind == GATE_ANY && gate_exists(unit, &d->call))
+    if (kind == GATE_ANY && unit_has_drop_in(unit, &d->call))
         return true;
     if (kind == GATE_OWN && !write_environment(d, unit))
         return false;
@@ -119,10 +119,11 @@ static bool write_drop_in(struct driver *d, const char *unit, enum gate_drop_in 
            runtime_file_write(path, text, &d->call);
 }
 
-int gate_load(struct driver *d, struct manager *m, struct service *s, enum gate_drop_in kind)
+int unit_load_drop_in(struct driver *d, struct manager *m, struct service *s,
+                      enum gate_drop_in kind)
 {
     const char *unit = s->id;
-    int rc = kind == GATE_ANY ? 0 : handover_start_unit(m, &d->call);
+    int rc = kind == GATE_ANY ? 0 : handover_start_helper_unit(m, &d->call);
 
     if (rc < 0)
         return rc;
@@ -132,36 +133,36 @@ int gate_load(struct driver *d, struct manager *m, struct service *s, enum gate_
     }
     /* systemd forgets a stopped unit that nothing refers to, and then reads its files again. */
     rc = service_read(m, unit, &d->call, s);
-    if (rc < 0 || (!s->need_daemon_reload && gate_is_loaded(s, &d->call)) ||
-        (kind == GATE_ANY && gate_is_overridden(s, &d->call)))
+    if (rc < 0 || (!s->need_daemon_reload && unit_drop_in_is_loaded(s, &d->call)) ||
+        (kind == GATE_ANY && unit_drop_in_is_overridden(s, &d->call)))
         return rc;
     driver_log("reloading systemd to apply the drop-in of %s", unit);
     rc = manager_invoke(m, "Reload", "");
     return rc < 0 ? rc : service_read(m, unit, &d->call, s);
 }
 
-/* A unit with its own StandardInput= is refused, which the drop-in would hide. */
-void gate_install_on_standby(struct driver *d, struct manager *m, const struct service *s)
+/* Skip a unit with its own StandardInput=: a start must refuse that, and the drop-in hides it. */
+void install_standby_drop_in(struct driver *d, struct manager *m, const struct service *s)
 {
     if (!service_is_down(s) || strcmp(s->load_state, "loaded") != 0 ||
         strcmp(s->standard_input, "null") != 0)
         return;
-    int lock = gate_lock_start(d, s->id);
+    int lock = unit_take_start_lock(d, s->id);
     if (lock < 0)
         return;
     struct service copy = *s;
-    gate_load(d, m, &copy, GATE_ANY);
+    unit_load_drop_in(d, m, &copy, GATE_ANY);
     close(lock);
 }
 
-bool gate_remove(struct driver *d, const char *unit)
+bool unit_remove_drop_in(struct driver *d, const char *unit)
 {
     unlink(permit_path(d, unit, "exec"));
     unlink(permit_path(d, unit, "env"));
     return unlink(drop_in_path(unit, &d->call)) == 0;
 }
 
-bool gate_is_loaded(const struct service *s, struct arena *a)
+bool unit_drop_in_is_loaded(const struct service *s, struct arena *a)
 {
     const char *path = drop_in_path(s->id, a);
 
@@ -172,15 +173,15 @@ bool gate_is_loaded(const struct service *s, struct arena *a)
 }
 
 /* A file of the same name in /etc replaces the drop-in, and a later one may undo it. */
-bool gate_is_overridden(const struct service *s, struct arena *a)
+bool unit_drop_in_is_overridden(const struct service *s, struct arena *a)
 {
     for (const char **loaded = s->drop_in_paths; *loaded != NULL; loaded++)
         if (strcmp(basename(*loaded), DROP_IN) == 0)
-            return !gate_is_loaded(s, a);
+            return !unit_drop_in_is_loaded(s, a);
     return false;
 }
 
-static bool hold_permit(struct driver *d, const char *path)
+static bool record_start_file(struct driver *d, const char *path)
 {
     struct hold hold = {.kind = HOLD_PERMIT};
 
@@ -188,7 +189,6 @@ static bool hold_permit(struct driver *d, const char *path)
     return holds_take(d->holds, &hold);
 }
 
-/* Get where a link leads; "" if `path` is no link. */
 static const char *link_target(const char *path, struct arena *a)
 {
     char target[HOLD_PATH_BYTES];
@@ -198,7 +198,7 @@ static const char *link_target(const char *path, struct arena *a)
 }
 
 /* Replace `path` atomically: a running unit may open it at any moment. */
-static bool set_link(const char *path, const char *target, struct arena *a)
+static bool set_symlink(const char *path, const char *target, struct arena *a)
 {
     const char *draft = arena_printf(a, "%s.%d", path, (int)getpid());
 
@@ -208,7 +208,7 @@ static bool set_link(const char *path, const char *target, struct arena *a)
     return symlink(target, draft) == 0 && rename(draft, path) == 0;
 }
 
-/* List the units whose file with `suffix` is a link to that of `unit`. */
+/* List the units whose permit file with `suffix` is a link to that of `unit`. */
 static const char **list_linked_units(struct driver *d, const char *unit, const char *suffix)
 {
     const char *own = permit_path(d, unit, suffix);
@@ -228,23 +228,23 @@ static const char **list_linked_units(struct driver *d, const char *unit, const 
     return units;
 }
 
-bool gate_open(struct driver *d, const char *unit)
+bool unit_allow_start(struct driver *d, const char *unit)
 {
     const char *start = permit_path(d, unit, "start");
 
-    /* A start that was killed has left its loans, which must not come back into force. */
+    /* Remove pulled-in units' links left by a killed start, or they would become valid again. */
     if (access(start, F_OK) != 0)
-        gate_close(d, unit);
-    return hold_permit(d, start) && hold_permit(d, permit_path(d, unit, "exec")) &&
-           gate_allow_commands(d, unit) && set_link(start, "/dev/null", &d->call);
+        unit_block_start(d, unit);
+    return record_start_file(d, start) && record_start_file(d, permit_path(d, unit, "exec")) &&
+           unit_allow_commands(d, unit) && set_symlink(start, "/dev/null", &d->call);
 }
 
-bool gate_is_open(struct driver *d, const char *unit)
+bool unit_start_is_allowed(struct driver *d, const char *unit)
 {
     return strcmp(link_target(permit_path(d, unit, "start"), &d->call), "/dev/null") == 0;
 }
 
-bool gate_tie_to_driver(struct driver *d, const char *unit, bool ties_commands)
+bool unit_tie_start_to_driver(struct driver *d, const char *unit, bool ties_commands)
 {
     static int devices = -1;
     const char *start = permit_path(d, unit, "start");
@@ -254,41 +254,42 @@ bool gate_tie_to_driver(struct driver *d, const char *unit, bool ties_commands)
         devices = open("/dev", O_PATH | O_DIRECTORY | O_CLOEXEC);
     const char *null = arena_printf(&d->call, "/proc/%d/fd/%d/null", (int)getpid(), devices);
     snprintf(exec.path, sizeof exec.path, "%s", permit_path(d, unit, "exec"));
-    if (!set_link(exec.path, ties_commands ? null : "/dev/null", &d->call))
+    if (!set_symlink(exec.path, ties_commands ? null : "/dev/null", &d->call))
         return false;
     holds_drop_one(d->holds, &exec);
-    return hold_permit(d, start) && set_link(start, null, &d->call);
+    return record_start_file(d, start) && set_symlink(start, null, &d->call);
 }
 
-bool gate_close(struct driver *d, const char *unit)
+bool unit_block_start(struct driver *d, const char *unit)
 {
     for (const char **borrower = list_linked_units(d, unit, "start"); *borrower != NULL; borrower++)
         unlink(permit_path(d, *borrower, "start"));
     return unlink(permit_path(d, unit, "start")) == 0 || errno == ENOENT;
 }
 
-bool gate_allow_commands(struct driver *d, const char *unit)
+bool unit_allow_commands(struct driver *d, const char *unit)
 {
-    return set_link(permit_path(d, unit, "exec"), "/dev/null", &d->call);
+    return set_symlink(permit_path(d, unit, "exec"), "/dev/null", &d->call);
 }
 
-bool gate_lend_permits(struct driver *d, const char *unit, const char *borrower)
+bool unit_share_start_permission(struct driver *d, const char *unit, const char *borrower)
 {
-    return set_link(permit_path(d, borrower, "exec"), permit_path(d, unit, "exec"), &d->call) &&
-           set_link(permit_path(d, borrower, "start"), permit_path(d, unit, "start"), &d->call);
+    return set_symlink(permit_path(d, borrower, "exec"), permit_path(d, unit, "exec"), &d->call) &&
+           set_symlink(permit_path(d, borrower, "start"), permit_path(d, unit, "start"), &d->call);
 }
 
-bool gate_end_loan(struct driver *d, const char *borrower)
+bool unit_revoke_shared_permission(struct driver *d, const char *borrower)
 {
-    return !gate_is_lent(d, borrower) || unlink(permit_path(d, borrower, "exec")) == 0;
+    return !unit_has_shared_permission(d, borrower) ||
+           unlink(permit_path(d, borrower, "exec")) == 0;
 }
 
-bool gate_is_lent(struct driver *d, const char *borrower)
+bool unit_has_shared_permission(struct driver *d, const char *borrower)
 {
     return strstr(link_target(permit_path(d, borrower, "exec"), &d->call), PERMITS) != NULL;
 }
 
-const char **gate_borrowers(struct driver *d, const char *unit)
+const char **list_units_sharing_permission(struct driver *d, const char *unit)
 {
     return list_linked_units(d, unit, "exec");
 }

@@ -35,48 +35,46 @@
 #define PERMITS "/run/holdfast-permits"
 
 /* Reserve the unit for this process. Fails with EWOULDBLOCK if another resource has it. */
-bool gate_reserve_unit(struct driver *d, const char *unit);
+bool unit_reserve_for_driver(struct driver *d, const char *unit);
 /* Keep other drivers from starting the unit until the returned descriptor is closed. Returns -1
- * with EWOULDBLOCK while another one does so. */
-int gate_lock_start(struct driver *d, const char *unit);
+ * with EWOULDBLOCK while another driver has the lock. */
+int unit_take_start_lock(struct driver *d, const char *unit);
 
 enum gate_drop_in {
-    GATE_OWN,   /* With the driver's Secrets. */
+    GATE_OWN,   /* For the driver's own unit, with its Secrets. */
     GATE_PLAIN, /* For another resource, which has no Secrets. */
-    GATE_ANY,   /* For another resource; a drop-in that is there stays. */
+    GATE_ANY,   /* For another resource; an existing drop-in is kept. */
 };
 /* Write the drop-in, have systemd load it if need be, and read `s` again. Returns as
  * manager_call(). */
-int gate_load(struct driver *d, struct manager *m, struct service *s, enum gate_drop_in kind);
-/* In could_start(): give a unit that is down the drop-in, since its resource runs elsewhere. */
-void gate_install_on_standby(struct driver *d, struct manager *m, const struct service *s);
-/* Return whether the unit has the drop-in, and so is or was a resource. */
-bool gate_exists(const char *unit, struct arena *a);
-/* Remove the drop-in. The caller has systemd reload. */
-bool gate_remove(struct driver *d, const char *unit);
-/* Return whether systemd has loaded the drop-in. */
-bool gate_is_loaded(const struct service *s, struct arena *a);
-/* Return whether another file undoes the drop-in, so that no reload helps. */
-bool gate_is_overridden(const struct service *s, struct arena *a);
+int unit_load_drop_in(struct driver *d, struct manager *m, struct service *s,
+                      enum gate_drop_in kind);
+/* On a standby node, install the drop-in that keeps a stopped unit from starting there. */
+void install_standby_drop_in(struct driver *d, struct manager *m, const struct service *s);
+bool unit_has_drop_in(const char *unit, struct arena *a);
+/* Remove Holdfast's drop-in of the unit. The caller runs the daemon-reload. */
+bool unit_remove_drop_in(struct driver *d, const char *unit);
+bool unit_drop_in_is_loaded(const struct service *s, struct arena *a);
+/* Return whether another file overrides Holdfast's drop-in, so that no daemon-reload helps. */
+bool unit_drop_in_is_overridden(const struct service *s, struct arena *a);
 
-/* Permit the unit to start: take holds on both permit files, and create them. */
-bool gate_open(struct driver *d, const char *unit);
-bool gate_is_open(struct driver *d, const char *unit);
-/* Permit starts for as long as this process lives. With `ties_commands` that goes for all commands
- * of the unit; otherwise the unit must be idle. Ends a loan. */
-bool gate_tie_to_driver(struct driver *d, const char *unit, bool ties_commands);
-/* Refuse further start jobs. */
-bool gate_close(struct driver *d, const char *unit);
-/* Let the unit run commands. Only for a unit that is up. Ends a loan. */
-bool gate_allow_commands(struct driver *d, const char *unit);
+/* Allow the unit to start: create both permit files, and record them for cleanup. */
+bool unit_allow_start(struct driver *d, const char *unit);
+bool unit_start_is_allowed(struct driver *d, const char *unit);
+/* Allow starts of the unit only while this process lives. With `ties_commands` that goes for all
+ * its commands; otherwise the unit must be idle. Replaces links to another unit's permit files. */
+bool unit_tie_start_to_driver(struct driver *d, const char *unit, bool ties_commands);
+bool unit_block_start(struct driver *d, const char *unit);
+/* Let a unit that is up run its commands, by a permit file of its own instead of a shared one. */
+bool unit_allow_commands(struct driver *d, const char *unit);
 
-/* Make the files of `borrower` links to those of `unit`, so that both gates close together. */
-bool gate_lend_permits(struct driver *d, const char *unit, const char *borrower);
-/* Take the permit back from a unit that is down. */
-bool gate_end_loan(struct driver *d, const char *borrower);
-/* Return whether the unit runs its commands by the permit of another unit. */
-bool gate_is_lent(struct driver *d, const char *borrower);
-/* List the units that run their commands by the permit of `unit`; NULL after the last. */
-const char **gate_borrowers(struct driver *d, const char *unit);
+/* Link the permit files of `borrower` to those of `unit`, so that both are blocked together. */
+bool unit_share_start_permission(struct driver *d, const char *unit, const char *borrower);
+/* Remove a stopped unit's link to another unit's permit file. */
+bool unit_revoke_shared_permission(struct driver *d, const char *borrower);
+/* Return whether the unit's permit file for commands is a link to that of another unit. */
+bool unit_has_shared_permission(struct driver *d, const char *borrower);
+/* List the units whose permit file for commands links to that of `unit`; NULL after the last. */
+const char **list_units_sharing_permission(struct driver *d, const char *unit);
 
 #endif

@@ -10,8 +10,8 @@
 #define PREFIX "handover-"
 
 /* Holdfast's stop job waits for all units that are ordered after it. If one of those is a resource,
- * it waits for this command in turn. So once no other job makes progress, the command takes the
- * order off Holdfast's job. Doing that at once would overtake an administrator's shutdown hook. */
+ * it waits for this ExecStop in turn. So once no other job makes progress, ExecStop stops Holdfast
+ * regardless of ordering. Doing that at once would overtake an administrator's shutdown hook. */
 static const char unit_text[] =
     "[Unit]\n"
     "Description=Holdfast's handover of its units at a shutdown\n"
@@ -32,7 +32,7 @@ static const char unit_text[] =
     "        systemctl stop --job-mode=ignore-dependencies \"$$node\"; \\\n"
     "    fi' %n\n";
 
-const char *handover_node_unit(struct arena *a)
+const char *get_holdfast_service_name(struct arena *a)
 {
     const char *name = "";
     char *unit = NULL;
@@ -43,16 +43,16 @@ const char *handover_node_unit(struct arena *a)
     return name;
 }
 
-const char *handover_unit(struct arena *a)
+const char *handover_helper_unit_name(struct arena *a)
 {
-    const char *node = handover_node_unit(a);
+    const char *node = get_holdfast_service_name(a);
 
     return node[0] != '\0' ? arena_printf(a, PREFIX "%s", node) : "";
 }
 
-int handover_start_unit(struct manager *m, struct arena *a)
+int handover_start_helper_unit(struct manager *m, struct arena *a)
 {
-    const char *unit = handover_unit(a);
+    const char *unit = handover_helper_unit_name(a);
     struct service s;
 
     if (unit[0] == '\0')
@@ -68,9 +68,9 @@ int handover_start_unit(struct manager *m, struct arena *a)
     return manager_invoke(m, "StartUnit", "ss", unit, "ignore-dependencies");
 }
 
-bool handover_is_ordered_after(const struct service *s, struct arena *a)
+bool unit_has_shutdown_ordering(const struct service *s, struct arena *a)
 {
-    const char *unit = handover_unit(a);
+    const char *unit = handover_helper_unit_name(a);
 
     for (const char **name = s->before; *name != NULL; name++)
         if (strcmp(*name, unit) == 0)
@@ -78,9 +78,9 @@ bool handover_is_ordered_after(const struct service *s, struct arena *a)
     return unit[0] == '\0';
 }
 
-bool handover_has_begun(struct manager *m, struct arena *a)
+bool holdfast_is_stopping(struct manager *m, struct arena *a)
 {
-    const char *name = handover_node_unit(a);
+    const char *name = get_holdfast_service_name(a);
     struct service node;
 
     return name[0] != '\0' && service_read(m, name, a, &node) == 0 && node.job != 0;

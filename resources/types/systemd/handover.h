@@ -10,14 +10,13 @@
 #include "resources/types/systemd/service.h"
 
 /* Get the service that Holdfast itself runs in; "" if it runs in none. */
-const char *handover_node_unit(struct arena *a);
-/* Get the name of the handover unit; "" if Holdfast runs in no service. */
-const char *handover_unit(struct arena *a);
-/* Write and start the handover unit. Returns as manager_call(). */
-int handover_start_unit(struct manager *m, struct arena *a);
-/* Return whether `s` is ordered before the handover unit, or there is no such unit. */
-bool handover_is_ordered_after(const struct service *s, struct arena *a);
-/* Return whether systemd is stopping Holdfast, or is about to. */
-bool handover_has_begun(struct manager *m, struct arena *a);
+const char *get_holdfast_service_name(struct arena *a);
+/* Get the name of the helper unit that delays the system shutdown; "" outside a service. */
+const char *handover_helper_unit_name(struct arena *a);
+/* Write and start the helper unit that delays the system shutdown. Returns as manager_call(). */
+int handover_start_helper_unit(struct manager *m, struct arena *a);
+/* Return whether `s` is ordered before Holdfast's shutdown helper unit, or there is none. */
+bool unit_has_shutdown_ordering(const struct service *s, struct arena *a);
+bool holdfast_is_stopping(struct manager *m, struct arena *a);
 
 #endif

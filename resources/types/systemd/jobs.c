@@ -9,7 +9,7 @@
 enum { PROGRESS_MS = 500, SLOW_RESTART_MS = 10000 };
 enum { TOPIC_RESTART = DRIVER_TOPICS - 1 };
 
-void jobs_extend_start(struct driver *d, struct manager *m, const char *unit)
+void jobs_extend_start_deadline(struct driver *d, struct manager *m, const char *unit)
 {
     static uint64_t due_ms;
     uint64_t now_ms = clock_boot_ms();
@@ -22,7 +22,7 @@ void jobs_extend_start(struct driver *d, struct manager *m, const char *unit)
     driver_progress((uint32_t)(m->deadline_ms - now_ms), "systemd to start %s", unit);
 }
 
-void jobs_on_change(struct manager *m, sd_bus_message *signal)
+void on_unit_changed(struct manager *m, sd_bus_message *signal)
 {
     struct arena a = {0};
     struct service s;
@@ -30,12 +30,11 @@ void jobs_on_change(struct manager *m, sd_bus_message *signal)
     if (sd_bus_message_skip(signal, "s") >= 0 && service_parse(signal, &a, &s) >= 0 &&
         s.active_state[0] != '\0') {
         m->has_exited |= m->is_idle && !service_is_up(&s);
-        m->is_idle = service_is_idle(&s);
+        m->is_idle = service_is_up_without_job(&s);
     }
     arena_release(&a);
 }
 
-/* Get the time since one of systemd's monotonic timestamps. */
 static uint64_t ms_since(uint64_t at_us)
 {
     struct timespec now;
@@ -44,7 +43,7 @@ static uint64_t ms_since(uint64_t at_us)
     return ((uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000 - at_us) / 1000;
 }
 
-enum driver_outcome jobs_follow_restart(struct driver *d, const struct service *s, bool restarts)
+enum driver_outcome check_unit_restart(struct driver *d, const struct service *s, bool restarts)
 {
     /* A unit that is down waits for the jobs of other units, which StartTimeout limits too. */
     bool stops = strcmp(s->active_state, "deactivating") == 0;

@@ -5,17 +5,17 @@
 #include "resources/driver/driver.h"
 #include "resources/types/systemd/service.h"
 
-/* In online(): note that the start still waits for a job of `unit`. This counts as progress for
- * PendingTimeout. Unless StartTimeout is set, it also moves the manager's deadline: systemd limits
- * the job by TimeoutStartSec= and EXTEND_TIMEOUT_USEC. */
-void jobs_extend_start(struct driver *d, struct manager *m, const char *unit);
+/* Report that a start still waits for a systemd job of `unit`, which counts as progress for
+ * PendingTimeout. Unless StartTimeout is set, also extend the deadline of `m`: systemd limits the
+ * job by TimeoutStartSec= and EXTEND_TIMEOUT_USEC. */
+void jobs_extend_start_deadline(struct driver *d, struct manager *m, const char *unit);
 
-/* For `on_change` of the manager. A unit that is restarted has a job before it leaves the active
- * state, and a unit that crashes has none. A poll misses that, since a socket or Upholds= may start
- * the unit again at once. But systemd signals each state before it enters the next one. */
-void jobs_on_change(struct manager *m, sd_bus_message *signal);
-/* Note whether an Online resource waits for a job that restarts or stops its unit. Fails if the job
- * exceeds a StopTimeout or StartTimeout that is set. */
-enum driver_outcome jobs_follow_restart(struct driver *d, const struct service *s, bool restarts);
+/* Handle a unit's PropertiesChanged signal. A unit that is restarted has a job before it leaves the
+ * active state, and a unit that crashes has none. A poll misses that, since a socket or Upholds=
+ * may start the unit again at once. But systemd signals each state before the next one. */
+void on_unit_changed(struct manager *m, sd_bus_message *signal);
+/* Warn if an Online resource's unit is slow in an outside restart or stop. Fails if the systemd job
+ * exceeds an explicitly set StopTimeout or StartTimeout. */
+enum driver_outcome check_unit_restart(struct driver *d, const struct service *s, bool restarts);
 
 #endif

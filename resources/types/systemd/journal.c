@@ -18,23 +18,23 @@
 #include "resources/types/systemd/runtime_file.h"
 
 enum {
-    /* The child polls: with inotify, 128 units would use up root's instances. */
+    /* Poll the journal: with inotify, 128 units would use up root's inotify instances. */
     ROUND_MS = 500,
     ROUNDS_PER_OPEN = 60, /* Only a new handle sees new files of the journal. */
-    /* The guardian fails a resource that floods its log, so the copy skips ahead. */
+    /* Skip entries beyond this size per poll: a resource that floods its log is failed. */
     ROUND_BYTES_MAX = 128 << 10,
     LINES_AFTER_SKIP = 10,
     ANSWER_MS = 200,
     RETRY_MS = 10,
     QUOTED_LINES = 3,
     QUOTED_BYTES = 128,
-    QUOTED_PAUSE_US = 10 * 1000 * 1000, /* Lines before such a pause do not explain a failure. */
+    QUOTED_PAUSE_US = 10 * 1000 * 1000, /* Log lines before such a gap do not explain a failure. */
 };
 
 /* ------------------------------------------------------------------ the child */
 
 struct copy {
-    const char *unit, *position_path;
+    const char *unit, *cursor_file_path;
     sd_journal *journal;
     char position[256]; /* The cursor of the last entry, or "@" and a time in microseconds. */
     uint64_t last_us;
@@ -66,7 +66,7 @@ static const char *journal_field(const struct copy *c, const char *name, struct 
 }
 
 /* Returns the number of bytes written. */
-static int copy_entry(struct copy *c, struct arena *a)
+static int copy_journal_entry(struct copy *c, struct arena *a)
 {
     char *text = driver_secrets_redact(journal_field(c, "MESSAGE", a), false), when[32];
     const char *pid = journal_field(c, "_PID", a);
@@ -112,7 +112,7 @@ static void copy_new_entries(struct copy *c, bool reopens)
     while (bytes < ROUND_BYTES_MAX && sd_journal_next(c->journal) > 0) {
         if (bytes == 0 && sd_journal_test_cursor(c->journal, c->position) > 0)
             continue;
-        bytes += copy_entry(c, &a);
+        bytes += copy_journal_entry(c, &a);
         save_cursor(c);
     }
     if (bytes >= ROUND_BYTES_MAX && sd_journal_seek_tail(c->journal) >= 0 &&
@@ -121,11 +121,11 @@ static void copy_new_entries(struct copy *c, bool reopens)
         save_cursor(c);
     }
     if (bytes > 0)
-        runtime_file_write(c->position_path, c->position, &a);
+        runtime_file_write(c->cursor_file_path, c->position, &a);
     arena_release(&a);
 }
 
-/* Standard input is the link to the driver, which sends the `wait_ms` of journal_finish(). */
+/* Standard input is a socket on which the driver sends how long to wait for the last entries. */
 static _Noreturn void copy_until_finish(struct copy *c)
 {
     struct pollfd link = {.fd = STDIN_FILENO, .events = POLLIN};
@@ -155,23 +155,23 @@ static _Noreturn void copy_until_finish(struct copy *c)
 static struct {
     pid_t pid;
     int link;
-    char lines[QUOTED_LINES][QUOTED_BYTES]; /* Kept, since a failure is reported by each check. */
+    char lines[QUOTED_LINES][QUOTED_BYTES]; /* Kept, since each health check repeats the failure. */
 } child = {.link = -1};
 
-static const char *position_path(struct driver *d)
+static const char *cursor_file_path(struct driver *d)
 {
     return arena_printf(&d->call, PERMITS "/%" PRIu64 ".journal", d->id);
 }
 
-void journal_begin(struct driver *d)
+void journal_skip_older_entries(struct driver *d)
 {
-    runtime_file_write(position_path(d), arena_printf(&d->call, "@%" PRIu64 "000", clock_wall_ms()),
-                       &d->call);
+    runtime_file_write(cursor_file_path(d),
+                       arena_printf(&d->call, "@%" PRIu64 "000", clock_wall_ms()), &d->call);
 }
 
-void journal_follow(struct driver *d, const char *unit)
+void journal_start_copying(struct driver *d, const char *unit)
 {
-    struct copy c = {.unit = unit, .position_path = position_path(d)};
+    struct copy c = {.unit = unit, .cursor_file_path = cursor_file_path(d)};
     int ends[2];
 
     if ((child.pid > 0 && waitpid(child.pid, NULL, WNOHANG) == 0) ||
@@ -180,8 +180,8 @@ void journal_follow(struct driver *d, const char *unit)
     child.pid = fork();
     if (child.pid == 0) {
         dup2(ends[1], STDIN_FILENO);
-        close_range(STDERR_FILENO + 1, ~0U, 0); /* The gate's locks must die with the driver. */
-        if (!file_read_line(c.position_path, c.position, sizeof c.position))
+        close_range(STDERR_FILENO + 1, ~0U, 0); /* The unit locks must end with the driver. */
+        if (!file_read_line(c.cursor_file_path, c.position, sizeof c.position))
             snprintf(c.position, sizeof c.position, "@%" PRIu64 "000", clock_wall_ms());
         copy_until_finish(&c);
     }
@@ -192,7 +192,7 @@ void journal_follow(struct driver *d, const char *unit)
     memset(child.lines, 0, sizeof child.lines);
 }
 
-const char *journal_finish(struct driver *d, uint32_t wait_ms)
+const char *journal_drain(struct driver *d, uint32_t wait_ms)
 {
     struct pollfd link = {.fd = child.link, .events = POLLIN};
     const char *text = "";

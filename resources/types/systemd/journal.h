@@ -7,12 +7,12 @@
 
 #include "resources/driver/driver.h"
 
-/* Begin a new run: earlier entries are not copied. */
-void journal_begin(struct driver *d);
-/* Start to copy the entries of `unit`, unless that is under way. */
-void journal_follow(struct driver *d, const char *unit);
-/* Copy the rest, and stop. journald lags behind, so wait up to `wait_ms` for systemd's entry about
- * the unit's failure. Returns the end of a message: the unit's last lines, or where to look. */
-const char *journal_finish(struct driver *d, uint32_t wait_ms);
+/* Set the journal position to now, so that entries of earlier runs are not copied to the log. */
+void journal_skip_older_entries(struct driver *d);
+/* Start to copy the journal entries of `unit` to the resource's log, unless already started. */
+void journal_start_copying(struct driver *d, const char *unit);
+/* Copy the remaining journal entries, and stop. journald lags, so wait up to `wait_ms` for its
+ * entry on the unit's failure. Returns a message suffix: the last lines, or where to look. */
+const char *journal_drain(struct driver *d, uint32_t wait_ms);
 
 #endif

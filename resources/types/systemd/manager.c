@@ -23,7 +23,7 @@ static uint64_t time_left_us(const struct manager *m)
     return m->deadline_ms > now_ms ? (m->deadline_ms - now_ms) * 1000 : 0;
 }
 
-static void disconnect(struct manager *m)
+static void disconnect_from_systemd(struct manager *m)
 {
     driver_unwatch(m->socket);
     m->bus = sd_bus_close_unref(m->bus);
@@ -31,7 +31,7 @@ static void disconnect(struct manager *m)
     m->is_idle = false;
 }
 
-static void handle_signal(struct manager *m, sd_bus_message *signal)
+static void handle_dbus_signal(struct manager *m, sd_bus_message *signal)
 {
     const char *job, *unit, *result, *path = sd_bus_message_get_path(signal);
     char *name = NULL;
@@ -60,7 +60,7 @@ static void handle_signal(struct manager *m, sd_bus_message *signal)
     }
 }
 
-/* On this socket systemd sends all its signals without a subscription. */
+/* On its private socket, systemd sends all signals without a subscription. */
 void manager_dispatch(struct manager *m)
 {
     for (int rc = 1; m->bus != NULL && rc > 0;) {
@@ -68,10 +68,10 @@ void manager_dispatch(struct manager *m)
 
         rc = sd_bus_process(m->bus, &message);
         if (message != NULL)
-            handle_signal(m, message);
+            handle_dbus_signal(m, message);
         sd_bus_message_unref(message);
         if (rc < 0 || sd_bus_is_open(m->bus) <= 0)
-            disconnect(m);
+            disconnect_from_systemd(m);
     }
 }
 
@@ -89,7 +89,7 @@ static void begin_connecting(struct manager *m)
 }
 
 /* Wait for the handshake here: sd_bus_call() would wait for it without regard to its timeout. */
-static bool connect_in_time(struct manager *m)
+static bool connect_before_deadline(struct manager *m)
 {
     while (time_left_us(m) > 0) {
         if (m->bus == NULL)
@@ -108,7 +108,7 @@ static bool connect_in_time(struct manager *m)
 int manager_call(struct manager *m, const char *path, const char *interface, const char *method,
                  sd_bus_message **ret_reply, const char *types, ...)
 {
-    while (connect_in_time(m)) {
+    while (connect_before_deadline(m)) {
         sd_bus_error error = SD_BUS_ERROR_NULL;
         sd_bus_message *call = NULL;
         va_list arguments;
@@ -124,7 +124,7 @@ int manager_call(struct manager *m, const char *path, const char *interface, con
                  error.message != NULL ? error.message : strerror(rc < 0 ? -rc : 0));
         sd_bus_error_free(&error);
         sd_bus_message_unref(call);
-        manager_dispatch(m); /* Signals that the call has queued do not make the socket readable. */
+        manager_dispatch(m); /* Signals queued during the call do not make the socket readable. */
         if (rc >= 0)
             return 0;
         if (m->bus != NULL && rc != -ETIMEDOUT)

@@ -12,25 +12,24 @@
 #define MANAGER_INTERFACE "org.freedesktop.systemd1.Manager"
 #define MANAGER_PROPERTIES "org.freedesktop.DBus.Properties"
 
-/* A zeroed struct is valid. While it is connected, the driver watches its socket. */
+/* A zeroed struct is valid. While connected to systemd, the driver watches the socket. */
 struct manager {
     sd_bus *bus; /* NULL: not connected. */
     int socket;
     uint64_t deadline_ms; /* By clock_boot_ms(). */
-    char unit[256];       /* The unit whose signals count; set by the caller. */
+    char unit[256];       /* The unit whose D-Bus signals matter; set by the caller. */
     bool changed;         /* The unit may have changed; reset by the caller. */
-    bool scope_changed;   /* A scope may have started; sets `changed`. Reset by the caller. */
+    bool scope_changed;   /* A scope unit may have started; sets `changed`. Reset by the caller. */
     char job_result[32];  /* How the unit's last job has finished, such as "dependency". */
     char error[256];      /* Why the last call has failed. */
-    /* Gets each PropertiesChanged of the unit. May be NULL. */
+    /* Called for each PropertiesChanged signal of the unit. May be NULL. */
     void (*on_change)(struct manager *m, sd_bus_message *signal);
-    /* Returns whether a new job of another unit sets `changed`. May be NULL. */
+    /* Returns whether a new systemd job for another unit should set `changed`. May be NULL. */
     bool (*is_job_relevant)(const char *unit);
     bool is_idle;    /* The unit was last seen to be up without a job; false if unknown. */
-    bool has_exited; /* The unit has gone down while it was idle; reset by the caller. */
+    bool has_exited; /* The unit went down without a systemd job; reset by the caller. */
 };
 
-/* Set the deadline to `ms` from now. */
 void manager_set_timeout(struct manager *m, uint32_t ms);
 
 /* Call a method; `types` has an "s" for each text, or a "u". The method must be safe to
@@ -42,9 +41,9 @@ int manager_call(struct manager *m, const char *path, const char *interface, con
 #define manager_invoke(m, method, ...) \
     manager_call(m, MANAGER_PATH, MANAGER_INTERFACE, method, NULL, __VA_ARGS__)
 
-/* Handle the signals that have arrived. Does not block. */
+/* Handle the D-Bus signals that have arrived from systemd. Does not block. */
 void manager_dispatch(struct manager *m);
-/* Wait until `changed` is set, for `ms` at most. Returns false if the deadline has passed. */
+/* Wait up to `ms` for systemd to signal a change. Returns false if the deadline has passed. */
 bool manager_wait(struct manager *m, uint32_t ms);
 
 #endif

@@ -10,7 +10,7 @@
 
 enum { POLL_MS = 20 };
 
-static struct hold undo_of_parts(const struct driver *d)
+static struct hold make_parts_cleanup_record(const struct driver *d)
 {
     struct hold hold = {.kind = HOLD_UNDO};
 
@@ -19,42 +19,42 @@ static struct hold undo_of_parts(const struct driver *d)
     return hold;
 }
 
-bool parts_may_include(const char *unit)
+bool unit_is_not_a_resource(const char *unit)
 {
     struct arena a = {0};
-    bool is_resource = gate_exists(unit, &a);
+    bool is_resource = unit_has_drop_in(unit, &a);
 
     arena_release(&a);
     return !is_resource;
 }
 
-/* Get the part number `at`; NULL after the last. A resource that only requires the unit is no part:
- * it has its own guardian, and its own policy for failures. */
-static const char *part_at(const struct service *s, unsigned at)
+/* Get the `at`-th unit that stops along with `s`; NULL after the last. A resource that only
+ * requires `s` is skipped: it has its own guardian process and its own failure policy. */
+static const char *dependent_unit_at(const struct service *s, unsigned at)
 {
     const char **const lists[] = {s->consists_of, s->propagates_stop_to, s->required_by,
                                   s->requisite_of, s->bound_by};
 
     for (size_t i = 0; i < COUNT(lists); i++)
         for (const char **name = lists[i]; *name != NULL; name++)
-            if ((lists[i] == s->consists_of || parts_may_include(*name)) && at-- == 0)
+            if ((lists[i] == s->consists_of || unit_is_not_a_resource(*name)) && at-- == 0)
                 return *name;
     return NULL;
 }
 
-void parts_update_hold(struct driver *d, const struct service *s)
+void parts_update_cleanup_record(struct driver *d, const struct service *s)
 {
-    const struct hold hold = undo_of_parts(d);
+    const struct hold hold = make_parts_cleanup_record(d);
     struct service counted = *s;
 
     counted.bound_by = service_is_up(s) ? (const char *[]){NULL} : s->bound_by;
-    if (part_at(&counted, 0) != NULL)
+    if (dependent_unit_at(&counted, 0) != NULL)
         holds_take(d->holds, &hold);
     else
         holds_drop_one(d->holds, &hold);
 }
 
-bool parts_are_held(const struct driver *d)
+bool parts_have_cleanup_record(const struct driver *d)
 {
     struct hold hold;
 
@@ -64,11 +64,11 @@ bool parts_are_held(const struct driver *d)
     return false;
 }
 
-/* Wait for the units that systemd passes the job on to as well: a target stops before its own
- * parts. Returns false if the deadline has passed. */
-static bool await_part_stop(struct driver *d, struct manager *m, const char *part, unsigned depth)
+/* Also wait for the units to which systemd propagates the stop: a target stops before the units
+ * that are PartOf= it. Returns false if the deadline has passed. */
+static bool await_unit_stop(struct driver *d, struct manager *m, const char *part, unsigned depth)
 {
-    enum { DEPTH_MAX = 3 }; /* Units may be parts of each other. */
+    enum { DEPTH_MAX = 3 }; /* Units may be PartOf= each other. */
     struct service s;
     int rc;
 
@@ -76,27 +76,27 @@ static bool await_part_stop(struct driver *d, struct manager *m, const char *par
         poll(NULL, 0, POLL_MS);
     if (rc < 0 || depth == DEPTH_MAX)
         return rc != -ETIMEDOUT;
-    for (unsigned at = 0; (part = part_at(&s, at)) != NULL; at++)
-        if (!await_part_stop(d, m, part, depth + 1))
+    for (unsigned at = 0; (part = dependent_unit_at(&s, at)) != NULL; at++)
+        if (!await_unit_stop(d, m, part, depth + 1))
             return false;
     return true;
 }
 
-void parts_stop(struct driver *d, struct manager *m, const struct service *s)
+void parts_stop_dependent_units(struct driver *d, struct manager *m, const struct service *s)
 {
-    const struct hold hold = undo_of_parts(d);
+    const struct hold hold = make_parts_cleanup_record(d);
     const char *part;
 
-    if (!parts_are_held(d))
+    if (!parts_have_cleanup_record(d))
         return;
-    /* At a shutdown an ordinary job may wait for the handover, which waits for this stop. */
-    const char *mode = handover_has_begun(m, &d->call) ? "ignore-dependencies" : "replace";
-    for (unsigned at = 0; (part = part_at(s, at)) != NULL; at++)
-        /* A part with RefuseManualStop= takes only a job that is passed on. */
+    /* At shutdown an ordinary stop job may wait for Holdfast's exit, which waits for this stop. */
+    const char *mode = holdfast_is_stopping(m, &d->call) ? "ignore-dependencies" : "replace";
+    for (unsigned at = 0; (part = dependent_unit_at(s, at)) != NULL; at++)
+        /* A unit with RefuseManualStop= accepts only a stop propagated from `s`. */
         if (manager_invoke(m, "StopUnit", "ss", part, mode) < 0)
             manager_invoke(m, "StopUnit", "ss", s->id, mode);
-    for (unsigned at = 0; (part = part_at(s, at)) != NULL; at++) {
-        if (!await_part_stop(d, m, part, 0)) {
+    for (unsigned at = 0; (part = dependent_unit_at(s, at)) != NULL; at++) {
+        if (!await_unit_stop(d, m, part, 0)) {
             driver_log("%s or one of its parts has not stopped with %s: see `systemctl list-jobs`",
                        part, s->id);
             return;

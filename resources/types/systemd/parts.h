@@ -10,14 +10,14 @@
 #include "resources/driver/driver.h"
 #include "resources/types/systemd/service.h"
 
-/* For `is_job_relevant` of the manager: a new part changes no property that systemd signals. */
-bool parts_may_include(const char *unit);
-/* Take the hold if `s` has parts, and drop it if not. systemd lists a part only once it has loaded
- * that unit, so repeat this. */
-void parts_update_hold(struct driver *d, const struct service *s);
-bool parts_are_held(const struct driver *d);
-/* Stop the parts of `s` by the manager's deadline, and drop the hold if they have stopped. Does
- * nothing without the hold: the parts of a unit that was refused are not the cluster's. */
-void parts_stop(struct driver *d, struct manager *m, const struct service *s);
+/* Return whether `unit` could be PartOf= the driver's unit; systemd signals no new PartOf=. */
+bool unit_is_not_a_resource(const char *unit);
+/* Keep a cleanup record exactly while other units stop along with `s`. systemd lists such a unit
+ * only once it has loaded it, so call this repeatedly. */
+void parts_update_cleanup_record(struct driver *d, const struct service *s);
+bool parts_have_cleanup_record(const struct driver *d);
+/* Stop the units that are PartOf= `s` or the like, by the deadline of `m`, and then drop their
+ * cleanup record. Does nothing without that record: a refused unit's dependents are not ours. */
+void parts_stop_dependent_units(struct driver *d, struct manager *m, const struct service *s);
 
 #endif

@@ -10,7 +10,7 @@ struct walk {
     int rc;
 };
 
-static void add_units(struct walk *w, const char **names, bool is_required)
+static void add_units_to_walk(struct walk *w, const char **names, bool is_required)
 {
     for (; w->rc >= 0 && *names != NULL; names++) {
         struct pulled *p = &w->first;
@@ -25,14 +25,14 @@ static void add_units(struct walk *w, const char **names, bool is_required)
     }
 }
 
-/* Active targets and mounts would lead to all units of the boot, which are no resources. */
+/* Skip active targets and mounts: they lead to all boot units, which are not resources. */
 static bool should_follow_dependencies(const struct pulled *p)
 {
     return service_has_suffix(p->unit.id, ".service") || !service_is_up(&p->unit);
 }
 
 /* Leave only services in the list, and find their resources. False if there is nothing to check. */
-static bool find_resources(struct walk *w, struct driver *d, struct roster *roster)
+static bool match_units_to_resources(struct walk *w, struct driver *d, struct roster *roster)
 {
     for (struct pulled *p = &w->first; p->next != NULL;) {
         if (service_has_suffix(p->next->unit.id, ".service") &&
@@ -41,50 +41,51 @@ static bool find_resources(struct walk *w, struct driver *d, struct roster *rost
         else
             p->next = p->next->next;
     }
-    if (w->rc < 0 || w->first.next == NULL || !roster_read(d, w->arena, roster))
+    if (w->rc < 0 || w->first.next == NULL || !roster_fetch_resources(d, w->arena, roster))
         return false;
     for (struct pulled *p = w->first.next; p != NULL; p = p->next)
-        p->resource = roster_find_unit(roster, d, &p->unit, w->arena);
+        p->resource = roster_find_resource_of_unit(roster, d, &p->unit, w->arena);
     return true;
 }
 
-static bool will_start(const struct value *resource)
+static bool resource_is_about_to_start(const struct value *resource)
 {
-    return roster_state_is(resource, "OnlinePending") ||
+    return resource_state_is(resource, "OnlinePending") ||
            value_is_str(value_get(value_get(resource, "recovery"), "step"), "restart");
 }
 
-static void forbid(struct pulled *p, enum pulled_verdict verdict, const char *why)
+static void deny_start(struct pulled *p, enum pulled_verdict verdict, const char *why)
 {
     p->verdict = verdict;
     p->why = why;
 }
 
-static void decide_verdict(struct walk *w, struct driver *d, const struct roster *roster,
-                           struct pulled *p)
+static void decide_if_unit_may_start(struct walk *w, struct driver *d, const struct roster *roster,
+                                     struct pulled *p)
 {
     const struct value *r = p->resource;
-    /* A unit that another one has taken down with it is still Online. */
-    bool is_due =
-        will_start(r) || (roster_state_is(r, "Online") && !value_is_true(r, "maintenance"));
+    /* A resource whose unit was stopped along with another unit is still shown as Online. */
+    bool is_due = resource_is_about_to_start(r) ||
+                  (resource_state_is(r, "Online") && !value_is_true(r, "maintenance"));
 
     p->verdict = PULLED_ALLOWED;
     if (service_is_up(&p->unit) && p->unit.job == 0) {
         p->verdict = PULLED_RUNS;
         return;
     }
-    if (!roster_same_field(roster, r, "group"))
-        forbid(p, is_due && roster_same_field(roster, r, "owner") ? PULLED_LATER : PULLED_ELSEWHERE,
-               "is in another group: move both resources into one group");
-    else if (roster_state_is(r, "OfflinePending"))
-        forbid(p, PULLED_LATER, "is stopping");
+    if (!roster_shares_field(roster, r, "group"))
+        deny_start(
+            p, is_due && roster_shares_field(roster, r, "owner") ? PULLED_LATER : PULLED_ELSEWHERE,
+            "is in another group: move both resources into one group");
+    else if (resource_state_is(r, "OfflinePending"))
+        deny_start(p, PULLED_LATER, "is stopping");
     else if (!is_due)
-        forbid(p, PULLED_OFFLINE, "is set to stay offline: bring the whole group online");
+        deny_start(p, PULLED_OFFLINE, "is set to stay offline: bring the whole group online");
     else if (*type_get_strings(d->type, value_get(r, "properties"), "Secrets", w->arena) != NULL)
-        forbid(p, PULLED_LATER, "has Secrets, so it must start first: add a dependency on it");
+        deny_start(p, PULLED_LATER, "has Secrets, so it must start first: add a dependency on it");
 }
 
-static bool starts_along(const struct walk *w, const struct value *resource)
+static bool resource_is_pulled_in_too(const struct walk *w, const struct value *resource)
 {
     for (const struct pulled *p = w->first.next; p != NULL; p = p->next)
         if (p->resource == resource)
@@ -93,38 +94,39 @@ static bool starts_along(const struct walk *w, const struct value *resource)
 }
 
 /* Get a resource that must be online before the unit may start, such as its disk; NULL: none. */
-static const char *missing_provider(const struct walk *w, const struct roster *roster,
-                                    const struct pulled *p)
+static const char *find_offline_dependency(const struct walk *w, const struct roster *roster,
+                                           const struct pulled *p)
 {
-    if (roster_state_is(p->resource, "OnlinePending") && !value_is_true(p->resource, "waits_turn"))
+    if (resource_state_is(p->resource, "OnlinePending") &&
+        !value_is_true(p->resource, "waits_turn"))
         return NULL;
     VALUE_EACH (name, value_get(p->resource, "providers")) {
-        const struct value *provider = roster_find(roster, name->str);
+        const struct value *provider = roster_find_resource(roster, name->str);
 
-        if (provider != roster->self && !roster_state_is(provider, "Online") &&
-            !starts_along(w, provider))
+        if (provider != roster->self && !resource_state_is(provider, "Online") &&
+            !resource_is_pulled_in_too(w, provider))
             return name->str;
     }
     return NULL;
 }
 
-/* Postpone one unit that lacks a provider; false if none does. */
-static bool postpone_one(struct walk *w, const struct roster *roster)
+/* Postpone the start of one unit whose resource has an offline dependency; false if none has. */
+static bool postpone_unit_lacking_dependency(struct walk *w, const struct roster *roster)
 {
     for (struct pulled *p = w->first.next; p != NULL; p = p->next) {
         if (p->verdict != PULLED_ALLOWED)
             continue;
-        const char *provider = missing_provider(w, roster, p);
+        const char *provider = find_offline_dependency(w, roster, p);
         if (provider != NULL) {
-            forbid(p, PULLED_LATER, arena_printf(w->arena, "waits for %s", provider));
+            deny_start(p, PULLED_LATER, arena_printf(w->arena, "waits for %s", provider));
             return true;
         }
     }
     return false;
 }
 
-int pulled_find(struct driver *d, struct manager *m, const struct service *s, struct arena *a,
-                struct pulled **ret)
+int find_pulled_in_units(struct driver *d, struct manager *m, const struct service *s,
+                         struct arena *a, struct pulled **ret)
 {
     struct walk w = {.manager = m, .arena = a, .first.unit = *s};
     struct roster roster;
@@ -133,27 +135,27 @@ int pulled_find(struct driver *d, struct manager *m, const struct service *s, st
         for (const struct pulled *p = &w.first; p != NULL; p = p->next) {
             if (!should_follow_dependencies(p))
                 continue;
-            add_units(&w, p->unit.required, pass == 0);
-            add_units(&w, p->unit.binds_to, pass == 0);
+            add_units_to_walk(&w, p->unit.required, pass == 0);
+            add_units_to_walk(&w, p->unit.binds_to, pass == 0);
             if (pass == 0)
                 continue;
-            add_units(&w, p->unit.wants, false);
-            add_units(&w, p->unit.upholds, false);
+            add_units_to_walk(&w, p->unit.wants, false);
+            add_units_to_walk(&w, p->unit.upholds, false);
         }
     }
     *ret = NULL;
-    if (!find_resources(&w, d, &roster))
+    if (!match_units_to_resources(&w, d, &roster))
         return w.rc;
     for (struct pulled *p = w.first.next; p != NULL; p = p->next)
         if (p->resource != NULL)
-            decide_verdict(&w, d, &roster, p);
-    while (postpone_one(&w, &roster))
+            decide_if_unit_may_start(&w, d, &roster, p);
+    while (postpone_unit_lacking_dependency(&w, &roster))
         continue;
     *ret = w.first.next;
     return 0;
 }
 
-bool pulled_down_by_cluster(struct driver *d, struct manager *m, const struct service *s)
+bool cluster_stops_dependency(struct driver *d, struct manager *m, const struct service *s)
 {
     struct walk w = {.manager = m, .arena = &d->call, .first.unit = *s};
     struct roster roster;
@@ -161,16 +163,16 @@ bool pulled_down_by_cluster(struct driver *d, struct manager *m, const struct se
     for (const struct pulled *p = &w.first; p != NULL; p = p->next) {
         if (!should_follow_dependencies(p))
             continue;
-        add_units(&w, p->unit.required, true);
-        add_units(&w, p->unit.binds_to, true);
-        add_units(&w, p->unit.part_of, true);
+        add_units_to_walk(&w, p->unit.required, true);
+        add_units_to_walk(&w, p->unit.binds_to, true);
+        add_units_to_walk(&w, p->unit.part_of, true);
     }
-    if (!find_resources(&w, d, &roster))
+    if (!match_units_to_resources(&w, d, &roster))
         return w.rc == -ETIMEDOUT; /* The next poll decides. */
     for (const struct pulled *p = w.first.next; p != NULL; p = p->next)
-        if (p->resource != NULL && (roster_state_is(roster.self, "OfflinePending") ||
-                                    roster_state_is(p->resource, "OfflinePending") ||
-                                    roster_state_is(p->resource, "OnlinePending")))
+        if (p->resource != NULL && (resource_state_is(roster.self, "OfflinePending") ||
+                                    resource_state_is(p->resource, "OfflinePending") ||
+                                    resource_state_is(p->resource, "OnlinePending")))
             return true;
     return false;
 }

@@ -7,9 +7,9 @@
 enum pulled_verdict {
     PULLED_FREE,      /* The unit is no resource. */
     PULLED_RUNS,      /* The unit is up, and needs no start. */
-    PULLED_ALLOWED,   /* The resource is about to start it in this group. */
+    PULLED_ALLOWED,   /* The unit's resource is about to start in this group. */
     PULLED_LATER,     /* The resource will start on this node, but the unit must not start yet. */
-    PULLED_OFFLINE,   /* The resource is not to start. */
+    PULLED_OFFLINE,   /* The unit's resource is meant to stay offline. */
     PULLED_ELSEWHERE, /* The resource is in another group, which does not start it on this node. */
 };
 
@@ -19,16 +19,16 @@ struct pulled {
     bool is_required;             /* The start fails without this unit. */
     const struct value *resource; /* Of the roster; NULL: none. */
     enum pulled_verdict verdict;
-    const char *why; /* Follows "resource NAME", for a verdict that forbids the start. */
+    const char *why; /* Why the start is forbidden; follows "resource NAME" in a message. */
 };
 
-/* List the services that a start of `s` pulls in, also through other units, the required ones
- * first. The list is in `a`. It is empty if the daemon does not answer: each gate then stays as it
- * is. Returns as manager_call(). */
-int pulled_find(struct driver *d, struct manager *m, const struct service *s, struct arena *a,
-                struct pulled **ret);
+/* List the services that a start of `s` pulls in, also indirectly, the required ones first. The
+ * list is allocated in the arena. It is empty if the daemon does not answer, so no drop-in or start
+ * permission changes then. Returns as manager_call(). */
+int find_pulled_in_units(struct driver *d, struct manager *m, const struct service *s,
+                         struct arena *a, struct pulled **ret);
 
-/* Return whether the cluster is stopping or restarting a unit whose stop takes `s` along. */
-bool pulled_down_by_cluster(struct driver *d, struct manager *m, const struct service *s);
+/* Return whether the cluster is stopping or restarting a unit whose stop propagates to `s`. */
+bool cluster_stops_dependency(struct driver *d, struct manager *m, const struct service *s);
 
 #endif

@@ -10,7 +10,7 @@
 #include "resources/types/systemd/gate.h"
 #include "resources/types/systemd/handover.h"
 
-enum driver_outcome refusal_check_machine(void)
+enum driver_outcome check_systemd_is_usable(void)
 {
     if (sd_booted() > 0 && geteuid() == 0)
         return DRIVER_DONE;
@@ -19,17 +19,17 @@ enum driver_outcome refusal_check_machine(void)
         "systemd resources need a machine that runs systemd, and holdfastd must run as root");
 }
 
-static const char *find_settings_fault(struct driver *d, const struct service *s)
+static const char *find_unsupported_unit_setting(struct driver *d, const struct service *s)
 {
     if (s->pam_name[0] != '\0')
         return "has PAMName=, which moves its processes out of its cgroup: remove that setting";
-    if (strcmp(s->standard_input, "null") != 0 && !gate_is_loaded(s, &d->call))
+    if (strcmp(s->standard_input, "null") != 0 && !unit_drop_in_is_loaded(s, &d->call))
         return "has StandardInput=, which Holdfast needs for itself: redirect it in ExecStart";
     return NULL;
 }
 
-/* Get why no node can run the unit as a resource; NULL if nothing speaks against it. */
-static const char *find_unit_kind_fault(struct driver *d, const struct service *s)
+/* Get why no node can run the unit as a resource; NULL if there is no such reason. */
+static const char *why_unit_is_unmanageable(struct driver *d, const struct service *s)
 {
     const char *kind = strrchr(s->id, '.');
     bool oneshot = strcmp(s->type, "oneshot") == 0;
@@ -37,27 +37,26 @@ static const char *find_unit_kind_fault(struct driver *d, const struct service *
     if (kind == NULL || strcmp(kind, ".service") != 0)
         return "is not a service, so it cannot be killed without systemd: name the service behind "
                "it, or use the type File System for a mount";
-    if (strcmp(s->id, handover_node_unit(&d->call)) == 0)
+    if (strcmp(s->id, get_holdfast_service_name(&d->call)) == 0)
         return "is Holdfast itself";
     if (oneshot && !service_has_stop_command(s) && s->consists_of[0] != NULL)
         return arena_printf(&d->call, "only groups other units: name one of those, such as %s",
                             s->consists_of[0]);
-    if (oneshot && !service_needs_undo(s))
+    if (oneshot && !service_needs_exec_stop(s))
         return "has Type=oneshot, so it needs RemainAfterExit=yes and an ExecStop that undoes it; "
                "if it is a scheduled job, name its timer";
-    if (service_needs_undo(s) && d->budget_ms == 0)
+    if (service_needs_exec_stop(s) && d->budget_ms == 0)
         return "has RemainAfterExit=yes, so only its ExecStop stops it: set the resource's "
                "TerminateBudget to the time that ExecStop needs";
-    return find_settings_fault(d, s);
+    return find_unsupported_unit_setting(d, s);
 }
 
 struct starter {
     const char *unit; /* NULL: nothing starts the service at boot. */
-    bool is_enabled;  /* Otherwise `unit` is the target that the machine boots into. */
+    bool is_enabled;  /* `unit` is enabled; otherwise it is the default boot target. */
 };
 
-/* Append the units that start `s` to `names`, unless they are there already. */
-static void add_starters(struct bytes *names, const struct service *s)
+static void add_units_that_start_service(struct bytes *names, const struct service *s)
 {
     const char **const lists[] = {s->triggered_by, s->wanted_by, s->required_by, s->bound_by,
                                   s->upheld_by};
@@ -92,7 +91,7 @@ static int find_autostart(struct driver *d, struct manager *m, const struct serv
             ret->unit = unit.id;
             break;
         }
-        add_starters(&names, &unit);
+        add_units_that_start_service(&names, &unit);
         if (at == names.len / sizeof(const char *))
             break;
         rc = service_read(m, ((const char **)(void *)names.data)[at], &d->call, &unit);
@@ -103,7 +102,7 @@ static int find_autostart(struct driver *d, struct manager *m, const struct serv
 
 static const uint32_t code = ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR;
 
-static enum driver_outcome refuse_unloaded(const struct service *s, enum driver_outcome here)
+static enum driver_outcome refuse_unloaded_unit(const struct service *s, enum driver_outcome here)
 {
     if (strcmp(s->load_state, "not-found") == 0)
         return driver_set_answer(here, ERROR_FILE_NOT_FOUND,
@@ -119,7 +118,7 @@ static enum driver_outcome refuse_unloaded(const struct service *s, enum driver_
 static enum driver_outcome check_autostart(const struct driver *d, const struct service *s,
                                            struct starter starter, enum driver_outcome here)
 {
-    /* The advice must not stop a service that is about to be adopted. */
+    /* Omit --now from the advice if it would stop a service that is about to be adopted. */
     bool keeps_running = value_is_true(d->question, "probe") && starter.unit != NULL &&
                          strcmp(starter.unit, s->id) == 0;
 
@@ -139,15 +138,16 @@ static enum driver_outcome check_autostart(const struct driver *d, const struct 
     return DRIVER_DONE;
 }
 
-enum driver_outcome refusal_check(struct driver *d, struct manager *m, const struct service *s)
+enum driver_outcome check_unit_is_manageable(struct driver *d, struct manager *m,
+                                             const struct service *s)
 {
-    /* A refused unit that runs is left alone, so no other node may start it. */
+    /* A unit that is refused but running is left alone, so no other node may start it. */
     enum driver_outcome here = service_is_down(s) ? DRIVER_NOT_HERE : DRIVER_NOWHERE;
     struct starter starter;
 
     if (strcmp(s->load_state, "loaded") != 0)
-        return refuse_unloaded(s, here);
-    const char *fault = find_unit_kind_fault(d, s);
+        return refuse_unloaded_unit(s, here);
+    const char *fault = why_unit_is_unmanageable(d, s);
     if (fault != NULL)
         return driver_set_answer(DRIVER_NOWHERE, code, "%s %s", s->id, fault);
     if (find_autostart(d, m, s, &starter) < 0)
@@ -156,7 +156,7 @@ enum driver_outcome refusal_check(struct driver *d, struct manager *m, const str
     return check_autostart(d, s, starter, here);
 }
 
-/* Return whether the unit's file is a link to storage that the group brings along. */
+/* Return whether the unit's file is a link into storage that the resource's group mounts. */
 static bool is_on_group_storage(struct driver *d, const char *unit)
 {
     char target[PATH_MAX] = "";
@@ -165,15 +165,16 @@ static bool is_on_group_storage(struct driver *d, const char *unit)
     return readlink(link, target, sizeof target - 1) > 0 && driver_may_be_provided(d, target);
 }
 
-enum driver_outcome refusal_predict(struct driver *d, struct manager *m, const struct service *s)
+enum driver_outcome check_unit_manageable_on_standby(struct driver *d, struct manager *m,
+                                                     const struct service *s)
 {
     struct starter starter;
 
     if (strcmp(s->load_state, "not-found") == 0 && is_on_group_storage(d, s->id))
         return DRIVER_DONE;
     if (strcmp(s->load_state, "loaded") != 0)
-        return refuse_unloaded(s, DRIVER_NOT_HERE);
-    const char *fault = find_unit_kind_fault(d, s);
+        return refuse_unloaded_unit(s, DRIVER_NOT_HERE);
+    const char *fault = why_unit_is_unmanageable(d, s);
     if (fault != NULL)
         return driver_set_answer(DRIVER_NOT_HERE, code, "%s %s", s->id, fault);
     if (find_autostart(d, m, s, &starter) < 0)
@@ -181,18 +182,18 @@ enum driver_outcome refusal_predict(struct driver *d, struct manager *m, const s
     return check_autostart(d, s, starter, DRIVER_NOT_HERE);
 }
 
-enum driver_outcome refusal_check_timer(struct driver *d, struct manager *m,
-                                        const struct service *timer, const struct service *s)
+enum driver_outcome check_timer_is_manageable(struct driver *d, struct manager *m,
+                                              const struct service *timer, const struct service *s)
 {
     enum driver_outcome here = service_is_down(s) ? DRIVER_NOT_HERE : DRIVER_NOWHERE;
-    const char *fault = find_settings_fault(d, s);
+    const char *fault = find_unsupported_unit_setting(d, s);
     struct starter starter;
 
     if (d->question != NULL && strcmp(s->load_state, "not-found") == 0 &&
         is_on_group_storage(d, s->id))
         return DRIVER_DONE;
     if (strcmp(timer->load_state, "loaded") != 0)
-        return refuse_unloaded(timer, DRIVER_NOT_HERE);
+        return refuse_unloaded_unit(timer, DRIVER_NOT_HERE);
     if (strcmp(s->load_state, "not-found") == 0)
         return driver_set_answer(
             here, ERROR_FILE_NOT_FOUND,
@@ -200,7 +201,7 @@ enum driver_outcome refusal_check_timer(struct driver *d, struct manager *m,
             "another one with Unit= in the timer",
             timer->id, s->id);
     if (strcmp(s->load_state, "loaded") != 0)
-        return refuse_unloaded(s, here);
+        return refuse_unloaded_unit(s, here);
     if (!service_has_suffix(s->id, ".service"))
         fault = "is not a service, so it cannot be killed without systemd: name one with Unit=";
     else if (s->remain_after_exit)

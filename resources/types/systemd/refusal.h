@@ -7,13 +7,15 @@
 
 /* Return DRIVER_DONE if the unit may be started or taken over; otherwise say why not. Changes
  * nothing. */
-enum driver_outcome refusal_check(struct driver *d, struct manager *m, const struct service *s);
-/* Do as refusal_check() for a timer, and the service `s` that it triggers. */
-enum driver_outcome refusal_check_timer(struct driver *d, struct manager *m,
-                                        const struct service *timer, const struct service *s);
+enum driver_outcome check_unit_is_manageable(struct driver *d, struct manager *m,
+                                             const struct service *s);
+/* Like check_unit_is_manageable(), for a timer and the service `s` that it triggers. */
+enum driver_outcome check_timer_is_manageable(struct driver *d, struct manager *m,
+                                              const struct service *timer, const struct service *s);
 /* Return DRIVER_DONE if this machine can run units at all; otherwise say why not. */
-enum driver_outcome refusal_check_machine(void);
-/* For could_start(): say why refusal_check() would refuse the unit on this node. */
-enum driver_outcome refusal_predict(struct driver *d, struct manager *m, const struct service *s);
+enum driver_outcome check_systemd_is_usable(void);
+/* On a standby node, report why the unit would be refused if it had to start here. */
+enum driver_outcome check_unit_manageable_on_standby(struct driver *d, struct manager *m,
+                                                     const struct service *s);
 
 #endif

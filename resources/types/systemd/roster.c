@@ -8,9 +8,9 @@
 
 enum { ANSWER_MS = 3000, PAGE_ITEMS = 200 };
 
-static const struct value *read_page(const char *after, struct arena *a)
+static const struct value *fetch_resource_page(const char *after, struct arena *a)
 {
-    /* COMPAT(level 3): an older monitor does not set the variable. */
+    /* COMPAT(level 3): an older monitor process does not set the variable. */
     const char *path = getenv(DAEMON_SOCKET_VARIABLE);
     struct message params;
     struct sink *out = message_begin_map(&params);
@@ -28,10 +28,11 @@ static const struct value *read_page(const char *after, struct arena *a)
     return page;
 }
 
-static bool read_pages(struct arena *a, struct roster *r)
+static bool fetch_all_resource_pages(struct arena *a, struct roster *r)
 {
     for (const char *after = NULL;;) {
-        const struct value *page = read_page(after, a), *items = value_get_array(page, "items");
+        const struct value *page = fetch_resource_page(after, a),
+                           *items = value_get_array(page, "items");
 
         if (items == NULL)
             return false;
@@ -45,27 +46,27 @@ static bool read_pages(struct arena *a, struct roster *r)
     }
 }
 
-bool roster_read(const struct driver *d, struct arena *a, struct roster *ret)
+bool roster_fetch_resources(const struct driver *d, struct arena *a, struct roster *ret)
 {
     *ret = (struct roster){0};
-    bool is_whole = read_pages(a, ret);
+    bool is_whole = fetch_all_resource_pages(a, ret);
     for (size_t i = 0; is_whole && i < ret->count; i++)
         if (value_number(&ret->resources[i], "id") == d->id)
             ret->self = &ret->resources[i];
     return ret->self != NULL;
 }
 
-bool roster_state_is(const struct value *resource, const char *state)
+bool resource_state_is(const struct value *resource, const char *state)
 {
     return strcmp(value_text(resource, "state"), state) == 0;
 }
 
-bool roster_same_field(const struct roster *r, const struct value *resource, const char *field)
+bool roster_shares_field(const struct roster *r, const struct value *resource, const char *field)
 {
     return strcmp(value_text(resource, field), value_text(r->self, field)) == 0;
 }
 
-const struct value *roster_find(const struct roster *r, const char *name)
+const struct value *roster_find_resource(const struct roster *r, const char *name)
 {
     for (size_t i = 0; i < r->count; i++)
         if (strcmp(value_text(&r->resources[i], "name"), name) == 0)
@@ -73,8 +74,8 @@ const struct value *roster_find(const struct roster *r, const char *name)
     return NULL;
 }
 
-static bool names_unit(const struct type *type, const struct value *properties,
-                       const struct service *unit, struct arena *a)
+static bool properties_name_unit(const struct type *type, const struct value *properties,
+                                 const struct service *unit, struct arena *a)
 {
     const char *given = given_unit_name(type_get_text(type, properties, "ServiceName", a), a);
 
@@ -84,8 +85,8 @@ static bool names_unit(const struct type *type, const struct value *properties,
     return false;
 }
 
-const struct value *roster_find_unit(const struct roster *r, const struct driver *d,
-                                     const struct service *unit, struct arena *a)
+const struct value *roster_find_resource_of_unit(const struct roster *r, const struct driver *d,
+                                                 const struct service *unit, struct arena *a)
 {
     const struct value *found = NULL;
 
@@ -93,12 +94,12 @@ const struct value *roster_find_unit(const struct roster *r, const struct driver
         const struct value *resource = &r->resources[i];
 
         if (type_find(value_text(resource, "type")) != d->type ||
-            !(names_unit(d->type, value_get(resource, "properties"), unit, a) ||
-              names_unit(d->type, value_get(resource, "pending_properties"), unit, a)))
+            !(properties_name_unit(d->type, value_get(resource, "properties"), unit, a) ||
+              properties_name_unit(d->type, value_get(resource, "pending_properties"), unit, a)))
             continue;
-        if (roster_same_field(r, resource, "group"))
+        if (roster_shares_field(r, resource, "group"))
             return resource;
-        if (found == NULL || roster_same_field(r, resource, "owner"))
+        if (found == NULL || roster_shares_field(r, resource, "owner"))
             found = resource;
     }
     return found;

@@ -102,7 +102,7 @@ bool service_has_suffix(const char *name, const char *suffix)
     return dot != NULL && strcmp(dot, suffix) == 0;
 }
 
-static int read_id(sd_bus_message *reply, sd_id128_t *id)
+static int read_invocation_id(sd_bus_message *reply, sd_id128_t *id)
 {
     const void *bytes;
     size_t len = 0;
@@ -113,7 +113,7 @@ static int read_id(sd_bus_message *reply, sd_id128_t *id)
     return rc;
 }
 
-static int read_texts(sd_bus_message *reply, struct arena *a, const char ***ret)
+static int read_string_array(sd_bus_message *reply, struct arena *a, const char ***ret)
 {
     char **texts = NULL;
     size_t count = 0;
@@ -130,8 +130,8 @@ static int read_texts(sd_bus_message *reply, struct arena *a, const char ***ret)
     return rc;
 }
 
-/* A command has its path and arguments, whether its failure is ignored, and of its last run four
- * times, the process id, and the code and status of waitid(2). */
+/* systemd encodes a command as path, arguments, whether its failure is ignored, and for its last
+ * run four timestamps, the PID, and the code and status of waitid(2). */
 static int read_command(sd_bus_message *reply, struct arena *a, struct service_commands *commands)
 {
     const char *program = "", **arguments = NULL;
@@ -141,7 +141,7 @@ static int read_command(sd_bus_message *reply, struct arena *a, struct service_c
     if (rc >= 0)
         rc = sd_bus_message_read(reply, "s", &program);
     if (rc >= 0)
-        rc = read_texts(reply, a, &arguments);
+        rc = read_string_array(reply, a, &arguments);
     if (rc >= 0)
         rc = sd_bus_message_read(reply, "bttttuii", &ignored, NULL, NULL, NULL, NULL, NULL, NULL,
                                  &status);
@@ -164,7 +164,7 @@ static int read_commands(sd_bus_message *reply, struct arena *a, struct service_
     return rc < 0 ? rc : sd_bus_message_exit_container(reply);
 }
 
-static int read_files(sd_bus_message *reply, struct arena *a, const char ***ret)
+static int read_environment_files(sd_bus_message *reply, struct arena *a, const char ***ret)
 {
     enum { FILES_MAX = 32 };
     int rc = sd_bus_message_enter_container(reply, 'a', &FILES[1]);
@@ -206,19 +206,19 @@ static int skip_array_noting_items(sd_bus_message *reply, const char *item, bool
     return rc < 0 ? rc : sd_bus_message_exit_container(reply);
 }
 
-static int read_value(sd_bus_message *reply, const char *signature, struct arena *a, void *to)
+static int read_dbus_value(sd_bus_message *reply, const char *signature, struct arena *a, void *to)
 {
     const char *text = "";
     int rc;
 
     if (strcmp(signature, "as") == 0)
-        return read_texts(reply, a, to);
+        return read_string_array(reply, a, to);
     if (strcmp(signature, "ay") == 0)
-        return read_id(reply, to);
+        return read_invocation_id(reply, to);
     if (strcmp(signature, COMMANDS) == 0)
         return read_commands(reply, a, to);
     if (strcmp(signature, FILES) == 0)
-        return read_files(reply, a, to);
+        return read_environment_files(reply, a, to);
     if (strcmp(signature, CONDITIONS) == 0)
         return read_conditions(reply, a, to);
     if (signature[0] == 'a')
@@ -240,10 +240,10 @@ static int read_property(sd_bus_message *reply, struct arena *a, struct service 
         return rc;
     while (f->name != NULL && strcmp(f->name, name) != 0)
         f++;
-    /* Other kinds of units have properties of the same name and another type. */
+    /* Other unit types have properties with the same name but another D-Bus signature. */
     if (f->name == NULL || sd_bus_message_enter_container(reply, 'v', f->signature) < 0)
         return sd_bus_message_skip(reply, "v");
-    rc = read_value(reply, f->signature, a, (char *)s + f->offset);
+    rc = read_dbus_value(reply, f->signature, a, (char *)s + f->offset);
     return rc < 0 ? rc : sd_bus_message_exit_container(reply);
 }
 
@@ -273,7 +273,7 @@ int service_parse(sd_bus_message *message, struct arena *a, struct service *ret)
     return rc;
 }
 
-/* One call reads all properties, so they belong to the same moment. */
+/* One D-Bus call reads all properties, so they form a consistent snapshot. */
 int service_read(struct manager *m, const char *name, struct arena *a, struct service *ret)
 {
     sd_bus_message *reply = NULL;
@@ -296,7 +296,7 @@ bool service_is_up(const struct service *s)
            strcmp(s->active_state, "refreshing") == 0;
 }
 
-bool service_is_idle(const struct service *s)
+bool service_is_up_without_job(const struct service *s)
 {
     return service_is_up(s) && s->job == 0;
 }
@@ -326,7 +326,7 @@ bool service_was_interrupted(const struct service *s)
     return strcmp(s->result, "success") != 0 && strcmp(s->result, "exit-code") != 0;
 }
 
-bool service_needs_undo(const struct service *s)
+bool service_needs_exec_stop(const struct service *s)
 {
     return s->remain_after_exit && service_has_stop_command(s);
 }

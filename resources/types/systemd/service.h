@@ -7,8 +7,8 @@
 
 struct service_commands {
     bool any;
-    bool failed; /* One has failed in its last run, and the unit does not ignore that. */
-    const char *program;      /* Of the first command that must succeed; NULL: there is none. */
+    bool failed;         /* A command failed in its last run, and the unit does not ignore that. */
+    const char *program; /* The path of the first command that must succeed, or NULL. */
     const char **arguments;   /* Of `program`, with its name first and NULL last. */
     bool has_optional_before; /* A command that may fail comes before `program`. */
 };
@@ -21,7 +21,7 @@ struct service_condition {
 
 /* Members are named after systemd's properties. No text or list is NULL; lists end with NULL. */
 struct service {
-    const char *id; /* The unit's real name, also if it was asked for by an alias. */
+    const char *id; /* The unit's real name, even if it was looked up by an alias. */
     const char *load_state, *active_state, *sub_state, *unit_file_state, *result, *freezer_state;
     const char *type, *slice, *control_group, *standard_input, *pam_name;
     const char **names, **before, **drop_in_paths, **consists_of;
@@ -29,7 +29,7 @@ struct service {
     const char **triggered_by, **wanted_by, **required_by, **bound_by, **upheld_by;
     const char **requisite, **requisite_of, **propagates_stop_to;
     struct service_condition *conditions; /* With the asserts. */
-    uint32_t job; /* 0: none. */
+    uint32_t job;                         /* 0: none. */
     uint32_t main_pid, control_pid;
     sd_id128_t invocation_id;
     int32_t main_code, main_status; /* As si_code and si_status of waitid(2). */
@@ -51,25 +51,24 @@ struct service {
     uint64_t last_trigger_us, next_realtime_us, next_monotonic_us;
 };
 
-/* Return whether a unit's name has a suffix such as ".scope". */
 bool service_has_suffix(const char *name, const char *suffix);
 
-/* Read the unit `name`; texts are in `a`. Returns as manager_call(). A unit that does not exist is
- * no error: see `load_state`. */
+/* Read the properties of unit `name`, allocating strings in the arena. Returns as manager_call(). A
+ * unit that does not exist is no error: see `load_state`. */
 int service_read(struct manager *m, const char *name, struct arena *a, struct service *ret);
-/* Read the map of properties that comes next in `message`. Returns a negative errno on failure. */
+/* Parse the next D-Bus property map in `message`. Returns a negative errno on failure. */
 int service_parse(sd_bus_message *message, struct arena *a, struct service *ret);
 
-bool service_is_up(const struct service *s);   /* Active, or reloading. */
-bool service_is_idle(const struct service *s); /* Up, and without a job. */
-bool service_is_down(const struct service *s); /* Inactive, or failed. */
-bool service_has_stop_command(const struct service *s); /* ExecStop or ExecStopPost. */
-/* Return whether systemd runs one of these commands after the unit was killed. */
+bool service_is_up(const struct service *s);             /* Active, or reloading. */
+bool service_is_up_without_job(const struct service *s); /* Up, and without a job. */
+bool service_is_down(const struct service *s);           /* Inactive, or failed. */
+bool service_has_stop_command(const struct service *s);  /* ExecStop or ExecStopPost. */
+/* Return whether systemd runs ExecStop or ExecStopPost after the unit was killed. */
 bool service_runs_command_after_kill(const struct service *s);
 /* Return whether a timeout, a limit, a crash or a kill has stopped the unit, which is down. */
 bool service_was_interrupted(const struct service *s);
 /* Return whether the unit is active without a process, until a command undoes its start. */
-bool service_needs_undo(const struct service *s);
+bool service_needs_exec_stop(const struct service *s);
 /* Describe the stop, such as "result exit-code; its main process exited with status 3". */
 const char *service_describe_result(const struct service *s, struct arena *a);
 

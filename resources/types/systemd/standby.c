@@ -18,12 +18,12 @@
 #include "resources/os/environment_file.h"
 #include "resources/types/systemd/gate.h"
 
-/* A check has one answer: the first finding of the most severe kind. */
+/* The standby check reports only the first finding of the most severe kind. */
 enum finding { FINDING_MISSING, FINDING_UNSURE, FINDING_SKIPPED, FINDING_COUNT };
 static const char *findings[FINDING_COUNT];
 
-static void note_finding(struct driver *d, const struct service *s, enum finding kind,
-                         const char *text)
+static void record_finding(struct driver *d, const struct service *s, enum finding kind,
+                           const char *text)
 {
     static const char *const prefixes[] = {"", STANDBY_UNSURE, STANDBY_SKIPPED};
 
@@ -35,26 +35,28 @@ static void note_finding(struct driver *d, const struct service *s, enum finding
             arena_printf(&d->call, "%sin the unit %s, %s", prefixes[kind], s->id, text);
 }
 
-static void note_missing(struct driver *d, const struct service *s, const char *lack, bool is_sure)
+static void add_missing_item(struct driver *d, const struct service *s, const char *lack,
+                             bool is_sure)
 {
-    note_finding(d, s, is_sure ? FINDING_MISSING : FINDING_UNSURE, lack);
+    record_finding(d, s, is_sure ? FINDING_MISSING : FINDING_UNSURE, lack);
 }
 
-static bool is_name(const char *account)
+static bool is_account_name(const char *account)
 {
     return account[strspn(account, "0123456789")] != '\0';
 }
 
 static const char *find_missing_group(const char *group, struct arena *a)
 {
-    if (!is_name(group) || getgrnam(group) != NULL)
+    if (!is_account_name(group) || getgrnam(group) != NULL)
         return NULL;
     return arena_printf(a, "the user group %s does not exist", group);
 }
 
 static const char *find_missing_account(const struct service *s, struct arena *a)
 {
-    const char *lack = !s->dynamic_user && is_name(s->user) ? standby_lacks_user(s->user, a) : NULL;
+    const char *lack =
+        !s->dynamic_user && is_account_name(s->user) ? standby_lacks_user(s->user, a) : NULL;
 
     if (lack == NULL && !s->dynamic_user)
         lack = find_missing_group(s->group, a);
@@ -63,7 +65,7 @@ static const char *find_missing_account(const struct service *s, struct arena *a
     return lack;
 }
 
-/* systemd searches fixed directories, not PATH. A missing program is reported in the last one. */
+/* systemd searches fixed directories, not PATH. For a missing program, return the last path. */
 static const char *resolve_program(const struct service *s, const char *program, struct arena *a)
 {
     static const char *const fixed[] = {"/usr/local/sbin", "/usr/local/bin", "/sbin", "/bin",
@@ -77,8 +79,7 @@ static const char *resolve_program(const struct service *s, const char *program,
     return path;
 }
 
-/* Return whether `s` pulls in a unit that might create or mount its program. */
-static bool has_provider(const struct service *s)
+static bool unit_pulls_in_service_or_mount(const struct service *s)
 {
     const char **const lists[] = {s->required, s->wants, s->binds_to};
 
@@ -100,11 +101,11 @@ static void check_program(struct driver *d, const struct service *s,
     bool is_sure =
         !(may_appear || commands->has_optional_before) || standby_is_system_program(path);
 
-    note_missing(d, s, standby_lacks_program(d->question, path, &d->call),
-                 is_sure && !s->has_own_mounts);
+    add_missing_item(d, s, standby_lacks_program(d->question, path, &d->call),
+                     is_sure && !s->has_own_mounts);
 }
 
-static bool is_made_by_systemd(const struct service *s, const char *path)
+static bool directory_is_created_by_systemd(const struct service *s, const char *path)
 {
     for (size_t i = 0; i < COUNT(s->directories); i++)
         for (const char **name = s->directories[i]; *name != NULL; name++)
@@ -113,14 +114,14 @@ static bool is_made_by_systemd(const struct service *s, const char *path)
     return false;
 }
 
-static bool has_own_root(const struct service *s)
+static bool unit_has_own_root_directory(const struct service *s)
 {
     return s->root_directory[0] != '\0' || s->root_image[0] != '\0' ||
            s->extension_directories[0] != NULL;
 }
 
-/* systemd reads the environment files itself, before each command. It marks an optional
- * WorkingDirectory with "!", so that path is not absolute, and lacks nothing. */
+/* systemd reads the environment files itself, before each command. It prefixes an optional
+ * WorkingDirectory with "!", so that path is not absolute, and is skipped. */
 static void check_files(struct driver *d, const struct service *s, bool may_appear)
 {
     const struct value *q = d->question;
@@ -130,18 +131,18 @@ static void check_files(struct driver *d, const struct service *s, bool may_appe
         if (glob(*file, 0, NULL, &found) == 0)
             globfree(&found);
         else
-            note_missing(d, s, standby_lacks_file(q, "the environment file", *file, &d->call),
-                         !may_appear);
+            add_missing_item(d, s, standby_lacks_file(q, "the environment file", *file, &d->call),
+                             !may_appear);
     }
-    if (has_own_root(s)) {
-        note_finding(d, s, FINDING_SKIPPED,
-                     "only a start can check the files in its own root directory");
+    if (unit_has_own_root_directory(s)) {
+        record_finding(d, s, FINDING_SKIPPED,
+                       "only a start can check the files in its own root directory");
         return;
     }
-    if (!is_made_by_systemd(s, s->working_directory))
-        note_missing(d, s,
-                     standby_lacks_file(q, "the working directory", s->working_directory, &d->call),
-                     !may_appear && !s->has_own_mounts);
+    if (!directory_is_created_by_systemd(s, s->working_directory))
+        add_missing_item(
+            d, s, standby_lacks_file(q, "the working directory", s->working_directory, &d->call),
+            !may_appear && !s->has_own_mounts);
     check_program(d, s, &s->exec_start_pre, may_appear);
     check_program(d, s, &s->exec_start, may_appear || s->exec_start_pre.any);
 }
@@ -165,7 +166,7 @@ static const char *unit_source_path(const char *unit, struct arena *a)
     return path;
 }
 
-/* A unit at a `depth` above 0 may be a resource, whose providers the question does not name. */
+/* A required unit (`depth` above 0) may be a resource with dependencies unknown to this check. */
 static void check_unit(struct driver *d, struct manager *m, const struct service *s, unsigned depth)
 {
     enum { DEPTH_MAX = 3 }; /* Units may require each other. */
@@ -173,22 +174,22 @@ static void check_unit(struct driver *d, struct manager *m, const struct service
     struct arena *a = &d->call;
     struct service other;
 
-    note_missing(d, s, find_missing_account(s, a), true);
-    check_files(d, s, depth > 0 || has_provider(s));
+    add_missing_item(d, s, find_missing_account(s, a), true);
+    check_files(d, s, depth > 0 || unit_pulls_in_service_or_mount(s));
     for (size_t i = 0; depth < DEPTH_MAX && i < COUNT(lists); i++) {
         for (const char **name = lists[i]; *name != NULL; name++) {
             const char *lack = arena_printf(a, "the required unit %s", *name);
 
             if (service_read(m, *name, a, &other) < 0)
-                note_finding(d, s, FINDING_SKIPPED, arena_printf(a, "%s was not checked", lack));
+                record_finding(d, s, FINDING_SKIPPED, arena_printf(a, "%s was not checked", lack));
             else if (strcmp(other.load_state, "loaded") != 0)
-                note_missing(d, s,
-                             arena_printf(a, "%s cannot be loaded (%s)", lack, other.load_state),
-                             !driver_may_be_provided(d, unit_source_path(*name, a)));
+                add_missing_item(
+                    d, s, arena_printf(a, "%s cannot be loaded (%s)", lack, other.load_state),
+                    !driver_may_be_provided(d, unit_source_path(*name, a)));
             else if (service_is_up(&other))
                 continue;
             else if (lists[i] == s->requisite || service_has_suffix(*name, ".device"))
-                note_missing(d, s, arena_printf(a, "%s is not active", lack), false);
+                add_missing_item(d, s, arena_printf(a, "%s is not active", lack), false);
             else
                 check_unit(d, m, &other, depth + 1);
         }
@@ -213,8 +214,8 @@ static bool condition_is_met(const char *condition)
     return result.status == 0;
 }
 
-/* Get the kind of finding for a condition; FINDING_COUNT if it is met. The tool exits with 1 for
- * its own errors too, so a condition fails only if its opposite is met. */
+/* Get the kind of finding for a unit condition; FINDING_COUNT if it is met. systemd-analyze exits
+ * with 1 for its own errors too, so a condition fails only if its opposite is met. */
 static enum finding evaluate_condition(struct driver *d, const struct service *s,
                                        const struct service_condition *c)
 {
@@ -230,20 +231,20 @@ static enum finding evaluate_condition(struct driver *d, const struct service *s
         return FINDING_COUNT;
     if (!condition_is_met(condition_text(c, !c->is_negated, &d->call)))
         return FINDING_SKIPPED;
-    return is_path && has_provider(s) ? FINDING_UNSURE : FINDING_MISSING;
+    return is_path && unit_pulls_in_service_or_mount(s) ? FINDING_UNSURE : FINDING_MISSING;
 }
 
 static void add_condition_finding(struct driver *d, const struct service *s,
                                   const struct service_condition *c, enum finding kind)
 {
     if (c != NULL && kind != FINDING_COUNT)
-        note_finding(d, s, kind,
-                     arena_printf(&d->call, "%s %s", condition_text(c, c->is_negated, &d->call),
-                                  kind == FINDING_SKIPPED ? "can be checked only by a start"
-                                                          : "is not met"));
+        record_finding(d, s, kind,
+                       arena_printf(&d->call, "%s %s", condition_text(c, c->is_negated, &d->call),
+                                    kind == FINDING_SKIPPED ? "can be checked only by a start"
+                                                            : "is not met"));
 }
 
-/* Check the conditions or the asserts. Of those with "|", one must be met, so the best counts. */
+/* Check the unit's conditions or asserts. Of those prefixed with "|", only one must be met. */
 static void check_conditions(struct driver *d, const struct service *s, const char *prefix)
 {
     const struct service_condition *trigger = NULL;
@@ -265,7 +266,7 @@ static void check_conditions(struct driver *d, const struct service *s, const ch
 
 static const struct server {
     const char *name, *option;
-    const char *error_tag; /* Of a line with a fatal error. */
+    const char *error_tag; /* Marks an output line with a fatal error. */
 } servers[] = {{"nginx", "-t", "[emerg]"}, {"haproxy", "-c", "[ALERT]"}, {NULL, NULL, NULL}};
 
 /* Expand `$NAME` and `${NAME}` as whole words. Returns NULL if the unit uses `$` in another way. */
@@ -294,7 +295,7 @@ static const char **config_test_command(const struct service *s, const char *pro
     return count < WORDS_MAX ? words : NULL;
 }
 
-/* As slaves, the mounts keep no disk mounted that the machine unmounts meanwhile. */
+/* Slave mount propagation keeps this namespace from pinning a disk that the host unmounts. */
 static bool enter_read_only_namespace(void)
 {
     struct mount_attr read_only = {.attr_set = MOUNT_ATTR_RDONLY, .propagation = MS_SLAVE};
@@ -305,8 +306,8 @@ static bool enter_read_only_namespace(void)
                0;
 }
 
-/* Return whether a start could get past the server's `complaint`: something may write the
- * configuration first, or the unit may find files that the test has not. */
+/* Return whether a real start could succeed despite the configuration test's `complaint`: something
+ * may write the configuration first, or the unit may see files that the test does not. */
 static bool start_may_succeed(const struct driver *d, const struct service *s,
                               const char *complaint)
 {
@@ -318,7 +319,7 @@ static bool start_may_succeed(const struct driver *d, const struct service *s,
     if (before->any && (before->program == NULL || before->has_optional_before ||
                         strcmp(before->program, s->exec_start.program) != 0))
         return true;
-    return has_provider(s) || standby_may_be_provided(d->question, NULL) ||
+    return unit_pulls_in_service_or_mount(s) || standby_may_be_provided(d->question, NULL) ||
            strstr(complaint, strerror(EACCES)) != NULL ||
            (has_more_files && strstr(complaint, strerror(ENOENT)) != NULL);
 }
@@ -332,12 +333,12 @@ static void evaluate_config_test(struct driver *d, const struct service *s, cons
     line = line != NULL ? arena_strndup(&d->call, line, strcspn(line, "\n"))
                         : program_describe(r, &d->call);
     if (r->status != 0 && strstr(line, strerror(EROFS)) == NULL)
-        note_missing(d, s, arena_printf(&d->call, "the configuration test fails: %s", line),
-                     r->status > 0 && !start_may_succeed(d, s, line));
+        add_missing_item(d, s, arena_printf(&d->call, "the configuration test fails: %s", line),
+                         r->status > 0 && !start_may_succeed(d, s, line));
 }
 
-/* ExecStartPre may do anything, so it is never run. A server that is known to have a test mode gets
- * that option and the arguments of ExecStart. Its mounts are read-only: it may create log files. */
+/* ExecStartPre may do anything, so it is never run. Test nginx and haproxy with their test option
+ * and the arguments of ExecStart, on read-only mounts: the test may create log files. */
 static void check_configuration(struct driver *d, const struct service *s)
 {
     const char *program = resolve_program(s, s->exec_start.program, &d->call);
@@ -370,17 +371,18 @@ static void check_configuration(struct driver *d, const struct service *s)
     evaluate_config_test(d, s, server->error_tag, &result);
 }
 
-enum driver_outcome unit_check_needs(struct driver *d, struct manager *m, const struct service *s)
+enum driver_outcome check_unit_prereqs(struct driver *d, struct manager *m, const struct service *s)
 {
-    if (gate_is_overridden(s, &d->call))
-        note_missing(d, s, "another file overrides zz-holdfast.conf: see `systemctl cat`", true);
+    if (unit_drop_in_is_overridden(s, &d->call))
+        add_missing_item(d, s, "another file overrides zz-holdfast.conf: see `systemctl cat`",
+                         true);
     check_unit(d, m, s, 0);
     check_conditions(d, s, "Condition");
     check_conditions(d, s, "Assert");
     if (s->exec_condition.any)
-        note_finding(d, s, FINDING_SKIPPED, "ExecCondition= is run only by a start");
-    if (findings[FINDING_MISSING] == NULL && standby_is_thorough(d->question) && !has_own_root(s) &&
-        s->exec_start.program != NULL)
+        record_finding(d, s, FINDING_SKIPPED, "ExecCondition= is run only by a start");
+    if (findings[FINDING_MISSING] == NULL && standby_is_thorough(d->question) &&
+        !unit_has_own_root_directory(s) && s->exec_start.program != NULL)
         check_configuration(d, s);
     for (unsigned kind = 0; kind < FINDING_COUNT; kind++)
         if (findings[kind] != NULL)

@@ -1,4 +1,4 @@
-/* The part of the standby check that concerns what a unit runs. */
+/* Checks whether a standby node has what a systemd unit needs in order to start. */
 #ifndef HOLDFAST_RESOURCES_SYSTEMD_STANDBY_H
 #define HOLDFAST_RESOURCES_SYSTEMD_STANDBY_H
 
@@ -8,6 +8,7 @@
 /* Check the conditions of `s`, and the accounts, files and first programs of `s` and of the units
  * that it requires. A thorough check also tests the configuration of some servers, and says what
  * only a start can show. */
-enum driver_outcome unit_check_needs(struct driver *d, struct manager *m, const struct service *s);
+enum driver_outcome check_unit_prereqs(struct driver *d, struct manager *m,
+                                       const struct service *s);
 
 #endif

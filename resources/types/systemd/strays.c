@@ -19,8 +19,7 @@ struct search {
     pid_t unheld;
 };
 
-/* Free the slots of strays that have exited. */
-static void drop_exited_strays(struct driver *d)
+static void forget_exited_processes(struct driver *d)
 {
     struct hold hold;
 
@@ -37,8 +36,8 @@ static void drop_exited_strays(struct driver *d)
     }
 }
 
-/* Get the scope around the cgroup `path`, if it was made after the unit began to start; else NULL.
- * An older one may be an administrator's login, from which a daemon was started. */
+/* Get the scope unit around cgroup `path` if it was created after the service began to start; else
+ * NULL. An older scope may be an administrator's login, from which a daemon was started. */
 static const char *find_new_scope(struct search *s, const char *path)
 {
     struct arena *a = &s->driver->call;
@@ -55,8 +54,8 @@ static const char *find_new_scope(struct search *s, const char *path)
     return scope.inactive_exit_us > s->unit->inactive_exit_us ? path : NULL;
 }
 
-/* Return whether `stray` has joined the cgroup of older processes, as after `podman exec`. A
- * session is always made for the process that opens it. */
+/* Return whether the escaped process has joined a cgroup of older processes, as after `podman
+ * exec`. A login session is always created for the process that opens it. */
 static bool is_in_old_cgroup(const struct hold *stray, const char *cgroup, struct arena *a)
 {
     struct hold other;
@@ -75,7 +74,7 @@ static bool is_in_old_cgroup(const struct hold *stray, const char *cgroup, struc
     return found;
 }
 
-static void hold_if_stray(struct search *s, pid_t pid)
+static void record_process_if_escaped(struct search *s, pid_t pid)
 {
     struct driver *d = s->driver;
     char *cgroup = cgroup_path_of(pid);
@@ -88,7 +87,7 @@ static void hold_if_stray(struct search *s, pid_t pid)
     if (unit_cgroup_covers(d, path) || !hold_process_init(&hold, pid))
         return;
     const char *scope = is_in_old_cgroup(&hold, path, &d->call) ? NULL : find_new_scope(s, path);
-    if (scope != NULL && unit_cgroup_hold_path(d, scope, CGROUP_OF_STRAYS))
+    if (scope != NULL && unit_cgroup_record_path(d, scope, CGROUP_OF_STRAYS))
         driver_log(
             "process %d has left the unit's cgroup for %s, which will be killed with the unit",
             (int)pid, strrchr(scope, '/') + 1);
@@ -102,15 +101,15 @@ static void search_descendants(struct search *s, pid_t root)
 
     if (root <= 1)
         return;
-    hold_if_stray(s, root);
+    record_process_if_escaped(s, root);
     tree_collect(&tree, root, NULL, 0);
     for (size_t i = 0; i < tree.count; i++)
         if (tree.processes[i].below)
-            hold_if_stray(s, tree.processes[i].pid);
+            record_process_if_escaped(s, tree.processes[i].pid);
     tree_release(&tree);
 }
 
-static bool has_variable(pid_t pid, const char *variable, struct arena *a)
+static bool process_has_env_variable(pid_t pid, const char *variable, struct arena *a)
 {
     FILE *file = fopen(arena_printf(a, "/proc/%d/environ", (int)pid), "re");
     char *entry = NULL;
@@ -126,7 +125,7 @@ static bool has_variable(pid_t pid, const char *variable, struct arena *a)
     return found;
 }
 
-/* Search below each child of systemd in `cgroup` that has `variable`; NULL: below all of them. */
+/* Search below each child of systemd in `cgroup` whose environment has `variable` (NULL: any). */
 static void search_cgroup(struct search *s, const char *cgroup, const char *variable)
 {
     struct arena *a = &s->driver->call;
@@ -139,7 +138,7 @@ static void search_cgroup(struct search *s, const char *cgroup, const char *vari
         pid_t pid = (pid_t)strtol(line, NULL, 10);
 
         if (pid != (pid_t)s->unit->main_pid && tree_parent(pid) == 1 &&
-            (variable == NULL || has_variable(pid, variable, a)))
+            (variable == NULL || process_has_env_variable(pid, variable, a)))
             search_descendants(s, pid);
     }
     fclose(file);
@@ -159,7 +158,8 @@ static void search_sessions(struct search *s)
     globfree(&found);
 }
 
-pid_t strays_hold(struct driver *d, struct manager *m, const struct service *s, bool orphans)
+pid_t record_escaped_pids(struct driver *d, struct manager *m, const struct service *s,
+                          bool orphans)
 {
     struct search search = {
         .driver = d, .manager = m, .unit = s, .top = unit_cgroup_root(&d->call)};
@@ -167,7 +167,7 @@ pid_t strays_hold(struct driver *d, struct manager *m, const struct service *s, 
 
     if (search.top == NULL)
         return 0;
-    drop_exited_strays(d);
+    forget_exited_processes(d);
     search_descendants(&search, (pid_t)s->control_pid);
     search_descendants(&search, (pid_t)s->main_pid);
     for (unsigned at = 0; unit_cgroup_next(d, CGROUP_OF_UNIT, &at, &own);)

@@ -32,29 +32,28 @@
 enum {
     ANSWER_MS = 3000, /* For systemd's answers in one poll. */
     RETRY_MS = 200,
-    PATIENCE_MS = 5000, /* A job that cannot run for this long gets a warning. */
+    PATIENCE_MS = 5000, /* Warn if the timer's job cannot run for this long. */
     CLOCK_SLACK_US = 10 * 1000 * 1000,
 };
 
 enum { TOPIC_TIMES, TOPIC_TROUBLE, TOPIC_OBSTACLE };
 
-/* A process is the driver of one resource, so these are the state of the process. The units are
- * valid during one call. The manager follows the signals of the service. */
+/* Each driver process serves one resource, so static variables hold its state. The unit structs are
+ * valid during one driver call. `manager` follows the D-Bus signals of the service. */
 static struct manager manager;
 static struct stored_record stored;
 static struct service timer, service;
 static struct schedule schedule;
-static bool
-    was_open; /* The gate, just before `service` was read: the start may pass it any time. */
+static bool was_open; /* Whether a start was allowed just before `service` was read. */
 static struct {
-    bool is_new;          /* The timer may have elapsed while no driver served the gate. */
-    bool has_proposed;    /* A run is due, and the outcome of its write is unknown. */
-    uint64_t admitted_us; /* When the admitted run began, which may be long after its write. */
-    uint64_t resumed_us;  /* The last schedule_resume_us() that was acted on. */
-    uint64_t stuck_ms;    /* Since when all polls have met an obstacle; 0: the last has not. */
+    bool is_new;          /* The timer may have elapsed while no driver was running. */
+    bool has_proposed;    /* A run is due, but it is unknown if the cluster has stored that. */
+    uint64_t admitted_us; /* When the current run was let start; may be long after it was stored. */
+    uint64_t resumed_us;  /* The last schedule_own_start_time_us() that was acted on. */
+    uint64_t stuck_ms;    /* Since when the job has been unable to run; 0: it can run. */
     uint64_t poll_ms;     /* When the next poll is due without a signal; 0: never. */
-    bool is_done;         /* The admitted run is over, and `end` is still to be stored. */
-    char end[200];        /* "": it has succeeded. */
+    bool is_done;         /* The run is over, and its result `end` is not stored yet. */
+    char end[200];        /* How the run failed; "": it has succeeded. */
 } seen;
 
 static uint64_t now_us(clockid_t clock)
@@ -65,7 +64,7 @@ static uint64_t now_us(clockid_t clock)
     return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
 }
 
-static const char *time_text(struct driver *d, uint64_t us)
+static const char *format_local_time(struct driver *d, uint64_t us)
 {
     time_t seconds = (time_t)(us / 1000000);
     char text[64] = "";
@@ -76,20 +75,20 @@ static const char *time_text(struct driver *d, uint64_t us)
     return arena_printf(&d->call, "%s", text);
 }
 
-static void poll_in(uint32_t ms)
+static void schedule_poll_in(uint32_t ms)
 {
     seen.poll_ms = clock_boot_ms() + ms;
     driver_wake_in(ms);
 }
 
-static bool run_is_admitted(const struct driver *d)
+static bool run_is_allowed(const struct driver *d)
 {
     return holds_find(d->holds, HOLD_PERMIT, NULL);
 }
 
 /* ------------------------------------------------------------------ systemd */
 
-/* Add the timer's OnCalendar= entries to the schedule, or else its other ones. */
+/* Add the timer's OnCalendar= entries, or else its monotonic entries, to the schedule. */
 static int read_timer_entries(const char *path, bool of_calendar)
 {
     const char *item = of_calendar ? "(sst)" : "(stt)", *base;
@@ -104,7 +103,7 @@ static int read_timer_entries(const char *path, bool of_calendar)
     while (rc > 0 && (rc = of_calendar ? sd_bus_message_read(reply, item, &base, NULL, &us)
                                        : sd_bus_message_read(reply, item, &base, &us, NULL)) > 0) {
         schedule.catches_up |= of_calendar && timer.persistent;
-        /* An entry keeps its due time until the service has finished. */
+        /* A timer entry keeps its due time until the service has finished. */
         if (of_calendar && us <= schedule.trigger_us)
             schedule.slot_us = MAX(schedule.slot_us, us);
         if (strncmp(base, "OnUnit", strlen("OnUnit")) == 0)
@@ -114,8 +113,8 @@ static int read_timer_entries(const char *path, bool of_calendar)
     return rc;
 }
 
-/* The service comes first: if it has a start job, the timer then shows whether it is the cause. */
-static int read_units(struct driver *d)
+/* Read the service before the timer: the timer then shows whether it caused a start job. */
+static int read_timer_and_service(struct driver *d)
 {
     const char *name = driver_text(d, "ServiceName");
     char *path = NULL;
@@ -124,7 +123,7 @@ static int read_units(struct driver *d)
     manager.changed = false;
     if (manager.unit[0] == '\0' && (rc = service_read(&manager, name, &d->call, &timer)) == 0)
         snprintf(manager.unit, sizeof manager.unit, "%s", timer.triggers);
-    was_open = timer_gate_is_open(d, manager.unit);
+    was_open = timer_start_is_allowed(d, manager.unit);
     uint64_t read_us = now_us(CLOCK_REALTIME);
     if (rc == 0)
         rc = service_read(&manager, manager.unit[0] != '\0' ? manager.unit : name, &d->call,
@@ -141,10 +140,10 @@ static int read_units(struct driver *d)
 }
 
 /* Queue a job for the unit, and wait until it has none. Returns as manager_call(). */
-static int run_job(struct driver *d, const char *method, const char *unit)
+static int run_systemd_job(struct driver *d, const char *method, const char *unit)
 {
-    /* The drop-ins order a stop after the handover, which in turn waits for it. */
-    const char *mode = handover_has_begun(&manager, &d->call) ? "ignore-dependencies" : "replace";
+    /* At shutdown an ordinary stop job is ordered after Holdfast's exit, which waits for it. */
+    const char *mode = holdfast_is_stopping(&manager, &d->call) ? "ignore-dependencies" : "replace";
     int rc = manager_invoke(&manager, method, "ss", unit, mode);
     struct service s;
 
@@ -155,15 +154,15 @@ static int run_job(struct driver *d, const char *method, const char *unit)
     return rc;
 }
 
-/* Start the timer from the cluster's record. systemd reads its stamp only at a start. */
+/* Start the timer from the cluster's last-run time. systemd reads its stamp file only then. */
 static int arm_timer(struct driver *d)
 {
     const struct timespec at = {.tv_sec = (time_t)(stored.record.until_us / 1000000),
                                 .tv_nsec = (long)(stored.record.until_us % 1000000) * 1000};
     const char *stamp = arena_printf(&d->call, STAMPS "/stamp-%s", timer.id);
-    int rc = service_is_down(&timer) ? 0 : run_job(d, "StopUnit", timer.id);
+    int rc = service_is_down(&timer) ? 0 : run_systemd_job(d, "StopUnit", timer.id);
 
-    /* With a stamp, systemd takes an OnBootSec= in the past for done, and may never run the job. */
+    /* With a stamp file, systemd treats a past OnBootSec= as done, and may never run the job. */
     if (!schedule.catches_up)
         unlink(stamp);
     if (rc == 0 && schedule.catches_up &&
@@ -175,22 +174,21 @@ static int arm_timer(struct driver *d)
         return -EIO;
     }
     manager_invoke(&manager, "ResetFailedUnit", "s", timer.id);
-    return rc < 0 ? rc : run_job(d, "StartUnit", timer.id);
+    return rc < 0 ? rc : run_systemd_job(d, "StartUnit", timer.id);
 }
 
-/* Stop the gate's unit if no start waits for it any more. */
-static void stop_admission_unit(struct driver *d)
+static void stop_start_delaying_unit(struct driver *d)
 {
-    manager_invoke(&manager, "StopUnit", "ss", timer_gate_unit(d, service.id), "replace");
+    manager_invoke(&manager, "StopUnit", "ss", timer_helper_unit_name(d, service.id), "replace");
 }
 
 /* ------------------------------------------------------------------ runs */
 
 /* Each function below takes one step of a run, and returns why the job cannot run, or NULL. */
 
-static const char *store_record(struct driver *d, const struct run_record *r)
+static const char *store_run_record(struct driver *d, const struct run_record *r)
 {
-    if (!record_write(d, &stored, r))
+    if (!run_record_write(d, &stored, r))
         return arena_printf(&d->call, "the cluster does not store its runs (%s)", stored.error);
     manager.changed = true;
     return NULL;
@@ -203,12 +201,12 @@ static void set_run_result(struct driver *d, struct run_record *r, const char *n
     r->trouble[0] = '\0';
     if (end[0] != '\0')
         snprintf(r->trouble, sizeof r->trouble, "the run of %s on %.60s %.150s",
-                 time_text(d, r->last_us), node, end);
+                 format_local_time(d, r->last_us), node, end);
 }
 
 static const char *describe_run_result(struct driver *d)
 {
-    bool has_begun = !timer_gate_is_open(d, service.id);
+    bool has_begun = !timer_start_is_allowed(d, service.id);
     const char *result = has_begun ? service.result : manager.job_result;
 
     /* A condition of the unit may skip a run. */
@@ -228,20 +226,20 @@ static const char *finish_run(struct driver *d, const char *end)
 {
     struct run_record r = stored.record;
 
-    /* After a run that has begun, the gate's unit can only be that of the next start. */
-    if (service.job == 0 && (!run_is_admitted(d) || timer_gate_is_open(d, service.id)))
-        stop_admission_unit(d);
+    /* Once a run has begun, a holdfast-admit@ unit can only belong to the next start. */
+    if (service.job == 0 && (!run_is_allowed(d) || timer_start_is_allowed(d, service.id)))
+        stop_start_delaying_unit(d);
     if (!seen.is_done)
         snprintf(seen.end, sizeof seen.end, "%s", end);
     seen.is_done = true;
     manager.job_result[0] = '\0';
-    timer_gate_remove_permits(d);
-    if (run_is_admitted(d))
+    timer_block_starts(d);
+    if (run_is_allowed(d))
         r.until_us = MAX(r.until_us, seen.admitted_us);
     if (service.job == 0)
-        r.until_us = MAX(r.until_us, schedule_served_us(&schedule));
+        r.until_us = MAX(r.until_us, schedule_covered_us(&schedule));
     set_run_result(d, &r, d->node, seen.end);
-    const char *obstacle = store_record(d, &r);
+    const char *obstacle = store_run_record(d, &r);
     if (obstacle != NULL)
         return obstacle;
     holds_drop(d->holds, HOLD_PERMIT);
@@ -249,14 +247,14 @@ static const char *finish_run(struct driver *d, const char *end)
     return NULL;
 }
 
-/* Return whether the cluster has seen the release of the last lock, and still wants the timer here.
- * A drain or move that waits for the lock has begun by then, even if the runs leave no gap.
- * `obstacle` is set if such a move waits for another timer, and this one has to wait with it. */
+/* Return whether the cluster has seen the last run's lock released, and still wants the timer here.
+ * A drain or move that waits for the lock has begun by then, even if runs leave no gap. Sets
+ * `obstacle` if such a move waits for another timer, and this timer must wait with it. */
 static bool cluster_allows_run(struct driver *d, const char **obstacle)
 {
     struct roster roster;
 
-    if (!roster_read(d, &d->call, &roster) || !roster_state_is(roster.self, "Online"))
+    if (!roster_fetch_resources(d, &d->call, &roster) || !resource_state_is(roster.self, "Online"))
         return false;
     const char *other = value_text(roster.self, "waits_for_run_of");
     if (other[0] != '\0')
@@ -277,7 +275,7 @@ static void report_run_lock(struct driver *d, bool lasts)
     driver_report_suspendable(why != NULL ? SUSPEND_NEVER : SUSPEND_BY_DEFAULT, why);
 }
 
-static const char *admit_run(struct driver *d)
+static const char *allow_run_to_start(struct driver *d)
 {
     seen.has_proposed = false;
     seen.admitted_us = now_us(CLOCK_REALTIME);
@@ -285,38 +283,38 @@ static const char *admit_run(struct driver *d)
     manager.changed = true;
     report_run_lock(d, true);
     seen.is_done =
-        !unit_cgroup_hold(d, &service, CGROUP_OF_UNIT) || !timer_gate_admit(d, service.id);
+        !unit_cgroup_record(d, &service, CGROUP_OF_UNIT) || !timer_allow_one_start(d, service.id);
     if (!seen.is_done)
         return NULL;
     snprintf(seen.end, sizeof seen.end, "could not be given its permit (%s)", strerror(errno));
     return arena_printf(&d->call, "it %s", seen.end);
 }
 
-/* Decide about a start that waits at the gate. */
-static const char *begin_run(struct driver *d)
+/* Allow, delay or cancel a start of the timer's service that waits in systemd's queue. */
+static const char *handle_waiting_start(struct driver *d)
 {
     struct run_record r = stored.record;
     struct service gate;
 
-    if (service_read(&manager, timer_gate_unit(d, service.id), &d->call, &gate) < 0)
+    if (service_read(&manager, timer_helper_unit_name(d, service.id), &d->call, &gate) < 0)
         return manager.error;
     if (gate.job != 0 && strcmp(timer.sub_state, "running") == 0 &&
         !schedule_trigger_is_new(&schedule, &r)) {
         driver_log("%s is not started: its last run already covers this trigger", service.id);
         if (manager_invoke(&manager, "CancelJob", "u", service.job) == 0)
-            stop_admission_unit(d);
+            stop_start_delaying_unit(d);
         return NULL;
     }
     const char *obstacle = NULL;
     if (gate.job == 0 || (!seen.has_proposed && !cluster_allows_run(d, &obstacle))) {
-        poll_in(RETRY_MS);
+        schedule_poll_in(RETRY_MS);
         return obstacle;
     }
     seen.has_proposed = true;
     r.running_us = now_us(CLOCK_REALTIME);
     r.run = d->run;
-    obstacle = store_record(d, &r);
-    return obstacle != NULL ? obstacle : admit_run(d);
+    obstacle = store_run_record(d, &r);
+    return obstacle != NULL ? obstacle : allow_run_to_start(d);
 }
 
 static bool stored_run_is_own(const struct driver *d)
@@ -325,8 +323,8 @@ static bool stored_run_is_own(const struct driver *d)
            strcmp(stored.writer, d->node) == 0;
 }
 
-/* Get the record as it should be while no run is admitted here. Returns whether that differs. */
-static bool compute_idle_record(struct driver *d, struct run_record *ret)
+/* Compute the run record for when no run is active here; true if it differs from the stored one. */
+static bool compute_idle_run_record(struct driver *d, struct run_record *ret)
 {
     *ret = stored.record;
     if (ret->until_us == 0) /* As systemd does, count from the first start. */
@@ -342,17 +340,17 @@ static bool compute_idle_record(struct driver *d, struct run_record *ret)
 
 static const char *reconcile_idle_timer(struct driver *d)
 {
-    uint64_t resume_us = schedule_resume_us(&schedule, &stored.record);
+    uint64_t resume_us = schedule_own_start_time_us(&schedule, &stored.record);
     struct run_record r;
 
     if (service.job != 0 && seen.has_proposed && stored_run_is_own(d))
-        return admit_run(d); /* The write has succeeded after all. */
-    if (compute_idle_record(d, &r)) {
+        return allow_run_to_start(d); /* The write has succeeded after all. */
+    if (compute_idle_run_record(d, &r)) {
         seen.has_proposed = false;
-        return store_record(d, &r);
+        return store_run_record(d, &r);
     }
     if (service.job != 0)
-        return begin_run(d);
+        return handle_waiting_start(d);
     seen.has_proposed = false;
     if (strcmp(manager.job_result, "dependency") == 0) {
         stored.record.running_us = now_us(CLOCK_REALTIME);
@@ -370,7 +368,7 @@ static const char *reconcile_idle_timer(struct driver *d)
         return NULL;
     uint64_t at_us = now_us(CLOCK_REALTIME);
     if (resume_us > at_us)
-        poll_in((uint32_t)MIN((resume_us - at_us) / 1000 + 1, (uint64_t)INT32_MAX));
+        schedule_poll_in((uint32_t)MIN((resume_us - at_us) / 1000 + 1, (uint64_t)INT32_MAX));
     else if (manager_invoke(&manager, "StartUnit", "ss", service.id, "replace") == 0)
         seen.resumed_us = resume_us;
     return NULL;
@@ -378,15 +376,15 @@ static const char *reconcile_idle_timer(struct driver *d)
 
 static const char *reconcile_timer(struct driver *d)
 {
-    bool is_done = run_is_admitted(d) && (seen.is_done || !run_is_in_progress());
+    bool is_done = run_is_allowed(d) && (seen.is_done || !run_is_in_progress());
 
-    if (run_is_admitted(d) && !is_done) {
+    if (run_is_allowed(d) && !is_done) {
         if (service_is_down(&service)) /* The job may already be that of the next start. */
-            poll_in(RETRY_MS);
-        strays_hold(d, &manager, &service, false);
+            schedule_poll_in(RETRY_MS);
+        record_escaped_pids(d, &manager, &service, false);
         return NULL;
     }
-    if (!record_read(d, &stored))
+    if (!run_record_read(d, &stored))
         return arena_printf(&d->call, "its last run cannot be read (%s)", stored.error);
     return is_done ? finish_run(d, describe_run_result(d)) : reconcile_idle_timer(d);
 }
@@ -397,28 +395,29 @@ static const char *reconcile_timer(struct driver *d)
 static uint64_t next_run_us(void)
 {
     uint64_t monotonic_us = timer.next_monotonic_us, first_us = UINT64_MAX;
-    const uint64_t times[] = {schedule_resume_us(&schedule, &stored.record), timer.next_realtime_us,
-                              monotonic_us == 0 || monotonic_us == UINT64_MAX
-                                  ? 0
-                                  : now_us(CLOCK_REALTIME) - now_us(CLOCK_MONOTONIC) +
-                                        monotonic_us};
+    const uint64_t times[] = {
+        schedule_own_start_time_us(&schedule, &stored.record), timer.next_realtime_us,
+        monotonic_us == 0 || monotonic_us == UINT64_MAX
+            ? 0
+            : now_us(CLOCK_REALTIME) - now_us(CLOCK_MONOTONIC) + monotonic_us};
 
     for (size_t i = 0; i < COUNT(times); i++)
         first_us = times[i] != 0 ? MIN(first_us, times[i]) : first_us;
     return first_us != UINT64_MAX ? first_us : 0;
 }
 
-static void report_times(struct driver *d)
+static void report_last_and_next_run(struct driver *d)
 {
     const struct run_record *r = &stored.record;
 
-    if (run_is_admitted(d) && r->running_us != 0)
+    if (run_is_allowed(d) && r->running_us != 0)
         driver_report_notice(TOPIC_TIMES, NOTICE_INFO, "running since %s",
-                             time_text(d, r->running_us));
+                             format_local_time(d, r->running_us));
     else if (service.job == 0)
         driver_report_notice(TOPIC_TIMES, NOTICE_INFO, "last run %s, next run %s",
-                             r->last_us != 0 ? time_text(d, r->last_us) : "never",
-                             next_run_us() != 0 ? time_text(d, next_run_us()) : "not scheduled");
+                             r->last_us != 0 ? format_local_time(d, r->last_us) : "never",
+                             next_run_us() != 0 ? format_local_time(d, next_run_us())
+                                                : "not scheduled");
     if (r->trouble[0] == '\0')
         driver_drop_notice(TOPIC_TROUBLE);
     else
@@ -427,14 +426,14 @@ static void report_times(struct driver *d)
                              r->trouble, shell_word(service.id).text);
 }
 
-static void report_obstacle(struct driver *d, const char *obstacle)
+static void report_why_job_cannot_run(struct driver *d, const char *obstacle)
 {
     if (obstacle != NULL) {
         seen.stuck_ms = seen.stuck_ms != 0 ? seen.stuck_ms : clock_boot_ms();
         if (clock_boot_ms() - seen.stuck_ms >= PATIENCE_MS)
             driver_report_notice(TOPIC_OBSTACLE, NOTICE_WARNING, "the job cannot run: %s",
                                  obstacle);
-        poll_in(RETRY_MS);
+        schedule_poll_in(RETRY_MS);
         return;
     }
     seen.stuck_ms = 0;
@@ -445,7 +444,7 @@ static void report_obstacle(struct driver *d, const char *obstacle)
                              "the clock of %s is behind the last run, so the job waits until %s. "
                              "Correct the clocks. If the earlier one was wrong, run `holdfast "
                              "attribute delete %s`",
-                             d->node, time_text(d, stored.record.until_us),
+                             d->node, format_local_time(d, stored.record.until_us),
                              shell_operand(stored.name).text);
 }
 
@@ -460,12 +459,12 @@ static enum driver_outcome fail_for_errno(const char *what)
         errno == ENOTSUP ? "cgroup v2 and Linux 5.14 are required" : strerror(errno));
 }
 
-static bool reserve_and_serve_gate(struct driver *d)
+static bool take_control_of_service_starts(struct driver *d)
 {
     static bool is_reserved;
 
-    is_reserved = is_reserved || gate_reserve_unit(d, service.id);
-    return is_reserved && timer_gate_serve(d, service.id);
+    is_reserved = is_reserved || unit_reserve_for_driver(d, service.id);
+    return is_reserved && timer_intercept_starts(d, service.id);
 }
 
 static enum driver_outcome timer_check(struct driver *d, bool thorough)
@@ -473,22 +472,22 @@ static enum driver_outcome timer_check(struct driver *d, bool thorough)
     (void)thorough;
     seen.poll_ms = 0;
     manager_set_timeout(&manager, ANSWER_MS);
-    if (read_units(d) < 0) {
-        report_obstacle(d, manager.error);
+    if (read_timer_and_service(d) < 0) {
+        report_why_job_cannot_run(d, manager.error);
         return DRIVER_DONE;
     }
-    if (!reserve_and_serve_gate(d))
+    if (!take_control_of_service_starts(d))
         return fail_for_errno("take control of");
-    journal_follow(d, service.id);
-    report_obstacle(d, reconcile_timer(d));
-    /* The lock changes even if the write has failed: a node that cannot report it, either, loses
-     * its lease, and the job goes on elsewhere (node/lease/lag_tracker.h). */
-    report_run_lock(d, run_is_admitted(d) ? !seen.is_done : seen.has_proposed);
-    report_times(d);
+    journal_start_copying(d, service.id);
+    report_why_job_cannot_run(d, reconcile_timer(d));
+    /* Update the lock even if the run record's write failed: a node that cannot report the lock
+     * either loses its lease, and the job goes on elsewhere (node/lease/lag_tracker.h). */
+    report_run_lock(d, run_is_allowed(d) ? !seen.is_done : seen.has_proposed);
+    report_last_and_next_run(d);
     if (manager.changed && seen.stuck_ms == 0)
-        poll_in(0);
-    /* A failure would kill a run, and in maintenance it would keep manual ones from beginning. */
-    if (!service_is_down(&timer) || timer.job != 0 || run_is_admitted(d) || driver_in_maintenance())
+        schedule_poll_in(0);
+    /* Failing the resource would kill a run, or in maintenance mode block manual runs. */
+    if (!service_is_down(&timer) || timer.job != 0 || run_is_allowed(d) || driver_in_maintenance())
         return DRIVER_DONE;
     return driver_fail(ERROR_SERVICE_NOT_ACTIVE,
                        "%s was stopped outside of the cluster, or has failed (result %s); to stop "
@@ -499,7 +498,7 @@ static enum driver_outcome timer_check(struct driver *d, bool thorough)
 static enum driver_outcome timer_find(struct driver *d)
 {
     seen.is_new = true;
-    record_read(d, &stored); /* For the notices, which a run in progress would leave empty. */
+    run_record_read(d, &stored); /* For the notices; a run in progress would skip the read. */
     return timer_check(d, true);
 }
 
@@ -508,12 +507,12 @@ static enum driver_outcome timer_wake(struct driver *d)
     manager_dispatch(&manager);
     if (manager.changed || (seen.poll_ms != 0 && seen.poll_ms <= clock_boot_ms()))
         return timer_check(d, false);
-    return DRIVER_DONE; /* The signals were about other units. */
+    return DRIVER_DONE; /* The D-Bus signals were about other units. */
 }
 
 /* ------------------------------------------------------------------ starting and stopping */
 
-static enum driver_outcome fail_call(struct driver *d, const char *verb)
+static enum driver_outcome fail_with_systemd_error(struct driver *d, const char *verb)
 {
     return driver_fail(ERROR_RESOURCE_FAILED, "cannot %s %s: %s", verb,
                        driver_text(d, "ServiceName"), manager.error);
@@ -521,34 +520,34 @@ static enum driver_outcome fail_call(struct driver *d, const char *verb)
 
 static enum driver_outcome timer_could_start(struct driver *d)
 {
-    if (refusal_check_machine() != DRIVER_DONE)
+    if (check_systemd_is_usable() != DRIVER_DONE)
         return DRIVER_NOT_HERE;
     manager_set_timeout(&manager, DRIVER_SILENCE_MS / 2);
-    if (read_units(d) < 0)
+    if (read_timer_and_service(d) < 0)
         return DRIVER_DONE;
-    enum driver_outcome outcome = refusal_check_timer(d, &manager, &timer, &service);
-    if (outcome == DRIVER_DONE && service_is_up(&timer) && !timer_gate_is_served(d, service.id))
+    enum driver_outcome outcome = check_timer_is_manageable(d, &manager, &timer, &service);
+    if (outcome == DRIVER_DONE && service_is_up(&timer) && !timer_is_managed(d, service.id))
         return driver_set_answer(
             DRIVER_NOT_HERE, ERROR_ALREADY_EXISTS,
             "%s is armed outside the cluster's control: run `systemctl stop %s`", timer.id,
             shell_word(timer.id).text);
     if (outcome == DRIVER_DONE && value_is_true(d->question, "guards"))
-        gate_install_on_standby(d, &manager, &service);
-    return outcome == DRIVER_DONE ? unit_check_needs(d, &manager, &service) : outcome;
+        install_standby_drop_in(d, &manager, &service);
+    return outcome == DRIVER_DONE ? check_unit_prereqs(d, &manager, &service) : outcome;
 }
 
-/* Finish the record of a former owner. A run that is in progress outside the cluster is adopted. */
-static bool take_over_record(struct driver *d)
+/* Close the run record of a former owner, and adopt a run in progress outside the cluster. */
+static bool take_over_run_record(struct driver *d)
 {
     for (struct run_record r; clock_boot_ms() < manager.deadline_ms; poll(NULL, 0, RETRY_MS)) {
-        if (!record_read(d, &stored))
+        if (!run_record_read(d, &stored))
             continue;
-        bool differs = compute_idle_record(d, &r);
+        bool differs = compute_idle_run_record(d, &r);
         if (!service_is_down(&service)) {
             r.running_us = now_us(CLOCK_REALTIME);
             r.run = d->run;
         }
-        if ((!differs && r.running_us == 0) || record_write(d, &stored, &r))
+        if ((!differs && r.running_us == 0) || run_record_write(d, &stored, &r))
             return true;
     }
     snprintf(manager.error, sizeof manager.error, "%s", stored.error);
@@ -558,49 +557,50 @@ static bool take_over_record(struct driver *d)
 static enum driver_outcome timer_online(struct driver *d)
 {
     uint32_t limit_ms = driver_number(d, "StartTimeout");
-    struct hold undo = {.kind = HOLD_UNDO}; /* Has clean_up() stop the timer after a kill. */
+    struct hold undo = {.kind = HOLD_UNDO}; /* Makes clean_up() stop the timer after a kill. */
 
-    if (refusal_check_machine() != DRIVER_DONE)
+    if (check_systemd_is_usable() != DRIVER_DONE)
         return DRIVER_NOT_HERE;
     driver_progress(limit_ms, "systemd to arm %s", driver_text(d, "ServiceName"));
     manager_set_timeout(&manager, limit_ms);
-    if (read_units(d) < 0)
-        return fail_call(d, "load");
-    enum driver_outcome outcome = refusal_check_timer(d, &manager, &timer, &service);
+    if (read_timer_and_service(d) < 0)
+        return fail_with_systemd_error(d, "load");
+    enum driver_outcome outcome = check_timer_is_manageable(d, &manager, &timer, &service);
     if (outcome == DRIVER_DONE)
         outcome = driver_secrets_provide(d, d->type, &(struct credentials_reader){0});
     if (outcome != DRIVER_DONE)
         return outcome;
-    journal_begin(d);
-    if (!reserve_and_serve_gate(d) || !holds_take(d->holds, &undo) ||
-        !unit_cgroup_hold(d, &service, CGROUP_OF_UNIT))
+    journal_skip_older_entries(d);
+    if (!take_control_of_service_starts(d) || !holds_take(d->holds, &undo) ||
+        !unit_cgroup_record(d, &service, CGROUP_OF_UNIT))
         return fail_for_errno("take control of");
-    if (!service_is_down(&service) && !gate_allow_commands(d, service.id))
+    if (!service_is_down(&service) && !unit_allow_commands(d, service.id))
         return fail_for_errno("adopt");
-    if (timer_gate_load(d, &manager, timer.id, &service) < 0)
-        return fail_call(d, "prepare");
-    if (!gate_is_loaded(&service, &d->call))
+    if (timer_load_drop_ins(d, &manager, timer.id, &service) < 0)
+        return fail_with_systemd_error(d, "prepare");
+    if (!unit_drop_in_is_loaded(&service, &d->call))
         return driver_fail(ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
                            "another file overrides zz-holdfast.conf: see `systemctl cat %s`",
                            shell_word(service.id).text);
-    if (!take_over_record(d))
-        return fail_call(d, "store the last run of");
-    if (stored.record.running_us != 0 && (admit_run(d) != NULL || !gate_close(d, service.id)))
+    if (!take_over_run_record(d))
+        return fail_with_systemd_error(d, "store the last run of");
+    if (stored.record.running_us != 0 &&
+        (allow_run_to_start(d) != NULL || !unit_block_start(d, service.id)))
         return fail_for_errno("adopt");
     if (arm_timer(d) < 0)
-        return fail_call(d, "start");
+        return fail_with_systemd_error(d, "start");
     return timer_check(d, true);
 }
 
-/* Stop both units. The timer is harmless without the gate, so a silent systemd holds up nothing. */
+/* Stop timer and service. A timer without a driver starts nothing, so a hung systemd is safe. */
 static int disarm_timer(struct driver *d)
 {
-    int rc = manager.unit[0] != '\0' ? 0 : read_units(d);
+    int rc = manager.unit[0] != '\0' ? 0 : read_timer_and_service(d);
 
     if (manager.unit[0] != '\0') {
-        rc = run_job(d, "StopUnit", driver_text(d, "ServiceName"));
-        rc = rc == -ETIMEDOUT ? rc : run_job(d, "StopUnit", manager.unit);
-        timer_gate_stop_serving(d, manager.unit);
+        rc = run_systemd_job(d, "StopUnit", driver_text(d, "ServiceName"));
+        rc = rc == -ETIMEDOUT ? rc : run_systemd_job(d, "StopUnit", manager.unit);
+        timer_stop_intercepting(d, manager.unit);
     }
     holds_drop(d->holds, HOLD_UNDO);
     return rc;
@@ -615,9 +615,9 @@ static enum driver_outcome timer_offline(struct driver *d)
         return DRIVER_DONE; /* No start was attempted. */
     driver_progress(limit_ms, "systemd to stop %s", driver_text(d, "ServiceName"));
     manager_set_timeout(&manager, limit_ms);
-    if (read_units(d) < 0)
+    if (read_timer_and_service(d) < 0)
         return driver_deviate(ERROR_PROCESS_ABORTED, "killed: %s", manager.error);
-    bool lasts = run_is_admitted(d) && !seen.is_done && run_is_in_progress();
+    bool lasts = run_is_allowed(d) && !seen.is_done && run_is_in_progress();
     if (lasts && driver_heeds_locks(d)) {
         report_run_lock(d, true);
         return driver_set_answer(DRIVER_STAYS_ONLINE, ERROR_CLUSTER_RESOURCE_LOCKED_STATUS,
@@ -628,25 +628,25 @@ static enum driver_outcome timer_offline(struct driver *d)
     if (disarm_timer(d) == -ETIMEDOUT)
         return driver_deviate(ERROR_PROCESS_ABORTED, "killed: %s has not stopped after StopTimeout",
                               service.id);
-    journal_finish(d, 0);
-    if (holds_lease_expiry_ms(d->holds) != 0 || !record_read(d, &stored))
+    journal_drain(d, 0);
+    if (holds_lease_expiry_ms(d->holds) != 0 || !run_record_read(d, &stored))
         return DRIVER_DONE;
-    if (run_is_admitted(d))
+    if (run_is_allowed(d))
         finish_run(d, end);
-    else if (compute_idle_record(d, &r))
-        store_record(d, &r);
+    else if (compute_idle_run_record(d, &r))
+        store_run_record(d, &r);
     return lasts ? driver_set_answer(DRIVER_DONE, 0, "stopped %s during a run", service.id)
                  : DRIVER_DONE;
 }
 
 static void timer_clean_up(struct driver *d)
 {
-    manager_set_timeout(&manager, 1500); /* The guardian allows two seconds. */
+    manager_set_timeout(&manager, 1500); /* The guardian process allows two seconds. */
     if (holds_find(d->holds, HOLD_UNDO, NULL))
         disarm_timer(d);
 }
 
-const struct driver_ops *timer_variant(struct driver *d)
+const struct driver_ops *timer_select_driver_ops(struct driver *d)
 {
     static const struct driver_ops ops = {
         .online = timer_online,

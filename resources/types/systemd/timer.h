@@ -15,7 +15,7 @@
 
 #include "resources/driver/driver.h"
 
-/* For `variant` of struct driver_ops. */
-const struct driver_ops *timer_variant(struct driver *d);
+/* Get the timer driver's operations if ServiceName is a timer; else NULL. */
+const struct driver_ops *timer_select_driver_ops(struct driver *d);
 
 #endif

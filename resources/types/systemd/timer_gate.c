@@ -12,7 +12,7 @@
 #define ADMIT "holdfast-admit@"
 #define DROP_IN "zz-holdfast-timer.conf"
 
-/* Opening a FIFO only for reading would wait for a writer, so the shell is one for a moment. */
+/* Opening a FIFO read-only would wait for a writer, so the shell briefly opens it for both. */
 static const char admit_text[] =
     "[Unit]\n"
     "Description=Holdfast's admission of a run of %i.service\n"
@@ -26,14 +26,14 @@ static const char admit_text[] =
     "ExecStart=/bin/sh -c 'exec 3<>\"$$0.fifo\" <\"$$0.fifo\" 3>&-; \\\n"
     "    until test -e \"$$0.start\"; do read -r line || exit 0; done' " PERMITS "/%i.service\n";
 
-static int fifo = -1; /* A process is the driver of one resource. */
+static int fifo = -1; /* Each driver process serves one resource. */
 
 static const char *admission_path(struct driver *d, const char *service, const char *suffix)
 {
     return arena_printf(&d->call, PERMITS "/%s.%s", service, suffix);
 }
 
-const char *timer_gate_unit(struct driver *d, const char *service)
+const char *timer_helper_unit_name(struct driver *d, const char *service)
 {
     return arena_printf(&d->call, ADMIT "%s", service);
 }
@@ -54,15 +54,16 @@ static bool timer_drop_in_is_loaded(const struct service *s)
     return false;
 }
 
-int timer_gate_load(struct driver *d, struct manager *m, const char *timer, struct service *service)
+int timer_load_drop_ins(struct driver *d, struct manager *m, const char *timer,
+                        struct service *service)
 {
-    /* A failure of ExecCondition would pass for a skipped run, so it is ignored. */
+    /* Ignore a failure of this ExecCondition: systemd would treat it as a skipped run. */
     static const char service_text[] =
         "[Unit]\nWants=" ADMIT "%n\nAfter=" ADMIT "%n\n"
         "[Service]\nExecCondition=-+/bin/rm -f " PERMITS "/%n.start\n";
     const char *timer_text = arena_printf(
         &d->call, "[Unit]\nAssertPathExists=%s\nBefore=%s\n[Timer]\nRemainAfterElapse=yes\n",
-        admission_path(d, service->id, "fifo"), handover_unit(&d->call));
+        admission_path(d, service->id, "fifo"), handover_helper_unit_name(&d->call));
     struct service loaded;
 
     if (!runtime_file_write(RUNTIME_UNITS "/" ADMIT ".service", admit_text, &d->call) ||
@@ -70,7 +71,7 @@ int timer_gate_load(struct driver *d, struct manager *m, const char *timer, stru
         snprintf(m->error, sizeof m->error, "cannot write a drop-in: %s", strerror(errno));
         return -EIO;
     }
-    int rc = gate_load(d, m, service, GATE_OWN);
+    int rc = unit_load_drop_in(d, m, service, GATE_OWN);
 
     rc = rc < 0 ? rc : service_read(m, timer, &d->call, &loaded);
     if (rc < 0 || (timer_drop_in_is_loaded(service) && timer_drop_in_is_loaded(&loaded)))
@@ -78,12 +79,12 @@ int timer_gate_load(struct driver *d, struct manager *m, const char *timer, stru
     return manager_invoke(m, "Reload", "");
 }
 
-bool timer_gate_serve(struct driver *d, const char *service)
+bool timer_intercept_starts(struct driver *d, const char *service)
 {
     const char *path = admission_path(d, service, "fifo");
     struct stat found;
 
-    /* The shell makes a regular file if the FIFO has just been removed. */
+    /* The helper unit's shell creates a regular file if the FIFO has just been removed. */
     if (fifo < 0 && stat(path, &found) == 0 && !S_ISFIFO(found.st_mode))
         unlink(path);
     if (fifo < 0 && (mkfifo(path, 0600) == 0 || errno == EEXIST))
@@ -91,31 +92,31 @@ bool timer_gate_serve(struct driver *d, const char *service)
     return fifo >= 0;
 }
 
-bool timer_gate_is_served(struct driver *d, const char *service)
+bool timer_is_managed(struct driver *d, const char *service)
 {
     return access(admission_path(d, service, "fifo"), F_OK) == 0;
 }
 
-void timer_gate_stop_serving(struct driver *d, const char *service)
+void timer_stop_intercepting(struct driver *d, const char *service)
 {
     unlink(admission_path(d, service, "fifo"));
 }
 
-bool timer_gate_admit(struct driver *d, const char *service)
+bool timer_allow_one_start(struct driver *d, const char *service)
 {
     struct hold hold = {.kind = HOLD_PERMIT};
 
     hold.permit.forbids_suspension = true;
     snprintf(hold.path, sizeof hold.path, "%s", admission_path(d, service, "exec"));
-    return holds_take(d->holds, &hold) && gate_open(d, service) && write(fifo, "\n", 1) == 1;
+    return holds_take(d->holds, &hold) && unit_allow_start(d, service) && write(fifo, "\n", 1) == 1;
 }
 
-bool timer_gate_is_open(struct driver *d, const char *service)
+bool timer_start_is_allowed(struct driver *d, const char *service)
 {
     return access(admission_path(d, service, "start"), F_OK) == 0;
 }
 
-void timer_gate_remove_permits(struct driver *d)
+void timer_block_starts(struct driver *d)
 {
     struct hold hold;
 

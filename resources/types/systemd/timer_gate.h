@@ -12,21 +12,18 @@
 #include "resources/types/systemd/gate.h"
 
 /* Write and load all drop-ins, and read `service` again. Returns as manager_call(). */
-int timer_gate_load(struct driver *d, struct manager *m, const char *timer,
-                    struct service *service);
-/* Make starts wait for this process from now on. */
-bool timer_gate_serve(struct driver *d, const char *service);
-/* Return whether a resource has the service on this node. */
-bool timer_gate_is_served(struct driver *d, const char *service);
-void timer_gate_stop_serving(struct driver *d, const char *service);
-/* Get the name of the unit that a start waits for. */
-const char *timer_gate_unit(struct driver *d, const char *service);
+int timer_load_drop_ins(struct driver *d, struct manager *m, const char *timer,
+                        struct service *service);
+/* From now on, make each start of the service wait until this process allows it. */
+bool timer_intercept_starts(struct driver *d, const char *service);
+bool timer_is_managed(struct driver *d, const char *service);
+void timer_stop_intercepting(struct driver *d, const char *service);
+const char *timer_helper_unit_name(struct driver *d, const char *service);
 
-/* Admit one start, and let it run commands. The HOLD_PERMITs forbid a suspension. */
-bool timer_gate_admit(struct driver *d, const char *service);
-/* Return whether the admitted start has not begun yet. */
-bool timer_gate_is_open(struct driver *d, const char *service);
-/* Remove the permits. Their holds stay. */
-void timer_gate_remove_permits(struct driver *d);
+/* Allow one start of the service, and its commands. The cleanup records forbid a suspension. */
+bool timer_allow_one_start(struct driver *d, const char *service);
+bool timer_start_is_allowed(struct driver *d, const char *service);
+/* Remove the service's start permit files. Their cleanup records stay. */
+void timer_block_starts(struct driver *d);
 
 #endif

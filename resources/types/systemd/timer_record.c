@@ -11,8 +11,8 @@
 enum { CALL_MS = 2000 };
 
 /* Releases `params`. Returns NULL if the call has failed. */
-static const struct value *ask_daemon(struct driver *d, struct stored_record *s, const char *method,
-                                      struct message *params)
+static const struct value *call_daemon_api(struct driver *d, struct stored_record *s,
+                                           const char *method, struct message *params)
 {
     const char *socket = getenv(DAEMON_SOCKET_VARIABLE);
     const struct daemon_request request = {.socket = socket != NULL ? socket : "",
@@ -26,48 +26,48 @@ static const struct value *ask_daemon(struct driver *d, struct stored_record *s,
     return answer.result;
 }
 
-static uint64_t number_after(const char *text, const char *key)
+static uint64_t parse_number_after(const char *text, const char *key)
 {
     const char *at = strstr(text, key);
 
     return at != NULL ? strtoull(at + strlen(key), NULL, 10) : 0;
 }
 
-static void parse_record(struct stored_record *s, const char *text, const char *writer)
+static void parse_run_record(struct stored_record *s, const char *text, const char *writer)
 {
     const char *trouble = strstr(text, "; ");
 
     snprintf(s->text, sizeof s->text, "%s", text);
     snprintf(s->writer, sizeof s->writer, "%s", writer);
-    s->record = (struct run_record){.until_us = number_after(text, "until="),
-                                    .last_us = number_after(text, " last="),
-                                    .running_us = number_after(text, " running="),
-                                    .run = number_after(text, " run=")};
+    s->record = (struct run_record){.until_us = parse_number_after(text, "until="),
+                                    .last_us = parse_number_after(text, " last="),
+                                    .running_us = parse_number_after(text, " running="),
+                                    .run = parse_number_after(text, " run=")};
     snprintf(s->record.trouble, sizeof s->record.trouble, "%s", trouble != NULL ? trouble + 2 : "");
 }
 
-bool record_read(struct driver *d, struct stored_record *s)
+bool run_record_read(struct driver *d, struct stored_record *s)
 {
     struct message params;
 
     snprintf(s->name, sizeof s->name, LAST_RUN_ATTRIBUTE "%" PRIu64, d->id);
     message_begin_map(&params);
-    const struct value *view = ask_daemon(d, s, "attribute.view", &params);
+    const struct value *view = call_daemon_api(d, s, "attribute.view", &params);
     const struct value *all = value_get_array(value_get(view, "list"), "attributes");
 
     if (all == NULL)
         return false;
     s->incarnation = value_number(view, "incarnation");
     if (value_number(view, "index") < s->index)
-        return true; /* The leader answers a write before this node has applied it. */
-    parse_record(s, "", "");
+        return true; /* Our last write is committed, but not yet applied on this node. */
+    parse_run_record(s, "", "");
     VALUE_EACH (a, all)
         if (strcmp(value_text(a, "name"), s->name) == 0 && value_text(a, "node")[0] == '\0')
-            parse_record(s, value_text(a, "value"), value_text(a, "writer"));
+            parse_run_record(s, value_text(a, "value"), value_text(a, "writer"));
     return true;
 }
 
-bool record_write(struct driver *d, struct stored_record *s, const struct run_record *r)
+bool run_record_write(struct driver *d, struct stored_record *s, const struct run_record *r)
 {
     const char *text = arena_printf(
         &d->call, "until=%" PRIu64 " last=%" PRIu64 " running=%" PRIu64 " run=%" PRIu64 "%s%s",
@@ -82,11 +82,11 @@ bool record_write(struct driver *d, struct stored_record *s, const struct run_re
     sink_kv_str(out, "writer", d->node);
     sink_kv_uint(out, "incarnation", s->incarnation);
     sink_kv_uint(out, "timeout_ms", CALL_MS);
-    const struct value *result = ask_daemon(d, s, "attribute.set", &params);
+    const struct value *result = call_daemon_api(d, s, "attribute.set", &params);
 
     if (result == NULL)
         return false;
     s->index = value_number(result, "index");
-    parse_record(s, text, d->node);
+    parse_run_record(s, text, d->node);
     return true;
 }

@@ -7,20 +7,20 @@
 #include "resources/driver/driver.h"
 #include "resources/types/systemd/timer_rules.h"
 
-/* Zero it before the first read. */
+/* A timer's run record as stored in the cluster. Zero it before the first read. */
 struct stored_record {
     struct run_record record;
     char name[32];
     char text[1025];  /* The attribute's value. */
-    char writer[256]; /* The node that has written it. */
+    char writer[256]; /* The node that wrote the attribute. */
     char error[200];  /* Why the last call has failed. */
-    uint64_t index;   /* Of this process's last write. */
+    uint64_t index;   /* The Raft log index of this process's last write. */
     uint64_t incarnation;
 };
 
-/* Read from this node's replica. A missing or damaged attribute gives a zeroed record. */
-bool record_read(struct driver *d, struct stored_record *s);
-/* Returns true once `r` is committed, and is in `s`. Otherwise it may still be committed later. */
-bool record_write(struct driver *d, struct stored_record *s, const struct run_record *r);
+/* Read the run record from this node's replica; zeroed if its attribute is missing or damaged. */
+bool run_record_read(struct driver *d, struct stored_record *s);
+/* Returns true once record `r` is committed and copied to `s`. After false it may still commit. */
+bool run_record_write(struct driver *d, struct stored_record *s, const struct run_record *r);
 
 #endif

@@ -10,13 +10,13 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* The cluster's record of a job. */
+/* What the cluster stores about the runs of a timer's job. */
 struct run_record {
-    uint64_t until_us;   /* No slot up to this time gets another run. */
+    uint64_t until_us;   /* No calendar event up to this time gets another run. */
     uint64_t last_us;    /* When the last finished run began; 0: there was none. */
     uint64_t running_us; /* When an unfinished run began; 0: there is none. */
-    uint64_t run;        /* The `run` of the driver that has set `running_us`. */
-    char trouble[256];   /* How a run went wrong; "": the last one has succeeded. */
+    uint64_t run;        /* The resource run number of the driver that set `running_us`. */
+    char trouble[256];   /* How the last run failed; "": it has succeeded. */
 };
 
 /* The timer's state in this node's systemd. */
@@ -24,14 +24,15 @@ struct schedule {
     uint64_t trigger_us;  /* When the timer last elapsed. */
     uint64_t slot_us;     /* The latest due time of OnCalendar= up to `trigger_us`; 0: none. */
     uint64_t interval_us; /* The shortest OnUnitActiveSec= or OnUnitInactiveSec=; 0: none. */
-    uint64_t read_us;     /* Just before the service was read, which is before the timer was. */
+    uint64_t read_us;     /* The time just before the service, and then the timer, were read. */
     bool catches_up;      /* The timer has Persistent=true and an OnCalendar=. */
     bool has_run;         /* The service has run since the timer was armed. */
 };
 
 /* Get when the driver must start the job itself; 0: never. systemd counts an interval only from a
  * run on its own node. */
-static inline uint64_t schedule_resume_us(const struct schedule *s, const struct run_record *r)
+static inline uint64_t schedule_own_start_time_us(const struct schedule *s,
+                                                  const struct run_record *r)
 {
     return s->interval_us != 0 && r->last_us != 0 && !s->has_run ? r->last_us + s->interval_us : 0;
 }
@@ -43,17 +44,16 @@ static inline bool schedule_trigger_is_new(const struct schedule *s, const struc
     if (s->slot_us != 0)
         return s->slot_us > r->until_us;
     /* OnBootSec= elapses at once on each new owner, which must not cut an interval short. */
-    return s->trigger_us > r->until_us && schedule_resume_us(s, r) == 0;
+    return s->trigger_us > r->until_us && schedule_own_start_time_us(s, r) == 0;
 }
 
-/* For a service that was read without a job: get the trigger that its run has served, which may
- * have joined a manual run; 0: none. A trigger after that reading still waits for its own run. */
-static inline uint64_t schedule_served_us(const struct schedule *s)
+/* For a service read without a job, get the timer trigger that its run has covered, which may have
+ * joined a manual run; 0: none. A trigger after that reading still waits for its own run. */
+static inline uint64_t schedule_covered_us(const struct schedule *s)
 {
     return s->trigger_us < s->read_us ? s->trigger_us : 0;
 }
 
-/* Note that the unfinished run is over. */
 static inline void run_record_finish(struct run_record *r)
 {
     r->last_us = r->running_us != 0 ? r->running_us : r->last_us;

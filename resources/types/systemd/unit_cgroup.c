@@ -9,7 +9,7 @@
 #include "base/file.h"
 
 /* Find the line of a file that begins with `prefix`, and get its rest; NULL if there is none. */
-static char *line_after(const char *path, const char *prefix, struct arena *a)
+static char *read_line_after_prefix(const char *path, const char *prefix, struct arena *a)
 {
     char rest[HOLD_PATH_BYTES];
 
@@ -19,7 +19,7 @@ static char *line_after(const char *path, const char *prefix, struct arena *a)
 /* Get the cgroup of the root slice: systemd itself runs in init.scope just below it. */
 static const char *root_slice(struct arena *a)
 {
-    char *own = line_after("/proc/1/cgroup", "0::", a);
+    char *own = read_line_after_prefix("/proc/1/cgroup", "0::", a);
     char *last = own != NULL ? strrchr(own, '/') : NULL;
 
     if (last == NULL)
@@ -28,7 +28,7 @@ static const char *root_slice(struct arena *a)
     return own;
 }
 
-/* Get where version 2 is mounted, alone or beside version 1; NULL if it cannot kill. */
+/* Get where cgroup v2 is mounted, alone or beside v1; NULL if it lacks cgroup.kill. */
 static const char *cgroup2_mount_point(const char *root, struct arena *a)
 {
     static const char *const places[] = {"/sys/fs/cgroup", "/sys/fs/cgroup/unified"};
@@ -39,8 +39,8 @@ static const char *cgroup2_mount_point(const char *root, struct arena *a)
     return NULL;
 }
 
-/* Append a unit's directory. systemd puts "_" before a name that might be one of the kernel's.
- * Version 252 compares the name up to its last dot, and 254 (`is_new`) up to its first. */
+/* Append a unit's cgroup directory. systemd puts "_" before a name that may clash with a kernel
+ * file. Version 252 compares the name up to its last dot, and 254 (`is_new`) up to its first. */
 static const char *append_unit(const char *path, const char *unit, bool is_new, struct arena *a)
 {
     static const char controllers[] = " cpu cpuacct cpuset io blkio memory devices pids "
@@ -74,7 +74,7 @@ const char *unit_cgroup_root(struct arena *a)
     return cgroup2_mount_point(root_slice(a), a);
 }
 
-bool unit_cgroup_hold_path(struct driver *d, const char *path, enum cgroup_role role)
+bool unit_cgroup_record_path(struct driver *d, const char *path, enum cgroup_role role)
 {
     struct hold hold = {.kind = HOLD_CGROUP};
 
@@ -84,18 +84,18 @@ bool unit_cgroup_hold_path(struct driver *d, const char *path, enum cgroup_role 
            holds_take(d->holds, &hold);
 }
 
-bool unit_cgroup_hold(struct driver *d, const struct service *s, enum cgroup_role role)
+bool unit_cgroup_record(struct driver *d, const struct service *s, enum cgroup_role role)
 {
     const char *root = root_slice(&d->call), *top = cgroup2_mount_point(root, &d->call);
     bool is_held = top != NULL;
 
     errno = ENOTSUP;
-    /* The two predictions are nearly always the same path, which is held once. */
+    /* Old and new systemd nearly always use the same path, which is then recorded once. */
     for (unsigned is_new = 0; is_held && is_new <= 1; is_new++) {
         const char *path = s->control_group[0] != '\0' ? s->control_group
                                                        : predict_path(root, s, is_new, &d->call);
 
-        is_held = unit_cgroup_hold_path(d, arena_printf(&d->call, "%s%s", top, path), role);
+        is_held = unit_cgroup_record_path(d, arena_printf(&d->call, "%s%s", top, path), role);
     }
     return is_held;
 }
@@ -131,7 +131,7 @@ bool unit_cgroup_covers(struct driver *d, const char *path)
 static bool cgroup_has_no_process(const char *cgroup, struct arena *a)
 {
     const char *path = arena_printf(a, "%s/cgroup.events", cgroup);
-    const char *populated = line_after(path, "populated ", a);
+    const char *populated = read_line_after_prefix(path, "populated ", a);
 
     return populated != NULL ? strcmp(populated, "0") == 0 : access(path, F_OK) != 0;
 }

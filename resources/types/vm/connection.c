@@ -17,18 +17,18 @@ static const char *address;
 static virConnectDomainEventCallback event_handler;
 /* Under the lock: */
 static virConnectPtr current;                /* NULL: none. */
-static bool is_lost;                         /* `current` has been closed by the other side. */
-static char refusal[CONNECTION_ERROR_BYTES]; /* Why the last attempt failed, */
-static uint64_t refused_ms;                  /* and when. */
+static bool is_lost;                         /* libvirtd has closed the connection `current`. */
+static char refusal[CONNECTION_ERROR_BYTES]; /* Why the last connection attempt failed. */
+static uint64_t refused_ms;                  /* When the last connection attempt failed. */
 
 /* libvirt would print each error, also those that the driver expects. */
-static void on_error(void *data, virErrorPtr error)
+static void ignore_libvirt_error(void *data, virErrorPtr error)
 {
     (void)data;
     (void)error;
 }
 
-static void on_closed(virConnectPtr connection, int reason, void *data)
+static void on_connection_closed(virConnectPtr connection, int reason, void *data)
 {
     (void)reason;
     (void)data;
@@ -38,31 +38,31 @@ static void on_closed(virConnectPtr connection, int reason, void *data)
     pthread_mutex_unlock(&lock);
 }
 
-static void *run_events(void *unused)
+static void *run_libvirt_event_loop(void *unused)
 {
     for (;;)
         virEventRunDefaultImpl();
     return unused;
 }
 
-/* Share the connection with the other threads until it is lost. */
+/* Share the libvirt connection with the other threads until it is lost. */
 static void share_connection(virConnectPtr connection)
 {
-    /* libvirt takes the handlers of all events as one type. Compilers accept a cast between
-     * function types only by way of this one. */
+    /* libvirt takes all event handlers as one type. Compilers accept a cast between function types
+     * only by way of void (*)(void). */
     void (*handler)(void) = (void (*)(void))event_handler;
     int events;
 
     virConnectSetKeepAlive(connection, KEEPALIVE_S, KEEPALIVES_MISSED_MAX);
-    virConnectRegisterCloseCallback(connection, on_closed, NULL, NULL);
+    virConnectRegisterCloseCallback(connection, on_connection_closed, NULL, NULL);
     events = virConnectDomainEventRegisterAny(connection, NULL, VIR_DOMAIN_EVENT_ID_LIFECYCLE,
                                               VIR_DOMAIN_EVENT_CALLBACK(handler), NULL, NULL);
     pthread_mutex_lock(&lock);
     current = connection;
     is_lost = false;
     pthread_cond_broadcast(&changed);
-    /* on_closed() may have come before `current` was set. libvirt calls it with its own lock
-     * taken, so libvirt is asked only without this file's lock. */
+    /* on_connection_closed() may have come before `current` was set. libvirt calls it with its own
+     * lock taken, so libvirt is asked only without this file's lock. */
     for (bool alive = true; alive && !is_lost;) {
         pthread_mutex_unlock(&lock);
         alive = virConnectIsAlive(connection) == 1;
@@ -74,10 +74,10 @@ static void share_connection(virConnectPtr connection)
     pthread_mutex_unlock(&lock);
     if (events >= 0)
         virConnectDomainEventDeregisterAny(connection, events);
-    virConnectUnregisterCloseCallback(connection, on_closed);
+    virConnectUnregisterCloseCallback(connection, on_connection_closed);
 }
 
-static void *keep_connected(void *unused)
+static void *reconnect_thread(void *unused)
 {
     for (bool again = false;; poll(NULL, 0, AGAIN_MS)) {
         virConnectPtr connection = virConnectOpen(address);
@@ -104,10 +104,10 @@ void connection_start(const char *uri, virConnectDomainEventCallback on_event)
     address = uri;
     event_handler = on_event;
     virInitialize();
-    virSetErrorFunc(NULL, on_error);
+    virSetErrorFunc(NULL, ignore_libvirt_error);
     virEventRegisterDefaultImpl();
-    thread_start(run_events, NULL);
-    thread_start(keep_connected, NULL);
+    thread_start(run_libvirt_event_loop, NULL);
+    thread_start(reconnect_thread, NULL);
 }
 
 virConnectPtr connection_get(uint32_t limit_ms)
@@ -137,7 +137,7 @@ virDomainPtr connection_get_guest(const char *uuid, uint32_t limit_ms)
     return domain;
 }
 
-/* Shared, under the lock, by connection_open_remote() and its thread. The last one frees it. */
+/* Shared, under the lock, by connection_open_remote() and its thread. The last user frees it. */
 struct opening {
     char *uri;
     virConnectPtr connection;
@@ -151,7 +151,7 @@ static void opening_free(struct opening *o)
     free(o);
 }
 
-static void *open_other(void *argument)
+static void *remote_connect_thread(void *argument)
 {
     struct opening *o = argument;
     bool is_last;
@@ -182,7 +182,7 @@ virConnectPtr connection_open_remote(const char *uri, uint32_t limit_ms,
     bool is_done;
 
     o->uri = xstrdup(uri);
-    thread_start(open_other, o);
+    thread_start(remote_connect_thread, o);
     pthread_mutex_lock(&lock);
     while (!o->is_done && thread_wait(&changed, &lock, until_ms))
         continue;
@@ -197,7 +197,7 @@ virConnectPtr connection_open_remote(const char *uri, uint32_t limit_ms,
     return connection;
 }
 
-bool connection_explain(char text[CONNECTION_ERROR_BYTES])
+bool connection_get_error(char text[CONNECTION_ERROR_BYTES])
 {
     bool refused;
 

@@ -22,7 +22,7 @@ void connection_start(const char *uri, virConnectDomainEventCallback on_event);
 /* Get the connection, waiting for it up to `limit_ms`; NULL if there is none. The caller gives it
  * back with virConnectClose(). */
 virConnectPtr connection_get(uint32_t limit_ms);
-/* Get the guest with this UUID in the same way. The caller frees it with virDomainFree(). */
+/* Look up the guest by UUID, waiting up to `limit_ms` for libvirtd. Free with virDomainFree(). */
 virDomainPtr connection_get_guest(const char *uuid, uint32_t limit_ms);
 /* Open a connection to another node's libvirtd, waiting up to `limit_ms`. Calls on it fail when
  * that libvirtd falls silent, as on the node's own. The caller closes it. NULL, with the cause in
@@ -30,6 +30,6 @@ virDomainPtr connection_get_guest(const char *uuid, uint32_t limit_ms);
 virConnectPtr connection_open_remote(const char *uri, uint32_t limit_ms,
                                      char error[CONNECTION_ERROR_BYTES]);
 /* Describe why there is no connection. Returns true if libvirtd is not there, false if it hangs. */
-bool connection_explain(char text[CONNECTION_ERROR_BYTES]);
+bool connection_get_error(char text[CONNECTION_ERROR_BYTES]);
 
 #endif

@@ -27,7 +27,7 @@ struct xml *definition_read(const char *given, virDomainPtr domain, struct arena
     return text != NULL ? xml_parse(text, a, NULL) : NULL;
 }
 
-/* For a guest that has just stopped, libvirt answers with the definition. */
+/* For a guest that has just stopped, libvirt returns the inactive XML, so check that it runs. */
 struct xml *definition_read_live(virDomainPtr domain, struct arena *a)
 {
     struct xml *live = definition_parse(virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_MIGRATABLE), a);
@@ -35,7 +35,7 @@ struct xml *definition_read_live(virDomainPtr domain, struct arena *a)
     return live != NULL && virDomainIsActive(domain) == 1 ? live : NULL;
 }
 
-const char *definition_place(const char *given, const char *state_path, const char *node)
+const char *definition_location_id(const char *given, const char *state_path, const char *node)
 {
     struct stat file, states;
     bool is_shared = given[0] == '/' && stat(given, &file) == 0 && stat(state_path, &states) == 0 &&

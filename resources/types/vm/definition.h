@@ -1,4 +1,4 @@
-/* Reads the XML of a guest. The trees live in `a`, and are NULL on failure. Any thread. */
+/* Reads a guest's XML. Trees are allocated in the arena, and are NULL on failure. Any thread. */
 #ifndef HOLDFAST_RESOURCES_VM_DEFINITION_H
 #define HOLDFAST_RESOURCES_VM_DEFINITION_H
 
@@ -7,11 +7,11 @@
 
 /* Parse and free an answer of libvirt, which may be NULL. */
 struct xml *definition_parse(char *text, struct arena *a);
-/* Get what the administrator has defined. `given` is the property Domain. */
+/* Get the guest's XML as the administrator has defined it. `given` is the property Domain. */
 struct xml *definition_read(const char *given, virDomainPtr domain, struct arena *a);
-/* Get the running guest, without what holds only for this node or this process. */
+/* Get the running guest's XML, without the parts specific to this node or QEMU process. */
 struct xml *definition_read_live(virDomainPtr domain, struct arena *a);
-/* Get the `place` of devices.h: the file if it is on the storage of StatePath, else the node. */
-const char *definition_place(const char *given, const char *state_path, const char *node);
+/* Identify a guest definition: by its file if that is on StatePath's storage, else by the node. */
+const char *definition_location_id(const char *given, const char *state_path, const char *node);
 
 #endif

@@ -6,13 +6,13 @@
 
 #define NO_SOURCE "no source"
 
-/* These may be changed in a running guest, too, but another node may be unable to provide them. */
+/* Elements whose live changes are not recorded: another node may be unable to provide them. */
 static const char *const unkept[] = {"vcpu",  "memory", "hostdev", "filesystem",
                                      "shmem", "rng",    "vsock",   NULL};
 
 /* ---------------------------------------------------------------- one device */
 
-/* Get the name of a device within its guest; NULL if the record does not cover the device. */
+/* Get a key that identifies a device in its guest; NULL if its kind is not recorded. */
 static const char *device_key(const struct xml *e)
 {
     const char *id = "";
@@ -26,7 +26,7 @@ static const char *device_key(const struct xml *e)
     return id[0] != '\0' ? arena_printf(e->arena, "%s %s", e->name, id) : NULL;
 }
 
-/* Get what is behind a device or a backing store; "" for NULL. */
+/* Get the file, device or network behind a guest device or backing store; "" for NULL. */
 static const char *device_source(const struct xml *e)
 {
     static const char *const names[] = {"network", "bridge", "file", "dev", "dir", "name", NULL};
@@ -75,7 +75,7 @@ static struct xml *find_device(const struct xml *domain, const struct xml *entry
     return e;
 }
 
-static struct xml *find_entry(const struct xml *record, const struct xml *device)
+static struct xml *find_device_entry(const struct xml *record, const struct xml *device)
 {
     struct xml *entry = xml_find(record, "device");
 
@@ -84,7 +84,7 @@ static struct xml *find_entry(const struct xml *record, const struct xml *device
     return entry;
 }
 
-static bool entry_has(const struct xml *entry, const char *name, const char *text)
+static bool entry_has_child(const struct xml *entry, const char *name, const char *text)
 {
     for (const struct xml *e = xml_find(entry, name); e != NULL; e = xml_next(e))
         if (strcmp(e->text, text) == 0)
@@ -92,9 +92,9 @@ static bool entry_has(const struct xml *entry, const char *name, const char *tex
     return false;
 }
 
-static void entry_add(struct xml *entry, const char *name, const char *text)
+static void entry_add_child(struct xml *entry, const char *name, const char *text)
 {
-    if (!entry_has(entry, name, text))
+    if (!entry_has_child(entry, name, text))
         xml_add(entry, name)->text = text;
 }
 
@@ -109,33 +109,32 @@ static struct xml *find_defined(const struct xml *domain, const struct xml *entr
     if (e != NULL || now == NULL)
         return e;
     for (e = xml_find(domain, "devices/disk"); e != NULL; e = xml_next(e))
-        if (find_entry(entry->parent, e) == NULL &&
-            (same_source(e, now) || entry_has(entry, "former", device_source(e))))
+        if (find_device_entry(entry->parent, e) == NULL &&
+            (same_source(e, now) || entry_has_child(entry, "former", device_source(e))))
             break;
     return e;
 }
 
-static bool is_out_of_date(const struct devices *d, const struct xml *entry)
+static bool defined_device_is_stale(const struct devices *d, const struct xml *entry)
 {
     const struct xml *now = first_child(entry, "now"),
                      *defined = find_defined(d->definition, entry);
     const char *path = devices_disk_path(now);
     struct stat of_now, of_defined;
 
-    if (same_source(now, defined) || !entry_has(entry, "former", device_source(defined)) ||
-        entry_has(entry, "known-in", d->place))
+    if (same_source(now, defined) || !entry_has_child(entry, "former", device_source(defined)) ||
+        entry_has_child(entry, "known-in", d->place))
         return false;
     /* A CD image that only the former node has must not prevent a failover. */
     if (access(path, F_OK) != 0)
         return path[0] == '\0' || xml_find(now, "readonly") == NULL;
-    /* If the unrecorded run has written to the base, the overlay no longer fits it. */
+    /* If an unrecorded run of the guest has written to the base image, the overlay is invalid. */
     return !d->has_gap || stat(path, &of_now) != 0 ||
            stat(devices_disk_path(defined), &of_defined) != 0 ||
            of_defined.st_mtime <= of_now.st_mtime;
 }
 
-/* Return whether a defined disk names a backing file that a block job has since merged away. */
-static bool has_old_chain(const struct xml *defined, const struct xml *entry)
+static bool has_stale_backing_chain(const struct xml *defined, const struct xml *entry)
 {
     const struct xml *now = first_child(entry, "now");
 
@@ -146,10 +145,10 @@ static bool has_old_chain(const struct xml *defined, const struct xml *entry)
         now = xml_find(now, "backingStore");
     }
     return xml_find(defined, "source") != NULL &&
-           entry_has(entry, "former", device_source(defined));
+           entry_has_child(entry, "former", device_source(defined));
 }
 
-/* The other settings of the disk stay as they are defined. */
+/* Replace only the disk's source and format; its other settings stay as defined. */
 static void replace_source(struct xml *disk, const struct xml *now)
 {
     static const char *const parts[] = {"source", "backingStore", "auth", "encryption", NULL};
@@ -165,7 +164,7 @@ static void replace_source(struct xml *disk, const struct xml *now)
     }
 }
 
-/* The device keeps its address, unless the definition has given that to another one since. */
+/* The device keeps its bus address, unless the definition has since given it to another. */
 static void attach_device(struct xml *devices, const struct xml *now)
 {
     struct xml *added = xml_copy(devices, now);
@@ -199,9 +198,10 @@ struct xml *devices_apply(const struct devices *d, const char **ret_changes)
         const struct xml *now = first_child(entry, "now");
         struct xml *defined = find_defined(domain, entry);
 
-        if (has_old_chain(defined, entry)) /* libvirt then reads the chain from the images. */
+        if (has_stale_backing_chain(defined,
+                                    entry)) /* libvirt then reads the chain from the images. */
             xml_remove_all(defined, "backingStore");
-        if (devices == NULL || !is_out_of_date(d, entry))
+        if (devices == NULL || !defined_device_is_stale(d, entry))
             continue;
         if (now != NULL && defined != NULL && strcmp(now->name, "disk") == 0) {
             replace_source(defined, now);
@@ -220,15 +220,15 @@ struct xml *devices_apply(const struct devices *d, const char **ret_changes)
 
 /* ----------------------------------------------------------------- observing */
 
-static void add_entries(struct xml *record, const struct xml *live)
+static void add_device_entries(struct xml *record, const struct xml *live)
 {
     for (const struct xml *e = first_child(live, "devices"); e != NULL; e = e->next)
-        if (device_key(e) != NULL && find_entry(record, e) == NULL)
+        if (device_key(e) != NULL && find_device_entry(record, e) == NULL)
             xml_set(xml_add(record, "device"), "key", device_key(e));
 }
 
-/* Each start decides again which files libvirt is to leave alone: ownership.h. */
-static void drop_labels(const struct xml *disk)
+/* Drop relabel='no': each start decides again which files libvirt leaves alone (ownership.h). */
+static void drop_dac_labels(const struct xml *disk)
 {
     for (; disk != NULL; disk = xml_find(disk, "backingStore"))
         for (struct xml *e = xml_find(disk, "source/seclabel"); e != NULL; e = xml_next(e))
@@ -244,27 +244,27 @@ static void set_current_device(struct xml *entry, const struct xml *device)
         now = xml_add(entry, "now");
     now->children = NULL;
     xml_remove_all(xml_copy(now, device), "mirror");
-    drop_labels(now->children);
-    /* This also covers snapshots that were made while nobody was watching. */
+    drop_dac_labels(now->children);
+    /* Recording the backing files also covers snapshots made while no driver was watching. */
     for (const struct xml *e = xml_find(device, "backingStore"); xml_find(e, "source") != NULL;
          e = xml_find(e, "backingStore"))
-        entry_add(entry, "former", device_source(e));
+        entry_add_child(entry, "former", device_source(e));
 }
 
-/* Return whether a difference between the entry and the guest is a change that must be kept. */
+/* Return whether a difference between the recorded and the running device must be preserved. */
 static bool is_change_to_keep(const struct devices *d, const struct xml *entry, bool is_boot)
 {
     if (is_boot) /* The definitions of the nodes may differ on purpose. */
         return xml_find(entry, "former") != NULL;
     if (xml_find(d->record, "booted") != NULL)
         return true;
-    /* The guest has booted unobserved. libvirt invents MAC addresses and controllers, not disks. */
+    /* No driver saw the guest boot. libvirt invents MAC addresses and controllers, not disks. */
     return strncmp(xml_get(entry, "key"), "disk ", 5) == 0 &&
            find_device(d->definition, entry) == NULL;
 }
 
-/* Get how much a domain has of one of the `unkept` things. */
-static const char *amount_of(const struct xml *domain, const char *name, struct arena *a)
+/* Get the guest's amount of vCPUs, memory or devices of the kind `name`, as text. */
+static const char *count_hardware(const struct xml *domain, const char *name, struct arena *a)
 {
     const struct xml *setting = xml_find(domain, name);
     unsigned count = 0;
@@ -284,32 +284,32 @@ static void record_boot(const struct devices *d, const struct xml *live)
     booted = xml_add(d->record, "booted");
     xml_copy(booted, d->definition);
     for (const char *const *name = unkept; *name != NULL; name++)
-        xml_set(booted, *name, amount_of(live, *name, d->record->arena));
+        xml_set(booted, *name, count_hardware(live, *name, d->record->arena));
 }
 
-void devices_observe(const struct devices *d, const struct xml *live, bool is_boot)
+void devices_update_record(const struct devices *d, const struct xml *live, bool is_boot)
 {
     const struct xml *asked = is_boot ? devices_apply(d, NULL) : NULL;
 
-    add_entries(d->record, live);
+    add_device_entries(d->record, live);
     for (struct xml *entry = xml_find(d->record, "device"); entry != NULL;
          entry = xml_next(entry)) {
         const struct xml *device = find_device(live, entry), *before = first_child(entry, "now");
 
         if (!same_source(before, device)) {
             if (is_change_to_keep(d, entry, is_boot))
-                entry_add(entry, "former", device_source(before));
+                entry_add_child(entry, "former", device_source(before));
             xml_remove_all(entry, "known-in");
         }
         set_current_device(entry, device);
         if (asked != NULL && !same_source(find_device(d->definition, entry), device))
-            entry_add(entry, "former", device_source(find_device(d->definition, entry)));
-        /* libvirt decides some things at each boot, such as to leave out an optional disk. */
+            entry_add_child(entry, "former", device_source(find_device(d->definition, entry)));
+        /* libvirt decides anew at each boot whether, for example, to leave out an optional disk. */
         if ((asked != NULL && !same_source(find_device(asked, entry), device)) ||
             xml_find(device, "transient") != NULL)
             xml_remove_all(entry, "former");
         if (d->definition != NULL && same_source(find_device(d->definition, entry), device))
-            entry_add(entry, "known-in", d->place);
+            entry_add_child(entry, "known-in", d->place);
         if (device == NULL && xml_find(entry, "former") == NULL)
             xml_remove(entry);
     }
@@ -331,7 +331,7 @@ bool devices_have_changed(const struct devices *d, bool is_from_file)
     return false;
 }
 
-static const char *print_hardware(struct xml *domain)
+static const char *serialize_hardware_xml(struct xml *domain)
 {
     static const char *const labels[] = {"uuid", "title", "description", "metadata", NULL};
 
@@ -351,29 +351,30 @@ bool devices_has_pending_edit(const struct devices *d)
          entry = xml_next(entry)) {
         struct xml *old = find_device(booted, entry), *edited = find_device(defined, entry);
 
-        /* An edit that only catches up with the running guest is in force already. */
+        /* An edit that only makes the definition match the running guest is not pending. */
         if (!same_source(old, edited) &&
-            (same_source(edited, first_child(entry, "now")) || is_out_of_date(d, entry))) {
+            (same_source(edited, first_child(entry, "now")) || defined_device_is_stale(d, entry))) {
             xml_remove(old);
             xml_remove(edited);
         }
     }
-    return strcmp(print_hardware(booted), print_hardware(defined)) != 0;
+    return strcmp(serialize_hardware_xml(booted), serialize_hardware_xml(defined)) != 0;
 }
 
-const char *devices_unkept_change(const struct devices *d, const struct xml *live)
+const char *devices_find_unrecorded_change(const struct devices *d, const struct xml *live)
 {
     const struct xml *booted = xml_find(d->record, "booted");
     struct arena *a = d->record->arena;
 
     for (const char *const *name = unkept; booted != NULL && *name != NULL; name++)
-        if (!xml_is(booted, *name, amount_of(live, *name, a)) &&
-            strcmp(amount_of(booted->children, *name, a), amount_of(d->definition, *name, a)) == 0)
+        if (!xml_is(booted, *name, count_hardware(live, *name, a)) &&
+            strcmp(count_hardware(booted->children, *name, a),
+                   count_hardware(d->definition, *name, a)) == 0)
             return *name;
     return NULL;
 }
 
-const char *devices_dropped_overlay(const struct devices *d)
+const char *devices_find_lost_overlay(const struct devices *d)
 {
     const struct xml *next = devices_apply(d, NULL);
 

@@ -20,26 +20,26 @@
 
 struct devices {
     struct xml *record;
-    const struct xml *definition; /* NULL: it cannot be read now. */
+    const struct xml *definition; /* The guest's defined XML; NULL if unreadable now. */
     const char *place;            /* Distinguishes this definition from those of other nodes. */
-    bool has_gap;                 /* The guest has had a later run that is not in the record. */
+    bool has_gap;                 /* The guest has run since the device record was written. */
 };
 
-/* Get a copy of the definition, with the changes that it lacks. `ret_changes`, unless NULL, gets a
- * description of these; "" if there are none. */
+/* Get a copy of the guest's definition with the recorded device changes applied. `ret_changes`,
+ * unless NULL, gets a description of the changes; "" if there are none. */
 struct xml *devices_apply(const struct devices *d, const char **ret_changes);
-/* Update the record from the XML of the running guest. `is_boot`: the guest has not yet run. */
-void devices_observe(const struct devices *d, const struct xml *live, bool is_boot);
+/* Update the device record from the running guest's XML. `is_boot`: the guest has not yet run. */
+void devices_update_record(const struct devices *d, const struct xml *live, bool is_boot);
 /* Return whether a device differs from the definition at the boot, or in the XML file now. */
 bool devices_have_changed(const struct devices *d, bool is_from_file);
-/* Return whether the definition has edits that only the next boot will put into force. */
+/* Return whether the guest's definition has edits that take effect only at the next boot. */
 bool devices_has_pending_edit(const struct devices *d);
-/* Get the name of an element that has changed in the running guest, and that neither the record nor
- * the definition has for the next boot; NULL: none. */
-const char *devices_unkept_change(const struct devices *d, const struct xml *live);
+/* Get the name of an XML element that was changed in the running guest, and whose change the next
+ * boot would lose, being in neither the device record nor the definition; NULL: none. */
+const char *devices_find_unrecorded_change(const struct devices *d, const struct xml *live);
 /* Get the source of a running disk that the next boot would replace by one of its backing files,
  * because the definition was edited so; NULL: none. */
-const char *devices_dropped_overlay(const struct devices *d);
+const char *devices_find_lost_overlay(const struct devices *d);
 /* Get the file or block device of a <disk>; "" if it has none. */
 const char *devices_disk_path(const struct xml *disk);
 

@@ -13,7 +13,7 @@
 #include "resources/types/vm/recorder.h"
 #include "resources/types/vm/watch.h"
 
-/* Get the guest; once in each call. */
+/* Get the process's guest state, initialized on first use. Call this once per driver call. */
 static struct guest *guest_for_call(struct driver *d)
 {
     static struct guest guest;
@@ -36,7 +36,7 @@ static enum stop_reason query_stop_reason(struct guest *g)
     if (connection == NULL)
         return STOPPED_UNKNOWN;
     virConnectClose(connection);
-    if (guest_identify(g) != DRIVER_DONE || !guest_look_up(g, error) ||
+    if (guest_resolve_name(g) != DRIVER_DONE || !guest_look_up(g, error) ||
         guest_state(g, &reason) != VIR_DOMAIN_SHUTOFF)
         reason = VIR_DOMAIN_SHUTOFF_UNKNOWN;
     guest_release_handles(g);
@@ -64,8 +64,8 @@ static enum driver_outcome report_qemu_death(const struct guest *g)
                        WEXITSTATUS(status));
 }
 
-/* Get the marker file that says that the guest was migrated away in maintenance. Another driver
- * decides when the maintenance ends, and libvirt has forgotten the guest by then. */
+/* Get the marker file that says that the guest was migrated away in maintenance mode. A later
+ * driver process needs it when the maintenance ends, after libvirt has forgotten the guest. */
 static const char *migration_marker_path(struct driver *d)
 {
     return arena_printf(&d->call, "%s/guest-%" PRIu64 ".migrated", d->dir, d->id);
@@ -81,7 +81,7 @@ static enum driver_outcome report_guest_stop(struct guest *g)
         [STOPPED_SAVED] = "the guest was saved through libvirt, not by the cluster",
     };
     enum stop_reason stop_reason = watch_stop_reason();
-    const char *unkept = recorder_finish(g);
+    const char *unkept = recorder_store_final_state(g);
 
     if (unkept != NULL)
         driver_log("the guest has stopped; %s", unkept);
@@ -124,11 +124,11 @@ static enum driver_outcome vm_poll(struct driver *d)
     struct guest *g = guest_for_call(d);
     enum health health;
 
-    jobs_report_lock(g);
+    jobs_lock_resource_if_busy(g);
     if (qemu_has_exited(&g->qemu, 0)) {
-        freezing_release_cgroup(g);
+        guest_release_cgroup(g);
         if (driver_in_maintenance())
-            guest_expect_restart(g);
+            guest_expect_manual_start(g);
         return report_guest_stop(g);
     }
     health = watch_health();
@@ -154,7 +154,7 @@ static enum driver_outcome vm_find(struct driver *d)
 {
     struct guest *g = guest_for_call(d);
 
-    if (g->qemu.fd < 0 && guest_find_restarted(g)) {
+    if (g->qemu.fd < 0 && guest_adopt_manual_start(g)) {
         unlink(migration_marker_path(d));
         driver_log("took over the guest, which was started manually");
     }
@@ -176,7 +176,7 @@ static enum driver_outcome vm_probe(struct driver *d, enum presence *ret)
     return guest_probe(guest_for_call(d), ret);
 }
 
-/* A health check would destroy a guest that is only paused, as for a snapshot. */
+/* A failing health check would destroy a guest that is only paused, as for a snapshot. */
 static enum driver_outcome vm_check(struct driver *d, bool thorough)
 {
     enum pause_state pause_state = watch_pause_state();
@@ -192,8 +192,8 @@ static enum driver_outcome vm_online(struct driver *d)
     struct guest *g = guest_for_call(d);
     enum driver_outcome outcome = guest_start(g);
 
-    if (outcome == DRIVER_DONE) /* An adopted guest may have a job already. */
-        jobs_report_lock(g);
+    if (outcome == DRIVER_DONE) /* An adopted guest may have a libvirt job already. */
+        jobs_lock_resource_if_busy(g);
     unlink(migration_marker_path(d));
     driver_log_answer();
     guest_release_handles(g);
@@ -206,8 +206,8 @@ static enum driver_outcome vm_offline(struct driver *d)
     enum driver_outcome outcome = guest_stop(g);
 
     if (outcome == DRIVER_STAYS_ONLINE)
-        jobs_report_lock(g);
-    freezing_release_cgroup(g);
+        jobs_lock_resource_if_busy(g);
+    guest_release_cgroup(g);
     driver_log_answer();
     guest_release_handles(g);
     return outcome;

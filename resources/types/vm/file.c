@@ -11,7 +11,7 @@
 /* The UEFI variables of an Arm guest take 64 MiB. */
 enum { TEXT_BYTES_MAX = 4 << 20, COPY_BYTES_MAX = 128 << 20 };
 
-/* The directory may belong to the guests' user, so links in it are not followed. */
+/* The directory may belong to the guests' user, so symbolic links in it are not followed. */
 static const struct file_options durably = {
     .suffix = ".new", .flags = O_EXCL, .durability = FILE_SYNC_DIRECTORY};
 

@@ -9,7 +9,7 @@
 const char *file_read(const char *path, struct arena *a);
 /* Replace a file atomically and durably. Only root can read the new one. */
 bool file_write(const char *path, const char *text);
-/* Replace `to` in the same way. Fails with EAGAIN if `from` changes meanwhile. */
+/* Copy a file, replacing `to` atomically. Fails with EAGAIN if `from` changes meanwhile. */
 bool file_copy(const char *from, const char *to);
 /* Get a number that changes when the file does; 0 if the file is missing. */
 uint64_t file_version(const char *path);

@@ -11,7 +11,7 @@
 #define TPM_1_FILE "tpm-00.permall"
 #define TPM_2_FILE "tpm2-00.permall"
 
-const char *firmware_key(enum firmware_part part)
+const char *firmware_file_name(enum firmware_part part)
 {
     return part == FIRMWARE_TPM ? KEPT_TPM : KEPT_NVRAM;
 }
@@ -21,7 +21,7 @@ const char *firmware_label(enum firmware_part part)
     return part == FIRMWARE_TPM ? "TPM state" : "UEFI variables";
 }
 
-static struct xml *tpm_emulator(const struct xml *domain)
+static struct xml *find_tpm_emulator(const struct xml *domain)
 {
     for (const struct xml *tpm = xml_find(domain, "devices/tpm"); tpm != NULL; tpm = xml_next(tpm))
         if (xml_is(xml_find(tpm, "backend"), "type", "emulator"))
@@ -29,7 +29,6 @@ static struct xml *tpm_emulator(const struct xml *domain)
     return NULL;
 }
 
-/* Get the domain's UUID as libvirt spells it. */
 static const char *canonical_uuid(const struct xml *domain)
 {
     char *uuid = arena_alloc(domain->arena, GUEST_UUID_BYTES);
@@ -46,7 +45,7 @@ static const char *canonical_uuid(const struct xml *domain)
 
 static const char *tpm_path(const struct xml *domain)
 {
-    const struct xml *emulator = tpm_emulator(domain), *source = xml_find(emulator, "source");
+    const struct xml *emulator = find_tpm_emulator(domain), *source = xml_find(emulator, "source");
     bool is_old = xml_is(emulator, "version", "1.2");
     const char *file = is_old ? TPM_1_FILE : TPM_2_FILE;
 
@@ -69,15 +68,15 @@ const char *firmware_path(const struct xml *domain, enum firmware_part part)
     return source != NULL ? xml_get(source, "file") : xml_text(nvram);
 }
 
-void firmware_make_persistent(struct xml *domain, const struct xml *record)
+void firmware_make_tpm_persistent(struct xml *domain, const struct xml *record)
 {
     const char *last = basename(xml_get(record, KEPT_TPM));
-    struct xml *emulator = tpm_emulator(domain);
+    struct xml *emulator = find_tpm_emulator(domain);
 
     if (emulator == NULL)
         return;
     xml_set(emulator, "persistent_state", "yes");
-    /* The default depends on the model, and on the version of libvirt. */
+    /* The default TPM version depends on the model, and on the version of libvirt. */
     if (xml_is(emulator, "version", "") && last[0] != '\0' &&
         !xml_is(xml_find(emulator, "source"), "type", "file"))
         xml_set(emulator, "version", strcmp(last, TPM_1_FILE) == 0 ? "1.2" : "2.0");
@@ -85,19 +84,19 @@ void firmware_make_persistent(struct xml *domain, const struct xml *record)
 
 /* ------------------------------------------------------------------- copying */
 
-static const char *stamp_path(const char *path, struct arena *a)
+static const char *last_run_marker_path(const char *path, struct arena *a)
 {
     return arena_printf(a, "%s.holdfast", path);
 }
 
-static bool stamp_names_run(const char *path, const char *kept, struct arena *a)
+static bool marker_matches_run(const char *path, const char *kept, struct arena *a)
 {
-    const char *stamp = file_read(stamp_path(path, a), a);
+    const char *stamp = file_read(last_run_marker_path(path, a), a);
 
     return stamp != NULL && strcmp(stamp, basename(kept)) == 0;
 }
 
-/* A link or a block device is the administrator's own way to shared storage. */
+/* A link or block device means that the administrator has put the file on shared storage. */
 static bool is_not_regular_file(const char *path)
 {
     struct stat s;
@@ -110,12 +109,13 @@ bool firmware_store(enum firmware_part part, const char *path, const char *kept,
     if (is_not_regular_file(path))
         return true;
     return access(kept, F_OK) == 0 &&
-           (stamp_names_run(path, kept, a) || file_write(stamp_path(path, a), basename(kept))) &&
-           file_copy(path, arena_printf(a, "%s/%s", kept, firmware_key(part)));
+           (marker_matches_run(path, kept, a) ||
+            file_write(last_run_marker_path(path, a), basename(kept))) &&
+           file_copy(path, arena_printf(a, "%s/%s", kept, firmware_file_name(part)));
 }
 
-/* libvirt gives the last directory and its files to swtpm's user, who must be able to reach it. */
-static void make_parents(const char *path, struct arena *a)
+/* libvirt gives the innermost directory to swtpm's user, who must be able to reach it. */
+static void make_parent_directories(const char *path, struct arena *a)
 {
     for (const char *at = path; (at = strchr(at + 1, '/')) != NULL;) {
         const char *parent = arena_strndup(a, path, (size_t)(at - path));
@@ -128,20 +128,20 @@ static void make_parents(const char *path, struct arena *a)
 bool firmware_restore(enum firmware_part part, const char *path, const struct kept *kept,
                       struct arena *a)
 {
-    const char *copy = arena_printf(a, "%s/%s", kept->path, firmware_key(part));
+    const char *copy = arena_printf(a, "%s/%s", kept->path, firmware_file_name(part));
     const char *replaced = arena_printf(a, "%s.replaced", path);
     bool exists = access(path, F_OK) == 0;
 
     if (is_not_regular_file(path) || (exists && kept->has_gap))
         return true;
-    if (stamp_names_run(path, kept->path, a)) {
-        file_copy(path, copy); /* A start may be interrupted after it has outdated the stamp. */
+    if (marker_matches_run(path, kept->path, a)) {
+        file_copy(path, copy); /* Refresh the copy, in case this start is interrupted. */
         return true;
     }
     if (access(copy, F_OK) != 0)
         return errno == ENOENT;
-    make_parents(path, a);
-    /* The first file that is replaced may have been the only one of its kind. */
+    make_parent_directories(path, a);
+    /* Keep the first file that is replaced: it may be the only copy of that firmware state. */
     if (exists && access(replaced, F_OK) != 0 && rename(path, replaced) != 0)
         return false;
     return file_copy(copy, path);

@@ -13,17 +13,17 @@
 
 enum firmware_part { FIRMWARE_TPM, FIRMWARE_NVRAM, FIRMWARE_PARTS };
 
-/* Get the name of the part's copy, and of the record's attribute that has its last path. */
-const char *firmware_key(enum firmware_part part);
+/* Get the file name for a copy of the TPM state or UEFI variables; also a device record key. */
+const char *firmware_file_name(enum firmware_part part);
 const char *firmware_label(enum firmware_part part);
-/* Get the part's file as libvirtd sees it; "" if the domain has none, or does not say where. */
+/* Get the TPM or NVRAM file as libvirtd sees it; "" if the guest has none, or names no path. */
 const char *firmware_path(const struct xml *domain, enum firmware_part part);
 /* Make the TPM outlive the guest's process. A missing version is taken from `record`. */
-void firmware_make_persistent(struct xml *domain, const struct xml *record);
+void firmware_make_tpm_persistent(struct xml *domain, const struct xml *record);
 
-/* Copy the file at `path` to the directory `kept`. */
+/* Copy the TPM state or UEFI variables at `path` to the directory `kept`. */
 bool firmware_store(enum firmware_part part, const char *path, const char *kept, struct arena *a);
-/* Bring the file at `path` up to date. What it replaces is renamed to FILE.replaced. */
+/* Restore the TPM state or UEFI variables at `path`. An older file becomes FILE.replaced. */
 bool firmware_restore(enum firmware_part part, const char *path, const struct kept *kept,
                       struct arena *a);
 

@@ -40,9 +40,9 @@ static bool is_block_device(const char *path)
     return stat(path, &s) == 0 && S_ISBLK(s.st_mode);
 }
 
-/* A "File System" or "Physical Disk" lets its group be suspended only with a reservation. Locks on
- * it do not reach other nodes. */
-static struct suspendability rate_disk(virConnectPtr connection, const struct xml *disk)
+/* A "File System" or "Physical Disk" lets its group be suspended only with a disk reservation.
+ * QEMU's image locks on such storage do not reach other nodes. */
+static struct suspendability disk_suspendability(virConnectPtr connection, const struct xml *disk)
 {
     const char *path = xml_is(disk, "type", "volume") ? ownership_image_path(connection, disk)
                                                       : devices_disk_path(disk);
@@ -60,7 +60,8 @@ static struct suspendability rate_disk(virConnectPtr connection, const struct xm
                                    "the guest would keep its disks locked, and delay a failover"};
 }
 
-static struct suspendability rate_device(virConnectPtr connection, const struct xml *device)
+static struct suspendability device_suspendability(virConnectPtr connection,
+                                                   const struct xml *device)
 {
     bool writes = xml_find(device, "source") != NULL && xml_find(device, "readonly") == NULL;
 
@@ -68,7 +69,7 @@ static struct suspendability rate_device(virConnectPtr connection, const struct 
         list_has("hostdev,vdpa,vhostvdpa,vhostuser,nvme", xml_get(device, "type")))
         return (struct suspendability){SUSPEND_NEVER, "a device of the guest works outside QEMU"};
     if (writes && strcmp(device->name, "disk") == 0)
-        return rate_disk(connection, device);
+        return disk_suspendability(connection, device);
     if (writes && strcmp(device->name, "filesystem") == 0)
         return (struct suspendability){
             SUSPEND_ON_REQUEST,
@@ -76,7 +77,7 @@ static struct suspendability rate_device(virConnectPtr connection, const struct 
     return (struct suspendability){SUSPEND_BY_DEFAULT, NULL};
 }
 
-struct suspendability freezing_rate_devices(virConnectPtr connection, const struct xml *live)
+struct suspendability devices_get_suspendability(virConnectPtr connection, const struct xml *live)
 {
     const struct xml *devices = xml_find(live, "devices");
     struct suspendability lowest = {SUSPEND_BY_DEFAULT, NULL};
@@ -85,7 +86,7 @@ struct suspendability freezing_rate_devices(virConnectPtr connection, const stru
         lowest = (struct suspendability){SUSPEND_ON_REQUEST,
                                          "the guest's QEMU arguments may name further disks"};
     for (const struct xml *e = devices != NULL ? devices->children : NULL; e != NULL; e = e->next) {
-        struct suspendability s = rate_device(connection, e);
+        struct suspendability s = device_suspendability(connection, e);
 
         if (s.rating < lowest.rating)
             lowest = s;
@@ -110,9 +111,8 @@ static const char *cgroup_of_guest(const char *own, struct arena *a)
     return NULL;
 }
 
-/* A libvirtd without cgroup_controllers leaves its guests in its own cgroup. Empty cgroups of
- * killed guests are removed here; if that hits another driver's new one, its next check makes it
- * again. */
+/* A libvirtd without cgroup_controllers leaves its guests in its own cgroup. Also remove empty
+ * cgroups of killed guests; if that hits another driver's new one, its next check recreates it. */
 static const char *move_to_own_cgroup(const char *own, pid_t pid, struct arena *a)
 {
     const char *path = arena_printf(a, "%s" OWN_CGROUP "%d", own, (int)pid);
@@ -144,7 +144,7 @@ static const char *ensure_guest_cgroup(pid_t pid, struct arena *a)
     return path;
 }
 
-static bool hold_cgroup(const struct guest *g)
+static bool record_guest_cgroup(const struct guest *g)
 {
     struct driver *d = g->driver;
     pid_t pid = g->qemu.hold.process.pid;
@@ -156,21 +156,21 @@ static bool hold_cgroup(const struct guest *g)
     const char *path = ensure_guest_cgroup(pid, &d->call);
     memset(&hold, 0, sizeof hold);
     hold.kind = HOLD_CGROUP;
-    /* Without cgroup.kill, the guardian could wait forever for the cgroup to become empty. */
+    /* Without cgroup.kill, the guardian process could wait forever for the cgroup to empty. */
     return path != NULL && access(arena_printf(&d->call, "%s/cgroup.kill", path), W_OK) == 0 &&
            snprintf(hold.path, sizeof hold.path, "%s", path) < (int)sizeof hold.path &&
            holds_take(d->holds, &hold);
 }
 
-void freezing_report(const struct guest *g, struct suspendability devices)
+void guest_report_suspendable(const struct guest *g, struct suspendability devices)
 {
-    if (devices.rating != SUSPEND_NEVER && !hold_cgroup(g))
+    if (devices.rating != SUSPEND_NEVER && !record_guest_cgroup(g))
         driver_report_suspendable(SUSPEND_NEVER, "the guest has no cgroup of version 2");
     else
         driver_report_suspendable(devices.rating, devices.why);
 }
 
-void freezing_release_cgroup(const struct guest *g)
+void guest_release_cgroup(const struct guest *g)
 {
     struct hold hold;
 

@@ -6,11 +6,10 @@
 #include "base/format/xml.h"
 #include "resources/types/vm/guest.h"
 
-/* Rate the devices of a running guest. The text is static. Any thread; blocks if storage hangs. */
-struct suspendability freezing_rate_devices(virConnectPtr connection, const struct xml *live);
-/* Hold a cgroup that has the guest and no other service, and report the rating. */
-void freezing_report(const struct guest *g, struct suspendability devices);
-/* Release the cgroup of a guest that has exited. */
-void freezing_release_cgroup(const struct guest *g);
+/* Get whether a guest's devices allow a suspension. Any thread; blocks if storage hangs. */
+struct suspendability devices_get_suspendability(virConnectPtr connection, const struct xml *live);
+/* Record a cgroup with only the guest for cleanup, and report if the guest may be suspended. */
+void guest_report_suspendable(const struct guest *g, struct suspendability devices);
+void guest_release_cgroup(const struct guest *g);
 
 #endif

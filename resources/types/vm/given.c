@@ -4,14 +4,14 @@
 
 #include "resources/schema/types.h"
 
-const char *given_domain_fault(const char *text, struct arena *a)
+const char *given_check_domain(const char *text, struct arena *a)
 {
     if (text[0] == '/')
         return type_path_fault(text, a);
     return strchr(text, '/') != NULL ? "expected a name, a UUID or an absolute path" : NULL;
 }
 
-const char *given_local_uri_fault(const char *text, struct arena *a)
+const char *given_check_local_uri(const char *text, struct arena *a)
 {
     (void)a;
     if (strncmp(text, "qemu:///system", 14) == 0 || strncmp(text, "qemu+unix:///system", 19) == 0)
@@ -20,7 +20,7 @@ const char *given_local_uri_fault(const char *text, struct arena *a)
            "guest in time when its lease expires";
 }
 
-const char *given_migration_uri_fault(const char *text, struct arena *a)
+const char *given_check_migration_uri(const char *text, struct arena *a)
 {
     (void)a;
     for (const char *at = strchr(text, '{'); at != NULL; at = strchr(at + 1, '{'))

@@ -1,13 +1,12 @@
-/* Validates the properties of a guest: see `fault` in struct type_property. Pure. */
+/* Validates the properties of a virtual machine. Pure. Functions return an error or NULL. */
 #ifndef HOLDFAST_RESOURCES_TYPES_VM_GIVEN_H
 #define HOLDFAST_RESOURCES_TYPES_VM_GIVEN_H
 
 #include "base/value.h"
 
-const char *given_domain_fault(const char *text, struct arena *a);
-const char *given_local_uri_fault(const char *text, struct arena *a);
-/* Validate MigrationUri or MigrationDataUri. */
-const char *given_migration_uri_fault(const char *text, struct arena *a);
+const char *given_check_domain(const char *text, struct arena *a);
+const char *given_check_local_uri(const char *text, struct arena *a);
+const char *given_check_migration_uri(const char *text, struct arena *a);
 
 /* The numbers of OfflineAction and of the instruction "Virtual Machine". Programs written for
  * Windows know them as VM_RESDLL_CONTEXT. */

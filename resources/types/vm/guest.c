@@ -19,7 +19,8 @@
 
 enum { WAKE_MS = 5000, WAKE_STEP_MS = 20, UUID_DIGITS = 32 };
 
-const char *guest_uri_for(const char *pattern, const char *node, const char *host, struct arena *a)
+const char *guest_expand_uri(const char *pattern, const char *node, const char *host,
+                             struct arena *a)
 {
     const char *done = "", *brace;
 
@@ -36,7 +37,7 @@ const char *guest_uri_for(const char *pattern, const char *node, const char *hos
     return arena_printf(a, "%s%s", done, pattern);
 }
 
-static void watch_held_guest(struct guest *g)
+static void start_watching_guest(struct guest *g)
 {
     struct driver *d = g->driver;
     bool heartbeat = driver_number(d, "CheckHeartbeat") != 0;
@@ -49,8 +50,8 @@ static void watch_held_guest(struct guest *g)
 
 void guest_init(struct guest *g, struct driver *d)
 {
-    const char *uri = guest_uri_for(driver_text(d, "Uri"), d->node, "", &d->arena);
-    bool is_local = given_local_uri_fault(uri, &d->arena) == NULL;
+    const char *uri = guest_expand_uri(driver_text(d, "Uri"), d->node, "", &d->arena);
+    bool is_local = given_check_local_uri(uri, &d->arena) == NULL;
     struct hold hold;
 
     *g = (struct guest){.driver = d, .uri = is_local ? uri : NULL, .qemu.fd = -1};
@@ -59,7 +60,7 @@ void guest_init(struct guest *g, struct driver *d)
         return;
     driver_watch(watch_start(g->uri));
     if (holds_find(d->holds, HOLD_PROCESS, &hold) && qemu_open(&hold, &g->qemu)) {
-        watch_held_guest(g);
+        start_watching_guest(g);
         guest_claim(g);
     }
 }
@@ -90,7 +91,7 @@ enum driver_outcome guest_hold_process(struct guest *g, struct qemu *q)
         return driver_fail_to_hold(error);
     }
     g->qemu = *q;
-    watch_held_guest(g);
+    start_watching_guest(g);
     return DRIVER_DONE;
 }
 
@@ -133,7 +134,7 @@ static bool is_uuid(const char *text)
     return digits == UUID_DIGITS && text[strspn(text, "0123456789abcdefABCDEF-")] == '\0';
 }
 
-enum driver_outcome guest_identify(struct guest *g)
+enum driver_outcome guest_resolve_name(struct guest *g)
 {
     struct driver *d = g->driver;
     const char *given = type_get_text(d->type, d->properties, "Domain", &d->arena);
@@ -143,7 +144,7 @@ enum driver_outcome guest_identify(struct guest *g)
         return DRIVER_DONE;
     if (given[0] == '/')
         return read_name_from_xml(g, given);
-    if (given_domain_fault(given, &d->call) != NULL)
+    if (given_check_domain(given, &d->call) != NULL)
         return driver_set_answer(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
                                  "Domain must be a name, a UUID or an absolute path, not %s",
                                  given);
@@ -162,7 +163,7 @@ bool guest_look_up(struct guest *g, char error[CONNECTION_ERROR_BYTES])
     driver_progress(CONNECTION_WAIT_MS + CONNECTION_CALL_MS, "libvirtd at %s", g->uri);
     g->connection = connection_get(CONNECTION_WAIT_MS);
     if (g->connection == NULL) {
-        connection_explain(error);
+        connection_get_error(error);
         return false;
     }
     if (g->name != NULL)
@@ -206,7 +207,7 @@ void guest_wake(const struct guest *g)
         poll(NULL, 0, WAKE_STEP_MS);
 }
 
-/* libvirtd locks driver.pid, beside the pid files of its guests. */
+/* Find libvirtd through driver.pid, which it locks beside the PID files of its guests. */
 const char *guest_libvirt_root(const char *uri, struct arena *a)
 {
     struct stat ours, theirs;
@@ -229,13 +230,13 @@ static const char *ticket_element(const struct guest *g, uint64_t ticket)
     return arena_printf(&g->driver->call, "<ticket>%" PRIu64 "</ticket>", ticket);
 }
 
-bool guest_set_ticket(const struct guest *g, uint64_t ticket)
+bool guest_set_migration_id(const struct guest *g, uint64_t ticket)
 {
     return virDomainSetMetadata(g->domain, VIR_DOMAIN_METADATA_ELEMENT, ticket_element(g, ticket),
                                 "holdfast", TICKET_NAMESPACE, VIR_DOMAIN_AFFECT_LIVE) == 0;
 }
 
-bool guest_has_ticket(const struct guest *g, uint64_t ticket)
+bool guest_has_migration_id(const struct guest *g, uint64_t ticket)
 {
     char *element = virDomainGetMetadata(g->domain, VIR_DOMAIN_METADATA_ELEMENT, TICKET_NAMESPACE,
                                          VIR_DOMAIN_AFFECT_LIVE);

@@ -14,37 +14,37 @@
 
 struct guest {
     struct driver *driver;
-    const char *uri;  /* NULL: Uri is not the node's own libvirt, and nothing may be done. */
-    const char *name; /* NULL: not known yet. */
+    const char *uri;   /* NULL: Uri is not the local libvirt, and nothing may be done. */
+    const char *name;  /* NULL: not known yet. */
     bool is_from_file; /* Domain names an XML file. */
-    struct qemu qemu; /* Open only if it is held. */
-    /* An earlier call of this process has finished, so this one repeats no former driver's. */
+    struct qemu qemu;  /* The QEMU process; open only if it has a cleanup record. */
+    /* This process has finished an earlier driver call, so this call is no retry after a crash. */
     bool has_answered;
     bool is_claimed;
     bool may_transfer; /* A save or migration that libvirt runs now may be the cluster's own. */
-    /* Owned, and released at the end of each call; NULL: none. */
+    /* libvirt handles; owned, and released at the end of each driver call. May be NULL. */
     virConnectPtr connection;
     virDomainPtr domain;
 };
 
-/* Prepare the guest, and begin to connect to libvirtd. Opens the process that a former driver
- * holds, if it still runs. Call it once per process. */
+/* Initialize `g`, and begin to connect to libvirtd. Opens the QEMU process that a former driver has
+ * recorded, if it still runs. Call it once per process. */
 void guest_init(struct guest *g, struct driver *d);
 void guest_release_handles(struct guest *g);
 /* Claim the guest against other resources of this node. Needs its name. Returns as claim_take(). */
 bool guest_claim(struct guest *g);
 
 /* Get a URI with {node} and {host} replaced. */
-const char *guest_uri_for(const char *pattern, const char *node, const char *host, struct arena *a);
-/* Learn the name from the property Domain. Asks libvirtd only if that is a UUID. */
-enum driver_outcome guest_identify(struct guest *g);
+const char *guest_expand_uri(const char *pattern, const char *node, const char *host,
+                             struct arena *a);
+/* Get the guest's name from the property Domain. Asks libvirtd only if Domain is a UUID. */
+enum driver_outcome guest_resolve_name(struct guest *g);
 /* Set `connection`, and `domain` if libvirt knows the guest. Returns false, with the cause in
  * `error`, if libvirtd does not answer. */
 bool guest_look_up(struct guest *g, char error[CONNECTION_ERROR_BYTES]);
 /* Get the guest's state as virDomainGetState() has it: VIR_DOMAIN_SHUTOFF if libvirt does not know
  * the guest, VIR_DOMAIN_NOSTATE if the state is unknown. `ret_reason` may be NULL. */
 int guest_state(const struct guest *g, int *ret_reason);
-/* Fail because libvirt does not know the guest. */
 enum driver_outcome guest_fail_undefined(const struct guest *g);
 /* Wake the guest if it has suspended itself to memory. libvirt can neither save, migrate nor shut
  * down a guest that sleeps. */
@@ -52,35 +52,35 @@ void guest_wake(const struct guest *g);
 /* Get the prefix for the paths of libvirtd's own files: "", unless it has its own mounts, as in a
  * container. Any thread. */
 const char *guest_libvirt_root(const char *uri, struct arena *a);
-/* Hold the open process `q`, which is taken, and watch the guest. */
+/* Record QEMU process `q` for cleanup, taking ownership of `q`, and watch the guest. */
 enum driver_outcome guest_hold_process(struct guest *g, struct qemu *q);
-/* Get the guest's part of StatePath as `properties` have it; its directory is "" if none is set. */
+/* Get the guest's view of the StatePath in `properties`; its directory is "" if none is set. */
 struct state guest_state_dir(const struct guest *g, const struct value *properties);
 
-/* The ticket of a migration is a note in the running guest's XML, and so travels with it. */
-bool guest_set_ticket(const struct guest *g, uint64_t ticket);
-bool guest_has_ticket(const struct guest *g, uint64_t ticket);
-/* Prepare a guest that has not run since its live migration for a save. */
+/* A ticket is a number that identifies one live migration. It travels in the guest's XML. */
+bool guest_set_migration_id(const struct guest *g, uint64_t ticket);
+bool guest_has_migration_id(const struct guest *g, uint64_t ticket);
+/* Make QEMU take over the disks of a guest that is paused since its migration, to allow a save. */
 void guest_activate_disks(const struct guest *g);
 
 /* start.c: online() and clean_up() of resources/driver/driver.h. */
 enum driver_outcome guest_start(struct guest *g);
 void guest_undo_start(struct guest *g);
-/* Complete a start that a stop has interrupted, if only the paused guest still has its memory.
- * Returns whether the guest runs. */
-bool guest_complete_resumption(struct guest *g);
-/* Have the clean-up kill a guest that is started manually from now on, until it is taken over. */
-void guest_expect_restart(struct guest *g);
-bool guest_restart_is_expected(const struct guest *g);
+/* Complete a start that a stop has interrupted, if the guest's memory exists only in the paused
+ * QEMU process. Returns whether the guest runs. */
+bool guest_finish_interrupted_start(struct guest *g);
+/* From now on, have the cleanup kill a manually started guest, until the driver takes it over. */
+void guest_expect_manual_start(struct guest *g);
+bool guest_may_be_started_manually(const struct guest *g);
 /* Take over a guest that was started manually, in maintenance. Returns whether there is one. */
-bool guest_find_restarted(struct guest *g);
+bool guest_adopt_manual_start(struct guest *g);
 /* standby.c: could_start() and probe(). */
 enum driver_outcome guest_could_start(struct guest *g);
 enum driver_outcome guest_probe(struct guest *g, enum presence *ret);
 /* stop.c: offline(). */
 enum driver_outcome guest_stop(struct guest *g);
 
-/* The topics of the driver's notices: driver_report_notice(). */
+/* The topics under which the VM driver reports notices; see driver_report_notice(). */
 enum topic {
     TOPIC_STALLED, /* Why the guest, its start or its stop is stalled. */
     TOPIC_RISK,    /* State that a failover or the next boot would lose. */

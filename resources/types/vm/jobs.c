@@ -14,12 +14,12 @@ enum { POLL_MS = 100 };
 struct job_kind {
     const char *name; /* In the status file. */
     const char *label;
-    bool is_transfer; /* Holdfast starts such jobs, too. */
+    bool is_transfer; /* A save or migration, which Holdfast starts, too. */
     bool is_endless;  /* The job may last until somebody aborts it. */
 };
 
-/* A guest has at most one of these. Its incoming migration does not count. Holdfast's own start is
- * over before the guest is held, and libvirt 9.0 runs the revert to a snapshot as a start. */
+/* libvirt runs at most one of these jobs per guest. An incoming migration does not count.
+ * Holdfast's own start is over before this check; libvirt 9.0 runs a snapshot revert as a start. */
 static const struct job_kind guest_jobs[] = {
     {"backup", "a backup", .is_endless = true},
     {"snapshot", "a snapshot", .is_endless = false},
@@ -35,36 +35,36 @@ static const struct job_kind disk_jobs[] = {
     {"commit", "a block commit", .is_endless = true},
     {"active-commit", "an active block commit", .is_endless = true},
     {"pull", "a block pull", .is_endless = true},
-    {"backup", "a backup", .is_endless = false}, /* This job briefly outlasts the guest's. */
+    {"backup", "a backup", .is_endless = false}, /* Briefly outlasts the guest's backup job. */
     {0},
 };
 
 static int changed_fd = -1;
 
-static const struct job_kind *find_kind(const struct job_kind *kinds, const char *name)
+static const struct job_kind *find_job_kind(const struct job_kind *kinds, const char *name)
 {
     while (kinds->name != NULL && strcmp(kinds->name, name) != 0)
         kinds++;
     return kinds->name != NULL ? kinds : NULL;
 }
 
-/* NULL if the guest has stopped. libvirt replaces the file atomically. */
-static const struct xml *read_status(const char *file, struct arena *a)
+/* Returns NULL if the guest has stopped. libvirt replaces its status file atomically. */
+static const struct xml *read_status_file(const char *file, struct arena *a)
 {
     const char *text = file_read(file, a);
 
     return text != NULL ? xml_parse(text, a, NULL) : NULL;
 }
 
-static const struct job_kind *guest_job(const struct xml *status)
+static const struct job_kind *find_guest_job(const struct xml *status)
 {
-    return find_kind(guest_jobs, xml_get(xml_find(status, "job"), "async"));
+    return find_job_kind(guest_jobs, xml_get(xml_find(status, "job"), "async"));
 }
 
 /* Get `job` or the first of its later siblings that is of a known kind; NULL: none. */
 static const struct xml *next_known_disk_job(const struct xml *job)
 {
-    while (job != NULL && find_kind(disk_jobs, xml_get(job, "type")) == NULL)
+    while (job != NULL && find_job_kind(disk_jobs, xml_get(job, "type")) == NULL)
         job = xml_next(job);
     return job;
 }
@@ -74,17 +74,17 @@ static const struct xml *first_disk_job(const struct xml *status)
     return next_known_disk_job(xml_find(status, "blockjobs/blockjob"));
 }
 
-static const char *disk_of(const struct xml *job)
+static const char *disk_of_block_job(const struct xml *job)
 {
     return xml_get(xml_find(job, "disk"), "dst");
 }
 
-const char *jobs_file(const struct guest *g)
+const char *job_status_path(const struct guest *g)
 {
     return qemu_run_file(g->uri, g->qemu.name, "xml", &g->driver->call);
 }
 
-/* inotify would be quicker, but a machine allows only 128 instances, and may have more guests. */
+/* Poll: inotify is quicker, but a machine allows only 128 instances, and may have more guests. */
 static void *poll_status_thread(void *file)
 {
     for (uint64_t known = 0;; poll(NULL, 0, POLL_MS)) {
@@ -104,7 +104,7 @@ static void watch_status_file(const struct guest *g)
     if (changed_fd < 0) {
         changed_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
         driver_watch(changed_fd);
-        thread_start(poll_status_thread, xstrdup(jobs_file(g)));
+        thread_start(poll_status_thread, xstrdup(job_status_path(g)));
     }
     eventfd_read(changed_fd, &count);
 }
@@ -112,8 +112,9 @@ static void watch_status_file(const struct guest *g)
 static const char *describe_locking_job(struct guest *g)
 {
     struct arena *a = &g->driver->call;
-    const struct xml *status = read_status(jobs_file(g), a), *on_disk = first_disk_job(status);
-    const struct job_kind *kind = guest_job(status);
+    const struct xml *status = read_status_file(job_status_path(g), a),
+                     *on_disk = first_disk_job(status);
+    const struct job_kind *kind = find_guest_job(status);
     const char *name = g->qemu.name, *job, *command;
 
     g->may_transfer &= kind != NULL && kind->is_transfer;
@@ -121,18 +122,18 @@ static const char *describe_locking_job(struct guest *g)
         job = arena_printf(a, "libvirt is running %s of the guest", kind->label);
         command = arena_printf(a, "`virsh domjobabort %s`", shell_operand(name).text);
     } else if (on_disk != NULL) {
-        kind = find_kind(disk_jobs, xml_get(on_disk, "type"));
+        kind = find_job_kind(disk_jobs, xml_get(on_disk, "type"));
         job = arena_printf(a, "libvirt is running %s of the guest's disk %s", kind->label,
-                           disk_of(on_disk));
+                           disk_of_block_job(on_disk));
         command = arena_printf(a, "`virsh blockjob --abort %s`",
-                               shell_operands(name, disk_of(on_disk)).text);
+                               shell_operands(name, disk_of_block_job(on_disk)).text);
     } else {
         return NULL;
     }
     return kind->is_endless ? arena_printf(a, "%s (%s ends it)", job, command) : job;
 }
 
-const char *jobs_report_lock(struct guest *g)
+const char *jobs_lock_resource_if_busy(struct guest *g)
 {
     const char *reason = NULL;
 
@@ -148,15 +149,16 @@ const char *jobs_report_lock(struct guest *g)
 bool jobs_abort(virDomainPtr domain, const char *file)
 {
     struct arena a = {0};
-    const struct xml *status = read_status(file, &a), *job = first_disk_job(status);
-    bool has_jobs = guest_job(status) != NULL || job != NULL;
+    const struct xml *status = read_status_file(file, &a), *job = first_disk_job(status);
+    bool has_jobs = find_guest_job(status) != NULL || job != NULL;
 
     /* A backup takes its block jobs along. Those of a snapshot's deletion cannot be aborted. */
-    if (guest_job(status) != NULL)
+    if (find_guest_job(status) != NULL)
         virDomainAbortJob(domain);
     else
         for (; job != NULL; job = next_known_disk_job(xml_next(job)))
-            virDomainBlockJobAbort(domain, disk_of(job), VIR_DOMAIN_BLOCK_JOB_ABORT_ASYNC);
+            virDomainBlockJobAbort(domain, disk_of_block_job(job),
+                                   VIR_DOMAIN_BLOCK_JOB_ABORT_ASYNC);
     arena_release(&a);
     return has_jobs;
 }

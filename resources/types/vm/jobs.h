@@ -8,13 +8,13 @@
 
 #include "resources/types/vm/guest.h"
 
-/* Lock or unlock the held guest, and have wake() called when its jobs may have changed. Returns the
- * lock's reason, which lives as long as the call; NULL: it is not locked. Main thread only. */
-const char *jobs_report_lock(struct guest *g);
-/* Get the path of the guest's status file. It lives as long as the call. Main thread only. */
-const char *jobs_file(const struct guest *g);
-/* Ask libvirt to abort the jobs in that file. Returns whether there were any. Some jobs ignore the
- * request, and the others take a moment to stop. Blocks while libvirt is busy. Any thread. */
+/* Lock the resource while libvirt runs a job on the guest, and have wake() called on changes.
+ * Returns the lock's reason, valid during the driver call; NULL: not locked. Main thread only. */
+const char *jobs_lock_resource_if_busy(struct guest *g);
+/* Get the path of libvirt's status file of the guest, valid during the call. Main thread only. */
+const char *job_status_path(const struct guest *g);
+/* Ask libvirt to abort the jobs in the status file. Returns whether there were any. Some jobs
+ * ignore the request; others take a moment to stop. Blocks while libvirt is busy. Any thread. */
 bool jobs_abort(virDomainPtr domain, const char *file);
 
 #endif

@@ -15,7 +15,7 @@ struct newest {
     uint64_t token, run;
 };
 
-static void search_for_newest(const struct guest *g, const char *parent, struct newest *newest)
+static void find_newest_dir(const struct guest *g, const char *parent, struct newest *newest)
 {
     struct arena *a = &g->driver->call;
     const char *prefix = arena_printf(a, "%s.kept-", g->name);
@@ -39,21 +39,21 @@ static void search_for_newest(const struct guest *g, const char *parent, struct 
     closedir(directory);
 }
 
-struct kept kept_dir_find(const struct resumption *r)
+struct kept boot_state_dir_find(const struct resumption *r)
 {
     const struct driver *d = r->guest->driver;
     struct newest n = {0};
 
-    search_for_newest(r->guest, d->dir, &n);
+    find_newest_dir(r->guest, d->dir, &n);
     for (unsigned i = 0; i < r->dir_count; i++)
-        search_for_newest(r->guest, r->dirs[i].dir, &n);
-    /* COMPAT(level 3): an old monitor does not number the runs. */
+        find_newest_dir(r->guest, r->dirs[i].dir, &n);
+    /* COMPAT(level 3): an old monitor process does not number the runs. */
     return (struct kept){.path = n.path,
                          .has_gap = n.token < r->ran_token ||
                                     (n.run != 0 ? n.run < d->last_run : n.parent == d->dir)};
 }
 
-const char *kept_dir_path(const struct guest *g, const struct value *properties)
+const char *boot_state_dir_path(const struct guest *g, const struct value *properties)
 {
     struct driver *d = g->driver;
     const char *parent = guest_state_dir(g, properties).dir;
@@ -62,7 +62,7 @@ const char *kept_dir_path(const struct guest *g, const struct value *properties)
                         parent[0] == '/' ? parent : d->dir, g->name, d->token, d->run);
 }
 
-bool kept_dir_move(const char *from, const char *to, struct arena *a)
+bool boot_state_dir_move(const char *from, const char *to, struct arena *a)
 {
     static const char *const names[] = {KEPT_RECORD, KEPT_TPM, KEPT_NVRAM, NULL};
     const char *draft = arena_printf(a, "%s.new", to);
@@ -86,7 +86,7 @@ bool kept_dir_move(const char *from, const char *to, struct arena *a)
     return true;
 }
 
-struct xml *kept_dir_read_record(const char *path, struct arena *a)
+struct xml *read_device_record(const char *path, struct arena *a)
 {
     const char *text = path != NULL ? file_read(arena_printf(a, "%s/" KEPT_RECORD, path), a) : NULL;
     struct xml *record;

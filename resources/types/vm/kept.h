@@ -18,17 +18,17 @@
 
 struct kept {
     const char *path; /* NULL: there is no such directory. */
-    bool has_gap;     /* The guest may have run since without it. */
+    bool has_gap;     /* The guest may have run since the directory was written. */
 };
 
-/* Find the newest directory of the guest. Changes nothing. */
-struct kept kept_dir_find(const struct resumption *r);
-/* Get the path of this run's directory, with StatePath as `properties` have it. */
-const char *kept_dir_path(const struct guest *g, const struct value *properties);
-/* Move the directory, also to another file system. If `from` is NULL, make an empty one. */
-bool kept_dir_move(const char *from, const char *to, struct arena *a);
-/* Read the record in the directory `path`, which may be NULL. A missing record is an empty one.
+/* Find the guest's newest directory with its device record and firmware state. Changes nothing. */
+struct kept boot_state_dir_find(const struct resumption *r);
+/* Get this run's directory for device record and firmware state, per StatePath in `properties`. */
+const char *boot_state_dir_path(const struct guest *g, const struct value *properties);
+/* Move the guest's GUEST.kept-* directory, even across file systems. `from` NULL: create it. */
+bool boot_state_dir_move(const char *from, const char *to, struct arena *a);
+/* Read the device record in directory `path`, which may be NULL. A missing record reads as empty.
  * Returns NULL on failure. Any thread. */
-struct xml *kept_dir_read_record(const char *path, struct arena *a);
+struct xml *read_device_record(const char *path, struct arena *a);
 
 #endif

@@ -21,7 +21,7 @@ static const char *resource_id(struct driver *d)
     return arena_printf(&d->call, "%" PRIu64, d->id);
 }
 
-/* A resource may be deleted and created again, and each node may give the guest another UUID. */
+/* Compare both ids: a resource may be recreated, and each node may give the guest another UUID. */
 static bool record_is_of_other_guest(struct driver *d, const struct devices *devices)
 {
     const char *uuid = xml_text(xml_find(devices->definition, "uuid"));
@@ -35,12 +35,12 @@ struct launch launch_read_definition(const struct resumption *r)
 {
     struct driver *d = r->guest->driver;
     const char *given = driver_text(d, "Domain");
-    struct launch l = {.guest = r->guest, .kept = kept_dir_find(r)};
+    struct launch l = {.guest = r->guest, .kept = boot_state_dir_find(r)};
 
     l.devices.definition = definition_read(given, r->guest->domain, &d->call);
-    l.devices.place = definition_place(given, driver_text(d, "StatePath"), d->node);
+    l.devices.place = definition_location_id(given, driver_text(d, "StatePath"), d->node);
     l.devices.has_gap = l.kept.has_gap;
-    l.devices.record = kept_dir_read_record(l.kept.path, &d->call);
+    l.devices.record = read_device_record(l.kept.path, &d->call);
     if (l.devices.record == NULL) {
         l.unread = arena_printf(&d->call, "cannot read %s/" KEPT_RECORD ": %s", l.kept.path,
                                 strerror(errno));
@@ -49,7 +49,7 @@ struct launch launch_read_definition(const struct resumption *r)
         l.kept.path = NULL;
     }
     if (l.unread != NULL || l.foreign != NULL)
-        l.devices.record = kept_dir_read_record(NULL, &d->call);
+        l.devices.record = read_device_record(NULL, &d->call);
     return l;
 }
 
@@ -79,8 +79,8 @@ static bool has_same_source(const struct xml *defined, const struct xml *last)
     return true;
 }
 
-/* Get an unused address of the last run, with the source of `like` unless that is NULL; NULL: none.
- * An address that an administrator has removed from the definition does not count. */
+/* Get an unused MAC address from the last run, on the network of `like` unless that is NULL; NULL:
+ * none. An address that an administrator has removed from the definition does not count. */
 static const char *find_unused_mac(const struct xml *domain, const struct xml *record,
                                    const struct xml *like)
 {
@@ -118,7 +118,7 @@ static const char *choose_uuid(const struct xml *domain, const struct xml *recor
 /* Complete `domain` from the `record` of devices.h, which must be in the same arena, if the guest's
  * XML file leaves out the UUID or MAC addresses. libvirt would invent new ones at each boot, and
  * the guest's network configuration would no longer match. */
-static void identity_restore(struct xml *domain, const struct xml *record)
+static void restore_uuid_and_macs(struct xml *domain, const struct xml *record)
 {
     if (xml_find(domain, "uuid") == NULL && !xml_is(record, "uuid", ""))
         xml_add(domain, "uuid")->text = choose_uuid(domain, record);
@@ -126,16 +126,16 @@ static void identity_restore(struct xml *domain, const struct xml *record)
     restore_macs(domain, record, false); /* An edit may have changed the network. */
 }
 
-/* Get where the copy of a part belongs; "" if the guest is no longer to have it. */
+/* Get where to restore the TPM state or UEFI variables; "" if the guest no longer has them. */
 static const char *firmware_destination(const struct launch *l, const struct xml *domain,
                                         enum firmware_part part)
 {
     const char *path = firmware_path(domain, part);
-    const char *last = xml_get(l->devices.record, firmware_key(part));
+    const char *last = xml_get(l->devices.record, firmware_file_name(part));
 
     if (part == FIRMWARE_NVRAM && path[0] == '\0') /* libvirt chooses the same path again. */
         return last;
-    /* Another name means another version of the TPM, or variables for other firmware. */
+    /* Another file name means another TPM version, or variables for other firmware. */
     return last[0] == '\0' || strcmp(basename(path), basename(last)) == 0 ? path : "";
 }
 
@@ -162,8 +162,8 @@ static enum driver_outcome restore_firmware(const struct launch *l, const struct
 
 /* A file server keeps the locks of a dead node for a while. A saved guest has left no locks: there
  * a lock means that something else is writing the disks, and waiting would not help. */
-static enum transfer_result run_when_unlocked(const struct transfer *t,
-                                              char error[CONNECTION_ERROR_BYTES])
+static enum transfer_result retry_while_disk_locked(const struct transfer *t,
+                                                    char error[CONNECTION_ERROR_BYTES])
 {
     uint64_t until_ms = clock_boot_ms() + t->limit_ms;
     enum transfer_result result = transfer_run(t, error);
@@ -222,22 +222,22 @@ static enum driver_outcome create_guest(const struct launch *l, struct xml *doma
     char error[CONNECTION_ERROR_BYTES];
     enum transfer_result result;
 
-    firmware_make_persistent(domain, l->devices.record);
+    firmware_make_tpm_persistent(domain, l->devices.record);
     if (restore_firmware(l, domain, &owner) != DRIVER_DONE)
         return DRIVER_NOT_HERE;
     unfixed = xml_print(domain);
-    ownership_pin_images(g->connection, &owner, domain);
+    chown_guest_images(g->connection, &owner, domain);
     t.xml = xml_print(domain);
     if (saved != NULL && strcmp(t.xml, original) == 0)
         t.xml = NULL;
-    result = run_when_unlocked(&t, error);
-    /* The additions must not keep a guest from starting. For example, libvirt also leaves the
-     * backing files of an image alone, and the guest's user may be unable to read these. */
+    result = retry_while_disk_locked(&t, error);
+    /* Holdfast's additions to the XML must not keep a guest from starting. For example,
+     * relabel='no' also skips backing files, which the guest's user may be unable to read. */
     if (result == TRANSFER_FAILED && t.xml != NULL &&
         (saved != NULL || strcmp(t.xml, unfixed) != 0)) {
         driver_log("trying again, with libvirt setting the owner of the disks: %s", error);
         t.xml = saved != NULL ? NULL : unfixed;
-        result = run_when_unlocked(&t, error);
+        result = retry_while_disk_locked(&t, error);
     }
     return result == TRANSFER_DONE ? DRIVER_DONE : fail_to_create(l, result, saved, error);
 }
@@ -268,11 +268,11 @@ enum driver_outcome launch_guest_paused(const struct launch *l, const char *save
     if (changes[0] != '\0')
         driver_log("booting with device changes that are not in the guest's definition: %s",
                    changes);
-    identity_restore(domain, l->devices.record);
+    restore_uuid_and_macs(domain, l->devices.record);
     return create_guest(l, domain, NULL);
 }
 
-/* Write the record of the guest's devices. If that fails, recorder.h tries again, and warns. */
+/* Write the record of the guest's devices. On failure, the recorder thread retries and warns. */
 static void record_devices(const struct launch *l, const char *path, bool is_boot)
 {
     struct guest *g = l->guest;
@@ -282,21 +282,21 @@ static void record_devices(const struct launch *l, const char *path, bool is_boo
 
     if (live == NULL)
         return;
-    devices_observe(&l->devices, live, is_boot);
+    devices_update_record(&l->devices, live, is_boot);
     xml_set(l->devices.record, "resource", resource_id(g->driver));
     xml_set(l->devices.record, "uuid", xml_text(xml_find(live, "uuid")));
     file_write(arena_printf(a, "%s/" KEPT_RECORD, path), xml_print(l->devices.record));
 }
 
-enum driver_outcome launch_take_over_kept_dir(struct launch *l, bool is_boot)
+enum driver_outcome launch_claim_boot_state_dir(struct launch *l, bool is_boot)
 {
     struct driver *d = l->guest->driver;
-    const char *path = kept_dir_path(l->guest, d->properties);
+    const char *path = boot_state_dir_path(l->guest, d->properties);
 
     driver_progress(CONNECTION_CALL_MS, "the directory %s", path);
     if (l->foreign != NULL)
         rename(l->foreign, arena_printf(&d->call, "%s-aside", l->foreign));
-    if (!kept_dir_move(l->kept.path, path, &d->call) && l->kept.path != NULL)
+    if (!boot_state_dir_move(l->kept.path, path, &d->call) && l->kept.path != NULL)
         return driver_set_answer(DRIVER_NOT_HERE, error_from_errno(errno),
                                  "cannot move %s to %s: %s; make it writable", l->kept.path, path,
                                  strerror(errno));

@@ -11,14 +11,14 @@ struct launch {
     struct kept kept;
     struct devices devices;
     const char *foreign; /* The directory of an earlier guest with the same name; NULL: none. */
-    const char *unread;  /* Why the record cannot be read; NULL: it can. */
+    const char *unread;  /* Why the device record cannot be read; NULL: it can. */
 };
 
-/* Read the definition and the record of a guest that has been looked up. Changes nothing. */
+/* Read the XML definition and the device record of a guest after its lookup. Changes nothing. */
 struct launch launch_read_definition(const struct resumption *r);
 /* Boot the guest, or restore it from the state `saved` unless that is NULL. */
 enum driver_outcome launch_guest_paused(const struct launch *l, const char *saved);
-/* Rename the directory of kept.h for this run. `is_boot`: the paused guest has just been booted. */
-enum driver_outcome launch_take_over_kept_dir(struct launch *l, bool is_boot);
+/* Rename the guest's GUEST.kept-* directory for this run. `is_boot`: the guest was just booted. */
+enum driver_outcome launch_claim_boot_state_dir(struct launch *l, bool is_boot);
 
 #endif

@@ -28,7 +28,7 @@ static const char *default_label(virConnectPtr connection, struct arena *a)
     return "";
 }
 
-/* A label is USER:GROUP, each a name or a number. */
+/* A DAC security label is USER:GROUP, each a name or a number. */
 struct ownership ownership_of_domain(virConnectPtr connection, const struct xml *domain)
 {
     const struct xml *own = find_dac_label(domain);
@@ -93,7 +93,7 @@ bool ownership_grant_write(const struct ownership *o, const char *path)
         return false;
     if (x.stx_uid == o->user || (x.stx_mode & (x.stx_gid == o->group ? S_IWGRP : S_IWOTH)) != 0)
         return true;
-    /* A guest's user that has replaced its file by a link must not get the link's target. */
+    /* If the guest's user has replaced its file by a link, do not chown the link's target. */
     if (lstat(path, &s) != 0 || (S_ISLNK(s.st_mode) && s.st_uid != 0) ||
         (S_ISLNK(s.st_mode) ? chown : lchown)(path, o->user, (gid_t)-1) != 0)
         return false;
@@ -101,7 +101,7 @@ bool ownership_grant_write(const struct ownership *o, const char *path)
     return true;
 }
 
-void ownership_pin_images(virConnectPtr connection, const struct ownership *o, struct xml *domain)
+void chown_guest_images(virConnectPtr connection, const struct ownership *o, struct xml *domain)
 {
     for (struct xml *disk = xml_find(domain, "devices/disk"); disk != NULL; disk = xml_next(disk)) {
         struct xml *source = xml_find(disk, "source"), *label = find_dac_label(source);

@@ -13,7 +13,7 @@
 #include "resources/types/vm/connection.h"
 
 struct ownership {
-    uid_t user; /* 0: nothing needs to be done, or can be. */
+    uid_t user; /* The guest's user; 0: no ownership change is needed or possible. */
     gid_t group;
 };
 
@@ -21,11 +21,10 @@ struct ownership {
 struct ownership ownership_of_domain(virConnectPtr connection, const struct xml *domain);
 /* Get the file that the guest writes for a <disk>; "" if there is none. */
 const char *ownership_image_path(virConnectPtr connection, const struct xml *disk);
-/* Return whether libvirt leaves the owner of the disk's file alone. */
 bool ownership_relabel_is_off(const struct xml *disk);
-/* Make sure that the user can write the file, and return whether that is so. */
+/* Make sure that the guest's user can write the file. Returns false if that is not achieved. */
 bool ownership_grant_write(const struct ownership *o, const char *path);
-/* Give the images to the user, and change the domain so that libvirt leaves them alone. */
-void ownership_pin_images(virConnectPtr connection, const struct ownership *o, struct xml *domain);
+/* Give the images to the guest's user, and edit the XML so that libvirt does not relabel them. */
+void chown_guest_images(virConnectPtr connection, const struct ownership *o, struct xml *domain);
 
 #endif

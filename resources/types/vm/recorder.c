@@ -16,15 +16,15 @@
 #include "resources/types/vm/ownership.h"
 
 enum {
-    STEP_MS = 100,  /* A step only calls stat(), unless something has changed. */
+    STEP_MS = 100,  /* Interval of the cheap check, which only calls stat(). */
     POLL_MS = 5000, /* A poll asks libvirtd. */
     RETRY_MS = 1000,
     CATCH_UP_MS = 5000,
     FINISH_MS = 30000,
-    BUDGET_PARTS = 8, /* After the lease has expired, a wait gets one part of the time left. */
+    BUDGET_PARTS = 8, /* After lease expiry, a wait gets 1/8 of the time left. */
 };
 
-/* The results of a poll. Strings that say what is wrong are "" if nothing is. */
+/* The results of one query of libvirtd. Strings that describe a problem are "" if there is none. */
 struct findings {
     struct arena arena;
     /* libvirt has no event for a snapshot, but rewrites this file at each change of the guest. */
@@ -46,7 +46,7 @@ static struct recorder {
     struct findings found;
     uint64_t poll_ms, status_version;
     uint64_t stored[FIRMWARE_PARTS], retry_ms[FIRMWARE_PARTS]; /* `stored`: file_version() */
-    /* A write may leave the file's time as it is, so each version is copied in two steps. */
+    /* A write may leave a file's mtime unchanged, so each version is copied twice. */
     bool is_settled[FIRMWARE_PARTS];
     int store_error[FIRMWARE_PARTS];
 } recorder;
@@ -64,8 +64,8 @@ static pthread_cond_t changed = PTHREAD_COND_INITIALIZER;
 static int report_fd = -1;
 /* Under the lock: */
 static struct report report;
-static uint64_t asked, answered; /* Count the requests for a complete step. */
-static const char *new_path;     /* Where the directory is to go; NULL: it stays. */
+static uint64_t asked, answered; /* Requests for an immediate update, made and completed. */
+static const char *new_path;     /* New path for the GUEST.kept-* directory; NULL: it stays. */
 
 /* --------------------------------------------------------------------- polls */
 
@@ -110,7 +110,7 @@ static void find_firmware(struct recorder *k, const struct xml *live, struct xml
 
         if (path[0] == '\0')
             continue;
-        xml_set(record, firmware_key(part), path);
+        xml_set(record, firmware_file_name(part), path);
         f->firmware[part] = arena_printf(&f->arena, "%s%s", root, path);
         if (k->state_path[0] == '\0' && !is_on_nfs(f->firmware[part]))
             f->risk = arena_printf(&f->arena,
@@ -124,8 +124,8 @@ static void compare_devices(struct recorder *k, const struct devices *devices,
                             const struct xml *live)
 {
     struct findings *f = &k->found;
-    const char *unkept = devices_unkept_change(devices, live), *changes;
-    const char *overlay = devices_dropped_overlay(devices);
+    const char *unkept = devices_find_unrecorded_change(devices, live), *changes;
+    const char *overlay = devices_find_lost_overlay(devices);
 
     devices_apply(devices, &changes);
     f->changes = arena_printf(&f->arena, "%s", changes);
@@ -152,7 +152,7 @@ static void record_running_guest(struct recorder *k, virDomainPtr domain, const 
 {
     struct arena *a = live->arena;
     struct devices devices = {.definition = definition_read(k->given, domain, a),
-                              .place = definition_place(k->given, k->state_path, k->node)};
+                              .place = definition_location_id(k->given, k->state_path, k->node)};
     const char *before, *after;
 
     if (!k->has_polled)
@@ -160,17 +160,17 @@ static void record_running_guest(struct recorder *k, virDomainPtr domain, const 
     if (virConnectIsAlive(virDomainGetConnect(domain)) != 1)
         return;
     k->has_polled = true;
-    /* Only once: if the directory goes away, a later owner may have renamed it. */
-    k->has_directory = k->has_directory || kept_dir_move(NULL, k->kept, a);
+    /* Create the directory only once: if it disappears, a later owner may have renamed it. */
+    k->has_directory = k->has_directory || boot_state_dir_move(NULL, k->kept, a);
     arena_release(&k->found.arena);
     k->found = (struct findings){.risk = ""};
-    devices.record = kept_dir_read_record(k->kept, a);
+    devices.record = read_device_record(k->kept, a);
     if (devices.record == NULL) {
         k->found.record_error = errno;
-        devices.record = kept_dir_read_record(NULL, a);
+        devices.record = read_device_record(NULL, a);
     }
     before = xml_print(devices.record);
-    devices_observe(&devices, live, false);
+    devices_update_record(&devices, live, false);
     xml_set(devices.record, "uuid", k->qemu.uuid);
     find_firmware(k, live, devices.record);
     after = xml_print(devices.record);
@@ -179,7 +179,7 @@ static void record_running_guest(struct recorder *k, virDomainPtr domain, const 
         k->found.record_error = errno;
     find_images(k, virDomainGetConnect(domain), live);
     compare_devices(k, &devices, live);
-    k->found.suspendable = freezing_rate_devices(virDomainGetConnect(domain), live);
+    k->found.suspendable = devices_get_suspendability(virDomainGetConnect(domain), live);
 }
 
 static void poll_libvirt(struct recorder *k, struct arena *a)
@@ -218,7 +218,7 @@ static void store_firmware(struct recorder *k, enum firmware_part part, bool is_
     }
 }
 
-static void fill_report(const struct recorder *k, struct report *r)
+static void fill_recorder_report(const struct recorder *k, struct report *r)
 {
     const struct findings *f = &k->found;
 
@@ -229,7 +229,7 @@ static void fill_report(const struct recorder *k, struct report *r)
         snprintf(r->unsuspendable, sizeof r->unsuspendable, "%s", f->suspendable.why);
     snprintf(r->risk, sizeof r->risk, "%s", f->risk);
     snprintf(r->changes, sizeof r->changes, "%s", f->changes);
-    if (f->record_error != 0) /* Without a change, nothing is lost yet. */
+    if (f->record_error != 0) /* Without a device change, nothing is lost yet. */
         snprintf(f->changes[0] != '\0' ? r->failure : r->risk, DRIVER_TEXT_BYTES,
                  "cannot record the guest's devices in %s/" KEPT_RECORD ": %s", k->kept,
                  strerror(f->record_error));
@@ -255,7 +255,7 @@ static void run_recorder_step(struct recorder *k, bool is_asked, struct report *
         store_firmware(k, part, is_asked, a);
     for (const char **image = k->found.images; runs && *image != NULL; image++)
         ownership_grant_write(&k->owner, *image);
-    fill_report(k, r);
+    fill_recorder_report(k, r);
 }
 
 static void *recorder_thread(void *argument)
@@ -271,7 +271,7 @@ static void *recorder_thread(void *argument)
         struct arena a = {0};
 
         pthread_mutex_unlock(&lock);
-        if (to != NULL && strcmp(to, k->kept) != 0 && kept_dir_move(k->kept, to, &a))
+        if (to != NULL && strcmp(to, k->kept) != 0 && boot_state_dir_move(k->kept, to, &a))
             k->kept = to;
         run_recorder_step(k, is_asked, &r, &a);
         arena_release(&a);
@@ -300,7 +300,7 @@ void recorder_start(const struct guest *g)
         .given = type_get_text(d->type, d->properties, "Domain", &d->arena),
         .state_path = type_get_text(d->type, d->properties, "StatePath", &d->arena),
         .node = d->node,
-        .kept = arena_printf(&d->arena, "%s", kept_dir_path(g, d->properties)),
+        .kept = arena_printf(&d->arena, "%s", boot_state_dir_path(g, d->properties)),
         .qemu = g->qemu,
     };
     report_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
@@ -308,7 +308,7 @@ void recorder_start(const struct guest *g)
     thread_start(recorder_thread, &recorder);
 }
 
-static struct report last_report(void)
+static struct report get_last_recorder_report(void)
 {
     struct report r;
 
@@ -324,10 +324,11 @@ void recorder_report_notices(const struct guest *g)
     struct report r;
 
     eventfd_read(report_fd, &count);
-    r = last_report();
+    r = get_last_recorder_report();
     if (!r.is_valid)
         return;
-    freezing_report(g, (struct suspendability){(enum suspend_rating)r.rating, r.unsuspendable});
+    guest_report_suspendable(
+        g, (struct suspendability){(enum suspend_rating)r.rating, r.unsuspendable});
     if (r.failure[0] != '\0' || r.risk[0] != '\0')
         driver_report_notice(TOPIC_RISK, NOTICE_WARNING, "%s",
                              r.failure[0] != '\0' ? r.failure : r.risk);
@@ -348,8 +349,8 @@ void recorder_report_notices(const struct guest *g)
         driver_drop_notice(TOPIC_PENDING);
 }
 
-/* Return whether a step has begun and finished within the limit. */
-static bool request_step_and_wait(const struct driver *d, uint32_t limit_ms, const char *to)
+/* Have the recording thread update now; return whether it has finished within the limit. */
+static bool request_update_and_wait(const struct driver *d, uint32_t limit_ms, const char *to)
 {
     uint32_t part_ms = driver_time_left_ms(d) / BUDGET_PARTS;
     uint64_t until_ms = clock_boot_ms() + (part_ms < limit_ms ? part_ms : limit_ms);
@@ -370,21 +371,21 @@ static bool request_step_and_wait(const struct driver *d, uint32_t limit_ms, con
 void recorder_wait_until_current(const struct guest *g)
 {
     if (report_fd >= 0)
-        request_step_and_wait(g->driver, CATCH_UP_MS, NULL);
+        request_update_and_wait(g->driver, CATCH_UP_MS, NULL);
 }
 
-const char *recorder_finish(const struct guest *g)
+const char *recorder_store_final_state(const struct guest *g)
 {
     struct driver *d = g->driver;
-    struct report r = last_report();
+    struct report r = get_last_recorder_report();
     const char *to;
 
     if (!r.is_valid)
         return NULL;
-    to = arena_printf(&d->arena, "%s", kept_dir_path(g, d->newest));
-    if ((r.has_firmware || strcmp(to, kept_dir_path(g, d->properties)) != 0) &&
-        !request_step_and_wait(d, r.has_firmware ? FINISH_MS : CATCH_UP_MS, to) && r.has_firmware)
+    to = arena_printf(&d->arena, "%s", boot_state_dir_path(g, d->newest));
+    if ((r.has_firmware || strcmp(to, boot_state_dir_path(g, d->properties)) != 0) &&
+        !request_update_and_wait(d, r.has_firmware ? FINISH_MS : CATCH_UP_MS, to) && r.has_firmware)
         return "the guest's TPM state or UEFI variables were not copied in time";
-    r = last_report();
+    r = get_last_recorder_report();
     return r.failure[0] != '\0' ? arena_printf(&d->call, "%s", r.failure) : NULL;
 }

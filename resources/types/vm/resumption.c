@@ -12,7 +12,7 @@
 
 enum note_line { NOTE_ID, NOTE_RUN, NOTE_GROUP, NOTE_RESOURCE, NOTE_LOSS };
 
-const char *resumption_note(const struct guest *g, const char *loss)
+const char *format_last_run_marker(const struct guest *g, const char *loss)
 {
     struct driver *d = g->driver;
 
@@ -27,48 +27,49 @@ static const char *note_line(const struct state *s, const char *note, enum note_
     return arena_strndup(s->arena, note, strcspn(note, "\n"));
 }
 
-/* Return whether this resource has made the `ran` among `files`. Another cluster may use the same
- * directory and the same id, so one of the two names must match as well. */
-static bool is_own_run(const struct driver *d, const struct state *s,
-                       const struct state_files *files)
+/* Return whether this resource created the `ran` marker among `files`. Another cluster may use the
+ * same directory and resource id, so the group's or the resource's name must match as well. */
+static bool last_run_was_ours(const struct driver *d, const struct state *s,
+                              const struct state_files *files)
 {
-    const char *note = state_read_note(s, files->newest[STATE_RAN].path);
+    const char *note = state_read_marker_text(s, files->newest[STATE_RAN].path);
 
     return strtoull(note_line(s, note, NOTE_ID), NULL, 10) == d->id &&
            (strcmp(note_line(s, note, NOTE_GROUP), d->group) == 0 ||
             strcmp(note_line(s, note, NOTE_RESOURCE), d->resource) == 0);
 }
 
-/* Get the run of this resource that has made the `ran` among `files`; 0: it is not known. */
-static uint64_t recorded_run(const struct driver *d, const struct state *s,
-                             const struct state_files *files)
+/* Get this resource's run number from the `ran` marker file among `files`; 0: unknown. */
+static uint64_t read_last_run_number(const struct driver *d, const struct state *s,
+                                     const struct state_files *files)
 {
-    const char *note = state_read_note(s, files->newest[STATE_RAN].path);
+    const char *note = state_read_marker_text(s, files->newest[STATE_RAN].path);
 
-    return is_own_run(d, s, files) ? strtoull(note_line(s, note, NOTE_RUN), NULL, 10) : 0;
+    return last_run_was_ours(d, s, files) ? strtoull(note_line(s, note, NOTE_RUN), NULL, 10) : 0;
 }
 
 /* Return whether the guest has run since it left `files`: at that time this directory could not be
  * read, or another node had its own directory of the same name. */
-static bool is_superseded(const struct driver *d, const struct state *s,
-                          const struct state_files *files)
+static bool saved_state_is_outdated(const struct driver *d, const struct state *s,
+                                    const struct state_files *files)
 {
-    uint64_t run = recorded_run(d, s, files);
+    uint64_t run = read_last_run_number(d, s, files);
 
     return run != 0 && run < d->last_run;
 }
 
 /* -------------------------------------------------------------------- finding */
 
-static const struct state_file *resumable_file(const struct state_files *files)
+static const struct state_file *find_resumable_file(const struct state_files *files)
 {
     if (files->newest[STATE_SAVED].path != NULL)
         return &files->newest[STATE_SAVED];
     return files->newest[STATE_MOVED].path != NULL ? &files->newest[STATE_MOVED] : NULL;
 }
 
-/* Get why a guest with these files cannot be resumed although it was to be; NULL: it was not. */
-static const char *memory_loss(const struct state *s, const struct state_files *files, uint64_t ran)
+/* Get why a guest with these state files has lost memory that was to be kept; NULL: no loss. */
+static const char *why_memory_is_lost(const struct state *s, const struct state_files *files,
+                                      uint64_t ran)
 {
     static const struct {
         enum state_kind kind;
@@ -82,7 +83,7 @@ static const char *memory_loss(const struct state *s, const struct state_files *
         {STATE_ASIDE, "the guest's state was set aside when Domain was changed to another guest"},
     };
     const struct state_file *of = files->newest;
-    const char *note = state_read_note(s, of[STATE_STOPPING].path);
+    const char *note = state_read_marker_text(s, of[STATE_STOPPING].path);
 
     if (of[STATE_STOPPING].token >= ran && note[0] != '\0')
         return note;
@@ -100,14 +101,13 @@ static bool is_same_dir(const char *a, const char *b)
            (stat(a, &x) == 0 && stat(b, &y) == 0 && x.st_dev == y.st_dev && x.st_ino == y.st_ino);
 }
 
-/* The working state of resumption_find_state(). */
 struct search {
-    struct state_files files[RESUMPTION_DIRS_MAX];    /* For each of resumption.dirs. */
-    uint64_t ran;                                     /* The highest token of a `ran`; 0: none. */
-    const char *former;                               /* A former StatePath; NULL: none. */
-    const char *unread;                               /* Why one cannot be read; NULL: all can. */
-    bool is_new;       /* The guest has not run or stopped with the present StatePath. */
-    bool has_last_run; /* There is a `ran` that may be from the last run of the guest. */
+    struct state_files files[RESUMPTION_DIRS_MAX]; /* For each of resumption.dirs. */
+    uint64_t ran;       /* The highest fencing token of a `ran` marker file; 0: none. */
+    const char *former; /* A former StatePath; NULL: none. */
+    const char *unread; /* Why a former StatePath is unreadable; NULL: none is. */
+    bool is_new;        /* The guest has not run or stopped with the present StatePath. */
+    bool has_last_run;  /* A `ran` marker file may be from the guest's last run. */
 };
 
 static bool read_state_dir(struct resumption *r, struct search *search, const struct state *s)
@@ -145,14 +145,14 @@ static void read_former_dirs(struct resumption *r, struct search *search, struct
     }
 }
 
-/* Evaluate the directory at `position`. Rule 3 of state.h holds across the directories. */
-static enum driver_outcome evaluate_dir(struct resumption *r, struct search *search,
-                                        unsigned position)
+/* Evaluate one StatePath directory. A newer `ran` file in any directory outdates its state. */
+static enum driver_outcome evaluate_state_dir(struct resumption *r, struct search *search,
+                                              unsigned position)
 {
     const struct state *s = &r->dirs[position];
     const struct state_files *files = &search->files[position];
-    const struct state_file *ran = &files->newest[STATE_RAN], *state = resumable_file(files);
-    const char *noted = note_line(s, state_read_note(s, ran->path), NOTE_LOSS);
+    const struct state_file *ran = &files->newest[STATE_RAN], *state = find_resumable_file(files);
+    const char *noted = note_line(s, state_read_marker_text(s, ran->path), NOTE_LOSS);
 
     if (files->later != NULL)
         return driver_fail(ERROR_INVALID_STATE,
@@ -160,7 +160,7 @@ static enum driver_outcome evaluate_dir(struct resumption *r, struct search *sea
                            "restore; if the guest runs nowhere, remove its files there, or keep "
                            "its state as docs/types/vm.md says",
                            files->later);
-    if (is_superseded(r->guest->driver, s, files))
+    if (saved_state_is_outdated(r->guest->driver, s, files))
         return DRIVER_DONE;
     search->has_last_run |= ran->path != NULL;
     if (r->source == NULL && state != NULL && state->token >= search->ran) {
@@ -169,8 +169,8 @@ static enum driver_outcome evaluate_dir(struct resumption *r, struct search *sea
     }
     r->is_under_way |= files->newest[STATE_RESUMING].token == s->token;
     if (r->loss == NULL)
-        r->loss = memory_loss(s, files, search->ran);
-    if (ran->token == search->ran && is_own_run(r->guest->driver, s, files)) {
+        r->loss = why_memory_is_lost(s, files, search->ran);
+    if (ran->token == search->ran && last_run_was_ours(r->guest->driver, s, files)) {
         r->is_known = true;
         if (ran->token == s->token && noted[0] != '\0')
             r->noted_loss = noted;
@@ -178,21 +178,20 @@ static enum driver_outcome evaluate_dir(struct resumption *r, struct search *sea
     return DRIVER_DONE;
 }
 
-/* Evaluate what was found after a change of StatePath. */
 static enum driver_outcome evaluate_path_change(struct resumption *r, const struct search *search,
                                                 const struct state *present)
 {
-    /* Without the number of its run, is_superseded() could not check the state. */
+    /* Without a recorded run number, it is unknown whether the saved state is outdated. */
     bool is_doubtful = search->is_new && r->source != NULL && r->source->dir == present->dir &&
-                       recorded_run(r->guest->driver, r->source, &r->files) == 0;
+                       read_last_run_number(r->guest->driver, r->source, &r->files) == 0;
 
     for (unsigned i = 0; is_doubtful && &r->dirs[i] != r->source; i++)
-        if (search->files[i].newest[STATE_RAN].token >= resumable_file(&r->files)->token)
+        if (search->files[i].newest[STATE_RAN].token >= find_resumable_file(&r->files)->token)
             return driver_set_answer(
                 DRIVER_NOWHERE, ERROR_INVALID_STATE,
                 "%s may be older than the guest's last run with StatePath %s; remove it to cold "
                 "boot the guest, or, if it is the newest saved state, remove %s",
-                resumable_file(&r->files)->path, r->dirs[i].dir,
+                find_resumable_file(&r->files)->path, r->dirs[i].dir,
                 search->files[i].newest[STATE_RAN].path);
     if (r->source != NULL || r->loss != NULL)
         return DRIVER_DONE;
@@ -211,8 +210,7 @@ static enum driver_outcome evaluate_path_change(struct resumption *r, const stru
     return DRIVER_DONE;
 }
 
-/* Return whether this resource last ran another guest, because Domain was changed since. */
-static bool had_other_guest(const struct resumption *r)
+static bool resource_ran_other_guest(const struct resumption *r)
 {
     for (unsigned i = 0; i < r->dir_count; i++) {
         struct state s = r->dirs[i];
@@ -220,24 +218,24 @@ static bool had_other_guest(const struct resumption *r)
         struct state_files files;
 
         driver_progress(CONNECTION_CALL_MS, "the directory %s", s.dir);
-        for (state_other_guests(&s, &other); other != NULL; other = other->next) {
+        for (state_list_other_guests(&s, &other); other != NULL; other = other->next) {
             s.guest = other->name;
-            if (state_read_files(&s, &files) && is_own_run(r->guest->driver, &s, &files))
+            if (state_read_files(&s, &files) && last_run_was_ours(r->guest->driver, &s, &files))
                 return true;
         }
     }
     return false;
 }
 
-/* Each run with a StatePath leaves a `ran`. If this node does not see that file, it would not see a
- * saved state either. */
+/* Each run with a StatePath leaves a `ran` marker file. If this node does not see that file, it
+ * would not see a saved state either. */
 static void report_missing_last_run(struct resumption *r)
 {
     struct driver *d = r->guest->driver;
     const struct value *paths = d->state_paths;
 
     if (d->last_run != 0 && paths != NULL && paths->len > 0 && paths->items[0].str[0] == '/' &&
-        !had_other_guest(r))
+        !resource_ran_other_guest(r))
         r->loss = arena_printf(&d->call,
                                "%s has no files from the guest's last run; check that the "
                                "directory is mounted, and that all nodes share it",
@@ -262,7 +260,7 @@ enum driver_outcome resumption_find_state(struct guest *g, struct resumption *re
             "mount or create the directory",
             present.dir, strerror(errno));
     for (unsigned i = 0; outcome == DRIVER_DONE && i < ret->dir_count; i++)
-        outcome = evaluate_dir(ret, &search, i);
+        outcome = evaluate_state_dir(ret, &search, i);
     if (outcome == DRIVER_DONE && search.former != NULL)
         outcome = evaluate_path_change(ret, &search, &present);
     if (outcome == DRIVER_DONE && ret->source == NULL && ret->loss == NULL && !search.has_last_run)
@@ -281,33 +279,33 @@ static enum driver_outcome fail_to_record_run(const struct state *s)
         strerror(errno));
 }
 
-/* Set aside what the guest of `s` has left, if this resource ran it last. */
-static bool set_guest_aside(const struct driver *d, struct state s, const char **loss)
+/* Keep the saved state of the guest of `s` from being resumed, if this resource ran it last. */
+static bool disable_old_guest_state(const struct driver *d, struct state s, const char **loss)
 {
     const struct state_file *state;
     struct state_files files;
 
     if (!state_read_files(&s, &files))
         return false;
-    if (!is_own_run(d, &s, &files))
+    if (!last_run_was_ours(d, &s, &files))
         return true;
-    state = resumable_file(&files);
-    if (state != NULL || memory_loss(&s, &files, 0) != NULL)
+    state = find_resumable_file(&files);
+    if (state != NULL || why_memory_is_lost(&s, &files, 0) != NULL)
         *loss = arena_printf(
             s.arena, "the property Domain no longer names guest %s, which was to be resumed",
             s.guest);
     if (state != NULL) {
         s.token = state->token;
-        if (!state_commit(&s, state->path, state_path(&s, STATE_ASIDE, 0)))
+        if (!state_sync_and_rename(&s, state->path, state_path(&s, STATE_ASIDE, 0)))
             return false;
     }
     if (files.newest[STATE_SAVED].path != NULL)
         *loss = arena_printf(s.arena, "%s; its state is set aside as %s", *loss,
                              state_path(&s, STATE_ASIDE, 0));
-    return state_write_note(files.newest[STATE_RAN].path, "");
+    return state_write_marker_text(files.newest[STATE_RAN].path, "");
 }
 
-enum driver_outcome resumption_set_aside(const struct resumption *r, const char **ret_loss)
+enum driver_outcome disable_old_guests(const struct resumption *r, const char **ret_loss)
 {
     const char *loss = NULL;
 
@@ -316,11 +314,11 @@ enum driver_outcome resumption_set_aside(const struct resumption *r, const char 
         const struct state_guest *other;
 
         driver_progress(CONNECTION_CALL_MS, "the directory %s", s.dir);
-        if (!state_other_guests(&s, &other))
+        if (!state_list_other_guests(&s, &other))
             return fail_to_record_run(&s);
         for (; other != NULL; other = other->next) {
             s.guest = other->name;
-            if (!set_guest_aside(r->guest->driver, s, &loss))
+            if (!disable_old_guest_state(r->guest->driver, s, &loss))
                 return fail_to_record_run(&s);
         }
     }
@@ -328,8 +326,8 @@ enum driver_outcome resumption_set_aside(const struct resumption *r, const char 
     return DRIVER_DONE;
 }
 
-/* The present directory comes first: if it cannot be written, a state in a former one is kept. */
-enum driver_outcome resumption_consume(const struct resumption *r, const char *loss)
+/* Begin with the current StatePath: if it is not writable, a state in a former one is kept. */
+enum driver_outcome invalidate_saved_state(const struct resumption *r, const char *loss)
 {
     const char *present = driver_text(r->guest->driver, "StatePath");
 
@@ -337,7 +335,7 @@ enum driver_outcome resumption_consume(const struct resumption *r, const char *l
         const struct state *s = &r->dirs[i];
 
         driver_progress(CONNECTION_CALL_MS, "the directory %s", s->dir);
-        if (state_consume(s, resumption_note(r->guest, loss)) &&
+        if (state_mark_guest_running(s, format_last_run_marker(r->guest, loss)) &&
             state_clear_marker(s, STATE_STOPPING))
             continue;
         if (s == r->source || strcmp(s->dir, present) == 0)
@@ -347,8 +345,8 @@ enum driver_outcome resumption_consume(const struct resumption *r, const char *l
     return DRIVER_DONE;
 }
 
-/* A former StatePath may be read-only. The start must then fail before it makes a `ran` in the
- * present one, or the state would no longer count. */
+/* A former StatePath may be read-only. The start must then fail before it creates a `ran` marker in
+ * the current one, or the saved state would count as outdated. */
 enum driver_outcome resumption_set_marker(const struct resumption *r)
 {
     if (r->source != NULL && !state_set_marker(r->source, STATE_RESUMING))

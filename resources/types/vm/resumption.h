@@ -9,35 +9,35 @@
 
 #include "resources/types/vm/guest.h"
 
-enum { RESUMPTION_DIRS_MAX = 9 }; /* The cluster names up to eight former ones. */
+enum { RESUMPTION_DIRS_MAX = 9 }; /* The cluster remembers up to eight former StatePaths. */
 
 struct resumption {
     struct guest *guest;
     struct state dirs[RESUMPTION_DIRS_MAX]; /* Readable directories, the present one last. */
     unsigned dir_count;
-    uint64_t ran_token;         /* The highest token of a `ran`; 0: none. */
+    uint64_t ran_token;         /* The highest fencing token of a GUEST.TOKEN.ran file; 0: none. */
     const struct state *source; /* The directory with a `saved` or `moved` file; NULL: none. */
     struct state_files files;   /* The files of `source`. */
-    /* Why the guest's memory is lost unless `source` brings it back; NULL: none was to be kept. */
+    /* Why the guest's memory is lost unless `source` restores it; NULL: it was not to be kept. */
     const char *loss;
-    const char *noted_loss; /* Last argument of resumption_consume() under this owner. */
-    bool is_under_way;      /* This owner has made a `resuming`. */
+    const char *noted_loss; /* The memory loss that this owner has already recorded. */
+    bool is_under_way;      /* This owner has created a `resuming` marker file. */
     bool is_known;          /* This resource is the last one that has run the guest. */
 };
 
-/* Read the directories. Changes nothing. */
+/* Read the current and former StatePath directories of the guest. Changes nothing. */
 enum driver_outcome resumption_find_state(struct guest *g, struct resumption *ret);
-/* Keep the states of this resource's former guests from being resumed: they may have the same disks
- * as this guest. `*ret_loss` then says what was set aside, or is NULL. */
-enum driver_outcome resumption_set_aside(const struct resumption *r, const char **ret_loss);
-/* Record in all directories that the guest runs. `loss` is what the start reports, or NULL; a
- * driver that repeats the call finds it as `noted_loss`. */
-enum driver_outcome resumption_consume(const struct resumption *r, const char *loss);
-/* Keep a `resuming` file while only the held guest has its memory: from before resumption_consume()
- * until the guest runs. If the guest is killed meanwhile, the next start reports the loss. */
+/* Keep the saved states of this resource's former guests from being resumed: they may have the same
+ * disks as this guest. `*ret_loss` then says which state was set aside, or is NULL. */
+enum driver_outcome disable_old_guests(const struct resumption *r, const char **ret_loss);
+/* Record in all StatePath directories that the guest runs. `loss` is the memory loss that the start
+ * reports, or NULL; a driver that repeats the start finds it as `noted_loss`. */
+enum driver_outcome invalidate_saved_state(const struct resumption *r, const char *loss);
+/* Keep a `resuming` marker file while the guest's memory exists only in the paused QEMU, until the
+ * guest runs. If the guest is killed meanwhile, the next start reports the loss. */
 enum driver_outcome resumption_set_marker(const struct resumption *r);
 void resumption_clear_marker(const struct resumption *r);
-/* Get the note for a `ran` of this resource; `loss` may be NULL. */
-const char *resumption_note(const struct guest *g, const char *loss);
+/* Get the text for this resource's GUEST.TOKEN.ran marker file; `loss` may be NULL. */
+const char *format_last_run_marker(const struct guest *g, const char *loss);
 
 #endif

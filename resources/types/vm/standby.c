@@ -9,7 +9,8 @@
 
 enum { CONNECT_MS = 3000 };
 
-static bool lacks_file(const struct driver *d, const char *what, const char *path, int mode)
+static bool report_if_file_missing(const struct driver *d, const char *what, const char *path,
+                                   int mode)
 {
     int error = path[0] != '/' || access(path, mode) == 0 ? 0 : errno;
 
@@ -33,7 +34,7 @@ static bool is_network_down(virConnectPtr connection, const char *name)
     return is_down;
 }
 
-static bool lacks_network(const struct guest *g, const struct xml *interface)
+static bool report_if_network_missing(const struct guest *g, const struct xml *interface)
 {
     const char *type = xml_get(interface, "type");
     bool is_direct = strcmp(type, "direct") == 0, lacks = false;
@@ -51,26 +52,27 @@ static bool lacks_network(const struct guest *g, const struct xml *interface)
     return true;
 }
 
-static bool lacks_device(const struct guest *g, const struct xml *domain)
+static bool report_if_device_missing(const struct guest *g, const struct xml *domain)
 {
     static const char *const files[] = {"devices/emulator", "os/loader", "os/kernel", "os/initrd",
                                         NULL};
     const struct driver *d = g->driver;
 
     for (const char *const *file = files; *file != NULL; file++)
-        if (lacks_file(d, "the guest's file", xml_text(xml_find(domain, *file)), F_OK))
+        if (report_if_file_missing(d, "the guest's file", xml_text(xml_find(domain, *file)), F_OK))
             return true;
     for (const struct xml *e = xml_find(domain, "devices/disk"); e != NULL; e = xml_next(e))
         if (!xml_is(xml_find(e, "source"), "startupPolicy", "optional") &&
-            lacks_file(d, "the guest's disk", devices_disk_path(e), F_OK))
+            report_if_file_missing(d, "the guest's disk", devices_disk_path(e), F_OK))
             return true;
     for (const struct xml *e = xml_find(domain, "devices/interface"); e != NULL; e = xml_next(e))
-        if (lacks_network(g, e))
+        if (report_if_network_missing(g, e))
             return true;
-    return xml_is(domain, "type", "kvm") && lacks_file(d, "the device", "/dev/kvm", F_OK);
+    return xml_is(domain, "type", "kvm") &&
+           report_if_file_missing(d, "the device", "/dev/kvm", F_OK);
 }
 
-static enum driver_outcome report_no_answer(const struct driver *d, const char *error)
+static enum driver_outcome report_libvirtd_silent(const struct driver *d, const char *error)
 {
     if (!standby_is_thorough(d->question))
         return DRIVER_DONE;
@@ -78,7 +80,7 @@ static enum driver_outcome report_no_answer(const struct driver *d, const char *
                        driver_may_be_provided(d, NULL) ? STANDBY_UNSURE : STANDBY_UNCHECKED, error);
 }
 
-/* Freezing QEMU does not stop its clock. libvirt gives each q35 guest an `itco`, which few use. */
+/* Freezing QEMU does not stop a guest's watchdog. All q35 guests get an `itco`; few use it. */
 static enum driver_outcome check_watchdogs(const struct driver *d, const struct xml *domain)
 {
     for (const struct xml *e = xml_find(domain, "devices/watchdog"); e != NULL; e = xml_next(e))
@@ -97,16 +99,17 @@ static enum driver_outcome check_definition(struct guest *g)
     char error[CONNECTION_ERROR_BYTES];
     struct launch l;
 
-    if (guest_identify(g) != DRIVER_DONE)
+    if (guest_resolve_name(g) != DRIVER_DONE)
         return DRIVER_NOT_HERE;
     if (!guest_look_up(g, error))
-        return report_no_answer(g->driver, error);
+        return report_libvirtd_silent(g->driver, error);
     if (g->domain == NULL && !g->is_from_file)
         return driver_may_be_provided(g->driver, NULL) ? DRIVER_DONE : guest_fail_undefined(g);
     from.dirs[0] = guest_state_dir(g, g->driver->properties);
     l = launch_read_definition(&from);
     const struct xml *domain = devices_apply(&l.devices, NULL);
-    return lacks_device(g, domain) ? DRIVER_NOT_HERE : check_watchdogs(g->driver, domain);
+    return report_if_device_missing(g, domain) ? DRIVER_NOT_HERE
+                                               : check_watchdogs(g->driver, domain);
 }
 
 enum driver_outcome guest_could_start(struct guest *g)
@@ -117,14 +120,14 @@ enum driver_outcome guest_could_start(struct guest *g)
 
     if (g->uri == NULL)
         return DRIVER_DONE;
-    if (lacks_file(d, "StatePath", driver_text(d, "StatePath"), W_OK))
+    if (report_if_file_missing(d, "StatePath", driver_text(d, "StatePath"), W_OK))
         return DRIVER_NOT_HERE;
     g->connection = connection_get(CONNECT_MS);
-    if (g->connection == NULL && connection_explain(error) && !driver_may_be_provided(d, NULL))
+    if (g->connection == NULL && connection_get_error(error) && !driver_may_be_provided(d, NULL))
         return driver_set_answer(DRIVER_NOT_HERE, ERROR_SERVICE_NOT_ACTIVE, "%s; start libvirtd",
                                  error);
     if (g->connection == NULL)
-        return report_no_answer(d, error);
+        return report_libvirtd_silent(d, error);
     if (given[0] == '/' && access(given, F_OK) != 0 && driver_may_be_provided(d, given))
         return DRIVER_DONE;
     return check_definition(g);
@@ -136,7 +139,7 @@ enum driver_outcome guest_probe(struct guest *g, enum presence *ret)
 
     if (g->uri == NULL)
         return driver_fail(ERROR_INVALID_PARAMETER, "Uri is not the node's own libvirt");
-    if (guest_identify(g) != DRIVER_DONE)
+    if (guest_resolve_name(g) != DRIVER_DONE)
         return DRIVER_FAILED;
     if (!guest_look_up(g, error))
         return driver_fail(ERROR_NOT_READY, "%s", error);

@@ -16,22 +16,22 @@
 #include "resources/types/vm/transfer.h"
 #include "resources/types/vm/watch.h"
 
-#define UNDO_PREFIX ": the start of guest " /* In the hold's path, before the guest's name. */
+#define UNDO_PREFIX ": the start of guest " /* Precedes the guest's name in the cleanup record. */
 
 enum { NOTICE_MS = 5000, NOTICE_STEP_MS = 20, UNDO_LIMIT_MS = 60000, UNDO_QUIET_MS = 500 };
-enum { UNDO_OWN_START, UNDO_MANUAL_START }; /* The note of the HOLD_UNDO. */
+enum { UNDO_OWN_START, UNDO_MANUAL_START }; /* Stored in the cleanup record's note. */
 
 struct start {
     struct guest *guest;
     struct resumption from;
     struct launch launch;
-    bool is_repeated;    /* A former driver has taken the hold, and may have let the guest run. */
+    bool is_repeated; /* A former driver has recorded the QEMU process, and may have resumed it. */
     bool is_taken_over;  /* The guest was running already. */
-    bool may_run_unheld; /* A guest that was there before is not known to be paused or gone. */
-    const char *how;     /* For people. */
+    bool may_run_unheld; /* A guest found on this node is not known to be paused or gone. */
+    const char *how;     /* How the guest was started, for the status message. */
 };
 
-static enum driver_outcome fail_in_libvirt(const char *doing)
+static enum driver_outcome fail_with_libvirt_error(const char *doing)
 {
     return driver_fail(ERROR_RESOURCE_FAILED, "libvirt cannot %s the guest: %s", doing,
                        virGetLastErrorMessage());
@@ -46,7 +46,7 @@ static enum driver_outcome fail_process_not_visible(const struct guest *g)
         g->name);
 }
 
-static enum driver_outcome fail_to_claim(const struct guest *g)
+static enum driver_outcome report_guest_claim_failure(const struct guest *g)
 {
     if (errno != EWOULDBLOCK)
         return driver_fail(error_from_errno(errno),
@@ -58,8 +58,8 @@ static enum driver_outcome fail_to_claim(const struct guest *g)
 
 /* ------------------------------------------------------ a guest that is there */
 
-/* Find the guest's process. If it has none, wait until libvirt has noticed that. */
-static enum qemu_found find_process(const struct guest *g, struct qemu *ret)
+/* Find the guest's QEMU process. If there is none, wait until libvirt has noticed that. */
+static enum qemu_found find_qemu_process(const struct guest *g, struct qemu *ret)
 {
     for (int waited_ms = 0; waited_ms < NOTICE_MS; waited_ms += NOTICE_STEP_MS) {
         enum qemu_found found = qemu_find(g->uri, g->name, ret);
@@ -81,18 +81,18 @@ static bool destroy_guest(const struct guest *g)
 static enum driver_outcome take_over_guest(struct start *s, bool is_running)
 {
     struct qemu q;
-    enum qemu_found found = find_process(s->guest, &q);
+    enum qemu_found found = find_qemu_process(s->guest, &q);
     enum driver_outcome outcome;
 
     if (found != QEMU_FOUND)
         return found == QEMU_NONE ? DRIVER_DONE : fail_process_not_visible(s->guest);
     s->how = is_running ? "taken over: the guest was running already" : "migrated live";
-    /* A running guest makes each saved state stale. If that cannot be recorded, the guest is
-     * refused and keeps running; with a hold it would be killed. */
+    /* A running guest makes each saved state stale. If that cannot be recorded, the start fails and
+     * the guest keeps running; with a cleanup record it would be killed. */
     s->is_taken_over = is_running;
-    outcome = is_running ? launch_take_over_kept_dir(&s->launch, false) : DRIVER_DONE;
+    outcome = is_running ? launch_claim_boot_state_dir(&s->launch, false) : DRIVER_DONE;
     if (outcome == DRIVER_DONE && is_running)
-        outcome = resumption_consume(&s->from, NULL);
+        outcome = invalidate_saved_state(&s->from, NULL);
     if (outcome == DRIVER_DONE)
         return guest_hold_process(s->guest, &q);
     qemu_close(&q);
@@ -103,10 +103,9 @@ static bool is_migrated_copy(const struct start *s)
 {
     const struct state_file *moved = &s->from.files.newest[STATE_MOVED];
 
-    return moved->path != NULL && guest_has_ticket(s->guest, moved->ticket);
+    return moved->path != NULL && guest_has_migration_id(s->guest, moved->ticket);
 }
 
-/* Hold or destroy a guest that libvirt has already. */
 static enum driver_outcome handle_existing_guest(struct start *s)
 {
     struct guest *g = s->guest;
@@ -115,24 +114,24 @@ static enum driver_outcome handle_existing_guest(struct start *s)
     if (state == VIR_DOMAIN_SHUTOFF)
         return DRIVER_DONE;
     if (state == VIR_DOMAIN_NOSTATE)
-        return fail_in_libvirt("report the state of");
+        return fail_with_libvirt_error("report the state of");
     if (state != VIR_DOMAIN_PAUSED && state != VIR_DOMAIN_CRASHED)
         return take_over_guest(s, true);
     if (is_migrated_copy(s))
         return take_over_guest(s, false);
-    /* If this resource has run or begun to start the guest, the copy is a leftover of that. */
+    /* If this resource has run or begun to start the guest, a paused instance is a leftover. */
     if (state == VIR_DOMAIN_PAUSED && s->from.loss == NULL && !s->from.is_known &&
         !holds_find(g->driver->holds, HOLD_UNDO, NULL))
         s->from.loss = "the guest was found paused, with possibly stale memory";
     driver_log("destroying a paused instance of the guest: its memory may be stale");
-    return destroy_guest(g) ? DRIVER_DONE : fail_in_libvirt("destroy a paused instance of");
+    return destroy_guest(g) ? DRIVER_DONE : fail_with_libvirt_error("destroy a paused instance of");
 }
 
 /* ---------------------------------------------------------------- a new guest */
 
-/* Return whether `copy` has found the guest that carries `ticket`, and libvirt is done with what a
- * former driver has asked of it. */
-static bool find_migrated(struct guest *copy, uint64_t ticket, char error[CONNECTION_ERROR_BYTES])
+/* Return whether the migration's target still has the guest with this migration id (`ticket`).
+ * Waits until libvirt there has finished what a former driver asked of it. */
+static bool find_on_target(struct guest *copy, uint64_t ticket, char error[CONNECTION_ERROR_BYTES])
 {
     struct transfer await = {.kind = TRANSFER_AWAIT,
                              .limit_ms = driver_number(copy->driver, "TransferTimeout")};
@@ -145,10 +144,10 @@ static bool find_migrated(struct guest *copy, uint64_t ticket, char error[CONNEC
     if (copy->domain != NULL)
         transfer_run(&await, error);
     snprintf(error, CONNECTION_ERROR_BYTES, "the guest is no longer on that node");
-    return copy->domain != NULL && guest_has_ticket(copy, ticket);
+    return copy->domain != NULL && guest_has_migration_id(copy, ticket);
 }
 
-/* Fails only if the copy is still there afterwards. */
+/* Fails only if the paused guest is still on the migration's target afterwards. */
 static enum driver_outcome save_migrated_guest(struct guest *copy, const char *saving,
                                                char error[CONNECTION_ERROR_BYTES])
 {
@@ -195,25 +194,25 @@ static enum driver_outcome fetch_migrated_guest(struct resumption *r)
 
     if (files[STATE_SAVED].path != NULL || files[STATE_MOVED].path == NULL)
         return DRIVER_DONE;
-    copy.uri = state_read_note(s, files[STATE_MOVED].path);
-    /* COMPAT(level 3): a driver of that release has not recorded the target. */
+    copy.uri = state_read_marker_text(s, files[STATE_MOVED].path);
+    /* COMPAT(level 3): an older driver has not recorded the migration's target. */
     if (copy.uri[0] == '\0')
         return DRIVER_DONE;
-    if (find_migrated(&copy, files[STATE_MOVED].ticket, error)) {
+    if (find_on_target(&copy, files[STATE_MOVED].ticket, error)) {
         saving = state_path(s, STATE_SAVING, 0);
         outcome = save_migrated_guest(&copy, saving, error);
     }
     guest_release_handles(&copy);
     if (outcome != DRIVER_DONE)
         return outcome;
-    if (saving == NULL || !state_is_complete(saving)) {
+    if (saving == NULL || !state_save_is_complete(saving)) {
         r->loss = arena_printf(s->arena, "cannot get the migrated guest back from %s: %s", copy.uri,
                                error);
         return DRIVER_DONE;
     }
     files[STATE_SAVED].path = state_path(s, STATE_SAVED, 0);
     driver_progress(STATE_SYNC_MS, "the disk of %s", s->dir);
-    if (!state_commit(s, saving, files[STATE_SAVED].path))
+    if (!state_sync_and_rename(s, saving, files[STATE_SAVED].path))
         return driver_fail(error_from_errno(errno),
                            "cannot finalize the state file %s: %s; the state is kept", saving,
                            strerror(errno));
@@ -223,7 +222,7 @@ static enum driver_outcome fetch_migrated_guest(struct resumption *r)
     return DRIVER_DONE;
 }
 
-static enum driver_outcome create_paused(struct start *s)
+static enum driver_outcome create_paused_guest(struct start *s)
 {
     struct guest *g = s->guest;
     struct driver *d = g->driver;
@@ -246,7 +245,7 @@ static enum driver_outcome create_paused(struct start *s)
     return guest_hold_process(g, &q);
 }
 
-/* Newer versions of libvirt have a second flag, for the next boot of the node only. */
+/* Newer versions of libvirt have a second autostart flag, for the node's next boot only. */
 static void clear_autostart_once(const struct guest *g)
 {
     void *found = dlsym(RTLD_DEFAULT, "virDomainSetAutostartOnce");
@@ -257,7 +256,7 @@ static void clear_autostart_once(const struct guest *g)
         set(g->domain, 0);
 }
 
-/* Keep libvirt from autostarting the guest, or running it from a state of its own. */
+/* Keep libvirt from autostarting the guest, or restoring it from a managed save image. */
 static void disable_libvirt_autostart(const struct guest *g)
 {
     int autostart = 0;
@@ -272,7 +271,7 @@ static void disable_libvirt_autostart(const struct guest *g)
         driver_log("removed libvirt's managed save image: it may be older than the guest's disks");
 }
 
-/* Describe why the held guest lacks the memory that it was to resume; NULL: it has it. */
+/* Describe why the started guest has lost the memory that it was to resume; NULL: no loss. */
 static const char *describe_memory_loss(const struct start *s)
 {
     const struct resumption *from = &s->from;
@@ -287,7 +286,7 @@ static const char *describe_memory_loss(const struct start *s)
     return s->is_repeated ? from->noted_loss : NULL;
 }
 
-/* Return whether the held guest has been booted, and has not run yet. */
+/* Return whether the paused guest was cold booted by this start, and has not run yet. */
 static bool is_fresh_boot(const struct start *s)
 {
     return holds_find(s->guest->driver->holds, HOLD_UNDO, NULL) &&
@@ -295,12 +294,11 @@ static bool is_fresh_boot(const struct start *s)
            !(s->is_repeated && s->from.is_under_way);
 }
 
-/* Let the held guest run. */
-static enum driver_outcome resume_held_guest(struct start *s)
+static enum driver_outcome resume_paused_guest(struct start *s)
 {
     struct guest *g = s->guest;
     const char *loss = describe_memory_loss(s), *aside = NULL;
-    enum driver_outcome outcome = resumption_set_aside(&s->from, &aside);
+    enum driver_outcome outcome = disable_old_guests(&s->from, &aside);
     char error[CONNECTION_ERROR_BYTES];
     bool boots = is_fresh_boot(s);
     int state;
@@ -308,11 +306,11 @@ static enum driver_outcome resume_held_guest(struct start *s)
     if (outcome == DRIVER_DONE && loss == NULL)
         outcome = resumption_set_marker(&s->from);
     if (outcome == DRIVER_DONE && !s->is_taken_over)
-        outcome = launch_take_over_kept_dir(&s->launch, boots);
+        outcome = launch_claim_boot_state_dir(&s->launch, boots);
     if (aside != NULL)
         loss = arena_printf(&g->driver->call, "%s; %s", loss != NULL ? loss : s->how, aside);
     if (outcome == DRIVER_DONE)
-        outcome = resumption_consume(&s->from, loss);
+        outcome = invalidate_saved_state(&s->from, loss);
     if (outcome != DRIVER_DONE)
         return outcome;
     holds_drop(g->driver->holds, HOLD_UNDO);
@@ -324,8 +322,8 @@ static enum driver_outcome resume_held_guest(struct start *s)
                            "qemu exited immediately; see libvirt's log of %s", g->name);
     if (state == VIR_DOMAIN_NOSTATE ||
         (state == VIR_DOMAIN_PAUSED && virDomainResume(g->domain) != 0))
-        return fail_in_libvirt("resume");
-    watch_note_guest_runs(!boots && !s->is_taken_over);
+        return fail_with_libvirt_error("resume");
+    watch_on_guest_resumed(!boots && !s->is_taken_over);
     resumption_clear_marker(&s->from);
     disable_libvirt_autostart(g);
     recorder_start(g);
@@ -356,8 +354,8 @@ static enum driver_outcome start_or_take_over(struct start *s)
     if (outcome == DRIVER_DONE && g->qemu.fd < 0)
         outcome = fetch_migrated_guest(&s->from);
     if (outcome == DRIVER_DONE && g->qemu.fd < 0)
-        outcome = create_paused(s);
-    return outcome == DRIVER_DONE ? resume_held_guest(s) : outcome;
+        outcome = create_paused_guest(s);
+    return outcome == DRIVER_DONE ? resume_paused_guest(s) : outcome;
 }
 
 enum driver_outcome guest_start(struct guest *g)
@@ -374,20 +372,20 @@ enum driver_outcome guest_start(struct guest *g)
             "could not stop a remote guest in time when its lease expires");
     if (g->qemu.fd < 0)
         holds_drop(d->holds, HOLD_PROCESS); /* A former driver's guest has stopped. */
-    outcome = guest_identify(g);
+    outcome = guest_resolve_name(g);
     if (outcome == DRIVER_DONE && !guest_claim(g))
-        outcome = fail_to_claim(g);
+        outcome = report_guest_claim_failure(g);
     if (outcome == DRIVER_DONE)
         outcome = start_or_take_over(&s);
     if (outcome == DRIVER_DONE || g->name == NULL || !holds_are_empty(d->holds) ||
         !s.may_run_unheld || qemu_find(g->uri, g->name, &q) == QEMU_NONE)
         return outcome;
-    /* The guest was refused and runs on here, so no other node may start it. */
+    /* The start failed but the guest keeps running here, so no other node may start it. */
     qemu_close(&q);
     return DRIVER_NOWHERE;
 }
 
-void guest_expect_restart(struct guest *g)
+void guest_expect_manual_start(struct guest *g)
 {
     struct hold undo = {.kind = HOLD_UNDO};
 
@@ -399,14 +397,14 @@ void guest_expect_restart(struct guest *g)
     holds_take(g->driver->holds, &undo);
 }
 
-bool guest_restart_is_expected(const struct guest *g)
+bool guest_may_be_started_manually(const struct guest *g)
 {
     struct hold undo;
 
     return holds_find(g->driver->holds, HOLD_UNDO, &undo) && undo.undo.note == UNDO_MANUAL_START;
 }
 
-bool guest_find_restarted(struct guest *g)
+bool guest_adopt_manual_start(struct guest *g)
 {
     struct start s = {.guest = g};
     char error[CONNECTION_ERROR_BYTES];
@@ -414,7 +412,7 @@ bool guest_find_restarted(struct guest *g)
     bool had_one = holds_find(g->driver->holds, HOLD_PROCESS, &old);
     struct qemu q;
 
-    if (g->uri == NULL || guest_identify(g) != DRIVER_DONE ||
+    if (g->uri == NULL || guest_resolve_name(g) != DRIVER_DONE ||
         qemu_find(g->uri, g->name, &q) != QEMU_FOUND)
         return false;
     qemu_close(&q);
@@ -422,7 +420,7 @@ bool guest_find_restarted(struct guest *g)
         resumption_find_state(g, &s.from) != DRIVER_DONE)
         return false;
     s.launch = launch_read_definition(&s.from);
-    if (launch_take_over_kept_dir(&s.launch, true) != DRIVER_DONE ||
+    if (launch_claim_boot_state_dir(&s.launch, true) != DRIVER_DONE ||
         take_over_guest(&s, true) != DRIVER_DONE || g->qemu.fd < 0)
         return false;
     if (had_one)
@@ -431,7 +429,7 @@ bool guest_find_restarted(struct guest *g)
     return true;
 }
 
-bool guest_complete_resumption(struct guest *g)
+bool guest_finish_interrupted_start(struct guest *g)
 {
     struct resumption from;
 
@@ -442,14 +440,14 @@ bool guest_complete_resumption(struct guest *g)
 
 /* ------------------------------------------------------------------ clean-up */
 
-/* Return whether libvirt has neither a guest nor, as far as is known, a start under way. */
-static bool undo_in_libvirt(struct guest *g)
+/* Destroy the guest; return whether libvirt now has neither it nor a known start in progress. */
+static bool cancel_start_in_libvirt(struct guest *g)
 {
     char error[CONNECTION_ERROR_BYTES];
 
     if (!guest_look_up(g, error))
-        return g->connection == NULL && connection_explain(error);
-    /* A start may first examine qemu for seconds, unseen. This call waits for that. */
+        return g->connection == NULL && connection_get_error(error);
+    /* A guest's start may first probe QEMU for seconds, invisibly. This call waits for that. */
     free(virConnectGetCapabilities(g->connection));
     if (!guest_look_up(g, error) || !destroy_guest(g))
         return false;
@@ -483,7 +481,7 @@ void guest_undo_start(struct guest *g)
         return;
     }
     kill_guest_process(g); /* Free the disks now, even if libvirtd hangs. */
-    if (undo_in_libvirt(g) && kill_guest_process(g))
+    if (cancel_start_in_libvirt(g) && kill_guest_process(g))
         holds_drop(d->holds, HOLD_UNDO);
     else
         driver_log("libvirtd may still be starting guest %s in a paused state; restart libvirtd if "

@@ -25,7 +25,7 @@ struct entry {
     struct entry *next;
 };
 
-/* Read the name of a file; false if it is none of this guest's. */
+/* Parse the name of a state file; false if the file does not belong to this guest. */
 static bool parse_file_name(const struct state *s, const char *name, struct entry *ret)
 {
     size_t len = strlen(s->guest);
@@ -71,7 +71,6 @@ static bool list_state_files(const struct state *s, struct entry **ret)
     return error == 0;
 }
 
-/* Make an empty file, unless it is there. */
 static bool create_marker(const char *path)
 {
     int fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
@@ -106,7 +105,7 @@ bool state_read_files(const struct state *s, struct state_files *ret)
 }
 
 /* Get the guest of a file that is named GUEST.TOKEN.ran; NULL for any other file. */
-static const char *guest_of_ran(const struct state *s, const char *name)
+static const char *guest_name_from_ran_file(const struct state *s, const char *name)
 {
     const char *kind = strrchr(name, '.'), *token;
 
@@ -116,7 +115,7 @@ static const char *guest_of_ran(const struct state *s, const char *name)
     return token != NULL ? arena_strndup(s->arena, name, (size_t)(token - name)) : NULL;
 }
 
-bool state_other_guests(const struct state *s, const struct state_guest **ret)
+bool state_list_other_guests(const struct state *s, const struct state_guest **ret)
 {
     DIR *dir = opendir(s->dir);
     const struct state_guest *first = NULL;
@@ -126,7 +125,7 @@ bool state_other_guests(const struct state *s, const struct state_guest **ret)
     if (dir == NULL)
         return false;
     while (errno = 0, (found = readdir(dir)) != NULL) {
-        const char *name = guest_of_ran(s, found->d_name);
+        const char *name = guest_name_from_ran_file(s, found->d_name);
         struct state_guest *guest;
 
         if (name == NULL || strcmp(name, s->guest) == 0)
@@ -142,9 +141,9 @@ bool state_other_guests(const struct state *s, const struct state_guest **ret)
     return error == 0;
 }
 
-/* The `ran` is made before the files are listed: of two owners that do this at once, the earlier
- * one sees the later one's `ran`, or the later one removes what the earlier one has made. */
-bool state_consume(const struct state *s, const char *note)
+/* Create the `ran` marker before listing the files: of two owners that do this at once, the earlier
+ * one sees the later one's marker, or the later one removes the earlier one's files. */
+bool state_mark_guest_running(const struct state *s, const char *note)
 {
     const char *ran = state_path(s, STATE_RAN, 0);
     struct entry *entries;
@@ -156,7 +155,7 @@ bool state_consume(const struct state *s, const char *note)
         if (e->file.token > s->token)
             return false;
     }
-    state_write_note(ran, note);
+    state_write_marker_text(ran, note);
     for (const struct entry *e = entries; e != NULL; e = e->next) {
         bool stays =
             e->file.token == s->token &&
@@ -185,7 +184,7 @@ const char *state_path(const struct state *s, enum state_kind kind, uint64_t tic
                         ticket != 0 ? arena_printf(s->arena, "-%" PRIu64, ticket) : "");
 }
 
-bool state_write_note(const char *path, const char *note)
+bool state_write_marker_text(const char *path, const char *note)
 {
     int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
     bool written = fd >= 0 && dprintf(fd, "%s", note) >= 0;
@@ -193,7 +192,7 @@ bool state_write_note(const char *path, const char *note)
     return fd >= 0 && close(fd) == 0 && written;
 }
 
-const char *state_read_note(const struct state *s, const char *path)
+const char *state_read_marker_text(const struct state *s, const char *path)
 {
     int fd = path != NULL ? open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC) : -1;
     char note[NOTE_BYTES_MAX];
@@ -207,7 +206,7 @@ const char *state_read_note(const struct state *s, const char *path)
 }
 
 /* libvirt begins the file with "LibvirtQemudPart", and changes that as its last step. */
-bool state_is_complete(const char *path)
+bool state_save_is_complete(const char *path)
 {
     static const char complete[] = "LibvirtQemudSave";
     char head[sizeof complete];
@@ -215,7 +214,7 @@ bool state_is_complete(const char *path)
     return file_read_start(path, head, sizeof head) > 0 && strcmp(head, complete) == 0;
 }
 
-bool state_commit(const struct state *s, const char *from, const char *to)
+bool state_sync_and_rename(const struct state *s, const char *from, const char *to)
 {
     return file_sync(from) && rename(from, to) == 0 && file_sync(s->dir);
 }

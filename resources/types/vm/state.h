@@ -26,7 +26,7 @@
 
 #include "base/value.h"
 
-enum { STATE_SYNC_MS = 120000 }; /* Time for state_commit(). */
+enum { STATE_SYNC_MS = 120000 }; /* Time for state_sync_and_rename(). */
 
 enum state_kind {
     STATE_RAN,
@@ -35,12 +35,12 @@ enum state_kind {
     STATE_SAVING,
     STATE_SAVED,
     STATE_ASIDE,
-    STATE_MOVING, /* This kind and the later ones have a ticket. */
+    STATE_MOVING, /* This and later kinds have a migration id in their names. */
     STATE_MOVED,
     STATE_KINDS
 };
 
-/* One guest's part of the directory, as the owner with `token` sees it. Members are borrowed. */
+/* One guest's files in StatePath, seen by the owner with fencing token `token`. All borrowed. */
 struct state {
     const char *dir, *guest;
     uint64_t token;
@@ -53,8 +53,8 @@ struct state_file {
 };
 
 struct state_files {
-    struct state_file newest[STATE_KINDS]; /* Of each kind, without those that do not count. */
-    const char *later; /* A file with a higher token than the owner's; NULL: none. */
+    struct state_file newest[STATE_KINDS]; /* The newest valid file of each kind. */
+    const char *later; /* A file with a higher fencing token than this owner's; NULL: none. */
 };
 
 struct state_guest {
@@ -63,25 +63,24 @@ struct state_guest {
 };
 
 bool state_read_files(const struct state *s, struct state_files *ret);
-/* List the other guests that have a `ran` in the directory. */
-bool state_other_guests(const struct state *s, const struct state_guest **ret);
-/* Carry out rule 2, but keep this owner's `stopping` and `resuming`. The `ran` gets `note` if the
- * disk has space. Fails with ESTALE if there is a file of a later owner. */
-bool state_consume(const struct state *s, const char *note);
-/* Make this owner's `stopping` or `resuming`, durably, or remove it. */
+/* List the other guests that have a GUEST.TOKEN.ran file in the StatePath directory. */
+bool state_list_other_guests(const struct state *s, const struct state_guest **ret);
+/* Create this owner's `ran` marker, with text `note` if there is space, and remove all other files
+ * but its `stopping` and `resuming` (rule 2). Fails with ESTALE if a later owner has a file. */
+bool state_mark_guest_running(const struct state *s, const char *note);
+/* Durably create, or remove, this owner's `stopping` or `resuming` marker file. */
 bool state_set_marker(const struct state *s, enum state_kind kind);
 bool state_clear_marker(const struct state *s, enum state_kind kind);
 
-/* Get the path of this owner's file of a kind. `ticket` is 0 for kinds that have none. */
+/* Get the path of this owner's state file of a kind. `ticket` is a migration id, or 0. */
 const char *state_path(const struct state *s, enum state_kind kind, uint64_t ticket);
-/* Make the file if it is missing, and let `note` be its contents. */
-bool state_write_note(const char *path, const char *note);
-/* Get the note of a file; "" if it has none or cannot be read, or if `path` is NULL. */
-const char *state_read_note(const struct state *s, const char *path);
-/* Return whether libvirt has written the whole state at `path`. */
-bool state_is_complete(const char *path);
+/* Create the marker file if it is missing, and set its contents to `note`. */
+bool state_write_marker_text(const char *path, const char *note);
+/* Get the text of a marker file; "" if it is empty or unreadable, or if `path` is NULL. */
+const char *state_read_marker_text(const struct state *s, const char *path);
+bool state_save_is_complete(const char *path);
 /* Give the file `from` the name `to`, once its contents are durable, and make the name durable. */
-bool state_commit(const struct state *s, const char *from, const char *to);
+bool state_sync_and_rename(const struct state *s, const char *from, const char *to);
 /* Remove this owner's `saving` and `moving` files. */
 bool state_remove_unfinished(const struct state *s);
 

@@ -25,7 +25,7 @@ enum {
     ASK_AGAIN_MS = 10000, /* A guest that is still booting misses the power button. */
     EXIT_MS = 5000,       /* Time for qemu to exit after libvirt has finished with it. */
     STEP_MS = 100,        /* The lease may expire at any time: see driver_time_left_ms(). */
-    /* A save leaves this part of the TerminateBudget to a shutdown, up to the maximum. */
+    /* A save leaves a quarter of the TerminateBudget for a shutdown, up to the maximum below. */
     SHUTDOWN_PARTS = 4,
     SHUTDOWN_PART_MS_MAX = 30000,
     /* An unavoidable stop waits this long for the abort of a job, but leaves at least CLEAR_FACTOR
@@ -42,15 +42,15 @@ struct stop {
     /* After DRIVER_STAYS_ONLINE: why the action has failed, and what the operator can do. */
     uint32_t code;
     const char *why, *remedy;
-    /* Of abort_locking_jobs(): */
-    const struct transfer *next; /* Borrowed while it runs. */
-    const char *job;             /* The lock's reason, if the job has outlasted it; else NULL. */
-    uint64_t job_since_ms;       /* When that job was first to be aborted. */
+    /* The members below belong to abort_locking_jobs(). */
+    const struct transfer *next; /* The operation that waits for the abort; borrowed. */
+    const char *job;             /* Describes a libvirt job that survived its abort; else NULL. */
+    uint64_t job_since_ms;       /* When the abort of that job was first requested. */
 };
 
 #define textf(s, ...) arena_printf(&(s)->guest->driver->call, __VA_ARGS__)
 
-static enum driver_outcome stopped_as(struct stop *s, const char *how)
+static enum driver_outcome finish_stop_as(struct stop *s, const char *how)
 {
     s->how = how;
     return DRIVER_DONE;
@@ -65,7 +65,7 @@ static enum driver_outcome fail_stop(struct stop *s, uint32_t code, const char *
     return DRIVER_STAYS_ONLINE;
 }
 
-static uint32_t newest_number(const struct guest *g, const char *name)
+static uint32_t get_latest_number(const struct guest *g, const char *name)
 {
     return type_get_dword(g->driver->type, g->driver->newest, name);
 }
@@ -73,15 +73,15 @@ static uint32_t newest_number(const struct guest *g, const char *name)
 static enum driver_outcome turn_guest_off(struct stop *s)
 {
     driver_progress(EXIT_MS, "qemu to exit");
-    qemu_turn_off(&s->guest->qemu); /* If it is still there, the guardian waits for it. */
-    return stopped_as(s, "turned off");
+    qemu_turn_off(&s->guest->qemu); /* If QEMU survives, the guardian process waits for it. */
+    return finish_stop_as(s, "turned off");
 }
 
 /* ---------------------------------------------------------------------- locks */
 
-static bool is_refused_by_lock(struct stop *s)
+static bool stop_is_refused_by_lock(struct stop *s)
 {
-    const char *reason = jobs_report_lock(s->guest);
+    const char *reason = jobs_lock_resource_if_busy(s->guest);
 
     if (reason == NULL || !driver_heeds_locks(s->guest->driver))
         return false;
@@ -89,8 +89,8 @@ static bool is_refused_by_lock(struct stop *s)
     return true;
 }
 
-/* Some jobs cannot be aborted and take hours, and libvirt does not always say so. */
-static const char *job_abort_interruption(const void *stop)
+/* Some libvirt jobs cannot be aborted and take hours, and libvirt does not always say so. */
+static const char *why_stop_waiting_for_abort(const void *stop)
 {
     const struct stop *s = stop;
     const struct driver *d = s->guest->driver;
@@ -108,12 +108,12 @@ static bool abort_locking_jobs(struct stop *s, const struct transfer *next, uint
                                char error[CONNECTION_ERROR_BYTES])
 {
     struct guest *g = s->guest;
-    const char *job = driver_ignores_locks(g->driver) ? jobs_report_lock(g) : NULL;
+    const char *job = driver_ignores_locks(g->driver) ? jobs_lock_resource_if_busy(g) : NULL;
     const struct transfer t = {.kind = TRANSFER_CLEAR,
                                .domain = g->domain,
-                               .text = jobs_file(g),
+                               .text = job_status_path(g),
                                .limit_ms = limit_ms,
-                               .interruption = job_abort_interruption,
+                               .interruption = why_stop_waiting_for_abort,
                                .data = s};
 
     if (job != NULL && (s->job == NULL || strcmp(job, s->job) != 0)) {
@@ -130,7 +130,7 @@ static bool abort_locking_jobs(struct stop *s, const struct transfer *next, uint
 
 /* ----------------------------------------------------------------- shut down */
 
-static const char *shutdown_interruption(const void *guest)
+static const char *why_stop_waiting_for_shutdown(const void *guest)
 {
     const struct guest *g = guest;
 
@@ -155,13 +155,13 @@ static bool ask_to_shut_down(struct stop *s, uint64_t until_ms, char error[CONNE
 {
     struct guest *g = s->guest;
     struct transfer t = {
-        .kind = TRANSFER_SHUT_DOWN, .interruption = shutdown_interruption, .data = g};
+        .kind = TRANSFER_SHUT_DOWN, .interruption = why_stop_waiting_for_shutdown, .data = g};
 
     if (!guest_look_up(g, error))
         return false;
     if (g->domain == NULL)
         return true;
-    /* Waking or resuming the guest would wait for any job that still runs. */
+    /* Waking or resuming the guest would wait for any libvirt job that still runs. */
     if (abort_locking_jobs(s, &t, ms_until(until_ms, 2 * CLEAR_FOR_SHUTDOWN_MS) / 2, error)) {
         guest_wake(g);
         if (guest_state(g, NULL) == VIR_DOMAIN_PAUSED)
@@ -189,7 +189,7 @@ static enum driver_outcome evaluate_shutdown(struct stop *s)
     enum stop_reason stop_reason = watch_stop_reason();
 
     if (stop_reason == STOPPED_SHUT_DOWN || stop_reason == STOPPED_UNKNOWN)
-        return stopped_as(s, "shut down");
+        return finish_stop_as(s, "shut down");
     return driver_fail(
         ERROR_PROCESS_ABORTED,
         "the guest stopped before it had shut down cleanly; see libvirt's log of the guest");
@@ -198,7 +198,7 @@ static enum driver_outcome evaluate_shutdown(struct stop *s)
 static enum driver_outcome shut_guest_down(struct stop *s)
 {
     struct guest *g = s->guest;
-    uint32_t limit_ms = newest_number(g, "StopTimeout");
+    uint32_t limit_ms = get_latest_number(g, "StopTimeout");
     uint64_t now_ms = clock_boot_ms(), until_ms = now_ms + limit_ms;
     char error[CONNECTION_ERROR_BYTES];
     bool asked = false, has_time = true;
@@ -217,7 +217,7 @@ static enum driver_outcome shut_guest_down(struct stop *s)
         return fail_stop(s, ERROR_RESOURCE_FAILED,
                          textf(s, "cannot ask the guest to shut down: %s", error),
                          "the guest keeps running: check libvirtd, or use shut-down-force");
-    if (s->job != NULL && jobs_report_lock(g) != NULL)
+    if (s->job != NULL && jobs_lock_resource_if_busy(g) != NULL)
         return fail_stop(
             s, ERROR_TIMEOUT,
             textf(s, "the guest has not shut down in time: %s, and has not aborted that job",
@@ -238,12 +238,12 @@ static enum driver_outcome shut_down_by_force(struct stop *s)
     if (outcome != DRIVER_STAYS_ONLINE)
         return outcome;
     turn_guest_off(s);
-    return stopped_as(s, textf(s, "turned off: %s", s->why));
+    return finish_stop_as(s, textf(s, "turned off: %s", s->why));
 }
 
 /* --------------------------------------------------------- save and migration */
 
-static const char *save_interruption(const void *driver)
+static const char *why_abort_save(const void *driver)
 {
     const struct driver *d = driver;
     uint32_t part_ms = d->budget_ms / SHUTDOWN_PARTS;
@@ -253,8 +253,8 @@ static const char *save_interruption(const void *driver)
     return "the resource's TerminateBudget is nearly used up";
 }
 
-/* A migration leaves time for a save, too. */
-static const char *migration_interruption(const void *driver)
+/* Abort a migration early enough to leave time for saving the guest instead. */
+static const char *why_abort_migration(const void *driver)
 {
     const struct driver *d = driver;
 
@@ -265,8 +265,9 @@ static const char *migration_interruption(const void *driver)
                : "half of the resource's TerminateBudget is used up";
 }
 
-/* Wait until libvirt is done with whatever a former driver or another program has asked of it. */
-static bool await_jobs(struct stop *s, const struct transfer *t, char error[CONNECTION_ERROR_BYTES])
+/* Wait until libvirt has finished the jobs that a former driver or another program has begun. */
+static bool await_vm_jobs(struct stop *s, const struct transfer *t,
+                          char error[CONNECTION_ERROR_BYTES])
 {
     struct guest *g = s->guest;
     struct transfer await = *t;
@@ -277,13 +278,13 @@ static bool await_jobs(struct stop *s, const struct transfer *t, char error[CONN
     for (int tries = 0; tries < 2 && abort_locking_jobs(s, t, t->limit_ms, error); tries++) {
         if (transfer_run(&await, error) == TRANSFER_DONE)
             return true;
-        if (!driver_ignores_locks(g->driver) || jobs_report_lock(g) == NULL)
+        if (!driver_ignores_locks(g->driver) || jobs_lock_resource_if_busy(g) == NULL)
             break;
     }
     return false;
 }
 
-/* Returns whether `t` can begin, and sets its domain. */
+/* Returns whether the save or migration `t` can begin, and sets `t->domain`. */
 static bool prepare_transfer(struct stop *s, struct transfer *t, char error[CONNECTION_ERROR_BYTES])
 {
     struct guest *g = s->guest;
@@ -293,7 +294,7 @@ static bool prepare_transfer(struct stop *s, struct transfer *t, char error[CONN
     if (qemu_has_exited(&g->qemu, 0) || !guest_look_up(g, error) || g->domain == NULL)
         return false;
     t->domain = g->domain;
-    if (!await_jobs(s, t, error)) {
+    if (!await_vm_jobs(s, t, error)) {
         qemu_has_exited(&g->qemu, s->job == NULL && t->interruption(t->data) == NULL ? EXIT_MS : 0);
         return false;
     }
@@ -308,25 +309,24 @@ static bool prepare_transfer(struct stop *s, struct transfer *t, char error[CONN
     /* The stop may have interrupted the start that was to resume a migrated guest. */
     if (state_read_files(&s->state, &files) && files.newest[STATE_MOVED].path != NULL)
         guest_activate_disks(g);
-    /* StatePath may have been changed to a directory with old files. */
-    if (state_consume(&s->state, resumption_note(g, NULL)))
+    /* StatePath may have been changed to a directory with old state files. */
+    if (state_mark_guest_running(&s->state, format_last_run_marker(g, NULL)))
         return true;
     snprintf(error, CONNECTION_ERROR_BYTES, "%s: %s", s->state.dir, strerror(errno));
     return false;
 }
 
-/* Rename the file of a transfer that has terminated the guest's process; see rule 1 of state.h. */
+/* Mark a save or migration as complete by renaming its file. QEMU must have exited (state.h). */
 static enum driver_outcome commit_state(const struct state *s, const char *from, const char *to)
 {
     driver_progress(STATE_SYNC_MS, "the disk of %s", s->dir);
-    if (state_commit(s, from, to))
+    if (state_sync_and_rename(s, from, to))
         return DRIVER_DONE;
     return driver_fail(error_from_errno(errno),
                        "cannot finalize the state file %s: %s; the guest will cold boot", from,
                        strerror(errno));
 }
 
-/* Return whether the directory has less space than the guest has memory. */
 static bool lacks_space_for_memory(const struct guest *g, const char *dir, uint64_t *ret_free_kib)
 {
     struct statvfs space;
@@ -362,8 +362,8 @@ static enum driver_outcome save_guest(struct stop *s)
     const char *saved = state_path(&s->state, STATE_SAVED, 0);
     struct transfer t = {.kind = TRANSFER_SAVE,
                          .text = saving,
-                         .limit_ms = newest_number(g, "TransferTimeout"),
-                         .interruption = save_interruption,
+                         .limit_ms = get_latest_number(g, "TransferTimeout"),
+                         .interruption = why_abort_save,
                          .data = g->driver};
     char error[CONNECTION_ERROR_BYTES];
     bool has_begun = prepare_transfer(s, &t, error);
@@ -378,9 +378,9 @@ static enum driver_outcome save_guest(struct stop *s)
     }
     if (!qemu_has_exited(&g->qemu, 0))
         return fail_save(s, error);
-    if (access(saved, F_OK) != 0) { /* Otherwise a former driver has done all. */
-        /* The guest may have run on after the save of an earlier call. */
-        if ((g->has_answered && !has_begun) || !state_is_complete(saving))
+    if (access(saved, F_OK) != 0) { /* Otherwise a former driver has finished the save. */
+        /* The guest may have kept running after the save made by an earlier stop call. */
+        if ((g->has_answered && !has_begun) || !state_save_is_complete(saving))
             return driver_fail(ERROR_RESOURCE_FAILED,
                                "the guest stopped before it was saved, and will cold boot: %s",
                                error);
@@ -388,20 +388,20 @@ static enum driver_outcome save_guest(struct stop *s)
             return DRIVER_FAILED;
     }
     state_clear_marker(&s->state, STATE_STOPPING);
-    return stopped_as(s, textf(s, "saved to %s", saved));
+    return finish_stop_as(s, textf(s, "saved to %s", saved));
 }
 
 static const char *destination_uri(const struct guest *g, const char *property)
 {
     struct driver *d = g->driver;
 
-    return guest_uri_for(type_get_text(d->type, d->newest, property, &d->call), d->destination,
-                         d->destination_host != NULL ? d->destination_host : d->destination,
-                         &d->call);
+    return guest_expand_uri(type_get_text(d->type, d->newest, property, &d->call), d->destination,
+                            d->destination_host != NULL ? d->destination_host : d->destination,
+                            &d->call);
 }
 
-/* The other node would open such a disk, and could write to it, before it has the guard. */
-static bool has_guarded_disk(struct guest *g, char error[CONNECTION_ERROR_BYTES])
+/* A migration's target would open, and could write to, a protected disk before it owns it. */
+static bool guest_uses_protected_disk(struct guest *g, char error[CONNECTION_ERROR_BYTES])
 {
     struct arena *a = &g->driver->call;
     const struct xml *live = definition_read_live(g->domain, a);
@@ -420,21 +420,21 @@ static bool has_guarded_disk(struct guest *g, char error[CONNECTION_ERROR_BYTES]
 static enum transfer_result send_guest(struct stop *s, char error[CONNECTION_ERROR_BYTES])
 {
     struct guest *g = s->guest;
-    /* The ticket distinguishes this copy from an earlier attempt's copy on the other node. */
+    /* The migration id tells this guest from one left on the target by an earlier attempt. */
     uint64_t ticket = clock_boot_ns();
     struct transfer t = {.kind = TRANSFER_MIGRATE,
                          .text = destination_uri(g, "MigrationUri"),
                          .data_uri = destination_uri(g, "MigrationDataUri"),
-                         .limit_ms = newest_number(g, "TransferTimeout"),
-                         .interruption = migration_interruption,
+                         .limit_ms = get_latest_number(g, "TransferTimeout"),
+                         .interruption = why_abort_migration,
                          .data = g->driver};
     enum transfer_result result = TRANSFER_FAILED;
 
-    if (!prepare_transfer(s, &t, error) || has_guarded_disk(g, error))
+    if (!prepare_transfer(s, &t, error) || guest_uses_protected_disk(g, error))
         return TRANSFER_FAILED;
-    if (!state_write_note(state_path(&s->state, STATE_MOVING, ticket), t.text))
+    if (!state_write_marker_text(state_path(&s->state, STATE_MOVING, ticket), t.text))
         snprintf(error, CONNECTION_ERROR_BYTES, "%s: %s", s->state.dir, strerror(errno));
-    else if (!guest_set_ticket(g, ticket))
+    else if (!guest_set_migration_id(g, ticket))
         snprintf(error, CONNECTION_ERROR_BYTES, "%s", virGetLastErrorMessage());
     else
         result = transfer_run(&t, error);
@@ -443,8 +443,8 @@ static enum transfer_result send_guest(struct stop *s, char error[CONNECTION_ERR
     return result;
 }
 
-/* Ask libvirt whether the process has exited because of a migration. After a failed one the guest
- * runs on here, and a copy on the other node is old. */
+/* Ask libvirt whether QEMU has exited because of a migration. After a failed migration the guest
+ * keeps running here, and an instance on the other node is stale. */
 static bool has_migrated_away(struct guest *g)
 {
     char error[CONNECTION_ERROR_BYTES];
@@ -460,7 +460,7 @@ static enum driver_outcome fail_migration(struct stop *s, enum transfer_result r
 {
     const struct driver *d = s->guest->driver;
 
-    /* If libvirt may yet complete the migration, the file reports the loss to the next start. */
+    /* If libvirt may yet finish the migration, keep its marker file for the next start to see. */
     if (result == TRANSFER_FAILED)
         state_remove_unfinished(&s->state);
     if (driver_stop_is_withdrawn())
@@ -487,7 +487,7 @@ static enum driver_outcome migrate_guest(struct stop *s)
     if (!sent && !qemu_has_exited(&g->qemu, 0))
         return fail_migration(s, result, error);
     state_read_files(&s->state, &files);
-    if (files.newest[STATE_MOVED].path == NULL) { /* Otherwise a former driver has done all. */
+    if (files.newest[STATE_MOVED].path == NULL) { /* Otherwise a former driver has finished. */
         if (moving->path == NULL && !sent)        /* A former driver may have saved it instead. */
             return fail_stop(s, ERROR_RESOURCE_FAILED, "its live migration was abandoned",
                              "the guest has stopped");
@@ -500,12 +500,12 @@ static enum driver_outcome migrate_guest(struct stop *s)
             return DRIVER_FAILED;
     }
     state_clear_marker(&s->state, STATE_STOPPING);
-    return stopped_as(s, textf(s, "migrated live to %s", g->driver->destination));
+    return finish_stop_as(s, textf(s, "migrated live to %s", g->driver->destination));
 }
 
 /* ---------------------------------------------------------------- the choice */
 
-static bool is_instructed(const struct driver *d)
+static bool stop_has_instructions(const struct driver *d)
 {
     return d->instruction != NULL && d->instruction->type == VALUE_UINT;
 }
@@ -519,7 +519,7 @@ static const char *newest_state_path(struct driver *d)
  * stop is interrupted. If that fails, so will the transfer, which reports why. */
 static bool create_stopping_marker(struct stop *s)
 {
-    if (guest_identify(s->guest) != DRIVER_DONE) /* Only a guest that has stopped is not known. */
+    if (guest_resolve_name(s->guest) != DRIVER_DONE) /* Fails only for a guest that has stopped. */
         return false;
     s->state = guest_state_dir(s->guest, s->guest->driver->newest);
     driver_progress(CONNECTION_CALL_MS, "the directory %s", s->state.dir);
@@ -545,8 +545,7 @@ static enum driver_outcome stop_by_action(struct stop *s, enum action way)
             d->is_inherited ? "the guest keeps running instead of being turned off: set "
                               "its StatePath, or its OfflineAction to shut-down"
                             : "the guest keeps running: use save");
-    /* A state on this node's own disk would become stale unnoticed while the guest runs
-     * elsewhere. */
+    /* A saved state on a local disk would become stale unnoticed while the guest runs elsewhere. */
     if (newest_state_path(d)[0] != '/')
         return fail_stop(
             s, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
@@ -559,12 +558,12 @@ static enum driver_outcome stop_by_action(struct stop *s, enum action way)
     return way == ACTION_SAVE ? save_guest(s) : migrate_guest(s);
 }
 
-/* The actions that one call has tried. */
+/* The offline actions that one stop call has tried. */
 struct attempts {
     unsigned tried; /* A bit for each enum action. */
     enum action last;
-    uint32_t code;        /* Of the first failure; 0: none has failed. */
-    const char *failures; /* Why they have failed, each after a "; ". */
+    uint32_t code;        /* The error code of the first failure; 0: none has failed. */
+    const char *failures; /* The reasons of all failures, each after a "; ". */
 };
 
 static enum driver_outcome try_action(struct stop *s, struct attempts *a, enum action way)
@@ -583,7 +582,7 @@ static enum driver_outcome try_action(struct stop *s, struct attempts *a, enum a
 
 static enum driver_outcome attempt_offline_action(struct stop *s, struct attempts *a)
 {
-    enum action way = (enum action)newest_number(s->guest, "OfflineAction");
+    enum action way = (enum action)get_latest_number(s->guest, "OfflineAction");
     enum driver_outcome outcome;
 
     if (way != ACTION_SAVE || newest_state_path(s->guest->driver)[0] == '/')
@@ -591,40 +590,40 @@ static enum driver_outcome attempt_offline_action(struct stop *s, struct attempt
     outcome = try_action(s, a, ACTION_SHUT_DOWN_FORCE);
     a->code = a->code != 0 ? a->code : s->code; /* Force was not requested. */
     return outcome == DRIVER_DONE
-               ? stopped_as(s, textf(s, "%s; set StatePath to have its memory saved", s->how))
+               ? finish_stop_as(s, textf(s, "%s; set StatePath to have its memory saved", s->how))
                : outcome;
 }
 
-/* A guest that stops for the live migration of its provider has no destination. The caller wants
- * guests to keep their memory, so this one is saved if possible, and is not simply turned off. */
-static enum driver_outcome attempt_without_destination(struct stop *s, struct attempts *a)
+/* A guest that stops because one of its dependencies is live-migrated has no destination. The
+ * caller wants guests to keep their memory, so save this one if possible; do not turn it off. */
+static enum driver_outcome save_instead_of_migrating(struct stop *s, struct attempts *a)
 {
     if (newest_state_path(s->guest->driver)[0] == '/')
         return try_action(s, a, ACTION_SAVE);
-    if (newest_number(s->guest, "OfflineAction") != ACTION_TURN_OFF)
+    if (get_latest_number(s->guest, "OfflineAction") != ACTION_TURN_OFF)
         return attempt_offline_action(s, a);
     return try_action(s, a, ACTION_MIGRATE); /* That is refused. */
 }
 
-/* Try the action that the call or the properties have chosen. LiveMigration is a preference, not an
- * order: if the migration fails, OfflineAction applies, and a save is as good. */
+/* Try the offline action chosen by the stop instructions or the properties. LiveMigration is only a
+ * preference: if the migration fails, OfflineAction applies, and a save is as good. */
 static enum driver_outcome try_chosen_action(struct stop *s, struct attempts *a)
 {
     const struct driver *d = s->guest->driver;
     enum driver_outcome outcome;
 
-    if (is_instructed(d) && d->instruction->uint == ACTION_MIGRATE && d->is_inherited &&
+    if (stop_has_instructions(d) && d->instruction->uint == ACTION_MIGRATE && d->is_inherited &&
         d->destination == NULL)
-        return attempt_without_destination(s, a);
-    if (is_instructed(d))
+        return save_instead_of_migrating(s, a);
+    if (stop_has_instructions(d))
         return try_action(s, a,
                           d->instruction->uint <= ACTION_MIGRATE ? (enum action)d->instruction->uint
                                                                  : ACTION_SAVE);
-    if (d->destination == NULL || newest_number(s->guest, "LiveMigration") == 0)
+    if (d->destination == NULL || get_latest_number(s->guest, "LiveMigration") == 0)
         return attempt_offline_action(s, a);
     outcome = try_action(s, a, ACTION_MIGRATE);
-    /* libvirt begins a job that has waited for the migration as soon as that has failed. */
-    if (outcome != DRIVER_STAYS_ONLINE || driver_stop_is_withdrawn() || is_refused_by_lock(s))
+    /* Check the lock again: libvirt starts a queued job as soon as the migration has failed. */
+    if (outcome != DRIVER_STAYS_ONLINE || driver_stop_is_withdrawn() || stop_is_refused_by_lock(s))
         return outcome;
     a->failures = textf(s, "; its live migration to %s has failed: %s", d->destination, s->why);
     outcome = attempt_offline_action(s, a);
@@ -633,14 +632,13 @@ static enum driver_outcome try_chosen_action(struct stop *s, struct attempts *a)
     return outcome;
 }
 
-/* Try the remaining actions, the gentlest first, until one has stopped the guest. */
 static enum driver_outcome try_other_actions(struct stop *s, struct attempts *a)
 {
     enum driver_outcome outcome = DRIVER_STAYS_ONLINE;
     struct driver *d = s->guest->driver;
 
     if ((a->tried & 1U << ACTION_SAVE) == 0 && newest_state_path(d)[0] == '/' &&
-        save_interruption(d) == NULL)
+        why_abort_save(d) == NULL)
         outcome = try_action(s, a, ACTION_SAVE);
     if (outcome == DRIVER_STAYS_ONLINE && (a->tried & 1U << ACTION_SHUT_DOWN) == 0)
         outcome = try_action(s, a, ACTION_SHUT_DOWN);
@@ -649,7 +647,7 @@ static enum driver_outcome try_other_actions(struct stop *s, struct attempts *a)
 
 /* A directory that became StatePath while the guest ran may have an old state, which the next start
  * must not find. */
-static void consume_state_in_new_dir(const struct stop *s)
+static void invalidate_state_in_new_dir(const struct stop *s)
 {
     struct guest *g = s->guest;
     const struct state state = guest_state_dir(g, g->driver->newest);
@@ -658,7 +656,7 @@ static void consume_state_in_new_dir(const struct stop *s)
         strcmp(state.dir, driver_text(g->driver, "StatePath")) == 0)
         return;
     driver_progress(CONNECTION_CALL_MS, "the directory %s", state.dir);
-    if (!state_consume(&state, resumption_note(g, NULL)))
+    if (!state_mark_guest_running(&state, format_last_run_marker(g, NULL)))
         driver_log("cannot record in StatePath %s that the guest has run: %s", state.dir,
                    strerror(errno));
 }
@@ -667,14 +665,14 @@ static enum driver_outcome report_stopped(const struct stop *s, const struct att
 {
     const char *text = textf(s, "%s%s%s", s->how,
                              a->code != 0 && a->failures[0] != '\0' ? " instead" : "", a->failures);
-    const char *unkept = recorder_finish(s->guest); /* A saved or migrated guest has it all. */
+    const char *unkept = recorder_store_final_state(s->guest); /* Moot if saved or migrated. */
 
     if (a->last != ACTION_SAVE && a->last != ACTION_MIGRATE) {
-        /* The cluster may never receive this answer, so the next start repeats it. */
+        /* The cluster may never receive this result, so save it for the next start to report. */
         if (s->state.dir[0] != '\0')
-            state_write_note(state_path(&s->state, STATE_STOPPING, 0),
-                             textf(s, "at its last stop the guest was %s", text));
-        consume_state_in_new_dir(s);
+            state_write_marker_text(state_path(&s->state, STATE_STOPPING, 0),
+                                    textf(s, "at its last stop the guest was %s", text));
+        invalidate_state_in_new_dir(s);
         if (unkept != NULL)
             return driver_deviate(ERROR_RESOURCE_FAILED, "the guest was %s; %s", text, unkept);
     }
@@ -686,7 +684,7 @@ static enum driver_outcome report_still_online(const struct stop *s)
 {
     if (s->state.dir[0] != '\0')
         state_clear_marker(&s->state, STATE_STOPPING);
-    if (s->remedy == NULL) /* The text becomes the reason of the lock. */
+    if (s->remedy == NULL) /* The message becomes the reason of the resource's lock. */
         return driver_set_answer(DRIVER_STAYS_ONLINE, s->code, "%s", s->why);
     return driver_set_answer(DRIVER_STAYS_ONLINE, s->code, "%s; %s", s->why, s->remedy);
 }
@@ -699,11 +697,11 @@ enum driver_outcome guest_stop(struct guest *g)
     enum driver_outcome outcome;
 
     if (!holds_find(d->holds, HOLD_PROCESS, NULL))
-        return DRIVER_DONE; /* The clean-up kills what libvirtd may still be starting. */
-    if (g->qemu.fd < 0 && guest_restart_is_expected(g))
-        guest_find_restarted(g);
-    if (holds_find(d->holds, HOLD_UNDO, NULL) && !guest_restart_is_expected(g) &&
-        !guest_complete_resumption(g)) {
+        return DRIVER_DONE; /* The cleanup kills a guest that libvirtd may still be starting. */
+    if (g->qemu.fd < 0 && guest_may_be_started_manually(g))
+        guest_adopt_manual_start(g);
+    if (holds_find(d->holds, HOLD_UNDO, NULL) && !guest_may_be_started_manually(g) &&
+        !guest_finish_interrupted_start(g)) {
         turn_guest_off(&s);
         return driver_set_answer(DRIVER_DONE, 0,
                                  "the guest was stopped before its start had completed");
@@ -711,10 +709,10 @@ enum driver_outcome guest_stop(struct guest *g)
     recorder_start(g);
     recorder_wait_until_current(g);
     g->may_transfer |= !g->has_answered; /* A former driver may have begun this stop. */
-    if (is_refused_by_lock(&s))
+    if (stop_is_refused_by_lock(&s))
         return report_still_online(&s);
     watch_request_resume(false);
-    /* The guardian drops the hold. Until then it shows a later driver that there was a guest. */
+    /* The guardian process drops QEMU's cleanup record, which tells a later driver of the guest. */
     outcome = try_chosen_action(&s, &a);
     if (outcome == DRIVER_STAYS_ONLINE && (driver_must_stop(d) || qemu_has_exited(&g->qemu, 0)))
         outcome = try_other_actions(&s, &a);

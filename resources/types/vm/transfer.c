@@ -11,16 +11,16 @@
 
 enum { PROGRESS_MS = 1000, STEP_MS = 100, AWAIT_STEP_MS = 50, ABORT_MS = 10000, SETTLE_MS = 1000 };
 
-/* Shared by the main thread, the transfer's thread and that of an abort. The two threads may
- * outlive transfer_run(). The last user frees it. */
+/* A libvirt call in progress, shared by the main thread, the call's thread and an abort's thread.
+ * The latter two may outlive transfer_run(). The last user frees it. */
 struct running {
-    struct transfer transfer; /* With copies of the texts, and references of its own. */
+    struct transfer transfer; /* A copy, with its own strings and libvirt references. */
     struct arena arena;
     /* Under the lock: */
     unsigned users;
     bool is_done, is_abandoned;
-    bool is_aborted; /* The guest runs here, and the job can no longer succeed. */
-    const char *other_job; /* The awaited job, if no driver has begun it; else NULL. */
+    bool is_aborted; /* The guest still runs here, and the libvirt job can no longer succeed. */
+    const char *other_job; /* Describes the awaited job if another program began it; else NULL. */
     /* Final once `is_done` is set: */
     enum transfer_result result;
     char error[CONNECTION_ERROR_BYTES];
@@ -29,7 +29,7 @@ struct running {
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t finished = PTHREAD_COND_INITIALIZER;
 
-static struct running *running_new(const struct transfer *t)
+static struct running *pending_transfer_new(const struct transfer *t)
 {
     struct running *r = xcalloc(1, sizeof *r);
 
@@ -49,7 +49,7 @@ static struct running *running_new(const struct transfer *t)
     return r;
 }
 
-static void running_release(struct running *r)
+static void pending_transfer_release(struct running *r)
 {
     bool is_last;
 
@@ -74,7 +74,7 @@ static int migrate_live(const struct transfer *t)
                                   NULL, 0);
 }
 
-static const char *name_other_job(int operation)
+static const char *describe_foreign_job(int operation)
 {
     switch (operation) {
     case VIR_DOMAIN_JOB_OPERATION_BACKUP:
@@ -101,7 +101,7 @@ static int wait_for_libvirt_job(struct running *r)
         virTypedParamsGetInt(facts, count, VIR_DOMAIN_JOB_OPERATION, &operation);
         virTypedParamsFree(facts, count);
         pthread_mutex_lock(&lock);
-        r->other_job = name_other_job(operation);
+        r->other_job = describe_foreign_job(operation);
         is_abandoned = r->is_abandoned;
         pthread_mutex_unlock(&lock);
         if (type == VIR_DOMAIN_JOB_NONE || is_abandoned)
@@ -109,8 +109,8 @@ static int wait_for_libvirt_job(struct running *r)
     }
 }
 
-/* Wait for `ms`, and return whether the transfer goes on and is still waited for. */
-static bool runs_after(const struct running *r, uint32_t ms)
+/* Wait up to `ms`, and return whether the libvirt call still runs and is still waited for. */
+static bool transfer_still_runs_after(const struct running *r, uint32_t ms)
 {
     uint64_t until_ms = clock_boot_ms() + ms;
     bool result;
@@ -141,7 +141,7 @@ static int call_libvirt(struct running *r)
     case TRANSFER_AWAIT:
         return wait_for_libvirt_job(r);
     case TRANSFER_CLEAR:
-        while (jobs_abort(t->domain, t->text) && runs_after(r, STEP_MS))
+        while (jobs_abort(t->domain, t->text) && transfer_still_runs_after(r, STEP_MS))
             continue;
         return 0;
     case TRANSFER_SHUT_DOWN:
@@ -185,7 +185,7 @@ static void *transfer_thread(void *argument)
             r->result = TRANSFER_UNKNOWN;
     }
     set_flag_and_signal(&r->is_done);
-    running_release(r);
+    pending_transfer_release(r);
     return NULL;
 }
 
@@ -198,15 +198,16 @@ static void *abort_thread(void *argument)
     virDomainPtr domain = r->transfer.domain;
     int state;
 
-    while (virDomainAbortJob(domain) != 0 && runs_after(r, STEP_MS))
+    while (virDomainAbortJob(domain) != 0 && transfer_still_runs_after(r, STEP_MS))
         continue;
-    while (runs_after(r, SETTLE_MS)) { /* A busy libvirt takes longer to resume a paused guest. */
+    while (transfer_still_runs_after(
+        r, SETTLE_MS)) { /* A busy libvirt takes longer to resume a paused guest. */
         if (virDomainGetState(domain, &state, NULL, 0) == 0 && state == VIR_DOMAIN_RUNNING) {
             set_flag_and_signal(&r->is_aborted);
             break;
         }
     }
-    running_release(r);
+    pending_transfer_release(r);
     return NULL;
 }
 
@@ -215,9 +216,9 @@ static const char *interruption_reason(const struct transfer *t)
     return t->interruption != NULL ? t->interruption(t->data) : NULL;
 }
 
-/* Wait, with the lock taken, until the transfer has finished or is aborted. Returns NULL then, and
- * otherwise why the wait is over. */
-static const char *await_result(const struct running *r, uint64_t until_ms, bool may_interrupt)
+/* With the lock held, wait until the libvirt call has finished or is aborted. Returns NULL then,
+ * and otherwise why the wait is over. */
+static const char *await_transfer(const struct running *r, uint64_t until_ms, bool may_interrupt)
 {
     static const char *const doing[] = {
         [TRANSFER_SHUT_DOWN] = "shut down",     [TRANSFER_CREATE] = "start",
@@ -246,9 +247,9 @@ static const char *await_result(const struct running *r, uint64_t until_ms, bool
     return NULL;
 }
 
-/* Return, with the lock taken, whether to abort a transfer that is no longer waited for. Only
- * TRANSFER_CLEAR aborts somebody else's job. */
-static bool must_abort(const struct running *r)
+/* With the lock held, return whether to abort a libvirt call that is no longer waited for. Only
+ * TRANSFER_CLEAR aborts another program's job. */
+static bool transfer_must_be_aborted(const struct running *r)
 {
     const struct transfer *t = &r->transfer;
 
@@ -259,22 +260,22 @@ static bool must_abort(const struct running *r)
 
 enum transfer_result transfer_run(const struct transfer *t, char error[CONNECTION_ERROR_BYTES])
 {
-    struct running *r = running_new(t);
+    struct running *r = pending_transfer_new(t);
     uint64_t until_ms = clock_boot_ms() + t->limit_ms;
     enum transfer_result result = TRANSFER_UNKNOWN;
     const char *why;
 
     thread_start(transfer_thread, r);
     pthread_mutex_lock(&lock);
-    why = await_result(r, until_ms, true);
-    if (why != NULL && must_abort(r)) {
+    why = await_transfer(r, until_ms, true);
+    if (why != NULL && transfer_must_be_aborted(r)) {
         uint64_t abort_ms = clock_boot_ms() + ABORT_MS;
 
         r->users++;
         thread_start(abort_thread, r);
-        /* A migration that is past its point of no return still gets its whole time. */
-        await_result(r, t->kind != TRANSFER_SAVE && until_ms > abort_ms ? until_ms : abort_ms,
-                     false);
+        /* A migration that is past its point of no return still gets its whole timeout. */
+        await_transfer(r, t->kind != TRANSFER_SAVE && until_ms > abort_ms ? until_ms : abort_ms,
+                       false);
     }
     r->is_abandoned = true;
     if (why != NULL && r->other_job != NULL)
@@ -283,7 +284,7 @@ enum transfer_result transfer_run(const struct transfer *t, char error[CONNECTIO
         result = r->is_done ? r->result : TRANSFER_FAILED;
     snprintf(error, CONNECTION_ERROR_BYTES, "%s", why != NULL ? why : r->is_done ? r->error : "");
     pthread_mutex_unlock(&lock);
-    running_release(r);
+    pending_transfer_release(r);
     if (t->kind == TRANSFER_AWAIT)
         driver_drop_notice(TOPIC_STALLED);
     driver_progress(CONNECTION_CALL_MS, "libvirt");

@@ -35,7 +35,7 @@ static struct watched {
 
 /* -------------------------------------------------------------------- events */
 
-/* `before` is what the earlier events reported: a shutdown alone does not say who wanted it. */
+/* `before` is the reason from earlier events: a stop event does not say who wanted the shutdown. */
 static enum stop_reason stop_reason_of_event(int detail, enum stop_reason before)
 {
     switch (detail) {
@@ -54,8 +54,8 @@ static enum stop_reason stop_reason_of_event(int detail, enum stop_reason before
     }
 }
 
-static int on_event(virConnectPtr connection, virDomainPtr domain, int event, int detail,
-                    void *data)
+static int on_lifecycle_event(virConnectPtr connection, virDomainPtr domain, int event, int detail,
+                              void *data)
 {
     char uuid[VIR_UUID_STRING_BUFLEN] = "?";
 
@@ -91,8 +91,8 @@ struct since {
     uint64_t silent_ms, panicked_ms;
 };
 
-static enum health ping_agent(virDomainPtr domain, uint32_t heartbeat_ms, uint64_t silent_ms,
-                              struct since *ret)
+static enum health ping_guest_agent(virDomainPtr domain, uint32_t heartbeat_ms, uint64_t silent_ms,
+                                    struct since *ret)
 {
     char *answer = virDomainQemuAgentCommand(domain, "{\"execute\":\"guest-ping\"}", PING_S, 0);
     int error = virGetLastErrorCode();
@@ -108,7 +108,8 @@ static enum health ping_agent(virDomainPtr domain, uint32_t heartbeat_ms, uint64
     return clock_boot_ms() - silent_ms >= heartbeat_ms ? HEALTH_SILENT : HEALTH_UNKNOWN;
 }
 
-static enum health check_health(virDomainPtr domain, uint32_t heartbeat_ms, struct since *since)
+static enum health check_guest_health(virDomainPtr domain, uint32_t heartbeat_ms,
+                                      struct since *since)
 {
     const struct since before = *since;
     uint64_t now_ms = clock_boot_ms();
@@ -130,8 +131,8 @@ static enum health check_health(virDomainPtr domain, uint32_t heartbeat_ms, stru
         return HEALTH_UNKNOWN;
     if (heartbeat_ms == 0)
         return HEALTH_WELL;
-    return ping_agent(domain, heartbeat_ms, before.silent_ms != 0 ? before.silent_ms : now_ms,
-                      since);
+    return ping_guest_agent(domain, heartbeat_ms, before.silent_ms != 0 ? before.silent_ms : now_ms,
+                            since);
 }
 
 /* libvirt's own pauses, as for a snapshot, end automatically. */
@@ -146,13 +147,12 @@ static enum pause_state pause_state_of(int state, int reason)
     return state == VIR_DOMAIN_PMSUSPENDED ? PAUSE_ASLEEP : PAUSE_NONE;
 }
 
-/* A lag below LAG_S is left to the guest's time service, which corrects it without a jump. */
+/* A clock lag below LAG_S is left to the guest's time service, which corrects it without a jump. */
 enum { LAG_S = 2, CLOCK_ATTEMPTS = 20, CLOCK_AGAIN_MS = 3000 };
 
-static atomic_uint clock_requests; /* The thread runs while this is not 0. */
+static atomic_uint clock_requests; /* The clock-setting thread runs while this is not 0. */
 
-/* Return whether the definition gives the guest another time than the node's. */
-static bool has_own_time(virDomainPtr domain)
+static bool guest_has_own_clock(virDomainPtr domain)
 {
     struct arena a = {0};
     const struct xml *clock = xml_find(definition_read_live(domain, &a), "clock");
@@ -185,7 +185,7 @@ static bool try_to_set_clock(virDomainPtr domain)
 
 static void set_clock_with_retries(virDomainPtr domain)
 {
-    if (has_own_time(domain))
+    if (guest_has_own_clock(domain))
         return;
     for (unsigned i = 0; i < CLOCK_ATTEMPTS; i++, poll(NULL, 0, CLOCK_AGAIN_MS))
         if (try_to_set_clock(domain))
@@ -207,7 +207,7 @@ static void *clock_thread(void *domain)
 
 /* Have the guest agent set the clock of the running guest, if it is behind: the clock stands still
  * while the guest is saved, paused or asleep. Returns at once, and logs the result. */
-static void guest_clock_correct(virDomainPtr domain)
+static void correct_guest_clock(virDomainPtr domain)
 {
     if (atomic_fetch_add(&clock_requests, 1) != 0)
         return;
@@ -232,7 +232,7 @@ static void update_pause_state(virDomainPtr domain)
     }
     pthread_mutex_unlock(&lock);
     if (sets_clock)
-        guest_clock_correct(domain);
+        correct_guest_clock(domain);
 }
 
 static void poll_guest(const struct watched *w, struct since *since)
@@ -245,7 +245,7 @@ static void poll_guest(const struct watched *w, struct since *since)
     if (w->should_resume && domain != NULL && virDomainGetState(domain, &state, NULL, 0) == 0)
         resumed = state != VIR_DOMAIN_PAUSED || virDomainResume(domain) == 0;
     update_pause_state(domain);
-    health = check_health(domain, w->heartbeat_ms, since);
+    health = check_guest_health(domain, w->heartbeat_ms, since);
     if (domain != NULL)
         virDomainFree(domain);
     pthread_mutex_lock(&lock);
@@ -257,7 +257,7 @@ static void poll_guest(const struct watched *w, struct since *since)
     pthread_mutex_unlock(&lock);
 }
 
-static uint32_t interval_ms(const struct since *since)
+static uint32_t poll_delay_ms(const struct since *since)
 {
     if (watched.should_resume || since->panicked_ms != 0)
         return POLL_SOON_MS;
@@ -275,7 +275,7 @@ static void *watch_thread(void *unused)
         struct watched copy;
 
         pthread_mutex_lock(&lock);
-        while (!watched.poll_now && thread_wait(&changed, &lock, polled_ms + interval_ms(&since)))
+        while (!watched.poll_now && thread_wait(&changed, &lock, polled_ms + poll_delay_ms(&since)))
             continue;
         watched.poll_now = false;
         copy = watched;
@@ -291,7 +291,7 @@ static void *watch_thread(void *unused)
 int watch_start(const char *uri)
 {
     health_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    connection_start(uri, on_event);
+    connection_start(uri, on_lifecycle_event);
     thread_start(watch_thread, NULL);
     return health_fd;
 }
@@ -327,7 +327,7 @@ enum pause_state watch_pause_state(void)
     return pause_state;
 }
 
-void watch_note_guest_runs(bool has_stood_still)
+void watch_on_guest_resumed(bool has_stood_still)
 {
     pthread_mutex_lock(&lock);
     watched.pause_state = PAUSE_UNKNOWN;

@@ -12,10 +12,10 @@ enum health {
     HEALTH_WELL,
     HEALTH_SILENT,   /* The guest agent has not answered for too long. */
     HEALTH_NO_DISK,  /* qemu has paused the guest after an error of a disk. */
-    HEALTH_PANICKED, /* The guest stands still after a panic, and libvirt keeps it for debugging. */
+    HEALTH_PANICKED, /* The guest has halted in a panic; libvirt keeps it for debugging. */
 };
 
-/* Why a guest that has not failed does not run. */
+/* Why a guest that has not failed is not executing. */
 enum pause_state {
     PAUSE_UNKNOWN,
     PAUSE_NONE,
@@ -42,11 +42,11 @@ int watch_start(const char *uri);
 void watch_guest(const char *uuid, uint32_t heartbeat_ms);
 enum health watch_health(void);
 enum pause_state watch_pause_state(void);
-/* Note that the start has let the guest run. `has_stood_still`: its clock must be corrected. */
-void watch_note_guest_runs(bool has_stood_still);
-/* Get why the guest's process has exited. Waits a moment for libvirt to say it. */
+/* Call when a start has resumed the guest. `has_stood_still`: its clock must be corrected. */
+void watch_on_guest_resumed(bool has_stood_still);
+/* Get why the guest's QEMU process has exited. Waits a moment for libvirt's event. */
 enum stop_reason watch_stop_reason(void);
-/* Have the paused guest resumed as soon as libvirtd answers, or no longer. It must be held. */
+/* Request or cancel a resume of the paused guest once libvirtd answers. QEMU must be recorded. */
 void watch_request_resume(bool should_resume);
 
 #endif

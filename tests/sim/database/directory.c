@@ -82,7 +82,7 @@ const char *directory_set_lineage(struct instance *in, uint64_t lineage)
     return NULL;
 }
 
-const char *directory_install_new(struct instance *in, bool as_standby)
+const char *directory_install_new_data(struct instance *in, bool as_standby)
 {
     struct node *n = world.current;
 
@@ -195,7 +195,7 @@ const char *directory_find_programs(struct instance *in, uint64_t major)
 }
 
 /* A promotion of the model is one step. */
-const char *directory_undo_half_promotion(struct instance *in)
+const char *directory_undo_partial_promotion(struct instance *in)
 {
     return NULL;
 }
@@ -215,7 +215,7 @@ bool directory_is_full(struct instance *in)
     return false;
 }
 
-bool directory_is_lost(struct instance *in)
+bool directory_database_is_gone(struct instance *in)
 {
     return false;
 }

@@ -206,7 +206,7 @@ int simulated_poll(const void *fds, int count, int ms)
     return 0;
 }
 
-uint32_t instance_number(const struct instance *in, const char *name)
+uint32_t instance_get_numeric_property(const struct instance *in, const char *name)
 {
     (void)in;
     if (strcmp(name, "Replication") == 0)
@@ -301,7 +301,7 @@ void driver_report_suspendable(enum suspend_rating rating, const char *why) {}
 
 void driver_report_unproved(void) {}
 
-void upkeep_run(struct instance *in, bool is_urgent) {}
+void upkeep_sync_configuration(struct instance *in, bool is_urgent) {}
 
 const char *upkeep_lock_for_backup(struct instance *in)
 {

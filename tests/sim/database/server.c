@@ -181,7 +181,7 @@ const char *settings_standby_conf(struct instance *in, const char *conninfo)
 
 const char *settings_primary_conf(struct instance *in, struct standbys setting)
 {
-    return instance_text(in, "'%s'", setting_format(&in->view, setting, &in->arena));
+    return instance_text(in, "'%s'", standbys_format(&in->view, setting, &in->arena));
 }
 
 const char *settings_conninfo(struct instance *in, const struct copy *copy, uint32_t timeout_ms)
@@ -190,7 +190,7 @@ const char *settings_conninfo(struct instance *in, const struct copy *copy, uint
     return instance_text(in, "host=%s", copy->hosts);
 }
 
-bool server_has_role(struct instance *in, const char *role)
+bool role_conf_equals(struct instance *in, const char *role)
 {
     (void)in;
     return strcmp(world.current->role_text, role) == 0;
@@ -207,9 +207,9 @@ static void write_role(const char *role)
     process_hesitate();
 }
 
-const char *server_set_role(struct instance *in, const char *role)
+const char *server_write_role_conf(struct instance *in, const char *role)
 {
-    if (server_has_role(in, role))
+    if (role_conf_equals(in, role))
         return NULL;
     write_role(role);
     server_reload();
@@ -219,7 +219,7 @@ const char *server_set_role(struct instance *in, const char *role)
 
 /* -------------------------------------------------------------- the process */
 
-const char *server_find(struct instance *in)
+const char *server_adopt_running(struct instance *in)
 {
     (void)in;
     world.current->driver.server_pid = world.current->server.postmaster_pid;
@@ -229,31 +229,31 @@ const char *server_find(struct instance *in)
 
 const char *server_start(struct instance *in, const char *role)
 {
-    server_find(in);
-    if (server_is_known())
-        return server_set_role(in, role);
+    server_adopt_running(in);
+    if (server_is_tracked())
+        return server_write_role_conf(in, role);
     write_role(role);
     postgres_start(world.current);
-    return server_find(in);
+    return server_adopt_running(in);
 }
 
-bool server_is_known(void)
+bool server_is_tracked(void)
 {
     return world.current->driver.server_pid != 0;
 }
 
-bool server_is_gone(void)
+bool server_exit_is_pending(void)
 {
-    return server_is_known() && world.current->server.pid == 0;
+    return server_is_tracked() && world.current->server.pid == 0;
 }
 
 bool server_has_exited(uint32_t wait_ms)
 {
-    if (server_is_known() && !server_is_gone() && wait_ms > 0)
+    if (server_is_tracked() && !server_exit_is_pending() && wait_ms > 0)
         process_sleep(WAIT_MS);
-    if (server_is_gone())
+    if (server_exit_is_pending())
         world.current->driver.server_pid = 0;
-    return !server_is_known();
+    return !server_is_tracked();
 }
 
 bool server_is_recovering(void)
@@ -265,7 +265,7 @@ void server_signal(int signal_number)
 {
     struct node *n = world.current;
 
-    if (!server_is_known() || server_is_gone())
+    if (!server_is_tracked() || server_exit_is_pending())
         return;
     if (signal_number == SIGHUP)
         postgres_reload(n);
@@ -326,22 +326,22 @@ void server_checkpoint(struct instance *in)
 void server_request_checkpoint(struct instance *in) {}
 
 /* The model's startup process sleeps only when it has read all of the WAL. */
-uint64_t server_child_reads(struct instance *in, pid_t pid)
+uint64_t server_child_read_count(struct instance *in, pid_t pid)
 {
     return world.now_ms;
 }
 
-const char *server_refusal(void)
+const char *server_last_query_error(void)
 {
     return NULL;
 }
 
-uint64_t server_silence_ms(struct instance *in)
+uint64_t server_unresponsive_ms(struct instance *in)
 {
     return 0;
 }
 
-uint64_t server_idle_ms(struct instance *in)
+uint64_t server_stalled_ms(struct instance *in)
 {
     return 0;
 }

@@ -58,11 +58,11 @@ Test(postgresql, an_evicted_standby_still_counts_as_missing)
 {
     static const char text[] = "primary=b standbys=a,gone quorum=1 timeline=1 system=7 version=9";
 
-    view.copies[0].report = report_parse("role=detached timeline=1 system=7 fenced=9 position=64");
+    view.copies[0].report = status_parse("role=detached timeline=1 system=7 fenced=9 position=64");
     cr_assert(record_parse(&view, text, &arena));
     cr_assert_str_eq(record_format(&view, &view.record, &arena), text);
-    cr_assert(rules_eligibility(&view) == ELIGIBLE_NOT && !rules_compare(&view).is_enough);
-    cr_assert_str_eq(copies_format(&view, rules_awaited_copies(&view), "", &arena), "b,gone");
+    cr_assert(rules_eligibility(&view) == ELIGIBLE_NOT && !rules_compare_wal(&view).is_enough);
+    cr_assert_str_eq(format_nodes(&view, rules_awaited_copies(&view), "", &arena), "b,gone");
 }
 
 Test(postgresql, a_full_view_has_no_room_for_an_evicted_node)
@@ -79,12 +79,12 @@ Test(postgresql, a_report_keeps_its_text_and_skips_what_is_unknown)
     static const char text[] = "role=standby timeline=2 lag_bytes=3 progress=4 restart=1 waiting=1 "
                                "synchronous=1 refused=1 system=18446744073709551614 lineage=6 "
                                "fenced=7 position=8 exact=1";
-    const struct copy_report known = report_parse(text);
-    const struct copy_report later = report_parse("timelines=9 timeline=2 role=standby2");
+    const struct copy_report known = status_parse(text);
+    const struct copy_report later = status_parse("timelines=9 timeline=2 role=standby2");
 
-    cr_assert_str_eq(report_format(&known, &arena), text);
-    cr_assert_str_eq(report_format(&later, &arena), "role=unknown timeline=2");
-    cr_assert_eq(report_parse("").role, ROLE_UNKNOWN);
+    cr_assert_str_eq(status_format(&known, &arena), text);
+    cr_assert_str_eq(status_format(&later, &arena), "role=unknown timeline=2");
+    cr_assert_eq(status_parse("").role, ROLE_UNKNOWN);
 }
 
 Test(postgresql, a_setting_keeps_its_text)
@@ -102,8 +102,8 @@ Test(postgresql, a_setting_keeps_its_text)
     for (unsigned i = 0; i < COUNT(samples); i++) {
         const char *text = samples[i].text;
 
-        cr_expect_str_eq(setting_format(&view, samples[i].setting, &arena), text);
-        cr_expect(standbys_equal(setting_parse(&view, text, &arena), samples[i].setting), "%s",
+        cr_expect_str_eq(standbys_format(&view, samples[i].setting, &arena), text);
+        cr_expect(standbys_equal(standbys_parse(&view, text, &arena), samples[i].setting), "%s",
                   text);
     }
 }
@@ -119,12 +119,12 @@ Test(postgresql, a_foreign_setting_equals_no_other_and_empties_the_record)
                                           "ANY 1 (\"a\",*)"};
     const struct standbys one = {.members = 1, .quorum = 1}, none = {0};
 
-    cr_assert(standbys_equal(rules_weakened(one, one, one), one));
+    cr_assert(standbys_equal(rules_standbys_during_change(one, one, one), one));
     for (unsigned i = 0; i < COUNT(foreign); i++) {
-        const struct standbys s = setting_parse(&view, foreign[i], &arena);
+        const struct standbys s = standbys_parse(&view, foreign[i], &arena);
 
         cr_expect(!standbys_equal(s, one) && !standbys_equal(s, none) &&
-                      standbys_equal(rules_weakened(one, s, one), none),
+                      standbys_equal(rules_standbys_during_change(one, s, one), none),
                   "%s", foreign[i]);
     }
 }
@@ -136,14 +136,14 @@ Test(postgresql, a_history_has_each_ancestor_up_to_its_end)
                                   "3\t1/A0\tat restore point \"2 9/0\"\n\n"
                                   "12\t2/0\tno recovery target specified";
 
-    cr_expect(rules_is_on_history(history, 1, 0x3000158));
-    cr_expect_not(rules_is_on_history(history, 1, 0x3000159));
-    cr_expect(rules_is_on_history(history, 3, 0x1000000A0));
-    cr_expect_not(rules_is_on_history(history, 3, 0x1000000A1));
-    cr_expect(rules_is_on_history(history, 12, 0x200000000));
-    cr_expect_not(rules_is_on_history(history, 2, 1));
-    cr_expect_not(rules_is_on_history("", 1, 1));
-    cr_expect_not(rules_is_on_history("1\tdamaged\n", 1, 1));
+    cr_expect(rules_wal_is_in_history(history, 1, 0x3000158));
+    cr_expect_not(rules_wal_is_in_history(history, 1, 0x3000159));
+    cr_expect(rules_wal_is_in_history(history, 3, 0x1000000A0));
+    cr_expect_not(rules_wal_is_in_history(history, 3, 0x1000000A1));
+    cr_expect(rules_wal_is_in_history(history, 12, 0x200000000));
+    cr_expect_not(rules_wal_is_in_history(history, 2, 1));
+    cr_expect_not(rules_wal_is_in_history("", 1, 1));
+    cr_expect_not(rules_wal_is_in_history("1\tdamaged\n", 1, 1));
 }
 
 /* ------------------------------------------------------------------- rules */
@@ -151,31 +151,31 @@ Test(postgresql, a_history_has_each_ancestor_up_to_its_end)
 Test(postgresql, a_promise_without_a_position_is_not_compared)
 {
     cr_assert(record_parse(&view, RECORD, &arena));
-    view.copies[0].report = report_parse("role=detached timeline=3 system=77 lineage=5 fenced=9");
+    view.copies[0].report = status_parse("role=detached timeline=3 system=77 lineage=5 fenced=9");
     view.copies[2].report = view.copies[0].report;
     view.copies[0].report.position = 64;
-    cr_assert_not(rules_compare(&view).is_enough);
+    cr_assert_not(rules_compare_wal(&view).is_enough);
     view.copies[2].report.position = 128;
-    cr_assert(rules_compare(&view).is_enough && rules_compare(&view).best == 2);
+    cr_assert(rules_compare_wal(&view).is_enough && rules_compare_wal(&view).best == 2);
 }
 
 Test(postgresql, a_primary_with_a_full_disk_gives_way_only_to_a_successor)
 {
     view.copies[0] = (struct copy){.has_score = true, .report.role = ROLE_PRIMARY};
-    cr_assert_gt(rules_score(&view, FITNESS_DISK_FULL), 0);
+    cr_assert_gt(rules_promotion_score(&view, FITNESS_DISK_FULL), 0);
     view.copies[1].has_score = true;
-    cr_assert_eq(rules_score(&view, FITNESS_DISK_FULL), 0);
+    cr_assert_eq(rules_promotion_score(&view, FITNESS_DISK_FULL), 0);
 }
 
 Test(postgresql, the_last_primary_is_preferred_unless_it_has_failed_or_was_restored)
 {
     view.self = 1;
     cr_assert(record_parse(&view, RECORD, &arena));
-    view.copies[1].report = report_parse("role=stopped timeline=3 system=77 lineage=5");
+    view.copies[1].report = status_parse("role=stopped timeline=3 system=77 lineage=5");
     cr_assert_eq(rules_eligibility(&view), ELIGIBLE_LAST_PRIMARY);
-    cr_assert_gt(rules_score(&view, FITNESS_GOOD), 1000);
-    cr_assert_eq(rules_score(&view, FITNESS_FAILED), 1);
-    cr_assert_eq(rules_score(&view, FITNESS_BEHIND), 0);
+    cr_assert_gt(rules_promotion_score(&view, FITNESS_GOOD), 1000);
+    cr_assert_eq(rules_promotion_score(&view, FITNESS_FAILED), 1);
+    cr_assert_eq(rules_promotion_score(&view, FITNESS_BEHIND), 0);
     view.copies[1].report.timeline = 2;
     cr_assert_eq(rules_eligibility(&view), ELIGIBLE_NOT);
 }
@@ -190,18 +190,19 @@ Test(postgresql, a_given_setting_is_one_assignment_of_a_free_name)
                                       "include=x", "a=1\nb=2", "recovery_target_time=now"};
 
     for (unsigned i = 0; i < COUNT(good); i++)
-        cr_expect_null(given_setting_fault(good[i], &arena), "%s", good[i]);
+        cr_expect_null(given_check_setting(good[i], &arena), "%s", good[i]);
     for (unsigned i = 0; i < COUNT(bad); i++)
-        cr_expect_not_null(given_setting_fault(bad[i], &arena), "%s", bad[i]);
+        cr_expect_not_null(given_check_setting(bad[i], &arena), "%s", bad[i]);
 }
 
 Test(postgresql, rules_and_paths_cannot_break_out_of_their_files)
 {
     static const char *const bad[] = {"data", "/a'b", "/a\\b", "/a\nb"};
 
-    cr_expect_null(given_rule_fault("host all all 10.0.0.0/8 scram-sha-256", &arena));
-    cr_expect_not_null(given_rule_fault("local all all peer\rhost all all all trust", &arena));
-    cr_expect_null(given_database_path_fault("/srv/my data", &arena));
+    cr_expect_null(given_check_single_line("host all all 10.0.0.0/8 scram-sha-256", &arena));
+    cr_expect_not_null(
+        given_check_single_line("local all all peer\rhost all all all trust", &arena));
+    cr_expect_null(given_check_database_path("/srv/my data", &arena));
     for (unsigned i = 0; i < COUNT(bad); i++)
-        cr_expect_not_null(given_database_path_fault(bad[i], &arena), "%s", bad[i]);
+        cr_expect_not_null(given_check_database_path(bad[i], &arena), "%s", bad[i]);
 }

@@ -15,21 +15,21 @@
 
 enum { PORT_NFS = 2049, PORT_ISCSI = 3260, PORT_NVME = 4420, IPV4_AT = 12 };
 
-/* A record of the file. It has no padding. */
+/* One entry in the file of blocked clients. The struct has no padding. */
 struct blocked {
     struct in6_addr local, client;
     uint32_t port;
-    uint32_t listener[2]; /* The kernel's cookie of a listener at `port`; zeros: there was none. */
+    uint32_t listener[2]; /* Socket cookie of the listener at `port`; zeros: there was none. */
 };
 
-static uint16_t port_of(const struct tcp_socket *s)
+static uint16_t local_port(const struct tcp_socket *s)
 {
     return ntohs(s->kernel.id.idiag_sport);
 }
 
 static void collect_server_socket(const struct tcp_socket *s, void *data)
 {
-    if (port_of(s) == PORT_NFS || port_of(s) == PORT_ISCSI || port_of(s) == PORT_NVME)
+    if (local_port(s) == PORT_NFS || local_port(s) == PORT_ISCSI || local_port(s) == PORT_NVME)
         bytes_append(data, s, sizeof *s);
 }
 
@@ -40,22 +40,22 @@ static const struct tcp_socket *socket_at(const struct bytes *sockets, size_t po
                : NULL;
 }
 
-static const struct blocked *blocked_at(const struct bytes *list, size_t position)
+static const struct blocked *blocked_client_at(const struct bytes *list, size_t position)
 {
     return position < list->len / sizeof(struct blocked)
                ? (const struct blocked *)(const void *)list->data + position
                : NULL;
 }
 
-static const char *address_text(const struct in6_addr *address, char text[INET6_ADDRSTRLEN])
+static const char *format_ip(const struct in6_addr *address, char text[INET6_ADDRSTRLEN])
 {
     return IN6_IS_ADDR_V4MAPPED(address)
                ? inet_ntop(AF_INET, address->s6_addr + IPV4_AT, text, INET6_ADDRSTRLEN)
                : inet_ntop(AF_INET6, address, text, INET6_ADDRSTRLEN);
 }
 
-/* Without a priority, a new rule comes before all but that for local addresses. */
-static int change_rule(uint16_t type, const struct blocked *b)
+/* A new routing rule without a priority precedes all rules but that for local addresses. */
+static int change_blackhole_rule(uint16_t type, const struct blocked *b)
 {
     size_t at = IN6_IS_ADDR_V4MAPPED(&b->local) ? IPV4_AT : 0, len = sizeof b->local - at;
     const struct fib_rule_hdr fixed = {.family = at != 0 ? AF_INET : AF_INET6,
@@ -73,8 +73,8 @@ static int change_rule(uint16_t type, const struct blocked *b)
     return netlink_transact(&request, NULL, NULL);
 }
 
-/* A floating IP that has left the node sends nothing. */
-static bool is_local(const struct tcp_socket *s)
+/* A socket whose floating IP has left the node can send nothing, and needs no blocking. */
+static bool socket_address_is_local(const struct tcp_socket *s)
 {
     struct sockaddr_in ipv4 = {.sin_family = AF_INET};
     const struct sockaddr_in6 ipv6 = {
@@ -92,29 +92,29 @@ static bool is_local(const struct tcp_socket *s)
     return has_address;
 }
 
-/* A listed rule is made again, because a former driver may have died before making it. */
+/* Add the routing rule even if already listed: a former driver may have died before adding it. */
 static int block_client(const char *path, const struct bytes *sockets,
                         const struct tcp_socket *connection, struct bytes *list)
 {
-    struct blocked b = {connection->local, connection->peer, .port = port_of(connection)};
+    struct blocked b = {connection->local, connection->peer, .port = local_port(connection)};
     const struct tcp_socket *s;
     char client[INET6_ADDRSTRLEN];
     bool is_listed = false;
 
     for (size_t i = 0; (s = socket_at(sockets, i)) != NULL; i++)
-        if (s->is_listener && port_of(s) == b.port)
+        if (s->is_listener && local_port(s) == b.port)
             memcpy(b.listener, s->kernel.id.idiag_cookie, sizeof b.listener);
-    for (size_t i = 0; blocked_at(list, i) != NULL; i++)
-        is_listed |= memcmp(blocked_at(list, i), &b, sizeof b) == 0;
+    for (size_t i = 0; blocked_client_at(list, i) != NULL; i++)
+        is_listed |= memcmp(blocked_client_at(list, i), &b, sizeof b) == 0;
     if (!is_listed) {
         bytes_append(list, &b, sizeof b);
         if (!file_replace(path, list->data, list->len, (struct file_options){0}))
             return errno;
         driver_log("blocking the answers of port %u to %s until that server is restarted: they "
                    "could acknowledge discarded writes",
-                   b.port, address_text(&b.client, client));
+                   b.port, format_ip(&b.client, client));
     }
-    return change_rule(RTM_NEWRULE, &b);
+    return change_blackhole_rule(RTM_NEWRULE, &b);
 }
 
 int drbd_clients_block(const char *path)
@@ -127,9 +127,9 @@ int drbd_clients_block(const char *path)
     for (size_t i = 0; error == 0 && (s = socket_at(&sockets, i)) != NULL; i++) {
         if (s->is_listener)
             continue;
-        if (is_local(s))
+        if (socket_address_is_local(s))
             error = block_client(path, &sockets, s, &list);
-        /* The rule suffices on a kernel that cannot reset connections. */
+        /* Ignore errors: the routing rule suffices if the kernel cannot reset connections. */
         tcp_sockets_reset(s, 1, UINT64_MAX);
     }
     bytes_release(&list);
@@ -147,10 +147,10 @@ static bool server_has_stopped(const struct blocked *b, const struct bytes *sock
     return true;
 }
 
-/* A client with several connections has several equal rules. */
-static void delete_rules(const struct blocked *b)
+/* Delete in a loop: a client with several connections has several identical routing rules. */
+static void delete_blackhole_rules(const struct blocked *b)
 {
-    while (change_rule(RTM_DELRULE, b) == 0)
+    while (change_blackhole_rule(RTM_DELRULE, b) == 0)
         continue;
 }
 
@@ -165,20 +165,19 @@ const char *drbd_clients_unblock(const char *path, struct arena *a)
         return NULL;
     }
     bool is_known = tcp_sockets_walk(true, collect_server_socket, &sockets) == 0;
-    for (size_t i = 0; (b = blocked_at(&list, i)) != NULL; i++) {
+    for (size_t i = 0; (b = blocked_client_at(&list, i)) != NULL; i++) {
         char client[INET6_ADDRSTRLEN], local[INET6_ADDRSTRLEN];
 
         if (is_known && server_has_stopped(b, &sockets)) {
-            delete_rules(b);
+            delete_blackhole_rules(b);
             continue;
         }
         bytes_append(&kept, b, sizeof *b);
-        warning =
-            arena_printf(a,
-                         "the client %s is blocked from port %u of %s, whose server could "
-                         "acknowledge writes that DRBD has discarded: restart that server, "
-                         "and have clients use a floating IP",
-                         address_text(&b->client, client), b->port, address_text(&b->local, local));
+        warning = arena_printf(a,
+                               "the client %s is blocked from port %u of %s, whose server could "
+                               "acknowledge writes that DRBD has discarded: restart that server, "
+                               "and have clients use a floating IP",
+                               format_ip(&b->client, client), b->port, format_ip(&b->local, local));
     }
     if (kept.len == 0)
         unlink(path);

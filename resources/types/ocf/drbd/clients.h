@@ -13,11 +13,11 @@
 
 #include "base/value.h"
 
-/* Block the clients of the standard TCP ports of these servers, and list them in the file `path`.
- * Returns 0 or an errno. May be repeated. */
+/* Block the clients of kernel NFS, iSCSI and NVMe servers on their standard TCP ports, and list
+ * them in the file `path`. Returns 0 or an errno. Idempotent. */
 int drbd_clients_block(const char *path);
-/* Unblock the clients of servers that have stopped since. Returns a warning in `a` about one that
- * stays blocked; NULL if there is none. */
+/* Unblock the clients of servers that have stopped since. Returns a warning, allocated in the
+ * arena, about a client that stays blocked; NULL if there is none. */
 const char *drbd_clients_unblock(const char *path, struct arena *a);
 
 #endif

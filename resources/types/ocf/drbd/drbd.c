@@ -39,9 +39,9 @@ static const char *search_path(struct arena *a)
     return arena_printf(a, "PATH=%s:/usr/sbin:/sbin", either(getenv("PATH"), "/usr/bin"));
 }
 
-const char *drbd_registration_path(const char *drbd_resource, struct arena *a)
+const char *drbd_handler_env_path(const char *drbd_resource, struct arena *a)
 {
-    const char *dir = files_dir("ocf-drbd", a);
+    const char *dir = make_run_dir("ocf-drbd", a);
 
     if (dir == NULL)
         return NULL;
@@ -49,7 +49,7 @@ const char *drbd_registration_path(const char *drbd_resource, struct arena *a)
                         digest_bytes(drbd_resource, strlen(drbd_resource)));
 }
 
-enum driver_outcome drbd_register(const struct instance *in)
+enum driver_outcome drbd_save_handler_env(const struct instance *in)
 {
     static const char *const names[] = {DAEMON_SOCKET_VARIABLE, HOLDS_VARIABLE,
                                         COPY_VARIABLE,          ORPHANS_VARIABLE,
@@ -60,8 +60,8 @@ enum driver_outcome drbd_register(const struct instance *in)
     if (!is_drbd_copy(in))
         return DRIVER_DONE;
     for (unsigned i = 0; i < COUNT(names); i++)
-        text = arena_printf(a, "%s\n%s=%s", text, names[i], tool_variable(names[i]));
-    path = drbd_registration_path(action_parameter(in, "drbd_resource"), a);
+        text = arena_printf(a, "%s\n%s=%s", text, names[i], tool_getenv(names[i]));
+    path = drbd_handler_env_path(action_parameter(in, "drbd_resource"), a);
     if (path != NULL && file_replace(path, text, strlen(text), (struct file_options){0}))
         return DRIVER_DONE;
     return driver_fail(error_from_errno(errno), "cannot write the file for DRBD's handlers: %s",
@@ -89,19 +89,20 @@ static int run_script(const struct instance *in, const char *script)
     return run_with_drbd_env(in, (const char *const[]){"/bin/sh", "-c", script, NULL}).status;
 }
 
-static struct program_result run_command(const struct instance *in, const char *command)
+static struct program_result run_drbd_handler(const struct instance *in, const char *command)
 {
     return run_with_drbd_env(in, (const char *const[]){"/proc/self/exe", command, NULL});
 }
 
 /* `causes` is an extended regular expression. */
-static bool is_frozen_by(const struct instance *in, const char *causes)
+static bool io_is_suspended_by(const struct instance *in, const char *causes)
 {
     return run_script(in, arena_printf(&in->d->call, STATE "grep -Eq ' suspended:[a-z,-]*(%s)'",
                                        causes)) == 0;
 }
 
-static const char *failure_of(const struct instance *in, const struct program_result *r)
+static const char *describe_handler_failure(const struct instance *in,
+                                            const struct program_result *r)
 {
     struct arena *a = &in->d->call;
     const char *prefix =
@@ -111,34 +112,35 @@ static const char *failure_of(const struct instance *in, const struct program_re
     return *why != '\0' ? why : program_describe(r, a);
 }
 
-/* Get the file of drbd/clients.h; "" if there is no directory for it. */
-static const char *blocked_path(const struct instance *in)
+/* Get the path of the list of blocked clients (drbd/clients.h); "" if it has no directory. */
+static const char *blocked_clients_path(const struct instance *in)
 {
-    const char *path = drbd_registration_path(action_parameter(in, "drbd_resource"), &in->d->call);
+    const char *path = drbd_handler_env_path(action_parameter(in, "drbd_resource"), &in->d->call);
 
     return path != NULL ? arena_printf(&in->d->call, "%s.blocked", path) : "";
 }
 
-static enum driver_outcome check_writes(const struct instance *in)
+static enum driver_outcome resume_suspended_writes(const struct instance *in)
 {
-    if (!is_frozen_by(in, "fencing"))
+    if (!io_is_suspended_by(in, "fencing"))
         return DRIVER_DONE;
-    const struct program_result r = run_command(in, "drbd-resume");
+    const struct program_result r = run_drbd_handler(in, "drbd-resume");
 
-    /* A timeout means that there is no quorum. Then the lease decides. */
+    /* A timeout means that there is no quorum; lease expiry will then stop the resource. */
     if (r.status == 0 || r.timed_out || holds_lease_expiry_ms(in->d->holds) != 0 ||
-        !is_frozen_by(in, "fencing"))
+        !io_is_suspended_by(in, "fencing"))
         return DRIVER_DONE;
     return driver_fail(ERROR_RESOURCE_FAILED,
                        "DRBD has lost its peer, and its writes stay frozen: %s. See `drbdadm "
                        "status %s`, and reconnect the peer",
-                       failure_of(in, &r), shell_word(action_parameter(in, "drbd_resource")).text);
+                       describe_handler_failure(in, &r),
+                       shell_word(action_parameter(in, "drbd_resource")).text);
 }
 
 /* Get a warning about DRBD's own settings; NULL if they are right, or cannot be read. */
-static const char *settings_fault(const struct instance *in)
+static const char *find_unsafe_drbd_setting(const struct instance *in)
 {
-    /* DRBD 9 has a policy for each connection. A tiebreaker's needs none. */
+    /* DRBD 9 has a fencing policy per connection; a diskless tiebreaker needs none. */
     static const char script[] =
         "live=$(drbdsetup show \"$DRBD_RESOURCE\") || exit 1\n"
         "case $(" DRBDADM "-d fence-peer \"$DRBD_RESOURCE\" 2>&1) in\n"
@@ -172,31 +174,31 @@ static bool has_unblockable_server(const struct instance *in)
         "} 2>/dev/null | grep -Eqv '^tcp (2049|4420)$|:3260$' && ! " IS_DRBD_9;
 
     /* An NFS server that hangs in its stop would block the reader of its ports, too. */
-    return !is_frozen_by(in, "fencing") && run_script(in, script) == 0;
+    return !io_is_suspended_by(in, "fencing") && run_script(in, script) == 0;
 }
 
-static const char *configuration_fault(const struct instance *in)
+static const char *find_config_error(const struct instance *in)
 {
-    const char *fault = settings_fault(in);
+    const char *fault = find_unsafe_drbd_setting(in);
 
     if (fault != NULL)
         return fault;
     if (selinux_blocks_drbd_handlers())
         return "SELinux keeps DRBD from running Holdfast's handlers, so this node could not be "
                "promoted in a failover: run `" SELINUX_DRBD_REMEDY "`";
-    if (role_is_held(in) && has_unblockable_server(in))
+    if (resource_is_promoted(in) && has_unblockable_server(in))
         return "if this node is cut off, its NFS server or storage target can acknowledge writes "
                "that DRBD 8.4 discards: serve only TCP at the standard port, or use DRBD 9";
     return "";
 }
 
 /* `unfencing` is the exit status of drbd_unfence_peer(). */
-static void report_state(const struct instance *in, int unfencing)
+static void report_replication_warnings(const struct instance *in, int unfencing)
 {
-    const char *blocked = drbd_clients_unblock(blocked_path(in), &in->d->call);
+    const char *blocked = drbd_clients_unblock(blocked_clients_path(in), &in->d->call);
     const char *name = action_parameter(in, "drbd_resource");
 
-    if (role_is_held(in) && is_frozen_by(in, "quorum"))
+    if (resource_is_promoted(in) && io_is_suspended_by(in, "quorum"))
         driver_report_notice(TOPIC_STATE, NOTICE_WARNING,
                              "DRBD has lost its own quorum, and its writes are frozen: see "
                              "`drbdadm status %s`, and reconnect a peer",
@@ -213,18 +215,18 @@ static void report_state(const struct instance *in, int unfencing)
 
 enum driver_outcome drbd_check(const struct instance *in, bool thorough)
 {
-    static bool is_checked; /* A process is the driver of one resource. */
+    static bool is_checked; /* Each driver process serves one resource. */
 
     if (!is_drbd_copy(in))
         return DRIVER_DONE;
-    if (check_writes(in) != DRIVER_DONE)
+    if (resume_suspended_writes(in) != DRIVER_DONE)
         return DRIVER_FAILED;
-    if (role_is_held(in) && run_script(in, HAS_FAILED_PEER_DISK) == 0)
-        run_command(in, "drbd-fence-failed-disks");
+    if (resource_is_promoted(in) && run_script(in, HAS_FAILED_PEER_DISK) == 0)
+        run_drbd_handler(in, "drbd-fence-failed-disks");
     if (thorough || !is_checked)
-        driver_report_notice(TOPIC_CONFIGURATION, NOTICE_WARNING, "%s", configuration_fault(in));
+        driver_report_notice(TOPIC_CONFIGURATION, NOTICE_WARNING, "%s", find_config_error(in));
     is_checked = true;
-    report_state(in, run_command(in, "drbd-unfence-peer").status);
+    report_replication_warnings(in, run_drbd_handler(in, "drbd-unfence-peer").status);
     return DRIVER_DONE;
 }
 
@@ -232,16 +234,16 @@ enum driver_outcome drbd_complete_promotion(const struct instance *in)
 {
     if (!is_drbd_copy(in))
         return DRIVER_DONE;
-    const struct program_result r = run_command(in, "drbd-fence-stale-peers");
+    const struct program_result r = run_drbd_handler(in, "drbd-fence-stale-peers");
 
     if (r.status == 0)
         return DRIVER_DONE;
     return driver_fail(ERROR_RESOURCE_FAILED, "cannot fence the DRBD peers that are behind: %s",
-                       failure_of(in, &r));
+                       describe_handler_failure(in, &r));
 }
 
-/* Get the time after the lease by which every resource of this node is stopped or killed. */
-static uint64_t longest_budget_ms(struct driver *d)
+/* Get how long after lease expiry every resource of this node is stopped or killed. */
+static uint64_t longest_stop_budget_ms(struct driver *d)
 {
     const struct cluster_view v = cluster_view_get(VIEW_WITH_RESOURCES, &d->call);
     uint64_t longest_ms = d->budget_ms;
@@ -258,12 +260,12 @@ static uint64_t longest_budget_ms(struct driver *d)
 /* With the disk detached first, DRBD treats this node as a crashed primary, and not as one half of
  * a split brain. A forced demotion fails all frozen writes, but only DRBD 9.1.7 and later have it.
  * Otherwise a write that has reached the local disk completes with success. */
-static void discard_frozen(const struct instance *in)
+static void discard_frozen_writes(const struct instance *in)
 {
     static const char script[] =
         DRBDADM "disconnect --force \"$DRBD_RESOURCE\"\n" DRBDADM
                 "detach --force \"$DRBD_RESOURCE\" && " DRBDADM "resume-io \"$DRBD_RESOURCE\"";
-    int error = drbd_clients_block(blocked_path(in));
+    int error = drbd_clients_block(blocked_clients_path(in));
 
     if (error != 0) {
         driver_log("DRBD's writes stay frozen, since the clients of this node cannot be blocked: "
@@ -277,14 +279,14 @@ static void discard_frozen(const struct instance *in)
 }
 
 /* Writes are discarded only once no process or floating IP is left that could acknowledge them. */
-void drbd_release_frozen(const struct instance *in)
+void drbd_release_frozen_writes(const struct instance *in)
 {
     uint64_t end_ms = holds_lease_expiry_ms(in->d->holds);
 
-    if (!is_drbd_copy(in) || !is_frozen_by(in, end_ms == 0 ? "fencing" : "fencing|quorum"))
+    if (!is_drbd_copy(in) || !io_is_suspended_by(in, end_ms == 0 ? "fencing" : "fencing|quorum"))
         return;
     if (end_ms == 0)
-        run_command(in, "drbd-resume");
-    else if (clock_boot_ms() >= end_ms + longest_budget_ms(in->d) + KILL_MS)
-        discard_frozen(in);
+        run_drbd_handler(in, "drbd-resume");
+    else if (clock_boot_ms() >= end_ms + longest_stop_budget_ms(in->d) + KILL_MS)
+        discard_frozen_writes(in);
 }

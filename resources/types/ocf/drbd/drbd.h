@@ -27,25 +27,25 @@
 
 #include "resources/types/ocf/actions.h"
 
-/* Leave this run's environment for the handlers, which the kernel starts. */
-enum driver_outcome drbd_register(const struct instance *in);
-/* After the agent's check: do the work of handlers that have failed. Warn of outdated peers, and
- * of a configuration that does not fence. Fails if the writes stay frozen. */
+/* Save this run's environment in a file for DRBD's handlers, which the kernel starts. */
+enum driver_outcome drbd_save_handler_env(const struct instance *in);
+/* After the agent's monitor action: redo the work of DRBD handlers that failed. Warn of outdated
+ * peers, and of a configuration that does not fence. Fails if the writes stay frozen. */
 enum driver_outcome drbd_check(const struct instance *in, bool thorough);
-/* After the agent's promote: fails if a stale peer cannot be fenced. */
+/* After the agent's promote, fence stale DRBD peers; fails if that is impossible. */
 enum driver_outcome drbd_complete_promotion(const struct instance *in);
 /* Before a demote or stop: try to resume frozen writes, or fail them if the lease has expired.
  * Without this the device could never be closed, and the node could not rejoin. */
-void drbd_release_frozen(const struct instance *in);
+void drbd_release_frozen_writes(const struct instance *in);
 
 /* The handlers, for $DRBD_RESOURCE. They return their exit statuses. */
 int drbd_fence_peer(void);
 int drbd_unfence_peer(void);
 /* Fence the peer, then resume the frozen writes. Returns 0, or 1 after printing the cause. */
-int drbd_resume(void);
-/* With three copies or more, fence the peers that are not current. Returns likewise. */
+int drbd_fence_and_resume_io(void);
+/* With three or more copies, fence the peers that are not current. Returns 0, or 1 on error. */
 int drbd_fence_stale_peers(void);
-/* Fence the connected peers whose disks have failed. Returns likewise. */
+/* Fence the connected peers whose disks have failed. Returns 0, or 1 on error. */
 int drbd_fence_failed_disks(void);
 
 #define DRBDADM "drbdadm ${DRBDCONF:+-c \"$DRBDCONF\"} "
@@ -53,7 +53,7 @@ int drbd_fence_failed_disks(void);
 
 enum { DRBD_STILL_OUTDATED = 2 }; /* An exit status of drbd_unfence_peer(). */
 
-/* Get the file of drbd_register(), with a NAME=VALUE on each line; NULL with errno. */
-const char *drbd_registration_path(const char *drbd_resource, struct arena *a);
+/* Get the file with the environment for DRBD's handlers, in NAME=VALUE lines; NULL with errno. */
+const char *drbd_handler_env_path(const char *drbd_resource, struct arena *a);
 
 #endif

@@ -1,4 +1,4 @@
-/* DRBD's handlers fence-peer and unfence-peer. drbd.h has their invariant. */
+/* DRBD's handlers fence-peer and unfence-peer; see drbd.h for the invariant that they keep. */
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -18,23 +18,23 @@
 
 enum {
     PEER_IS_OUTDATED = 4, /* With this exit status DRBD resumes its writes. */
-    UNFENCE_S = 10,       /* DRBD waits for the handler. The next check tries again. */
+    UNFENCE_S = 10,       /* Timeout, since DRBD waits. The next health check retries. */
 };
 
 struct handler {
     struct arena arena;
     const char *resource, *attribute;
     struct cluster_view view;
-    struct drbd_state state; /* Without connections before read_state(). */
+    struct drbd_state state; /* Lists no connections until read_drbd_state(). */
 };
 
 static void log_to_syslog(int priority, const char *text)
 {
-    syslog(priority, "%s: %s", tool_variable("DRBD_RESOURCE"), text);
+    syslog(priority, "%s: %s", tool_getenv("DRBD_RESOURCE"), text);
 }
 
-/* The functions that return a text return NULL, or why they have failed. */
-static const char *refresh_view(struct handler *h)
+/* In this file, functions that return a string return an error message, or NULL on success. */
+static const char *refresh_cluster_view(struct handler *h)
 {
     h->view = cluster_view_get(VIEW_WITH_RESOURCES, &h->arena);
     return h->view.kind == VIEW_CURRENT ? NULL
@@ -43,7 +43,7 @@ static const char *refresh_view(struct handler *h)
 
 static const char *handler_init(struct handler *h)
 {
-    const char *path = drbd_registration_path(tool_variable("DRBD_RESOURCE"), &h->arena);
+    const char *path = drbd_handler_env_path(tool_getenv("DRBD_RESOURCE"), &h->arena);
     const char *text = path != NULL ? file_read(path, &h->arena) : NULL;
 
     openlog(DRBD_LOG_NAME, LOG_PERROR, LOG_DAEMON);
@@ -55,66 +55,67 @@ static const char *handler_init(struct handler *h)
         if (value != NULL)
             setenv(name, value, 1);
     }
-    text = tool_variable("HOLDFAST_RESOURCE");
+    text = tool_getenv("HOLDFAST_RESOURCE");
     h->resource = arena_strndup(&h->arena, text, strcspn(text, "@"));
     h->attribute = arena_printf(&h->arena, "outdated-%s", h->resource);
-    return refresh_view(h);
+    return refresh_cluster_view(h);
 }
 
-static struct attribute_key key_of(const struct handler *h, const char *node)
+static struct attribute_key outdated_attribute_key(const struct handler *h, const char *node)
 {
     return (struct attribute_key){.node = node, .name = h->attribute, .lasting = true};
 }
 
 static const char *outdated_value(const struct handler *h, const char *node)
 {
-    return cluster_view_attribute(&h->view, key_of(h, node));
+    return cluster_view_attribute(&h->view, outdated_attribute_key(h, node));
 }
 
-/* Get the next other node that has a copy; NULL after the last. Begin with *at = 0. */
+/* Iterate over the other nodes that have a copy; NULL after the last. Begin with *at = 0. */
 static const char *next_peer(const struct handler *h, uint32_t *at)
 {
     while (*at < h->view.resources->len) {
         const struct value *r = &h->view.resources->items[(*at)++];
 
         if (name_equal(value_text(r, "name"), h->resource) &&
-            !name_equal(value_text(r, "node"), tool_node()))
+            !name_equal(value_text(r, "node"), tool_node_name()))
             return value_text(r, "node");
     }
     return NULL;
 }
 
-static const char *commit_outdated(struct handler *h, const char *node,
-                                   struct attribute_change change)
+static const char *set_outdated_flag(struct handler *h, const char *node,
+                                     struct attribute_change change)
 {
     const char *why = NULL;
 
-    change.key = key_of(h, node);
+    change.key = outdated_attribute_key(h, node);
     return cluster_view_commit(&change, &h->arena, &why) == 0 ? NULL : why;
 }
 
 /* ------------------------------------------------------- copies and connections */
 
 /* DRBD names a connection after the peer's host, which may have a domain. */
-static bool is_named(const struct drbd_connection *c, const char *node)
+static bool connection_is_named_after(const struct drbd_connection *c, const char *node)
 {
     size_t len = strlen(node);
 
     return strncasecmp(c->name, node, len) == 0 && (c->name[len] == '\0' || c->name[len] == '.');
 }
 
-static void read_state(struct handler *h)
+static void read_drbd_state(struct handler *h)
 {
     const char *peer;
 
     drbd_state_read(&h->arena, &h->state);
     for (uint32_t at = 0; (peer = next_peer(h, &at)) != NULL;)
         for (unsigned i = 0; i < h->state.count; i++)
-            if (is_named(&h->state.connections[i], peer))
+            if (connection_is_named_after(&h->state.connections[i], peer))
                 h->state.connections[i].node = peer;
 }
 
-static const struct drbd_connection *own_connection(const struct handler *h, const char *node)
+static const struct drbd_connection *find_connection_to_node(const struct handler *h,
+                                                             const char *node)
 {
     for (unsigned i = 0; i < h->state.count; i++)
         if (h->state.connections[i].node == node)
@@ -122,12 +123,12 @@ static const struct drbd_connection *own_connection(const struct handler *h, con
     return NULL;
 }
 
-/* Get the next connection that may lead to the replica on `node`; NULL after the last. Begin with
- * *at = 0. Unless one has the node's name, each that has no node's name may be the one. */
+/* Iterate over the DRBD connections that may lead to `node`; NULL after the last. Begin with *at =
+ * 0. If no connection is named after `node`, each one that matches no node is a candidate. */
 static const struct drbd_connection *next_connection(const struct handler *h, const char *node,
                                                      unsigned *at)
 {
-    const char *wanted = own_connection(h, node) != NULL ? node : NULL;
+    const char *wanted = find_connection_to_node(h, node) != NULL ? node : NULL;
 
     while (*at < h->state.count) {
         const struct drbd_connection *c = &h->state.connections[(*at)++];
@@ -139,9 +140,9 @@ static const struct drbd_connection *next_connection(const struct handler *h, co
 }
 
 /* Return whether DRBD is connected to `node`, whose disk is UpToDate if it has one. */
-static bool is_current(const struct handler *h, const char *node)
+static bool peer_is_up_to_date(const struct handler *h, const char *node)
 {
-    const struct drbd_connection *c = own_connection(h, node);
+    const struct drbd_connection *c = find_connection_to_node(h, node);
 
     if (c != NULL)
         return c->is_connected && !c->has_stale_disk;
@@ -153,20 +154,19 @@ static bool is_current(const struct handler *h, const char *node)
 
 /* ---------------------------------------------------------------------- fencing */
 
-/* Return whether `node` may have a replica. */
-static bool has_replica(const struct handler *h, const char *node)
+static bool peer_may_have_replica(const struct handler *h, const char *node)
 {
-    const struct drbd_connection *c = own_connection(h, node);
+    const struct drbd_connection *c = find_connection_to_node(h, node);
 
     return c == NULL || c->has_disk;
 }
 
-static bool is_behind(const struct handler *h, const char *node)
+static bool peer_is_behind(const struct handler *h, const char *node)
 {
-    return has_replica(h, node) && !is_current(h, node);
+    return peer_may_have_replica(h, node) && !peer_is_up_to_date(h, node);
 }
 
-static bool has_newly_lost_disk(const struct handler *h, const char *node)
+static bool peer_has_newly_lost_disk(const struct handler *h, const char *node)
 {
     const struct drbd_connection *c;
 
@@ -176,10 +176,10 @@ static bool has_newly_lost_disk(const struct handler *h, const char *node)
     return false;
 }
 
-/* DRBD 9 calls the handler for each lost connection. If that is not known, any may be lost. */
-static bool is_lost(const struct handler *h, const char *node)
+/* DRBD 9 names the lost connection. If its id is unknown, treat every replica as lost. */
+static bool peer_connection_is_lost(const struct handler *h, const char *node)
 {
-    const char *id = tool_variable("DRBD_PEER_NODE_ID");
+    const char *id = tool_getenv("DRBD_PEER_NODE_ID");
     const struct drbd_connection *c;
     bool is_known = false;
 
@@ -188,16 +188,17 @@ static bool is_lost(const struct handler *h, const char *node)
     for (unsigned at = 0; (c = next_connection(h, node, &at)) != NULL;)
         if (strcmp(c->id, id) == 0)
             return true;
-    return !is_known && has_replica(h, node);
+    return !is_known && peer_may_have_replica(h, node);
 }
 
-/* A node without a disk has the data of its peers. */
-static bool has_current_data(const struct handler *h)
+/* A diskless node has current data only through a peer that is up to date. */
+static bool this_node_has_current_data(const struct handler *h)
 {
     const char *peer;
 
     for (uint32_t at = 0; h->state.is_diskless && (peer = next_peer(h, &at)) != NULL;)
-        if (has_replica(h, peer) && is_current(h, peer) && outdated_value(h, peer) == NULL)
+        if (peer_may_have_replica(h, peer) && peer_is_up_to_date(h, peer) &&
+            outdated_value(h, peer) == NULL)
             return true;
     return !h->state.is_diskless;
 }
@@ -205,21 +206,21 @@ static bool has_current_data(const struct handler *h)
 static const char *fence_peers(struct handler *h,
                                bool (*is_chosen)(const struct handler *h, const char *node))
 {
-    const char *value = arena_printf(&h->arena, VALUE_PREFIX "%s (%" PRIu64 ".%d)", tool_node(),
-                                     h->view.index, (int)getpid());
+    const char *value = arena_printf(&h->arena, VALUE_PREFIX "%s (%" PRIu64 ".%d)",
+                                     tool_node_name(), h->view.index, (int)getpid());
     const char *peer;
 
-    if (outdated_value(h, tool_node()) != NULL)
+    if (outdated_value(h, tool_node_name()) != NULL)
         return "this node's own data is outdated";
     if (next_peer(h, &(uint32_t){0}) == NULL)
         return "no other node is a possible owner. Add the peer with `holdfast resource owners`, "
                "or disable DRBD's fencing";
-    if (!has_current_data(h))
+    if (!this_node_has_current_data(h))
         return "this node has no disk, and reaches no replica with current data";
     for (uint32_t at = 0; (peer = next_peer(h, &at)) != NULL;) {
         if (!is_chosen(h, peer))
             continue;
-        const char *why = commit_outdated(h, peer, (struct attribute_change){.value = value});
+        const char *why = set_outdated_flag(h, peer, (struct attribute_change){.value = value});
         if (why != NULL)
             return why;
         log_to_syslog(LOG_WARNING,
@@ -235,12 +236,12 @@ int drbd_fence_peer(void)
     struct handler h = {0};
     const char *why = handler_init(&h);
 
-    /* DRBD 8.4 names no peer, so its state would add nothing. Its promotion waits for this handler,
-     * and may hold the lock of drbdsetup's requests meanwhile. */
+    /* DRBD 8.4 names no peer, so reading its state would add nothing. Also, a promotion waits for
+     * this handler, and may meanwhile hold the lock that drbdsetup needs. */
     if (why == NULL && getenv("DRBD_PEER_NODE_ID") != NULL)
-        read_state(&h);
+        read_drbd_state(&h);
     if (why == NULL)
-        why = fence_peers(&h, is_lost);
+        why = fence_peers(&h, peer_connection_is_lost);
     int status = why == NULL ? PEER_IS_OUTDATED : 1;
     if (why != NULL)
         log_to_syslog(LOG_ERR, arena_printf(&h.arena, "cannot fence the peer: %s", why));
@@ -248,7 +249,7 @@ int drbd_fence_peer(void)
     return status;
 }
 
-/* Report `why` unless it is NULL, and return the exit status. */
+/* Log the error `why` unless it is NULL, and return the handler's exit status. */
 static int handler_exit(struct handler *h, const char *why)
 {
     int status = why != NULL;
@@ -266,8 +267,8 @@ int drbd_fence_stale_peers(void)
     uint32_t at = 0;
 
     if (why == NULL && next_peer(&h, &at) != NULL && next_peer(&h, &at) != NULL) {
-        read_state(&h);
-        why = fence_peers(&h, is_behind);
+        read_drbd_state(&h);
+        why = fence_peers(&h, peer_is_behind);
     }
     return handler_exit(&h, why);
 }
@@ -278,35 +279,35 @@ int drbd_fence_failed_disks(void)
     const char *why = handler_init(&h);
 
     if (why == NULL) {
-        read_state(&h);
-        why = fence_peers(&h, has_newly_lost_disk);
+        read_drbd_state(&h);
+        why = fence_peers(&h, peer_has_newly_lost_disk);
     }
     return handler_exit(&h, why);
 }
 
 /* -------------------------------------------------------------------- unfencing */
 
-static bool is_fenced(const struct handler *h, const char *node)
+static bool peer_is_fenced(const struct handler *h, const char *node)
 {
     return strncmp(either(outdated_value(h, node), ""), VALUE_PREFIX, strlen(VALUE_PREFIX)) == 0;
 }
 
 /* The lock lasts until this process and its children have exited. */
-static bool lock_registration(struct handler *h, int how)
+static bool lock_env_file(struct handler *h, int how)
 {
-    const char *path = drbd_registration_path(tool_variable("DRBD_RESOURCE"), &h->arena);
+    const char *path = drbd_handler_env_path(tool_getenv("DRBD_RESOURCE"), &h->arena);
     int fd = path != NULL ? open(path, O_RDONLY) : -1;
 
     return fd >= 0 && flock(fd, how) == 0;
 }
 
-/* Return whether another node may write. A peer that this node sees as UpToDate may lack that. */
+/* Return whether another node may write. A peer that looks UpToDate may lack those writes. */
 static bool other_node_may_write(const struct handler *h)
 {
     const char *peer;
 
     for (uint32_t at = 0; !h->state.is_primary && (peer = next_peer(h, &at)) != NULL;) {
-        const struct drbd_connection *c = own_connection(h, peer);
+        const struct drbd_connection *c = find_connection_to_node(h, peer);
         bool is_idle_tiebreaker = c != NULL && !c->has_disk && c->is_connected && !c->is_primary;
 
         if (outdated_value(h, peer) == NULL && !is_idle_tiebreaker)
@@ -320,28 +321,28 @@ static bool has_fenced_peer(const struct handler *h)
     const char *peer;
 
     for (uint32_t at = 0; (peer = next_peer(h, &at)) != NULL;)
-        if (is_fenced(h, peer))
-            return outdated_value(h, tool_node()) == NULL;
+        if (peer_is_fenced(h, peer))
+            return outdated_value(h, tool_node_name()) == NULL;
     return false;
 }
 
-/* The caller holds the lock. */
+/* The caller holds the lock on the handlers' environment file. */
 static int unfence_peers(struct handler *h)
 {
     const char *peer;
     int status = 0;
 
-    read_state(h);
+    read_drbd_state(h);
     for (unsigned i = 0; i < h->state.count; i++)
         if (h->state.connections[i].is_primary && other_node_may_write(h))
-            return 0; /* The primary unfences, and warns. */
+            return 0; /* The primary node unfences the peers, and warns. */
     for (uint32_t at = 0; (peer = next_peer(h, &at)) != NULL;) {
         const struct attribute_change removal = {.if_value = outdated_value(h, peer)};
 
-        if (!is_fenced(h, peer))
+        if (!peer_is_fenced(h, peer))
             continue;
-        if (!other_node_may_write(h) && is_current(h, peer) &&
-            commit_outdated(h, peer, removal) == NULL)
+        if (!other_node_may_write(h) && peer_is_up_to_date(h, peer) &&
+            set_outdated_flag(h, peer, removal) == NULL)
             log_to_syslog(LOG_NOTICE, arena_printf(&h->arena, "%s is up to date again", peer));
         else
             status = DRBD_STILL_OUTDATED;
@@ -360,7 +361,7 @@ int drbd_unfence_peer(void)
         log_to_syslog(LOG_WARNING, arena_printf(&h.arena, "cannot unfence the peer: %s", why));
         status = 1;
     } else if (has_fenced_peer(&h)) {
-        status = lock_registration(&h, LOCK_SH | LOCK_NB) ? unfence_peers(&h) : DRBD_STILL_OUTDATED;
+        status = lock_env_file(&h, LOCK_SH | LOCK_NB) ? unfence_peers(&h) : DRBD_STILL_OUTDATED;
     }
     arena_release(&h.arena);
     return status;
@@ -372,22 +373,22 @@ int drbd_unfence_peer(void)
  * fenced first, and those that are still current afterwards are unfenced. */
 static const char *fence_and_resume(struct handler *h)
 {
-    if (!lock_registration(h, LOCK_EX))
+    if (!lock_env_file(h, LOCK_EX))
         return "cannot lock the file for DRBD's handlers";
-    read_state(h);
-    const char *why = fence_peers(h, has_replica);
+    read_drbd_state(h);
+    const char *why = fence_peers(h, peer_may_have_replica);
     if (why != NULL)
         return why;
     /* NOLINTNEXTLINE(cert-env33-c): a constant. */
     if (system(DRBDADM "resume-io \"$DRBD_RESOURCE\"") != 0)
         return "`drbdadm resume-io` has failed";
     log_to_syslog(LOG_WARNING, "fenced the peer, and resumed the frozen writes");
-    if (refresh_view(h) == NULL && has_fenced_peer(h))
+    if (refresh_cluster_view(h) == NULL && has_fenced_peer(h))
         unfence_peers(h);
     return NULL;
 }
 
-int drbd_resume(void)
+int drbd_fence_and_resume_io(void)
 {
     struct handler h = {0};
     const char *why = handler_init(&h);

@@ -5,7 +5,7 @@
 #include <string.h>
 
 /* Get VALUE of the word KEY:VALUE; "" if the line has none. */
-static const char *field(const char *line, const char *key, struct arena *a)
+static const char *get_line_field(const char *line, const char *key, struct arena *a)
 {
     const char *head = arena_printf(a, " %s:", key), *found = strstr(line, head);
 
@@ -15,9 +15,9 @@ static const char *field(const char *line, const char *key, struct arena *a)
     return arena_strndup(a, found, strcspn(found, " \n"));
 }
 
-static bool field_is(const char *line, const char *key, const char *value, struct arena *a)
+static bool line_field_equals(const char *line, const char *key, const char *value, struct arena *a)
 {
-    return strcmp(field(line, key, a), value) == 0;
+    return strcmp(get_line_field(line, key, a), value) == 0;
 }
 
 static bool line_is_about(const char *line, const char *object, struct arena *a)
@@ -27,36 +27,36 @@ static bool line_is_about(const char *line, const char *object, struct arena *a)
     return strncmp(line, head, strlen(head)) == 0;
 }
 
-static void read_volume(struct drbd_state *s, const char *line, struct arena *a)
+static void parse_peer_volume(struct drbd_state *s, const char *line, struct arena *a)
 {
     for (struct drbd_connection *c = s->connections; c < s->connections + s->count; c++) {
-        if (!field_is(line, "peer-node-id", c->id, a))
+        if (!line_field_equals(line, "peer-node-id", c->id, a))
             continue;
         c->volume_count++;
-        if (field_is(line, "peer-client", "yes", a))
+        if (line_field_equals(line, "peer-client", "yes", a))
             continue;
         c->has_disk = true;
-        c->has_stale_disk |= !field_is(line, "peer-disk", "UpToDate", a);
-        c->has_lost_disk |=
-            field_is(line, "peer-disk", "Diskless", a) || field_is(line, "peer-disk", "Failed", a);
+        c->has_stale_disk |= !line_field_equals(line, "peer-disk", "UpToDate", a);
+        c->has_lost_disk |= line_field_equals(line, "peer-disk", "Diskless", a) ||
+                            line_field_equals(line, "peer-disk", "Failed", a);
     }
 }
 
-/* A connection is listed before its volumes. */
-static void read_line(struct drbd_state *s, const char *line, struct arena *a)
+/* drbdsetup lists each connection before that connection's volumes. */
+static void parse_events2_line(struct drbd_state *s, const char *line, struct arena *a)
 {
     if (line_is_about(line, "resource", a))
-        s->is_primary = field_is(line, "role", "Primary", a);
+        s->is_primary = line_field_equals(line, "role", "Primary", a);
     else if (line_is_about(line, "device", a))
-        s->is_diskless |= field_is(line, "disk", "Diskless", a);
+        s->is_diskless |= line_field_equals(line, "disk", "Diskless", a);
     else if (line_is_about(line, "peer-device", a))
-        read_volume(s, line, a);
+        parse_peer_volume(s, line, a);
     else if (line_is_about(line, "connection", a) && s->count < DRBD_CONNECTIONS_MAX)
-        s->connections[s->count++] =
-            (struct drbd_connection){.id = field(line, "peer-node-id", a),
-                                     .name = field(line, "conn-name", a),
-                                     .is_primary = field_is(line, "role", "Primary", a),
-                                     .is_connected = field_is(line, "connection", "Connected", a)};
+        s->connections[s->count++] = (struct drbd_connection){
+            .id = get_line_field(line, "peer-node-id", a),
+            .name = get_line_field(line, "conn-name", a),
+            .is_primary = line_field_equals(line, "role", "Primary", a),
+            .is_connected = line_field_equals(line, "connection", "Connected", a)};
 }
 
 void drbd_state_read(struct arena *a, struct drbd_state *ret)
@@ -70,11 +70,11 @@ void drbd_state_read(struct arena *a, struct drbd_state *ret)
     if (lines == NULL)
         return;
     while (getline(&line, &size, lines) > 0)
-        read_line(ret, line, a);
+        parse_events2_line(ret, line, a);
     free(line);
     if (pclose(lines) != 0)
         *ret = (struct drbd_state){0};
-    /* A peer without volumes is not known to be a tiebreaker. */
+    /* A peer that lists no volumes may not be a diskless tiebreaker, so assume a stale disk. */
     for (struct drbd_connection *c = ret->connections; c < ret->connections + ret->count; c++)
         if (c->volume_count == 0)
             c->has_disk = c->has_stale_disk = true;

@@ -7,13 +7,13 @@
 enum { DRBD_CONNECTIONS_MAX = 32 };
 
 struct drbd_connection {
-    const char *id, *name; /* DRBD 8.4 has one, with the id 0 and the name "peer". */
+    const char *id, *name; /* DRBD 8.4 has one connection: id 0, name "peer". */
     bool is_connected, is_primary;
     bool has_disk;       /* Some volume of the peer is not diskless on purpose. */
-    bool has_stale_disk; /* Such a volume is not known to be UpToDate. */
-    bool has_lost_disk;  /* Such a volume has failed, or is detached. */
+    bool has_stale_disk; /* A peer volume with a disk is not known to be UpToDate. */
+    bool has_lost_disk;  /* A peer volume's disk has failed, or is detached. */
     unsigned volume_count;
-    /* The node of a copy that has this name; NULL: none has. The caller fills it in. */
+    /* The cluster node that matches the connection's name, or NULL. The caller fills it in. */
     const char *node;
 };
 
@@ -24,8 +24,8 @@ struct drbd_state {
     struct drbd_connection connections[DRBD_CONNECTIONS_MAX];
 };
 
-/* Read the state of $DRBD_RESOURCE. It has no connections if that fails. Texts are in `a`. Blocks.
- */
+/* Read the state of $DRBD_RESOURCE; on failure the result lists no connections. Strings are
+ * allocated in the arena. Blocks. */
 void drbd_state_read(struct arena *a, struct drbd_state *ret);
 
 #endif
