@@ -1,5 +1,5 @@
-/* Counts by a key, such as a cause or a code, in a table of fixed size. Keys that come when the
- * table is full are counted together. No allocation and no I/O. Not thread-safe. */
+/* Counters in a fixed-size table, one for each key, such as an error code. Keys that do not fit
+ * into the table share one counter. No allocation and no I/O. Not thread-safe. */
 #ifndef HOLDFAST_BASE_COUNTERS_H
 #define HOLDFAST_BASE_COUNTERS_H
 

@@ -8,52 +8,52 @@
 
 /* The fencing that the user asks for: the values of the property DiskFencing. */
 enum disk_fencing {
-    DISK_FENCING_NONE, /* Also what a message without the field means. */
-    DISK_FENCING_AUTO, /* The first of the next three that is possible and safe. */
+    DISK_FENCING_NONE, /* Also assumed if a message lacks the fencing field. */
+    DISK_FENCING_AUTO, /* The first safe and possible one of reservation, watchdog and wait. */
     DISK_FENCING_RESERVATION,
     DISK_FENCING_WATCHDOG,
     DISK_FENCING_WAIT,
     DISK_FENCING_COUNT,
 };
 
-/* What protects one instance of a resource. */
+/* The kind of shared-disk protection that a running resource has. */
 enum disk_guard {
     DISK_GUARD_UNKNOWN,     /* Nothing was reported. */
     DISK_GUARD_RESERVATION, /* The disk refuses the node once another node has taken it. */
     DISK_GUARD_WATCHDOG,    /* The node is reset unless it stops the resource in time. */
     DISK_GUARD_WAIT,        /* The group waits until the node is known to be off. */
-    DISK_GUARD_NONE,        /* Only the lease, by the user's choice. */
+    DISK_GUARD_NONE,        /* The user chose to rely on the node's lease alone. */
     DISK_GUARD_UNNEEDED,    /* The resource writes to no shared storage. */
     DISK_GUARD_COUNT,
 };
 
-/* The least TerminateBudget under DISK_GUARD_WATCHDOG. Intel's timer cannot reset much sooner. */
+/* The minimum TerminateBudget with watchdog fencing: Intel's watchdog cannot reset sooner. */
 enum { DISK_WATCHDOG_BUDGET_MS = 5000 };
 
-/* The part of a start order that concerns the disk. All zero: no disk fencing. */
+/* The disk fencing settings in a command to start a resource. All zero: no disk fencing. */
 struct disk_order {
     enum disk_fencing fencing;
-    bool must_reserve; /* A former owner has reserved the disk, so no other guard will do. */
+    bool must_reserve; /* A former owner reserved the disk, so only a reservation protects it. */
     uint16_t key_tag;  /* Identifies cluster and group in a reservation key. */
 };
 
-/* Facts that limit a guard: the bits of disk_report.flags. */
+/* Facts that weaken the protection of a shared disk: the bits of disk_report.flags. */
 enum {
     DISK_FLAG_VIRTUAL = 1 << 0,   /* The node is a virtual machine or container, or may be one. */
     DISK_FLAG_SOFTDOG = 1 << 1,   /* The watchdog is a timer of the kernel, not a device. */
-    DISK_FLAG_FORGETS = 1 << 2,   /* The target forgets reservations when it restarts. */
-    DISK_FLAG_NO_ABORT = 1 << 3,  /* The target cannot abort the commands of a former owner. */
+    DISK_FLAG_FORGETS = 1 << 2,   /* The SCSI target loses reservations when it restarts. */
+    DISK_FLAG_NO_ABORT = 1 << 3,  /* The SCSI target cannot abort a former owner's commands. */
     DISK_FLAG_MULTIPATH = 1 << 4, /* The disk is a multipath map. */
     DISK_FLAG_UNTESTED = 1 << 5,  /* The watchdog has not passed `fence test --watchdog`. */
 };
 
 enum { DISK_WHY_BYTES_MAX = 495 };
 
-/* What a node reports or predicts about the guard of a resource. */
+/* A node's report or prediction of how a resource's shared disk is protected. */
 struct disk_report {
     enum disk_guard guard;
     uint32_t flags;
-    const char *why; /* Why no better guard applies, or "". May be NULL if the guard is unknown. */
+    const char *why; /* Why no better disk protection applies, or "". NULL only if unknown. */
 };
 
 /* Get the word that users see, such as "reservation". */

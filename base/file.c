@@ -12,7 +12,6 @@
 
 enum { READ_BYTES_MIN = 16384 };
 
-/* Close `fd` without changing errno, and return `result`. */
 static bool close_keeping_errno(int fd, bool result)
 {
     int error = errno;
@@ -124,7 +123,7 @@ bool file_sync(const char *path)
     return fd >= 0 && close_keeping_errno(fd, fsync(fd) == 0);
 }
 
-static int temporary_open(char *name, const struct file_options *o)
+static int open_temporary_file(char *name, const struct file_options *o)
 {
     if (o->suffix == NULL)
         return mkostemp(name, O_CLOEXEC);
@@ -134,7 +133,7 @@ static int temporary_open(char *name, const struct file_options *o)
                 o->mode != 0 ? o->mode : 0600);
 }
 
-static bool temporary_fill(int fd, const void *data, size_t len, const struct file_options *o)
+static bool write_temporary_file(int fd, const void *data, size_t len, const struct file_options *o)
 {
     ssize_t written = write(fd, data, len);
 
@@ -147,7 +146,7 @@ static bool temporary_fill(int fd, const void *data, size_t len, const struct fi
     return o->durability == FILE_SYNC_NOTHING || fsync(fd) == 0;
 }
 
-static bool temporary_publish(const char *name, const char *path, const struct file_options *o)
+static bool install_temp_file(const char *name, const char *path, const struct file_options *o)
 {
     if (!o->keep_existing)
         return rename(name, path) == 0;
@@ -161,12 +160,12 @@ bool file_replace(const char *path, const void *data, size_t len, struct file_op
 
     if (snprintf(name, sizeof name, "%s%s", path, suffix) >= (int)sizeof name)
         return fail_with_errno(ENAMETOOLONG);
-    int fd = temporary_open(name, &options);
-    if (fd >= 0 && close_keeping_errno(fd, temporary_fill(fd, data, len, &options)) &&
-        temporary_publish(name, path, &options))
+    int fd = open_temporary_file(name, &options);
+    if (fd >= 0 && close_keeping_errno(fd, write_temporary_file(fd, data, len, &options)) &&
+        install_temp_file(name, path, &options))
         return options.durability != FILE_SYNC_DIRECTORY || file_sync(dirname(name));
     int error = errno;
-    /* A leftover that cannot be opened must not block the next attempt, either. */
+    /* Also remove a stale temporary file that cannot be opened: it would block every retry. */
     if (fd >= 0 || options.suffix != NULL)
         unlink(name);
     return fail_with_errno(error);

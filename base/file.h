@@ -11,7 +11,7 @@
 #include "base/bytes.h"
 
 /* Read at most `size` - 1 bytes with one read(), append a NUL, and return the length. On failure
- * `text` is empty. This function and the next two allocate no memory. */
+ * `text` is empty. Like file_read_line() and file_read_number(), this allocates no memory. */
 ssize_t file_read_start(const char *path, char *text, size_t size);
 /* Like file_read_start(), but keep only the first line, without its newline. */
 bool file_read_line(const char *path, char *text, size_t size);
@@ -35,17 +35,17 @@ bool file_sync(const char *path);
 
 /* How much of a file that was just replaced survives a power cut. */
 enum file_durability {
-    FILE_SYNC_CONTENTS,  /* The old file or the new one. */
+    FILE_SYNC_CONTENTS,  /* Either the old or the new contents survive. */
     FILE_SYNC_DIRECTORY, /* The new file. */
-    FILE_SYNC_NOTHING,   /* Even an empty file. */
+    FILE_SYNC_NOTHING,   /* The file may be empty after the power cut. */
 };
 
 struct file_options {
     /* The temporary file is PATH + `suffix`, so crashes leave at most one. NULL: it gets a unique
      * name, so several processes may write at once. */
     const char *suffix;
-    int flags;          /* With `suffix`: O_NOFOLLOW, or O_EXCL, which removes a leftover first. */
-    mode_t mode;        /* 0 means 0600. The umask does not reduce a mode given without `suffix`. */
+    int flags;   /* For open() with `suffix`: O_NOFOLLOW, or O_EXCL (removes a stale file first). */
+    mode_t mode; /* Permissions; 0 means 0600. The umask applies only if `suffix` is set. */
     const uid_t *owner; /* NULL: this process's user. */
     bool keep_existing; /* If the file exists, leave it alone, and succeed. */
     enum file_durability durability;

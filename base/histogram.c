@@ -1,6 +1,6 @@
 #include "base/histogram.h"
 
-static unsigned bound_count(const struct histogram_scale *scale)
+static unsigned count_bucket_bounds(const struct histogram_scale *scale)
 {
     unsigned count = 0;
 
@@ -11,7 +11,7 @@ static unsigned bound_count(const struct histogram_scale *scale)
 
 void histogram_add(struct histogram *h, uint64_t millionths)
 {
-    unsigned count = bound_count(h->scale), at = 0;
+    unsigned count = count_bucket_bounds(h->scale), at = 0;
 
     while (at < count && millionths > h->scale->bounds[at])
         at++;
@@ -21,7 +21,7 @@ void histogram_add(struct histogram *h, uint64_t millionths)
 
 void histogram_write(const struct histogram *h, struct sink *s)
 {
-    unsigned count = bound_count(h->scale);
+    unsigned count = count_bucket_bounds(h->scale);
 
     sink_map(s, 3);
     sink_kv_array(s, "bounds", count);

@@ -11,21 +11,21 @@
 
 enum { HISTOGRAM_BOUNDS_MAX = 20 };
 
-/* The upper bounds of the buckets, ascending. A bound belongs to its bucket. */
+/* The inclusive upper bounds of a histogram's buckets, in ascending order. */
 struct histogram_scale {
-    uint64_t bounds[HISTOGRAM_BOUNDS_MAX]; /* The unused ones at the end are 0. */
+    uint64_t bounds[HISTOGRAM_BOUNDS_MAX]; /* Unused bounds at the end are 0. */
 };
 
-/* Make one with `scale` set, which is borrowed, and all else zeroed. */
+/* To create a histogram, set `scale`, which is borrowed, and zero the other members. */
 struct histogram {
     const struct histogram_scale *scale;
-    uint64_t counts[HISTOGRAM_BOUNDS_MAX + 1]; /* One more for what is above all bounds. */
+    uint64_t counts[HISTOGRAM_BOUNDS_MAX + 1]; /* The last bucket is above all bounds. */
     uint64_t sum;
 };
 
 void histogram_add(struct histogram *h, uint64_t millionths);
-/* Write `{bounds, counts, sum}`. `counts` is one longer than `bounds`, and each measurement is in
- * one of them only. */
+/* Write a histogram as `{bounds, counts, sum}`. `counts` has one more item than `bounds`, and is
+ * not cumulative. */
 void histogram_write(const struct histogram *h, struct sink *s);
 
 #endif

@@ -1,5 +1,5 @@
-/* The name of a public key: the SHA-256 of its SubjectPublicKeyInfo. The state lists these, and
- * connections are checked by them. Pure; any thread. */
+/* The fingerprint of a public key: the SHA-256 of its SubjectPublicKeyInfo. The cluster state lists
+ * the fingerprints that may connect. Pure; any thread. */
 #ifndef HOLDFAST_BASE_KEY_ID_H
 #define HOLDFAST_BASE_KEY_ID_H
 
@@ -19,9 +19,9 @@ struct key_id_text {
 
 bool key_id_is_none(const struct key_id *k);
 bool key_id_equal(const struct key_id *a, const struct key_id *b);
-/* Get "sha256:" and 64 hexadecimal digits. */
+/* Format a key fingerprint as "sha256:" and 64 hexadecimal digits. */
 struct key_id_text key_id_text(const struct key_id *k);
-/* Get "sha256:" and the first 16 digits, for log lines and tables. */
+/* Format a key fingerprint as "sha256:" and its first 16 digits, for logs and tables. */
 struct key_id_text key_id_brief(const struct key_id *k);
 /* Read what key_id_text() wrote. Returns false for any other text. */
 bool key_id_parse(const char *text, struct key_id *ret);

@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <string.h>
 
-/* Return whether `word` is one of the words of `list`, which commas separate. */
+/* Return whether the comma-separated `list` contains `word`. */
 static inline bool list_has(const char *list, const char *word)
 {
     for (size_t len; *list != '\0'; list += len + (list[len] == ',')) {
@@ -22,7 +22,7 @@ static inline bool mount_options_are_bind(const char *options)
     return list_has(options, "bind") || list_has(options, "rbind");
 }
 
-/* Of `ro` and `rw`, mount(8) obeys the last. */
+/* If the mount options have both `ro` and `rw`, mount(8) obeys the last one. */
 static inline bool mount_options_are_read_only(const char *list)
 {
     bool read_only = false;
@@ -35,7 +35,7 @@ static inline bool mount_options_are_read_only(const char *list)
     return read_only;
 }
 
-/* Return whether such a mount can write to storage that other nodes reach. */
+/* Return whether a mount of this type and these options can write to shared storage. */
 static inline bool mount_needs_guard(const char *type, const char *options)
 {
     return !mount_options_are_read_only(options) && !mount_options_are_bind(options) &&

@@ -7,7 +7,7 @@
 
 enum { TIMER_UNIT_LEVEL = 5 };
 
-/* The cluster's attribute with a timer's last run has this name, and then the resource's id. */
+/* A timer's last run is stored in the cluster attribute with this prefix and the resource id. */
 #define LAST_RUN_ATTRIBUTE "last-run-"
 
 static inline bool unit_is_timer(const char *name)

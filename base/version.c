@@ -14,18 +14,19 @@ struct build {
     bool found;
 };
 
-static size_t padded(size_t len)
+static size_t align_to_4(size_t len)
 {
     return (len + 3) & ~(size_t)3;
 }
 
-static bool notes_find_build_id(const uint8_t *at, size_t left, struct build *build)
+static bool find_build_id_in_notes(const uint8_t *at, size_t left, struct build *build)
 {
     ElfW(Nhdr) note;
 
     while (left >= sizeof note) {
         memcpy(&note, at, sizeof note);
-        size_t name = padded(note.n_namesz), whole = sizeof note + name + padded(note.n_descsz);
+        size_t name = align_to_4(note.n_namesz),
+               whole = sizeof note + name + align_to_4(note.n_descsz);
         if (whole > left)
             return false;
         if (note.n_type == NT_GNU_BUILD_ID && note.n_namesz == sizeof "GNU" &&
@@ -51,7 +52,7 @@ static int program_find_build_id(struct dl_phdr_info *info, size_t size, void *d
         /* NOLINTNEXTLINE(performance-no-int-to-ptr): that is what the loader gives. */
         const uint8_t *at = (const uint8_t *)(uintptr_t)(info->dlpi_addr + part->p_vaddr);
         if (part->p_type == PT_NOTE)
-            build->found = notes_find_build_id(at, part->p_memsz, build);
+            build->found = find_build_id_in_notes(at, part->p_memsz, build);
     }
     return 1;
 }

@@ -36,9 +36,8 @@ struct apply_queue {
 
 bool apply_queue_is_empty(const struct apply_queue *b);
 void apply_queue_add(struct apply_queue *b, const struct committed_entry *e);
-/* Take the entry that has waited longest; there must be one. */
+/* Remove and return the oldest committed entry. The queue must not be empty. */
 struct committed_entry apply_queue_take(struct apply_queue *b);
-/* Drop all waiting entries. */
 void apply_queue_clear(struct apply_queue *b);
 
 #endif

@@ -5,21 +5,21 @@
 #include "consensus/guard/guard.h"
 #include "consensus/transport/transport.h"
 
-static const char *refuse_peer(uint32_t id, const char *disk, void *data)
+static const char *check_peer_identity(uint32_t id, const char *disk, void *data)
 {
     struct consensus *c = data;
 
     return c->callbacks.refuse_peer(id, disk, c->data);
 }
 
-static const char *disk_of(uint32_t id, void *data)
+static const char *get_peer_disk_id(uint32_t id, void *data)
 {
     const struct consensus *c = data;
 
     return c->callbacks.disk_of != NULL ? c->callbacks.disk_of(id, c->data) : NULL;
 }
 
-static void on_known_by(uint32_t id, const char *disk, void *data)
+static void on_peer_reports_our_disk_id(uint32_t id, const char *disk, void *data)
 {
     const struct consensus *c = data;
 
@@ -35,7 +35,7 @@ static void on_epoch_outdated(const char *message, void *data)
         c->callbacks.outlived(message, c->data);
 }
 
-static const char *address_of(uint32_t id, const char *known, void *data)
+static const char *get_peer_address(uint32_t id, const char *known, void *data)
 {
     const struct consensus *c = data;
     const char *newer =
@@ -44,36 +44,36 @@ static const char *address_of(uint32_t id, const char *known, void *data)
     return newer != NULL ? newer : known;
 }
 
-static const char *own_generation(void *data)
+static const char *get_own_data_generation(void *data)
 {
     const struct consensus *c = data;
 
     return c->callbacks.mark != NULL ? c->callbacks.mark(c->data) : NULL;
 }
 
-static const char *refuse_generation(uint32_t id, const char *mark, void *data)
+static const char *check_peer_data_generation(uint32_t id, const char *mark, void *data)
 {
     const struct consensus *c = data;
 
     return c->callbacks.refuse_mark != NULL ? c->callbacks.refuse_mark(id, mark, c->data) : NULL;
 }
 
-static struct tls_key *key_for(uint32_t id, void *data)
+static struct tls_key *get_tls_key_for_peer(uint32_t id, void *data)
 {
     const struct consensus *c = data;
 
     return c->callbacks.key_for != NULL ? c->callbacks.key_for(id, c->data) : NULL;
 }
 
-static const struct bytes *own_vouchers(void *data)
+static const struct bytes *get_own_key_endorsements(void *data)
 {
     const struct consensus *c = data;
 
     return c->callbacks.vouchers != NULL ? c->callbacks.vouchers(c->data) : NULL;
 }
 
-static const char *refuse_key(uint32_t id, const struct tls_peer *peer,
-                              const struct value *vouchers, void *data)
+static const char *check_peer_tls_key(uint32_t id, const struct tls_peer *peer,
+                                      const struct value *vouchers, void *data)
 {
     const struct consensus *c = data;
 
@@ -82,7 +82,7 @@ static const char *refuse_key(uint32_t id, const struct tls_peer *peer,
     return c->callbacks.refuse_key(id, peer, vouchers, c->data);
 }
 
-static uint64_t own_origin(void *data)
+static uint64_t get_own_bootstrap_id(void *data)
 {
     const struct consensus *c = data;
 
@@ -127,17 +127,17 @@ struct transport *connections_open(struct consensus *c, const struct consensus_c
         .receive = on_raft_message,
         .wants_snapshot = wants_snapshot,
         .send_detached = send_detached,
-        .refuse_peer = refuse_peer,
-        .disk_of = disk_of,
-        .known_by = on_known_by,
-        .origin = own_origin,
-        .mark = own_generation,
-        .refuse_mark = refuse_generation,
+        .refuse_peer = check_peer_identity,
+        .disk_of = get_peer_disk_id,
+        .known_by = on_peer_reports_our_disk_id,
+        .origin = get_own_bootstrap_id,
+        .mark = get_own_data_generation,
+        .refuse_mark = check_peer_data_generation,
         .outlived = on_epoch_outdated,
-        .key_for = key_for,
-        .vouchers = own_vouchers,
-        .refuse_key = refuse_key,
-        .address_of = address_of,
+        .key_for = get_tls_key_for_peer,
+        .vouchers = get_own_key_endorsements,
+        .refuse_key = check_peer_tls_key,
+        .address_of = get_peer_address,
         .data = c,
     };
 

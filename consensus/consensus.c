@@ -499,13 +499,13 @@ uint64_t consensus_term(const struct consensus *c)
 
 void consensus_log_end(const struct consensus *c, struct consensus_end *ret)
 {
-    struct log_end end = log_end_of(&c->raft);
+    struct log_end end = get_raft_log_end(&c->raft);
 
     ret->term = end.term;
     ret->index = end.index;
     ret->committed = raft_commit_index(&c->raft);
     ret->committed_term = log_term_at(&c->raft, ret->committed);
-    ret->reached = guard_saved_term(c->guard);
+    ret->reached = guard_get_saved_term(c->guard);
 }
 
 uint64_t consensus_position(const struct consensus *c)
@@ -520,7 +520,8 @@ uint64_t consensus_arrived_ms(const struct consensus *c)
 
 uint64_t consensus_progress_ms(const struct consensus *c)
 {
-    uint64_t told_ms = guard_leader_commit_ms(c->guard), idle_ms = guard_idle_ms(c->guard);
+    uint64_t told_ms = guard_get_leader_commit_time(c->guard),
+             idle_ms = guard_get_last_idle_time(c->guard);
 
     if (idle_ms > told_ms)
         told_ms = idle_ms;

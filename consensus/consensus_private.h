@@ -149,7 +149,8 @@ void snapshot_replace_if_unreadable(struct consensus *c);
 void snapshot_retry_later(struct consensus *c);
 /* Note that a snapshot of `bytes` was taken at `position`. `applied`: bytes of the log applied
  * between the snapshot before and this one. */
-void snapshot_was_taken(struct consensus *c, size_t bytes, uint64_t position, uint64_t applied);
+void snapshot_record_success(struct consensus *c, size_t bytes, uint64_t position,
+                             uint64_t applied);
 
 /* --------------------------------------------------------------- snapshot_worker.c */
 

@@ -3,18 +3,18 @@
 #include "consensus/consensus_private.h"
 #include "consensus/guard/guard.h"
 
-void consensus_before_proposals(struct consensus *c, void (*hook)(void *data), void *data)
+void consensus_set_pre_proposal_hook(struct consensus *c, void (*hook)(void *data), void *data)
 {
     c->before_proposal = hook;
     c->before_proposal_data = data;
 }
 
-uint64_t consensus_idle_ms(const struct consensus *c)
+uint64_t consensus_get_last_idle_time(const struct consensus *c)
 {
-    return guard_idle_ms(c->guard);
+    return guard_get_last_idle_time(c->guard);
 }
 
-bool consensus_needs_entry(const struct consensus *c)
+bool consensus_snapshot_awaits_entry(const struct consensus *c)
 {
     return c->measuring || retention_is_due(&c->retention);
 }

@@ -4,12 +4,12 @@
 
 #include "consensus/consensus.h"
 
-/* Have `hook` called before each proposal and barrier. What it proposes itself comes first. */
-void consensus_before_proposals(struct consensus *c, void (*hook)(void *data), void *data);
+/* Call `hook` before each Raft proposal and barrier. The hook's own proposals are logged first. */
+void consensus_set_pre_proposal_hook(struct consensus *c, void (*hook)(void *data), void *data);
 /* Get when heartbeats last showed that the cluster has a leader and this node has committed the
  * whole log, by clock_boot_ms(); 0: never. */
-uint64_t consensus_idle_ms(const struct consensus *c);
-/* Return whether this node waits for an entry: raft takes a snapshot only when it applies one. */
-bool consensus_needs_entry(const struct consensus *c);
+uint64_t consensus_get_last_idle_time(const struct consensus *c);
+/* Return whether a due snapshot waits for a new entry: libraft takes one only after applying. */
+bool consensus_snapshot_awaits_entry(const struct consensus *c);
 
 #endif

@@ -78,7 +78,7 @@ uint32_t offline_log_open(const char *dir, struct offline_log **ret, char **ret_
         return code;
     }
     int rv = load_log(l, dir);
-    if (rv != 0) { /* As in consensus_open(), the caller exits. The guard still uses `l`. */
+    if (rv != 0) { /* Leak `l`, which the guard still uses: the caller exits. */
         *ret_why = xasprintf("%s: %s: %s", dir, raft_strerror(rv), l->io.errmsg);
         return rv == RAFT_CORRUPT ? ERROR_FILE_CORRUPT : ERROR_OPEN_FAILED;
     }
@@ -106,8 +106,8 @@ void offline_log_close(struct offline_log *l)
     free(l);
 }
 
-bool offline_log_snapshot(const struct offline_log *l, uint64_t *ret_position,
-                          const uint8_t **ret_state, size_t *ret_len)
+bool offline_log_get_snapshot(const struct offline_log *l, uint64_t *ret_position,
+                              const uint8_t **ret_state, size_t *ret_len)
 {
     if (l->snapshot == NULL)
         return false;
@@ -117,12 +117,12 @@ bool offline_log_snapshot(const struct offline_log *l, uint64_t *ret_position,
     return true;
 }
 
-uint64_t offline_log_first(const struct offline_log *l)
+uint64_t offline_log_first_index(const struct offline_log *l)
 {
     return l->snapshot != NULL ? l->snapshot->index + 1 : 1;
 }
 
-uint64_t offline_log_last(const struct offline_log *l)
+uint64_t offline_log_last_index(const struct offline_log *l)
 {
     return l->start + l->count - 1;
 }
@@ -130,7 +130,7 @@ uint64_t offline_log_last(const struct offline_log *l)
 bool offline_log_entry(const struct offline_log *l, uint64_t index, const void **ret_data,
                        size_t *ret_len)
 {
-    assert(index >= l->start && index <= offline_log_last(l));
+    assert(index >= l->start && index <= offline_log_last_index(l));
     const struct raft_entry *e = &l->entries[index - l->start];
 
     *ret_data = e->buf.base;
@@ -140,7 +140,7 @@ bool offline_log_entry(const struct offline_log *l, uint64_t index, const void *
 
 void offline_log_truncate(struct offline_log *l, uint64_t index)
 {
-    assert(index >= offline_log_first(l) && index <= offline_log_last(l));
+    assert(index >= offline_log_first_index(l) && index <= offline_log_last_index(l));
     l->io.truncate(&l->io, index);
     while (acked_cut(l->acked) != 0) {
         usleep(POLL_US);

@@ -19,8 +19,8 @@ static unsigned count_voters_not_in(const struct raft_configuration *conf,
     return count;
 }
 
-/* No change lies between the two configurations of libraft: see hazard config-rollback. */
-bool consensus_pending_change(const struct consensus *c, struct consensus_change *ret)
+/* libraft's committed and newest configurations are consecutive: see hazard config-rollback. */
+bool consensus_get_pending_voter_change(const struct consensus *c, struct consensus_change *ret)
 {
     const struct raft *r = &c->raft;
     struct consensus_change change = {.former = r->configuration_committed_index};
@@ -32,7 +32,7 @@ bool consensus_pending_change(const struct consensus *c, struct consensus_change
     unsigned lost =
         count_voters_not_in(&r->configuration_committed, &r->configuration, &change.voter);
     if (gained + lost > 1)
-        return false; /* A forced recovery continues no former configuration. */
+        return false; /* Several voters differ only after a forced recovery. */
     *ret = change;
     return true;
 }

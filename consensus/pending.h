@@ -4,14 +4,14 @@
 
 #include "consensus/consensus.h"
 
-/* How the newest configuration differs from the one that directly precedes it in the log. */
+/* A pending Raft membership change: how the newest configuration differs from the previous one. */
 struct consensus_change {
     uint64_t former; /* The index of the preceding configuration, which is committed. */
     uint32_t voter;  /* The server that gains or loses its vote; 0: the voters stay the same. */
 };
 
-/* Returns false if the newest configuration is known to be committed, or is that of a recovery. */
-bool consensus_pending_change(const struct consensus *c, struct consensus_change *ret);
+/* Get the uncommitted Raft membership change; false if there is none, or after a recovery. */
+bool consensus_get_pending_voter_change(const struct consensus *c, struct consensus_change *ret);
 /* Return whether committed entries wait only for CPU time, as after a start with a long log. */
 bool consensus_is_replaying(const struct consensus *c);
 /* Get when this process first knew a leader, by clock_boot_ms(); 0: never. From then on it can

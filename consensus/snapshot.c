@@ -17,10 +17,10 @@ enum {
     BACKLOG_MS = 100,
     NO_SPACE_MS = 5000,
     UNCLOSED_MS = 1000,
-    UNCLOSED_CHECKS = 10, /* A count, not a time: this process may have been frozen. */
+    UNCLOSED_CHECKS = 10, /* A count, not a timeout: this process may have been frozen. */
 };
 
-/* Postpone the snapshot for `ms`. Also keeps libraft from asking for it with each entry. */
+/* Postpone the next Raft snapshot by `ms`, and stop libraft from requesting it with each entry. */
 static void postpone_snapshot(struct consensus *c, unsigned ms)
 {
     c->snapshot_retry_ms = clock_boot_ms() + ms;
@@ -79,8 +79,8 @@ void snapshot_encode(struct consensus *c, struct bytes *image)
     image_end(image, c->position);
 }
 
-static void copy_image_for_raft(struct consensus *c, const struct bytes *image,
-                                struct raft_buffer *bufs[], unsigned *n_bufs)
+static void copy_snapshot_for_libraft(struct consensus *c, const struct bytes *image,
+                                      struct raft_buffer *bufs[], unsigned *n_bufs)
 {
     *bufs = raft_malloc(sizeof **bufs);
     void *copy = raft_malloc(image->len);
@@ -94,7 +94,7 @@ static void copy_image_for_raft(struct consensus *c, const struct bytes *image,
 void snapshot_replace_if_unreadable(struct consensus *c)
 {
     enum { AGAIN_MS = 5000 };
-    int fault = guard_take_snapshot_fault(c->guard);
+    int fault = guard_pop_snapshot_read_error(c->guard);
 
     if (fault == 0 || clock_boot_ms() < c->replace_next_ms)
         return;
@@ -117,14 +117,14 @@ void snapshot_retry_later(struct consensus *c)
     postpone_snapshot(c, NO_SPACE_MS);
 }
 
-void snapshot_was_taken(struct consensus *c, size_t bytes, uint64_t position, uint64_t applied)
+void snapshot_record_success(struct consensus *c, size_t bytes, uint64_t position, uint64_t applied)
 {
     c->snapshots++;
     c->image_bytes = bytes;
     c->measuring = false;
     raft_set_snapshot_threshold(&c->raft, c->retention.threshold);
     c->snapshot_retry_ms = 0;
-    room_spare_keep(c->dir); /* The spare space may have been given up when the disk was full. */
+    room_spare_keep(c->dir); /* Restore the disk space reserve, which a full disk releases. */
     retention_restart(&c->retention, applied);
     log_info("raft", "saved a Raft snapshot at position %llu, %zu bytes",
              (unsigned long long)position, bytes);
@@ -152,7 +152,7 @@ int snapshot_take(struct raft_fsm *fsm, struct raft_buffer *bufs[], unsigned *n_
         postpone_snapshot(c, BACKLOG_MS);
         return RAFT_BUSY;
     }
-    /* libraft reads this after it has asked for the state. */
+    /* Set this now: libraft reads the number of trailing entries after this callback. */
     raft_set_snapshot_trailing(&c->raft, retention_trailing(&c->retention));
     if (is_large && snapshot_fork(c)) {
         *bufs = NULL;
@@ -165,8 +165,8 @@ int snapshot_take(struct raft_fsm *fsm, struct raft_buffer *bufs[], unsigned *n_
         bytes_release(&image);
         return RAFT_NOSPACE;
     }
-    copy_image_for_raft(c, &image, bufs, n_bufs);
-    snapshot_was_taken(c, image.len, c->position, c->retention.bytes);
+    copy_snapshot_for_libraft(c, &image, bufs, n_bufs);
+    snapshot_record_success(c, image.len, c->position, c->retention.bytes);
     bytes_release(&image);
     return 0;
 }

@@ -21,11 +21,11 @@
 #include "consensus/storage/heap.h"
 #include "consensus/storage/image.h"
 
-enum { LARGE_BYTES = 1 << 20 }; /* Smaller snapshots take at most about 10 ms. */
+enum { LARGE_BYTES = 1 << 20 }; /* A smaller snapshot blocks the loop for about 10 ms at most. */
 
-/* The next snapshot may be larger than the last one by all that was applied since. But most
- * commands replace something, and a fork copies the heap with the whole log in it. So a state that
- * was small is measured. */
+/* The next snapshot may exceed the last one by all log bytes applied since. But most commands only
+ * replace data, and forking for a large snapshot copies the heap with the whole Raft log. So if the
+ * last snapshot was small, measure the cluster state. */
 bool snapshot_is_large(const struct consensus *c)
 {
     if (c->image_bytes + c->retention.bytes < LARGE_BYTES)
@@ -72,7 +72,7 @@ bool snapshot_prepare_fork(struct consensus *c)
     c->preparing = true;
     consensus_ref(c);
     if (uv_queue_work(c->loop, &p->work, prepare_fork_memory, on_fork_prepared) != 0)
-        abort(); /* Fails only if it is given no function. */
+        abort(); /* uv_queue_work() fails only if given no function. */
     return false;
 }
 
@@ -89,7 +89,7 @@ struct snapshot_fork {
     bool complete;
 };
 
-static void write_image(struct bytes *out, void *data)
+static void encode_snapshot_in_child(struct bytes *out, void *data)
 {
     snapshot_encode(data, out);
 }
@@ -123,7 +123,7 @@ static void free_child_in_thread(void *data)
     struct snapshot_fork *t = data;
 
     if (uv_queue_work(t->consensus->loop, &t->work, free_child, on_child_freed) != 0)
-        abort(); /* Fails only if it is given no function. */
+        abort(); /* uv_queue_work() fails only if given no function. */
 }
 
 static void on_child_done(uv_work_t *work, int status)
@@ -152,7 +152,7 @@ static void on_child_done(uv_work_t *work, int status)
         snapshot_retry_later(c);
         return;
     }
-    snapshot_was_taken(c, t->len, t->position, t->applied);
+    snapshot_record_success(c, t->len, t->position, t->applied);
     guard_give_image(c->guard, &image, free_child_in_thread, t);
 }
 
@@ -166,7 +166,7 @@ bool snapshot_fork(struct consensus *c)
     c->forked = NULL;
     if (c->callbacks.forking != NULL)
         c->callbacks.forking(c->data);
-    if (!fork_snapshot_begin(forked, write_image, c)) {
+    if (!fork_snapshot_begin(forked, encode_snapshot_in_child, c)) {
         fork_snapshot_free(forked);
         return false;
     }
@@ -178,7 +178,7 @@ bool snapshot_fork(struct consensus *c)
     consensus_ref(c);
     guard_expect_image(c->guard);
     if (uv_queue_work(c->loop, &t->work, wait_for_child, on_child_done) != 0)
-        abort(); /* Fails only if it is given no function. */
+        abort(); /* uv_queue_work() fails only if given no function. */
     return true;
 }
 
@@ -197,14 +197,14 @@ struct image_check {
     bool intact;
 };
 
-static void check_image(uv_work_t *work)
+static void verify_snapshot_checksum(uv_work_t *work)
 {
     struct image_check *k = work->data;
 
     k->intact = image_is_intact(k->image.base, k->image.len);
 }
 
-static void on_image_checked(uv_work_t *work, int status)
+static void on_snapshot_verified(uv_work_t *work, int status)
 {
     struct image_check *k = work->data;
     struct consensus *c = k->consensus;
@@ -225,8 +225,8 @@ bool snapshot_verify_in_thread(const struct raft_buffer *image, void *consensus)
     *k = (struct image_check){.consensus = c, .image = *image};
     k->work.data = k;
     consensus_ref(c);
-    if (uv_queue_work(c->loop, &k->work, check_image, on_image_checked) != 0)
-        abort(); /* Fails only if it is given no function. */
+    if (uv_queue_work(c->loop, &k->work, verify_snapshot_checksum, on_snapshot_verified) != 0)
+        abort(); /* uv_queue_work() fails only if given no function. */
     return true;
 }
 
@@ -240,7 +240,7 @@ struct image_read {
     void *read;
 };
 
-static void read_image(uv_work_t *work)
+static void decode_received_snapshot(uv_work_t *work)
 {
     struct image_read *r = work->data;
     const uint8_t *state;
@@ -250,7 +250,7 @@ static void read_image(uv_work_t *work)
         r->read = r->consensus->callbacks.read(state, len);
 }
 
-static void on_image_read(uv_work_t *work, int status)
+static void on_snapshot_decoded(uv_work_t *work, int status)
 {
     struct image_read *r = work->data;
     struct consensus *c = r->consensus;
@@ -269,17 +269,17 @@ bool snapshot_decode_in_thread(const struct raft_buffer *image, void *consensus)
 {
     struct consensus *c = consensus;
 
-    apply_queue_clear(&c->backlog); /* Borrows from the log that raft has just freed. */
+    apply_queue_clear(&c->backlog); /* The queue points into the log that libraft has freed. */
     if (c->callbacks.read == NULL || image->len < LARGE_BYTES)
         return false;
-    if (c->read != NULL) /* From a snapshot that was never restored. */
+    if (c->read != NULL) /* Left over from a snapshot that was never restored. */
         c->callbacks.discard(c->read);
     c->read = NULL;
     struct image_read *r = xcalloc(1, sizeof *r);
     *r = (struct image_read){.consensus = c, .image = *image};
     r->work.data = r;
     consensus_ref(c);
-    if (uv_queue_work(c->loop, &r->work, read_image, on_image_read) != 0)
-        abort(); /* Fails only if it is given no function. */
+    if (uv_queue_work(c->loop, &r->work, decode_received_snapshot, on_snapshot_decoded) != 0)
+        abort(); /* uv_queue_work() fails only if given no function. */
     return true;
 }

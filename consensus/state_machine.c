@@ -11,10 +11,10 @@
 #include "consensus/guard/guard.h"
 #include "consensus/storage/image.h"
 
-/* Get when the entry that is being applied came to the log. libraft raises last_applied only after
- * fsm_apply() has returned (legacy.c, applyCommand). If libraft ever raised it earlier, this
- * function would return a time that is too late, which is safe. */
-static uint64_t arrived_ms(const struct consensus *c)
+/* Get the time at which the entry that is being applied reached this node's Raft log. libraft
+ * raises last_applied only after fsm_apply() has returned (legacy.c, applyCommand). If libraft ever
+ * raised it earlier, this function would return a time that is too late, which is safe. */
+static uint64_t get_entry_arrival_time(const struct consensus *c)
 {
     raft_index index = raft_last_applied((struct raft *)&c->raft) + 1;
     uint64_t ms = guard_arrived_ms(c->guard, index);
@@ -24,8 +24,8 @@ static uint64_t arrived_ms(const struct consensus *c)
 
 #ifndef AT_ONCE_BYTES /* The simulation uses lower limits. */
 enum {
-    AT_ONCE_BYTES = 32 << 10, /* Bytes of the log to apply when raft asks, in one iteration; */
-    LATER_BYTES = 16 << 10,   /* bytes of the backlog to apply in each later one. */
+    AT_ONCE_BYTES = 32 << 10, /* Log bytes applied directly in one loop iteration. */
+    LATER_BYTES = 16 << 10,   /* Queued log bytes applied in each later loop iteration. */
 };
 #endif
 
@@ -71,7 +71,7 @@ void state_machine_apply_backlog(struct consensus *c)
 static int fsm_apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void **result)
 {
     struct consensus *c = fsm->data;
-    struct committed_entry e = {buf->base, buf->len, arrived_ms(c)};
+    struct committed_entry e = {buf->base, buf->len, get_entry_arrival_time(c)};
 
     *result = NULL;
     if (!apply_queue_is_empty(&c->backlog) || (c->turn_bytes >= AT_ONCE_BYTES && !c->closing)) {

@@ -16,7 +16,7 @@ void local_default_route_device(FILE *table, char ret[IF_NAMESIZE])
         char device[IF_NAMESIZE];
         unsigned to, flags, metric, mask;
 
-        /* Device, destination, gateway, flags, two counters, metric, mask. */
+        /* Columns of /proc/net/route: device, target, gateway, flags, ref, use, metric, mask. */
         if (sscanf(line, "%15s %x %*x %x %*u %*u %u %x", device, &to, &flags, &metric, &mask) ==
                 5 &&
             to == 0 && mask == 0 && metric < best) {

@@ -14,7 +14,7 @@
 #include <uv.h>
 
 struct loop_timer {
-    uv_timer_t handle; /* Must be first: it is cast to the timer. */
+    uv_timer_t handle; /* Must be first: the libuv handle is cast to the loop_timer. */
     void (*due)(void *data);
     bool pending, repeats;
 };
@@ -49,8 +49,7 @@ static inline void loop_timer_stop(struct loop_timer *t)
     uv_timer_stop(&t->handle);
 }
 
-/* Return whether the callback is still to be called. In the callback of a timer that does not
- * repeat, it is not. */
+/* Return whether the timer will still fire. False inside the callback of a one-shot timer. */
 static inline bool loop_timer_is_pending(const struct loop_timer *t)
 {
     return t->pending && !uv_is_closing((const uv_handle_t *)&t->handle);

@@ -15,13 +15,13 @@ struct message {
 
 /* Begin a message. The caller writes one value to the returned sink, or none. */
 struct sink *message_begin(struct message *m);
-/* Begin a message that is a map. The caller writes its pairs; the message counts them. */
+/* Begin a MessagePack message that is a map. The caller writes the pairs without a count. */
 struct sink *message_begin_map(struct message *m);
 /* Finish the message, and get its bytes, which `m` still owns. May be called again. */
 const struct bytes *message_bytes(struct message *m);
 /* Finish the message, and hand its bytes to the caller. `m` needs no release. */
 struct bytes message_take(struct message *m);
-/* Finish the message, decode it into `a`, and release it. NULL: it is empty or nested too deep. */
+/* Decode the message into the arena `a`, and release `m`. NULL: empty, or nested too deep. */
 const struct value *message_to_value(struct message *m, struct arena *a);
 void message_release(struct message *m);
 

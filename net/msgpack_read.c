@@ -16,11 +16,11 @@ enum head_kind {
 /* The meaning of an item's first byte. */
 struct head {
     enum head_kind kind;
-    unsigned width; /* Bytes of a length field after the first byte; it replaces `count`. */
+    unsigned width; /* Size of the length field after the first byte; 0: use `count`. */
     uint64_t count;
 };
 
-__attribute__((always_inline)) static inline struct head head_of(uint8_t byte)
+__attribute__((always_inline)) static inline struct head classify_first_byte(uint8_t byte)
 {
     switch (byte) {
     case 0x00 ... 0x7f: /* Small integers. */
@@ -58,7 +58,7 @@ __attribute__((always_inline)) static inline struct head head_of(uint8_t byte)
 
 /* -------------------------------------------------------------------- scan */
 
-/* Count the items that must still come, each of at least one byte. */
+/* Count the MessagePack items that the open containers still expect; each needs at least 1 byte. */
 static uint64_t count_pending_items(const struct msgpack_scan *scan)
 {
     uint64_t items = 0;
@@ -81,7 +81,7 @@ static bool scan_item_header(struct msgpack_scan *scan, struct head head, uint64
     if (head.kind == HEAD_PLAIN) {
         scan->position += head.count;
     } else {
-        /* An empty container counts as a level, too. */
+        /* An empty array or map counts toward the depth limit, too. */
         if (scan->depth == MSGPACK_DEPTH_MAX)
             return false;
         if (head.kind == HEAD_MAP)
@@ -105,7 +105,7 @@ enum msgpack_scan_result msgpack_scan(struct msgpack_scan *scan, const uint8_t *
 
         if (scan->position >= len)
             return MSGPACK_SCAN_MORE;
-        head = head_of(data[scan->position]);
+        head = classify_first_byte(data[scan->position]);
         if (head.kind == HEAD_BAD)
             return MSGPACK_SCAN_BAD;
         if (len - scan->position <= head.width)
@@ -141,12 +141,12 @@ static bool reserve_input(struct decoder *d, uint64_t bytes)
     return true;
 }
 
-static struct value signed_value(int64_t i)
+static struct value make_integer_value(int64_t i)
 {
     return (struct value){.type = i < 0 ? VALUE_INT : VALUE_UINT, .integer = i};
 }
 
-static struct value real_value(const uint8_t *body, uint32_t len)
+static struct value decode_float(const uint8_t *body, uint32_t len)
 {
     uint64_t bits = big_endian(body, len);
     uint32_t narrow_bits = (uint32_t)bits;
@@ -158,8 +158,7 @@ static struct value real_value(const uint8_t *body, uint32_t len)
     return (struct value){.type = VALUE_REAL, .real = len == sizeof wide ? wide : narrow};
 }
 
-/* Decode a HEAD_PLAIN item, whose `len` bytes are at `d->at`. */
-static struct value plain_value(const struct decoder *d, uint8_t first, uint32_t len)
+static struct value decode_scalar_item(const struct decoder *d, uint8_t first, uint32_t len)
 {
     const char *text = (const char *)d->at;
 
@@ -176,27 +175,28 @@ static struct value plain_value(const struct decoder *d, uint8_t first, uint32_t
         return (struct value){.type = VALUE_BOOL, .boolean = first == 0xc3};
     case 0xca:
     case 0xcb:
-        return real_value(d->at, len);
+        return decode_float(d->at, len);
     case 0xcc ... 0xcf:
         return (struct value){.type = VALUE_UINT, .uint = big_endian(d->at, len)};
     case 0xd0:
-        return signed_value((int8_t)big_endian(d->at, len));
+        return make_integer_value((int8_t)big_endian(d->at, len));
     case 0xd1:
-        return signed_value((int16_t)big_endian(d->at, len));
+        return make_integer_value((int16_t)big_endian(d->at, len));
     case 0xd2:
-        return signed_value((int32_t)big_endian(d->at, len));
+        return make_integer_value((int32_t)big_endian(d->at, len));
     case 0xd3:
-        return signed_value((int64_t)big_endian(d->at, len));
+        return make_integer_value((int64_t)big_endian(d->at, len));
     default:
-        return signed_value((int8_t)first);
+        return make_integer_value((int8_t)first);
     }
 }
 
-static bool items_read(struct decoder *d, struct value *items, uint64_t count, unsigned depth);
+static bool decode_items(struct decoder *d, struct value *items, uint64_t count, unsigned depth);
 
 _Static_assert(sizeof(struct value_pair) == 2 * sizeof(struct value), "a pair is two items");
 
-static bool container_read(struct decoder *d, struct head head, unsigned depth, struct value *ret)
+static bool decode_array_or_map(struct decoder *d, struct head head, unsigned depth,
+                                struct value *ret)
 {
     uint64_t count = head.kind == HEAD_MAP ? 2 * head.count : head.count;
 
@@ -207,15 +207,15 @@ static bool container_read(struct decoder *d, struct head head, unsigned depth, 
         *ret = (struct value){VALUE_MAP, (uint32_t)head.count, .pairs = items};
     else
         *ret = (struct value){VALUE_ARRAY, (uint32_t)head.count, .items = items};
-    return items_read(d, items, count, depth + 1);
+    return decode_items(d, items, count, depth + 1);
 }
 
-/* Decode `count` items that lie inside `depth` containers. Their first bytes are claimed. */
-static bool items_read(struct decoder *d, struct value *items, uint64_t count, unsigned depth)
+/* Decode `count` items at nesting level `depth`. The caller has reserved one byte for each. */
+static bool decode_items(struct decoder *d, struct value *items, uint64_t count, unsigned depth)
 {
     for (uint64_t i = 0; i < count; i++) {
         uint8_t first = *d->at++;
-        struct head head = head_of(first);
+        struct head head = classify_first_byte(first);
 
         if (head.kind == HEAD_BAD || !reserve_input(d, head.width))
             return false;
@@ -223,13 +223,13 @@ static bool items_read(struct decoder *d, struct value *items, uint64_t count, u
             head.count = big_endian(d->at, head.width);
         d->at += head.width;
         if (head.kind != HEAD_PLAIN) {
-            if (!container_read(d, head, depth, &items[i]))
+            if (!decode_array_or_map(d, head, depth, &items[i]))
                 return false;
             continue;
         }
         if (!reserve_input(d, head.count))
             return false;
-        items[i] = plain_value(d, first, (uint32_t)head.count);
+        items[i] = decode_scalar_item(d, first, (uint32_t)head.count);
         d->at += head.count;
     }
     return true;
@@ -241,7 +241,7 @@ uint32_t msgpack_read(const void *data, size_t len, struct arena *a, const struc
     bool was_empty = a->chunks == NULL;
     struct value root;
 
-    if (!reserve_input(&d, 1) || !items_read(&d, &root, 1, 0) || d.spare != 0) {
+    if (!reserve_input(&d, 1) || !decode_items(&d, &root, 1, 0) || d.spare != 0) {
         if (was_empty)
             arena_release(a); /* The caller has nothing to release. */
         return ERROR_INVALID_DATA;

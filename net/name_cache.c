@@ -24,7 +24,7 @@ struct addresses {
 };
 
 struct name {
-    char host[256]; /* Does not change while `is_asked`. */
+    char host[256]; /* Constant while a resolver thread runs (`is_asked`). */
     struct addresses known;
     uint64_t asked_ms;
     bool is_asked;
@@ -47,7 +47,7 @@ static struct name *name_find(const char *host)
     return NULL;
 }
 
-/* Find or add a name. A full cache forgets the one that was not needed for longest. */
+/* Find or add a host name. A full cache evicts the name that was looked up least recently. */
 static struct name *name_find_or_add(const char *host)
 {
     struct name *n = name_find(host);
@@ -67,7 +67,7 @@ static struct name *name_find_or_add(const char *host)
     return n;
 }
 
-static bool addresses_have(const struct addresses *a, const char *address)
+static bool address_set_contains(const struct addresses *a, const char *address)
 {
     for (unsigned i = 0; i < a->count; i++)
         if (strcmp(a->items[i], address) == 0)
@@ -77,20 +77,20 @@ static bool addresses_have(const struct addresses *a, const char *address)
 
 static void addresses_add(struct addresses *a, const char *address)
 {
-    if (a->count < ADDRESSES_MAX && !addresses_have(a, address))
+    if (a->count < ADDRESSES_MAX && !address_set_contains(a, address))
         snprintf(a->items[a->count++], ADDRESS_BYTES, "%s", address);
 }
 
-/* Compare without regard to order: name servers rotate the addresses. */
+/* Compare two sets of IP addresses, ignoring their order, which name servers rotate. */
 static bool addresses_equal(const struct addresses *a, const struct addresses *b)
 {
     for (unsigned i = 0; i < a->count; i++)
-        if (!addresses_have(b, a->items[i]))
+        if (!address_set_contains(b, a->items[i]))
             return false;
     return a->count == b->count;
 }
 
-static bool is_literal(const char *host)
+static bool host_is_numeric(const char *host)
 {
     struct addrinfo *literal = socket_literal(host, 0);
 
@@ -100,8 +100,6 @@ static bool is_literal(const char *host)
     return true;
 }
 
-/* --------------------------------------------------------------- the file */
-
 void name_cache_load(const char *dir, bool writes)
 {
     char host[256], address[ADDRESS_BYTES];
@@ -109,7 +107,7 @@ void name_cache_load(const char *dir, bool writes)
     snprintf(cache.path, sizeof cache.path, "%s/names", dir);
     FILE *file = fopen(cache.path, "re");
     while (file != NULL && fscanf(file, "%63s %255s", address, host) == 2) {
-        struct name *n = is_literal(address) ? name_find_or_add(host) : NULL;
+        struct name *n = host_is_numeric(address) ? name_find_or_add(host) : NULL;
 
         if (n != NULL)
             addresses_add(&n->known, address);
@@ -126,8 +124,8 @@ bool name_cache_is_loaded(void)
     return cache.is_recalled;
 }
 
-/* Write the cache to its file; the caller holds the lock. One thread writes at a time, and repeats
- * if others change the cache meanwhile. After a failure the next look-up tries again. */
+/* Write the DNS cache to its file; the caller holds the lock. One thread writes at a time, and
+ * repeats if others change the cache meanwhile. After a failure the next look-up tries again. */
 static void save_cache(void)
 {
     const struct file_options options = {.suffix = ".new", .durability = FILE_SYNC_DIRECTORY};
@@ -149,14 +147,12 @@ static void save_cache(void)
     }
 }
 
-/* -------------------------------------------------------------- look-ups */
-
 /* Container engines drop the name of a stopped container, and give its address to another one.
  * EAI_NONAME alone proves nothing: with some NSS modules it also stands for a dead name server. */
 static bool is_address_reassigned(const struct name *gone)
 {
     for (const struct name *n = cache.names; n < cache.names + cache.count; n++)
-        if (n->is_confirmed && addresses_have(&n->known, gone->known.items[0]))
+        if (n->is_confirmed && address_set_contains(&n->known, gone->known.items[0]))
             return true;
     return false;
 }
@@ -193,7 +189,7 @@ void name_cache_refresh(const char *host)
 {
     uint64_t now_ms = clock_boot_ms();
 
-    if (is_literal(host))
+    if (host_is_numeric(host))
         return;
     pthread_mutex_lock(&cache.lock);
     struct name *n = name_find_or_add(host);
@@ -215,7 +211,7 @@ bool name_cache_is_pending(const char *host)
     return is_pending;
 }
 
-static struct addresses addresses_of(const char *host)
+static struct addresses get_cached_addresses(const char *host)
 {
     struct addresses known = {0};
 
@@ -224,17 +220,17 @@ static struct addresses addresses_of(const char *host)
     if (n != NULL)
         known = n->known;
     pthread_mutex_unlock(&cache.lock);
-    if (n == NULL && is_literal(host))
+    if (n == NULL && host_is_numeric(host))
         addresses_add(&known, host);
     return known;
 }
 
 struct addrinfo *name_cache_get(const char *host, uint16_t port)
 {
-    const struct addresses known = addresses_of(host);
+    const struct addresses known = get_cached_addresses(host);
     struct addrinfo *list = NULL, **end = &list;
 
-    /* glibc allocates each item separately, so lists can be joined. */
+    /* glibc allocates each addrinfo separately, so freeaddrinfo() can free a joined list. */
     for (unsigned i = 0; i < known.count; i++)
         for (*end = socket_literal(known.items[i], port); *end != NULL;)
             end = &(*end)->ai_next;
@@ -243,7 +239,7 @@ struct addrinfo *name_cache_get(const char *host, uint16_t port)
 
 void name_cache_first(const char *host, char *ret, size_t size)
 {
-    const struct addresses known = addresses_of(host);
+    const struct addresses known = get_cached_addresses(host);
 
     snprintf(ret, size, "%s", strlen(known.items[0]) < size ? known.items[0] : "");
 }

@@ -21,11 +21,11 @@ enum { NAME_CACHE_POLL_MS = 5 };
 void name_cache_load(const char *dir, bool writes);
 bool name_cache_is_loaded(void);
 
-/* Begin to look `host` up, unless it is a literal, or that is under way or has just succeeded. */
+/* Start a background DNS look-up, unless `host` is numeric, in progress, or just resolved. */
 void name_cache_refresh(const char *host);
-/* Return whether to wait for that look-up: no address is known, or it has only just begun. */
+/* Return whether to wait for `host`'s DNS look-up: nothing is cached, or it has just begun. */
 bool name_cache_is_pending(const char *host);
-/* Get the known addresses of a name or a literal, for freeaddrinfo(); NULL: none. */
+/* Get the cached addresses of a host name or IP address; NULL: none. Use freeaddrinfo(). */
 struct addrinfo *name_cache_get(const char *host, uint16_t port);
 /* Get the first known address of `host` as text; "": none. */
 void name_cache_first(const char *host, char *ret, size_t size);

@@ -7,7 +7,7 @@
 
 #include "net/resolve.h"
 
-static bool address_from(const struct sockaddr *name, socklen_t len, struct address *ret)
+static bool convert_sockaddr(const struct sockaddr *name, socklen_t len, struct address *ret)
 {
     *ret = (struct address){.is_unix = false};
     return getnameinfo(name, len, ret->host, sizeof ret->host, NULL, 0, NI_NUMERICHOST) == 0;
@@ -15,7 +15,7 @@ static bool address_from(const struct sockaddr *name, socklen_t len, struct addr
 
 /* Get the address from which this machine sends to `to`. Connecting a datagram socket chooses that
  * address, and sends nothing. */
-static bool source_address_toward(const struct addrinfo *to, struct address *ret)
+static bool find_source_address_for(const struct addrinfo *to, struct address *ret)
 {
     struct sockaddr_storage own;
     socklen_t len = sizeof own;
@@ -25,7 +25,7 @@ static bool source_address_toward(const struct addrinfo *to, struct address *ret
         return false;
     bool found = connect(fd, to->ai_addr, to->ai_addrlen) == 0 &&
                  getsockname(fd, (struct sockaddr *)&own, &len) == 0 &&
-                 address_from((struct sockaddr *)&own, len, ret);
+                 convert_sockaddr((struct sockaddr *)&own, len, ret);
     close(fd);
     return found;
 }
@@ -38,7 +38,7 @@ bool source_address_find(const struct address *other, unsigned timeout_ms, struc
     if (resolve(other->host, other->port, timeout_ms, &list) != NULL)
         return false;
     for (const struct addrinfo *to = list; !found && to != NULL; to = to->ai_next)
-        found = source_address_toward(to, ret);
+        found = find_source_address_for(to, ret);
     freeaddrinfo(list);
     return found;
 }
@@ -52,7 +52,7 @@ bool source_address_is_own_name(const struct address *a, unsigned timeout_ms)
     if (address_is_loopback(a) || resolve(a->host, a->port, timeout_ms, &list) != NULL)
         return false;
     for (const struct addrinfo *to = list; own && to != NULL; to = to->ai_next)
-        own = address_from(to->ai_addr, to->ai_addrlen, &one) && address_is_loopback(&one);
+        own = convert_sockaddr(to->ai_addr, to->ai_addrlen, &one) && address_is_loopback(&one);
     freeaddrinfo(list);
     return own;
 }

@@ -79,7 +79,7 @@ static void open_founding(struct daemon *d)
 static void open_core(struct daemon *d)
 {
     const struct config_timing *t = &d->config->timing;
-    struct replica_listener listener = daemon_replica_listener(d);
+    struct replica_listener listener = daemon_make_replica_listener(d);
     struct peers_config peers = {.loop = &d->loop,
                                  .keyring = d->keyring,
                                  .cluster = d->config->cluster_given,
@@ -110,7 +110,7 @@ static void open_core(struct daemon *d)
                                     .moves = daemon_is_disk_witness(d),
                                     .data = d};
     if (daemon_is_disk_witness(d))
-        pulse.place = disk_witness_life(d->config->witness_host);
+        pulse.place = make_disk_witness_machine_ids(d->config->witness_host);
     else
         machine_id_read(d->config->data_dir, &pulse.place);
 
@@ -143,7 +143,7 @@ static void open_core(struct daemon *d)
                                                     d->peers, d->executor, d->self});
     d->type_report = type_report_open(&d->loop, d->replica, d->relay, d->self);
     d->interface_report = interface_report_open(&d->loop, d->replica, d->relay, d->self,
-                                                daemon_local_address(d, (char[300]){0}));
+                                                daemon_get_local_address(d, (char[300]){0}));
     d->fence = fence_open(&d->loop, d->replica, d->relay, d->pulse, d->members, d->self);
     d->witness_host = witness_host_open(
         &(struct witness_host_config){&d->loop, d->config, d->replica, d->self_report, d->pulse,
@@ -193,7 +193,7 @@ static uint32_t on_recover(uint32_t epoch, uint32_t lease_ms, void *data)
 {
     enum { ANSWER_MS = 100 };
     struct daemon *d = data;
-    uint32_t told_ms = pulse_longest_lease_ms(d->pulse);
+    uint32_t told_ms = get_longest_node_lease_ms(d->pulse);
     uint32_t code = recovery_confirm(d->config->data_dir, epoch, consensus_highest_id(d->consensus),
                                      told_ms > lease_ms ? told_ms : lease_ms);
 
@@ -207,45 +207,45 @@ static uint32_t on_recover(uint32_t epoch, uint32_t lease_ms, void *data)
 
 static uint32_t open_api(struct daemon *d, char **ret_why)
 {
-    struct api_config config = {.loop = &d->loop,
-                                .socket = d->config->socket,
-                                .listen = &d->config->listen,
-                                .reached = &d->config->reached,
-                                .has_other_addresses =
-                                    address_book_next(d->address_book, d->self - 1) == d->self,
-                                .cluster = d->config->cluster_given,
-                                .disk = data_dir_disk(d->data_dir),
-                                .raft_dir = data_dir_raft_dir(d->data_dir),
-                                .self = d->self,
-                                .epoch = d->recovery.epoch,
-                                .founders = d->joined.founders,
-                                .lease_ms = d->config->timing.lease_ms,
-                                .file = d->config,
-                                .gap = &d->loop_latency,
-                                .metrics = d->metrics,
-                                .aio_room = &d->aio_limit,
-                                .keyring = d->keyring,
-                                .replica = d->replica,
-                                .credential = &d->credential,
-                                .founding = d->bootstrap_keys,
-                                .peers = d->peers,
-                                .marks = d->rollback,
-                                .witness_host = d->witness_host,
-                                .witness = config_self(d->config)->witness,
-                                .relay = d->relay,
-                                .pulse = d->pulse,
-                                .executor = d->executor,
-                                .fence = d->fence,
-                                .exposure = d->self_report,
-                                .standby = d->standby,
-                                .resets = d->resets,
-                                .catalog = d->type_report,
-                                .calls = &node_calls,
-                                .refuse_peer = daemon_refuse_peer,
-                                .recover = on_recover,
-                                .learn = daemon_learn_address,
-                                .majority_ends = daemon_on_quorum_ending,
-                                .data = d};
+    struct api_config config = {
+        .loop = &d->loop,
+        .socket = d->config->socket,
+        .listen = &d->config->listen,
+        .reached = &d->config->reached,
+        .has_other_addresses = address_book_next_node_id(d->address_book, d->self - 1) == d->self,
+        .cluster = d->config->cluster_given,
+        .disk = data_dir_disk(d->data_dir),
+        .raft_dir = data_dir_raft_dir(d->data_dir),
+        .self = d->self,
+        .epoch = d->recovery.epoch,
+        .founders = d->joined.founders,
+        .lease_ms = d->config->timing.lease_ms,
+        .file = d->config,
+        .gap = &d->loop_latency,
+        .metrics = d->metrics,
+        .aio_room = &d->aio_limit,
+        .keyring = d->keyring,
+        .replica = d->replica,
+        .credential = &d->credential,
+        .founding = d->bootstrap_keys,
+        .peers = d->peers,
+        .marks = d->rollback,
+        .witness_host = d->witness_host,
+        .witness = config_self(d->config)->witness,
+        .relay = d->relay,
+        .pulse = d->pulse,
+        .executor = d->executor,
+        .fence = d->fence,
+        .exposure = d->self_report,
+        .standby = d->standby,
+        .resets = d->resets,
+        .catalog = d->type_report,
+        .calls = &node_calls,
+        .refuse_peer = daemon_check_peer_identity,
+        .recover = on_recover,
+        .learn = daemon_learn_address,
+        .majority_ends = daemon_on_quorum_ending,
+        .data = d};
 
     return api_open(&config, &d->api, ret_why);
 }
@@ -314,7 +314,7 @@ void daemon_close(struct daemon *d)
     if (d->exit_status == EXIT_ORDERLY)
         stop_marker_set(d->config->socket,
                         self != NULL && self->paused ? STOP_MARKER_PAUSED : STOP_MARKER_STOPPED);
-    keyring_watch(d->keyring, NULL, NULL);
+    keyring_set_change_callback(d->keyring, NULL, NULL);
     loop_latency_close(&d->loop_latency);
     aio_limit_close(&d->aio_limit);
     fence_close(d->fence); /* Before api_close(): fence_close() answers pending requests. */
@@ -387,8 +387,8 @@ static void start_failed(const struct daemon *d, uint32_t code, const char *why)
 static void start_failed(const struct daemon *d, uint32_t code, const char *why)
 {
     const struct config *config = d->config;
-    char *text = code == ERROR_FILE_CORRUPT ? remedy_for_lost_data(why, config)
-                                            : remedy_for_this_node(why, config);
+    char *text = code == ERROR_FILE_CORRUPT ? add_advice_for_lost_data(why, config)
+                                            : adapt_advice_to_this_node(why, config);
 
     log_error("daemon", "cannot start: %s", text);
     fprintf(stderr, "holdfastd: cannot start: %s\n", text);
@@ -416,13 +416,13 @@ void daemon_start(struct daemon *d, struct config *config)
     if (code == 0)
         code = data_dir_open(config->data_dir, &d->data_dir, &why);
     if (code == 0)
-        code = peer_ids_recall(config, &why);
+        code = peer_ids_load_from_data_dir(config, &why);
     if (code == 0)
         code = advertise_address_check(config, &why);
     if (code == 0)
         code = keyring_open(config, &d->keyring, &why);
     if (code == 0)
-        code = credential_of_file(config, &d->credential, &why);
+        code = credential_load(config, &d->credential, &why);
     if (code == 0)
         code = own_id_find(config, d->data_dir, &(struct own_keys){&d->credential, d->keyring},
                            &d->joined, &why);
@@ -445,7 +445,7 @@ void daemon_start(struct daemon *d, struct config *config)
     keyring_start(d->keyring, &d->loop);
     d->metrics = metrics_new(d->self);
     open_core(d);
-    daemon_load_lost_starts(d);
+    daemon_load_interrupted_starts(d);
     code = open_api(d, &why);
     if (code == 0)
         code = recovery_begin(&d->recovery, &why);
@@ -467,7 +467,7 @@ void daemon_start(struct daemon *d, struct config *config)
     witness_host_start(d->witness_host, d->consensus);
     api_start(d->api, d->consensus);
     stop_marker_set(config->socket, STOP_MARKER_NONE);
-    keyring_watch(d->keyring, daemon_on_keys_changed, d);
+    keyring_set_change_callback(d->keyring, daemon_on_keys_changed, d);
     daemon_on_keys_changed(d);
     open_signals(d);
     if (!daemon_is_disk_witness(d))

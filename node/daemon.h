@@ -85,7 +85,7 @@ struct daemon {
         uint32_t id;
         char disk[DISK_BYTES_MAX];
     } known_by[NODES_MAX];   /* Callers that named this node's data folder, at id % NODES_MAX. */
-    struct node_label label; /* Last result of daemon_label_of(). */
+    struct node_label label; /* Last result of daemon_get_node_label(). */
     struct recovery recovery;
     struct divergence_retry divergence_retry;
     struct loop_latency loop_latency;
@@ -124,7 +124,7 @@ static inline bool daemon_is_disk_witness(const struct daemon *d)
 /* Note in the data folder which starts this daemon's stop breaks off. If this daemon is killed
  * before the state knows that they were broken off, its successor must not begin those lives
  * again. */
-void daemon_give_up_starts(struct daemon *d);
+void daemon_abandon_pending_starts(struct daemon *d);
 /* Stop this node in order, because node `id` is stopping and the remaining nodes are no majority.
  * Node `id` goes on voting until nothing runs on this node any more: see stop.c. */
 void daemon_on_quorum_ending(uint32_t id, void *data);

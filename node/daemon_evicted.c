@@ -10,7 +10,7 @@
 /* Stop this node permanently: nothing may run here any more. Peers need not be notified. */
 static void stop_permanently(struct daemon *d, const char *message)
 {
-    char *text = remedy_for_lost_data(message, d->config);
+    char *text = add_advice_for_lost_data(message, d->config);
 
     log_error("daemon", "this node has stopped serving, and the data in %s must not be used: %s",
               d->config->data_dir, text);

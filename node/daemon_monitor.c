@@ -1,5 +1,5 @@
-/* The daemon's callbacks for its monitor and its lease: resources may run here only while this node
- * has both. */
+/* The daemon's callbacks for the monitor process and the node's lease: resources may run here only
+ * while this node has both. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,27 +20,29 @@
 
 /* -------------------------------------------------------------------- monitor */
 
-/* Get the end of the lease as the monitor must know it. While a virtual machine is paused its clock
- * stands still (base/os/vm_pause.h), so the lease expires earlier on that clock. The monitor
- * subtracts the pauses since it became ready; this function subtracts the earlier pauses. */
-static uint64_t monitor_deadline_ms(const struct daemon *d)
+/* Get the lease deadline to send to the monitor process. A paused VM's clock stands still
+ * (base/os/vm_pause.h), so the lease expires earlier on that clock. The monitor process subtracts
+ * the pauses since it became ready; this function subtracts the earlier pauses. */
+static uint64_t get_lease_deadline_for_monitor(const struct daemon *d)
 {
     enum { LONG_PAST_MS = 1 };
-    uint64_t paused_ms = d->lease_asked_ms > d->monitor_ready_ms ? 0 : pulse_paused_ms(d->pulse);
+    uint64_t paused_ms =
+        d->lease_asked_ms > d->monitor_ready_ms ? 0 : get_unhandled_vm_pause_ms(d->pulse);
 
     return d->lease_deadline_ms > paused_ms ? d->lease_deadline_ms - paused_ms : LONG_PAST_MS;
 }
 
-/* Give the monitor the lease. A monitor without a deadline enforces none, so always give it one.
- * Until a renewal of this process has been accepted, the deadline is long past. A monitor that
- * holds a later deadline for this incarnation keeps its own, and a new monitor starts nothing. */
+/* Send the lease deadline to the monitor process, which enforces none without it. Until this
+ * daemon's first renewal is accepted, the deadline is long past. A monitor process with a later
+ * deadline for this incarnation keeps that one, and a new monitor process starts nothing. */
 static void send_lease_to_monitor(struct daemon *d)
 {
     if (d->monitor != NULL && d->incarnation != 0)
-        monitor_set_lease(d->monitor, d->incarnation, d->lease_asked_ms, monitor_deadline_ms(d));
+        monitor_set_lease(d->monitor, d->incarnation, d->lease_asked_ms,
+                          get_lease_deadline_for_monitor(d));
 }
 
-/* Report a problem of this node, with as much of `text` as other nodes accept. Takes `text`. */
+/* Report a problem of this node to its peers, cutting `text` to their limit. Frees `text`. */
 static void set_trouble(struct daemon *d, enum trouble_kind kind, char *text)
 {
     size_t len = strnlen(text, SELF_REPORT_TEXT_BYTES_MAX);
@@ -52,8 +54,8 @@ static void set_trouble(struct daemon *d, enum trouble_kind kind, char *text)
     free(text);
 }
 
-/* Get the warning about resources that run elsewhere while they have not stopped here; to free. */
-static char *describe_double_run(const struct daemon *d)
+/* Describe (to free) a resource that runs on another node but has not stopped here; or "". */
+static char *describe_resource_running_twice(const struct daemon *d)
 {
     unsigned count;
     const struct resource *r = executor_doubled(d->executor, &count);
@@ -66,7 +68,7 @@ static char *describe_double_run(const struct daemon *d)
                      count > 1 ? ", and so may others" : "");
 }
 
-void daemon_report_stop_obstacle(struct daemon *d)
+void daemon_report_blocked_stop(struct daemon *d)
 {
     uint64_t id;
     char *doubled;
@@ -78,7 +80,7 @@ void daemon_report_stop_obstacle(struct daemon *d)
         return;
     }
     r = cluster_resource(replica_cluster(d->replica), id);
-    doubled = describe_double_run(d);
+    doubled = describe_resource_running_twice(d);
     set_trouble(d, TROUBLE_ENDING,
                 xasprintf("%sthe node rejoins once it has stopped resource %s; read the resource's "
                           "log there and fix the cause, or reboot the node. The stop %s",
@@ -86,10 +88,10 @@ void daemon_report_stop_obstacle(struct daemon *d)
     free(doubled);
 }
 
-/* Join again after this node was down, once nothing of its old incarnation runs any more. */
-static void join_when_idle(struct daemon *d)
+/* Rejoin the cluster after this node was down, once all its former resources have stopped. */
+static void rejoin_if_resources_stopped(struct daemon *d)
 {
-    daemon_report_stop_obstacle(d);
+    daemon_report_blocked_stop(d);
     if (d->state != DAEMON_DOWN || d->stop != NULL || !executor_runs_nothing_leased(d->executor) ||
         (!daemon_is_disk_witness(d) && !monitor_is_ready(d->monitor)))
         return;
@@ -98,7 +100,7 @@ static void join_when_idle(struct daemon *d)
     pulse_join(d->pulse, 0);
 }
 
-/* Count and log suspensions. `before` resources were suspended until now. */
+/* Count and log resource suspensions. `before` is the previous number of suspended resources. */
 static void report_suspensions(const struct daemon *d, unsigned before)
 {
     unsigned count = executor_suspended(d->executor);
@@ -117,16 +119,17 @@ static void on_monitor_ready(uint64_t incarnation, const struct monitor_resource
     struct daemon *d = data;
 
     log_info("monitor", "monitor ready with %u resource%s", count, plural_s(count));
-    self_report_set(d->self_report, supervisor_ends_container() ? "" : monitor_exposed(d->monitor),
-                    monitor_is_old(d->monitor));
+    self_report_set_monitor_warning(d->self_report,
+                                    supervisor_ends_container() ? "" : monitor_exposed(d->monitor),
+                                    monitor_is_old(d->monitor));
     self_report_set_trouble(d->self_report, TROUBLE_MONITOR, NULL);
     type_report_on_monitor(d->type_report, monitor_runs_drivers(d->monitor));
     d->monitor_ready_ms = clock_boot_ms();
-    send_lease_to_monitor(d); /* The monitor needs it before any order. */
+    send_lease_to_monitor(d); /* The lease must precede any resource command. */
     executor_on_ready(d->executor, d->monitor, resources, count);
     report_suspensions(d, 0);
     if (d->stop != NULL)
-        daemon_give_up_starts(d);
+        daemon_abandon_pending_starts(d);
     if (d->incarnation == 0 && d->state != DAEMON_JOINING && d->state != DAEMON_DOWN) {
         daemon_enter(d, DAEMON_JOINING);
         if (monitor_follows_crash(d->monitor))
@@ -135,11 +138,11 @@ static void on_monitor_ready(uint64_t incarnation, const struct monitor_resource
     }
     if (d->state == DAEMON_DOWN)
         executor_terminate_leased(d->executor);
-    join_when_idle(d);
+    rejoin_if_resources_stopped(d);
 }
 
-/* Log that the lease has expired. Log it only once, however many resources the monitor stops
- * because of it. Without this line, only the monitor's own log would show lease expiry. */
+/* Log that this node's lease has expired, only once however many resources that stops. Without this
+ * line, only the log of the monitor process would show the expiry. */
 static void log_lease_expiry(struct daemon *d)
 {
     enum { SAME_MS = 10000 };
@@ -161,15 +164,15 @@ static void on_monitor_changed(const struct monitor_resource *resource, void *da
         log_lease_expiry(d);
     unsigned suspended = executor_suspended(d->executor);
 
-    executor_set_lapse(d->executor, metrics_suspension_cause(d->metrics));
+    executor_set_lapse(d->executor, metrics_get_suspension_cause(d->metrics));
     executor_on_changed(d->executor, resource);
     report_suspensions(d, suspended);
-    join_when_idle(d);
+    rejoin_if_resources_stopped(d);
     if (d->stop != NULL)
         stop_on_progress(d->stop);
 }
 
-static void save_lost_starts(const struct daemon *d)
+static void save_interrupted_starts(const struct daemon *d)
 {
     char text[24];
 
@@ -181,13 +184,13 @@ static void save_lost_starts(const struct daemon *d)
                  d->config->data_dir);
 }
 
-void daemon_give_up_starts(struct daemon *d)
+void daemon_abandon_pending_starts(struct daemon *d)
 {
     if (executor_give_up_starts(d->executor))
-        save_lost_starts(d);
+        save_interrupted_starts(d);
 }
 
-void daemon_load_lost_starts(struct daemon *d)
+void daemon_load_interrupted_starts(struct daemon *d)
 {
     char *text = small_file_read(d->config->data_dir, LOST_FILE);
 
@@ -196,7 +199,7 @@ void daemon_load_lost_starts(struct daemon *d)
     free(text);
 }
 
-/* A monitor that exits gracefully has run each StopCommand, and removes its pid file. */
+/* A monitor process that exits gracefully has run each StopCommand, and removes its pid file. */
 static bool monitor_was_killed(const struct daemon *d)
 {
     char *pid = small_file_read(d->config->data_dir, "monitor.pid");
@@ -213,15 +216,15 @@ static void on_monitor_gone(void *data)
 
     log_error("monitor", "the monitor exited, and all resources stopped; starting another monitor");
     executor_on_gone(d->executor);
-    /* Write the file before the next monitor starts. If this daemon then dies, its successor finds
-     * that monitor, and learns only from the file that there was an earlier monitor. Only a reboot
-     * can lose the file, and a reboot also ends this node's incarnation. */
-    save_lost_starts(d);
+    /* Write monitor.lost before the next monitor process starts. If this daemon then dies, only the
+     * file tells its successor that an earlier monitor process was lost. Only a reboot can lose the
+     * file, and a reboot also ends this node's incarnation. */
+    save_interrupted_starts(d);
     if (ran && monitor_was_killed(d))
         pulse_on_crash(d->pulse);
 }
 
-/* The monitor died while a resource with SelfFencing ran: wait for the watchdog's reset.
+/* The monitor process died while a resource with SelfFencing ran: wait for the watchdog's reset.
  *
  * Invariant: no other node gets such a resource before the watchdog has reset this node. The reset
  * comes before lease expiry that the monitor knew plus the resource's TerminateBudget
@@ -229,7 +232,7 @@ static void on_monitor_gone(void *data)
  * them wait longer. Nothing that would shorten their wait is sent: this node does not report what
  * runs here, does not announce its exit when it is stopped (stop.c), and does not join again. It
  * stops renewing its lease, so that their wait ends. */
-static void on_monitor_stranded(void *data)
+static void on_watchdog_reset_pending(void *data)
 {
     struct daemon *d = data;
 
@@ -253,7 +256,7 @@ static void on_monitor_failed(uint32_t code, const char *message, void *data)
 const struct monitor_callbacks daemon_monitor_callbacks = {.ready = on_monitor_ready,
                                                            .changed = on_monitor_changed,
                                                            .gone = on_monitor_gone,
-                                                           .stranded = on_monitor_stranded,
+                                                           .stranded = on_watchdog_reset_pending,
                                                            .failed = on_monitor_failed};
 
 /* ---------------------------------------------------------------------- pulse */
@@ -269,7 +272,7 @@ static void on_lease_renewed(uint64_t incarnation, uint64_t asked_ms, uint64_t d
     d->lease_asked_ms = asked_ms;
     d->lease_deadline_ms = deadline_ms;
     if (d->monitor != NULL)
-        monitor_set_lease(d->monitor, incarnation, asked_ms, monitor_deadline_ms(d));
+        monitor_set_lease(d->monitor, incarnation, asked_ms, get_lease_deadline_for_monitor(d));
 }
 
 static void on_joined(uint64_t incarnation, bool resumed, void *data)
@@ -278,11 +281,11 @@ static void on_joined(uint64_t incarnation, bool resumed, void *data)
 
     daemon_enter(d, DAEMON_JOINED);
     d->incarnation = incarnation;
-    if (!resumed && executor_lost(d->executor) != 0) { /* All runs are new: forget the lost ones. */
+    if (!resumed && executor_lost(d->executor) != 0) { /* A new incarnation has no lost starts. */
         executor_set_lost(d->executor, 0);
-        save_lost_starts(d);
+        save_interrupted_starts(d);
     }
-    send_lease_to_monitor(d); /* The monitor needs it before any order. */
+    send_lease_to_monitor(d); /* The lease must precede any resource command. */
     executor_set_incarnation(d->executor, incarnation);
     type_report_on_state(d->type_report, incarnation);
     if (!daemon_is_disk_witness(d))
@@ -300,10 +303,10 @@ void daemon_on_incarnation_lost(void *data)
     executor_set_incarnation(d->executor, 0);
     executor_terminate_leased(d->executor);
     daemon_notify_status(d);
-    join_when_idle(d);
+    rejoin_if_resources_stopped(d);
 }
 
-static bool hears_majority(void *data)
+static bool node_can_reach_quorum(void *data)
 {
     const struct daemon *d = data;
 
@@ -317,7 +320,7 @@ static bool has_disk_witness(void *data)
     return disk_witness_of(replica_cluster(d->replica)) != NULL;
 }
 
-static bool has_unreported_outcome(void *data)
+static bool node_has_unreported_results(void *data)
 {
     const struct daemon *d = data;
 
@@ -325,7 +328,7 @@ static bool has_unreported_outcome(void *data)
            interface_report_has_unreported_outage(d->interface_report);
 }
 
-static uint64_t generation_of(uint32_t id, void *data)
+static uint64_t get_node_start_count(uint32_t id, void *data)
 {
     const struct daemon *d = data;
     struct generation_record known;
@@ -333,14 +336,14 @@ static uint64_t generation_of(uint32_t id, void *data)
     return generation_store_get(d->generation_store, id, &known) ? known.generation.count : 0;
 }
 
-static uint64_t monitor_silence_ms(void *data)
+static uint64_t get_monitor_silence_ms(void *data)
 {
     const struct daemon *d = data;
 
     return d->monitor != NULL ? monitor_silent_ms(d->monitor) : 0;
 }
 
-static void on_trouble(const char *text, void *data)
+static void on_membership_problem(const char *text, void *data)
 {
     const struct daemon *d = data;
 
@@ -349,12 +352,12 @@ static void on_trouble(const char *text, void *data)
 
 void daemon_set_pulse_callbacks(struct pulse_config *config)
 {
-    config->trouble = on_trouble;
-    config->monitor_silent_ms = monitor_silence_ms;
-    config->hears_majority = hears_majority;
+    config->trouble = on_membership_problem;
+    config->monitor_silent_ms = get_monitor_silence_ms;
+    config->hears_majority = node_can_reach_quorum;
     config->has_disk_witness = has_disk_witness;
-    config->generation_of = generation_of;
-    config->owes_outcome = has_unreported_outcome;
+    config->generation_of = get_node_start_count;
+    config->owes_outcome = node_has_unreported_results;
     config->lease = on_lease_renewed;
     config->joined = on_joined;
     config->lost = daemon_on_incarnation_lost;

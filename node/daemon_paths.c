@@ -1,4 +1,4 @@
-/* Connects node/paths/ with the listeners and the report of the interfaces. */
+/* Connects the choice of network paths (node/paths/) to the listeners and interface reports. */
 #include <stdlib.h>
 
 #include "node/daemon_private.h"
@@ -20,7 +20,7 @@ uint32_t daemon_load_addresses(struct daemon *d, struct config *config, char **r
     return 0;
 }
 
-const char *daemon_local_address(const struct daemon *d, char text[300])
+const char *daemon_get_local_address(const struct daemon *d, char text[300])
 {
     static const uint8_t any[16];
     const struct config *c = d->config;
@@ -33,20 +33,21 @@ const char *daemon_local_address(const struct daemon *d, char text[300])
     return address_format(local, text, 300);
 }
 
-void daemon_addresses_of(uint32_t id, struct node_addresses *ret, void *data)
+void daemon_get_all_node_addresses(uint32_t id, struct node_addresses *ret, void *data)
 {
     const struct daemon *d = data;
 
-    address_book_get(d->address_book, id,
-                     id == d->self ? config_self(d->config)->address : daemon_address_of(id, data),
-                     ret);
+    address_book_get(
+        d->address_book, id,
+        id == d->self ? config_self(d->config)->address : daemon_get_node_address(id, data), ret);
 }
 
-const char *daemon_dial_address(uint32_t id, void *data)
+const char *daemon_get_connect_address(uint32_t id, void *data)
 {
     const struct daemon *d = data;
 
-    return d->paths != NULL ? paths_dial_address(d->paths, id) : daemon_address_of(id, data);
+    return d->paths != NULL ? paths_get_connect_address(d->paths, id)
+                            : daemon_get_node_address(id, data);
 }
 
 static void on_addresses_changed(void *data)
@@ -54,7 +55,7 @@ static void on_addresses_changed(void *data)
     struct daemon *d = data;
     struct node_addresses own;
 
-    daemon_addresses_of(d->self, &own, d);
+    daemon_get_all_node_addresses(d->self, &own, d);
     tcp_listeners_update(d->api, &own);
     datagrams_on_addresses(peers_datagrams(d->peers));
 }
@@ -74,7 +75,7 @@ void daemon_open_paths(struct daemon *d)
                                                  .replica = d->replica,
                                                  .peers = d->peers,
                                                  .self = d->self,
-                                                 .address_of = daemon_address_of,
+                                                 .address_of = daemon_get_node_address,
                                                  .addresses_changed = on_addresses_changed,
                                                  .looked = on_paths_checked,
                                                  .data = d});

@@ -8,7 +8,7 @@
 #include "node/daemon_private.h"
 #include "node/peers/raft_address.h"
 
-const char *daemon_address_of(uint32_t id, void *data)
+const char *daemon_get_node_address(uint32_t id, void *data)
 {
     const struct daemon *d = data;
     const struct node *n = cluster_node(replica_cluster(d->replica), id);
@@ -26,10 +26,11 @@ const char *daemon_address_of(uint32_t id, void *data)
     for (unsigned i = 0; i < d->config->peer_count; i++)
         if (d->config->peers[i].id == id)
             return d->config->peers[i].address;
-    return d->consensus != NULL ? raft_address_plain(consensus_address(d->consensus, id)) : NULL;
+    return d->consensus != NULL ? raft_address_strip_id_prefix(consensus_address(d->consensus, id))
+                                : NULL;
 }
 
-const char *daemon_label_of(uint32_t id, void *data)
+const char *daemon_get_node_label(uint32_t id, void *data)
 {
     struct daemon *d = data;
 
@@ -37,12 +38,12 @@ const char *daemon_label_of(uint32_t id, void *data)
     return d->label.text;
 }
 
-static bool has_log(const struct daemon *d)
+static bool raft_log_has_members(const struct daemon *d)
 {
     return d->consensus != NULL && consensus_highest_id(d->consensus) != 0;
 }
 
-const char *daemon_disk_of(uint32_t id, void *data)
+const char *daemon_get_node_data_dir_id(uint32_t id, void *data)
 {
     const struct daemon *d = data;
     const struct node *n = cluster_node(replica_cluster(d->replica), id);
@@ -50,7 +51,7 @@ const char *daemon_disk_of(uint32_t id, void *data)
     return n != NULL ? n->disk : NULL;
 }
 
-void daemon_on_known_by(uint32_t id, const char *disk, void *data)
+void daemon_on_peer_knows_our_disk(uint32_t id, const char *disk, void *data)
 {
     struct daemon *d = data;
 
@@ -58,10 +59,10 @@ void daemon_on_known_by(uint32_t id, const char *disk, void *data)
     snprintf(d->known_by[id % NODES_MAX].disk, DISK_BYTES_MAX, "%s", disk);
 }
 
-/* A node that joined after this one may lead before this one has its first entry. In a secured
- * cluster its key, which each connection must show as well, proves that it is a member. In an open
- * one it names this node's data directory, which only the cluster that this node joined knows. */
-static bool has_joined_later(const struct daemon *d, uint32_t id, const char *disk)
+/* Return whether the caller is a node that joined after this one; it may lead before this node has
+ * any Raft entry. In a secured cluster, the caller's key proves its membership. In an open one, the
+ * caller must name this node's data directory id, which only this cluster knows. */
+static bool caller_joined_after_this_node(const struct daemon *d, uint32_t id, const char *disk)
 {
     uint32_t at = id % NODES_MAX;
 
@@ -69,7 +70,7 @@ static bool has_joined_later(const struct daemon *d, uint32_t id, const char *di
                             (id == d->known_by[at].id && strcmp(disk, d->known_by[at].disk) == 0));
 }
 
-const char *daemon_refuse_peer(uint32_t id, const char *disk, void *data)
+const char *daemon_check_peer_identity(uint32_t id, const char *disk, void *data)
 {
     const struct daemon *d = data;
     const struct node *n = cluster_node(replica_cluster(d->replica), id);
@@ -80,36 +81,37 @@ const char *daemon_refuse_peer(uint32_t id, const char *disk, void *data)
     /* A node without state and log accepts only the members that it learned of when it joined. A
      * node with a log also accepts other nodes. After a start its state is empty until there is a
      * leader, and the only members that are left may have joined later than this node. */
-    if (cluster_index(replica_cluster(d->replica)) == 0 && d->joined.count > 0 && !has_log(d) &&
-        !own_id_admits(&d->joined, id, disk) && !has_joined_later(d, id, disk))
+    if (cluster_index(replica_cluster(d->replica)) == 0 && d->joined.count > 0 &&
+        !raft_log_has_members(d) && !own_id_admits(&d->joined, id, disk) &&
+        !caller_joined_after_this_node(d, id, disk))
         return "the caller is not one of the members that let this node join the cluster";
-    /* For a node that is to be replaced, the state does not say which data directory it has. */
-    bool known =
-        cluster_is_vacant(replica_cluster(d->replica), id)
-            ? rollback_knows_disk(d->rollback, id, disk) || own_id_admits(&d->joined, id, disk)
-            : n == NULL || strcmp(n->disk, disk) == 0;
+    /* For a node that awaits replacement, the cluster state does not name its data directory. */
+    bool known = cluster_is_vacant(replica_cluster(d->replica), id)
+                     ? rollback_data_dir_id_matches(d->rollback, id, disk) ||
+                           own_id_admits(&d->joined, id, disk)
+                     : n == NULL || strcmp(n->disk, disk) == 0;
     if (!known)
         return "the node's data directory is not the one that the cluster knows: a node must not "
                "rejoin under its old name with an emptied disk";
     return NULL;
 }
 
-struct tls_key *daemon_key_for(uint32_t id, void *data)
+struct tls_key *daemon_get_tls_key_for_peer(uint32_t id, void *data)
 {
     const struct daemon *d = data;
 
-    return keyring_key_for(d->keyring, id);
+    return keyring_get_key_for_peer(d->keyring, id);
 }
 
-const struct bytes *daemon_vouchers(void *data)
+const struct bytes *daemon_get_key_endorsements(void *data)
 {
     const struct daemon *d = data;
 
     return keyring_vouchers(d->keyring);
 }
 
-const char *daemon_refuse_key(uint32_t id, const struct tls_peer *peer,
-                              const struct value *vouchers, void *data)
+const char *daemon_check_peer_key(uint32_t id, const struct tls_peer *peer,
+                                  const struct value *vouchers, void *data)
 {
     const struct daemon *d = data;
 
@@ -156,7 +158,7 @@ static void on_rollback_check_passed(void *data)
 
 void daemon_set_rollback_callbacks(struct rollback_config *config)
 {
-    config->label_of = daemon_label_of;
+    config->label_of = daemon_get_node_label;
     config->released = on_rollback_check_passed;
     config->forgotten = daemon_on_rolled_back;
 }
@@ -169,21 +171,21 @@ void daemon_on_log_progress(uint32_t id, uint64_t term, uint64_t index, void *da
     if (index == 0)
         return;
     members_on_follow(d->members, id, index);
-    pulse_on_answer(d->pulse, id);
+    record_node_answer_time(d->pulse, id);
 }
 
-const char *daemon_own_generation(void *data)
+const char *daemon_get_own_generation(void *data)
 {
     const struct daemon *d = data;
 
-    return rollback_generation_text(d->rollback);
+    return rollback_get_generation_text(d->rollback);
 }
 
-const char *daemon_refuse_generation(uint32_t id, const char *mark, void *data)
+const char *daemon_check_peer_generation(uint32_t id, const char *mark, void *data)
 {
     const struct daemon *d = data;
 
-    return rollback_refuse_generation(d->rollback, id, mark);
+    return rollback_check_peer_generation(d->rollback, id, mark);
 }
 
 static void on_peer_connected(uint32_t id, void *data)
@@ -192,11 +194,11 @@ static void on_peer_connected(uint32_t id, void *data)
 
     rollback_on_connected(d->rollback, id);
     self_report_on_connected(d->self_report, id);
-    pulse_on_leadership(d->pulse); /* Renew the lease before calls are sent. */
-    relay_on_peer(d->relay);
+    pulse_on_leadership(d->pulse); /* Renew the lease before API calls are forwarded. */
+    relay_on_peer_connected(d->relay);
 }
 
-uint64_t daemon_own_origin(void *data)
+uint64_t daemon_get_cluster_origin(void *data)
 {
     const struct daemon *d = data;
 
@@ -207,12 +209,12 @@ static bool awaits_initial_member(uint32_t id, const char **ret_refusal, void *d
 {
     const struct daemon *d = data;
 
-    return bootstrap_keys_awaits(d->bootstrap_keys, id, ret_refusal);
+    return initial_member_key_is_awaited(d->bootstrap_keys, id, ret_refusal);
 }
 
-/* An evicted node counts until it has lost its vote for certain: a lease may need its grant, and a
- * node's death its report (node/lease/direct.h). It gets no lease itself. */
-static bool has_left(uint32_t id, void *data)
+/* Return whether node `id` is evicted and has certainly lost its Raft vote. Until then, leases may
+ * depend on its grants and reports (node/lease/direct.h), though it gets no lease itself. */
+static bool node_is_evicted_and_voteless(uint32_t id, void *data)
 {
     const struct daemon *d = data;
     const struct cluster *c = replica_cluster(d->replica);
@@ -221,7 +223,7 @@ static bool has_left(uint32_t id, void *data)
 
     if (d->consensus != NULL &&
         ((consensus_role_of(d->consensus, id, &role) && role == CONSENSUS_VOTER) ||
-         (consensus_pending_change(d->consensus, &change) && change.voter == id)))
+         (consensus_get_pending_voter_change(d->consensus, &change) && change.voter == id)))
         return false;
     return cluster_departed(c, id, NULL) || cluster_is_vacant(c, id);
 }
@@ -229,12 +231,12 @@ static bool has_left(uint32_t id, void *data)
 void daemon_set_peers_callbacks(struct peers_config *config)
 {
     config->withholds = awaits_initial_member;
-    config->origin = daemon_own_origin;
-    config->address_of = daemon_dial_address;
-    config->addresses_of = daemon_addresses_of;
-    config->label_of = daemon_label_of;
-    config->refuse_peer = daemon_refuse_peer;
-    config->has_left = has_left;
+    config->origin = daemon_get_cluster_origin;
+    config->address_of = daemon_get_connect_address;
+    config->addresses_of = daemon_get_all_node_addresses;
+    config->label_of = daemon_get_node_label;
+    config->refuse_peer = daemon_check_peer_identity;
+    config->has_left = node_is_evicted_and_voteless;
     config->expelled = daemon_on_evicted;
     config->connected = on_peer_connected;
 }

@@ -11,7 +11,7 @@ void daemon_enter(struct daemon *d, enum daemon_state next);
 /* Callbacks whose `data` is the daemon. */
 extern const struct consensus_callbacks daemon_consensus_callbacks;
 extern const struct monitor_callbacks daemon_monitor_callbacks;
-struct replica_listener daemon_replica_listener(struct daemon *d);
+struct replica_listener daemon_make_replica_listener(struct daemon *d);
 /* Set the callbacks in `config`; the caller sets its `data`. */
 void daemon_set_peers_callbacks(struct peers_config *config);
 void daemon_set_pulse_callbacks(struct pulse_config *config);
@@ -20,7 +20,7 @@ void daemon_set_rollback_callbacks(struct rollback_config *config);
 /* Read the address book, and complete `config` as advertise_address_find() does. */
 uint32_t daemon_load_addresses(struct daemon *d, struct config *config, char **ret_why);
 /* Get the HOST:PORT by which this machine knows the node's configured address. */
-const char *daemon_local_address(const struct daemon *d, char text[300]);
+const char *daemon_get_local_address(const struct daemon *d, char text[300]);
 /* Begin to use all networks. Needs the API and consensus. */
 void daemon_open_paths(struct daemon *d);
 
@@ -28,38 +28,38 @@ void daemon_open_paths(struct daemon *d);
 void daemon_notify_status(const struct daemon *d);
 
 /* Read the file that a former daemon has left for executor_set_lost(). */
-void daemon_load_lost_starts(struct daemon *d);
+void daemon_load_interrupted_starts(struct daemon *d);
 
 /* Callbacks that several parts have in common. `data` is the daemon. */
 
 /* Get the address of node `id` as HOST:PORT. Returns NULL if it is not known, and "" if the node
  * was removed. */
-const char *daemon_address_of(uint32_t id, void *data);
-/* Like daemon_address_of(), but on a network that works. */
-const char *daemon_dial_address(uint32_t id, void *data);
+const char *daemon_get_node_address(uint32_t id, void *data);
+/* Like daemon_get_node_address(), but on a network that works. */
+const char *daemon_get_connect_address(uint32_t id, void *data);
 /* See peers_config.addresses_of. */
-void daemon_addresses_of(uint32_t id, struct node_addresses *ret, void *data);
+void daemon_get_all_node_addresses(uint32_t id, struct node_addresses *ret, void *data);
 /* Get the name of node `id` for log lines (replica.h). Borrowed until the next call. */
-const char *daemon_label_of(uint32_t id, void *data);
+const char *daemon_get_node_label(uint32_t id, void *data);
 /* Get the reason for refusing node `id`, or NULL if it is accepted. */
-const char *daemon_refuse_peer(uint32_t id, const char *disk, void *data);
+const char *daemon_check_peer_identity(uint32_t id, const char *disk, void *data);
 /* See consensus_callbacks.disk_of and .known_by. */
-const char *daemon_disk_of(uint32_t id, void *data);
-void daemon_on_known_by(uint32_t id, const char *disk, void *data);
+const char *daemon_get_node_data_dir_id(uint32_t id, void *data);
+void daemon_on_peer_knows_our_disk(uint32_t id, const char *disk, void *data);
 /* See consensus_callbacks.key_for, .vouchers and .refuse_key. */
-struct tls_key *daemon_key_for(uint32_t id, void *data);
-const struct bytes *daemon_vouchers(void *data);
-const char *daemon_refuse_key(uint32_t id, const struct tls_peer *peer,
-                              const struct value *vouchers, void *data);
+struct tls_key *daemon_get_tls_key_for_peer(uint32_t id, void *data);
+const struct bytes *daemon_get_key_endorsements(void *data);
+const char *daemon_check_peer_key(uint32_t id, const struct tls_peer *peer,
+                                  const struct value *vouchers, void *data);
 /* The keyring has changed: show its key, and judge all connections between nodes again. */
 void daemon_on_keys_changed(void *data);
 /* Note the address that a node gives. */
 void daemon_learn_address(uint32_t id, const char *address, void *data);
 /* See rollback.h. */
 void daemon_on_log_progress(uint32_t id, uint64_t term, uint64_t index, void *data);
-const char *daemon_own_generation(void *data);
-const char *daemon_refuse_generation(uint32_t id, const char *mark, void *data);
-uint64_t daemon_own_origin(void *data);
+const char *daemon_get_own_generation(void *data);
+const char *daemon_check_peer_generation(uint32_t id, const char *mark, void *data);
+uint64_t daemon_get_cluster_origin(void *data);
 /* Stop this node permanently. daemon_on_evicted(): the node is no longer a member.
  * daemon_on_rolled_back(): its data directory has lost what it had acknowledged. `message` is the
  * reason. */
@@ -69,6 +69,6 @@ void daemon_on_rolled_back(const char *message, void *data);
 void daemon_on_incarnation_lost(void *data);
 /* Tell the other nodes if a resource that cannot be ended keeps this node down, and if it runs
  * elsewhere meanwhile. A node that is down reports nothing to the state. */
-void daemon_report_stop_obstacle(struct daemon *d);
+void daemon_report_blocked_stop(struct daemon *d);
 
 #endif

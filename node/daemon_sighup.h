@@ -1,5 +1,5 @@
-/* Handles SIGHUP, which says that the logs were renamed. The daemon reopens its own log, and has
- * its parent and the monitor do the same with theirs. */
+/* Handles SIGHUP after log rotation. The daemon reopens its log file, and has its supervisor and
+ * the monitor process reopen theirs. */
 #ifndef HOLDFAST_NODE_DAEMON_SIGHUP_H
 #define HOLDFAST_NODE_DAEMON_SIGHUP_H
 

@@ -24,7 +24,7 @@ static void on_apply(uint64_t position, uint64_t stamp_ms, const uint8_t *comman
 
     loop_latency_note(&d->loop_latency, "applying commands");
     replica_apply(d->replica, position, stamp_ms, command, len, request);
-    rollback_learn_origin(d->rollback, replica_origin(d->replica));
+    rollback_record_cluster_origin(d->rollback, replica_origin(d->replica));
 }
 
 static void on_entry_applied(uint64_t position, void *data)
@@ -51,14 +51,14 @@ static void on_snapshot(struct bytes *out, void *data)
     replica_snapshot(d->replica, out);
 }
 
-static bool is_state_smaller(size_t bytes, void *data)
+static bool state_size_is_below(size_t bytes, void *data)
 {
     const struct daemon *d = data;
 
-    return state_is_smaller(replica_cluster(d->replica), bytes);
+    return cluster_state_size_is_below(replica_cluster(d->replica), bytes);
 }
 
-static void on_forking(void *data)
+static void on_snapshot_fork(void *data)
 {
     struct daemon *d = data;
 
@@ -105,8 +105,8 @@ static void on_state_freed(uv_work_t *work, int status)
     free(work);
 }
 
-/* Replace the state by one from a snapshot. Another thread frees the former state: it may have so
- * many pieces of memory that freeing them would hold up the loop. */
+/* Replace the cluster state by one from a snapshot. Free the former state in another thread: its
+ * many small allocations would hold up the event loop. */
 static void install_decoded_snapshot(void *read, void *data)
 {
     struct daemon *d = data;
@@ -118,7 +118,7 @@ static void install_decoded_snapshot(void *read, void *data)
         free(f); /* The former state leaks; this process is exiting. */
 }
 
-static uint64_t cluster_time_ms(void *data)
+static uint64_t get_cluster_time_ms(void *data)
 {
     const struct daemon *d = data;
 
@@ -135,7 +135,7 @@ void daemon_notify_status(const struct daemon *d)
         notify_state("STATUS=member of the cluster");
 }
 
-static uint64_t clock_setback_limit_ms(void *data)
+static uint64_t get_clock_setback_limit_ms(void *data)
 {
     const struct daemon *d = data;
 
@@ -154,7 +154,7 @@ static void on_leadership(uint32_t leader, uint64_t term, bool is_self, void *da
     metrics_on_leadership(d->metrics, leader, term);
     if (is_self)
         recovery_on_lead(&d->recovery, d->relay, d->self);
-    pulse_on_leadership(d->pulse); /* Renew the lease before calls are sent. */
+    pulse_on_leadership(d->pulse); /* Renew the lease before API calls are forwarded. */
     relay_on_leadership(d->relay);
     fence_look(d->fence);
     daemon_notify_status(d);
@@ -168,40 +168,40 @@ static void on_fatal(const char *message, void *data)
     log_exit(EXIT_FAILSTOP);
 }
 
-const struct consensus_callbacks daemon_consensus_callbacks = {.apply = on_apply,
-                                                               .applied = on_entry_applied,
-                                                               .finished = on_proposal_finished,
-                                                               .snapshot = on_snapshot,
-                                                               .is_smaller = is_state_smaller,
-                                                               .forking = on_forking,
-                                                               .restore = on_restore,
-                                                               .read = decode_snapshot,
-                                                               .replace = install_decoded_snapshot,
-                                                               .discard = discard_decoded_snapshot,
-                                                               .reached_ms = cluster_time_ms,
-                                                               .setback_ms = clock_setback_limit_ms,
-                                                               .leadership = on_leadership,
-                                                               .refuse_peer = daemon_refuse_peer,
-                                                               .disk_of = daemon_disk_of,
-                                                               .known_by = daemon_on_known_by,
-                                                               .reached = daemon_on_log_progress,
-                                                               .mark = daemon_own_generation,
-                                                               .refuse_mark =
-                                                                   daemon_refuse_generation,
-                                                               .origin = daemon_own_origin,
-                                                               .key_for = daemon_key_for,
-                                                               .vouchers = daemon_vouchers,
-                                                               .refuse_key = daemon_refuse_key,
-                                                               .outlived = daemon_on_evicted,
-                                                               .address_of = daemon_dial_address,
-                                                               .fatal = on_fatal};
+const struct consensus_callbacks daemon_consensus_callbacks = {
+    .apply = on_apply,
+    .applied = on_entry_applied,
+    .finished = on_proposal_finished,
+    .snapshot = on_snapshot,
+    .is_smaller = state_size_is_below,
+    .forking = on_snapshot_fork,
+    .restore = on_restore,
+    .read = decode_snapshot,
+    .replace = install_decoded_snapshot,
+    .discard = discard_decoded_snapshot,
+    .reached_ms = get_cluster_time_ms,
+    .setback_ms = get_clock_setback_limit_ms,
+    .leadership = on_leadership,
+    .refuse_peer = daemon_check_peer_identity,
+    .disk_of = daemon_get_node_data_dir_id,
+    .known_by = daemon_on_peer_knows_our_disk,
+    .reached = daemon_on_log_progress,
+    .mark = daemon_get_own_generation,
+    .refuse_mark = daemon_check_peer_generation,
+    .origin = daemon_get_cluster_origin,
+    .key_for = daemon_get_tls_key_for_peer,
+    .vouchers = daemon_get_key_endorsements,
+    .refuse_key = daemon_check_peer_key,
+    .outlived = daemon_on_evicted,
+    .address_of = daemon_get_connect_address,
+    .fatal = on_fatal};
 
 /* -------------------------------------------------------------------- replica */
 
 /* Terminate this process if the cluster's functional level is above this node's. The process may
  * not know the commands that come next in the log. It exits before it applies them, so the data
  * stays good, and a build that knows the level can go on from here. */
-static void check_level(const struct daemon *d)
+static void exit_if_level_unsupported(const struct daemon *d)
 {
     uint32_t level = cluster_level(replica_cluster(d->replica));
 
@@ -223,26 +223,26 @@ static void on_command(const struct command *cmd, const struct reply *reply, voi
         recovery_on_command(&d->recovery, cmd, cluster_epoch(replica_cluster(d->replica)));
 
     if (cmd->kind == COMMAND_CLUSTER_INIT || cmd->kind == COMMAND_CLUSTER_LEVEL)
-        check_level(d);
+        exit_if_level_unsupported(d);
     if (code != 0)
         on_fatal(error_text(code), d);
     keyring_update_from_state(d->keyring, replica_cluster(d->replica));
-    pulse_on_command(d->pulse, cmd, reply);
-    /* After the pulse: the command by which this node joins makes the replica live, and counts. */
+    lease_handle_applied_command(d->pulse, cmd, reply);
+    /* After the lease code, so that this node's own NODE_UP is counted as live, not as a replay. */
     metrics_on_command(d->metrics, replica_cluster(d->replica), replica_is_live(d->replica));
     if (replica_rests(d->replica))
-        generation_store_renew(d->generation_store);
+        generation_store_recreate_soon(d->generation_store);
     executor_on_command(d->executor);
     resets_on_command(d->resets);
     if (d->api != NULL)
         api_on_command(d->api, cmd, reply);
 }
 
-/* Begin a new incarnation if the state says that this node is leaving, but this daemon is not
- * stopping. This happens if a former daemon was killed during its stop. A leaving node receives no
- * groups, so it begins the new incarnation as soon as nothing runs here. Until then it does what
- * the stop would have done: the drain and the operations that stop resources go on, and then the
- * rest is stopped gracefully. */
+/* Rejoin if the cluster state says that this node is leaving, but this daemon is not stopping. This
+ * happens if a former daemon was killed during its stop. A leaving node receives no groups, so it
+ * begins the new incarnation as soon as nothing runs here. Until then it does what the stop would
+ * have done: the drain and the operations that stop resources go on, and then the rest is stopped
+ * gracefully. */
 static void rejoin_if_leaving(struct daemon *d)
 {
     const struct node *n = cluster_node(replica_cluster(d->replica), d->self);
@@ -253,7 +253,7 @@ static void rejoin_if_leaving(struct daemon *d)
         return;
     if (!executor_is_idle(d->executor)) {
         if (n->drain != DRAIN_IN_PROGRESS) {
-            daemon_give_up_starts(d);
+            daemon_abandon_pending_starts(d);
             executor_wind_down(d->executor);
         }
         return;
@@ -267,16 +267,16 @@ static void on_applied(void *data)
     struct daemon *d = data;
 
     if (d->state == DAEMON_OPENING)
-        return; /* consensus_open() has not returned yet, so no call waits. */
+        return; /* consensus_open() is still running, so no API call waits. */
     key_announcer_on_applied(d->key_announcer);
     relay_on_applied(d->relay);
     paths_on_state_changed(d->paths);
-    pulse_on_applied(d->pulse);
+    schedule_next_state_deadline(d->pulse);
     if (replica_rests(d->replica) && space_doubts_disk(d->space))
-        relay_wake(d->relay); /* Writes will show what is wrong. */
+        relay_wake(d->relay); /* A Raft log write will test the suspect disk. */
     rejoin_if_leaving(d);
     if (d->state == DAEMON_DOWN)
-        daemon_report_stop_obstacle(d);
+        daemon_report_blocked_stop(d);
     type_report_on_state(d->type_report, d->incarnation);
     if (!daemon_is_disk_witness(d))
         interface_report_on_state(d->interface_report, d->incarnation);
@@ -289,10 +289,10 @@ static void on_restored(void *data)
 {
     struct daemon *d = data;
 
-    check_level(d);
+    exit_if_level_unsupported(d);
     keyring_update_from_state(d->keyring, replica_cluster(d->replica));
     metrics_on_restored(d->metrics, replica_cluster(d->replica));
-    pulse_on_restored(d->pulse);
+    lease_handle_restored_snapshot(d->pulse);
     if (d->paths != NULL)
         paths_on_state_changed(d->paths);
     if (d->api != NULL)
@@ -300,12 +300,12 @@ static void on_restored(void *data)
     executor_reconcile_all(d->executor);
 }
 
-static void on_diverged(const char *message, void *data) __attribute__((noreturn));
-static void on_diverged(const char *message, void *data)
+static void on_replica_diverged(const char *message, void *data) __attribute__((noreturn));
+static void on_replica_diverged(const char *message, void *data)
 {
     const struct daemon *d = data;
 
-    char *text = remedy_for_lost_data(message, d->config);
+    char *text = add_advice_for_lost_data(message, d->config);
 
     log_error("replica", "this node stops permanently, and the data in %s must not be used: %s",
               d->config->data_dir, text);
@@ -316,7 +316,7 @@ static void on_diverged(const char *message, void *data)
 
 /* Send the leader the digest of this node's replica. A leader has counted its own digest already. A
  * node that is not a member yet only reads the log, and sends no digest. */
-static void on_digested(uint64_t position, uint64_t digest, void *data)
+static void send_digest_to_leader(uint64_t position, uint64_t digest, void *data)
 {
     const struct daemon *d = data;
     uint32_t leader = d->consensus != NULL ? consensus_leader(d->consensus) : 0;
@@ -347,16 +347,16 @@ static unsigned list_replica_holders(struct replica_holder ret[NODES_MAX], void 
     return count;
 }
 
-/* Terminate this process, because the state of a majority differs from this replica. The services
- * run on, and the next process renews the lease if the state on the disk is right. */
-static void on_outvoted(uint64_t position, const char *message, void *data)
+/* Exit, because this replica differs from the majority's cluster state. The services keep running,
+ * and the next daemon process renews the lease if the state on disk is right. */
+static void on_replica_outvoted(uint64_t position, const char *message, void *data)
     __attribute__((noreturn));
-static void on_outvoted(uint64_t position, const char *message, void *data)
+static void on_replica_outvoted(uint64_t position, const char *message, void *data)
 {
     struct daemon *d = data;
 
     if (!divergence_retry_record(&d->divergence_retry, position))
-        on_diverged(message, data);
+        on_replica_diverged(message, data);
     log_error("replica",
               "%s: the daemon restarts to reload the state from disk. If the replica still "
               "differs, this node stops permanently",
@@ -378,15 +378,15 @@ static void on_group_back_online(enum story_kind kind, uint64_t away_ms, void *d
     metrics_on_group_back_online(d->metrics, kind, away_ms);
 }
 
-struct replica_listener daemon_replica_listener(struct daemon *d)
+struct replica_listener daemon_make_replica_listener(struct daemon *d)
 {
     return (struct replica_listener){.command = on_command,
                                      .applied = on_applied,
                                      .restored = on_restored,
-                                     .diverged = on_diverged,
-                                     .digested = on_digested,
+                                     .diverged = on_replica_diverged,
+                                     .digested = send_digest_to_leader,
                                      .holders = list_replica_holders,
-                                     .outvoted = on_outvoted,
+                                     .outvoted = on_replica_outvoted,
                                      .confirmed = on_digest_confirmed,
                                      .returned = on_group_back_online,
                                      .data = d};

@@ -38,7 +38,7 @@ void supervisor_reopen_log(void)
 
 bool supervisor_ends_container(void)
 {
-    return container_exits_with("/proc", supervisor);
+    return container_exits_with_process("/proc", supervisor);
 }
 
 static pid_t start(int (*worker)(void *data), void *data)

@@ -23,16 +23,16 @@
 
 enum { CHECK_MS = 250, TEXT_BYTES = 1 << 16 };
 
-/* The files that are written back as they were last read. The daemon never removes them. */
+/* The files that are restored from a cache if deleted. The daemon itself never removes them. */
 enum { IDENTITY, MEMBER, EPOCH, PEERS, PID, ADDRESSES, NAMES, COPIED_COUNT };
 static const char *const copied_names[COPIED_COUNT] = {"identity", "member",    "epoch", "peers",
                                                        "pid",      "addresses", "names"};
-/* The keyring restores these files and `secured` itself, since they must fit each other. */
+/* The keyring restores the key files and `secured` itself, since they must be consistent. */
 static const char *const key_names[] = {"keys/list", "keys/key.pem", "keys/cert.pem"};
 
 struct copied {
     char *text;     /* NULL: the file has never been there. */
-    struct stat st; /* Of the file that `text` was read from. */
+    struct stat st; /* The status of the file when `text` was read. */
 };
 
 struct dir_keeper {
@@ -43,13 +43,13 @@ struct dir_keeper {
     struct data_dir *data_dir;
     struct generation_store *marks;
     struct keyring *keyring;
-    /* The members below belong to the thread while `working`. */
+    /* The worker thread owns the members below while `working` is set. */
     struct dir_watch watch;
     struct stat dir_st, lock_st;
     struct copied copied[COPIED_COUNT];
-    unsigned keys_seen; /* Bits for those of key_names that were ever there. */
+    unsigned keys_seen; /* Bitmap of the key_names files that have ever existed. */
     bool lacks_keys, lacks_secured;
-    bool failed, was_failing; /* In this poll, and in the one before. */
+    bool failed, was_failing; /* A restore has failed in this check; in the previous one. */
 };
 
 static void log_restore_result(struct dir_keeper *k, const char *name, uint32_t code)
@@ -127,8 +127,8 @@ static void restore_directories(struct dir_keeper *k)
     }
 }
 
-/* Returns whether the lock file was missing or replaced. An old copy of the whole directory may
- * then have been put back, with a file `marks` that is not the one that the daemon has open. */
+/* Recreate the lock file, and return whether it was missing or replaced. A backup of the whole data
+ * directory may then have been restored, with another file `marks` than the open one. */
 static bool restore_lock(struct dir_keeper *k)
 {
     struct stat st = k->lock_st;
@@ -162,7 +162,7 @@ static void check_files(uv_work_t *work)
     k->lacks_secured = !file_exists(k, "secured", &st);
 }
 
-/* Take the epoch from memory: a file of the former epoch must never come back. */
+/* Cache the file `epoch` from memory, not from disk: an old epoch must never be restored. */
 static void cache_epoch(struct dir_keeper *k)
 {
     uint32_t epoch = data_dir_epoch(k->data_dir);
@@ -173,7 +173,7 @@ static void cache_epoch(struct dir_keeper *k)
     k->copied[EPOCH].text = xasprintf("%" PRIu32 "\n", epoch);
 }
 
-static bool lacks_keyring(const struct dir_keeper *k)
+static bool key_files_are_missing(const struct dir_keeper *k)
 {
     return k->lacks_keys || (k->lacks_secured && keyring_is_secured(k->keyring));
 }
@@ -184,8 +184,8 @@ static void on_files_checked(uv_work_t *work, int status)
 
     (void)status;
     k->working = false;
-    if (lacks_keyring(k))
-        keyring_restore(k->keyring);
+    if (key_files_are_missing(k))
+        keyring_rewrite_lost_files(k->keyring);
 }
 
 static void on_timer(uv_timer_t *timer)
@@ -193,7 +193,8 @@ static void on_timer(uv_timer_t *timer)
     struct dir_keeper *k = timer->data;
 
     housekeeping_schedule(timer, on_timer, CHECK_MS);
-    if (k->working || (!k->failed && !lacks_keyring(k) && dir_watch_is_quiet(&k->watch)))
+    if (k->working ||
+        (!k->failed && !key_files_are_missing(k) && dir_watch_is_unchanged(&k->watch)))
         return;
     cache_epoch(k);
     k->working = true;

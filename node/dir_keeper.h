@@ -14,7 +14,7 @@ struct dir_keeper;
 struct keyring;
 struct generation_store;
 
-/* All borrowed until dir_keeper_free(). Reads the files, and blocks for that. */
+/* Start guarding the data directory against deleted files; blocks. All arguments are borrowed. */
 struct dir_keeper *dir_keeper_open(uv_loop_t *loop, const char *dir, struct data_dir *data_dir,
                                    struct generation_store *marks, struct keyring *keyring);
 void dir_keeper_close(struct dir_keeper *k);

@@ -35,14 +35,14 @@ static int print_failure(char *why)
 static void print_kept_commands(const struct salvage *s, uint64_t cut)
 {
     puts("\nThe last commands that are kept:");
-    salvage_list(s->log, offline_log_first(s->log), cut - 1, KEPT_LINES);
+    salvage_list_log(s->log, offline_log_first_index(s->log), cut - 1, KEPT_LINES);
 }
 
-/* Find the first entry to drop: the one that crashes, or `before` if that is earlier. The recovery
- * must work on what stays. Returns 0 after printing why there is none. */
+/* Find the first Raft entry to drop: the one that crashes, or `before` if that is earlier. A
+ * recovery must succeed on the remaining log. Returns 0 after printing why there is none. */
 static uint64_t find_truncation_point(const struct salvage *s, uint64_t before)
 {
-    uint64_t end = offline_log_last(s->log) + 1, cut = before != 0 ? before : end;
+    uint64_t end = offline_log_last_index(s->log) + 1, cut = before != 0 ? before : end;
     struct replay_result r = salvage_replay(s->log, &s->node, cut - 1);
 
     if (r.end == REPLAY_ENTRY) {
@@ -82,7 +82,7 @@ static int back_up_and_truncate(const struct salvage *s, uint64_t cut)
 {
     char *copy = NULL;
 
-    if (salvage_copy(s->config->data_dir, &copy) != 0)
+    if (salvage_back_up_data(s->config->data_dir, &copy) != 0)
         return print_failure(copy);
     printf("\nA copy of the data is in %s.\n", copy);
     free(copy);
@@ -101,8 +101,8 @@ static int back_up_and_truncate(const struct salvage *s, uint64_t cut)
 static int salvage_log(const struct salvage *s, struct salvage_request request)
 {
     /* Entry 1 is raft's first configuration. */
-    uint64_t first = offline_log_first(s->log) > 2 ? offline_log_first(s->log) : 2;
-    uint64_t last = offline_log_last(s->log);
+    uint64_t first = offline_log_first_index(s->log) > 2 ? offline_log_first_index(s->log) : 2;
+    uint64_t last = offline_log_last_index(s->log);
 
     if (request.before != 0 && (request.before < first || request.before > last))
         return print_failure(xasprintf(
@@ -116,7 +116,7 @@ static int salvage_log(const struct salvage *s, struct salvage_request request)
     print_kept_commands(s, cut);
     printf("\nThe commands that are lost with the entries %" PRIu64 " to %" PRIu64 ":\n", cut,
            last);
-    salvage_list(s->log, cut, last, LOST_LINES);
+    salvage_list_log(s->log, cut, last, LOST_LINES);
     if (request.confirmed)
         return back_up_and_truncate(s, cut);
     puts("\nNothing was changed. Add --yes to drop these entries.");

@@ -18,10 +18,10 @@ struct config;
 
 struct salvage_request {
     bool confirmed;  /* false: only show what would be done. */
-    uint64_t before; /* Drop this entry, too, although it does not crash; 0: none. */
+    uint64_t before; /* Also drop this Raft entry and all later ones; 0: none. */
 };
 
-/* Print what was found and done, and return the exit status. Blocks. */
+/* Run `holdfastd --salvage`: print what was found and done, and return the exit status. Blocks. */
 int salvage_run(const struct config *config, struct salvage_request request);
 
 #endif

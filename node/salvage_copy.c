@@ -19,7 +19,7 @@
 
 enum { STEP_BYTES = 1 << 24 };
 
-/* Returns 0, also if there is no such regular file, or a code. */
+/* Copy a regular file durably. Returns 0, also if `from` is no such file, or an error code. */
 static uint32_t copy_file(const char *from, const char *to)
 {
     struct stat st;
@@ -75,7 +75,7 @@ static uint32_t copy_node_data(struct arena *a, const char *from, const char *to
     return code != 0 ? code : small_file_sync(to);
 }
 
-uint32_t salvage_copy(const char *dir, char **ret_text)
+uint32_t salvage_back_up_data(const char *dir, char **ret_text)
 {
     struct arena arena = {0};
     time_t now = time(NULL);

@@ -25,7 +25,7 @@ enum {
     EXIT_REFUSED = 3, /* A sanitizer that finds a fault exits with 1. */
 };
 
-/* Returns the child's pid, 0 in the child, or -1 after printing why. */
+/* Fork. Returns the child's pid, 0 in the child, or -1 after printing the error. */
 static pid_t fork_child(void)
 {
     fflush(NULL);
@@ -53,8 +53,8 @@ static void limit_cpu_time(void)
 
 /* -------------------------------------------------------------------- applying */
 
-static void exit_with_refusal(const char *message, void *data) __attribute__((noreturn));
-static void exit_with_refusal(const char *message, void *data)
+static void exit_on_unsupported_entry(const char *message, void *data) __attribute__((noreturn));
+static void exit_on_unsupported_entry(const char *message, void *data)
 {
     const struct replay_result *progress = data;
 
@@ -86,16 +86,16 @@ static void apply_entry(struct replica *r, const void *data, size_t len, uint64_
     const uint8_t *command;
 
     if (!batch_open(&cursor, data, len, &header))
-        exit_with_refusal("the entry is not readable by this version", progress);
+        exit_on_unsupported_entry("the entry is not readable by this version", progress);
     while (batch_next(&cursor, &command, &len))
         replica_apply(r, position, header.stamp_ms, command, len, NULL);
     if (cluster_level(replica_cluster(r)) > LEVEL_MAX)
-        exit_with_refusal("the entry raises the functional level above what this version supports",
-                          progress);
+        exit_on_unsupported_entry(
+            "the entry raises the functional level above what this version supports", progress);
     replica_applied(r, position);
 }
 
-/* Timers that fell due meanwhile fire with the next command, and may be what crashes. */
+/* Apply a `cluster recover` at the present time: overdue timers fire then, and may crash. */
 static void simulate_recovery(struct replica *r, const struct replay_node *node)
 {
     struct command cmd = {
@@ -106,7 +106,7 @@ static void simulate_recovery(struct replica *r, const struct replay_node *node)
     cluster_apply(replica_cluster(r), clock_wall_ms(), &cmd, &reply);
 }
 
-/* A state of which no snapshot can be written or read would stop the daemon again. */
+/* Write and read back a snapshot: a crash in either would stop the repaired daemon again. */
 static void simulate_snapshot(const struct replica *r)
 {
     struct bytes state = BYTES_INIT;
@@ -119,14 +119,14 @@ static void simulate_snapshot(const struct replica *r)
     bytes_release(&state);
 }
 
-/* Before each step, note in `progress` what a crash would mean. */
+/* Replay the Raft log, recording each step in `progress` so that the parent can locate a crash. */
 static void replay_log(const struct offline_log *log, const struct replay_node *node, uint64_t last,
                        struct replay_result *progress)
 {
     struct replica_listener listener = {.command = on_command,
                                         .applied = ignore_event,
                                         .restored = ignore_event,
-                                        .diverged = exit_with_refusal,
+                                        .diverged = exit_on_unsupported_entry,
                                         .data = progress};
     struct replica *r = replica_new(node->name, node->id, &listener);
     uint64_t position = 0;
@@ -135,11 +135,12 @@ static void replay_log(const struct offline_log *log, const struct replay_node *
     size_t len;
 
     progress->end = REPLAY_SNAPSHOT;
-    progress->entry = offline_log_first(log) - 1;
-    if (offline_log_snapshot(log, &position, &state, &len) && replica_restore(r, state, len) != 0)
-        exit_with_refusal("this version cannot read the state in the snapshot", progress);
+    progress->entry = offline_log_first_index(log) - 1;
+    if (offline_log_get_snapshot(log, &position, &state, &len) &&
+        replica_restore(r, state, len) != 0)
+        exit_on_unsupported_entry("this version cannot read the state in the snapshot", progress);
     progress->end = REPLAY_ENTRY;
-    for (uint64_t index = offline_log_first(log); index <= last; index++) {
+    for (uint64_t index = offline_log_first_index(log); index <= last; index++) {
         progress->entry = index;
         limit_cpu_time();
         if (offline_log_entry(log, index, &data, &len))
@@ -192,8 +193,8 @@ struct replay_result salvage_replay(const struct offline_log *log, const struct 
 
 /* --------------------------------------------------------------------- listing */
 
-/* Get the line for a command; NULL if it is not worth one. Values are left out: they may be
- * secrets. */
+/* Format a logged command as one line; NULL for lease renewals and unreadable commands. Values are
+ * left out, since they may be secrets. */
 static const char *format_command(struct arena *a, uint64_t index, uint64_t stamp_ms,
                                   const uint8_t *command, size_t len)
 {
@@ -250,7 +251,7 @@ static void print_commands(const struct offline_log *log, uint64_t first, uint64
     free(ring);
 }
 
-void salvage_list(const struct offline_log *log, uint64_t first, uint64_t last, unsigned lines)
+void salvage_list_log(const struct offline_log *log, uint64_t first, uint64_t last, unsigned lines)
 {
     pid_t pid = fork_child();
 

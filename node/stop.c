@@ -413,7 +413,7 @@ static void stop_advance(struct stop *s)
     }
     if (s->step == STOP_HANDING_OVER && hand_over_step(s)) {
         enter(s, STOP_WINDING_DOWN, s->patience_ms);
-        daemon_give_up_starts(d);
+        daemon_abandon_pending_starts(d);
         executor_wind_down(d->executor);
     }
     if (s->step == STOP_WINDING_DOWN && (executor_is_idle(d->executor) || now >= s->deadline_ms)) {

@@ -56,7 +56,7 @@ static void strip_comment(char *text)
 }
 
 /* Get the text inside quotation marks that enclose the whole value; NULL if there are none. */
-static char *unquote(char *text)
+static char *strip_enclosing_quotes(char *text)
 {
     static const char *const quotes[][2] = {
         {"\"", "\""}, {"'", "'"}, {"\u201C", "\u201D"}, {"\u201E", "\u201C"}, {"\u2018", "\u2019"}};
@@ -81,7 +81,7 @@ static char *unquote(char *text)
 char *config_text_value(char *text)
 {
     char *value = skip_whitespace(text);
-    char *inside = unquote(value);
+    char *inside = strip_enclosing_quotes(value);
 
     if (inside != NULL)
         return inside;

@@ -11,8 +11,8 @@
 /* The configuration file of this machine's own node, unless --config names another one. */
 #define CONFIG_DEFAULT "/etc/holdfast/holdfast.conf"
 
-/* Get the value that `text` stands for. The function modifies `text`, and returns a pointer into
- * it. */
+/* Get the value in `text`, without comment, quotation marks and surrounding whitespace. Modifies
+ * `text`, and returns a pointer into it. */
 char *config_text_value(char *text);
 /* True if `a` and `b` stand for the same value. COMPAT(level 2): nodes send each other the
  * cluster's name exactly as it is written in their files, because older programs compare it in that

@@ -2,15 +2,15 @@
 
 enum { ESCAPE = 0x1b };
 
-static const char *skip_range(const char *at, const char *end, char first, char last)
+static const char *skip_chars_in_range(const char *at, const char *end, char first, char last)
 {
     while (at < end && *at >= first && *at <= last)
         at++;
     return at;
 }
 
-/* Skip a window title or the target of a link. Without its terminator it counts as plain text. */
-static const char *skip_string(const char *begin, const char *end)
+/* Skip an OSC escape sequence (window title, link). An unterminated one is kept as text. */
+static const char *skip_osc_string(const char *begin, const char *end)
 {
     for (const char *at = begin; at < end && *at != '\n'; at++) {
         if (*at == '\a')
@@ -22,18 +22,18 @@ static const char *skip_string(const char *begin, const char *end)
 }
 
 /* Skip what follows an ESC: parameters, intermediate bytes, and the final byte. */
-static const char *skip_sequence(const char *at, const char *end)
+static const char *skip_escape_sequence(const char *at, const char *end)
 {
     if (at < end && *at == ']')
-        return skip_string(at + 1, end);
+        return skip_osc_string(at + 1, end);
     if (at < end && *at == '[')
-        at = skip_range(at + 1, end, ' ', '?');
+        at = skip_chars_in_range(at + 1, end, ' ', '?');
     else
-        at = skip_range(at, end, '!', '/');
+        at = skip_chars_in_range(at, end, '!', '/');
     if (at < end && *at >= '0' && *at <= '~')
         at++;
-    /* `tput sgr0` adds "shift in" for the terminals linux and screen. */
-    return skip_range(at, end, '\x0f', '\x0f');
+    /* On the terminals linux and screen, `tput sgr0` appends the control character SI. */
+    return skip_chars_in_range(at, end, '\x0f', '\x0f');
 }
 
 size_t escapes_strip(char *text, size_t len)
@@ -42,7 +42,7 @@ size_t escapes_strip(char *text, size_t len)
 
     for (size_t i = 0; i < len;) {
         if (text[i] == ESCAPE)
-            i = (size_t)(skip_sequence(text + i + 1, text + len) - text);
+            i = (size_t)(skip_escape_sequence(text + i + 1, text + len) - text);
         else
             text[kept++] = text[i++];
     }

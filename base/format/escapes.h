@@ -4,8 +4,8 @@
 
 #include <stddef.h>
 
-/* Remove the sequences from `text` in place, and return the new length. No NUL is added. A broken
- * sequence never takes more than the rest of its line. */
+/* Remove terminal escape sequences from `text` in place, and return the new length. No NUL is
+ * added. A broken sequence never takes more than the rest of its line. */
 size_t escapes_strip(char *text, size_t len);
 
 #endif

@@ -3,8 +3,7 @@
 #include <ctype.h>
 #include <time.h>
 
-/* Take exactly `digits` digits, and move *text after them. */
-static bool take_digits(const char **text, unsigned digits, int *ret)
+static bool consume_digits(const char **text, unsigned digits, int *ret)
 {
     int n = 0;
 
@@ -18,7 +17,7 @@ static bool take_digits(const char **text, unsigned digits, int *ret)
     return true;
 }
 
-static bool take_char(const char **text, char c)
+static bool consume_char(const char **text, char c)
 {
     if (**text != c)
         return false;
@@ -26,18 +25,18 @@ static bool take_char(const char **text, char c)
     return true;
 }
 
-/* Take "2026-11-22T", or a space instead of the T. If there is no day, sets tm_year to
- * INT32_MIN. */
-static bool take_date(const char **text, struct tm *tm)
+/* Parse a date such as "2026-11-22T"; a space may replace the T. If the text has no date, set
+ * tm_year to INT32_MIN. */
+static bool consume_date(const char **text, struct tm *tm)
 {
     const char *p = *text;
     int year, month;
 
     tm->tm_year = INT32_MIN;
-    if (!take_digits(&p, 4, &year) || !take_char(&p, '-'))
+    if (!consume_digits(&p, 4, &year) || !consume_char(&p, '-'))
         return true;
-    if (!take_digits(&p, 2, &month) || !take_char(&p, '-') || !take_digits(&p, 2, &tm->tm_mday) ||
-        (!take_char(&p, 'T') && !take_char(&p, ' ')))
+    if (!consume_digits(&p, 2, &month) || !consume_char(&p, '-') ||
+        !consume_digits(&p, 2, &tm->tm_mday) || (!consume_char(&p, 'T') && !consume_char(&p, ' ')))
         return false;
     tm->tm_year = year - 1900;
     tm->tm_mon = month - 1;
@@ -45,20 +44,20 @@ static bool take_date(const char **text, struct tm *tm)
     return true;
 }
 
-/* Take "15:04", "15:04:05" or "15:04:05.123". */
-static bool take_time_of_day(const char **text, struct tm *tm, unsigned *ret_ms)
+/* Parse a time of day: "15:04", "15:04:05" or "15:04:05.123". */
+static bool consume_time_of_day(const char **text, struct tm *tm, unsigned *ret_ms)
 {
     unsigned weight = 100;
 
     *ret_ms = 0;
-    if (!take_digits(text, 2, &tm->tm_hour) || !take_char(text, ':') ||
-        !take_digits(text, 2, &tm->tm_min))
+    if (!consume_digits(text, 2, &tm->tm_hour) || !consume_char(text, ':') ||
+        !consume_digits(text, 2, &tm->tm_min))
         return false;
-    if (!take_char(text, ':'))
+    if (!consume_char(text, ':'))
         return true;
-    if (!take_digits(text, 2, &tm->tm_sec))
+    if (!consume_digits(text, 2, &tm->tm_sec))
         return false;
-    if (!take_char(text, '.'))
+    if (!consume_char(text, '.'))
         return true;
     if (!isdigit((unsigned char)**text))
         return false;
@@ -72,10 +71,11 @@ static bool parse_zone(const char *text, int *ret_s)
 {
     int sign = *text == '-' ? -1 : 1, hours = 0, minutes = 0;
 
-    if (!take_char(&text, 'Z')) {
-        if ((!take_char(&text, '+') && !take_char(&text, '-')) || !take_digits(&text, 2, &hours))
+    if (!consume_char(&text, 'Z')) {
+        if ((!consume_char(&text, '+') && !consume_char(&text, '-')) ||
+            !consume_digits(&text, 2, &hours))
             return false;
-        if ((take_char(&text, ':') || *text != '\0') && !take_digits(&text, 2, &minutes))
+        if ((consume_char(&text, ':') || *text != '\0') && !consume_digits(&text, 2, &minutes))
             return false;
     }
     *ret_s = sign * (hours * 3600 + minutes * 60);
@@ -89,7 +89,7 @@ static bool parse_time(const char *text, uint64_t now_ms, bool needs_all, uint64
     unsigned ms;
     int offset_s = 0;
 
-    if (!take_date(&text, &tm) || !take_time_of_day(&text, &tm, &ms))
+    if (!consume_date(&text, &tm) || !consume_time_of_day(&text, &tm, &ms))
         return false;
     bool has_zone = *text != '\0';
     if ((has_zone && !parse_zone(text, &offset_s)) ||

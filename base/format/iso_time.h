@@ -6,9 +6,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Without a date, the day is that of `now_ms`. Without Z or an offset, the time is local. */
+/* Parse a time. The date defaults to that of `now_ms`, and the zone to the local one. */
 bool iso_time_parse(const char *text, uint64_t now_ms, uint64_t *ret_ms);
-/* Date and zone are required: for a server, which does not know the zone of its caller. */
+/* Parse a time that must have a date and a zone: a server does not know its client's zone. */
 bool iso_time_parse_full(const char *text, uint64_t *ret_ms);
 
 #endif

@@ -8,7 +8,7 @@
 #include "base/value.h"
 
 enum {
-    JSON_READ_DEPTH_MAX = 24, /* Leaves space for a call's frame within MSGPACK_DEPTH_MAX. */
+    JSON_READ_DEPTH_MAX = 24, /* An RPC envelope must also fit within MSGPACK_DEPTH_MAX. */
     JSON_READ_VALUES_MAX = 1 << 17,
     JSON_WRITE_DEPTH_MAX = 64,
 };
@@ -30,10 +30,10 @@ enum json_style {
 struct json_sink {
     struct sink sink;
     struct bytes *out;
-    enum json_style style; /* May be changed before the first write. */
+    enum json_style style; /* The caller may change the style before the first write. */
     unsigned depth;
     struct json_level {
-        uint64_t count, done; /* Of items; a pair counts as two. UINT64_MAX: until sink_end(). */
+        uint64_t count, done; /* Items expected (UINT64_MAX: open), and written; a pair is two. */
         size_t end;           /* Offset in `out` behind the last item, before its separator. */
         bool is_map;
     } levels[JSON_WRITE_DEPTH_MAX];
@@ -43,7 +43,7 @@ void json_sink_init(struct json_sink *j, struct bytes *out);
 void json_write(struct bytes *out, const struct value *v);
 
 /* Decode `text`, which must be exactly one value (RFC 8259) without repeated keys, into `a`.
- * Returns 0, or ERROR_INVALID_DATA with the fault and its position in *ret_why (in `a`). */
+ * Returns 0, or ERROR_INVALID_DATA with a message with the position in *ret_why. */
 uint32_t json_read(const char *text, size_t len, struct arena *a, const struct value **ret,
                    const char **ret_why);
 

@@ -18,8 +18,8 @@ struct reader {
     const char *fault;
 };
 
-/* Note the fault. If the character there is a common mistake, name that instead. */
-static bool syntax_error(struct reader *r, const char *fault)
+/* Record a syntax error. If the current character is a common mistake, report that instead. */
+static bool record_syntax_error(struct reader *r, const char *fault)
 {
     uint32_t code = 0;
 
@@ -34,7 +34,7 @@ static bool syntax_error(struct reader *r, const char *fault)
     return false;
 }
 
-static bool take_literal(struct reader *r, const char *word)
+static bool consume_literal(struct reader *r, const char *word)
 {
     size_t len = strlen(word);
 
@@ -50,15 +50,15 @@ static void skip_whitespace(struct reader *r)
         r->at++;
 }
 
-static bool take_punctuation(struct reader *r, const char *mark)
+static bool consume_punctuation(struct reader *r, const char *mark)
 {
     skip_whitespace(r);
-    return take_literal(r, mark);
+    return consume_literal(r, mark);
 }
 
 /* ------------------------------------------------------------------ strings */
 
-static bool take_hex(struct reader *r, uint32_t *ret)
+static bool consume_four_hex_digits(struct reader *r, uint32_t *ret)
 {
     char digits[5] = "";
 
@@ -71,7 +71,6 @@ static bool take_hex(struct reader *r, uint32_t *ret)
     return true;
 }
 
-/* Read what follows a backslash. */
 static bool read_escape(struct reader *r)
 {
     static const char letters[] = "\"\\/bfnrt", meanings[] = "\"\\/\b\f\n\r\t";
@@ -84,28 +83,27 @@ static bool read_escape(struct reader *r)
         r->at++;
         return true;
     }
-    if (!take_literal(r, "u") || !take_hex(r, &code))
-        return syntax_error(r, "invalid escape sequence");
+    if (!consume_literal(r, "u") || !consume_four_hex_digits(r, &code))
+        return record_syntax_error(r, "invalid escape sequence");
     if (code >= 0xD800 && code <= 0xDFFF) {
-        if (code >= 0xDC00 || !take_literal(r, "\\u") || !take_hex(r, &low) || low < 0xDC00 ||
-            low > 0xDFFF)
-            return syntax_error(r, "unpaired UTF-16 surrogate");
+        if (code >= 0xDC00 || !consume_literal(r, "\\u") || !consume_four_hex_digits(r, &low) ||
+            low < 0xDC00 || low > 0xDFFF)
+            return record_syntax_error(r, "unpaired UTF-16 surrogate");
         code = 0x10000 + ((code - 0xD800) << 10) + (low - 0xDC00);
     }
     bytes_append(&r->text, utf8, utf8_encode_one(code, utf8));
     return true;
 }
 
-/* Read what follows the opening quotation mark. */
 static bool read_string(struct reader *r, struct value *ret)
 {
     bytes_clear(&r->text);
-    while (!take_literal(r, "\"")) {
+    while (!consume_literal(r, "\"")) {
         uint32_t code = 0;
         size_t len = utf8_decode(r->at, (size_t)(r->end - r->at), &code);
 
         if (len == 0 || code < ' ')
-            return syntax_error(r, "a string has a control character, or is not UTF-8");
+            return record_syntax_error(r, "a string has a control character, or is not UTF-8");
         r->at += len;
         if (code != '\\')
             bytes_append(&r->text, r->at - len, len);
@@ -119,7 +117,7 @@ static bool read_string(struct reader *r, struct value *ret)
 
 /* ------------------------------------------------------------------ numbers */
 
-static bool take_digits(struct reader *r)
+static bool skip_digit_run(struct reader *r)
 {
     const char *first = r->at;
 
@@ -132,21 +130,21 @@ static bool read_number(struct reader *r, struct value *ret)
 {
     const char *first = r->at;
     char digits[NUMBER_BYTES_MAX + 1] = "";
-    bool negative = take_literal(r, "-");
+    bool negative = consume_literal(r, "-");
 
-    if (!take_literal(r, "0") && !take_digits(r))
-        return syntax_error(r, "a value is expected");
+    if (!consume_literal(r, "0") && !skip_digit_run(r))
+        return record_syntax_error(r, "a value is expected");
     const char *integer_end = r->at;
-    if (take_literal(r, ".") && !take_digits(r))
-        return syntax_error(r, "a digit is expected");
-    if (take_literal(r, "e") || take_literal(r, "E")) {
-        if (!take_literal(r, "+"))
-            take_literal(r, "-");
-        if (!take_digits(r))
-            return syntax_error(r, "a digit is expected");
+    if (consume_literal(r, ".") && !skip_digit_run(r))
+        return record_syntax_error(r, "a digit is expected");
+    if (consume_literal(r, "e") || consume_literal(r, "E")) {
+        if (!consume_literal(r, "+"))
+            consume_literal(r, "-");
+        if (!skip_digit_run(r))
+            return record_syntax_error(r, "a digit is expected");
     }
     if (r->at - first > NUMBER_BYTES_MAX)
-        return syntax_error(r, "a number is too long");
+        return record_syntax_error(r, "a number is too long");
     memcpy(digits, first, (size_t)(r->at - first));
     errno = 0;
     if (r->at != integer_end)
@@ -158,7 +156,7 @@ static bool read_number(struct reader *r, struct value *ret)
     if (ret->type == VALUE_REAL ? isfinite(ret->real) : errno == 0)
         return true;
     r->at = first;
-    return syntax_error(r, "a number is out of range");
+    return record_syntax_error(r, "a number is out of range");
 }
 
 /* --------------------------------------------------------------- containers */
@@ -173,14 +171,14 @@ static bool read_member(struct reader *r, unsigned depth, bool is_map)
     if (is_map) {
         skip_whitespace(r);
         if (r->at < r->end && *r->at == '}')
-            return syntax_error(r, "a trailing comma is not allowed");
+            return record_syntax_error(r, "a trailing comma is not allowed");
         if (r->at == r->end || *r->at != '"')
-            return syntax_error(r, "a key in quotation marks is expected");
+            return record_syntax_error(r, "a key in quotation marks is expected");
         if (!read_value(r, depth, &v))
             return false;
         bytes_append(&r->open, &v, sizeof v);
-        if (!take_punctuation(r, ":"))
-            return syntax_error(r, "a colon is expected");
+        if (!consume_punctuation(r, ":"))
+            return record_syntax_error(r, "a colon is expected");
     }
     if (!read_value(r, depth, &v))
         return false;
@@ -198,7 +196,7 @@ static int compare_keys(const void *first, const void *second)
 }
 
 /* Refuse a key that occurs twice: programs disagree on which value counts. Sorts `pairs`. */
-static bool check_keys(struct reader *r, struct value_pair *pairs, size_t count)
+static bool check_keys_are_unique(struct reader *r, struct value_pair *pairs, size_t count)
 {
     qsort(pairs, count, sizeof *pairs, compare_keys);
     for (size_t i = 1; i < count && r->fault == NULL; i++)
@@ -207,7 +205,6 @@ static bool check_keys(struct reader *r, struct value_pair *pairs, size_t count)
     return r->fault == NULL;
 }
 
-/* Read what follows the opening bracket. */
 static bool read_container(struct reader *r, unsigned depth, bool is_map, struct value *ret)
 {
     _Static_assert(sizeof(struct value_pair) == 2 * sizeof(struct value), "a pair is two values");
@@ -215,17 +212,17 @@ static bool read_container(struct reader *r, unsigned depth, bool is_map, struct
     size_t first = r->open.len;
 
     if (depth > JSON_READ_DEPTH_MAX)
-        return syntax_error(r, "the values are nested too deep");
+        return record_syntax_error(r, "the values are nested too deep");
     *ret = (struct value){.type = is_map ? VALUE_MAP : VALUE_ARRAY};
-    if (take_punctuation(r, closing))
+    if (consume_punctuation(r, closing))
         return true;
     do {
         if (!read_member(r, depth, is_map))
             return false;
         ret->len++;
-    } while (take_punctuation(r, ","));
-    if (!take_literal(r, closing))
-        return syntax_error(r, "a comma or a closing bracket is expected");
+    } while (consume_punctuation(r, ","));
+    if (!consume_literal(r, closing))
+        return record_syntax_error(r, "a comma or a closing bracket is expected");
 
     size_t size = r->open.len - first;
     void *members = memcpy(arena_alloc(r->arena, size), r->open.data + first, size);
@@ -234,23 +231,23 @@ static bool read_container(struct reader *r, unsigned depth, bool is_map, struct
     else
         ret->items = members;
     r->open.len = first;
-    return !is_map || check_keys(r, (void *)(r->open.data + first), ret->len);
+    return !is_map || check_keys_are_unique(r, (void *)(r->open.data + first), ret->len);
 }
 
 static bool read_value(struct reader *r, unsigned depth, struct value *ret)
 {
     skip_whitespace(r);
     if (++r->values > JSON_READ_VALUES_MAX)
-        return syntax_error(r, "there are too many values");
-    if (take_literal(r, "\""))
+        return record_syntax_error(r, "there are too many values");
+    if (consume_literal(r, "\""))
         return read_string(r, ret);
-    if (take_literal(r, "{") || take_literal(r, "["))
+    if (consume_literal(r, "{") || consume_literal(r, "["))
         return read_container(r, depth + 1, r->at[-1] == '{', ret);
-    if (take_literal(r, "null"))
+    if (consume_literal(r, "null"))
         *ret = (struct value){.type = VALUE_NIL};
-    else if (take_literal(r, "true"))
+    else if (consume_literal(r, "true"))
         *ret = (struct value){.type = VALUE_BOOL, .boolean = true};
-    else if (take_literal(r, "false"))
+    else if (consume_literal(r, "false"))
         *ret = (struct value){.type = VALUE_BOOL, .boolean = false};
     else
         return read_number(r, ret);
@@ -263,13 +260,13 @@ uint32_t json_read(const char *text, size_t len, struct arena *a, const struct v
     struct reader r = {.at = text, .end = text + len, .arena = a};
     struct value *v = arena_alloc(a, sizeof *v);
 
-    take_literal(&r, "\xEF\xBB\xBF"); /* A byte order mark, as Windows writes it. */
-    if (take_literal(&r, "\xFF\xFE") || take_literal(&r, "\xFE\xFF")) {
+    consume_literal(&r, "\xEF\xBB\xBF"); /* A byte order mark, as Windows writes it. */
+    if (consume_literal(&r, "\xFF\xFE") || consume_literal(&r, "\xFE\xFF")) {
         r.fault = "the text is UTF-16, and must be saved as UTF-8";
     } else if (read_value(&r, 0, v)) {
         skip_whitespace(&r);
         if (r.at != r.end)
-            syntax_error(&r, "unexpected data after the value");
+            record_syntax_error(&r, "unexpected data after the value");
     }
     bytes_release(&r.open);
     bytes_release(&r.text);

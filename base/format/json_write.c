@@ -7,7 +7,7 @@
 #include "base/format/json.h"
 #include "base/text.h"
 
-static struct json_sink *json_of(struct sink *s)
+static struct json_sink *as_json_sink(struct sink *s)
 {
     return (struct json_sink *)s;
 }
@@ -17,12 +17,12 @@ static void put_char(struct json_sink *j, char c)
     bytes_append(j->out, &c, 1);
 }
 
-static bool at_key(const struct json_sink *j)
+static bool next_item_is_key(const struct json_sink *j)
 {
     return j->depth > 0 && j->levels[j->depth - 1].is_map && j->levels[j->depth - 1].done % 2 == 0;
 }
 
-static void break_line(struct json_sink *j, unsigned depth)
+static void put_newline_and_indent(struct json_sink *j, unsigned depth)
 {
     if (j->style == JSON_STYLE_INDENTED)
         bytes_printf(j->out, "\n%*s", 2 * (int)depth, "");
@@ -34,7 +34,7 @@ static void put_separator(struct json_sink *j, char c)
     if (j->style == JSON_STYLE_SPACED || (j->style == JSON_STYLE_INDENTED && c == ':'))
         put_char(j, ' ');
     else
-        break_line(j, j->depth);
+        put_newline_and_indent(j, j->depth);
 }
 
 /* Write what follows a value: a separator, or the ends of the containers that it completes. */
@@ -48,13 +48,12 @@ static void finish_value(struct json_sink *j)
             put_separator(j, level->is_map && level->done % 2 == 1 ? ':' : ',');
             return;
         }
-        break_line(j, j->depth - 1);
+        put_newline_and_indent(j, j->depth - 1);
         put_char(j, level->is_map ? '}' : ']');
     }
 }
 
-/* Get how many bytes at the beginning of `s` stand for themselves in a string. */
-static size_t unescaped_len(const char *s, size_t len)
+static size_t count_bytes_without_escape(const char *s, size_t len)
 {
     size_t i = 0;
 
@@ -86,11 +85,11 @@ static void put_escape(struct json_sink *j, unsigned char c)
 
 static void write_str(struct sink *s, const char *text, size_t len)
 {
-    struct json_sink *j = json_of(s);
+    struct json_sink *j = as_json_sink(s);
 
     put_char(j, '"');
     for (size_t i = 0; i < len; i++) {
-        size_t plain = unescaped_len(text + i, len - i);
+        size_t plain = count_bytes_without_escape(text + i, len - i);
 
         bytes_append(j->out, text + i, plain);
         i += plain;
@@ -104,9 +103,9 @@ static void write_str(struct sink *s, const char *text, size_t len)
 
 static void write_literal(struct sink *s, const char *word)
 {
-    struct json_sink *j = json_of(s);
+    struct json_sink *j = as_json_sink(s);
 
-    if (at_key(j)) {
+    if (next_item_is_key(j)) {
         write_str(s, word, strlen(word));
         return;
     }
@@ -158,7 +157,7 @@ static void write_real(struct sink *s, double real)
 static void write_bin(struct sink *s, const void *data, size_t len)
 {
     static const char hex[] = "0123456789abcdef";
-    struct json_sink *j = json_of(s);
+    struct json_sink *j = as_json_sink(s);
 
     put_char(j, '"');
     for (const uint8_t *at = data; len > 0; at++, len--)
@@ -174,7 +173,7 @@ static void open_container(struct json_sink *j, uint64_t count, bool is_map)
     if (count > 0) {
         j->levels[j->depth++] =
             (struct json_level){.count = count, .end = j->out->len, .is_map = is_map};
-        break_line(j, j->depth);
+        put_newline_and_indent(j, j->depth);
         return;
     }
     put_char(j, is_map ? '}' : ']');
@@ -183,30 +182,30 @@ static void open_container(struct json_sink *j, uint64_t count, bool is_map)
 
 static void write_array(struct sink *s, uint32_t items)
 {
-    open_container(json_of(s), items, false);
+    open_container(as_json_sink(s), items, false);
 }
 
 static void write_map(struct sink *s, uint32_t pairs)
 {
-    open_container(json_of(s), 2 * (uint64_t)pairs, true);
+    open_container(as_json_sink(s), 2 * (uint64_t)pairs, true);
 }
 
 static void write_begin(struct sink *s, bool is_map)
 {
-    open_container(json_of(s), UINT64_MAX, is_map);
+    open_container(as_json_sink(s), UINT64_MAX, is_map);
 }
 
 /* Take back the separator that was written for a further item, and close the container. */
 static void write_end(struct sink *s)
 {
-    struct json_sink *j = json_of(s);
+    struct json_sink *j = as_json_sink(s);
 
     assert(j->depth > 0 && j->levels[j->depth - 1].count == UINT64_MAX);
     const struct json_level *level = &j->levels[--j->depth];
 
     j->out->len = level->end;
     if (level->done > 0)
-        break_line(j, j->depth);
+        put_newline_and_indent(j, j->depth);
     put_char(j, level->is_map ? '}' : ']');
     finish_value(j);
 }

@@ -11,7 +11,7 @@
  * spaces, and %s any text. */
 struct sentence {
     const char *pattern;
-    unsigned subject; /* The conversion that is the subject, counted from 1; 0: none. */
+    unsigned subject; /* Which % conversion names the object, counted from 1; 0: none. */
     const char *word; /* NULL: the general reason. */
 };
 
@@ -60,7 +60,7 @@ static const struct {
     {ERROR_CLUSTER_NODE_NOT_FOUND, {FORMAT_UNKNOWN_NODE, 0, NULL}},
     {ERROR_CLUSTER_NODE_NOT_FOUND, {"%s is no possible owner of %s", 1, NULL}},
     {ERROR_OBJECT_ALREADY_EXISTS, {"%s may own %s already", 1, NULL}},
-    /* The other messages of these codes are only a name, whatever that name looks like. */
+    /* All other messages with these error codes consist only of an object's name. */
     {ERROR_CLUSTER_NODE_NOT_FOUND, {"%s", 1, NULL}},
     {ERROR_OBJECT_ALREADY_EXISTS, {"%s", 1, NULL}},
     {ERROR_GROUP_NOT_FOUND, {"%s", 1, NULL}},
@@ -71,7 +71,7 @@ static const struct {
     {0, {"%w", 1, NULL}},
 };
 
-/* The texts of events are replicated state. A row applies to one cause or topic. */
+/* Event texts are replicated state. Each row parses the events of one cause or object kind. */
 static const struct {
     const char *scope;
     struct sentence sentence;
@@ -92,7 +92,7 @@ static const struct {
     {"group", {"owner was %s", 1, "owner-changed"}},
     {"node", {"not heard of for %u ms", 0, NULL}},
     {"node", {"for %u ms", 0, NULL}},
-    /* A handler that kills its service reports a plain Offline, and names the property. */
+    /* A resource killed at its stop reports plain Offline, with a text about StopTimeout. */
     {"stop", {"%sStopTimeout%s", 0, "stop-timed-out"}},
 };
 
@@ -104,7 +104,7 @@ struct match {
 
 /* Find the end of what conversion `kind` matches at `text`; NULL if it does not match. `next` is
  * the pattern after the conversion. */
-static const char *conversion_end(char kind, const char *text, const char *next)
+static const char *find_conversion_end(char kind, const char *text, const char *next)
 {
     size_t len = strlen(text), literal = strcspn(next, "%");
 
@@ -117,7 +117,7 @@ static const char *conversion_end(char kind, const char *text, const char *next)
     return memmem(text, len, next, literal);
 }
 
-static bool sentence_matches(const struct sentence *s, const char *text, struct match *ret)
+static bool text_matches_pattern(const struct sentence *s, const char *text, struct match *ret)
 {
     struct match m = {.subject = "", .rest = ""};
     unsigned conversions = 0;
@@ -129,7 +129,7 @@ static bool sentence_matches(const struct sentence *s, const char *text, struct 
             continue;
         }
         at += strcspn(at, "suw");
-        const char *end = conversion_end(*at, text, at + 1);
+        const char *end = find_conversion_end(*at, text, at + 1);
         if (end == NULL)
             return false;
         if (++conversions == s->subject) {
@@ -147,12 +147,12 @@ static bool sentence_matches(const struct sentence *s, const char *text, struct 
     return true;
 }
 
-/* Fill in `r` if `text` is the sentence `s`. A subject that is too long for a name is left out. */
-static bool reason_match(struct reason *r, const struct sentence *s, const char *text)
+/* Fill in `r` if `text` matches the pattern of `s`. An overlong object name is left out. */
+static bool fill_reason_if_matching(struct reason *r, const struct sentence *s, const char *text)
 {
     struct match m;
 
-    if (!sentence_matches(s, text, &m))
+    if (!text_matches_pattern(s, text, &m))
         return false;
     if (s->word != NULL)
         snprintf(r->word, sizeof r->word, "%s", s->word);
@@ -191,13 +191,14 @@ struct reason reason_of_error(uint32_t code, const char *message)
 
     if (message == NULL)
         return r;
-    /* The refusal of a read is "MEANING" or "MEANING: NAME". */
+    /* A failed read call has the message "ERROR TEXT" or "ERROR TEXT: NAME". */
     const char *rest = message;
-    bool found = scan_text(&rest, error_text(code)) &&
-                 (rest[0] == '\0' || reason_match(&r, &(struct sentence){": %s", 1, NULL}, rest));
+    bool found =
+        scan_text(&rest, error_text(code)) &&
+        (rest[0] == '\0' || fill_reason_if_matching(&r, &(struct sentence){": %s", 1, NULL}, rest));
     for (size_t i = 0; !found && i < sizeof errors / sizeof errors[0]; i++)
         found = (errors[i].code == code || errors[i].code == 0) &&
-                reason_match(&r, &errors[i].sentence, message);
+                fill_reason_if_matching(&r, &errors[i].sentence, message);
     return r;
 }
 
@@ -227,7 +228,7 @@ struct reason reason_of_event(const char *cause, const char *topic, const char *
     snprintf(r.word, sizeof r.word, "%s", cause);
     for (size_t i = 0; text != NULL && i < sizeof events / sizeof events[0]; i++)
         if ((strcmp(events[i].scope, cause) == 0 || strcmp(events[i].scope, topic) == 0) &&
-            reason_match(&r, &events[i].sentence, text))
+            fill_reason_if_matching(&r, &events[i].sentence, text))
             break;
     return r;
 }
@@ -238,7 +239,7 @@ const char *startup_problem_in(const char *line, struct arena *a)
                                  error = {"%s ERROR %s: %s", 3, NULL};
     struct match m;
 
-    if (!sentence_matches(&waits, line, &m) && !sentence_matches(&error, line, &m))
+    if (!text_matches_pattern(&waits, line, &m) && !text_matches_pattern(&error, line, &m))
         return NULL;
     return arena_strndup(a, m.subject, m.subject_len);
 }

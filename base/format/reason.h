@@ -29,15 +29,15 @@
 #define FORMAT_BEFORE_HISTORY "what is kept begins at %s, with index %" PRIu64
 #define FORMAT_JOIN_WAITS "not yet: %s; asking again"
 
-/* The text of a `configured` event is a list with commas: property names, and these two items. */
+/* A `configured` event lists what changed, separated by commas: property names, or these two. */
 #define SETTING_PREFERRED_OWNERS "preferred owners"
 #define SETTING_POSSIBLE_OWNERS "possible owners"
 
 struct reason {
     char word[96];                    /* A fixed word, such as "no-other-node". */
     char subject[NAME_BYTES_MAX + 1]; /* The name that the text is about; "" if there is none. */
-    uint64_t number;                  /* Events only: the milliseconds in the text, or 0. */
-    const char *rest; /* Events only: the variable end of the text, borrowed from it. */
+    uint64_t number;                  /* For an event: the duration in its text, in ms; or 0. */
+    const char *rest; /* For an event: points to the last variable part of its text. */
 };
 
 bool reason_is(const struct reason *r, const char *word);
@@ -48,7 +48,7 @@ struct reason reason_of_error(uint32_t code, const char *message);
 struct reason reason_read(const struct value *answer, uint32_t code, const char *message);
 /* Write the two pairs `reason` and `subject`. An empty subject is nil. */
 void reason_write(const struct reason *r, struct sink *s);
-/* Get `message` without the meaning of `code`, with which the refusal of a read begins. */
+/* Get `message` without the standard text of error `code`, which failed reads begin with. */
 const char *message_without_meaning(uint32_t code, const char *message);
 /* Get the reason of an event; `text` may be NULL. `topic` is the kind of its object, or "stop" if
  * the stop of a resource has finished. Without a more specific reason, the word is `cause`. */

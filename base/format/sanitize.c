@@ -12,13 +12,13 @@ static bool is_tab_or_newline(uint32_t c)
 
 /* Returns whether a terminal must not get `c`: it begins an escape sequence, or reverses the
  * direction of what follows. */
-static bool is_unfit_for_terminals(uint32_t c)
+static bool char_is_unsafe_for_terminals(uint32_t c)
 {
     return c < 0x20 || (c >= 0x7f && c < 0xa0) || (c >= 0x202a && c <= 0x202e) ||
            (c >= 0x2066 && c <= 0x2069);
 }
 
-static const char *text_copy(struct arena *a, const char *s, size_t len, bool clean)
+static const char *copy_sanitized(struct arena *a, const char *s, size_t len, bool clean)
 {
     struct bytes out = BYTES_INIT;
     const char *copy;
@@ -29,7 +29,7 @@ static const char *text_copy(struct arena *a, const char *s, size_t len, bool cl
 
         if (clean && n > 0 && is_tab_or_newline(c))
             bytes_append(&out, " ", 1);
-        else if (n == 0 || c == 0 || (clean && is_unfit_for_terminals(c)))
+        else if (n == 0 || c == 0 || (clean && char_is_unsafe_for_terminals(c)))
             bytes_append(&out, REPLACEMENT, 3);
         else
             bytes_append(&out, s + i, n);
@@ -42,10 +42,10 @@ static const char *text_copy(struct arena *a, const char *s, size_t len, bool cl
 
 const char *text_utf8(struct arena *a, const char *s, size_t len)
 {
-    return text_copy(a, s, len, false);
+    return copy_sanitized(a, s, len, false);
 }
 
 const char *text_clean(struct arena *a, const char *s, size_t len)
 {
-    return text_copy(a, s, len, true);
+    return copy_sanitized(a, s, len, true);
 }

@@ -11,14 +11,14 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Take exactly `text`. */
+/* Consume `text` if the input at `*at` begins with it. */
 bool scan_text(const char **at, const char *text);
-/* Take the bytes up to the next space, newline or end: at least one, and fewer than `size`. */
+/* Consume one word, up to a space, newline or NUL. It must have 1 to `size` - 1 bytes. */
 bool scan_word(const char **at, char *ret, size_t size);
-/* Take all decimal digits: at least one, and their number must fit. */
+/* Consume a decimal number. Fails if there is no digit, or if the number overflows. */
 bool scan_u32(const char **at, uint32_t *ret);
 bool scan_u64(const char **at, uint64_t *ret);
-/* Take all lower-case hexadecimal digits: at least one, and their number must fit. */
+/* Consume a lower-case hexadecimal number. Fails if there is no digit, or on overflow. */
 bool scan_hex(const char **at, uint64_t *ret);
 
 #endif

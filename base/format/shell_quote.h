@@ -16,11 +16,11 @@ struct shell_words {
 /* Get `name` as one word of a POSIX shell, in quotation marks if it needs them. If that word would
  * be longer than SHELL_WORD_BYTES_MAX, get "NAME": a part of a name could be another name. */
 struct shell_word shell_word(const char *name);
-/* Like shell_word(), for a path, which may be longer. No program takes the result for an option. */
+/* Quote a path for a shell. A leading "-" becomes "./-", so that it is not read as an option. */
 struct shell_words shell_path(const char *path);
 
-/* Get `name` as the operand of a command: with "-- " before it, if it looks like an option. So no
- * option may follow it. shell_word() is for the value of an option. */
+/* Quote `name` as a command's operand, with "-- " before it if it looks like an option. No option
+ * may follow the result. For the value of an option, use shell_word(). */
 struct shell_words shell_operand(const char *name);
 struct shell_words shell_operands(const char *first, const char *second);
 /* Get an operand and an option: "db --node n1", or "--node n1 -- -db". `value` NULL: the option is

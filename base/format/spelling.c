@@ -39,7 +39,7 @@ static unsigned count_typos(const char *a, const char *b)
     return rows[m % 3][n];
 }
 
-static const char *next_digit(const char *s)
+static const char *skip_to_next_digit(const char *s)
 {
     while (*s != '\0' && !isdigit((unsigned char)*s))
         s++;
@@ -48,15 +48,15 @@ static const char *next_digit(const char *s)
 
 /* Returns whether the digits of two names differ: node7 is no typing error for node1, and nobody
  * can know which node was meant. */
-static bool numbers_differ(const char *a, const char *b)
+static bool names_differ_in_digits(const char *a, const char *b)
 {
-    a = next_digit(a);
-    b = next_digit(b);
+    a = skip_to_next_digit(a);
+    b = skip_to_next_digit(b);
     if (*a == '\0' || *b == '\0')
         return false;
     while (*a != '\0' && *a == *b) {
-        a = next_digit(a + 1);
-        b = next_digit(b + 1);
+        a = skip_to_next_digit(a + 1);
+        b = skip_to_next_digit(b + 1);
     }
     return *a != *b;
 }
@@ -68,11 +68,11 @@ void nearest_consider(const char *candidate, void *nearest)
     unsigned typos = count_typos(n->word, candidate);
     unsigned most = len < 3 ? 0 : len < 6 ? 1 : 2;
 
-    if (typos == 0) { /* The word exists, so the fault is another one. */
+    if (typos == 0) { /* The word is spelled correctly, so suggest nothing. */
         *n = (struct nearest){.word = ""};
         return;
     }
-    if (typos > most || numbers_differ(n->word, candidate) ||
+    if (typos > most || names_differ_in_digits(n->word, candidate) ||
         (n->best != NULL && typos >= n->typos))
         return;
     n->best = candidate;

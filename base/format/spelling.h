@@ -4,15 +4,15 @@
 
 #include "base/value.h"
 
-/* The candidate that `word` is most likely meant to be. Pass each candidate to nearest_consider().
- */
+/* The search for the best correction of a mistyped `word`. Pass each candidate to
+ * nearest_consider(). */
 struct nearest {
     const char *word;
     const char *best; /* NULL: none. Borrowed. */
     unsigned typos;   /* Typing errors between `word` and `best`. */
 };
 void nearest_consider(const char *candidate, void *nearest);
-/* Get the suggestion, for the end of a message; "" if there is none. */
+/* Get "; did you mean ...?" to append to an error message; "" if no candidate is close. */
 const char *nearest_suggestion(struct arena *a, const struct nearest *n);
 
 #endif

@@ -6,7 +6,7 @@
 #include "base/array.h"
 #include "base/text.h"
 
-/* Reading stops at this amount, so that it can be multiplied without overflow. */
+/* The parser stops at this number, so that converting its unit cannot overflow. */
 #define AMOUNT_MAX (UINT64_C(1) << 33)
 
 const struct measure_word measure_switch[] = {{"off", 0}, {"on", 1}, {NULL, 0}};
@@ -17,13 +17,13 @@ static const struct scale {
     uint32_t ms;
 } scales[] = {{"ms", 1}, {"s", 1000}, {"min", 60000}, {"h", 3600000}, {"d", 86400000}};
 
-static const struct scale *scale_of(enum measure_unit unit)
+static const struct scale *get_time_unit(enum measure_unit unit)
 {
     assert(unit >= UNIT_MS && unit <= UNIT_H);
     return &scales[unit - UNIT_MS];
 }
 
-static const struct scale *scale_find(const char *name)
+static const struct scale *find_time_unit_by_name(const char *name)
 {
     if (name_equal(name, "m")) /* As in `replay --at -10m`. */
         name = "min";
@@ -35,12 +35,12 @@ static const struct scale *scale_find(const char *name)
 
 const char *measure_unit_name(enum measure_unit unit)
 {
-    return unit == UNIT_NONE ? "" : scale_of(unit)->name;
+    return unit == UNIT_NONE ? "" : get_time_unit(unit)->name;
 }
 
 uint32_t measure_unit_ms(const char *name)
 {
-    const struct scale *scale = scale_find(name);
+    const struct scale *scale = find_time_unit_by_name(name);
 
     return scale != NULL ? scale->ms : 0;
 }
@@ -58,9 +58,7 @@ bool measure_takes_minus_one(const struct measure *m, uint32_t max)
     return measure_word_of(m, UINT32_MAX) != NULL || (m->unit == UNIT_NONE && max == UINT32_MAX);
 }
 
-/* ---------------------------------------------------------------- reading */
-
-static bool read_word(const struct measure *m, const char *text, int64_t *ret)
+static bool parse_named_value(const struct measure *m, const char *text, int64_t *ret)
 {
     for (const struct measure_word *w = m->words; w != NULL && w->word != NULL; w++) {
         if (name_equal(w->word, text)) {
@@ -72,7 +70,7 @@ static bool read_word(const struct measure *m, const char *text, int64_t *ret)
 }
 
 /* Read a number with an optional unit, such as "-3 min", and convert it to the unit of `m`. */
-static bool read_amount(const struct measure *m, const char *text, int64_t *ret)
+static bool parse_number_with_unit(const struct measure *m, const char *text, int64_t *ret)
 {
     bool negative = *text == '-';
     const char *s = text + negative;
@@ -88,16 +86,16 @@ static bool read_amount(const struct measure *m, const char *text, int64_t *ret)
             amount = 10 * amount + (uint64_t)(*s - '0');
             divisor *= 10;
         }
-    /* In many countries 3.000 is three thousand. */
+    /* Refuse a number such as 3.000 as ambiguous: in many countries it means three thousand. */
     if (divisor == 1000 && amount > 0 && amount % divisor == 0)
         return false;
     s += strspn(s, " ");
     if (*s != '\0') {
-        given = m->unit != UNIT_NONE ? scale_find(s) : NULL;
+        given = m->unit != UNIT_NONE ? find_time_unit_by_name(s) : NULL;
         if (given == NULL)
             return false;
         amount *= given->ms;
-        divisor *= scale_of(m->unit)->ms;
+        divisor *= get_time_unit(m->unit)->ms;
     }
     if (amount % divisor != 0)
         return false;
@@ -106,9 +104,9 @@ static bool read_amount(const struct measure *m, const char *text, int64_t *ret)
     return amount <= UINT32_MAX;
 }
 
-static bool read_word_or_amount(const struct measure *m, const char *text, int64_t *ret)
+static bool parse_name_or_number(const struct measure *m, const char *text, int64_t *ret)
 {
-    return read_word(m, text, ret) || read_amount(m, text, ret);
+    return parse_named_value(m, text, ret) || parse_number_with_unit(m, text, ret);
 }
 
 bool measure_read(const struct measure *m, const char *text, int64_t *ret)
@@ -120,17 +118,15 @@ bool measure_read(const struct measure *m, const char *text, int64_t *ret)
     bool good;
 
     if (bracket == NULL || text[len - 1] != ')')
-        return read_word_or_amount(m, text, ret);
-    /* The texts before and inside the brackets must mean the same number. */
-    good = read_word_or_amount(m, arena_strndup(&a, text, (size_t)(bracket - text)), ret) &&
-           read_word_or_amount(
+        return parse_name_or_number(m, text, ret);
+    /* In a text such as "2 (failover)", both parts must mean the same number. */
+    good = parse_name_or_number(m, arena_strndup(&a, text, (size_t)(bracket - text)), ret) &&
+           parse_name_or_number(
                m, arena_strndup(&a, bracket + 2, len - (size_t)(bracket - text) - 3), &inside) &&
            inside == *ret;
     arena_release(&a);
     return good;
 }
-
-/* ------------------------------------------------------------- formatting */
 
 const char *measure_words(struct arena *a, const struct measure *m, const char *between)
 {
@@ -156,9 +152,9 @@ const char *measure_expected_text(struct arena *a, const struct measure *m)
 
 /* Get `number` as a whole number of the largest possible unit, such as "3 min" for 180000 ms.
  * Returns NULL if that unit is the unit of `m`. */
-static const char *in_larger_unit(struct arena *a, const struct measure *m, int64_t number)
+static const char *format_in_larger_unit(struct arena *a, const struct measure *m, int64_t number)
 {
-    const struct scale *own = scale_of(m->unit), *best = own;
+    const struct scale *own = get_time_unit(m->unit), *best = own;
     int64_t ms = number * own->ms;
 
     for (const struct scale *s = own; s < scales + COUNT(scales); s++)
@@ -178,7 +174,7 @@ const char *measure_text(struct arena *a, const struct measure *m, int64_t numbe
         return arena_printf(a, "%" PRId64 " (%s)", number, word);
     if (m->unit == UNIT_NONE)
         return arena_printf(a, "%" PRId64, number);
-    larger = in_larger_unit(a, m, number);
+    larger = format_in_larger_unit(a, m, number);
     return larger == NULL
                ? arena_printf(a, "%" PRId64 " %s", number, measure_unit_name(m->unit))
                : arena_printf(a, "%" PRId64 " %s (%s)", number, measure_unit_name(m->unit), larger);

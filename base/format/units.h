@@ -1,4 +1,4 @@
-/* Texts for the numbers of settings: times with a unit, and choices that have words. Tables of
+/* Parses and formats numeric settings: durations with a unit, and named values. Tables of
  * properties keep a struct measure beside each number, and texts that people type or read are
  * converted here. Stored settings are numbers only. Any thread. */
 #ifndef HOLDFAST_BASE_FORMAT_UNITS_H
@@ -14,18 +14,18 @@ struct measure_word {
 };
 
 struct measure {
-    enum measure_unit unit;           /* The unit of a plain number. */
+    enum measure_unit unit;           /* The unit of a number that is given without one. */
     const struct measure_word *words; /* NULL: none. */
 };
 
-/* The words of a switch: "off" and "on". */
+/* The named values of a boolean setting: "off" and "on". */
 extern const struct measure_word measure_switch[];
 
 /* Get "ms", "s", "min" or "h"; "" for UNIT_NONE. */
 const char *measure_unit_name(enum measure_unit unit);
 /* Get the milliseconds of the unit called `name`, such as "min"; 0 if there is no such unit. */
 uint32_t measure_unit_ms(const char *name);
-/* Get the word for `number`; NULL if it has none. */
+/* Get the name of the setting's value `number`, such as "never"; NULL if it has none. */
 const char *measure_word_of(const struct measure *m, uint32_t number);
 /* Return whether -1 stands for UINT32_MAX, as on Windows, in a setting of at most `max`. It does if
  * that number has a word such as "never", or is a count that is never reached. */
@@ -42,7 +42,7 @@ const char *measure_expected_text(struct arena *a, const struct measure *m);
 /* Get the text for `number`: "2 (failover)", "180000 ms (3 min)", "4". The number comes
  * first, as it is stored. */
 const char *measure_text(struct arena *a, const struct measure *m, int64_t number);
-/* Get all words of `m`, with `between` between them; "" if there are none. */
+/* Join the names of a setting's named values with `between`; "" if there are none. */
 const char *measure_words(struct arena *a, const struct measure *m, const char *between);
 
 #endif

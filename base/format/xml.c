@@ -15,7 +15,7 @@ struct xml *xml_new(const char *name, struct arena *a)
     return e;
 }
 
-static struct xml **end_of_children(struct xml *parent)
+static struct xml **find_child_list_end(struct xml *parent)
 {
     struct xml **last = &parent->children;
 
@@ -26,7 +26,7 @@ static struct xml **end_of_children(struct xml *parent)
 
 struct xml *xml_add(struct xml *parent, const char *name)
 {
-    struct xml **last = end_of_children(parent);
+    struct xml **last = find_child_list_end(parent);
 
     *last = xml_new(name, parent->arena);
     (*last)->parent = parent;
@@ -80,7 +80,7 @@ void xml_remove_all(struct xml *parent, const char *name)
 
 /* ------------------------------------------------------------------- reading */
 
-static struct xml *first_named(struct xml *e, const char *name, size_t len)
+static struct xml *find_sibling_by_name(struct xml *e, const char *name, size_t len)
 {
     while (e != NULL && (strncmp(e->name, name, len) != 0 || e->name[len] != '\0'))
         e = e->next;
@@ -90,14 +90,14 @@ static struct xml *first_named(struct xml *e, const char *name, size_t len)
 struct xml *xml_find(const struct xml *e, const char *path)
 {
     size_t len = strcspn(path, "/");
-    struct xml *child = e != NULL ? first_named(e->children, path, len) : NULL;
+    struct xml *child = e != NULL ? find_sibling_by_name(e->children, path, len) : NULL;
 
     return path[len] == '\0' ? child : xml_find(child, path + len + 1);
 }
 
 struct xml *xml_next(const struct xml *e)
 {
-    return e != NULL ? first_named(e->next, e->name, strlen(e->name)) : NULL;
+    return e != NULL ? find_sibling_by_name(e->next, e->name, strlen(e->name)) : NULL;
 }
 
 const char *xml_get(const struct xml *e, const char *name)
@@ -149,37 +149,37 @@ static size_t current_offset(const struct parse *p)
     return at > 0 ? (size_t)at : 0;
 }
 
-static void refuse(struct parse *p, const char *cause)
+static void abort_parsing(struct parse *p, const char *cause)
 {
     p->refusal = cause;
     XML_StopParser(p->parser, XML_FALSE);
 }
 
-static void check_limit(struct parse *p, size_t count, unsigned max, const char *fault,
-                        const char *unit)
+static void abort_if_over_limit(struct parse *p, size_t count, unsigned max, const char *fault,
+                                const char *unit)
 {
     if (max != 0 && count > max)
-        refuse(p, arena_printf(p->open->arena, "%s over %u %s", fault, max, unit));
+        abort_parsing(p, arena_printf(p->open->arena, "%s over %u %s", fault, max, unit));
 }
 
-static const char *copy_value(struct parse *p, const char *text)
+static const char *copy_limited_string(struct parse *p, const char *text)
 {
     size_t len = strlen(text);
 
-    check_limit(p, len, p->options->value_bytes_max, "a value is too large:", "bytes");
+    abort_if_over_limit(p, len, p->options->value_bytes_max, "a value is too large:", "bytes");
     return arena_strndup(p->open->arena, text, len);
 }
 
 static void on_start_tag(void *data, const char *name, const char **pairs)
 {
     struct parse *p = data;
-    struct xml *e = xml_new(copy_value(p, name), p->open->arena);
+    struct xml *e = xml_new(copy_limited_string(p, name), p->open->arena);
     size_t count = 0;
 
     for (struct xml_attribute **at = &e->attributes; *pairs != NULL; pairs += 2, count++) {
         *at = arena_alloc(e->arena, sizeof **at);
-        (*at)->name = copy_value(p, pairs[0]);
-        (*at)->value = copy_value(p, pairs[1]);
+        (*at)->name = copy_limited_string(p, pairs[0]);
+        (*at)->value = copy_limited_string(p, pairs[1]);
         at = &(*at)->next;
     }
     e->id = xml_get(e, "id");
@@ -189,9 +189,10 @@ static void on_start_tag(void *data, const char *name, const char **pairs)
     p->next = &e->children;
     p->tag_offset = current_offset(p);
     bytes_clear(&p->text);
-    check_limit(p, ++p->depth, p->options->depth_max, "the XML is too deep:", "levels");
-    check_limit(p, ++p->elements, p->options->elements_max, "the XML is too large:", "elements");
-    check_limit(p, count, p->options->attributes_max, "an element has", "attributes");
+    abort_if_over_limit(p, ++p->depth, p->options->depth_max, "the XML is too deep:", "levels");
+    abort_if_over_limit(p, ++p->elements, p->options->elements_max,
+                        "the XML is too large:", "elements");
+    abort_if_over_limit(p, count, p->options->attributes_max, "an element has", "attributes");
 }
 
 static void on_end_tag(void *data, const char *name)
@@ -225,7 +226,7 @@ static void on_doctype(void *data, const char *name, const char *system_id, cons
 
     (void)name;
     if (system_id != NULL || public_id != NULL || has_subset)
-        refuse(p, p->options->doctype_refusal);
+        abort_parsing(p, p->options->doctype_refusal);
 }
 
 bool xml_parse_into(struct xml *parent, const char *text, size_t len,
@@ -234,7 +235,7 @@ bool xml_parse_into(struct xml *parent, const char *text, size_t len,
     struct parse p = {.parser = XML_ParserCreate(options->encoding),
                       .options = options,
                       .open = parent,
-                      .next = end_of_children(parent)};
+                      .next = find_child_list_end(parent)};
 
     if (p.parser == NULL)
         abort(); /* Out of memory: see base/memory.h. */
@@ -283,7 +284,7 @@ static void print_escaped(struct bytes *out, const char *text)
 }
 
 /* Get the attribute that follows `name` in alphabetical order; NULL: none. */
-static const struct xml_attribute *attribute_after(const struct xml *e, const char *name)
+static const struct xml_attribute *find_next_sorted_attribute(const struct xml *e, const char *name)
 {
     const struct xml_attribute *found = NULL;
 
@@ -296,8 +297,8 @@ static const struct xml_attribute *attribute_after(const struct xml *e, const ch
 static void print_element(struct bytes *out, const struct xml *e, int indent)
 {
     bytes_printf(out, "%*s<%s", indent, "", e->name);
-    for (const struct xml_attribute *at = attribute_after(e, ""); at != NULL;
-         at = attribute_after(e, at->name)) {
+    for (const struct xml_attribute *at = find_next_sorted_attribute(e, ""); at != NULL;
+         at = find_next_sorted_attribute(e, at->name)) {
         bytes_printf(out, " %s='", at->name);
         print_escaped(out, at->value);
         bytes_printf(out, "'");

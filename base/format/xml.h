@@ -11,7 +11,7 @@
 struct xml_attribute {
     const char *name, *value;
     struct xml_attribute *next;
-    bool is_read; /* For the user of the tree. */
+    bool is_read; /* Not used by the parser; callers may mark attributes here. */
 };
 
 struct xml {
@@ -20,7 +20,7 @@ struct xml {
     const char *text;                 /* The characters between the last child and the end tag. */
     struct xml_attribute *attributes; /* In the order of the document. */
     struct xml *parent, *children, *next;
-    struct xml_notes *notes; /* For the user of the tree, who defines the struct. */
+    struct xml_notes *notes; /* Not used by the parser; the caller defines this struct. */
 
     /* Only the parser sets these. */
     const char *id; /* The attribute `id`; "" if there is none. */
@@ -30,40 +30,40 @@ struct xml {
 
 struct xml_options {
     unsigned depth_max, elements_max, attributes_max, value_bytes_max; /* 0: no limit. */
-    const char *doctype_refusal; /* The refusal of a DOCTYPE with a DTD; NULL: it is allowed. */
+    const char *doctype_refusal; /* The error message for a DOCTYPE with a DTD; NULL: allow DTDs. */
     const char *encoding;        /* Overrides the declared one, unless NULL. */
     bool keeps_white_space;      /* Otherwise a text of only white space becomes "". */
 };
 
 struct xml_error {
     enum XML_Error code;
-    const char *refusal; /* Which of the options the document violates; or NULL. */
+    const char *refusal; /* The message if the document violates xml_options; else NULL. */
     unsigned line;
     unsigned elements; /* How many were added. */
     size_t offset;
-    size_t tag_offset; /* Of the last start tag that was read. */
-    struct xml *open;  /* The innermost element that is not closed; or else the given parent. */
+    size_t tag_offset; /* Byte offset of the last start tag that was parsed. */
+    struct xml *open;  /* The innermost unclosed element, or the `parent` given to the parser. */
 };
 
 /* Parse a document, and append its root to `parent`. Returns false and fills `ret_error` if the
  * document is malformed or refused; the elements before the error stay in the tree. */
 bool xml_parse_into(struct xml *parent, const char *text, size_t len,
                     const struct xml_options *options, struct xml_error *ret_error);
-/* Returns NULL if `text` is malformed; then `ret_error`, unless NULL, gets line and cause. */
+/* Parse an XML document. If it is malformed, return NULL and set the optional `ret_error`. */
 struct xml *xml_parse(const char *text, struct arena *a, const char **ret_error);
-/* Equal trees give equal strings, however they were laid out. */
+/* Format an XML tree canonically: equal trees give equal strings. */
 const char *xml_print(const struct xml *e);
 
 /* Get the first element at a path such as "devices/disk"; NULL: none. */
 struct xml *xml_find(const struct xml *e, const char *path);
 /* Get the next sibling with the same name; NULL: none. */
 struct xml *xml_next(const struct xml *e);
-/* Get an attribute, or the text; "" if it is missing. */
+/* Get an XML element's attribute or its text content; "" if it is missing. */
 const char *xml_get(const struct xml *e, const char *name);
 const char *xml_text(const struct xml *e);
 bool xml_is(const struct xml *e, const char *name, const char *value);
 
-/* The strings are borrowed for the lifetime of the tree. */
+/* The XML tree borrows names and values, so they must outlive it. */
 struct xml *xml_new(const char *name, struct arena *a);
 struct xml *xml_add(struct xml *parent, const char *name);
 void xml_set(struct xml *e, const char *name, const char *value);

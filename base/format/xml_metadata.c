@@ -8,7 +8,7 @@
 
 enum { RESTARTS_MAX = 2000 };
 
-/* Where the parser can restart. */
+/* The start tags at which parsing can resume after a syntax error. */
 static const struct tag {
     const char *opening;
     unsigned ancestors;
@@ -20,7 +20,7 @@ static const struct tag {
 };
 
 struct restart {
-    const struct tag *tag; /* NULL: the text has no more. */
+    const struct tag *tag; /* NULL: no known start tag follows. */
     size_t offset;
     bool follows_parameter; /* The end tag of a parameter was skipped. */
 };
@@ -30,7 +30,7 @@ static bool begins_with(const char *text, size_t len, const char *prefix)
     return len >= strlen(prefix) && memcmp(text, prefix, strlen(prefix)) == 0;
 }
 
-static bool begins_reference(const char *text, size_t len)
+static bool text_begins_with_entity(const char *text, size_t len)
 {
     static const char *const known[] = {"&amp;", "&lt;", "&gt;", "&quot;", "&apos;", "&#"};
 
@@ -42,7 +42,7 @@ static bool begins_reference(const char *text, size_t len)
 
 /* Escape each bare "&", and each "<" that cannot begin a tag. Make control characters spaces, and
  * take bytes that are not UTF-8 for Latin-1. */
-static void repair(const char *xml, size_t len, struct bytes *out)
+static void repair_malformed_xml(const char *xml, size_t len, struct bytes *out)
 {
     for (size_t at = 0, step; at < len; at += MAX(step, 1)) {
         uint32_t code = 0;
@@ -51,7 +51,7 @@ static void repair(const char *xml, size_t len, struct bytes *out)
         step = utf8_decode(xml + at, len - at, &code);
         if (step == 0)
             code = (unsigned char)xml[at];
-        if ((code == '&' && !begins_reference(xml + at, len - at)) ||
+        if ((code == '&' && !text_begins_with_entity(xml + at, len - at)) ||
             (code == '<' && at + 1 < len && strchr(" =$0123456789", xml[at + 1]) != NULL))
             bytes_printf(out, "&#%u;", code);
         else
@@ -59,7 +59,7 @@ static void repair(const char *xml, size_t len, struct bytes *out)
     }
 }
 
-static struct restart find_restart(const char *xml, size_t len, size_t at)
+static struct restart find_resume_tag(const char *xml, size_t len, size_t at)
 {
     bool follows_parameter = false;
 
@@ -77,8 +77,9 @@ static struct restart find_restart(const char *xml, size_t len, size_t at)
     return (struct restart){.offset = len};
 }
 
-/* Get the parent for the element at a restart. `open` is the element that the error was in. */
-static struct xml *parent_for(struct restart r, struct xml *document, struct xml *open)
+/* Get the parent of the element at which parsing resumes. The error was inside `open`. */
+static struct xml *find_parent_for_resume_tag(struct restart r, struct xml *document,
+                                              struct xml *open)
 {
     struct xml *parameter = NULL, *parent = document;
 
@@ -92,7 +93,7 @@ static struct xml *parent_for(struct restart r, struct xml *document, struct xml
     return parent;
 }
 
-/* Give `e` each NAME="VALUE" in `text`. Of equal names, xml_get() finds the first. */
+/* Add each NAME="VALUE" in `text` to `e` as an attribute. xml_get() finds the first duplicate. */
 static void salvage_attributes(struct xml *e, const char *text, size_t len)
 {
     const char *copy = arena_strndup(e->arena, text, len);
@@ -113,27 +114,27 @@ static void salvage_attributes(struct xml *e, const char *text, size_t len)
     }
 }
 
-static bool parse_with_restarts(struct xml *document, const char *xml, size_t len,
-                                struct xml_metadata_options options)
+static bool parse_skipping_errors(struct xml *document, const char *xml, size_t len,
+                                  struct xml_metadata_options options)
 {
     const struct xml_options utf8 = {
         .depth_max = options.depth_max, .encoding = "UTF-8", .keeps_white_space = true};
-    struct restart r = find_restart(xml, len, 0), next;
+    struct restart r = find_resume_tag(xml, len, 0), next;
     struct xml_error error = {.open = document};
     unsigned restarts = 0;
 
     for (; r.tag != NULL && restarts < RESTARTS_MAX; restarts++, r = next) {
-        struct xml *parent = parent_for(r, document, error.open);
+        struct xml *parent = find_parent_for_resume_tag(r, document, error.open);
         const char *name = r.tag->opening + 1;
 
         if (xml_parse_into(parent, xml + r.offset, len - r.offset, &utf8, &error))
             break;
-        /* To salvage a malformed start tag, restart before the error. */
+        /* To recover a malformed start tag's attributes, resume parsing before the error. */
         size_t from =
             r.offset + (options.salvages_tags ? error.tag_offset + 1 : MAX(error.offset, 1));
 
-        next = find_restart(xml, len, from);
-        /* The root always counts, even if its start tag is malformed. */
+        next = find_resume_tag(xml, len, from);
+        /* Always create the root element, even if its start tag is malformed. */
         if (error.elements == 0 && (options.salvages_tags || parent == document))
             error.open = xml_add(parent, arena_strndup(parent->arena, name, strcspn(name, " ")));
         if (options.salvages_tags)
@@ -156,8 +157,8 @@ bool xml_parse_metadata(struct xml *document, const char *text, size_t len,
     if (xml_parse_into(document, text, len, &strict, &error))
         return true;
     document->children = NULL;
-    repair(text, len, &repaired);
-    bool ok = parse_with_restarts(document, (const char *)repaired.data, repaired.len, options);
+    repair_malformed_xml(text, len, &repaired);
+    bool ok = parse_skipping_errors(document, (const char *)repaired.data, repaired.len, options);
     bytes_release(&repaired);
     return ok;
 }

@@ -8,8 +8,8 @@
 #include "base/log/journald.h"
 #include "base/log/line.h"
 
-/* Returns whether all was written. If not, records in `loss` the error, and whether the file now
- * ends in the middle of a line. */
+/* Write `text` to the log file, and return whether all of it was written. If not, record in `loss`
+ * the errno, and whether the file now ends in the middle of a line. */
 static bool write_or_record_loss(int fd, struct log_loss *loss, const char *text, size_t len,
                                  size_t *ret_written)
 {
@@ -47,7 +47,7 @@ static size_t format_line(char line[LOG_LINE_BYTES], const char *who, const char
 
 bool log_file_report_loss(int fd, const char *who, struct log_loss *loss)
 {
-    char text[1 + LOG_LINE_BYTES] = "\n"; /* Ends a line that was cut. */
+    char text[1 + LOG_LINE_BYTES] = "\n"; /* The newline ends a partly written line. */
     size_t written;
 
     if (loss->lines == 0)
@@ -55,7 +55,7 @@ bool log_file_report_loss(int fd, const char *who, struct log_loss *loss)
     size_t len =
         format_line(text + 1, who, "%lu %s missing here: %s", loss->lines,
                     loss->lines == 1 ? "log line is" : "log lines are", strerror(loss->error));
-    len = log_journal_strip(text + 1, len); /* The lines are missing in the file. */
+    len = log_strip_journal_fields(text + 1, len); /* Report it in the file, not in journald. */
     bool reported = loss->cut ? write_or_record_loss(fd, loss, text, len + 1, &written)
                               : write_or_record_loss(fd, loss, text + 1, len, &written);
     if (reported)
@@ -92,7 +92,7 @@ void log_file_write(int fd, const char *who, struct log_loss *loss, const char *
 
         if (!log_journal_send(lines, one, may_wait)) {
             memcpy(text, lines, one);
-            write_lines(fd, who, loss, text, log_journal_strip(text, one));
+            write_lines(fd, who, loss, text, log_strip_journal_fields(text, one));
         }
         lines += one;
         len -= one;

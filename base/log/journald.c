@@ -11,7 +11,7 @@
 
 static const struct sockaddr_un journal = {AF_UNIX, "/run/systemd/journal/socket"};
 
-/* Find the separators before and after the message. Returns false if the line has no such two. */
+/* Find the two separators around a log line's message. Returns false if either is missing. */
 static bool find_separators(const char *line, size_t len, size_t *ret_first, size_t *ret_second)
 {
     const char *first = memchr(line, LOG_LINE_SEPARATOR, len);
@@ -48,7 +48,7 @@ bool log_journal_send(const char *line, size_t len, bool may_wait)
     return sent >= 0;
 }
 
-size_t log_journal_strip(char *line, size_t len)
+size_t log_strip_journal_fields(char *line, size_t len)
 {
     size_t first, second;
 

@@ -7,11 +7,11 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Send `line`, which has `len` bytes with its newline. Returns false if the journal has not taken
- * it, or if it does not have the format `journal` of line.h. Unless `may_wait`, a journal
- * without space takes nothing. */
+/* Send a log line to journald; `len` includes the newline. Returns false if journald has not
+ * accepted it, or if the line does not have the format `journal` of line.h. Unless `may_wait`, a
+ * full journald socket fails the call at once. */
 bool log_journal_send(const char *line, size_t len, bool may_wait);
-/* Convert a `journal` line to plain text, in place; others stay. Returns the new length. */
-size_t log_journal_strip(char *line, size_t len);
+/* Convert a log line in journald format to plain text, in place. Returns the new length. */
+size_t log_strip_journal_fields(char *line, size_t len);
 
 #endif

@@ -44,7 +44,7 @@ static void blank_control_characters(char *text, size_t len)
 }
 
 /* Convert the result of snprintf() into the number of characters actually written. */
-static size_t printed_len(int answer, size_t size)
+static size_t clamp_snprintf_result(int answer, size_t size)
 {
     if (answer < 0)
         return 0;
@@ -65,7 +65,7 @@ static void line_append(struct line *l, const char *text)
     l->len += len;
 }
 
-static void add_cleaned(struct line *l, const char *text)
+static void append_without_controls(struct line *l, const char *text)
 {
     size_t start = l->len;
 
@@ -73,9 +73,9 @@ static void add_cleaned(struct line *l, const char *text)
     blank_control_characters(l->text + start, l->len - start);
 }
 
-/* Add whole characters only, and `?` for a byte that is not UTF-8: a reader of JSON refuses the
- * line otherwise, and journalctl shows no text. `quoted`: for a string of JSON. */
-static void add_utf8(struct line *l, const char *text, bool quoted)
+/* Append `text` as whole UTF-8 characters, with `?` for each invalid byte: JSON parsers and
+ * journalctl refuse invalid UTF-8. `quoted`: escape the text for a JSON string. */
+static void append_valid_utf8(struct line *l, const char *text, bool quoted)
 {
     size_t start = l->len, left = strlen(text);
     uint32_t code;
@@ -98,21 +98,20 @@ static void add_utf8(struct line *l, const char *text, bool quoted)
     blank_control_characters(l->text + start, l->len - start);
 }
 
-/* Add the time, the level and the node, as a line of text begins. */
-static void add_head(struct line *l, const struct log_head *head)
+static void append_time_level_and_node(struct line *l, const struct log_head *head)
 {
     l->len += write_timestamp(l->text + l->len, l->capacity - l->len);
     line_append(l, levels[head->level].in_text);
-    add_cleaned(l, head->who == NULL ? "-" : head->who);
+    append_without_controls(l, head->who == NULL ? "-" : head->who);
     line_append(l, " ");
 }
 
-static void add_as_text(struct line *l, const struct log_head *head, const char *message)
+static void format_text_line(struct line *l, const struct log_head *head, const char *message)
 {
-    add_head(l, head);
-    add_cleaned(l, head->area);
+    append_time_level_and_node(l, head);
+    append_without_controls(l, head->area);
     line_append(l, ": ");
-    add_cleaned(l, message);
+    append_without_controls(l, message);
 }
 
 /* Add a field, unless `value` is NULL. `name` includes the separator from the previous field. */
@@ -121,11 +120,11 @@ static void add_field(struct line *l, const char *name, const char *value, bool 
     if (value == NULL)
         return;
     line_append(l, name);
-    add_utf8(l, value, quoted);
+    append_valid_utf8(l, value, quoted);
     line_append(l, quoted ? "\"" : "");
 }
 
-static void add_index(struct line *l, const char *name, uint64_t index)
+static void append_index_field(struct line *l, const char *name, uint64_t index)
 {
     char number[24];
 
@@ -133,7 +132,7 @@ static void add_index(struct line *l, const char *name, uint64_t index)
     add_field(l, name, index != 0 ? number : NULL, false);
 }
 
-static void add_as_json(struct line *l, const struct log_head *head, const char *message)
+static void format_json_line(struct line *l, const struct log_head *head, const char *message)
 {
     line_append(l, "{\"time\":\"");
     l->len += write_timestamp(l->text + l->len, l->capacity - l->len);
@@ -145,13 +144,13 @@ static void add_as_json(struct line *l, const struct log_head *head, const char 
         add_field(l, ",\"group\":\"", head->about->group, true);
         add_field(l, ",\"resource\":\"", head->about->resource, true);
         add_field(l, ",\"node\":\"", head->about->node, true);
-        add_index(l, ",\"index\":", head->about->index);
+        append_index_field(l, ",\"index\":", head->about->index);
     }
     line_append(l, ",\"message\":\"");
-    /* Keep space for the end, and for the priority: log_line_add_priority() would cut the end. */
+    /* Reserve space for the closing brace, and for the prefix of log_line_add_priority(). */
     size_t kept = strlen("\"}") + PRIORITY_BYTES;
     l->capacity -= kept;
-    add_utf8(l, message, true);
+    append_valid_utf8(l, message, true);
     l->capacity += kept;
     line_append(l, "\"}");
 }
@@ -159,7 +158,7 @@ static void add_as_json(struct line *l, const struct log_head *head, const char 
 #define FIELD(name) "\x1F" name "="
 _Static_assert(LOG_LINE_SEPARATOR == '\x1F', "FIELD() begins with the mark");
 
-static void add_for_journal(struct line *l, const struct log_head *head, const char *message)
+static void format_journald_line(struct line *l, const struct log_head *head, const char *message)
 {
     char text[LOG_LINE_BYTES / 2];
     struct line fields = {text, 0, sizeof text - 1};
@@ -172,11 +171,11 @@ static void add_for_journal(struct line *l, const struct log_head *head, const c
         add_field(&fields, FIELD("HOLDFAST_GROUP"), head->about->group, false);
         add_field(&fields, FIELD("HOLDFAST_RESOURCE"), head->about->resource, false);
         add_field(&fields, FIELD("HOLDFAST_NODE"), head->about->node, false);
-        add_index(&fields, FIELD("HOLDFAST_INDEX"), head->about->index);
+        append_index_field(&fields, FIELD("HOLDFAST_INDEX"), head->about->index);
     }
     text[fields.len] = '\0';
     l->capacity -= fields.len;
-    add_head(l, head);
+    append_time_level_and_node(l, head);
     add_field(l, (char[]){LOG_LINE_SEPARATOR, '\0'}, head->area, false);
     add_field(l, ": ", message, false);
     l->capacity += fields.len;
@@ -188,16 +187,17 @@ size_t log_line_format(char line[LOG_LINE_BYTES], const struct log_head *head, c
 {
     struct line l = {line, 0, LOG_LINE_BYTES - 2};
     char message[LOG_LINE_BYTES];
-    size_t len = printed_len(vsnprintf(message, sizeof message, format, args), sizeof message);
+    size_t len =
+        clamp_snprintf_result(vsnprintf(message, sizeof message, format, args), sizeof message);
 
-    blank_control_characters(message, len); /* Also a NUL that %c has written. */
+    blank_control_characters(message, len); /* This also blanks a NUL written by %c. */
     message[len] = '\0';
     if (log_line_format_in_use == LOG_FORMAT_JSON)
-        add_as_json(&l, head, message);
+        format_json_line(&l, head, message);
     else if (log_line_format_in_use == LOG_FORMAT_JOURNAL)
-        add_for_journal(&l, head, message);
+        format_journald_line(&l, head, message);
     else
-        add_as_text(&l, head, message);
+        format_text_line(&l, head, message);
     line[l.len] = '\n';
     return l.len + 1;
 }

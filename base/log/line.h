@@ -15,10 +15,10 @@
 #include "base/log/log.h"
 
 #define LOG_LINE_BYTES 4096
-/* No text in a line has this byte, because control characters become spaces. */
+/* Separates the fields of a log line. Messages lack it: control characters become spaces. */
 #define LOG_LINE_SEPARATOR '\x1F'
 
-/* The format of this process, and of the processes that it forks: log_set_format(). */
+/* The log format of this process and its forked children; set by log_set_format(). */
 extern enum log_format log_line_format_in_use;
 
 /* The fields of a log line, except its time and its message. */
@@ -36,7 +36,6 @@ size_t log_line_format(char line[LOG_LINE_BYTES], const struct log_head *head, c
 /* Put the priority of syslog(3) before a line of `len` bytes, as in `<3>`. Returns the new
  * length. */
 size_t log_line_add_priority(char line[LOG_LINE_BYTES], size_t len, enum log_level level);
-/* Count the newlines in `text`. */
 unsigned long log_line_count(const char *text, size_t len);
 
 #endif

@@ -28,9 +28,9 @@ static const uint64_t ms_ns = 1000000;
  * newline. */
 static const char reopen_byte = '\x01';
 
-/* Shared by the writer and all processes that log. */
+/* Byte counters in memory shared by the log writer process and all processes that log. */
 struct log_writer_count {
-    _Atomic uint64_t passed, written; /* Bytes. `written` includes what could not be written. */
+    _Atomic uint64_t passed, written; /* `written` also counts bytes that were lost. */
 };
 
 struct file {
@@ -97,9 +97,9 @@ static size_t write_whole_lines(const char *text, size_t len, struct file *file)
     return end;
 }
 
-/* Read more from the pipe. If lines are missing, say so as soon as the file can be written again:
- * the next line may come much later. */
-static ssize_t read_more(struct file *file, char *buffer, size_t size)
+/* Read more log lines from the pipe. While waiting, keep trying to report lost lines in the log
+ * file, because the next line may come much later. */
+static ssize_t read_from_log_pipe(struct file *file, char *buffer, size_t size)
 {
     struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
 
@@ -115,7 +115,7 @@ static void run_writer(struct file *file, struct log_writer_count *count)
     size_t len = 0;
     ssize_t n;
 
-    while ((n = read_more(file, buffer + len, sizeof buffer - len)) != 0) {
+    while ((n = read_from_log_pipe(file, buffer + len, sizeof buffer - len)) != 0) {
         if (n < 0 && errno == EINTR)
             continue;
         if (n < 0)
@@ -154,7 +154,8 @@ static void become_writer(int from, int to, struct file *file, struct log_writer
 
 /* Start the writer so that it is not a child of this process. If it were a child, this process
  * would have to reap it, or would mistake it for a process that a service has left behind. */
-static bool start_detached(int from, int to, struct file *file, struct log_writer_count *count)
+static bool fork_detached_writer(int from, int to, struct file *file,
+                                 struct log_writer_count *count)
 {
     pid_t child = fork();
     int status = 0;
@@ -183,7 +184,7 @@ bool log_writer_start(struct log_writer *w, int fd, const char *path, const char
     if (pipe2(ends, O_CLOEXEC) != 0)
         goto unmap;
     fcntl(ends[1], F_SETPIPE_SZ, PIPE_BYTES); /* If refused, the pipe keeps its 64 KiB. */
-    if (!start_detached(ends[0], fd, &file, count))
+    if (!fork_detached_writer(ends[0], fd, &file, count))
         goto close_pipe;
     close(ends[0]);
     fcntl(ends[1], F_SETFL, O_NONBLOCK);
@@ -198,7 +199,7 @@ unmap:
     return false;
 }
 
-/* Wait for space in the pipe, for as long as the present period still allows. */
+/* Wait for space in the log pipe, within what is left of this period's LOG_WRITER_WAIT_MS. */
 static bool wait_for_pipe_space(struct log_writer *w)
 {
     struct pollfd writable = {.fd = w->pipe, .events = POLLOUT};
@@ -215,7 +216,7 @@ static bool wait_for_pipe_space(struct log_writer *w)
     return has_space;
 }
 
-/* Pass at most PIPE_BUF bytes to the writer: the pipe takes all of them or none. */
+/* Send at most PIPE_BUF bytes to the log writer process, so that the write is atomic. */
 static bool send_chunk(struct log_writer *w, const char *text, size_t len)
 {
     for (;;) {

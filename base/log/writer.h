@@ -26,8 +26,8 @@ struct log_writer {
     int pipe; /* -1: there is none. */
     struct log_writer_count *count;
     bool stuck;      /* The pipe had no space for the last lines. */
-    bool reopen_due; /* log_writer_reopen() was called, and the writer does not know it yet. */
-    uint64_t period_ns; /* When the present period began. */
+    bool reopen_due; /* A request to reopen the log file has yet to be sent to the writer. */
+    uint64_t period_ns; /* Start of the current period of LOG_WRITER_PERIOD_MS. */
     uint64_t waited_ns; /* In that period. */
 };
 
@@ -37,12 +37,12 @@ struct log_writer {
  * when this process exits: the writer would inherit them, and keep them open for a moment even if
  * this process exits. */
 bool log_writer_start(struct log_writer *w, int fd, const char *path, const char *who);
-/* Hand over whole lines. Returns how many bytes the pipe had space for. If the result is less than
- * `len` and errno is EPIPE, the writer was killed. */
+/* Send whole lines to the log writer process. Returns how many bytes fitted into the pipe. If that
+ * is less than `len` and errno is EPIPE, the writer was killed. */
 size_t log_writer_send(struct log_writer *w, const char *lines, size_t len);
-/* Have the writer reopen `path` once it has written all earlier lines. Does not wait for it. */
+/* Ask the log writer process to reopen its file after all earlier lines. Does not wait. */
 void log_writer_reopen(struct log_writer *w);
-/* Wait at most `ms` until the writer has written, or lost, all lines that were handed over. */
+/* Wait at most `ms` until the log writer process has written, or lost, all lines sent to it. */
 void log_writer_wait(const struct log_writer *w, unsigned ms);
 /* Close this process's end of the pipe. The writer exits when all processes have closed theirs. */
 void log_writer_close(struct log_writer *w);

@@ -16,9 +16,9 @@ struct background_task {
     void *data;
     pthread_t thread;
     sem_t asked;
-    atomic_bool pending; /* A run was requested and has not begun. Later requests share it. */
+    atomic_bool pending; /* A run of the task is requested and has not begun. */
     atomic_bool closing;
-    _Atomic uint64_t began_ms; /* When the present run began; 0: none is under way. */
+    _Atomic uint64_t began_ms; /* Start time of the task's current run; 0: it is not running. */
 };
 
 static void *task_thread(void *data)
@@ -36,7 +36,7 @@ static void *task_thread(void *data)
         if (rested_ms < BACKGROUND_TASK_REST_MS)
             usleep((unsigned)(BACKGROUND_TASK_REST_MS - rested_ms) * 1000);
         last = atomic_load(&a->closing);
-        /* Clear this before run() reads any data: a request that comes later needs another run. */
+        /* Clear `pending` before run() reads any data: a later request needs another run. */
         atomic_store(&a->pending, false);
         atomic_store(&a->began_ms, clock_boot_ms());
         a->run(a->data);

@@ -17,7 +17,7 @@ struct background_task;
 /* Start a thread for run(). Returns NULL if that fails. */
 struct background_task *background_task_open(void (*run)(void *data), void *data);
 void background_task_request(struct background_task *a);
-/* Get how long the present run has taken so far; 0: no run is under way. */
+/* Get how long the background task has been running, in ms; 0 if it is idle. */
 uint64_t background_task_busy_ms(const struct background_task *a);
 /* Wait until the task has run once more, then stop the thread. NULL is fine. */
 void background_task_close(struct background_task *a);

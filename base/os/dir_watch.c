@@ -7,8 +7,8 @@
 #include "base/clock.h"
 #include "base/digest.h"
 
-/* Returns 0 if a directory is missing, or its status is not known. */
-static uint64_t digest_change_times(const struct dir_watch *w)
+/* Hash the inodes and change times of the watched directories. Returns 0 if statx() fails. */
+static uint64_t hash_directory_ctimes(const struct dir_watch *w)
 {
     uint64_t stamp = 0;
     struct statx s;
@@ -33,15 +33,15 @@ void dir_watch_renew(struct dir_watch *w, const char *dir, const char *other)
     w->fds[0] = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
     w->fds[1] = openat(w->fds[0], other, O_PATH | O_DIRECTORY | O_CLOEXEC);
     w->is_open = true;
-    w->stamp = digest_change_times(w);
-    /* A new stamp may be so recent that the next change gets the same time. */
+    w->stamp = hash_directory_ctimes(w);
+    /* Trust only a hash seen twice: a recent change and the next one may get the same ctime. */
     if (w->stamp != 0 && w->stamp == former)
         w->quiet_until_ms = clock_boot_ms() + DIR_WATCH_MS;
 }
 
-bool dir_watch_is_quiet(const struct dir_watch *w)
+bool dir_watch_is_unchanged(const struct dir_watch *w)
 {
-    return clock_boot_ms() < w->quiet_until_ms && digest_change_times(w) == w->stamp;
+    return clock_boot_ms() < w->quiet_until_ms && hash_directory_ctimes(w) == w->stamp;
 }
 
 void dir_watch_release(struct dir_watch *w)

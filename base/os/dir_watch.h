@@ -12,7 +12,7 @@
 
 enum { DIR_WATCH_MS = 3000 };
 
-/* A zeroed watch is valid, and not quiet. */
+/* A zeroed dir_watch is valid, and reports that the directories may have changed. */
 struct dir_watch {
     int fds[2];
     bool is_open;
@@ -23,8 +23,8 @@ struct dir_watch {
 /* Watch `dir`, and `other`, which is relative to `dir`. Call this just before each check of their
  * files. Blocks. */
 void dir_watch_renew(struct dir_watch *w, const char *dir, const char *other);
-/* Return whether a check would find the same names as the last one. Waits for no disk or server. */
-bool dir_watch_is_quiet(const struct dir_watch *w);
+/* Return whether the directories' entries are unchanged since dir_watch_renew(). Never blocks. */
+bool dir_watch_is_unchanged(const struct dir_watch *w);
 void dir_watch_release(struct dir_watch *w);
 
 #endif

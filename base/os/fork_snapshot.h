@@ -20,8 +20,8 @@
 
 struct fork_snapshot;
 
-/* Get memory for a child that writes at most `size_max` bytes. Any thread. Returns NULL if there is
- * not enough memory. */
+/* Allocate shared memory for a forked child that will write at most `size_max` bytes. Any thread.
+ * Returns NULL if there is not enough memory. */
 struct fork_snapshot *fork_snapshot_prepare(size_t size_max);
 /* Fork a child that calls `write`, which appends to `out`. `write` must take no lock and allocate
  * nothing: another thread may have held the allocator's lock at the fork. `out` has its memory

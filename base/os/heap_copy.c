@@ -25,7 +25,7 @@ enum {
 
 /* Find where the heap begins. Only glibc's allocator uses this heap; others, such as those of the
  * sanitizers, do not. */
-static bool heap_find(uint8_t **ret)
+static bool find_heap_start(uint8_t **ret)
 {
     FILE *maps = fopen("/proc/self/maps", "re");
     char line[512];
@@ -53,7 +53,7 @@ static size_t heap_size(const struct heap_copy *h)
  * So leave out the unused end, unless the heap is large. In a large heap the unused end is only a
  * small part, and getting its size is slow: mallinfo2() visits each free block while all other
  * threads wait for malloc(). */
-static size_t heap_used(const struct heap_copy *h)
+static size_t get_heap_bytes_in_use(const struct heap_copy *h)
 {
     size_t size = heap_size(h);
 
@@ -63,9 +63,9 @@ static size_t heap_used(const struct heap_copy *h)
 void heap_copy_prepare(struct heap_copy *h)
 {
     *h = (struct heap_copy){.fd = -1};
-    if (!heap_find(&h->heap))
+    if (!find_heap_start(&h->heap))
         return;
-    size_t used = heap_used(h);
+    size_t used = get_heap_bytes_in_use(h);
     if (used < HEAP_BYTES_MIN || used > HEAP_BYTES_MAX)
         return;
     /* Leave extra space, since the heap may grow before it is copied. Pages that do not fit into

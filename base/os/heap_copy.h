@@ -13,23 +13,23 @@
 #include <stdint.h>
 
 struct heap_copy {
-    int fd; /* Memory as large as the heap; -1: none, and all pages are shared. */
+    int fd; /* A memfd for the heap's copy; -1: no copy, the child shares all pages. */
     uint8_t *heap;
-    uint8_t *copy; /* Where that memory is mapped. */
+    uint8_t *copy; /* The mapping of `fd` in this process. */
     size_t size;
     size_t len; /* Bytes copied. */
 };
 
-/* Allocate the memory for the copy. Any thread; takes a while. */
+/* Allocate the memory for a copy of the heap. Slow; any thread may call it. */
 void heap_copy_prepare(struct heap_copy *h);
 /* Copy the heap, and keep children from inheriting the original. Call this just before the fork.
  * Other threads go on writing meanwhile, so the child can rely only on data that the calling thread
  * writes. */
 void heap_copy_before_fork(struct heap_copy *h);
-/* Put the copy where the heap was. Call this in the child before it reads anything in the heap; `h`
- * must not be in the heap. */
+/* Map the heap's copy at the heap's address. Call this in the child before it reads anything in the
+ * heap; `h` must not be in the heap. */
 void heap_copy_map_in_child(const struct heap_copy *h);
-/* Let later children have the heap again. Call this in the parent just after the fork. */
+/* Let future children inherit the heap again. Call this in the parent just after the fork. */
 void heap_copy_after_fork(const struct heap_copy *h);
 void heap_copy_free(struct heap_copy *h);
 

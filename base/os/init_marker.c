@@ -15,8 +15,7 @@
 #include "base/os/process.h"
 #include "base/os/reset_mark.h"
 
-/* Return whether at least one thread of process `pid` is alive. */
-static bool is_alive(const char *pid, struct process_stat *ret)
+static bool process_has_live_thread(const char *pid, struct process_stat *ret)
 {
     return process_stat((pid_t)strtol(pid, NULL, 10), ret) && (!ret->is_zombie || ret->threads > 1);
 }
@@ -73,7 +72,7 @@ void init_marker_clear(const char *dir)
     free(path);
 }
 
-static bool namespace_of(const char *pid, char *ret, size_t size)
+static bool read_pid_namespace(const char *pid, char *ret, size_t size)
 {
     char path[64];
     ssize_t n;
@@ -89,7 +88,7 @@ static bool namespace_of(const char *pid, char *ret, size_t size)
 /* True if the PID namespace of `init` has another living process. Dead processes do not count here.
  * (PID 1 does wait for a dead process if its parent is outside the namespace and does not reap
  * it.) */
-static bool has_other_live_process(const char *init)
+static bool namespace_has_other_process(const char *init)
 {
     char space[64], other[64];
     const struct dirent *entry;
@@ -97,13 +96,13 @@ static bool has_other_live_process(const char *init)
     bool found = false;
     DIR *proc;
 
-    if (!namespace_of(init, space, sizeof space))
+    if (!read_pid_namespace(init, space, sizeof space))
         return errno != ENOENT; /* Access denied: the process exists. */
     proc = opendir("/proc");
     while (proc != NULL && !found && (entry = readdir(proc)) != NULL)
         found = isdigit((unsigned char)entry->d_name[0]) && strcmp(entry->d_name, init) != 0 &&
-                namespace_of(entry->d_name, other, sizeof other) && strcmp(space, other) == 0 &&
-                is_alive(entry->d_name, &p);
+                read_pid_namespace(entry->d_name, other, sizeof other) &&
+                strcmp(space, other) == 0 && process_has_live_thread(entry->d_name, &p);
     if (proc != NULL)
         closedir(proc);
     return found;
@@ -126,7 +125,7 @@ bool init_marker_is_alive(const char *dir)
     boot_id(here);
     words = sscanf(text, "%63s %23s %llu %llu %llu", boot, init, &started, &made.inode, &made.path);
     if (words == 5 && made.inode != here_now.inode && made.path != here_now.path)
-        return false; /* This directory is a copy of the one that was marked. */
-    return words >= 3 && strcmp(boot, here) == 0 && is_alive(init, &p) &&
-           p.start_ticks == started && has_other_live_process(init);
+        return false; /* The marker file was copied here from another data directory. */
+    return words >= 3 && strcmp(boot, here) == 0 && process_has_live_thread(init, &p) &&
+           p.start_ticks == started && namespace_has_other_process(init);
 }

@@ -17,11 +17,11 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/* Create the marker for process `init`, which must be alive. Returns 0 or an error code. */
+/* Record `init`, the live PID 1 of the services, in a marker file. Returns 0 or an error code. */
 uint32_t init_marker_set(const char *dir, pid_t init);
 void init_marker_clear(const char *dir);
-/* Return whether the kernel may still be killing services. Call it only while the monitor's lock is
- * free. */
+/* Return whether the kernel may still be killing the services of a dead monitor process. Call this
+ * only while no process holds the monitor's lock file. */
 bool init_marker_is_alive(const char *dir);
 
 #endif

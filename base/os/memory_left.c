@@ -17,7 +17,7 @@ static bool read_number(const char *root, const char *cgroup, const char *name, 
     return len < (int)sizeof path && file_read_number(path, ret);
 }
 
-static uint64_t machine_memory_left(const char *root)
+static uint64_t read_mem_available(const char *root)
 {
     uint64_t kib = UINT64_MAX;
     char path[PATH_MAX], line[128];
@@ -28,7 +28,7 @@ static uint64_t machine_memory_left(const char *root)
     return kib < UINT64_MAX / 1024 ? kib * 1024 : UINT64_MAX;
 }
 
-static void lower_to_limit(uint64_t *left, uint64_t limit, uint64_t used)
+static void cap_to_unused_limit(uint64_t *left, uint64_t limit, uint64_t used)
 {
     uint64_t here = limit > used ? limit - used : 0;
 
@@ -38,15 +38,15 @@ static void lower_to_limit(uint64_t *left, uint64_t limit, uint64_t used)
 
 /* Lower *left to the memory that the directory `cgroup` and its ancestors may still take. Stop at
  * the mount point of the cgroups, which is the first `mount_len` bytes of `cgroup`. */
-static void lower_to_cgroups(const char *root, char *cgroup, size_t mount_len,
-                             const char *const limits[2], const char *usage, uint64_t *left)
+static void cap_to_cgroup_limits(const char *root, char *cgroup, size_t mount_len,
+                                 const char *const limits[2], const char *usage, uint64_t *left)
 {
     for (;;) {
         uint64_t limit, used;
         for (unsigned i = 0; i < 2 && limits[i] != NULL; i++)
             if (read_number(root, cgroup, limits[i], &limit) &&
                 read_number(root, cgroup, usage, &used))
-                lower_to_limit(left, limit, used);
+                cap_to_unused_limit(left, limit, used);
         char *slash = strrchr(cgroup, '/');
         if (slash < cgroup + mount_len)
             return;
@@ -59,7 +59,7 @@ uint64_t memory_left(const char *root)
     static const char mount[] = "/sys/fs/cgroup", mount_1[] = "/sys/fs/cgroup/memory";
     static const char *const limits[2] = {"memory.max", "memory.high"};
     static const char *const limits_1[2] = {"memory.limit_in_bytes", NULL};
-    uint64_t left = machine_memory_left(root);
+    uint64_t left = read_mem_available(root);
     char name[PATH_MAX], line[PATH_MAX], cgroup[PATH_MAX + sizeof mount_1];
 
     snprintf(name, sizeof name, "%s/proc/self/cgroup", root);
@@ -73,11 +73,11 @@ uint64_t memory_left(const char *root)
         path[strcspn(path, "\n")] = '\0';
         if (controllers[1] == '\0') {
             snprintf(cgroup, sizeof cgroup, "%s%s", mount, path);
-            lower_to_cgroups(root, cgroup, sizeof mount - 1, limits, "memory.current", &left);
+            cap_to_cgroup_limits(root, cgroup, sizeof mount - 1, limits, "memory.current", &left);
         } else if (strcmp(controllers + 1, "memory") == 0) {
             snprintf(cgroup, sizeof cgroup, "%s%s", mount_1, path);
-            lower_to_cgroups(root, cgroup, sizeof mount_1 - 1, limits_1, "memory.usage_in_bytes",
-                             &left);
+            cap_to_cgroup_limits(root, cgroup, sizeof mount_1 - 1, limits_1,
+                                 "memory.usage_in_bytes", &left);
         }
     }
     if (file != NULL)

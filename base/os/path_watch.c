@@ -9,7 +9,7 @@
 
 #include "base/memory.h"
 
-static bool read_name(int fd, char ret[PATH_MAX])
+static bool read_path_of_fd(int fd, char ret[PATH_MAX])
 {
     char link[32];
 
@@ -26,7 +26,7 @@ void path_watch_set(struct path_watch *w, const char *path)
 
     if (fd < 0)
         return;
-    if (!read_name(fd, name)) {
+    if (!read_path_of_fd(fd, name)) {
         close(fd);
         return;
     }
@@ -42,10 +42,10 @@ void path_watch_release(struct path_watch *w)
     *w = (struct path_watch){0};
 }
 
-/* The kernel appends " (deleted)" to the name of a file that has lost it. */
+/* After a file is unlinked, the kernel appends " (deleted)" to its link in /proc/self/fd. */
 bool path_watch_has_vanished(const struct path_watch *w)
 {
     char name[PATH_MAX];
 
-    return w->name != NULL && read_name(w->fd, name) && strcmp(name, w->name) != 0;
+    return w->name != NULL && read_path_of_fd(w->fd, name) && strcmp(name, w->name) != 0;
 }

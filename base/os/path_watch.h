@@ -7,7 +7,7 @@
 
 /* A zeroed struct watches nothing. */
 struct path_watch {
-    char *name; /* The kernel's name of the file when the watch began. */
+    char *name; /* The file's path in /proc/self/fd when the watch began. */
     int fd;
 };
 

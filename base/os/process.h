@@ -12,11 +12,11 @@ struct process_stat {
     bool is_zombie; /* The main thread has exited. Other threads may still run. */
     pid_t parent, group;
     unsigned threads;
-    uint64_t start_ticks; /* Since the boot. */
+    uint64_t start_ticks; /* The process's start time, in clock ticks since boot. */
     uint64_t virtual_bytes, resident_pages;
 };
 
-/* Returns false with errno on failure; ESRCH: there is no such process. Allocates no memory. */
+/* Read /proc/PID/stat without allocating. Returns false with errno; ESRCH: no such process. */
 bool process_stat(pid_t pid, struct process_stat *ret);
 bool process_stat_file(const char *path, struct process_stat *ret);
 
@@ -25,12 +25,12 @@ bool process_own_directory(char ret[PATH_MAX]);
 
 struct process_plan {
     const char *path;             /* A name without a slash is searched in PATH. */
-    const char *const *arguments; /* With the program's name, and a final NULL. NULL: none. */
-    char *const *environment;     /* NULL: that of this process. */
+    const char *const *arguments; /* argv, with argv[0] and a final NULL. NULL: no arguments. */
+    char *const *environment;     /* NULL: inherit this process's environment. */
     int input;                    /* -1: /dev/null. */
-    int output;                   /* Standard output and error; -1: those of this process. */
-    bool keeps_stderr;            /* `output` is only the standard output. */
-    bool own_group, own_session;  /* At most one of them. */
+    int output;                   /* Descriptor for stdout and stderr; -1: inherit both. */
+    bool keeps_stderr;            /* Redirect only stdout to `output`, not stderr. */
+    bool own_group, own_session;  /* New process group, or new session; not both. */
 };
 
 /* Start a program with no signal blocked or ignored, and no other descriptors. The caller reaps it.

@@ -8,11 +8,11 @@
 
 #include "base/file.h"
 
-enum { HEAD_BYTES = 256 }; /* The kernel reads no more of the first line. */
+enum { HEAD_BYTES = 256 }; /* The kernel reads only this much of a #! line. */
 
-static const char *flaw_of_first_line(char *line)
+static const char *diagnose_shebang_line(char *line)
 {
-    /* Perl reads the options of that line itself, and takes CR for a space. */
+    /* Perl parses the options of its #! line itself, and treats CR as a space. */
     if (strchr(line, '\r') != NULL && strstr(line, "perl -") == NULL)
         return "has Windows line endings (CR LF); convert it with dos2unix";
     if (strncmp(line, "\uFEFF#!", strlen("\uFEFF#!")) == 0)
@@ -43,5 +43,5 @@ const char *script_flaw(const char *path)
     if (memchr(head, '\0', (size_t)len) != NULL)
         return NULL; /* A compiled program. */
     head[strcspn(head, "\n")] = '\0';
-    return flaw_of_first_line(head);
+    return diagnose_shebang_line(head);
 }

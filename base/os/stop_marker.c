@@ -8,7 +8,7 @@
 
 #include "base/memory.h"
 
-/* The file is empty unless the node was paused. So a reader needs no permission to open it. */
+/* The marker file is empty unless the node was paused, so lstat() suffices to read it. */
 void stop_marker_set(const char *socket, enum stop_marker marker)
 {
     char *path = xasprintf("%s.stopped", socket);

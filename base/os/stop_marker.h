@@ -10,7 +10,7 @@ enum stop_marker {
     STOP_MARKER_PAUSED, /* An operator had paused the node before the stop. */
 };
 
-/* Create or remove the marker file. A failure is ignored: the stop then looks like a crash. */
+/* Create or remove SOCKET.stopped. Errors are ignored: a clean stop then looks like a crash. */
 void stop_marker_set(const char *socket, enum stop_marker marker);
 enum stop_marker stop_marker_get(const char *socket);
 

@@ -3,16 +3,16 @@
 #include "base/clock.h"
 
 enum {
-    RATE_NS_MIN = 5000000,   /* Shorter spans say too little about the counter's rate. */
-    SPAN_NS_MAX = 100000000, /* The tolerance grows with the span only up to here. */
-    STEADY = 1000,           /* Steady clock readings take at most 1/STEADY of the span. */
+    RATE_NS_MIN = 5000000,   /* The shortest interval over which the TSC's rate is measured. */
+    SPAN_NS_MAX = 100000000, /* Longer intervals do not raise the pause tolerance further. */
+    STEADY = 1000,           /* Reading the clocks may take at most 1/STEADY of the interval. */
 };
 
-/* Get how far the counter may run ahead of the clock before the difference counts as a pause. Even
- * without a pause, the counter runs ahead while the clock is slewed, and after a migration to a
- * host with a faster counter. A pause that is shorter than the tolerance goes unseen, so the
- * tolerance has a limit. */
-static double tolerance_ns(double span_ns)
+/* Get how far the TSC may run ahead of the clock before that counts as a VM pause. Even without a
+ * pause, the counter runs ahead while the clock is slewed, and after a migration to a host with a
+ * faster counter. A pause that is shorter than the tolerance goes unseen, so the tolerance has a
+ * limit. */
+static double get_drift_tolerance_ns(double span_ns)
 {
     const double most_ns = SPAN_NS_MAX;
 
@@ -21,17 +21,18 @@ static double tolerance_ns(double span_ns)
 
 /* Return whether both readings of the clocks were quick, compared with the time between them. A
  * slow reading was interrupted. */
-static bool is_steady(const struct pause_reading *last, const struct pause_reading *now)
+static bool clock_reads_were_quick(const struct pause_reading *last,
+                                   const struct pause_reading *now)
 {
     uint64_t reading_ticks = (last->after - last->before) + (now->after - now->before);
 
     return reading_ticks <= (now->before - last->after) / STEADY;
 }
 
-/* Take the counter's rate from a span in which no pause was seen. A pause in the first span looks
- * like a fast counter, and shows only when the next span has a lower rate. Returns the ms of such a
- * pause. */
-static uint64_t calibrate_counter(struct pause_meter *m, double ticks, double ns, bool steady)
+/* Measure the TSC's rate over an interval in which no VM pause was seen. A pause in the first
+ * interval looks like a fast TSC, and shows only when the next interval has a lower rate. Returns
+ * the length of such a pause in ms. */
+static uint64_t calibrate_tsc_rate(struct pause_meter *m, double ticks, double ns, bool steady)
 {
     bool proves = steady && m->ticks > 0;
 
@@ -44,7 +45,7 @@ static uint64_t calibrate_counter(struct pause_meter *m, double ticks, double ns
     if (!proves || m->ticks == 0)
         return 0;
     double missed_ns = m->unproved_ticks / m->ticks - m->unproved_ns;
-    bool paused = missed_ns > tolerance_ns(m->unproved_ns);
+    bool paused = missed_ns > get_drift_tolerance_ns(m->unproved_ns);
 
     m->unproved_ticks = m->unproved_ns = 0;
     return paused ? (uint64_t)(missed_ns / 1e6) : 0;
@@ -55,8 +56,8 @@ uint64_t vm_pause_evaluate(struct pause_meter *m, const struct pause_reading *no
     struct pause_reading last = m->last;
     double ns, missed_ns = 0;
 
-    /* Start over if this is the first reading, or if the counter or the clock went back. They go
-     * back if the machine slept, or now runs on another host. */
+    /* Start over if this is the first reading, or if the TSC or the clock went back. They go back
+     * if the machine slept, or now runs on another host. */
     if (last.after == 0 || now->before < last.after || now->boot_ns < last.boot_ns) {
         m->last = *now;
         return 0;
@@ -64,19 +65,19 @@ uint64_t vm_pause_evaluate(struct pause_meter *m, const struct pause_reading *no
     ns = (double)(now->boot_ns - last.boot_ns);
     if (m->ticks > 0)
         missed_ns = (double)(now->before - last.after) / m->ticks - ns;
-    if (missed_ns > tolerance_ns(ns)) {
+    if (missed_ns > get_drift_tolerance_ns(ns)) {
         m->last = *now;
-        if (m->doubted) /* Two pauses in a row: perhaps there was none, and the counter has become
-                         * faster. Measure its rate again. */
+        if (m->doubted) /* Two VM pauses in a row may mean a faster TSC: recalibrate. */
             m->ticks = 0;
         m->doubted = true;
         return (uint64_t)(missed_ns / 1e6);
     }
     if (ns < (double)RATE_NS_MIN)
-        return 0; /* Too short a span: go on measuring from `last`. */
+        return 0; /* The interval is too short; keep measuring from `last`. */
     m->doubted = false;
     m->last = *now;
-    return calibrate_counter(m, (double)(now->before - last.after), ns, is_steady(&last, now));
+    return calibrate_tsc_rate(m, (double)(now->before - last.after), ns,
+                              clock_reads_were_quick(&last, now));
 }
 
 uint64_t vm_pause_poll(struct pause_meter *m)

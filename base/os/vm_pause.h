@@ -18,25 +18,25 @@
 
 enum { PAUSE_MS_MIN = 10, PAUSE_MS_UNSEEN = 23 };
 
-/* One reading of the counter and the clock. */
+/* One reading of the CPU's time stamp counter (TSC) and of the boot clock. */
 struct pause_reading {
-    uint64_t before, after; /* The counter before and after the clock was read. */
+    uint64_t before, after; /* The TSC just before and after the boot clock was read. */
     uint64_t boot_ns;       /* The clock: clock_boot_ns(). */
 };
 
 struct pause_meter {
     struct pause_reading last;
-    double ticks; /* Counter ticks in a nanosecond; 0: not known yet. */
-    /* Ticks and time of the spans in which the rate was unknown, or known from one span only.
-     * A pause may hide in these spans. */
+    double ticks; /* TSC ticks per nanosecond; 0: not known yet. */
+    /* Total ticks and time of the intervals in which the TSC's rate was not yet confirmed. A VM
+     * pause may hide in these intervals. */
     double unproved_ticks, unproved_ns;
-    bool doubted; /* The last reading showed a pause. */
+    bool doubted; /* The previous clock reading showed a VM pause. */
 };
 
-/* Get how many ms clock_boot_ms() has missed since the last call; 0 the first time, and on machines
- * without such a counter. */
+/* Get how many ms of VM pause clock_boot_ms() has missed since the last call; 0 the first time, and
+ * on machines without a time stamp counter. */
 uint64_t vm_pause_poll(struct pause_meter *m);
-/* Evaluate a reading. vm_pause_poll() calls this. */
+/* The part of vm_pause_poll() that does not read the clocks. */
 uint64_t vm_pause_evaluate(struct pause_meter *m, const struct pause_reading *now);
 
 #endif

@@ -20,7 +20,7 @@
 #include "consensus/guard/guard_private.h"
 
 #ifndef TURN_BYTES           /* The simulation uses a lower limit. */
-#define TURN_BYTES (4 << 10) /* As BATCH_WORK_MAX in propose.c. */
+#define TURN_BYTES (4 << 10) /* Bytes applied per loop iteration; equals BATCH_WORK_MAX. */
 #endif
 
 void guard_note_entry_sizes(struct guard *g, raft_index first, const struct raft_entry *entries,
@@ -35,7 +35,7 @@ static raft_index commit_index(const struct guard *g)
     return raft_commit_index(g->io->data);
 }
 
-bool guard_has_applied_enough(const struct guard *g)
+bool guard_apply_budget_is_spent(const struct guard *g)
 {
     return g->turn_bytes >= TURN_BYTES;
 }
@@ -44,14 +44,14 @@ void guard_count_applied(struct guard *g)
 {
     raft_index commit = commit_index(g);
 
-    /* Installing a snapshot does not count as applying. */
-    for (raft_index i = g->counted; i < commit && !guard_has_applied_enough(g); i++)
+    /* Count only log entries: installing a snapshot adds no applied bytes. */
+    for (raft_index i = g->counted; i < commit && !guard_apply_budget_is_spent(g); i++)
         g->turn_bytes += g->sizes[(i + 1) % SIZES_KEPT];
     g->counted = commit;
 }
 
-/* Get the last entry that raft may commit in this loop iteration, if it has committed `index`. */
-static raft_index commit_limit(const struct guard *g, raft_index index, raft_index target)
+/* Get the highest index, from `index` to `target`, that this loop iteration may still apply. */
+static raft_index limit_commit_to_batch(const struct guard *g, raft_index index, raft_index target)
 {
     size_t bytes = g->turn_bytes;
 
@@ -70,7 +70,7 @@ static void clear_deferred_commit(struct later *l)
  * for the second time, libraft applies them even if they are not written yet. But the log of a node
  * whose disk hangs must lag, because the cluster gives a node that lags nothing new to do
  * (consistency.md). A disk that is only slow finishes writes, and does not make its node wait. */
-static raft_index limit_while_disk_hangs(const struct guard *g, raft_index target)
+static raft_index limit_commit_if_disk_hangs(const struct guard *g, raft_index target)
 {
     enum { HANGS_MS = 1000 };
     const struct raft *r = g->io->data;
@@ -78,7 +78,7 @@ static raft_index limit_while_disk_hangs(const struct guard *g, raft_index targe
     return guard_stalled_ms(g) >= HANGS_MS && r->last_stored < target ? r->last_stored : target;
 }
 
-uint64_t guard_leader_commit_ms(const struct guard *g)
+uint64_t guard_get_leader_commit_time(const struct guard *g)
 {
     return g->told_commit_ms;
 }
@@ -95,13 +95,13 @@ void guard_limit_commit(struct guard *g, struct raft_message *message)
     if (a->n_entries == 0 && a->term == raft_current_term(g->io->data) &&
         a->leader_commit == commit_index(g) && a->leader_commit == raft_last_index(g->io->data))
         g->idle_ms = clock_boot_ms();
-    a->leader_commit = limit_while_disk_hangs(g, a->leader_commit);
+    a->leader_commit = limit_commit_if_disk_hangs(g, a->leader_commit);
     raft_index last = a->prev_log_index + a->n_entries;
     raft_index target = a->leader_commit < last ? a->leader_commit : last;
     guard_note_entry_sizes(g, a->prev_log_index + 1, a->entries, a->n_entries);
     if (target <= commit_index(g))
         return;
-    raft_index now = commit_limit(g, commit_index(g), target);
+    raft_index now = limit_commit_to_batch(g, commit_index(g), target);
     if (now == target)
         return;
     a->leader_commit = now;
@@ -123,7 +123,7 @@ bool guard_limit_acknowledgement(const struct guard *g, struct raft_append_entri
     if (raft_state(g->io->data) != RAFT_LEADER || r->rejected != 0 ||
         r->last_log_index <= commit_index(g))
         return false;
-    raft_index now = commit_limit(g, commit_index(g), r->last_log_index);
+    raft_index now = limit_commit_to_batch(g, commit_index(g), r->last_log_index);
     bool limited = now < r->last_log_index;
 
     r->last_log_index = now;
@@ -145,13 +145,13 @@ void guard_commit_next_step(struct guard *g)
     struct raft_message message = l->message; /* raft may change it. */
     raft_index before = commit_index(g);
     message.append_entries.leader_commit =
-        commit_limit(g, before, limit_while_disk_hangs(g, l->target));
+        limit_commit_to_batch(g, before, limit_commit_if_disk_hangs(g, l->target));
     INVARIANT(message.append_entries.leader_commit <= g->told_commit &&
               message.append_entries.leader_commit <= message.append_entries.prev_log_index);
     g->recv(g->io, &message);
     guard_count_applied(g);
     if (commit_index(g) == before)
-        clear_deferred_commit(l); /* raft refused those entries: the leader sends them again. */
+        clear_deferred_commit(l); /* libraft refused the entries; the leader will resend them. */
 }
 
 void guard_drop_deferred_commit(struct guard *g)

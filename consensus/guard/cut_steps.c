@@ -25,7 +25,7 @@ struct cut_step {
     struct cut cut; /* The thread's copy. */
     enum cut_state state;
     uint32_t code;
-    void (*recorded)(void *data); /* Begins step 2. NULL: this is step 3. */
+    void (*recorded)(void *data); /* Called to start the truncation. NULL: poll for its end. */
     void *data;
 };
 
@@ -44,13 +44,13 @@ static void poll_truncation(struct cut_step *s)
     if (s->state != CUT_UNDER_WAY || s->guard->loop == NULL)
         return;
     nanosleep(&(struct timespec){.tv_nsec = POLL_PAUSE_MS * 1000000L}, NULL);
-    /* A slow disk must not count as a failed truncation. So block on a write until the disk
-     * answers: cut_look() hardly counts a long pause. */
+    /* A slow disk must not count as a failed log truncation. So block on a write until the disk
+     * responds: cut_look() counts little of that wait toward its timeout. */
     if (s->cut.waited_ms >= SLOW_DISK_MS)
         (void)acked_set_cut(s->guard->acked, s->cut.index);
 }
 
-static void run_step(uv_work_t *work)
+static void run_truncation_step(uv_work_t *work)
 {
     struct cut_step *s = work->data;
 
@@ -60,7 +60,7 @@ static void run_step(uv_work_t *work)
         poll_truncation(s);
 }
 
-static void finish_step(const struct cut_step *s)
+static void finish_truncation_step(const struct cut_step *s)
 {
     struct guard *g = s->guard;
 
@@ -79,7 +79,7 @@ static void finish_step(const struct cut_step *s)
     }
 }
 
-static void on_step_done(uv_work_t *work, int status)
+static void on_truncation_step_done(uv_work_t *work, int status)
 {
     struct guard *g = ((struct cut_step *)work->data)->guard;
     struct cut_step step = *g->cut_step;
@@ -87,25 +87,26 @@ static void on_step_done(uv_work_t *work, int status)
     (void)status;
     free(g->cut_step);
     g->cut_step = NULL;
-    finish_step(&step);
+    finish_truncation_step(&step);
     guard_go_on_closing(g);
 }
 
-static void start_step(struct guard *g, void (*recorded)(void *data), void *data)
+static void start_truncation_step(struct guard *g, void (*recorded)(void *data), void *data)
 {
     struct cut_step step = {.guard = g, .cut = g->cut, .recorded = recorded, .data = data};
 
     INVARIANT(g->cut_step == NULL && g->cut.index != 0);
     if (g->loop == NULL) {
         step.work.data = &step;
-        run_step(&step.work);
-        finish_step(&step);
+        run_truncation_step(&step.work);
+        finish_truncation_step(&step);
         return;
     }
     g->cut_step = xmalloc(sizeof step);
     *g->cut_step = step;
     g->cut_step->work.data = g->cut_step;
-    if (uv_queue_work(g->loop, &g->cut_step->work, run_step, on_step_done) != 0)
+    if (uv_queue_work(g->loop, &g->cut_step->work, run_truncation_step, on_truncation_step_done) !=
+        0)
         abort(); /* uv_queue_work() fails only without a function to call. */
 }
 
@@ -113,11 +114,11 @@ void guard_begin_truncation(struct guard *g, uint64_t index, void (*recorded)(vo
                             void *data)
 {
     cut_begin(&g->cut, index);
-    start_step(g, recorded, data);
+    start_truncation_step(g, recorded, data);
 }
 
 void guard_poll_truncation(struct guard *g)
 {
     if (g->cut_step == NULL && g->cut.flying == 0)
-        start_step(g, NULL, NULL);
+        start_truncation_step(g, NULL, NULL);
 }

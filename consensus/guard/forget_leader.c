@@ -11,7 +11,7 @@ void forget_leader_on_message(struct forget_leader *s, const struct raft_message
         s->heard_ms = now_ms;
 }
 
-/* Forget the leader as convertClearFollower() does. */
+/* Clear a follower's current leader, as libraft's convertClearFollower() does. */
 static void clear_leader(struct raft *raft)
 {
     raft_free(raft->follower_state.current_leader.address);
@@ -29,8 +29,8 @@ void forget_leader_if_silent(const struct forget_leader *s, struct raft *raft, b
     clear_leader(raft);
 }
 
-bool forget_leader_is_overdue(const struct forget_leader *s, const struct raft *raft,
-                              uint64_t now_ms)
+bool leader_contact_is_overdue(const struct forget_leader *s, const struct raft *raft,
+                               uint64_t now_ms)
 {
     return raft->state == RAFT_FOLLOWER &&
            now_ms - s->heard_ms >= 2 * (uint64_t)raft->election_timeout;

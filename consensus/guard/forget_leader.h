@@ -29,16 +29,16 @@ struct forget_leader {
     uint64_t heard_ms; /* When the leader's last message came. */
 };
 
-/* Note the time if `message` is from a leader. Call it before raft is given the message. */
+/* Record the time if `message` is from a Raft leader. Call this before libraft gets it. */
 void forget_leader_on_message(struct forget_leader *s, const struct raft_message *message,
                               uint64_t now_ms);
-/* Clear a silent leader where libraft would not. Call it at the end of every loop iteration.
- * `waits`: this server lets another one lead. */
+/* Make libraft forget a leader that has been silent for an election timeout. Call this at the end
+ * of every loop iteration. `waits`: this node defers to a node with a longer log. */
 void forget_leader_if_silent(const struct forget_leader *s, struct raft *raft, bool waits,
                              uint64_t now_ms);
 /* Return whether this follower has not heard its leader for the longest election timeout. */
-bool forget_leader_is_overdue(const struct forget_leader *s, const struct raft *raft,
-                              uint64_t now_ms);
+bool leader_contact_is_overdue(const struct forget_leader *s, const struct raft *raft,
+                               uint64_t now_ms);
 /* Clear the leader if it is the sender of `request`, a RequestVote of a later term. Call it before
  * raft is given the request. */
 void forget_leader_if_candidate(struct raft *raft, const struct raft_message *request);

@@ -171,7 +171,7 @@ void guard_watch(struct guard *g)
     guard_go_on_receiving(g);
     guard_check_files_if_due(g);
     forget_leader_if_silent(&g->forget_leader, g->io->data,
-                            longest_log_must_wait(&g->longest, g->io->data), clock_boot_ms());
+                            must_defer_to_longer_log(&g->longest, g->io->data), clock_boot_ms());
     heap_sweep(SWEPT_A_TURN);
 }
 
@@ -213,7 +213,7 @@ void guard_set_dir(struct guard *g, const char *dir)
 
 bool guard_misses_leader(const struct guard *g)
 {
-    return forget_leader_is_overdue(&g->forget_leader, g->io->data, clock_boot_ms());
+    return leader_contact_is_overdue(&g->forget_leader, g->io->data, clock_boot_ms());
 }
 
 bool guard_is_taking_snapshot(const struct guard *g)

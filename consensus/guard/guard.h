@@ -94,7 +94,7 @@ void guard_keep_files(struct guard *g, uv_loop_t *loop, size_t segment_bytes);
 /* From now on, write term and vote on a thread: hazard blocking-term-write. raft has started. */
 void guard_start_term_writer(struct guard *g);
 /* Get raft's term, or an earlier one while the disk may lack it. */
-raft_term guard_saved_term(const struct guard *g);
+raft_term guard_get_saved_term(const struct guard *g);
 
 /* Get how long the oldest append has been under way; 0 if no append is under way. */
 uint64_t guard_writing_ms(const struct guard *g);
@@ -110,8 +110,8 @@ const struct histogram *guard_write_times(const struct guard *g);
 uint64_t guard_arrived_ms(const struct guard *g, raft_index index);
 
 /* Get when a leader last told of a new commit, by clock_boot_ms(); 0: never. */
-uint64_t guard_leader_commit_ms(const struct guard *g);
-uint64_t guard_idle_ms(const struct guard *g); /* See consensus_idle_ms(). */
+uint64_t guard_get_leader_commit_time(const struct guard *g);
+uint64_t guard_get_last_idle_time(const struct guard *g); /* See consensus_get_last_idle_time(). */
 
 /* Return whether the leader that raft names has long been silent: see forget_leader.h. */
 bool guard_misses_leader(const struct guard *g);
@@ -122,7 +122,7 @@ bool guard_is_taking_snapshot(const struct guard *g);
 /* Get libraft's code for why the newest snapshot could not be sent to a follower, and forget it. 0:
  * no read has failed since the last call (hazard corrupt-snapshot). RAFT_NOTFOUND: the snapshot has
  * vanished, or a segment that only a new snapshot can replace. */
-int guard_take_snapshot_fault(struct guard *g);
+int guard_pop_snapshot_read_error(struct guard *g);
 
 /* Announce that the data of this node's next own snapshot will not be ready when raft asks to write
  * it. The guard then holds the snapshot until guard_give_image(). */

@@ -56,7 +56,7 @@ static void writing_remove(struct guard *g, struct guarded_append *a)
  * above `last`. Otherwise the log could end below the mark, although nothing was lost. */
 static void log_ends_at(struct guard *g, uint64_t last)
 {
-    guard_await_term(g);
+    guard_wait_for_term_write(g);
     for (struct guarded_append *a = g->writing; a != NULL; a = a->next)
         if (a->last > last)
             a->last = last;
@@ -410,7 +410,7 @@ static void put_done(struct raft_io_snapshot_put *req, int status)
     struct guard *g = p->guard;
 
     /* If files have vanished under this node's own snapshot, give it up: the log is restored. */
-    if (status != 0 && status != RAFT_CANCELED && p->taken && guard_has_lost_files(g))
+    if (status != 0 && status != RAFT_CANCELED && p->taken && guard_raft_files_have_vanished(g))
         status = RAFT_CANCELED;
     if (status != 0 && status != RAFT_CANCELED)
         guard_die(g, "writing a snapshot", status);

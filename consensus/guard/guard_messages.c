@@ -81,7 +81,7 @@ static void recv_one(struct guard *g, struct raft_io *io, struct raft_message *m
 {
     struct raft_append_entries *a = &message->append_entries;
     raft_index commit = raft_commit_index(io->data);
-    struct log_end before = log_end_of(io->data), after;
+    struct log_end before = get_raft_log_end(io->data), after;
     size_t written = g->turn_written;
 
     if (a->prev_log_index + a->n_entries < commit && a->leader_commit > commit)
@@ -90,7 +90,7 @@ static void recv_one(struct guard *g, struct raft_io *io, struct raft_message *m
     keep_former(g, io->data, a);
     g->recv(io, message);
     drop_former(g);
-    after = log_end_of(io->data);
+    after = get_raft_log_end(io->data);
     if (g->turn_written == written && (after.index != before.index || after.term != before.term))
         guard_die(g, "adding entries to the Raft log",
                   RAFT_BUSY); /* See hazard log-list-mismatch. */
@@ -457,7 +457,7 @@ static struct delayed *next_delayed(struct guard *g)
 /* Return whether messages that come now must wait for the next turn of the loop. */
 static bool turn_is_full(const struct guard *g)
 {
-    return guard_has_applied_enough(g) || g->turn_written >= PART_BYTES;
+    return guard_apply_budget_is_spent(g) || g->turn_written >= PART_BYTES;
 }
 
 void guard_recv(struct raft_io *io, struct raft_message *message)
@@ -599,7 +599,7 @@ int guard_io_send(struct raft_io *io, struct raft_io_send *req, const struct raf
 
     if (g->closed != NULL)
         return RAFT_CANCELED; /* libraft then frees the message. */
-    if (guard_hold_send(g, req, message, cb))
+    if (guard_defer_send_if_term_unsaved(g, req, message, cb))
         return 0;
     if (g->held || g->withholding) { /* Only a lone voter sends anything while held. */
         cb(req, RAFT_CANCELED);

@@ -79,7 +79,7 @@ struct guard {
     struct forget_leader forget_leader;
     raft_index told_commit;  /* The highest commit index that a leader has sent, */
     uint64_t told_commit_ms; /* and when it first came. */
-    uint64_t idle_ms;        /* See consensus_idle_ms(). */
+    uint64_t idle_ms;        /* See consensus_get_last_idle_time(). */
     struct cut cut;
     uv_loop_t *loop;                       /* NULL: the steps of a cut block the caller. */
     struct cut_step *cut_step;             /* The one that a thread is making; NULL: none. */
@@ -98,7 +98,7 @@ struct guard {
     void *check_data;
     struct guarded_get *checked; /* Read that a thread is checking; NULL: none. */
     bool withholding;            /* raft is being given an empty snapshot: send nothing. */
-    int snapshot_fault;          /* See guard_take_snapshot_fault(). */
+    int snapshot_fault;          /* See guard_pop_snapshot_read_error(). */
     raft_io_close_cb closed;     /* raft's callback; NULL: closing has not begun. */
     uint32_t sizes[SIZES_KEPT];  /* Bytes of entry `index`, at index % SIZES_KEPT. */
     size_t turn_bytes;           /* Bytes applied in this turn, */
@@ -166,7 +166,7 @@ bool guard_is_checking_files(const struct guard *g);
  * `before`; for a cut, those from entry `from` on. 0: none. */
 void guard_release_files(struct guard *g, uint64_t before, uint64_t from);
 /* Return whether files were deleted since the snapshot that is being written began. Blocks. */
-bool guard_has_lost_files(const struct guard *g);
+bool guard_raft_files_have_vanished(const struct guard *g);
 /* Make the folder again if it has vanished, and return whether it had. Blocks. */
 bool guard_recreate_dir(const struct guard *g);
 /* Check the files for the last time, after raft_uv has closed them. Blocks. */
@@ -178,12 +178,12 @@ int guard_set_term(struct raft_io *io, raft_term term);
 int guard_set_vote(struct raft_io *io, raft_id server_id);
 bool guard_is_writing_term(const struct guard *g);
 /* Block until raft's term and vote are on the disk. */
-void guard_await_term(struct guard *g);
+void guard_wait_for_term_write(struct guard *g);
 /* Return whether raft may get `m` now. Begins to write the term of a new leader. */
 bool guard_term_allows_message(struct guard *g, const struct raft_message *m);
 /* Take over a send while term or vote are unsaved, and return whether it was taken. */
-bool guard_hold_send(struct guard *g, struct raft_io_send *req, const struct raft_message *message,
-                     raft_io_send_cb cb);
+bool guard_defer_send_if_term_unsaved(struct guard *g, struct raft_io_send *req,
+                                      const struct raft_message *message, raft_io_send_cb cb);
 /* Send what was held back, if the writes are done. Waits for them once closing has begun. */
 void guard_poll_term_writer(struct guard *g);
 void guard_stop_term_writer(struct guard *g);
@@ -202,7 +202,7 @@ void guard_note_entry_sizes(struct guard *g, raft_index first, const struct raft
                             size_t n);
 /* Count the entries that raft has committed since the last call as applied in this turn. */
 void guard_count_applied(struct guard *g);
-bool guard_has_applied_enough(const struct guard *g);
+bool guard_apply_budget_is_spent(const struct guard *g);
 /* Lower the commit index in an AppendEntries to what this turn may still apply. */
 void guard_limit_commit(struct guard *g, struct raft_message *message);
 /* Like guard_limit_commit(), for a follower's acknowledgement to this leader. Returns whether it

@@ -22,9 +22,9 @@ struct keeper {
     struct kept_files *files;
     bool working;
     uint64_t next_ms;        /* When the next check is due. */
-    unsigned metadata_files; /* Written by raft_uv when the last check began. */
-    /* The members below belong to the thread while `working`. */
-    bool checks_files; /* This check covers the files. Otherwise only the directory. */
+    unsigned metadata_files; /* Metadata files written by raft_uv before the last check. */
+    /* The worker thread owns the members below while `working` is set. */
+    bool checks_files; /* Check the Raft files, too, not only their directory. */
     struct dir_watch watch;
     struct kept_log log;
     struct kept_result result;
@@ -41,23 +41,23 @@ void guard_keep_files(struct guard *g, uv_loop_t *loop, size_t segment_bytes)
     g->cut.needs_check = true;
 }
 
-static bool is_removing_files(const struct guard *g)
+static bool raft_may_be_deleting_files(const struct guard *g)
 {
     return g->cut.index != 0 || g->cut.taking > 0;
 }
 
-static void prepare_check(struct keeper *k, bool is_idle)
+static void prepare_file_check(struct keeper *k, bool is_idle)
 {
     const struct guard *g = k->guard;
 
-    k->checks_files = !is_removing_files(g);
+    k->checks_files = !raft_may_be_deleting_files(g);
     k->metadata_files = g->metadata_writes < 2 ? (unsigned)g->metadata_writes : 2;
     k->log = (struct kept_log){
         .snapshot = g->stored_snapshot, .is_idle = is_idle, .last = g->stored_last};
 }
 
-/* Restore the file with the acknowledged index first: with it, the next start refuses a directory
- * that was restored only in part. */
+/* Restore the acknowledged-index file before the other Raft files: with that file present, the next
+ * start refuses a directory that was only partly restored. */
 static void check_files(uv_work_t *work)
 {
     struct keeper *k = work->data;
@@ -70,7 +70,7 @@ static void check_files(uv_work_t *work)
         k->result = kept_files_check(k->files, k->log);
 }
 
-/* raft_uv writes term and vote to two files in turn. A failure is left to the next check. */
+/* Write the vote twice: raft_uv alternates between two files. The next check retries a failure. */
 static void restore_metadata(struct guard *g)
 {
     for (unsigned i = 0; i < 2; i++)
@@ -82,15 +82,15 @@ static void restore_metadata(struct guard *g)
              g->cut.dir);
 }
 
-static void act_on_result(struct keeper *k)
+static void handle_file_check_result(struct keeper *k)
 {
     struct guard *g = k->guard;
     const struct kept_result *r = &k->result;
 
-    kept_files_redirect(k->files);
+    kept_files_redirect_writers(k->files);
     if (!r->unreadable && r->metadata_files < k->metadata_files && !guard_is_writing_term(g))
         restore_metadata(g);
-    if (r->metadata_files > g->metadata_writes) /* By a former process. */
+    if (r->metadata_files > g->metadata_writes) /* An earlier run of the daemon wrote them. */
         g->metadata_writes = r->metadata_files;
     if (r->needs_snapshot)
         g->snapshot_fault = RAFT_NOTFOUND;
@@ -98,7 +98,7 @@ static void act_on_result(struct keeper *k)
     if (g->closed != NULL || r->needs_idle)
         return;
     if (r->restored && !r->failed)
-        k->next_ms = 0; /* Copying takes time, in which more may have vanished. */
+        k->next_ms = 0; /* Check again: more files may have vanished during the copying. */
     else
         cut_go_on_checked(&g->cut, !r->failed);
 }
@@ -111,12 +111,12 @@ static void on_files_checked(uv_work_t *work, int status)
     k->working = false;
     k->next_ms = clock_boot_ms() + CHECK_MS;
     if (k->checks_files)
-        act_on_result(k);
+        handle_file_check_result(k);
     guard_go_on_closing(k->guard);
 }
 
-/* Return whether the last check found nothing wrong, and neither log nor directory has changed. */
-static bool can_skip_check(const struct keeper *k)
+/* Return whether the last file check was clean, and the Raft log and directory are unchanged. */
+static bool can_skip_file_check(const struct keeper *k)
 {
     const struct guard *g = k->guard;
     const struct kept_result *r = &k->result;
@@ -124,7 +124,7 @@ static bool can_skip_check(const struct keeper *k)
     return k->checks_files && !r->unreadable && !r->restored && !r->failed && !r->needs_idle &&
            !r->needs_snapshot && r->metadata_files >= k->metadata_files &&
            k->log.last == g->stored_last && !cut_awaits_check(&g->cut, true) &&
-           dir_watch_is_quiet(&k->watch);
+           dir_watch_is_unchanged(&k->watch);
 }
 
 /* Hazard deleted-files: raft_uv does not notice that its files were deleted. It goes on writing to
@@ -139,16 +139,16 @@ void guard_check_files_if_due(struct guard *g)
     if (k == NULL || k->working || g->closed != NULL)
         return;
     bool is_idle = g->cut.paused && g->cut.flying == 0;
-    /* Check at once if raft_uv has just written new files, or if writes are held. */
-    bool is_urgent = !is_removing_files(g) &&
+    /* Check the files at once if raft_uv has just created some, or if log writes are waiting. */
+    bool is_urgent = !raft_may_be_deleting_files(g) &&
                      (!k->checks_files || is_idle || cut_awaits_check(&g->cut, !k->result.failed));
     if (!is_urgent && clock_boot_ms() < k->next_ms)
         return;
-    if (!is_urgent && can_skip_check(k)) {
+    if (!is_urgent && can_skip_file_check(k)) {
         k->next_ms = clock_boot_ms() + CHECK_MS;
         return;
     }
-    prepare_check(k, is_idle);
+    prepare_file_check(k, is_idle);
     k->working = true;
     if (uv_queue_work(g->loop, &k->work, check_files, on_files_checked) != 0)
         abort(); /* uv_queue_work() fails only without a function to call. */
@@ -173,7 +173,7 @@ void guard_release_files(struct guard *g, uint64_t before, uint64_t from)
     k->checks_files = false;
 }
 
-bool guard_has_lost_files(const struct guard *g)
+bool guard_raft_files_have_vanished(const struct guard *g)
 {
     return g->keeper != NULL &&
            (kept_files_make_dir(g->cut.dir) || kept_files_any_deleted(g->keeper->files));
@@ -191,10 +191,10 @@ void guard_finish_file_checks(struct guard *g)
     if (k == NULL)
         return;
     INVARIANT(!k->working);
-    prepare_check(k, true);
+    prepare_file_check(k, true);
     check_files(&k->work);
     if (k->checks_files)
-        act_on_result(k);
+        handle_file_check_result(k);
     dir_watch_release(&k->watch);
     kept_files_free(k->files);
     free(k);

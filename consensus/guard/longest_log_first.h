@@ -24,14 +24,14 @@ struct log_end {
     raft_index index;
 };
 
-struct log_end log_end_of(const struct raft *raft);
-/* Get the term of an entry; 0 if the log does not have it, or no longer. */
+struct log_end get_raft_log_end(const struct raft *raft);
+/* Get the term of the Raft entry at `index`; 0 if the log does not contain that entry. */
 raft_term log_term_at(const struct raft *raft, raft_index index);
 
 /* Return whether this server must not stand for election, because its log is shorter than
  * `longest`, the longest log of the others. */
-bool longest_log_must_wait(const struct log_end *longest, const struct raft *raft);
-/* Return whether raft may be given `message`. */
+bool must_defer_to_longer_log(const struct log_end *longest, const struct raft *raft);
+/* Return false for election messages that could elect a server whose log is not the longest. */
 bool longest_log_allows_message(const struct log_end *longest, const struct raft *raft,
                                 const struct raft_message *message);
 

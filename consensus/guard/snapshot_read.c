@@ -13,7 +13,7 @@ struct guarded_get {
     struct raft_io_snapshot_get *user;
     raft_io_snapshot_get_cb cb;
     struct guard *guard;
-    struct raft_snapshot *read; /* Owned until raft is answered; NULL: none. */
+    struct raft_snapshot *read; /* Owned until libraft's callback runs; NULL: none. */
     uint64_t began_ms;
     struct guarded_get *next;
 };
@@ -35,9 +35,9 @@ static void answer_with_empty_snapshot(const struct guarded_get *get)
     g->withholding = false;
 }
 
-/* Answer raft's request for a snapshot, and free `get`. `fault` is 0 if the snapshot may be
- * sent. */
-static void finish_read(struct guarded_get *get, int fault)
+/* Complete libraft's request to read a snapshot, and free `get`. `fault` is 0 if the snapshot may
+ * be sent, else libraft's error code. */
+static void finish_snapshot_read(struct guarded_get *get, int fault)
 {
     enum { IDLE_SHARE = 10, PAUSE_MS_MAX = 5000 };
     struct guard *g = get->guard;
@@ -58,8 +58,9 @@ static void finish_read(struct guarded_get *get, int fault)
  * follower replaces its log by it, and so loses its own data, too. If the snapshot cannot be read,
  * libraft frees pointers that it never set (legacy.c, legacyLoadSnapshotCb). Therefore the guard
  * checks what was read, and in both cases sends nothing. The leader takes a new snapshot:
- * guard_take_snapshot_fault(). If the directory has no snapshot, raft_uv reports success and leaves
- * its answer unset (uv_snapshot.c, uvSnapshotGetWorkCb). So the guard has that memory zeroed. */
+ * guard_pop_snapshot_read_error(). If the directory has no snapshot, raft_uv reports success and
+ * leaves its answer unset (uv_snapshot.c, uvSnapshotGetWorkCb). So the guard has that memory
+ * zeroed. */
 static void on_snapshot_read(struct raft_io_snapshot_get *req, struct raft_snapshot *snapshot,
                              int status)
 {
@@ -70,19 +71,19 @@ static void on_snapshot_read(struct raft_io_snapshot_get *req, struct raft_snaps
         status = RAFT_NOTFOUND;
     if (status != 0) {
         raft_free(snapshot); /* A failed read leaves the fields unset. */
-        finish_read(get, status);
+        finish_snapshot_read(get, status);
         return;
     }
     get->read = snapshot;
-    if (g->closed != NULL) { /* A closing guard sends nothing: skip the check. */
-        finish_read(get, 0);
+    if (g->closed != NULL) { /* Nothing is sent during shutdown, so skip the checksum. */
+        finish_snapshot_read(get, 0);
         return;
     }
     assert(g->checked == NULL);
     if (g->checking != NULL && g->checking(&snapshot->bufs[0], g->check_data))
         g->checked = get;
     else
-        finish_read(
+        finish_snapshot_read(
             get, image_is_intact(snapshot->bufs[0].base, snapshot->bufs[0].len) ? 0 : RAFT_CORRUPT);
 }
 
@@ -99,11 +100,11 @@ void guard_on_snapshot_checked(struct guard *g, bool intact)
     struct guarded_get *get = g->checked;
 
     g->checked = NULL;
-    finish_read(get, intact ? 0 : RAFT_CORRUPT);
+    finish_snapshot_read(get, intact ? 0 : RAFT_CORRUPT);
     guard_go_on_closing(g);
 }
 
-int guard_take_snapshot_fault(struct guard *g)
+int guard_pop_snapshot_read_error(struct guard *g)
 {
     int fault = g->snapshot_fault;
 
@@ -111,9 +112,9 @@ int guard_take_snapshot_fault(struct guard *g)
     return fault;
 }
 
-/* Keep one of the requests that wait, and answer the others with nothing: hazard
- * snapshot-read-flood. A request does not say which follower it is for. So `draw` chooses the
- * request, which gives each follower a chance. */
+/* Keep one of libraft's queued snapshot read requests, and complete the others with an empty
+ * snapshot (hazard snapshot-read-flood). A request does not name its follower, so the pseudo-random
+ * `draw` picks the one to keep, which gives each follower a chance. */
 static void drop_all_requests_but_one(struct guard *g, uint64_t draw)
 {
     struct guarded_get *get = g->gets, *next;

@@ -12,12 +12,10 @@ struct part {
 struct parts {
     struct raft_io_send *user;
     raft_io_send_cb cb;
-    unsigned
-        waiting; /* Callbacks that are still to come, plus 1 while split_entries_send() runs. */
+    unsigned waiting; /* Sends still in progress, plus 1 while split_entries_send() runs. */
     int status;       /* The first error; 0: none. */
 };
 
-/* Count the entries from `first` on that fit into one message. */
 static unsigned count_entries_that_fit(const struct raft_append_entries *a, unsigned first)
 {
     size_t bytes = a->entries[first].buf.len;
@@ -28,7 +26,7 @@ static unsigned count_entries_that_fit(const struct raft_append_entries *a, unsi
     return end - first;
 }
 
-static void finish_part(struct parts *p, int status)
+static void count_finished_part(struct parts *p, int status)
 {
     if (p->status == 0)
         p->status = status;
@@ -44,11 +42,11 @@ static void on_part_sent(struct raft_io_send *req, int status)
     struct parts *all = part->all;
 
     free(part);
-    finish_part(all, status);
+    count_finished_part(all, status);
 }
 
-static int part_send(raft_send_function send, struct raft_io *io, struct parts *all,
-                     const struct raft_message *m)
+static int send_message_part(raft_send_function send, struct raft_io *io, struct parts *all,
+                             const struct raft_message *m)
 {
     struct part *part = xcalloc(1, sizeof *part);
 
@@ -75,8 +73,8 @@ int split_entries_send(raft_send_function send, struct raft_io *io, struct raft_
     struct parts *all = xcalloc(1, sizeof *all);
     *all = (struct parts){.user = req, .cb = cb, .waiting = 1};
     part.append_entries.n_entries = sent;
-    int rv = part_send(send, io, all, &part);
-    if (rv != 0) { /* Fail as if it had been one message. */
+    int rv = send_message_part(send, io, all, &part);
+    if (rv != 0) { /* If the first part fails, the whole send fails. */
         free(all);
         return rv;
     }
@@ -85,8 +83,8 @@ int split_entries_send(raft_send_function send, struct raft_io *io, struct raft_
         part.append_entries.prev_log_term = a->entries[sent - 1].term;
         part.append_entries.entries = &a->entries[sent];
         part.append_entries.n_entries = count_entries_that_fit(a, sent);
-        rv = part_send(send, io, all, &part);
+        rv = send_message_part(send, io, all, &part);
     }
-    finish_part(all, rv);
+    count_finished_part(all, rv);
     return 0;
 }

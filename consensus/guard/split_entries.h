@@ -14,14 +14,14 @@
 #include <raft.h>
 
 #ifndef PART_BYTES             /* The simulation uses a lower limit. */
-#define PART_BYTES (256 << 10) /* Bytes of entries in a message; at least one entry. */
+#define PART_BYTES (256 << 10) /* Entry bytes per message; a larger entry is sent alone. */
 #endif
 
 /* The type of raft_io's send(). */
 typedef int (*raft_send_function)(struct raft_io *io, struct raft_io_send *req,
                                   const struct raft_message *message, raft_io_send_cb cb);
 
-/* Calls `send` for an AppendEntries, once or for each part; `cb` is called when all are sent. */
+/* Send an AppendEntries with `send`, split if it is large. `cb` runs when all parts are sent. */
 int split_entries_send(raft_send_function send, struct raft_io *io, struct raft_io_send *req,
                        const struct raft_message *message, raft_io_send_cb cb);
 

@@ -24,7 +24,7 @@
 enum { WAIT_MS = 50, FOREVER = -1 };
 
 struct term_write {
-    raft_term term; /* 0: write the vote. A new term has no vote. */
+    raft_term term; /* The term to write, which clears the vote; 0: write only `vote`. */
     raft_id vote;
 };
 
@@ -38,14 +38,14 @@ struct held_send {
 
 struct term_writer {
     pthread_t thread;
-    int loop_fd, thread_fd; /* A socket pair for writes and their results. */
-    int priority;           /* The loop's, so that a busy machine delays no election. */
-    unsigned outstanding;   /* While there are any, only the thread writes term and vote. */
+    int loop_fd, thread_fd; /* A socket pair between the loop and the writer thread. */
+    int priority;           /* The main loop's nice value, so that load delays no election. */
+    unsigned outstanding;   /* Writes in progress. While nonzero, only the thread may write. */
     int failure;            /* libraft's code of a failed write; 0: none. */
     bool is_unsaved;
-    raft_term term;         /* On the disk once none is outstanding. It can be ahead of raft's. */
-    raft_term raft_term;    /* The last one that raft has set, */
-    raft_term saved_term;   /* and the last one of those that is known to be on the disk. */
+    raft_term term;         /* The term on disk after all writes; may be ahead of libraft's. */
+    raft_term raft_term;    /* The last term that libraft has set. */
+    raft_term saved_term;   /* The last term set by libraft that is known to be on disk. */
     struct held_send *held; /* Oldest first. */
 };
 
@@ -71,8 +71,8 @@ static void *writer_thread(void *data)
     return NULL;
 }
 
-/* Read the results of the thread's writes, and wait up to `wait_ms` for each. */
-static void collect_results(struct guard *g, int wait_ms)
+/* Collect the results of the term and vote writes, waiting up to `wait_ms` for each. */
+static void collect_term_write_results(struct guard *g, int wait_ms)
 {
     struct term_writer *w = g->term_writer;
     struct pollfd ready = {.fd = w->loop_fd, .events = POLLIN};
@@ -97,8 +97,8 @@ static void collect_results(struct guard *g, int wait_ms)
     w->saved_term = w->raft_term;
 }
 
-/* Have the thread write the term or vote, if it differs. Returns how long to wait for that. */
-static int request_write(struct guard *g, struct term_write what)
+/* Have the writer thread store a changed term or vote. Returns how many ms to wait for it. */
+static int queue_term_or_vote_write(struct guard *g, struct term_write what)
 {
     struct term_writer *w = g->term_writer;
 
@@ -126,12 +126,12 @@ static void store_term_or_vote(struct guard *g, struct term_write what)
         g->metadata_writes++;
         return;
     }
-    int wait_ms = request_write(g, what);
+    int wait_ms = queue_term_or_vote_write(g, what);
 
     w->raft_term = what.term != 0 ? what.term : w->raft_term;
     w->is_unsaved = true;
-    /* Only a lone voter leads before it has saved its term, and it commits without a message. */
-    collect_results(g, raft_state(g->io->data) == RAFT_LEADER ? FOREVER : wait_ms);
+    /* A sole voter becomes leader and commits without any message, so wait for its term write. */
+    collect_term_write_results(g, raft_state(g->io->data) == RAFT_LEADER ? FOREVER : wait_ms);
 }
 
 int guard_set_term(struct raft_io *io, raft_term term)
@@ -156,19 +156,19 @@ bool guard_is_writing_term(const struct guard *g)
     return g->term_writer != NULL && g->term_writer->outstanding > 0;
 }
 
-raft_term guard_saved_term(const struct guard *g)
+raft_term guard_get_saved_term(const struct guard *g)
 {
     return guard_term_is_unsaved(g) ? g->term_writer->saved_term : raft_current_term(g->io->data);
 }
 
-void guard_await_term(struct guard *g)
+void guard_wait_for_term_write(struct guard *g)
 {
     if (guard_term_is_unsaved(g))
-        collect_results(g, FOREVER);
+        collect_term_write_results(g, FOREVER);
 }
 
-/* A term on the disk that is ahead of raft's is safe: after a restart, this server would take no
- * part in the earlier terms, so their vote is not needed. */
+/* Store a leader's newer term before libraft sees its message. That is safe: after a restart, this
+ * server would take no part in the earlier terms, so their vote is not needed. */
 bool guard_term_allows_message(struct guard *g, const struct raft_message *m)
 {
     raft_term term = m->type == RAFT_APPEND_ENTRIES     ? m->append_entries.term
@@ -178,17 +178,18 @@ bool guard_term_allows_message(struct guard *g, const struct raft_message *m)
     if (g->term_writer == NULL || term <= raft_current_term(g->io->data))
         return !guard_term_is_unsaved(g);
     if (!guard_is_writing_term(g))
-        collect_results(g, request_write(g, (struct term_write){.term = term}));
+        collect_term_write_results(g,
+                                   queue_term_or_vote_write(g, (struct term_write){.term = term}));
     return !guard_is_writing_term(g);
 }
 
-bool guard_hold_send(struct guard *g, struct raft_io_send *req, const struct raft_message *message,
-                     raft_io_send_cb cb)
+bool guard_defer_send_if_term_unsaved(struct guard *g, struct raft_io_send *req,
+                                      const struct raft_message *message, raft_io_send_cb cb)
 {
     if (!guard_term_is_unsaved(g))
         return false;
     if (message->type != RAFT_REQUEST_VOTE && message->type != RAFT_REQUEST_VOTE_RESULT) {
-        cb(req, RAFT_CANCELED); /* Heartbeats make up for any other lost message. */
+        cb(req, RAFT_CANCELED); /* Raft's heartbeats recover from any other lost message. */
         return true;
     }
     size_t size = strlen(message->server_address) + 1;
@@ -208,7 +209,7 @@ void guard_poll_term_writer(struct guard *g)
 
     if (w == NULL)
         return;
-    collect_results(g, g->closed != NULL ? FOREVER : 0);
+    collect_term_write_results(g, g->closed != NULL ? FOREVER : 0);
     while (!w->is_unsaved && w->held != NULL) {
         struct held_send *h = w->held;
 

@@ -28,7 +28,7 @@ void guard_note_snapshot_request(struct guard *g)
         g->ticking->wants_snapshot = true;
 }
 
-static bool was_sent_heartbeat(const struct tick *t, raft_id id)
+static bool server_got_heartbeat_in_tick(const struct tick *t, raft_id id)
 {
     for (unsigned i = 0; i < t->served_count; i++)
         if (t->served[i] == id)
@@ -36,13 +36,13 @@ static bool was_sent_heartbeat(const struct tick *t, raft_id id)
     return false;
 }
 
-static void on_sent(struct raft_io_send *req, int status)
+static void on_heartbeat_sent(struct raft_io_send *req, int status)
 {
     (void)status;
     free(req);
 }
 
-/* A heartbeat at index 0 is always accepted, and proves nothing but that both nodes live. */
+/* Send an empty AppendEntries at index 0. It is always accepted, and only proves liveness. */
 static void send_heartbeat(struct guard *g, const struct raft_server *to)
 {
     struct raft_io_send *req = xcalloc(1, sizeof *req);
@@ -51,12 +51,12 @@ static void send_heartbeat(struct guard *g, const struct raft_server *to)
                                      .server_address = to->address,
                                      .append_entries.term = raft_current_term(g->io->data)};
 
-    if (guard_send(g, req, &heartbeat, on_sent) != 0)
+    if (guard_send(g, req, &heartbeat, on_heartbeat_sent) != 0)
         free(req);
 }
 
-/* As leader with nothing to commit: note the time if a majority has answered lately. */
-static void note_idle_time(struct guard *g, struct raft *r)
+/* Record the time if this leader has committed its whole log and a quorum has answered lately. */
+static void record_time_if_log_is_idle(struct guard *g, struct raft *r)
 {
     uint64_t now = clock_boot_ms();
     unsigned voters = 0, heard = 0;
@@ -76,7 +76,7 @@ static void note_idle_time(struct guard *g, struct raft *r)
         g->idle_ms = now;
 }
 
-uint64_t guard_idle_ms(const struct guard *g)
+uint64_t guard_get_last_idle_time(const struct guard *g)
 {
     return g->idle_ms;
 }
@@ -100,19 +100,19 @@ void guard_tick(struct raft_io *io)
     unsigned heartbeat_ms = r->heartbeat_timeout;
     struct tick tick = {0};
 
-    if (g->held || guard_term_is_unsaved(g) || longest_log_must_wait(&g->longest, r))
+    if (g->held || guard_term_is_unsaved(g) || must_defer_to_longer_log(&g->longest, r))
         return;
     g->ticking = &tick;
     raft_set_heartbeat_timeout(r, 0); /* Make all heartbeats due: hazard skipped-heartbeat. */
     g->tick(io);
     raft_set_heartbeat_timeout(r, heartbeat_ms);
     g->ticking = NULL;
-    note_idle_time(g, r);
+    record_time_if_log_is_idle(g, r);
     if (!tick.wants_snapshot || raft_state(r) != RAFT_LEADER)
         return;
     for (unsigned i = 0; i < r->configuration.n; i++) {
         const struct raft_server *s = &r->configuration.servers[i];
-        if (s->id != r->id && s->role != RAFT_SPARE && !was_sent_heartbeat(&tick, s->id))
+        if (s->id != r->id && s->role != RAFT_SPARE && !server_got_heartbeat_in_tick(&tick, s->id))
             send_heartbeat(g, s);
     }
 }

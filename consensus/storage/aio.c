@@ -22,10 +22,10 @@ enum { WAITING_MAX = 64 };
 
 struct waiting {
     long context;
-    struct iocb write; /* A copy: the caller's may be gone when the write has finished. */
+    struct iocb write; /* Copied, because the caller may free its iocb. */
 };
 
-/* A write that the kernel did not take. libraft is notified that it has failed. */
+/* An AIO write that io_submit() refused. libraft gets it as a failed completion. */
 struct refused {
     long context;
     struct io_event event;
@@ -41,7 +41,7 @@ static struct {
     bool runs;
 } submitter = {.lock = PTHREAD_MUTEX_INITIALIZER, .more = PTHREAD_COND_INITIALIZER};
 
-static syscall_function real_syscall(void)
+static syscall_function find_libc_syscall(void)
 {
     static syscall_function found;
 
@@ -52,7 +52,7 @@ static syscall_function real_syscall(void)
 
 static void *destroy_context(void *context)
 {
-    real_syscall()(SYS_io_destroy, (long)(intptr_t)context);
+    find_libc_syscall()(SYS_io_destroy, (long)(intptr_t)context);
     return NULL;
 }
 
@@ -66,8 +66,8 @@ static bool destroy_context_in_thread(long context)
     return true;
 }
 
-/* Note the refusal for pop_refused_write(), and wake the loop as the end of the write would have
- * done. There is space for each write that waits. */
+/* Queue a failed io_submit() for pop_refused_write(), and wake the loop as a completion would. The
+ * array has a slot for each queued write. */
 static void record_refused_write(const struct waiting *w, int error)
 {
     pthread_mutex_lock(&submitter.lock);
@@ -82,12 +82,12 @@ static void submit_write(struct waiting *w)
 {
     struct iocb *write = &w->write;
 
-    if (real_syscall()(SYS_io_submit, w->context, 1L, &write) != 1)
+    if (find_libc_syscall()(SYS_io_submit, w->context, 1L, &write) != 1)
         record_refused_write(w, errno);
 }
 
-/* Return whether a write of the context was refused. If so, report it in *ret as the kernel reports
- * the end of a write. */
+/* Return whether io_submit() has failed for a write of this AIO context. If so, fill *ret with a
+ * completion event that carries the error. */
 static bool pop_refused_write(long context, struct io_event *ret)
 {
     bool found = false;
@@ -104,7 +104,7 @@ static bool pop_refused_write(long context, struct io_event *ret)
     return found;
 }
 
-/* The thread takes the loop's nice value: else a write would wait until the loop has no work. */
+/* Submit queued AIO writes. Run at the loop's nice value, or a busy loop would starve them. */
 static void *submit_thread(void *nice)
 {
     setpriority(PRIO_PROCESS, 0, (int)(intptr_t)nice);
@@ -122,7 +122,7 @@ static void *submit_thread(void *nice)
     return NULL;
 }
 
-/* Have the thread submit a write. Returns false if too many writes wait for it. */
+/* Queue an AIO write for the submitter thread. Returns false if the queue is full. */
 static bool submit_in_thread(long context, const struct iocb *write)
 {
     bool has_space;
@@ -141,10 +141,10 @@ static bool submit_in_thread(long context, const struct iocb *write)
     return has_space;
 }
 
-/* Return whether libraft submits these writes on the loop. On the loop, libraft submits one write
- * at a time, and the loop is notified when the write has finished. (When libraft probes what the
- * file system can do, it waits for the write itself.) */
-static bool is_from_loop(const long a[6])
+/* Return whether the io_submit() with the arguments `a` comes from the event loop. On the loop,
+ * libraft submits one write at a time, and the loop is notified when the write has finished. (When
+ * libraft probes what the file system can do, it waits for the write itself.) */
+static bool submit_is_from_event_loop(const long a[6])
 {
     const struct iocb *const *writes = (const struct iocb *const *)(intptr_t)a[2];
 
@@ -152,7 +152,7 @@ static bool is_from_loop(const long a[6])
            (writes[0]->aio_flags & IOCB_FLAG_RESFD) != 0;
 }
 
-/* Replaces syscall() of the C library. Only three system calls behave differently. */
+/* Override the C library's syscall(), to intercept io_submit, io_getevents and io_destroy. */
 long syscall(long number, ...) __attribute__((visibility("default")));
 long syscall(long number, ...)
 {
@@ -163,12 +163,12 @@ long syscall(long number, ...)
     for (int i = 0; i < 6; i++)
         a[i] = va_arg(args, long);
     va_end(args);
-    if (number == SYS_io_submit && submitter.runs && is_from_loop(a)) {
+    if (number == SYS_io_submit && submitter.runs && submit_is_from_event_loop(a)) {
         const struct iocb *const *writes = (const struct iocb *const *)(intptr_t)a[2];
 
         if (submit_in_thread(a[0], writes[0]))
             return 1;
-        errno = EAGAIN; /* Then libraft submits the write in a thread of its own. */
+        errno = EAGAIN; /* EAGAIN makes libraft submit the write in a worker thread. */
         return -1;
     }
     if (number == SYS_io_getevents && submitter.runs && a[2] > 0 &&
@@ -176,7 +176,7 @@ long syscall(long number, ...)
         return 1;
     if (number == SYS_io_destroy && submitter.runs && destroy_context_in_thread(a[0]))
         return 0;
-    return real_syscall()(number, a[0], a[1], a[2], a[3], a[4], a[5]);
+    return find_libc_syscall()(number, a[0], a[1], a[2], a[3], a[4], a[5]);
 }
 
 void aio_start_submit_thread(void)
@@ -184,7 +184,7 @@ void aio_start_submit_thread(void)
     void *nice = (void *)(intptr_t)getpriority(PRIO_PROCESS, 0);
     pthread_t thread;
 
-    real_syscall(); /* Look the function up now, so that threads find it. */
+    find_libc_syscall(); /* Resolve the C library's syscall() before any thread needs it. */
     if (submitter.runs || pthread_create(&thread, NULL, submit_thread, nice) != 0)
         return;
     pthread_detach(thread);

@@ -16,7 +16,7 @@
 #ifndef HOLDFAST_CONSENSUS_STORAGE_AIO_H
 #define HOLDFAST_CONSENSUS_STORAGE_AIO_H
 
-/* Activate the replaced syscall() for the whole process. Calling it twice is harmless. */
+/* Start the thread that submits libraft's AIO writes. A second call has no effect. */
 void aio_start_submit_thread(void);
 
 #endif

@@ -10,8 +10,8 @@
 
 #include <stdint.h>
 
-/* Return why a peer that names `theirs` is refused, or NULL. Both are digests of the initial
- * members' names; 0: none. */
+/* Return why a peer is refused, or NULL. `theirs` and `ours` are hashes of the initial members'
+ * names, as the peer and this node know them; 0: unknown. */
 const char *bootstrap_id_refusal(uint64_t theirs, uint64_t ours);
 
 /* Like bootstrap_id_refusal(), for digests of the cluster's first command.

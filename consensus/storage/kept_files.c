@@ -24,13 +24,13 @@ struct kept {
     char name[NAME_BYTES];
     enum raft_file_kind kind;
     uint64_t first, last; /* See raft_file_kind(). */
-    uint64_t number;      /* N of the name open-N that it has or had; 0: not known. */
+    uint64_t number;      /* The N in the segment's present or former name open-N; 0: unknown. */
     int fd;               /* For reading; -1: released. */
     ino_t inode;
     bool seen;          /* The last directory listing has the file. */
-    int writer;         /* raft_uv's descriptor, as of the last find_writers(); -1: none. */
-    int replacement;    /* Descriptor of the copy, which is to replace `writer`; -1: none. */
-    ino_t former_inode; /* Of `writer`, while there is a replacement. */
+    int writer;         /* raft_uv's write descriptor for this file, as last found; -1: none. */
+    int replacement; /* Descriptor of the restored file, which will replace `writer`; -1: none. */
+    ino_t former_inode; /* The inode of `writer` until `replacement` replaces it. */
 };
 
 struct kept_files {
@@ -41,10 +41,10 @@ struct kept_files {
     uint64_t highest;    /* Highest number of an open segment so far. */
     uint64_t lowest;     /* raft_uv has closed or removed all open segments below this number. */
     ino_t metadata[2];   /* Inodes of the files with term and vote; 0: not known. */
-    bool incomplete;     /* This check could not open a file. */
-    uint64_t whole_from; /* Every open segment from this number on was kept open. */
-    uint64_t lost;       /* Entries up to this one may be missing in the segments. */
-    bool failing;        /* The last check has failed, and the log says why. */
+    bool incomplete;     /* The current check could not open some Raft file. */
+    uint64_t whole_from; /* All segments open-N with N from here on have been held open. */
+    uint64_t lost;       /* Raft entries up to this index may be missing on disk. */
+    bool failing;        /* The last file check failed, and has logged why. */
     struct kept_result result;
 };
 
@@ -64,7 +64,7 @@ static void close_kept_file(struct kept *f)
     f->fd = -1;
 }
 
-static void drop_released(struct kept_files *k)
+static void remove_closed_files_from_list(struct kept_files *k)
 {
     size_t count = 0;
 
@@ -84,7 +84,7 @@ void kept_files_release_before(struct kept_files *k, uint64_t keep)
     for (struct kept *f = k->files; f < k->files + k->count; f++)
         if (is_snapshot(f) || (f->kind == RAFT_FILE_CLOSED && f->last < keep))
             close_kept_file(f);
-    drop_released(k);
+    remove_closed_files_from_list(k);
 }
 
 void kept_files_release_from(struct kept_files *k, uint64_t index)
@@ -92,7 +92,7 @@ void kept_files_release_from(struct kept_files *k, uint64_t index)
     for (struct kept *f = k->files; f < k->files + k->count; f++)
         if (f->kind == RAFT_FILE_OPEN || (f->kind == RAFT_FILE_CLOSED && f->last >= index))
             close_kept_file(f);
-    drop_released(k);
+    remove_closed_files_from_list(k);
 }
 
 void kept_files_free(struct kept_files *k)
@@ -125,7 +125,7 @@ static struct kept *find_by_inode(const struct kept_files *k, ino_t inode)
     return NULL;
 }
 
-static bool has_name(const struct kept_files *k, const char *name)
+static bool name_is_tracked(const struct kept_files *k, const char *name)
 {
     for (size_t i = 0; i < k->count; i++)
         if (strcmp(k->files[i].name, name) == 0)
@@ -141,17 +141,18 @@ static void set_name(struct kept *f, const char *name)
         f->number = f->first;
 }
 
-/* A segment that was only prepared begins with zeros. */
-static bool is_written(int fd)
+/* Return whether a Raft segment has entries: a preallocated, unused one begins with zeros. */
+static bool segment_has_entries(int fd)
 {
     uint8_t word[RAFT_WORD] = {0};
 
     return pread(fd, word, sizeof word, 0) < 0 || raft_file_u64(word) != 0;
 }
 
-/* Keep the file at `path` open, under `name`. Returns NULL if it no longer has `inode`, or is a
- * segment that is still being prepared: raft_uv removes that itself if the disk is full. */
-static struct kept *keep_open(struct kept_files *k, const char *path, const char *name, ino_t inode)
+/* Open the Raft file at `path`, and track it as `name`. Returns NULL if it no longer has `inode`,
+ * or is a segment that is still being prepared: raft_uv removes that itself if the disk is full. */
+static struct kept *track_file(struct kept_files *k, const char *path, const char *name,
+                               ino_t inode)
 {
     struct kept f = {
         .fd = open(path, O_RDONLY | O_CLOEXEC), .inode = inode, .writer = -1, .replacement = -1};
@@ -163,7 +164,8 @@ static struct kept *keep_open(struct kept_files *k, const char *path, const char
     }
     set_name(&f, name);
     if (fstat(f.fd, &st) != 0 || st.st_ino != inode ||
-        (f.kind == RAFT_FILE_OPEN && (size_t)st.st_size < k->segment_bytes && !is_written(f.fd))) {
+        (f.kind == RAFT_FILE_OPEN && (size_t)st.st_size < k->segment_bytes &&
+         !segment_has_entries(f.fd))) {
         close(f.fd);
         return NULL;
     }
@@ -172,8 +174,8 @@ static struct kept *keep_open(struct kept_files *k, const char *path, const char
     return &k->files[k->count++];
 }
 
-/* Return whether a segment that is not kept open repeats entries of the log. It was then put back
- * from an old copy. The next start would append the entries of an open segment once more. */
+/* Return whether an untracked segment file duplicates entries of the Raft log, which means that it
+ * was restored from a backup. The next start would append such an open segment's entries again. */
 static bool is_stale_segment(const struct kept_files *k, const char *name)
 {
     uint64_t first = 0, last = 0;
@@ -202,7 +204,7 @@ static void rename_stale_segment(const struct kept_files *k, const char *path, c
 
 /* Return whether metadata1 or metadata2 is there, and was not replaced: an old copy would take back
  * a vote. raft_uv writes these files in place. */
-static bool has_metadata(struct kept_files *k, unsigned i)
+static bool metadata_file_is_intact(struct kept_files *k, unsigned i)
 {
     char *path = xasprintf("%s/metadata%u", k->dir, i + 1);
     ino_t former = k->metadata[i];
@@ -213,7 +215,7 @@ static bool has_metadata(struct kept_files *k, unsigned i)
     return k->metadata[i] != 0 && (former == 0 || former == k->metadata[i]);
 }
 
-static void note_listed_file(struct kept_files *k, const char *name)
+static void track_listed_file(struct kept_files *k, const char *name)
 {
     uint64_t first, last;
     struct stat st;
@@ -225,27 +227,26 @@ static void note_listed_file(struct kept_files *k, const char *name)
         k->incomplete = true;
     } else if (S_ISREG(st.st_mode)) {
         struct kept *f = find_by_inode(k, st.st_ino);
-        bool is_new = f == NULL && !has_name(k, name);
+        bool is_new = f == NULL && !name_is_tracked(k, name);
         if (is_new && is_stale_segment(k, name))
             rename_stale_segment(k, path, name);
         else if (is_new)
-            f = keep_open(k, path, name, st.st_ino);
+            f = track_file(k, path, name, st.st_ino);
         if (f != NULL && f->kind == RAFT_FILE_OPEN)
-            set_name(f, name); /* raft_uv may have closed it. */
+            set_name(f, name); /* raft_uv renames a segment when it closes it. */
         if (f != NULL && strcmp(f->name, name) == 0)
             f->seen = true;
     }
     free(path);
 }
 
-/* Set `seen` for each file that the directory still has. Returns false if it cannot be read. */
 static bool scan_directory(struct kept_files *k)
 {
     struct dirent **names;
     int count = scandir(k->dir, &names, NULL, NULL);
 
     for (int i = 0; i < count; i++) {
-        note_listed_file(k, names[i]->d_name);
+        track_listed_file(k, names[i]->d_name);
         free(names[i]);
     }
     if (count >= 0)
@@ -253,8 +254,9 @@ static bool scan_directory(struct kept_files *k)
     return count >= 0;
 }
 
-/* Keep the deleted file behind `fd` open if it is an open segment in `dir`; otherwise NULL. */
-static struct kept *keep_deleted_open(struct kept_files *k, const char *dir, int fd, ino_t inode)
+/* Track the deleted file behind `fd` if it is an open Raft segment in `dir`; else return NULL. */
+static struct kept *track_deleted_open_segment(struct kept_files *k, const char *dir, int fd,
+                                               ino_t inode)
 {
     char link[32], target[PATH_MAX + NAME_BYTES];
 
@@ -266,12 +268,13 @@ static struct kept *keep_deleted_open(struct kept_files *k, const char *dir, int
         return NULL;
     *name++ = '\0';
     name[strcspn(name, " ")] = '\0'; /* The kernel appends " (deleted)". */
-    return strcmp(target, dir) == 0 && !has_name(k, name) ? keep_open(k, link, name, inode) : NULL;
+    return strcmp(target, dir) == 0 && !name_is_tracked(k, name) ? track_file(k, link, name, inode)
+                                                                 : NULL;
 }
 
-/* Note descriptor `fd` if raft_uv writes an open segment with it, whatever name that has now. `dir`
- * has no symbolic links. */
-static void note_writer(struct kept_files *k, const char *dir, int fd)
+/* Record `fd` as a segment's writer if raft_uv writes an open segment through it, even a renamed or
+ * deleted one. `dir` must have no symbolic links. */
+static void record_fd_if_segment_writer(struct kept_files *k, const char *dir, int fd)
 {
     struct stat st, held;
 
@@ -279,14 +282,14 @@ static void note_writer(struct kept_files *k, const char *dir, int fd)
         return;
     struct kept *f = find_by_inode(k, st.st_ino);
     if (f == NULL && st.st_nlink == 0)
-        f = keep_deleted_open(k, dir, fd, st.st_ino);
+        f = track_deleted_open_segment(k, dir, fd, st.st_ino);
     if (f != NULL && fstat(f->fd, &held) == 0 && held.st_dev == st.st_dev)
         f->writer = fd;
 }
 
 /* Find raft_uv's descriptors of the open segments: it has no call that reports them. Returns false
  * if they cannot be listed. */
-static bool find_writers(struct kept_files *k)
+static bool find_segment_write_fds(struct kept_files *k)
 {
     char *dir = realpath(k->dir, NULL);
     struct dirent **names;
@@ -296,7 +299,8 @@ static bool find_writers(struct kept_files *k)
         k->files[i].writer = -1;
     for (int i = 0; i < count; i++) {
         if (names[i]->d_name[0] != '.')
-            note_writer(k, dir != NULL ? dir : k->dir, (int)strtol(names[i]->d_name, NULL, 10));
+            record_fd_if_segment_writer(k, dir != NULL ? dir : k->dir,
+                                        (int)strtol(names[i]->d_name, NULL, 10));
         free(names[i]);
     }
     if (count >= 0)
@@ -316,7 +320,7 @@ static void note_lowest_open_segment(struct kept_files *k)
         k->lowest = lowest;
 }
 
-/* raft_uv numbers its open segments without gaps. */
+/* raft_uv numbers its open segments consecutively, so a gap is a segment that was never seen. */
 static void note_segment_number_gaps(struct kept_files *k)
 {
     uint64_t highest = k->highest;
@@ -336,13 +340,13 @@ static void note_segment_number_gaps(struct kept_files *k)
 
 /* ---------------------------------------------------------------------- copying */
 
-static bool is_missing(const char *path)
+static bool path_does_not_exist(const char *path)
 {
     return access(path, F_OK) != 0 && errno == ENOENT;
 }
 
-/* Make the first directory that is missing on the way to `dir`, also behind symbolic links. */
-static bool make_first_missing(const char *dir)
+/* Create the first missing directory in the path `dir`, following symbolic links. */
+static bool make_first_missing_directory(const char *dir)
 {
     enum { STEPS_MAX = 256 };
     char *path = xstrdup(dir);
@@ -352,7 +356,7 @@ static bool make_first_missing(const char *dir)
         char target[PATH_MAX] = "", *copy = xstrdup(path), *next = NULL;
         const char *parent = dirname(copy);
 
-        if (is_missing(parent))
+        if (path_does_not_exist(parent))
             next = xstrdup(parent);
         else if (readlink(path, target, sizeof target - 1) > 0)
             next = target[0] == '/' ? xstrdup(target) : xasprintf("%s/%s", parent, target);
@@ -370,12 +374,12 @@ static bool make_first_missing(const char *dir)
 
 bool kept_files_make_dir(const char *dir)
 {
-    if (!is_missing(dir))
+    if (!path_does_not_exist(dir))
         return false;
     /* Another thread may make some of the directories meanwhile. */
-    for (unsigned failures = 0; failures < 3 && is_missing(dir);)
-        failures += !make_first_missing(dir);
-    if (is_missing(dir))
+    for (unsigned failures = 0; failures < 3 && path_does_not_exist(dir);)
+        failures += !make_first_missing_directory(dir);
+    if (path_does_not_exist(dir))
         return false;
     log_warn("raft", "the directory %s has vanished: recreated it", dir);
     return true;
@@ -388,7 +392,7 @@ static bool copy_bytes(int from, int to, off_t len)
 
     for (off_t at = 0; good && at < len; at += COPY_BYTES) {
         size_t n = len - at < COPY_BYTES ? (size_t)(len - at) : COPY_BYTES;
-        errno = EIO; /* For a short read or write. */
+        errno = EIO; /* The errno to report for a short read or write. */
         good = pread(from, buffer, n, at) == (ssize_t)n && pwrite(to, buffer, n, at) == (ssize_t)n;
     }
     free(buffer);
@@ -405,12 +409,12 @@ static void report_restore_failure(struct kept_files *k, const char *name, uint3
     k->result.failed = true;
 }
 
-/* Write the first `used` bytes of `f` to a new file `name` of `size` bytes, and keep that open in
- * place of `f`. */
-static void restore_as(struct kept_files *k, struct kept *f, const char *name, off_t used,
-                       off_t size)
+/* Restore a vanished Raft file: copy the first `used` bytes of `f` to a new file `name` of `size`
+ * bytes, and track the new file instead. */
+static void restore_file_under_name(struct kept_files *k, struct kept *f, const char *name,
+                                    off_t used, off_t size)
 {
-    /* raft_uv removes files that begin with tmp- at its start. */
+    /* If this process crashes, raft_uv removes the tmp- file at the next start. */
     char *tmp = xasprintf("%s/tmp-restore", k->dir), *path = xasprintf("%s/%s", k->dir, name);
     int to = open(tmp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     int fd = to >= 0 ? open(tmp, O_RDONLY | O_CLOEXEC) : -1;
@@ -456,11 +460,12 @@ static void restore_file(struct kept_files *k, struct kept *f)
     if (fstat(f->fd, &st) != 0)
         report_restore_failure(k, f->name, error_from_errno(errno));
     else
-        restore_as(k, f, f->name, f->kind != RAFT_FILE_OPEN || is_written(f->fd) ? st.st_size : 0,
-                   st.st_size);
+        restore_file_under_name(
+            k, f, f->name, f->kind != RAFT_FILE_OPEN || segment_has_entries(f->fd) ? st.st_size : 0,
+            st.st_size);
 }
 
-void kept_files_redirect(struct kept_files *k)
+void kept_files_redirect_writers(struct kept_files *k)
 {
     for (struct kept *f = k->files; f < k->files + k->count; f++) {
         struct stat st;
@@ -480,7 +485,7 @@ void kept_files_redirect(struct kept_files *k)
 
 /* ---------------------------------------------------------------- open segments */
 
-static const struct kept *closed_segment_ending_at(const struct kept_files *k, uint64_t index)
+static const struct kept *find_segment_ending_at(const struct kept_files *k, uint64_t index)
 {
     for (size_t i = 0; i < k->count; i++)
         if (k->files[i].kind == RAFT_FILE_CLOSED && k->files[i].last == index)
@@ -489,13 +494,13 @@ static const struct kept *closed_segment_ending_at(const struct kept_files *k, u
 }
 
 /* Get the newest open segment with entries whose number is below `number`; NULL: none. */
-static struct kept *newest_written_segment_before(const struct kept_files *k, uint64_t number)
+static struct kept *find_previous_written_segment(const struct kept_files *k, uint64_t number)
 {
     struct kept *found = NULL;
 
     for (struct kept *f = k->files; f < k->files + k->count; f++)
         if (f->kind == RAFT_FILE_OPEN && f->number < number &&
-            (found == NULL || f->number > found->number) && is_written(f->fd))
+            (found == NULL || f->number > found->number) && segment_has_entries(f->fd))
             found = f;
     return found;
 }
@@ -516,7 +521,7 @@ static uint64_t restore_written_segment(struct kept_files *k, struct kept *f, ui
     if (!f->seen && is_newest && f->writer >= 0)
         restore_file(k, f);
     else if (!f->seen)
-        restore_as(k, f, name, (off_t)len, (off_t)len);
+        restore_file_under_name(k, f, name, (off_t)len, (off_t)len);
     return entries;
 }
 
@@ -528,8 +533,8 @@ static void restore_open_segments(struct kept_files *k, struct kept_log log)
     uint64_t last = log.last, number = UINT64_MAX;
 
     while (last != 0 && last >= log.snapshot) {
-        const struct kept *closed = closed_segment_ending_at(k, last);
-        struct kept *f = closed == NULL ? newest_written_segment_before(k, number) : NULL;
+        const struct kept *closed = find_segment_ending_at(k, last);
+        struct kept *f = closed == NULL ? find_previous_written_segment(k, number) : NULL;
         uint64_t entries = closed != NULL ? last - closed->first + 1 : 0;
 
         if (f != NULL && f->number >= k->whole_from) {
@@ -554,7 +559,7 @@ static void restore_open_segments(struct kept_files *k, struct kept_log log)
 
 /* --------------------------------------------------------------------- checking */
 
-static bool has_snapshot(const struct kept_files *k, uint64_t index)
+static bool snapshot_files_are_tracked(const struct kept_files *k, uint64_t index)
 {
     unsigned kinds = 0;
 
@@ -564,21 +569,21 @@ static bool has_snapshot(const struct kept_files *k, uint64_t index)
     return index == 0 || kinds == 3;
 }
 
-/* Get the last entry after the snapshot that is missing before a closed segment; 0: none. */
-static uint64_t last_missing_entry(const struct kept_files *k, uint64_t snapshot)
+/* Get the highest Raft index after the snapshot that no segment has, in a gap; 0: no gap. */
+static uint64_t find_last_missing_entry(const struct kept_files *k, uint64_t snapshot)
 {
     uint64_t missing = 0;
 
     for (const struct kept *f = k->files; f < k->files + k->count; f++)
         if (f->kind == RAFT_FILE_CLOSED && f->first > snapshot + 1 && f->first - 1 > missing &&
-            closed_segment_ending_at(k, f->first - 1) == NULL)
+            find_segment_ending_at(k, f->first - 1) == NULL)
             missing = f->first - 1;
     return missing;
 }
 
-/* raft_uv writes to one open segment and has two more prepared. If fewer are kept open, one may
- * have been deleted before it was seen. */
-static bool lacks_open_segments(const struct kept_files *k)
+/* raft_uv writes to one open segment and preallocates two more. If fewer than three are tracked,
+ * one may have been deleted before any check saw it. */
+static bool too_few_open_segments_are_tracked(const struct kept_files *k)
 {
     unsigned count = 0;
 
@@ -603,15 +608,18 @@ static bool find_vanished_files(struct kept_files *k, uint64_t snapshot)
         k->files[i].seen = false;
     if (!scan_directory(k))
         return false;
-    /* A listing may miss a segment that raft_uv closes at that moment. It is renamed only once. */
-    if ((!all_files_are_listed(k) || last_missing_entry(k, snapshot) != 0) && !scan_directory(k))
+    /* List again: readdir() may miss a segment during raft_uv's one and only rename of it. */
+    if ((!all_files_are_listed(k) || find_last_missing_entry(k, snapshot) != 0) &&
+        !scan_directory(k))
         return false;
-    /* Without its writer, an open segment would be taken for a closed one. */
-    if ((lacks_open_segments(k) || !all_files_are_listed(k)) && !find_writers(k))
+    /* Find raft_uv's descriptors, or a vanished segment still in use would look finished. */
+    if ((too_few_open_segments_are_tracked(k) || !all_files_are_listed(k)) &&
+        !find_segment_write_fds(k))
         return false;
     note_lowest_open_segment(k);
     note_segment_number_gaps(k);
-    k->result.metadata_files = (unsigned)has_metadata(k, 0) + has_metadata(k, 1);
+    k->result.metadata_files =
+        (unsigned)metadata_file_is_intact(k, 0) + metadata_file_is_intact(k, 1);
     return true;
 }
 
@@ -632,20 +640,20 @@ struct kept_result kept_files_check(struct kept_files *k, struct kept_log log)
             continue;
         if (f->kind != RAFT_FILE_OPEN)
             restore_file(k, f);
-        else if (f->writer < 0 && !is_written(f->fd))
+        else if (f->writer < 0 && !segment_has_entries(f->fd))
             close_kept_file(f); /* raft_uv removes a segment that it has not used. */
         else
             opens_vanished = true;
     }
-    drop_released(k);
+    remove_closed_files_from_list(k);
     if (opens_vanished && log.is_idle)
         restore_open_segments(k, log);
-    drop_released(k);
+    remove_closed_files_from_list(k);
     k->result.needs_idle = opens_vanished && !log.is_idle;
-    /* One of several open segments may fill the gap: hazard unreported-truncate-error. */
-    k->result.needs_snapshot = !has_snapshot(k, log.snapshot) ||
+    /* A gap is no loss if an unclosed segment may fill it: hazard unreported-truncate-error. */
+    k->result.needs_snapshot = !snapshot_files_are_tracked(k, log.snapshot) ||
                                (k->lost != 0 && k->lost >= log.snapshot) ||
-                               (!opens_vanished && last_missing_entry(k, log.snapshot) != 0 &&
+                               (!opens_vanished && find_last_missing_entry(k, log.snapshot) != 0 &&
                                 segments_are_closed(k->dir));
     if (!k->result.needs_idle || k->result.failed)
         k->failing = k->result.failed;

@@ -25,33 +25,33 @@ struct kept_files;
 /* The log as raft_uv has written it. */
 struct kept_log {
     uint64_t snapshot; /* Last entry in the newest snapshot; 0: there is none. */
-    bool is_idle;      /* No entry is written until kept_files_redirect() has been called. */
+    bool is_idle;      /* The caller writes no Raft entry until kept_files_redirect_writers(). */
     uint64_t last;     /* Last entry on the disk. Used only if `is_idle`. */
 };
 
 struct kept_result {
     bool unreadable;     /* The directory could not be listed. Nothing else is set. */
-    bool restored;       /* Files were written again, and the log says which. */
-    bool failed;         /* A file could not be written again, and the log says why. */
+    bool restored;       /* Vanished files were recreated, and their names logged. */
+    bool failed;         /* A vanished file could not be recreated; the cause was logged. */
     bool needs_idle;     /* An open segment has vanished: call again with `is_idle`. */
-    bool needs_snapshot; /* A file has vanished before it was opened: only a new snapshot helps. */
+    bool needs_snapshot; /* A Raft file vanished before it could be held open. */
     unsigned metadata_files; /* How many of the two files with term and vote are there. */
 };
 
-/* `dir` is borrowed. `segment_bytes` is the size of a prepared segment. Does not block. */
+/* Track the Raft files in `dir` (borrowed), whose new segments have `segment_bytes`. No I/O. */
 struct kept_files *kept_files_new(const char *dir, size_t segment_bytes);
 void kept_files_free(struct kept_files *k); /* NULL is fine. */
 
-/* Keep new files open, and restore those that have vanished. Blocks. */
+/* Hold new Raft files open, and recreate those that have vanished. Blocks. */
 struct kept_result kept_files_check(struct kept_files *k, struct kept_log log);
-/* Make raft_uv write to the copies that the last check has made. Loop thread, on which raft_uv
- * closes its descriptors. */
-void kept_files_redirect(struct kept_files *k);
+/* Point raft_uv's descriptors at the segments that the last check has recreated. Call this on the
+ * loop thread, where raft_uv closes its descriptors. */
+void kept_files_redirect_writers(struct kept_files *k);
 
-/* Release what raft_uv may remove for a snapshot: older snapshots, and segments that end before
- * entry `keep`. */
+/* Stop tracking the files that raft_uv may delete after a snapshot: older snapshots, and segments
+ * that end before entry `keep`. */
 void kept_files_release_before(struct kept_files *k, uint64_t keep);
-/* Release the segments that raft_uv may remove when it truncates the log before entry `index`. */
+/* Stop tracking the segments that raft_uv may delete when it truncates the log at `index`. */
 void kept_files_release_from(struct kept_files *k, uint64_t index);
 
 /* Return whether a file that is kept open has been deleted. Blocks. */

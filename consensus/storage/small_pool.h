@@ -20,14 +20,14 @@ enum {
 };
 
 struct small_pool {
-    /* Lists of free blocks, by their size in steps. */
+    /* Lists of free blocks, indexed by block size / SMALL_POOL_STEP_BYTES. */
     struct small_block *free[SMALL_POOL_BLOCK_BYTES_MAX / SMALL_POOL_STEP_BYTES + 1];
     unsigned pages_used;
-    uint8_t steps[SMALL_POOL_PAGES]; /* The size of each used page's blocks. */
+    uint8_t steps[SMALL_POOL_PAGES]; /* Each page's block size / SMALL_POOL_STEP_BYTES. */
     _Alignas(SMALL_POOL_STEP_BYTES) uint8_t pages[SMALL_POOL_PAGES][SMALL_POOL_PAGE_BYTES];
 };
 
-/* Get a block. NULL: `bytes` is 0 or too much, or the pool is full. */
+/* Allocate a block from the pool. NULL: `bytes` is 0 or too large, or the pool is full. */
 void *small_pool_alloc(struct small_pool *p, size_t bytes);
 /* Get the size of `block`; 0: it is not from this pool. Any thread, at any time. */
 size_t small_pool_size(const struct small_pool *p, const void *block);

@@ -36,15 +36,15 @@ static void on_closed(struct rpc_conn *conn, uint32_t code, void *data)
     on_detached(NULL, data);
 }
 
-static void on_refused(const struct channel *c, uint32_t code, const char *message)
+static void handle_handshake_refusal(const struct channel *c, uint32_t code, const char *message)
 {
     const struct transport_config *config = &c->transport->config;
 
     if (code == ERROR_ACCESS_DENIED || code == ERROR_CLUSTER_NODE_NOT_MEMBER)
         transport_log_refusal(c->transport, c->id, "to", "by that node", message);
-    /* This refusal stops the node, so accept it only from a peer whose key is known. */
+    /* A "not a member" error stops this node, so believe it only from an authenticated peer. */
     if (code == ERROR_CLUSTER_NODE_NOT_MEMBER && config->outlived != NULL &&
-        handshake_key_fault(config, c->id, rpc_conn_tls(c->conn), NULL) == NULL)
+        handshake_check_peer_key(config, c->id, rpc_conn_tls(c->conn), NULL) == NULL)
         config->outlived(message, config->data);
 }
 
@@ -56,16 +56,16 @@ static void on_handshake_answer(uint32_t code, const char *message, const struct
     if (c->transport == NULL)
         return;
     if (code != 0) {
-        on_refused(c, code, message);
+        handle_handshake_refusal(c, code, message);
         rpc_close(c->conn); /* No effect if the connection has closed. */
         return;
     }
     const char *fault =
-        handshake_answer_fault(&c->transport->config, c->id, rpc_conn_tls(c->conn), result);
+        handshake_check_answer(&c->transport->config, c->id, rpc_conn_tls(c->conn), result);
     if (fault != NULL) {
         transport_log_refusal(c->transport, c->id, "to", "by this node", fault);
         rpc_close(c->conn);
-    } else if (handshake_keeps_rpc(result)) {
+    } else if (handshake_peer_speaks_wire2(result)) {
         c->events->ready(c->conn, c->data);
     } else {
         c->is_detaching = true;

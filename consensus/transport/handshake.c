@@ -9,12 +9,11 @@
 
 enum { TEXT_BYTES_MAX = 300, WIRE_RPC = 2 };
 
-static uint64_t own_origin(const struct transport_config *c)
+static uint64_t get_own_cluster_origin(const struct transport_config *c)
 {
     return c->origin != NULL ? c->origin(c->data) : 0;
 }
 
-/* Write the pairs with which caller and callee identify themselves. */
 static void write_identity(const struct transport_config *c, struct sink *s)
 {
     const char *mark = c->mark != NULL ? c->mark(c->data) : NULL;
@@ -22,7 +21,7 @@ static void write_identity(const struct transport_config *c, struct sink *s)
 
     sink_kv_uint(s, "id", c->id);
     sink_kv_str(s, "disk", c->disk);
-    sink_kv_uint(s, "origin", own_origin(c));
+    sink_kv_uint(s, "origin", get_own_cluster_origin(c));
     if (mark != NULL)
         sink_kv_str(s, "mark", mark);
     if (vouchers != NULL && vouchers->len > 0)
@@ -48,16 +47,16 @@ void handshake_write_answer(const struct transport_config *c, const struct value
                             struct sink *s)
 {
     write_identity(c, s);
-    sink_kv_uint(s, "wire", handshake_keeps_rpc(call) ? WIRE_RPC : 1);
+    sink_kv_uint(s, "wire", handshake_peer_speaks_wire2(call) ? WIRE_RPC : 1);
 }
 
-bool handshake_keeps_rpc(const struct value *handshake)
+bool handshake_peer_speaks_wire2(const struct value *handshake)
 {
     return value_number(handshake, "wire") >= WIRE_RPC;
 }
 
-static const char *generation_fault(const struct transport_config *c, uint32_t id,
-                                    const struct value *handshake)
+static const char *check_peer_generation(const struct transport_config *c, uint32_t id,
+                                         const struct value *handshake)
 {
     const char *mark;
 
@@ -66,22 +65,23 @@ static const char *generation_fault(const struct transport_config *c, uint32_t i
     return c->refuse_mark(id, mark, c->data);
 }
 
-static const char *origin_fault(const struct transport_config *c, const struct value *handshake)
+static const char *check_same_cluster_origin(const struct transport_config *c,
+                                             const struct value *handshake)
 {
-    return origin_refusal(value_number(handshake, "origin"), own_origin(c));
+    return origin_refusal(value_number(handshake, "origin"), get_own_cluster_origin(c));
 }
 
-const char *handshake_key_fault(const struct transport_config *c, uint32_t id,
-                                const struct tls_peer *peer, const struct value *handshake)
+const char *handshake_check_peer_key(const struct transport_config *c, uint32_t id,
+                                     const struct tls_peer *peer, const struct value *handshake)
 {
-    if (peer != NULL && handshake != NULL && !handshake_keeps_rpc(handshake))
+    if (peer != NULL && handshake != NULL && !handshake_peer_speaks_wire2(handshake))
         return "over TLS, raft.connect needs `wire: 2` (the protocol version)";
     if (c->refuse_key == NULL)
         return NULL;
     return c->refuse_key(id, peer, value_get(handshake, "vouchers"), c->data);
 }
 
-const char *handshake_answer_fault(const struct transport_config *c, uint32_t to,
+const char *handshake_check_answer(const struct transport_config *c, uint32_t to,
                                    const struct tls_peer *peer, const struct value *result)
 {
     uint32_t id = 0;
@@ -91,15 +91,15 @@ const char *handshake_answer_fault(const struct transport_config *c, uint32_t to
         return "the answer to raft.connect is malformed";
     if (id != to)
         return "another node answers at this address";
-    const char *fault = handshake_key_fault(c, id, peer, result);
+    const char *fault = handshake_check_peer_key(c, id, peer, result);
     if (fault == NULL)
         fault = c->refuse_peer(id, disk, c->data);
     if (fault == NULL)
-        fault = generation_fault(c, id, result);
-    return fault != NULL ? fault : origin_fault(c, result);
+        fault = check_peer_generation(c, id, result);
+    return fault != NULL ? fault : check_same_cluster_origin(c, result);
 }
 
-static bool knows_own_disk(const struct transport_config *c, const struct value *params)
+static bool peer_names_our_disk_id(const struct transport_config *c, const struct value *params)
 {
     const char *to_disk;
 
@@ -107,23 +107,23 @@ static bool knows_own_disk(const struct transport_config *c, const struct value 
            strcmp(to_disk, c->disk) == 0;
 }
 
-/* Authenticate a caller that claims this cluster and epoch. Check the key first: the other
- * callbacks may record the caller's claims. */
-static uint32_t check_member(const struct transport_config *c, uint32_t id, const char *disk,
-                             const struct tls_peer *peer, const struct value *params,
-                             const char **ret_fault)
+/* Authenticate a connecting node that claims this cluster and epoch. Check its TLS key first,
+ * because the other callbacks may record the node's claims. */
+static uint32_t authenticate_calling_node(const struct transport_config *c, uint32_t id,
+                                          const char *disk, const struct tls_peer *peer,
+                                          const struct value *params, const char **ret_fault)
 {
-    *ret_fault = handshake_key_fault(c, id, peer, params);
+    *ret_fault = handshake_check_peer_key(c, id, peer, params);
     if (*ret_fault != NULL)
         return ERROR_ACCESS_DENIED;
-    *ret_fault = generation_fault(c, id, params);
+    *ret_fault = check_peer_generation(c, id, params);
     if (*ret_fault != NULL)
-        return ERROR_CLUSTER_NODE_NOT_MEMBER; /* With this code, the other node exits. */
-    if (c->known_by != NULL && knows_own_disk(c, params))
+        return ERROR_CLUSTER_NODE_NOT_MEMBER; /* This error makes the peer exit. */
+    if (c->known_by != NULL && peer_names_our_disk_id(c, params))
         c->known_by(id, disk, c->data);
     *ret_fault = c->refuse_peer(id, disk, c->data);
     if (*ret_fault == NULL)
-        *ret_fault = origin_fault(c, params);
+        *ret_fault = check_same_cluster_origin(c, params);
     return *ret_fault != NULL ? ERROR_ACCESS_DENIED : 0;
 }
 
@@ -143,7 +143,7 @@ uint32_t handshake_check_call(const struct transport_config *c, const struct tls
         *ret_fault = "the call of raft.connect is malformed";
     else if (!config_text_equal(cluster, c->cluster))
         *ret_fault = "the two nodes belong to different clusters";
-    else if (founders != NULL) /* Checked before the ids, which may mean other nodes. */
+    else if (founders != NULL) /* Check first: other initial members mean other node ids. */
         *ret_fault = founders;
     else if (to != c->id)
         *ret_fault = "the requested node is not at this address";
@@ -152,6 +152,6 @@ uint32_t handshake_check_call(const struct transport_config *c, const struct tls
     else if (epoch != c->epoch)
         return epoch_refusal(epoch, c->epoch, ret_fault);
     else
-        return check_member(c, caller->id, disk, peer, params, ret_fault);
+        return authenticate_calling_node(c, caller->id, disk, peer, params, ret_fault);
     return ERROR_ACCESS_DENIED;
 }

@@ -15,23 +15,23 @@ struct handshake_caller {
     const char *address;
 };
 
-/* Add the pairs of the call, or of the answer to `call`, to an open map. */
+/* Write the fields of a raft.connect request, or of the reply to `call`, into an open map. */
 void handshake_write_call(const struct transport_config *c, uint32_t to, struct sink *s);
 void handshake_write_answer(const struct transport_config *c, const struct value *call,
                             struct sink *s);
-/* Return whether the sender of this call or answer knows protocol version 2 (`wire`). */
-bool handshake_keeps_rpc(const struct value *handshake);
+/* Return whether the sender of a raft.connect request or reply speaks wire protocol 2. */
+bool handshake_peer_speaks_wire2(const struct value *handshake);
 
-/* Check a call; `peer` is NULL for a plain connection. Returns 0, or an error code with
- * *ret_fault. `caller` is filled as far as the call could be read. */
+/* Check a raft.connect request; `peer` is NULL without TLS. Returns 0, or an error code with a
+ * message in *ret_fault. `caller` is filled as far as the request could be read. */
 uint32_t handshake_check_call(const struct transport_config *c, const struct tls_peer *peer,
                               const struct value *params, struct handshake_caller *caller,
                               const char **ret_fault);
-/* Get what is wrong with the answer of node `to`, or NULL: another node may have answered. */
-const char *handshake_answer_fault(const struct transport_config *c, uint32_t to,
+/* Check the raft.connect reply from the address of node `to`. Returns an error text, or NULL. */
+const char *handshake_check_answer(const struct transport_config *c, uint32_t to,
                                    const struct tls_peer *peer, const struct value *result);
-/* Get why `peer` is refused as node `id`, or NULL. `handshake` is its call or answer, or NULL. */
-const char *handshake_key_fault(const struct transport_config *c, uint32_t id,
-                                const struct tls_peer *peer, const struct value *handshake);
+/* Return why `peer`'s TLS key is refused for node `id`, or NULL. `handshake` may be NULL. */
+const char *handshake_check_peer_key(const struct transport_config *c, uint32_t id,
+                                     const struct tls_peer *peer, const struct value *handshake);
 
 #endif

@@ -1,4 +1,4 @@
-/* A connection that another node has dialled for raft. Whatever comes on it is from that node. */
+/* An incoming Raft connection. All its messages are attributed to the node that opened it. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -17,8 +17,8 @@ struct inbound {
     struct transport *transport; /* NULL: the connection is being closed. */
     struct wire_sender sender;
     struct rpc_conn *conn;   /* Wire 2. */
-    struct wire1_socket wire1; /* Wire 1, */
-    bool is_wire1;             /* once it is detached. */
+    struct wire1_socket wire1; /* The socket, with wire protocol 1. */
+    bool is_wire1;             /* `wire1` is set: raft_uv has the socket. */
     struct inbound *next;
     char address[];
 };
@@ -126,7 +126,7 @@ static void on_detached(uv_stream_t *stream, void *data)
         inbound_free(in);
         return;
     }
-    in->wire1 = wire1_socket_of(stream);
+    in->wire1 = wire1_socket_from_stream(stream);
     in->is_wire1 = true;
     t->accept(&t->raft, in->sender.id, in->address, (struct uv_stream_s *)stream);
 }
@@ -173,7 +173,7 @@ void inbound_recheck_keys(struct transport *t)
         const struct tls_peer *peer = in->conn != NULL ? rpc_conn_tls(in->conn) : NULL;
 
         next = in->next;
-        if (handshake_key_fault(&t->config, (uint32_t)in->sender.id, peer, NULL) != NULL)
+        if (handshake_check_peer_key(&t->config, (uint32_t)in->sender.id, peer, NULL) != NULL)
             inbound_close(in);
     }
 }

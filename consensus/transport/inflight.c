@@ -2,7 +2,7 @@
 
 #include "base/invariant.h"
 
-bool inflight_trim(struct inflight *u, struct raft_append_entries *a, bool is_busy)
+bool inflight_remove_sent_entries(struct inflight *u, struct raft_append_entries *a, bool is_busy)
 {
     raft_index prev = a->prev_log_index, last = prev + a->n_entries;
 

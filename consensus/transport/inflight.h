@@ -18,11 +18,11 @@
 /* The latest consecutive entries that were queued on one connection. Zeroed: none. */
 struct inflight {
     raft_term term;
-    raft_index prev, last; /* The entries are those after `prev`, up to `last`. */
+    raft_index prev, last; /* The Raft indexes after `prev`, up to and including `last`. */
 };
 
-/* Note the entries of `a`, and remove those from it that are on their way. `is_busy`: earlier
- * messages still wait for the connection. Returns false if `a` had entries, and none is left. */
-bool inflight_trim(struct inflight *u, struct raft_append_entries *a, bool is_busy);
+/* Remove from the AppendEntries `a` the entries that are already in flight, and record the rest.
+ * `is_busy`: the connection has a backlog. Returns false if all entries of `a` were removed. */
+bool inflight_remove_sent_entries(struct inflight *u, struct raft_append_entries *a, bool is_busy);
 
 #endif

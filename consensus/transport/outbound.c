@@ -25,21 +25,21 @@ enum { RETRY_FLUSH_MS = 1 };
 struct outbound {
     struct transport *transport;
     uint32_t id;
-    char *address; /* Owned. The newest that raft has named; NULL: none. */
+    char *address; /* The peer's latest address from libraft; owned. NULL: none. */
     struct send_queue queue;
     struct channel *connecting; /* Not connected yet. */
-    struct channel *serving; /* Wire 2, */
-    struct rpc_conn *conn;   /* and its connection. */
+    struct channel *serving;    /* The established channel (wire 2). */
+    struct rpc_conn *conn;      /* The connection of `serving`. */
     struct wire1_outbound wire1;    /* COMPAT(level 2): wire 1. */
-    struct snapshot_chunks *chunks; /* The snapshot on its way, */
-    struct queued_message snapshot; /* and its message. */
+    struct snapshot_chunks *chunks; /* The snapshot transfer in progress. */
+    struct queued_message snapshot; /* The InstallSnapshot message of `chunks`. */
     struct inflight inflight;
     uint64_t dial_due_ms;
     uv_timer_t timer;
     struct outbound *next;
 };
 
-static void flush_and_dial(struct outbound *o);
+static void send_queued_or_connect(struct outbound *o);
 
 static uint64_t loop_now_ms(const struct outbound *o)
 {
@@ -48,10 +48,10 @@ static uint64_t loop_now_ms(const struct outbound *o)
 
 static void on_timer(uv_timer_t *timer)
 {
-    flush_and_dial(timer->data);
+    send_queued_or_connect(timer->data);
 }
 
-/* Call flush_and_dial() after `ms`. It sets the timer again if work is left. */
+/* Call send_queued_or_connect() after `ms`; that function restarts the timer if messages remain. */
 static void schedule_flush(struct outbound *o, uint64_t ms)
 {
     uv_timer_start(&o->timer, on_timer, ms, 0);
@@ -59,7 +59,7 @@ static void schedule_flush(struct outbound *o, uint64_t ms)
 
 /* ------------------------------------------------------------------ snapshots */
 
-static void finish_snapshot(struct outbound *o)
+static void finish_snapshot_transfer(struct outbound *o)
 {
     if (o->chunks == NULL)
         return;
@@ -72,21 +72,21 @@ static void on_snapshot_done(uint32_t code, void *data)
 {
     struct outbound *o = data;
 
-    finish_snapshot(o);
+    finish_snapshot_transfer(o);
     if (code == ERROR_TIMEOUT)
-        rpc_close(o->conn); /* Then the follower frees its part, too. */
+        rpc_close(o->conn); /* Closing makes the follower free its partial snapshot. */
 }
 
 /* libraft sends a snapshot again after 5 s, or a newer one. If the transfer restarted each time, a
  * slow link would never carry a whole snapshot. So replace only a snapshot of a former term. */
-static void start_snapshot(struct outbound *o, const struct queued_message *l)
+static void start_snapshot_transfer(struct outbound *o, const struct queued_message *l)
 {
     if (o->chunks != NULL &&
         o->snapshot.message.install_snapshot.term >= l->message.install_snapshot.term) {
         completions_add(&o->transport->completions, l->req);
         return;
     }
-    finish_snapshot(o);
+    finish_snapshot_transfer(o);
     o->snapshot = *l;
     o->chunks = snapshot_chunks_send(o->conn, &l->message, on_snapshot_done, o);
 }
@@ -121,7 +121,7 @@ static void send_message(struct outbound *o, struct queued_message *l)
         return;
     }
     if (m->type == RAFT_INSTALL_SNAPSHOT) {
-        start_snapshot(o, l);
+        start_snapshot_transfer(o, l);
         return;
     }
     if (o->chunks != NULL && m->type == RAFT_APPEND_ENTRIES && m->append_entries.n_entries == 0 &&
@@ -140,24 +140,24 @@ static bool is_connected(const struct outbound *o)
     return o->conn != NULL || o->wire1.is_open;
 }
 
-static const struct tls_peer *tls_peer_of(const struct outbound *o)
+static const struct tls_peer *get_connection_tls_peer(const struct outbound *o)
 {
     return o->conn != NULL ? rpc_conn_tls(o->conn) : NULL;
 }
 
-/* Return whether the connection was made with another key than the node would dial with now. */
-static bool has_outdated_key(const struct outbound *o)
+/* Return whether this node's TLS key has changed since it opened the connection to the peer. */
+static bool connection_uses_outdated_key(const struct outbound *o)
 {
     const struct transport_config *c = &o->transport->config;
     const struct tls_key *key = c->key_for != NULL ? c->key_for(o->id, c->data) : NULL;
-    const struct tls_peer *peer = tls_peer_of(o);
+    const struct tls_peer *peer = get_connection_tls_peer(o);
 
     return key != NULL && (peer == NULL || !key_id_equal(&peer->own, tls_key_id(key)));
 }
 
 static void disconnect(struct outbound *o, bool gently)
 {
-    finish_snapshot(o);
+    finish_snapshot_transfer(o);
     if (o->serving != NULL)
         channel_close(o->serving, gently);
     o->serving = NULL;
@@ -166,7 +166,7 @@ static void disconnect(struct outbound *o, bool gently)
     wire1_outbound_disconnect(&o->wire1);
 }
 
-static void dial_failed(struct outbound *o)
+static void handle_connect_failure(struct outbound *o)
 {
     const struct transport_config *c = &o->transport->config;
     uint64_t now = loop_now_ms(o);
@@ -185,17 +185,17 @@ static void on_channel_ready(struct rpc_conn *conn, void *data)
     o->serving = o->connecting;
     o->connecting = NULL;
     o->conn = conn;
-    flush_and_dial(o);
+    send_queued_or_connect(o);
 }
 
 static void disconnect_if_key_refused(struct outbound *o)
 {
-    if (is_connected(o) &&
-        handshake_key_fault(&o->transport->config, o->id, tls_peer_of(o), NULL) != NULL)
+    if (is_connected(o) && handshake_check_peer_key(&o->transport->config, o->id,
+                                                    get_connection_tls_peer(o), NULL) != NULL)
         disconnect(o, false);
 }
 
-static void on_channel_gone(struct channel *c, uv_stream_t *stream, void *data)
+static void on_channel_closed_or_detached(struct channel *c, uv_stream_t *stream, void *data)
 {
     struct outbound *o = data;
 
@@ -203,39 +203,39 @@ static void on_channel_gone(struct channel *c, uv_stream_t *stream, void *data)
     if (c == o->serving) {
         o->serving = NULL;
         disconnect(o, false);
-        /* The entries that wait follow a gap now. The peer would reject them all before it gets
-         * the missing ones, so on a slow link that breaks again and again it would get none. */
+        /* Drop the queued Raft entries, which now follow a gap. The peer would reject them all
+         * before it gets the missing ones, so a slow, unstable link would deliver none. */
         send_queue_drop_stale(&o->queue, 0);
     } else if (stream == NULL) {
         o->connecting = NULL;
-        dial_failed(o);
+        handle_connect_failure(o);
     } else {
         o->connecting = NULL;
         disconnect(o, true);
         wire1_outbound_open(&o->wire1, stream);
         disconnect_if_key_refused(o); /* Detaching takes a loop iteration. */
     }
-    flush_and_dial(o);
+    send_queued_or_connect(o);
 }
 
-static void dial_if_due(struct outbound *o)
+static void connect_if_retry_is_due(struct outbound *o)
 {
     static const struct channel_events events = {.ready = on_channel_ready,
-                                                 .gone = on_channel_gone};
+                                                 .gone = on_channel_closed_or_detached};
     uint64_t now = loop_now_ms(o);
 
     if (now >= o->dial_due_ms) {
-        o->dial_due_ms = now + o->transport->config.retry_ms; /* Also if it breaks at once. */
+        o->dial_due_ms = now + o->transport->config.retry_ms; /* Rate-limit all dials. */
         o->connecting = channel_open(o->transport, o->id, o->address, &events, o);
         if (o->connecting != NULL)
             return;
-        dial_failed(o);
+        handle_connect_failure(o);
     }
     schedule_flush(o, o->dial_due_ms - now);
 }
 
 /* Send the queued messages, and connect if necessary. Never called from inside raft_uv. */
-static void flush_and_dial(struct outbound *o)
+static void send_queued_or_connect(struct outbound *o)
 {
     struct queued_message l;
 
@@ -243,10 +243,10 @@ static void flush_and_dial(struct outbound *o)
         send_message(o, &l);
     wire1_outbound_deliver_stream(&o->wire1);
     if (o->connecting == NULL &&
-        (is_connected(o) ? has_outdated_key(o)
-                         : o->queue.count > 0 || wire1_outbound_is_awaited(&o->wire1)))
-        dial_if_due(o);
-    if (o->connecting == NULL && wire1_outbound_is_awaited(&o->wire1))
+        (is_connected(o) ? connection_uses_outdated_key(o)
+                         : o->queue.count > 0 || wire1_raft_waits_for_stream(&o->wire1)))
+        connect_if_retry_is_due(o);
+    if (o->connecting == NULL && wire1_raft_waits_for_stream(&o->wire1))
         wire1_outbound_fail_request(&o->wire1);
     if (o->conn != NULL && o->queue.count > 0)
         schedule_flush(o, RETRY_FLUSH_MS);
@@ -284,7 +284,7 @@ void outbound_send(struct outbound *o, const struct raft_message *m, struct raft
         o->address = xstrdup(m->server_address);
     }
     if (m->type == RAFT_APPEND_ENTRIES && o->conn != NULL &&
-        !inflight_trim(&o->inflight, &l.message.append_entries, must_wait)) {
+        !inflight_remove_sent_entries(&o->inflight, &l.message.append_entries, must_wait)) {
         completions_add(&o->transport->completions, req);
         return;
     }

@@ -25,15 +25,15 @@ struct transport {
     struct bytes encoded; /* Buffer for the message that is being sent. */
     raft_uv_transport_close_cb close_cb;
     bool closing;
-    uv_timer_t closer;     /* Reports the end from the loop, never from inside close. */
+    uv_timer_t closer;     /* Calls close_cb from the loop, never from inside close(). */
     unsigned handles_open; /* Counted once closing has begun. */
     uint64_t refusal_logged_ms;
 };
 
-/* Log that the connection "to" or "from" node `id` was refused, once in a while. */
+/* Log, rate-limited, that a Raft connection "to" or "from" node `id` was refused. */
 void transport_log_refusal(struct transport *t, uint32_t id, const char *direction,
                            const char *where, const char *why);
-/* Close `timer`, and report the transport's closure if it was the last. */
+/* Close `timer`. When its last handle has closed, the transport calls its close callback. */
 void transport_close_timer(struct transport *t, uv_timer_t *timer);
 
 /* ------------------------------------------------------------------ channel.c */
@@ -43,14 +43,14 @@ struct channel;
 /* A channel's callbacks. Each is called from the loop. */
 struct channel_events {
     void (*ready)(struct rpc_conn *conn, void *data); /* Wire 2. */
-    /* The channel is gone. `stream` is the caller's, for wire 1; NULL: failed or broken. */
+    /* The channel was freed. With wire 1 the callee owns `stream`; NULL: the connection failed. */
     void (*gone)(struct channel *c, uv_stream_t *stream, void *data);
 };
 
 /* Dial node `id`, and call raft.connect. Returns NULL if the node has no address. */
 struct channel *channel_open(struct transport *t, uint32_t id, const char *known_address,
                              const struct channel_events *events, void *data);
-/* Close a channel; no event follows. `gently`: the peer gets what was sent, if it reads. */
+/* Close a Raft connection without calling its callbacks. `gently`: flush pending writes first. */
 void channel_close(struct channel *c, bool gently);
 
 /* ------------------------------------------------------------------- outbound.c */
@@ -68,7 +68,7 @@ void outbound_free_all(struct transport *t);
 
 /* -------------------------------------------------------------------- inbound.c */
 
-/* Take `conn` over, whose raft.connect has been answered. */
+/* Hand `conn` to the Raft transport after its raft.connect request has been answered. */
 void inbound_open(struct transport *t, struct rpc_conn *conn, uint32_t id, const char *address,
                   bool is_detached);
 void inbound_recheck_keys(struct transport *t);

@@ -14,29 +14,29 @@
 
 #include "base/bytes.h"
 
-/* Requests whose callbacks are due. A zeroed struct is ready. */
+/* libraft's send requests whose callbacks are due. A zeroed struct is an empty list. */
 struct completions {
     struct bytes due;
 };
 
 void completions_add(struct completions *r, struct raft_io_send *req); /* NULL is fine. */
-/* Run the callbacks that are due. libraft ignores their status. */
+/* Run the callbacks of libraft's finished send requests. libraft ignores the send status. */
 void completions_run(struct completions *r);
 void completions_release(struct completions *r);
 
 enum {
-    SEND_QUEUE_MESSAGES_MAX = 4096, /* Four times the entries that may be in flight. */
+    SEND_QUEUE_MESSAGES_MAX = 4096, /* Four times the limit of unacknowledged Raft entries. */
     SEND_QUEUE_KEPT_MAX = 3,        /* See send_queue_drop_stale(). */
 };
 
 struct queued_message {
-    struct raft_message message; /* The message's address is not valid. */
+    struct raft_message message; /* Its server_address is NULL. */
     struct raft_io_send *req;    /* NULL: answered already. */
     uint64_t put_ms;
     struct queued_message *next;
 };
 
-/* A zeroed struct with `completions` is ready. */
+/* One peer's unsent Raft messages. To initialize, zero the struct and set `completions`. */
 struct send_queue {
     struct completions *completions;
     struct queued_message *first, *last;

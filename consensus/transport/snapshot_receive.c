@@ -24,7 +24,7 @@ static enum snapshot_receive_result start_receiving(struct snapshot_receive *a,
         return SNAPSHOT_RECEIVE_MALFORMED;
     if (a->wants(&m.install_snapshot, a->data)) {
         snapshot_receive_discard(a, a->from);
-        data->base = raft_malloc(data->len); /* Each chunk touches only its own pages. */
+        data->base = raft_malloc(data->len); /* Cheap: pages are touched only as chunks arrive. */
     }
     if (data->base == NULL) {
         wire_release(&m);

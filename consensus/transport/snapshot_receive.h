@@ -11,7 +11,7 @@
 
 #include "consensus/transport/wire.h"
 
-/* A zeroed struct with `wants` is ready. */
+/* A snapshot that is being received. To initialize, zero the struct and set `wants`. */
 struct snapshot_receive {
     bool (*wants)(const struct raft_install_snapshot *head, void *data);
     void *data;
@@ -23,7 +23,7 @@ struct snapshot_receive {
 enum snapshot_receive_result {
     SNAPSHOT_RECEIVE_MORE,
     SNAPSHOT_RECEIVE_WHOLE,
-    SNAPSHOT_RECEIVE_UNWANTED, /* Not now, or no longer: the sender is to stop. */
+    SNAPSHOT_RECEIVE_UNWANTED, /* This node does not need the snapshot; the sender must stop. */
     SNAPSHOT_RECEIVE_MALFORMED,
 };
 
@@ -33,7 +33,6 @@ enum snapshot_receive_result snapshot_receive_add(struct snapshot_receive *a,
                                                   const struct wire_sender *from,
                                                   const struct value *params,
                                                   struct raft_message *ret);
-/* Free the partial snapshot from `from`, if there is one. */
 void snapshot_receive_discard(struct snapshot_receive *a, const struct wire_sender *from);
 
 #endif

@@ -7,7 +7,7 @@
 #include "consensus/transport/wire.h"
 #include "net/rpc/rpc.h"
 
-/* A snapshot transfer. It is freed with the last answer, which may come after it was cancelled. */
+/* A snapshot transfer. It is freed when its last chunk is answered, even after a cancel. */
 struct snapshot_chunks {
     struct rpc_conn *conn;
     struct raft_message snapshot;

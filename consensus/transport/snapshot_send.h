@@ -16,16 +16,16 @@
 #endif
 
 enum {
-    SNAPSHOT_CHUNKS_UNANSWERED_MAX = 4, /* 21 ms of a link with 100 Mbit/s. */
+    SNAPSHOT_CHUNKS_UNANSWERED_MAX = 4, /* Four chunks take 21 ms at 100 Mbit/s. */
     SNAPSHOT_CHUNK_TIMEOUT_MS = 10000,
 };
 
 struct snapshot_chunks;
 struct rpc_conn;
 
-/* Begin to send `snapshot`, whose data and configuration are borrowed until the end. `done` is
- * called once, later: with 0 when the follower has all, else with the code of the call that failed.
- * The result must not be used from then on. */
+/* Begin to send `snapshot` to a follower; its data and configuration are borrowed until the
+ * transfer ends. `done` is called once, later: with 0 when the follower has all chunks, else with
+ * the failed call's error code. The returned handle is invalid from then on. */
 struct snapshot_chunks *snapshot_chunks_send(struct rpc_conn *conn,
                                              const struct raft_message *snapshot,
                                              void (*done)(uint32_t code, void *data), void *data);

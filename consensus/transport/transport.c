@@ -148,7 +148,7 @@ const char *transport_accept(struct transport *t, struct rpc_conn *conn,
     }
     handshake_write_answer(&t->config, params, message_begin_map(&m));
     message_reply(request, &m);
-    inbound_open(t, conn, caller.id, caller.address, !handshake_keeps_rpc(params));
+    inbound_open(t, conn, caller.id, caller.address, !handshake_peer_speaks_wire2(params));
     outbound_dial_now(t, caller.id);
     return NULL;
 }

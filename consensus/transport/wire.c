@@ -58,7 +58,7 @@ static const struct field fields_of[RAFT_TIMEOUT_NOW + 1][FIELDS_MAX + 1] = {
 };
 #undef FIELD
 
-static uint32_t field_count(const struct field *fields)
+static uint32_t count_message_fields(const struct field *fields)
 {
     uint32_t count = 0;
 
@@ -83,7 +83,7 @@ static uint64_t field_get(const struct raft_message *m, const struct field *f)
     }
 }
 
-/* Returns false if `v` is no number that fits the field. */
+/* Store `v` in a field of a Raft message. Returns false unless `v` is a number that fits. */
 static bool field_set(struct raft_message *m, const struct field *f, const struct value *v)
 {
     void *at = (char *)m + f->offset;
@@ -101,10 +101,10 @@ static bool field_set(struct raft_message *m, const struct field *f, const struc
     return field_get(m, f) == v->uint;
 }
 
-static void fields_write(const struct raft_message *m, struct sink *s)
+static void encode_message_fields(const struct raft_message *m, struct sink *s)
 {
     const struct field *fields = fields_of[m->type];
-    uint32_t count = field_count(fields);
+    uint32_t count = count_message_fields(fields);
 
     sink_kv_array(s, "fields", 1 + count);
     sink_uint(s, m->type);
@@ -112,18 +112,18 @@ static void fields_write(const struct raft_message *m, struct sink *s)
         sink_uint(s, field_get(m, &fields[i]));
 }
 
-static bool is_between(const struct value *v, uint64_t least, uint64_t most)
+static bool value_is_uint_in_range(const struct value *v, uint64_t least, uint64_t most)
 {
     return v->type == VALUE_UINT && v->uint >= least && v->uint <= most;
 }
 
-static bool fields_read(const struct value *params, const struct wire_sender *from,
-                        struct raft_message *m)
+static bool decode_message_fields(const struct value *params, const struct wire_sender *from,
+                                  struct raft_message *m)
 {
     const struct value *list = value_get_array(params, "fields");
 
     if (list == NULL || list->len == 0 ||
-        !is_between(&list->items[0], RAFT_APPEND_ENTRIES, RAFT_TIMEOUT_NOW))
+        !value_is_uint_in_range(&list->items[0], RAFT_APPEND_ENTRIES, RAFT_TIMEOUT_NOW))
         return false;
     memset(m, 0, sizeof *m);
     m->type = (enum raft_message_type)list->items[0].uint;
@@ -132,7 +132,7 @@ static bool fields_read(const struct value *params, const struct wire_sender *fr
     if (m->type == RAFT_REQUEST_VOTE)
         m->request_vote.candidate_id = from->id;
     const struct field *fields = fields_of[m->type];
-    uint32_t count = field_count(fields);
+    uint32_t count = count_message_fields(fields);
     if (list->len < 1 + count)
         return false;
     for (uint32_t i = 0; i < count; i++)
@@ -145,7 +145,7 @@ static bool fields_read(const struct value *params, const struct wire_sender *fr
 
 enum { CONF_HEAD_BYTES = 9, ID_BYTES = 8 };
 
-static uint64_t little_endian(const uint8_t *p)
+static uint64_t read_little_endian_u64(const uint8_t *p)
 {
     uint64_t n = 0;
 
@@ -157,15 +157,16 @@ static uint64_t little_endian(const uint8_t *p)
 /* Decode a configuration in libraft's format: a byte, the number of servers, and for each its id,
  * its address with a NUL, and a byte for its role. libraft's decoder reads beyond the end of what
  * is cut short (configuration.c), so the lengths are checked first. */
-static bool conf_read(const uint8_t *data, size_t len, struct raft_configuration *ret)
+static bool decode_raft_configuration(const uint8_t *data, size_t len,
+                                      struct raft_configuration *ret)
 {
     struct raft_buffer buffer = {.base = (void *)data, .len = len};
     size_t at = CONF_HEAD_BYTES;
 
-    if (len < CONF_HEAD_BYTES || little_endian(data + 1) > WIRE_SERVERS_MAX)
+    if (len < CONF_HEAD_BYTES || read_little_endian_u64(data + 1) > WIRE_SERVERS_MAX)
         return false;
-    for (uint64_t left = little_endian(data + 1); left > 0; left--) {
-        if (len - at < ID_BYTES + 2 || little_endian(data + at) == 0)
+    for (uint64_t left = read_little_endian_u64(data + 1); left > 0; left--) {
+        if (len - at < ID_BYTES + 2 || read_little_endian_u64(data + at) == 0)
             return false;
         at += ID_BYTES;
         const uint8_t *end = memchr(data + at, '\0', len - at - 1);
@@ -178,26 +179,26 @@ static bool conf_read(const uint8_t *data, size_t len, struct raft_configuration
 
 /* ------------------------------------------------------------------ entries */
 
-/* Check the term, type and data at `items`. An entry whose length is no multiple of 8 would make
- * its segment unreadable. */
+/* Check a received Raft entry: `items` has its term, type and data. An entry whose length is not a
+ * multiple of 8 would make its segment file unreadable. */
 static bool entry_is_valid(const struct value *items)
 {
     const struct value *data = &items[2];
     struct raft_configuration conf;
 
-    if (!is_between(&items[0], 1, UINT64_MAX) ||
-        !is_between(&items[1], RAFT_COMMAND, RAFT_CHANGE) || data->type != VALUE_BIN ||
+    if (!value_is_uint_in_range(&items[0], 1, UINT64_MAX) ||
+        !value_is_uint_in_range(&items[1], RAFT_COMMAND, RAFT_CHANGE) || data->type != VALUE_BIN ||
         data->len == 0 || data->len % 8 != 0)
         return false;
     if (items[1].uint != RAFT_CHANGE)
         return true;
-    if (!conf_read(data->bin, data->len, &conf))
+    if (!decode_raft_configuration(data->bin, data->len, &conf))
         return false;
     raft_configuration_close(&conf);
     return true;
 }
 
-static bool entries_read(const struct value *list, struct raft_append_entries *a)
+static bool decode_raft_entries(const struct value *list, struct raft_append_entries *a)
 {
     size_t count = list->len / ITEMS_PER_ENTRY, bytes = 0;
 
@@ -240,7 +241,7 @@ void wire_write(const struct raft_message *m, struct bytes *out)
     assert(m->type != RAFT_INSTALL_SNAPSHOT);
     msgpack_sink_init(&s, out);
     sink_map_begin(&s.sink);
-    fields_write(m, &s.sink);
+    encode_message_fields(m, &s.sink);
     if (count > 0)
         sink_kv_array(&s.sink, "entries", count * ITEMS_PER_ENTRY);
     for (unsigned i = 0; i < count; i++) {
@@ -257,10 +258,10 @@ bool wire_read(const struct value *params, const struct wire_sender *from, struc
     const struct value *entries = value_get(params, "entries");
     struct raft_message m;
 
-    if (!fields_read(params, from, &m) || m.type == RAFT_INSTALL_SNAPSHOT)
+    if (!decode_message_fields(params, from, &m) || m.type == RAFT_INSTALL_SNAPSHOT)
         return false;
     if (entries != NULL &&
-        (m.type != RAFT_APPEND_ENTRIES || !entries_read(entries, &m.append_entries)))
+        (m.type != RAFT_APPEND_ENTRIES || !decode_raft_entries(entries, &m.append_entries)))
         return false;
     *ret = m;
     return true;
@@ -272,7 +273,7 @@ static void snapshot_header_write(const struct raft_message *m, struct sink *s)
     int rv = raft_configuration_encode(&m->install_snapshot.conf, &conf);
 
     assert(rv == 0); /* Encoding fails only without memory. */
-    fields_write(m, s);
+    encode_message_fields(m, s);
     sink_kv_bin(s, "conf", conf.base, conf.len);
     sink_kv_uint(s, "total", m->install_snapshot.data.len);
     raft_free(conf.base);
@@ -301,11 +302,11 @@ bool wire_read_snapshot_header(const struct value *params, const struct wire_sen
     const uint8_t *conf;
     size_t conf_len;
 
-    if (!fields_read(params, from, &m) || m.type != RAFT_INSTALL_SNAPSHOT ||
+    if (!decode_message_fields(params, from, &m) || m.type != RAFT_INSTALL_SNAPSHOT ||
         m.install_snapshot.last_index == 0 || m.install_snapshot.last_index == UINT64_MAX ||
         m.install_snapshot.last_term == 0 || total == 0 || total > CONSENSUS_STATE_BYTES_MAX ||
         !value_get_bin(params, "conf", &conf, &conf_len) ||
-        !conf_read(conf, conf_len, &m.install_snapshot.conf))
+        !decode_raft_configuration(conf, conf_len, &m.install_snapshot.conf))
         return false;
     m.install_snapshot.data.len = total;
     *ret = m;

@@ -18,24 +18,24 @@
 #include "base/value.h"
 
 enum {
-    WIRE_ENTRIES_MAX = 1024, /* In one message: as many as may be in flight. */
+    WIRE_ENTRIES_MAX = 1024, /* Entries per message; equals the limit of entries in flight. */
     WIRE_SERVERS_MAX = 1024, /* In one configuration. */
 };
 
 /* The node at the other end of a connection. */
 struct wire_sender {
     raft_id id;
-    const char *address; /* Messages that are read borrow it. */
+    const char *address; /* Decoded Raft messages borrow this string. */
 };
 
-/* Append the parameters of raft.message. `m` is no InstallSnapshot. */
+/* Encode a Raft message, except InstallSnapshot, as the parameters of raft.message. */
 void wire_write(const struct raft_message *m, struct bytes *out);
-/* Read the parameters of raft.message. Returns false if they are malformed. Otherwise *ret is as
- * libraft takes it: the entries are an array, and their data is one block, their `batch`. */
+/* Decode the parameters of raft.message into *ret. Returns false if they are malformed. As libraft
+ * requires, the data of all entries is in one allocation, their `batch`. */
 bool wire_read(const struct value *params, const struct wire_sender *from,
                struct raft_message *ret);
 
-/* Append the parameters of raft.snapshot, with `len` bytes of the snapshot `m` from `offset` on. */
+/* Encode `len` bytes of snapshot `m`, from `offset` on, as the parameters of raft.snapshot. */
 void wire_write_chunk(const struct raft_message *m, size_t offset, size_t len, struct bytes *out);
 /* Read the snapshot's header from its first chunk. Returns false if it is malformed, or if the
  * snapshot is empty or larger than CONSENSUS_STATE_BYTES_MAX. *ret has its configuration and the

@@ -25,7 +25,7 @@ void wire1_outbound_open(struct wire1_outbound *l, uv_stream_t *stream)
 {
     wire1_outbound_disconnect(l);
     l->is_open = true;
-    l->socket = wire1_socket_of(stream);
+    l->socket = wire1_socket_from_stream(stream);
     l->spare = stream;
 }
 
@@ -35,7 +35,7 @@ bool wire1_outbound_send(struct wire1_outbound *l, const struct raft_message *m,
     struct raft_io_send *own = req == NULL ? xcalloc(1, sizeof *own) : NULL;
     struct raft_message message = *m;
 
-    message.server_address = "-"; /* With another address, raft_uv would drop its stream. */
+    message.server_address = "-"; /* A dummy: raft_uv drops its stream if this changes. */
     l->may_hold = true;
     if (l->config->send_detached(req != NULL ? req : own, &message,
                                  req != NULL ? req->cb : free_request, l->config->data) == 0)
@@ -62,7 +62,7 @@ void wire1_outbound_deliver_stream(struct wire1_outbound *l)
     complete_stream_request(l, stream, 0);
 }
 
-bool wire1_outbound_is_awaited(const struct wire1_outbound *l)
+bool wire1_raft_waits_for_stream(const struct wire1_outbound *l)
 {
     return l->asked != NULL && l->may_hold && !l->is_open;
 }

@@ -9,15 +9,15 @@
 #include "consensus/transport/transport.h"
 #include "consensus/transport/wire1_socket.h"
 
-/* A zeroed struct with `config` and `id` is ready. */
+/* A wire 1 connection to a peer. To initialize, zero the struct and set `config` and `id`. */
 struct wire1_outbound {
     const struct transport_config *config;
     uint32_t id;
     bool is_open;
     struct wire1_socket socket;
-    uv_stream_t *spare;            /* Owned; raft_uv has not taken it yet. */
+    uv_stream_t *spare;            /* The connected stream, owned until raft_uv takes it. */
     struct raft_uv_connect *asked; /* raft_uv's request for a stream; NULL: none. */
-    bool may_hold;                 /* raft_uv may keep messages of libraft. */
+    bool may_hold;                 /* raft_uv may be holding unsent messages from libraft. */
 };
 
 void wire1_outbound_open(struct wire1_outbound *l, uv_stream_t *stream); /* Takes `stream`. */
@@ -25,12 +25,12 @@ void wire1_outbound_open(struct wire1_outbound *l, uv_stream_t *stream); /* Take
  * raft_uv has not taken it, and will not answer `req`. */
 bool wire1_outbound_send(struct wire1_outbound *l, const struct raft_message *m,
                          struct raft_io_send *req);
-/* Note raft_uv's request for a stream. A stream that it had before has broken, and is closed. */
+/* Record raft_uv's request for a stream to the peer, and close its former, broken stream. */
 void wire1_outbound_request_stream(struct wire1_outbound *l, struct raft_uv_connect *req);
 /* Hand raft_uv the stream that it has requested, if any. Do not call it from inside raft_uv. */
 void wire1_outbound_deliver_stream(struct wire1_outbound *l);
-/* Return whether raft_uv waits for a stream with messages of libraft. */
-bool wire1_outbound_is_awaited(const struct wire1_outbound *l);
+/* Return whether raft_uv holds unsent Raft messages and waits for a stream to the peer. */
+bool wire1_raft_waits_for_stream(const struct wire1_outbound *l);
 /* Fail raft_uv's request, and make it drop the messages that wait for the stream: hazard
  * pinned-entries. Do not call it from inside raft_uv. */
 void wire1_outbound_fail_request(struct wire1_outbound *l);

@@ -4,7 +4,7 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 
-struct wire1_socket wire1_socket_of(uv_stream_t *stream)
+struct wire1_socket wire1_socket_from_stream(uv_stream_t *stream)
 {
     struct stat st;
     uv_os_fd_t fd;

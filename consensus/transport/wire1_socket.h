@@ -16,7 +16,7 @@ struct wire1_socket {
     ino_t inode; /* 0: no socket. */
 };
 
-struct wire1_socket wire1_socket_of(uv_stream_t *stream);
+struct wire1_socket wire1_socket_from_stream(uv_stream_t *stream);
 /* Return whether raft_uv has not closed the socket yet. */
 bool wire1_socket_is_open(const struct wire1_socket *s);
 /* Shut the socket down, if it is still open. raft_uv closes it at its next read or write. */

@@ -21,8 +21,8 @@ static bool is_whitespace(char c)
     return c == ' ' || c == '\t' || c == '\r' || c == '\n';
 }
 
-static uint32_t derive_from_file_text(const char *path, const char *text, size_t len,
-                                      struct proof_keys *ret, char **ret_why)
+static uint32_t derive_keys_from_secret_text(const char *path, const char *text, size_t len,
+                                             struct proof_keys *ret, char **ret_why)
 {
     size_t file_len = len;
 
@@ -60,7 +60,7 @@ uint32_t proof_read_secret(const char *path, struct proof_keys *ret, char **ret_
         *ret_why = xasprintf("cannot read the secret in %s: %s", path, strerror(error));
         return error_from_errno(error);
     }
-    uint32_t code = derive_from_file_text(path, text, (size_t)len, ret, ret_why);
+    uint32_t code = derive_keys_from_secret_text(path, text, (size_t)len, ret, ret_why);
     explicit_bzero(text, sizeof text);
     if (code != 0 || of_container)
         return code;

@@ -13,7 +13,7 @@
 
 static const char PREFIX[] = "hf1-";
 static const char DIGITS[] = "0123456789abcdefghjkmnpqrstvwxyz";
-static const char IGNORED[] = " \t\r\n'\"`\\"; /* Added by mail programs, terminals and shells. */
+static const char IGNORED[] = " \t\r\n'\"`\\"; /* Mail and shells may add these to a token. */
 
 enum {
     PREFIX_LEN = sizeof PREFIX - 1,
@@ -66,13 +66,13 @@ char *token_format(const struct token *t)
 bool token_looks_like_one(const char *text)
 {
     text += strspn(text, IGNORED);
-    /* A host may be called hf1-a, but no address has an @. */
+    /* An address has no @. A host name may begin with hf1-, but is shorter than a token. */
     return strchr(text, '@') != NULL || (strncasecmp(text, PREFIX, PREFIX_LEN) == 0 &&
                                          strcspn(text + PREFIX_LEN, ".:-") >= DIGIT_COUNT / 2);
 }
 
-/* Get the value of a digit, or -1. The letters that look like 0 and 1 count as these. */
-static int digit_value(char c)
+/* Decode one base-32 digit; -1 if invalid. The letter O counts as 0, and I and L count as 1. */
+static int decode_base32_digit(char c)
 {
     int lower = ascii_lower((unsigned char)c);
     const char *at = strchr(DIGITS, lower);
@@ -89,7 +89,7 @@ static bool read_secret(const char *digits, uint8_t ret[TOKEN_SECRET_BYTES])
     uint8_t coded[CODED_BYTES] = {0}, expected[CODED_BYTES];
 
     for (unsigned bit = 0; bit < CODED_BYTES * 8; bit++) {
-        int value = digit_value(digits[bit / DIGIT_BITS]);
+        int value = decode_base32_digit(digits[bit / DIGIT_BITS]);
 
         if (value < 0)
             return false;

@@ -21,14 +21,14 @@ struct token {
     struct address_list members; /* On TCP. */
 };
 
-/* Make the secret of a new token, without members. Returns 0 or a code. */
+/* Generate a join token with a random secret and no addresses. Returns 0 or an error code. */
 uint32_t token_make(struct token *ret);
-/* Get the text of `t`; the caller frees it. */
+/* Format a join token as text, which the caller frees. */
 char *token_format(const struct token *t);
-/* Return whether `text` is meant as a token, and not as an address. It may still be damaged. */
+/* Return whether `text` looks like a join token, even a damaged one, and not like an address. */
 bool token_looks_like_one(const char *text);
-/* Read a token. Spaces, line breaks, quotation marks and the case of the secret make no difference.
- * Returns NULL, or what is wrong; the sentence quotes nothing of `text`. */
+/* Parse a join token, ignoring whitespace, quotation marks and the secret's letter case. Returns
+ * NULL, or an error message that never quotes the secret `text`. */
 const char *token_parse(const char *text, struct token *ret);
 
 #endif

@@ -14,9 +14,9 @@ struct proof_context {
     struct key_id client, member;
 };
 
-static struct proof_context proof_context_of(const struct tls_peer *peer,
-                                             const struct key_id *client,
-                                             const struct key_id *member)
+static struct proof_context build_proof_context(const struct tls_peer *peer,
+                                                const struct key_id *client,
+                                                const struct key_id *member)
 {
     struct proof_context l = {.client = *client, .member = *member};
 
@@ -35,9 +35,9 @@ static bool hmac(const void *key, size_t key_len, const void *data, size_t len,
     return gnutls_hmac_fast(GNUTLS_MAC_SHA256, key, key_len, data, len, ret) == 0;
 }
 
-/* Make the guest key from its seed. GnuTLS computes the public half only for a key in PKCS #8. */
-static gnutls_privkey_t client_key_new(const uint8_t seed[PROOF_KEY_BYTES],
-                                       uint8_t ret_public[PUBLIC_BYTES])
+/* Derive the client's Ed25519 key from its seed. GnuTLS finds the public key only via PKCS #8. */
+static gnutls_privkey_t derive_client_signing_key(const uint8_t seed[PROOF_KEY_BYTES],
+                                                  uint8_t ret_public[PUBLIC_BYTES])
 {
     static const uint8_t head[] = {0x30, 0x2e, 0x02, 0x01, 0x00, 0x30, 0x05, 0x06, /* RFC 8410. */
                                    0x03, 0x2b, 0x65, 0x70, 0x04, 0x22, 0x04, 0x20};
@@ -74,7 +74,7 @@ uint32_t proof_derive(const void *secret, size_t len, struct proof_keys *ret)
         !hmac(secret, len, client, sizeof client - 1, k.client_seed))
         return ERROR_NOT_SUPPORTED;
     memcpy(k.id, long_id, sizeof k.id);
-    gnutls_privkey_t key = client_key_new(k.client_seed, public_key);
+    gnutls_privkey_t key = derive_client_signing_key(k.client_seed, public_key);
     if (key == NULL)
         return ERROR_NOT_SUPPORTED;
     gnutls_privkey_deinit(key);
@@ -87,16 +87,16 @@ uint32_t proof_derive(const void *secret, size_t len, struct proof_keys *ret)
 void proof_make_for_member(const uint8_t member_key[PROOF_KEY_BYTES], const struct tls_peer *client,
                            uint8_t ret[PROOF_MEMBER_BYTES])
 {
-    struct proof_context l = proof_context_of(client, &client->key, &client->own);
+    struct proof_context l = build_proof_context(client, &client->key, &client->own);
 
     if (!hmac(member_key, PROOF_KEY_BYTES, &l, sizeof l, ret))
-        memset(ret, 0, PROOF_MEMBER_BYTES); /* The guest refuses this. */
+        memset(ret, 0, PROOF_MEMBER_BYTES); /* The client rejects an all-zero proof. */
 }
 
 bool proof_verify_member(const struct proof_keys *keys, const struct tls_peer *member,
                          const void *proof, size_t len)
 {
-    struct proof_context l = proof_context_of(member, &member->own, &member->key);
+    struct proof_context l = build_proof_context(member, &member->own, &member->key);
     uint8_t expected[PROOF_MEMBER_BYTES];
 
     return len == sizeof expected &&
@@ -107,11 +107,11 @@ bool proof_verify_member(const struct proof_keys *keys, const struct tls_peer *m
 void proof_make_for_client(const struct proof_keys *keys, const struct tls_peer *member,
                            uint8_t ret[PROOF_CLIENT_BYTES])
 {
-    struct proof_context l = proof_context_of(member, &member->own, &member->key);
+    struct proof_context l = build_proof_context(member, &member->own, &member->key);
     gnutls_datum_t signature = {0};
 
-    memset(ret, 0, PROOF_CLIENT_BYTES); /* The member refuses this. */
-    gnutls_privkey_t key = client_key_new(keys->client_seed, ret);
+    memset(ret, 0, PROOF_CLIENT_BYTES); /* The member rejects an all-zero proof. */
+    gnutls_privkey_t key = derive_client_signing_key(keys->client_seed, ret);
     if (key == NULL)
         return;
     if (gnutls_privkey_sign_data2(key, GNUTLS_SIGN_EDDSA_ED25519, 0,
@@ -125,7 +125,7 @@ void proof_make_for_client(const struct proof_keys *keys, const struct tls_peer 
 bool proof_verify_client(const uint8_t guest_digest[PROOF_KEY_BYTES], const struct tls_peer *client,
                          const void *proof, size_t len)
 {
-    struct proof_context l = proof_context_of(client, &client->key, &client->own);
+    struct proof_context l = build_proof_context(client, &client->key, &client->own);
     uint8_t digest[PROOF_KEY_BYTES], copy[PROOF_CLIENT_BYTES];
     gnutls_pubkey_t key;
 

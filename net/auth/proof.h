@@ -29,7 +29,7 @@ enum {
     PROOF_KEY_BYTES = 32,
     PROOF_MEMBER_BYTES = 32,
     PROOF_CLIENT_BYTES = 96,
-    PROOF_SECRET_CHARS_MIN = 32, /* Of the bootstrap secret: whoever learns the id can guess. */
+    PROOF_SECRET_CHARS_MIN = 32, /* Shorter bootstrap secrets could be guessed from their id. */
 };
 
 /* The keys that are derived from a token or from the bootstrap secret. */
@@ -40,22 +40,22 @@ struct proof_keys {
     uint8_t client_seed[PROOF_KEY_BYTES]; /* Never sent or stored. */
 };
 
-/* Returns 0, or ERROR_NOT_SUPPORTED if this machine's GnuTLS forbids an algorithm. */
+/* Derive the keys from `secret`. Returns 0, or ERROR_NOT_SUPPORTED if GnuTLS forbids it. */
 uint32_t proof_derive(const void *secret, size_t len, struct proof_keys *ret);
 /* Read the bootstrap secret from a file; blocks. Blanks and line breaks at its ends do not count.
  * Returns 0, or a code with *ret_why (to free), which names the file. With 0, *ret_why is NULL, or
  * a warning (to free) that other users may read the file. */
 uint32_t proof_read_secret(const char *path, struct proof_keys *ret, char **ret_why);
-/* Compare in a time that does not depend on the contents. */
+/* Compare two buffers in constant time, against timing attacks. */
 bool proof_equal(const void *a, const void *b, size_t len);
 
-/* The member's side; `client` is the other end of its connection. `proof` may be anything. */
+/* A cluster member proves itself to `client`, and verifies the client's untrusted `proof`. */
 void proof_make_for_member(const uint8_t member_key[PROOF_KEY_BYTES], const struct tls_peer *client,
                            uint8_t ret[PROOF_MEMBER_BYTES]);
 bool proof_verify_client(const uint8_t guest_digest[PROOF_KEY_BYTES], const struct tls_peer *client,
                          const void *proof, size_t len);
 
-/* The client's side; `member` is the other end of its connection. `proof` may be anything. */
+/* An enrolling client verifies the untrusted `proof` of `member`, and proves itself in return. */
 bool proof_verify_member(const struct proof_keys *keys, const struct tls_peer *member,
                          const void *proof, size_t len);
 void proof_make_for_client(const struct proof_keys *keys, const struct tls_peer *member,
@@ -67,7 +67,7 @@ enum proof_kind {
     PROOF_NONE,
     PROOF_TOKEN,     /* {invitation: id} */
     PROOF_SECRET,    /* {secret: id} */
-    PROOF_AUTHORITY, /* {authority: true}: the handshake is the proof (tls_peer.subject). */
+    PROOF_AUTHORITY, /* {authority: true}: a CA-signed TLS certificate is the proof. */
 };
 
 /* The token, secret or certificate that an enrolling client has. */
@@ -76,19 +76,19 @@ struct credential {
     struct proof_keys keys; /* Of PROOF_TOKEN and PROOF_SECRET. */
 };
 
-enum { PROOF_PAIRS = 2 }; /* That proof_write_response() writes. */
+enum { PROOF_PAIRS = 2 }; /* The map entries that proof_write_response() writes. */
 
 /* Write the parameters of the client's first call, identity.prove. */
 void proof_write_challenge(const struct credential *c, struct sink *s);
-/* Get why the `answer` of identity.prove fails to prove that `member` is in the cluster, or
- * NULL. */
-const char *proof_refuse_member(const struct credential *c, const struct tls_peer *member,
-                                const struct value *answer);
+/* Check that the reply to identity.prove shows `member` to be in the cluster. Returns an error
+ * message, or NULL. */
+const char *proof_check_member_answer(const struct credential *c, const struct tls_peer *member,
+                                      const struct value *answer);
 /* Add the client's proof to the parameters of a call that follows identity.prove. */
 void proof_write_response(const struct credential *c, const struct tls_peer *member,
                           struct sink *s);
 
-/* A caller's claim, not yet checked. */
+/* The credential that an enrolling client claims to have; not yet verified. */
 struct proof_claim {
     enum proof_kind kind;
     uint8_t id[PROOF_ID_BYTES];
@@ -96,9 +96,9 @@ struct proof_claim {
     uint8_t proof[PROOF_CLIENT_BYTES];
 };
 
-/* Read the claim in the untrusted `params`. Returns false if it is malformed. */
+/* Read an enrolling client's credential from the untrusted `params`; false if it is malformed. */
 bool proof_read_claim(const struct value *params, struct proof_claim *ret);
-/* Return whether the CA validates `peer`, and its common name is `name`, in any case. */
+/* Return whether `peer` has a CA-signed certificate with the common name `name`, ignoring case. */
 bool proof_has_certified_name(const struct tls_peer *peer, const char *name);
 
 #endif

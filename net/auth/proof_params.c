@@ -19,8 +19,8 @@ void proof_write_challenge(const struct credential *c, struct sink *s)
     write_credential_kind(c, s);
 }
 
-const char *proof_refuse_member(const struct credential *c, const struct tls_peer *member,
-                                const struct value *answer)
+const char *proof_check_member_answer(const struct credential *c, const struct tls_peer *member,
+                                      const struct value *answer)
 {
     const uint8_t *proof;
     size_t len;
@@ -48,8 +48,8 @@ void proof_write_response(const struct credential *c, const struct tls_peer *mem
     sink_kv_bin(s, "proof", proof, sizeof proof);
 }
 
-/* Copy the bytes under `key` to `ret`. Returns 1; 0 if there is no such key; -1 if it holds
- * anything but `size` bytes. */
+/* Copy the binary parameter `key` to `ret`. Returns 1; 0 if the parameter is missing; -1 if it is
+ * not a binary value of exactly `size` bytes. */
 static int read_fixed_size(const struct value *params, const char *key, uint8_t *ret, size_t size)
 {
     const struct value *v = value_get(params, key);
@@ -83,15 +83,15 @@ bool proof_read_claim(const struct value *params, struct proof_claim *ret)
     return true;
 }
 
-/* Get the end of the attribute at `at`. RFC 4514 puts a backslash before a separator in a value. */
-static const char *attribute_end(const char *at)
+/* Find the end of an attribute in an X.509 subject, skipping escaped separators (RFC 4514). */
+static const char *find_subject_attribute_end(const char *at)
 {
     while (*at != '\0' && *at != ',' && *at != '+')
         at += at[0] == '\\' && at[1] != '\0' ? 2 : 1;
     return at;
 }
 
-static bool value_is_name(const char *at, const char *end, const char *name)
+static bool subject_value_equals_name(const char *at, const char *end, const char *name)
 {
     for (; at < end; at++, name++) {
         at += at[0] == '\\' && at + 1 < end;
@@ -107,10 +107,10 @@ bool proof_has_certified_name(const struct tls_peer *peer, const char *name)
     bool equal = false;
 
     for (const char *at = peer->subject; at != NULL && *at != '\0';) {
-        const char *end = attribute_end(at);
+        const char *end = find_subject_attribute_end(at);
 
         if (strncmp(at, "CN=", 3) == 0 && names++ == 0)
-            equal = value_is_name(at + 3, end, name);
+            equal = subject_value_equals_name(at + 3, end, name);
         at = end + (*end != '\0');
     }
     return equal && names == 1;

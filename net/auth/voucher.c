@@ -1,12 +1,12 @@
-/* A chain is its vouchers one after another. Each is its length (2 bytes, without these two), its
- * statement, and the statement's signature. A statement is a format byte, the key, the node
- * (4 bytes) and the index (8 bytes). Numbers are big-endian. */
+/* A chain is a sequence of signed key endorsements (vouchers). Each is its length (2 bytes, without
+ * these two), its statement, and the statement's signature. A statement is a format byte, the key,
+ * the node (4 bytes) and the index (8 bytes). Numbers are big-endian. */
 #include "net/auth/voucher.h"
 
 #include "base/error.h"
 
 enum {
-    FORMAT = 'V', /* Distinguishes a statement from anything else that a key signs. */
+    FORMAT = 'V', /* Keeps other signed data from passing as a key endorsement. */
     LENGTH_BYTES = 2,
     AT_KEY = 1,
     AT_NODE = AT_KEY + KEY_ID_BYTES,
@@ -14,7 +14,7 @@ enum {
     STATEMENT_BYTES = AT_INDEX + 8,
 };
 
-/* One voucher of a chain, without its length. */
+/* One signed key endorsement in a chain, without its length prefix. */
 struct link {
     const uint8_t *data;
     size_t len;
@@ -26,8 +26,9 @@ static void put_big_endian(uint8_t *at, size_t len, uint64_t number)
         at[i] = (uint8_t)number;
 }
 
-/* Split a chain into its vouchers. Returns how many there are, or -1 if it is malformed. */
-static int chain_split(const uint8_t *chain, size_t len, struct link links[VOUCHERS_MAX])
+/* Split a chain into its key endorsements. Returns their number, or -1 if it is malformed. */
+static int split_endorsement_chain(const uint8_t *chain, size_t len,
+                                   struct link links[VOUCHERS_MAX])
 {
     int count = 0;
 
@@ -49,7 +50,7 @@ uint32_t voucher_append(struct bytes *chain, const struct voucher *v, const stru
     uint8_t statement[STATEMENT_BYTES] = {FORMAT}, length[LENGTH_BYTES];
     struct bytes signature = BYTES_INIT;
     struct link links[VOUCHERS_MAX];
-    int count = chain_split(chain->data, chain->len, links);
+    int count = split_endorsement_chain(chain->data, chain->len, links);
     uint32_t code;
 
     if (count < 0)
@@ -70,7 +71,7 @@ uint32_t voucher_append(struct bytes *chain, const struct voucher *v, const stru
     return ERROR_SUCCESS;
 }
 
-static struct voucher link_decode(const struct link *link)
+static struct voucher decode_endorsement(const struct link *link)
 {
     struct voucher v = {
         .node = (uint32_t)big_endian(link->data + AT_NODE, AT_INDEX - AT_NODE),
@@ -81,7 +82,7 @@ static struct voucher link_decode(const struct link *link)
     return v;
 }
 
-static bool link_verify_signature(const struct link *link, struct key_id *ret)
+static bool verify_endorsement_signature(const struct link *link, struct key_id *ret)
 {
     return tls_verify(link->data, STATEMENT_BYTES, link->data + STATEMENT_BYTES,
                       link->len - STATEMENT_BYTES, ret);
@@ -92,14 +93,14 @@ bool voucher_has_signer(const struct bytes *chain, const struct key_id *key)
     struct link links[VOUCHERS_MAX];
     struct key_id signer;
 
-    for (int i = chain_split(chain->data, chain->len, links) - 1; i >= 0; i--)
-        if (link_verify_signature(&links[i], &signer) && key_id_equal(&signer, key))
+    for (int i = split_endorsement_chain(chain->data, chain->len, links) - 1; i >= 0; i--)
+        if (verify_endorsement_signature(&links[i], &signer) && key_id_equal(&signer, key))
             return true;
     return false;
 }
 
-/* Follow the chain from `key` backwards, from each voucher to the one for its signer. So only the
- * signatures that matter are checked, and the first false one stops the search. */
+/* Walk the chain of key endorsements backwards from `key`, each time to the endorsement of the
+ * signer. So only relevant signatures are verified, and the first invalid one ends the search. */
 bool voucher_chain_verify(const void *chain, size_t len, const struct voucher_reader *reader,
                           const struct key_id *key, struct voucher *ret)
 {
@@ -109,17 +110,17 @@ bool voucher_chain_verify(const void *chain, size_t len, const struct voucher_re
 
     if (key_id_is_none(key))
         return false;
-    for (int i = chain_split(chain, len, links) - 1; i >= 0; i--) {
-        struct voucher v = link_decode(&links[i]);
+    for (int i = split_endorsement_chain(chain, len, links) - 1; i >= 0; i--) {
+        struct voucher v = decode_endorsement(&links[i]);
 
         if (!key_id_equal(&v.key, &sought) || v.index <= reader->index)
             continue;
-        if (!link_verify_signature(&links[i], &sought))
+        if (!verify_endorsement_signature(&links[i], &sought))
             return false;
         if (last == NULL)
             last = &links[i];
         if (reader->knows(&sought, reader->data)) {
-            *ret = link_decode(last);
+            *ret = decode_endorsement(last);
             return true;
         }
     }

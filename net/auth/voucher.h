@@ -19,7 +19,7 @@
 #include "base/bytes.h"
 #include "net/tls/tls.h"
 
-enum { VOUCHERS_MAX = 16 }; /* A longer chain loses its oldest vouchers. */
+enum { VOUCHERS_MAX = 16 }; /* A longer chain drops its oldest key endorsements. */
 
 struct voucher {
     struct key_id key;
@@ -27,22 +27,22 @@ struct voucher {
     uint64_t index;
 };
 
-/* Append `v`, signed by `signer`, to the encoded `chain`, which may be empty. Returns 0 or a
- * code. */
+/* Sign the key endorsement `v` with `signer`, and append it to the encoded `chain`, which may be
+ * empty. Returns 0 or an error code. */
 uint32_t voucher_append(struct bytes *chain, const struct voucher *v, const struct tls_key *signer);
 
-/* Return whether `key` has signed one of the vouchers of `chain`. */
+/* Return whether `key` has signed any key endorsement in `chain`. */
 bool voucher_has_signer(const struct bytes *chain, const struct key_id *key);
 
-/* The keys of nodes that a reader knows, as of command `index`. */
+/* The node keys that a verifying node trusts, as of command `index` of the cluster state. */
 struct voucher_reader {
     uint64_t index;
     bool (*knows)(const struct key_id *key, void *data);
     void *data;
 };
 
-/* Return whether the untrusted `chain` leads from a key that `reader` knows to `key`. If so, *ret
- * is the voucher for `key`. */
+/* Return whether the untrusted `chain` of endorsements leads from a key that `reader` trusts to
+ * `key`. If so, *ret is the endorsement of `key`. */
 bool voucher_chain_verify(const void *chain, size_t len, const struct voucher_reader *reader,
                           const struct key_id *key, struct voucher *ret);
 

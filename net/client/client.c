@@ -43,7 +43,7 @@ struct client *client_new(struct client_stream *stream, const struct address *pe
     return c;
 }
 
-const struct client_stream *client_stream_of(const struct client *c)
+const struct client_stream *client_get_stream(const struct client *c)
 {
     return c->stream;
 }

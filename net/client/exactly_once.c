@@ -5,7 +5,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 
-/* How long a call may be repeated if the node does not say it. */
+/* How long a client may retry an API call if the node names no time limit. */
 enum { FOR_MS = 30000 };
 
 uint32_t once_request_deadline(struct once *o, struct client *c, unsigned timeout_ms,
@@ -35,8 +35,8 @@ void once_skip_deadline(struct once *o)
         o->give_up_ms = clock_boot_ms() + FOR_MS;
 }
 
-/* True if `code` does not show whether the call was applied. */
-static bool is_outcome_unknown(const struct once *o, uint32_t code)
+/* Return whether the error `code` leaves it unknown if the API call took effect. */
+static bool call_outcome_is_unknown(const struct once *o, uint32_t code)
 {
     switch (code) {
     case ERROR_TIMEOUT:
@@ -54,13 +54,13 @@ static bool is_outcome_unknown(const struct once *o, uint32_t code)
 
 void once_note_result(struct once *o, uint32_t code)
 {
-    o->uncertain |= is_outcome_unknown(o, code);
+    o->uncertain |= call_outcome_is_unknown(o, code);
 }
 
 bool once_has_expired(const struct once *o, uint32_t code)
 {
-    /* RPC_S_CALL_FAILED_DNE means that this attempt came too late; an earlier one may be
-     * applied. */
+    /* RPC_S_CALL_FAILED_DNE means that this retry missed the API call's deadline; an earlier
+     * attempt may still have taken effect. */
     return o->uncertain && (code == RPC_S_CALL_FAILED_DNE || clock_boot_ms() >= o->give_up_ms);
 }
 

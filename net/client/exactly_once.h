@@ -21,10 +21,9 @@
 #include "net/client/client.h"
 
 struct once {
-    uint64_t until_ms;   /* For the call's parameters; 0: leave it out, the node
-                          * knows no such time. */
-    uint64_t give_up_ms; /* No node applies an attempt from this time (clock_boot_ms()). */
-    bool uncertain;      /* An attempt may have been applied. */
+    uint64_t until_ms;   /* The deadline to send with the API call; 0: the node gave none. */
+    uint64_t give_up_ms; /* The same deadline as a time of clock_boot_ms(). */
+    bool uncertain;      /* An earlier attempt of the API call may have taken effect. */
 };
 
 /* Ask the node that `c` is connected to for a new deadline. If an attempt may have been applied,
@@ -36,11 +35,11 @@ uint32_t once_request_deadline(struct once *o, struct client *c, unsigned timeou
 /* Use this in place of once_request_deadline() for a call that goes without a deadline. */
 void once_skip_deadline(struct once *o);
 
-/* Note the `code` that an attempt got, from the node or from client_call(). */
+/* Record the result of one attempt of an API call, from the node or from client_call(). */
 void once_note_result(struct once *o, uint32_t code);
 
-/* True if no later attempt would be applied and the outcome of the earlier ones is unknown. `code`
- * is the result of the last attempt. */
+/* Return whether the API call's deadline has passed while the outcome of its earlier attempts is
+ * unknown. `code` is the result of the last attempt. */
 bool once_has_expired(const struct once *o, uint32_t code);
 
 /* Get the code to return for a call that ends without an answer: `code` if it was not applied, or

@@ -17,9 +17,9 @@
 #include "net/client/login_file.h"
 
 enum {
-    LIST_FRESH_S = 60,  /* A login asks for the list of nodes at most this often. */
-    ASK_OTHER_MS = 500, /* For each other node that is asked about an unknown key. */
-    /* Result of a step: no error, but the node is not known to be of a login's cluster. */
+    LIST_FRESH_S = 60,  /* Refresh a saved login's node list at most this often. */
+    ASK_OTHER_MS = 500, /* Timeout for asking each other node about an unknown key. */
+    /* Internal result: the node answered, but belongs to no cluster with a saved login. */
     UNKNOWN_NODE = ERROR_NOT_FOUND,
 };
 
@@ -32,15 +32,15 @@ struct attempt {
     struct login *expected; /* The first login that knows the address; NULL: none does. */
 
     struct client *client;
-    struct login *shown;        /* The login whose key `client` has shown. */
-    const struct value *answer; /* Of identity.get on `client`; NULL: not asked. */
+    struct login *shown;        /* The saved login whose key the connection uses. */
+    const struct value *answer; /* This connection's identity.get reply; NULL: not requested. */
 
-    struct key_id seen;   /* The key of whoever answered last. */
-    const char *distrust; /* Why the CA of the expected login does not validate that key. */
+    struct key_id seen;   /* The TLS key of the last server that answered. */
+    const char *distrust; /* Why the expected login's CA rejects that server. */
     char *why;            /* Owned. */
 };
 
-static unsigned left_ms(const struct attempt *v)
+static unsigned get_remaining_ms(const struct attempt *v)
 {
     return (unsigned)client_time_left(v->deadline_ms);
 }
@@ -73,7 +73,7 @@ static void disconnect(struct attempt *v)
     v->why = NULL;
 }
 
-/* Connect with the key of `l`, unless the present connection uses it. */
+/* Connect with the TLS key of the saved login `l`, unless already connected with that key. */
 static uint32_t reconnect_with_login(struct attempt *v, struct login *l)
 {
     uint32_t code;
@@ -81,7 +81,7 @@ static uint32_t reconnect_with_login(struct attempt *v, struct login *l)
     if (v->shown == l)
         return 0;
     disconnect(v);
-    code = connect_with_key(l, v->address, left_ms(v), &v->client, &v->why);
+    code = connect_with_key(l, v->address, get_remaining_ms(v), &v->client, &v->why);
     if (code != 0)
         return code;
     v->shown = l;
@@ -102,8 +102,8 @@ static uint32_t request_identity(struct attempt *v)
     if (v->answer != NULL)
         return 0;
     v->answer = &nothing;
-    code =
-        client_call(v->client, "identity.get", NULL, left_ms(v), &v->arena, &v->answer, &message);
+    code = client_call(v->client, "identity.get", NULL, get_remaining_ms(v), &v->arena, &v->answer,
+                       &message);
     if (code != ERROR_TIMEOUT && code != RPC_S_CALL_FAILED)
         return 0;
     v->why = xasprintf("cannot connect to %s", message);
@@ -112,7 +112,6 @@ static uint32_t request_identity(struct attempt *v)
 
 /* ----------------------------------------------------------------- checking */
 
-/* Returns whether `subject` (RFC 4514) has the name of one of the login's nodes as its CN. */
 static bool subject_names_node(const struct login *l, const char *subject)
 {
     for (const char *part = subject; *part != '\0';) {
@@ -121,7 +120,7 @@ static bool subject_names_node(const struct login *l, const char *subject)
         while (part[len] != '\0' && part[len] != ',')
             len += part[len] == '\\' && part[len + 1] != '\0' ? 2 : 1;
         if (strncmp(part, "CN=", 3) == 0)
-            return login_has(l, LOGIN_NODE, arena_strndup(l->arena, part + 3, len - 3));
+            return login_has_value(l, LOGIN_NODE, arena_strndup(l->arena, part + 3, len - 3));
         part += len + (part[len] != '\0');
     }
     return false;
@@ -130,14 +129,15 @@ static bool subject_names_node(const struct login *l, const char *subject)
 /* Returns whether the login's CA alone proves that the peer is a node. A CA also signs the
  * certificates of users and other clusters. So it suffices only while the login knows no node, and
  * for a known node with a new certificate. */
-static bool ca_alone_suffices(const struct attempt *v, const struct login *l, const char *subject)
+static bool ca_signature_proves_node(const struct attempt *v, const struct login *l,
+                                     const char *subject)
 {
     if (l->facts[LOGIN_KEY].count == 0 && l->facts[LOGIN_NODE].count == 0)
         return true;
     return (l == v->expected || l->facts[LOGIN_KEY].count == 0) && subject_names_node(l, subject);
 }
 
-/* Connect with `l`, and check that connection's peer. Returns 0, UNKNOWN_NODE or an error. */
+/* Connect with the saved login `l`, and verify the server. Returns 0, UNKNOWN_NODE or an error. */
 static uint32_t try_login(struct attempt *v, struct login *l)
 {
     uint32_t code = reconnect_with_login(v, l);
@@ -147,23 +147,24 @@ static uint32_t try_login(struct attempt *v, struct login *l)
         return code;
     if (l->has_authority && subject == NULL)
         return UNKNOWN_NODE;
-    if (login_has_key(l, &v->seen) || (subject != NULL && ca_alone_suffices(v, l, subject)))
+    if (login_has_key(l, &v->seen) || (subject != NULL && ca_signature_proves_node(v, l, subject)))
         return 0;
     code = request_identity(v);
     return code != 0 ? code : login_has_endorsement(l, v->answer, &v->seen) ? 0 : UNKNOWN_NODE;
 }
 
-/* Bring the list of `l` up to date at another of its nodes. Returns whether the list then has the
- * key that was seen. This finds nodes without a voucher that the login can follow: an initial
- * member that came late, or one admitted by a node that joined and left since. */
-static bool other_nodes_list_key(struct attempt *v, struct login *l)
+/* Refresh the node list of the saved login `l` from another node, and return whether the list then
+ * has the server's key. This finds nodes that no chain of endorsements leads to: an initial member
+ * that came late, or one admitted by a node that has joined and left since. */
+static bool look_up_key_at_other_nodes(struct attempt *v, struct login *l)
 {
     struct address_list others;
     char text[300];
 
-    login_addresses(l, &others);
-    for (unsigned i = 0; i < others.count && left_ms(v) > 0; i++) {
-        unsigned each_ms = left_ms(v) / 3 < ASK_OTHER_MS ? left_ms(v) / 3 : ASK_OTHER_MS;
+    login_list_addresses(l, &others);
+    for (unsigned i = 0; i < others.count && get_remaining_ms(v) > 0; i++) {
+        unsigned each_ms =
+            get_remaining_ms(v) / 3 < ASK_OTHER_MS ? get_remaining_ms(v) / 3 : ASK_OTHER_MS;
         const struct value *answer = NULL;
         struct client *c = NULL;
         char *why = NULL;
@@ -183,9 +184,9 @@ static bool other_nodes_list_key(struct attempt *v, struct login *l)
     return false;
 }
 
-/* Make the first handshake. If no login knows the address, one whose key cannot be read is no
- * reason to give up. */
-static uint32_t first_handshake(struct attempt *v)
+/* Make the first TLS handshake, with the saved login that knows the address. If none does, use the
+ * first login whose key can be read. */
+static uint32_t make_first_handshake(struct attempt *v)
 {
     uint32_t code = ERROR_ACCESS_DENIED;
 
@@ -200,7 +201,7 @@ static uint32_t first_handshake(struct attempt *v)
  * UNKNOWN_NODE, ERROR_NOT_SUPPORTED or another error. */
 static uint32_t find_login(struct attempt *v)
 {
-    uint32_t code = first_handshake(v);
+    uint32_t code = make_first_handshake(v);
     struct login *l;
 
     if (code != 0)
@@ -220,7 +221,7 @@ static uint32_t find_login(struct attempt *v)
     }
     for (l = v->logins; l != NULL && code == UNKNOWN_NODE; l = l->next) {
         if ((l == v->expected || login_has_address(l, v->where)) && !login_has_key(l, &v->seen) &&
-            other_nodes_list_key(v, l))
+            look_up_key_at_other_nodes(v, l))
             code = try_login(v, l);
     }
     return code;
@@ -233,7 +234,7 @@ static uint32_t refresh_login(struct attempt *v)
     uint32_t code;
 
     if ((l->age_s < LIST_FRESH_S && login_has_key(l, &v->seen) &&
-         login_has(l, LOGIN_REACHED, v->where)) ||
+         login_has_value(l, LOGIN_REACHED, v->where)) ||
         access(l->folder, W_OK) != 0)
         return 0;
     code = request_identity(v);
@@ -269,7 +270,7 @@ static uint32_t connect_with_any_login(struct attempt *v)
         return code;
     disconnect(v);
     if (v->expected == NULL)
-        return client_open(v->address, left_ms(v), &v->client, &v->why);
+        return client_open(v->address, get_remaining_ms(v), &v->client, &v->why);
     v->why = describe_refusal(v, code);
     return ERROR_ACCESS_DENIED;
 }

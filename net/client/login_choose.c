@@ -27,25 +27,25 @@ const char *login_named_in(const char *where)
     return where + len;
 }
 
-static const char *name_of(const struct login *l)
+static const char *get_login_name(const struct login *l)
 {
     return strrchr(l->folder, '/') + 1;
 }
 
-static const char *names_of(struct arena *a, const struct login *first)
+static const char *join_login_names(struct arena *a, const struct login *first)
 {
     const char *text = "";
 
     for (const struct login *l = first; l != NULL; l = l->next)
-        text = arena_printf(a, "%s%s%s", text, l == first ? "" : ", ", name_of(l));
+        text = arena_printf(a, "%s%s%s", text, l == first ? "" : ", ", get_login_name(l));
     return text;
 }
 
-/* Returns whether all logins are one cluster's under one name: the user's own and the machine's. */
-static bool are_all_one_login(const struct login *first)
+/* Return whether all saved logins have the same name and cluster, as user and system copies do. */
+static bool logins_are_duplicates(const struct login *first)
 {
     for (const struct login *l = first->next; l != NULL; l = l->next) {
-        if (strcmp(name_of(l), name_of(first)) != 0 || !login_shares_key(l, first))
+        if (strcmp(get_login_name(l), get_login_name(first)) != 0 || !login_shares_key(l, first))
             return false;
     }
     return true;
@@ -74,16 +74,17 @@ static uint32_t find_login(struct arena *a, const char *name, const struct login
         *ret_why = xstrdup("this user has no login: `holdfast login TOKEN` creates one");
         return ERROR_FILE_NOT_FOUND;
     }
-    if (name == NULL && !are_all_one_login(first)) {
+    if (name == NULL && !logins_are_duplicates(first)) {
         *ret_why = xasprintf("this user has several logins (%s): name one with --connect "
                              "login:NAME, or in HOLDFAST_SOCKET",
-                             names_of(a, first));
+                             join_login_names(a, first));
         return ERROR_INVALID_PARAMETER;
     }
-    while (name != NULL && l != NULL && strcmp(name_of(l), name) != 0)
+    while (name != NULL && l != NULL && strcmp(get_login_name(l), name) != 0)
         l = l->next;
     if (l == NULL) {
-        *ret_why = xasprintf("this user has no login of that name, only: %s", names_of(a, first));
+        *ret_why =
+            xasprintf("this user has no login of that name, only: %s", join_login_names(a, first));
         return ERROR_FILE_NOT_FOUND;
     }
     *ret = l;
@@ -95,7 +96,7 @@ bool login_is_default(const char *socket)
     return access(socket, F_OK) != 0 && errno == ENOENT && access(CONFIG_DEFAULT, F_OK) != 0;
 }
 
-static void list_append(struct address_list *list, const char *text)
+static void append_unique_address(struct address_list *list, const char *text)
 {
     struct address next;
 
@@ -108,7 +109,7 @@ static void list_append(struct address_list *list, const char *text)
     list->items[list->count++] = next;
 }
 
-void login_addresses(const struct login *l, struct address_list *ret)
+void login_list_addresses(const struct login *l, struct address_list *ret)
 {
     const struct login_values *reached = &l->facts[LOGIN_REACHED];
     const struct login_values *clients = &l->facts[LOGIN_CLIENT_ADDRESS];
@@ -116,19 +117,19 @@ void login_addresses(const struct login *l, struct address_list *ret)
 
     ret->count = 0;
     for (unsigned i = 0; i < reached->count; i++) {
-        if (login_has(l, LOGIN_CLIENT_ADDRESS, reached->items[i]) ||
-            login_has(l, LOGIN_ADDRESS, reached->items[i]))
-            list_append(ret, reached->items[i]);
+        if (login_has_value(l, LOGIN_CLIENT_ADDRESS, reached->items[i]) ||
+            login_has_value(l, LOGIN_ADDRESS, reached->items[i]))
+            append_unique_address(ret, reached->items[i]);
     }
-    /* An address that is not listed may be a tunnel, and the only way in; or a node that left. */
+    /* An unlisted address that once worked may be the only way in (a tunnel), or obsolete. */
     if (ret->count == 0 && reached->count > 0)
-        list_append(ret, reached->items[reached->count - 1]);
+        append_unique_address(ret, reached->items[reached->count - 1]);
     for (unsigned i = 0; i < clients->count; i++)
-        list_append(ret, clients->items[i]);
+        append_unique_address(ret, clients->items[i]);
     for (unsigned i = 0; i < nodes->count && clients->count < nodes->count; i++)
-        list_append(ret, nodes->items[i]);
+        append_unique_address(ret, nodes->items[i]);
     for (unsigned i = reached->count; i > 0; i--)
-        list_append(ret, reached->items[i - 1]);
+        append_unique_address(ret, reached->items[i - 1]);
 }
 
 uint32_t login_choose(const char *name, struct login_choice *ret_choice,
@@ -140,7 +141,7 @@ uint32_t login_choose(const char *name, struct login_choice *ret_choice,
     uint32_t code = find_login(&a, name, &l, ret_why);
 
     if (code == 0) {
-        login_addresses(l, &addresses);
+        login_list_addresses(l, &addresses);
         if (addresses.count == 0) {
             *ret_why = xasprintf("the login in %s knows no node yet: name one with --connect HOST",
                                  l->folder);
@@ -175,8 +176,8 @@ static int make_dirs(struct arena *a, const char *dir_path, mode_t above)
     return 0;
 }
 
-/* A cluster's name comes from the network, and may be "../x". */
-static const char *dir_name(struct arena *a, const char *cluster)
+/* Make a safe directory name from a cluster's name, which is untrusted and may be "../x". */
+static const char *make_safe_dir_name(struct arena *a, const char *cluster)
 {
     char *name = arena_printf(a, "%.*s", DIR_NAME_MAX, cluster[0] != '\0' ? cluster : "cluster");
 
@@ -209,22 +210,23 @@ bool login_has_endorsement(struct login *l, const struct value *answer, const st
            voucher_chain_verify(chain, len, &reader, key, &voucher);
 }
 
-static bool shares_address(const struct login *a, const struct login *b)
+static bool logins_share_address(const struct login *a, const struct login *b)
 {
     for (unsigned i = 0; i < a->facts[LOGIN_ADDRESS].count; i++) {
-        if (login_has(b, LOGIN_ADDRESS, a->facts[LOGIN_ADDRESS].items[i]))
+        if (login_has_value(b, LOGIN_ADDRESS, a->facts[LOGIN_ADDRESS].items[i]))
             return true;
     }
     return false;
 }
 
-/* Returns whether the new login `l` has made the key of `old` void: a cluster lists one key for a
- * user. Any cluster can list the keys of another's nodes, so only the issuer's own key counts. Two
- * clusters on the same machines may even share that key of [tls], but not their addresses. */
-static bool supersedes(const struct login *l, struct login *old, const struct issuer *issuer)
+/* Return whether the new login `l` replaces `old`: a cluster has one key for each user. Any cluster
+ * can list another's node keys, so compare only the key of the node that issued `l`. Two clusters
+ * on the same machines may even share that key ([tls]), but not their addresses. */
+static bool new_login_replaces_old(const struct login *l, struct login *old,
+                                   const struct issuer *issuer)
 {
     return !old->has_authority && l->user[0] != '\0' && name_equal(l->user, old->user) &&
-           shares_address(l, old) &&
+           logins_share_address(l, old) &&
            (login_has_key(old, issuer->key) ||
             login_has_endorsement(old, issuer->answer, issuer->key));
 }
@@ -233,7 +235,7 @@ static bool supersedes(const struct login *l, struct login *old, const struct is
  * Returns 0 or an errno. */
 static int choose_login_dir(struct login *l, const char *home, const struct issuer *issuer)
 {
-    const char *name = dir_name(l->arena, l->cluster);
+    const char *name = make_safe_dir_name(l->arena, l->cluster);
     int rc = make_dirs(l->arena, home, 0700);
 
     for (unsigned n = 1; rc == 0 && n <= NAMESAKES_MAX; n++) {
@@ -246,7 +248,7 @@ static int choose_login_dir(struct login *l, const char *home, const struct issu
         if (errno != EEXIST)
             return errno;
         there = login_read(l->arena, l->folder);
-        if (there != NULL && supersedes(l, there, issuer))
+        if (there != NULL && new_login_replaces_old(l, there, issuer))
             return 0;
     }
     return rc != 0 ? rc : EEXIST;
@@ -264,8 +266,8 @@ static uint32_t save_login(struct login *l, const struct tls_key *key, const str
         *ret_text = xstrdup("there is no directory for the login: set HOME or HOLDFAST_LOGINS");
         return ERROR_PATH_NOT_FOUND;
     }
-    /* A directory that the user names may be meant for a service, which must be able to reach
-     * it. */
+    /* Make the parents of a user-chosen login directory searchable: a service may need the
+     * login. */
     rc = l->folder[0] != '\0' ? make_dirs(l->arena, l->folder, 0755)
                               : choose_login_dir(l, home, issuer);
     if (rc == 0) {
@@ -273,7 +275,7 @@ static uint32_t save_login(struct login *l, const struct tls_key *key, const str
         code = tls_key_save(key, &files, ret_text);
         if (code != 0)
             return code;
-        rc = login_write(l); /* Last: with this file, the directory is a login. */
+        rc = login_write(l); /* Write `nodes` last: that file makes the directory a valid login. */
     }
     if (rc != 0) {
         *ret_text = xasprintf("cannot save the login in %s: %s",

@@ -33,7 +33,7 @@ static const char *const FACT_NAMES[LOGIN_FACTS] = {
     [LOGIN_REACHED] = "reached",
 };
 
-static const char *path_of(const struct login *l, const char *name)
+static const char *login_file_path(const struct login *l, const char *name)
 {
     return arena_printf(l->arena, "%s/%s", l->folder, name);
 }
@@ -49,14 +49,15 @@ struct login *login_new(struct arena *a, const char *dir_path)
 
 struct tls_files login_key_files(const struct login *l)
 {
-    return (struct tls_files){.key = path_of(l, "key.pem"),
-                              .certificate = path_of(l, "cert.pem"),
-                              .authority = l->has_authority ? path_of(l, "authority.pem") : NULL};
+    return (struct tls_files){.key = login_file_path(l, "key.pem"),
+                              .certificate = login_file_path(l, "cert.pem"),
+                              .authority =
+                                  l->has_authority ? login_file_path(l, "authority.pem") : NULL};
 }
 
 /* -------------------------------------------------------------------- facts */
 
-bool login_has(const struct login *l, enum login_fact fact, const char *word)
+bool login_has_value(const struct login *l, enum login_fact fact, const char *word)
 {
     for (unsigned i = 0; i < l->facts[fact].count; i++) {
         if (name_equal(l->facts[fact].items[i], word))
@@ -67,26 +68,27 @@ bool login_has(const struct login *l, enum login_fact fact, const char *word)
 
 bool login_has_key(const struct login *l, const struct key_id *key)
 {
-    return !key_id_is_none(key) && login_has(l, LOGIN_KEY, key_id_text(key).text);
+    return !key_id_is_none(key) && login_has_value(l, LOGIN_KEY, key_id_text(key).text);
 }
 
 bool login_has_address(const struct login *l, const char *address)
 {
-    return login_has(l, LOGIN_REACHED, address) || login_has(l, LOGIN_CLIENT_ADDRESS, address) ||
-           login_has(l, LOGIN_ADDRESS, address);
+    return login_has_value(l, LOGIN_REACHED, address) ||
+           login_has_value(l, LOGIN_CLIENT_ADDRESS, address) ||
+           login_has_value(l, LOGIN_ADDRESS, address);
 }
 
 bool login_shares_key(const struct login *a, const struct login *b)
 {
     for (unsigned i = 0; i < a->facts[LOGIN_KEY].count; i++) {
-        if (login_has(b, LOGIN_KEY, a->facts[LOGIN_KEY].items[i]))
+        if (login_has_value(b, LOGIN_KEY, a->facts[LOGIN_KEY].items[i]))
             return true;
     }
     return false;
 }
 
-/* Get `word` in the spelling that the file uses; NULL if it is not a valid value of `fact`. */
-static const char *canonical_value(struct arena *a, enum login_fact fact, const char *word)
+/* Normalize `word` for a login's `nodes` file; NULL if it is not a valid value of `fact`. */
+static const char *normalize_login_value(struct arena *a, enum login_fact fact, const char *word)
 {
     struct address address;
     struct key_id key;
@@ -106,8 +108,8 @@ void login_add(struct login *l, enum login_fact fact, const char *word)
 {
     struct login_values *w = &l->facts[fact];
 
-    word = canonical_value(l->arena, fact, word);
-    if (word == NULL || login_has(l, fact, word))
+    word = normalize_login_value(l->arena, fact, word);
+    if (word == NULL || login_has_value(l, fact, word))
         return;
     if (w->items == NULL)
         w->items = arena_alloc(l->arena, LOGIN_VALUES_MAX * sizeof *w->items);
@@ -116,8 +118,8 @@ void login_add(struct login *l, enum login_fact fact, const char *word)
     w->items[w->count++] = word;
 }
 
-static void add_field(struct login *l, enum login_fact fact, const struct value *node,
-                      const char *field)
+static void add_node_field_to_login(struct login *l, enum login_fact fact, const struct value *node,
+                                    const char *field)
 {
     const char *word;
 
@@ -136,9 +138,9 @@ bool login_set_nodes(struct login *l, const struct value *answer)
     memset(taken.facts, 0, sizeof taken.facts);
     taken.facts[LOGIN_REACHED] = l->facts[LOGIN_REACHED];
     VALUE_EACH (node, nodes) {
-        add_field(&taken, LOGIN_NODE, node, "name");
-        add_field(&taken, LOGIN_CLIENT_ADDRESS, node, "client_address");
-        add_field(&taken, LOGIN_ADDRESS, node, "address");
+        add_node_field_to_login(&taken, LOGIN_NODE, node, "name");
+        add_node_field_to_login(&taken, LOGIN_CLIENT_ADDRESS, node, "client_address");
+        add_node_field_to_login(&taken, LOGIN_ADDRESS, node, "address");
         VALUE_EACH (key, value_get(node, "keys")) {
             if (key->type == VALUE_STR)
                 login_add(&taken, LOGIN_KEY, key->str);
@@ -154,7 +156,7 @@ bool login_set_nodes(struct login *l, const struct value *answer)
 
 /* ------------------------------------------------------------------ reading */
 
-/* Lines of other kinds are skipped: a later version may write more. */
+/* Parse a line of a login's `nodes` file. Skip unknown keywords: a later version may add some. */
 static void parse_line(struct login *l, char *line)
 {
     char *value = line + strcspn(line, " \r\n");
@@ -178,12 +180,12 @@ static void parse_line(struct login *l, char *line)
 struct login *login_read(struct arena *a, const char *dir_path)
 {
     struct login *l = login_new(a, dir_path);
-    FILE *file = fopen(path_of(l, "nodes"), "re");
+    FILE *file = fopen(login_file_path(l, "nodes"), "re");
     char line[LINE_BYTES_MAX];
     time_t now = time(NULL);
     struct stat status;
 
-    l->has_authority = access(path_of(l, "authority.pem"), F_OK) == 0;
+    l->has_authority = access(login_file_path(l, "authority.pem"), F_OK) == 0;
     l->age_s = UINT64_MAX;
     if (file == NULL)
         return l->has_authority ? l : NULL;
@@ -213,7 +215,7 @@ const char *logins_home(struct arena *a)
     return home != NULL ? arena_printf(a, "%s/.config/holdfast", home) : NULL;
 }
 
-/* Append the logins below `place` at *end. Returns the new end of the list. */
+/* Append the logins saved in subdirectories of `place` at *end. Returns the list's new end. */
 static struct login **append_logins_in(struct arena *a, const char *place, struct login **end)
 {
     struct dirent **names = NULL;
@@ -271,13 +273,13 @@ static void format_nodes_file(const struct login *l, struct bytes *text)
     }
 }
 
-/* Replace the file durably: an empty one would let known addresses be called without TLS. All may
- * read it, whatever the umask, since a group may share the login. Returns 0 or an errno. */
+/* Replace the `nodes` file durably: an empty one would allow connections without TLS. It is
+ * world-readable despite the umask, since a group may share the login. Returns 0 or an errno. */
 static int replace_file(const struct login *l, const struct bytes *text)
 {
     const struct file_options options = {.mode = 0644};
 
-    return file_replace(path_of(l, "nodes"), text->data, text->len, options) ? 0 : errno;
+    return file_replace(login_file_path(l, "nodes"), text->data, text->len, options) ? 0 : errno;
 }
 
 /* Returns a descriptor for unlock_directory(), or -1 with errno. */
@@ -300,7 +302,7 @@ static int lock_directory(const char *dir_path)
 
 static void unlock_directory(int fd)
 {
-    flock(fd, LOCK_UN); /* A child that another thread has forked may share the descriptor. */
+    flock(fd, LOCK_UN); /* Unlock explicitly: a forked child may share the descriptor. */
     close(fd);
 }
 
@@ -330,9 +332,9 @@ void login_update(const struct login *l, const char *address, const struct value
         login_set_nodes(now, answer);
         login_add(now, LOGIN_REACHED, address);
         format_nodes_file(now, &after);
-        /* The file's time shows when the list was last compared. Only its owner may set that. */
+        /* The mtime says when the node list was refreshed. Only the file's owner may set it. */
         if (before.len != after.len || memcmp(before.data, after.data, after.len) != 0 ||
-            utimensat(AT_FDCWD, path_of(l, "nodes"), NULL, 0) != 0)
+            utimensat(AT_FDCWD, login_file_path(l, "nodes"), NULL, 0) != 0)
             replace_file(now, &after);
     }
     bytes_release(&before);

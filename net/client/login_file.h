@@ -19,14 +19,14 @@
 #include "net/address.h"
 #include "net/tls/tls.h"
 
-enum { LOGIN_VALUES_MAX = 256 }; /* For each kind of fact; the oldest are dropped. */
+enum { LOGIN_VALUES_MAX = 256 }; /* Values per keyword; the oldest are dropped. */
 
 enum login_fact {
     LOGIN_NODE,           /* The name of a node. */
     LOGIN_KEY,            /* A key of a node, as key_id_text() writes it. */
     LOGIN_CLIENT_ADDRESS, /* Where clients reach a node. */
     LOGIN_ADDRESS,        /* Where the other nodes reach a node. */
-    LOGIN_REACHED,        /* Where a node has answered. Stays when the node leaves. */
+    LOGIN_REACHED,        /* An address that once answered; kept after its node leaves. */
     LOGIN_FACTS
 };
 
@@ -35,23 +35,23 @@ struct login_values {
     unsigned count;
 };
 
-/* All of a login lives in `arena`. */
+/* A user's saved login to one cluster. All of its data is allocated in `arena`. */
 struct login {
     struct arena *arena;
     struct login *next; /* Of logins_find(). */
     const char *folder;
     const char *cluster; /* "": not known. */
-    const char *user;    /* Under which the cluster lists the key; "": not known. */
-    uint64_t index;      /* Of the command as of which the nodes are listed. */
+    const char *user;    /* The user name of the login's key in the cluster; "": not known. */
+    uint64_t index;      /* The command index of the cluster state that the node list is from. */
     struct login_values facts[LOGIN_FACTS];
     bool has_authority;
-    uint64_t age_s; /* Since the list was last compared with a node's. */
+    uint64_t age_s; /* Seconds since the node list was last refreshed. */
 };
 
 struct login *login_new(struct arena *a, const char *dir_path);
 /* Read the login in `dir_path`; NULL: the directory has none that this user may read. */
 struct login *login_read(struct arena *a, const char *dir_path);
-/* Read the user's logins: the user's own by name, then the machine's by name. NULL: none. */
+/* Read all saved logins, sorted by name: first the user's, then the system's. NULL: none. */
 struct login *logins_find(struct arena *a);
 /* Find a directory of the machine's logins that this user may not read; NULL: there is none. */
 const char *logins_find_unreadable(struct arena *a);
@@ -60,15 +60,15 @@ const char *logins_home(struct arena *a);
 /* Get the paths of the login's key. */
 struct tls_files login_key_files(const struct login *l);
 
-bool login_has(const struct login *l, enum login_fact fact, const char *word);
+bool login_has_value(const struct login *l, enum login_fact fact, const char *word);
 bool login_has_key(const struct login *l, const struct key_id *key);
 bool login_has_address(const struct login *l, const char *address);
-/* Return whether the vouchers in `answer` of identity.get lead from a key of `l` to `key`. */
+/* Return whether the key endorsements in an identity.get `answer` link a key of `l` to `key`. */
 bool login_has_endorsement(struct login *l, const struct value *answer, const struct key_id *key);
-/* Return whether a key of a node is in both logins: then they are of the same cluster. */
+/* Return whether two saved logins share a node key, and so belong to the same cluster. */
 bool login_shares_key(const struct login *a, const struct login *b);
 /* Get the addresses at which to try the login's nodes, the most promising first; may be none. */
-void login_addresses(const struct login *l, struct address_list *ret);
+void login_list_addresses(const struct login *l, struct address_list *ret);
 void login_add(struct login *l, enum login_fact fact, const char *word);
 /* Replace the login's nodes by those in the untrusted `answer` of identity.get. Returns false, and
  * changes nothing, if it lists no key or is older than the login's list. */
@@ -76,8 +76,8 @@ bool login_set_nodes(struct login *l, const struct value *answer);
 
 /* Replace the file `nodes`, without merging its former contents. Returns 0 or an errno. */
 int login_write(const struct login *l);
-/* Add to the file that `address` was reached, and take the list of `answer` (may be NULL) unless
- * the file has a newer one by now. A directory that cannot be written stays as it is. */
+/* Record in the login's `nodes` file that `address` was reached, and store the node list of
+ * `answer` (may be NULL) unless the file's is newer. A read-only login is left unchanged. */
 void login_update(const struct login *l, const char *address, const struct value *answer);
 
 #endif

@@ -36,7 +36,7 @@ static int socket_send(int fd, const struct bytes *data, uint64_t deadline_ms)
     return 0;
 }
 
-/* Returns 0 with at least one byte, or an errno; ECONNRESET at the end of the stream. */
+/* Receive at least one byte. Returns 0 or an errno; ECONNRESET at the end of the stream. */
 static int socket_receive(int fd, void *space, size_t size, uint64_t deadline_ms, size_t *ret_len)
 {
     for (;;) {
@@ -204,7 +204,7 @@ uint32_t client_open(const struct address *address, unsigned timeout_ms, struct 
 
 const struct tls_peer *client_tls(const struct client *c)
 {
-    const struct client_stream *s = client_stream_of(c);
+    const struct client_stream *s = client_get_stream(c);
 
     return s->session != NULL ? s->engine->peer(s->session) : NULL;
 }

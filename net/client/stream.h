@@ -24,8 +24,8 @@ int client_stream_receive(struct client_stream *s, struct bytes *in, uint64_t de
 void client_stream_interrupt(struct client_stream *s);
 void client_stream_free(struct client_stream *s);
 
-/* Make a client of `stream`, which is taken, and which leads to `peer`. */
+/* Create an RPC client that takes ownership of `stream`, which is connected to `peer`. */
 struct client *client_new(struct client_stream *stream, const struct address *peer);
-const struct client_stream *client_stream_of(const struct client *c);
+const struct client_stream *client_get_stream(const struct client *c);
 
 #endif

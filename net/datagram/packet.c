@@ -13,7 +13,7 @@ static uint8_t *put_big_endian(uint8_t *at, uint64_t number, unsigned bytes)
     return at;
 }
 
-static uint64_t take_big_endian(const uint8_t **at, unsigned bytes)
+static uint64_t consume_big_endian(const uint8_t **at, unsigned bytes)
 {
     *at += bytes;
     return big_endian(*at - bytes, bytes);
@@ -48,8 +48,8 @@ bool packet_keys_derive(const struct packet_agreement *a, enum packet_side side,
            derive_key(a, side == PACKET_CALLER ? PACKET_LISTENER : PACKET_CALLER, ret->checks);
 }
 
-size_t packet_seal(const struct packet_keys *k, const struct packet *p,
-                   uint8_t ret[PACKET_BYTES_MAX])
+size_t packet_encode_with_mac(const struct packet_keys *k, const struct packet *p,
+                              uint8_t ret[PACKET_BYTES_MAX])
 {
     uint8_t mac[PACKET_KEY_BYTES], *at = ret;
 
@@ -74,12 +74,12 @@ bool packet_parse(const uint8_t *bytes, size_t len, struct packet *ret)
 
     if (len < PACKET_HEAD_BYTES + PACKET_MAC_BYTES || len > PACKET_BYTES_MAX)
         return false;
-    p.cookie = take_big_endian(&bytes, 8);
-    p.from = (uint32_t)take_big_endian(&bytes, 4);
-    p.key_number = (uint32_t)take_big_endian(&bytes, 4);
-    p.number = take_big_endian(&bytes, 8);
-    p.path = (uint8_t)take_big_endian(&bytes, 1);
-    p.kind = (uint8_t)take_big_endian(&bytes, 1);
+    p.cookie = consume_big_endian(&bytes, 8);
+    p.from = (uint32_t)consume_big_endian(&bytes, 4);
+    p.key_number = (uint32_t)consume_big_endian(&bytes, 4);
+    p.number = consume_big_endian(&bytes, 8);
+    p.path = (uint8_t)consume_big_endian(&bytes, 1);
+    p.kind = (uint8_t)consume_big_endian(&bytes, 1);
     p.payload = bytes;
     p.len = len - PACKET_HEAD_BYTES - PACKET_MAC_BYTES;
     if (p.path >= PACKET_PATHS_MAX)
@@ -88,14 +88,14 @@ bool packet_parse(const uint8_t *bytes, size_t len, struct packet *ret)
     return true;
 }
 
-static bool window_is_new(const struct packet_window *w, uint64_t number)
+static bool sequence_number_is_unseen(const struct packet_window *w, uint64_t number)
 {
     uint64_t age = w->highest - number;
 
     return number > w->highest || (age < PACKET_WINDOW && (w->seen >> age & 1) == 0);
 }
 
-static void window_add(struct packet_window *w, uint64_t number)
+static void mark_sequence_number_seen(struct packet_window *w, uint64_t number)
 {
     if (number > w->highest) {
         w->seen = number - w->highest < PACKET_WINDOW ? w->seen << (number - w->highest) : 0;
@@ -104,15 +104,16 @@ static void window_add(struct packet_window *w, uint64_t number)
     w->seen |= UINT64_C(1) << (w->highest - number);
 }
 
-bool packet_accept(struct packet_keys *k, const uint8_t *bytes, size_t len)
+bool packet_verify_and_mark_seen(struct packet_keys *k, const uint8_t *bytes, size_t len)
 {
     uint8_t mac[PACKET_KEY_BYTES];
     struct packet p;
 
-    if (!packet_parse(bytes, len, &p) || !window_is_new(&k->windows[p.path], p.number) ||
+    if (!packet_parse(bytes, len, &p) ||
+        !sequence_number_is_unseen(&k->windows[p.path], p.number) ||
         !hmac(k->checks, PACKET_KEY_BYTES, bytes, len - PACKET_MAC_BYTES, mac) ||
         gnutls_memcmp(mac, p.payload + p.len, PACKET_MAC_BYTES) != 0)
         return false;
-    window_add(&k->windows[p.path], p.number);
+    mark_sequence_number_seen(&k->windows[p.path], p.number);
     return true;
 }

@@ -11,9 +11,9 @@
  *
  * Numbers are big-endian. Another format needs another label in packet_keys_derive().
  *
- * Invariant: packet_accept() is true at most once for each packet that the other end has sealed,
- * and for nothing else. Each direction has its own key, so a reflected packet fails, too. Only an
- * authentic packet moves a window. */
+ * Invariant: packet_verify_and_mark_seen() is true at most once for each packet that the other end
+ * has sealed, and for nothing else. Each direction has its own key, so a reflected packet fails,
+ * too. Only an authentic packet moves a window. */
 #ifndef HOLDFAST_NET_DATAGRAM_PACKET_H
 #define HOLDFAST_NET_DATAGRAM_PACKET_H
 
@@ -30,7 +30,7 @@ enum {
     PACKET_BYTES_MAX = PACKET_HEAD_BYTES + PACKET_PAYLOAD_BYTES_MAX + PACKET_MAC_BYTES,
     PACKET_KEY_BYTES = 32,
     PACKET_PATHS_MAX = 8,
-    PACKET_WINDOW = 64, /* A packet that this many later numbers have overtaken is refused. */
+    PACKET_WINDOW = 64, /* Replay window: packets this far behind the newest are refused. */
 };
 
 struct packet {
@@ -42,8 +42,8 @@ struct packet {
     size_t len;
 };
 
-/* What two processes have agreed over a connection. The caller sends messages, and the listener
- * answers them. Each has drawn one of the shares at random. */
+/* The key material that two nodes have exchanged over TCP for their UDP packets. The caller sends
+ * messages, and the listener answers them. Each contributes one random share. */
 enum packet_side { PACKET_CALLER, PACKET_LISTENER };
 struct packet_agreement {
     uint8_t shares[2][PACKET_KEY_BYTES]; /* By side. */
@@ -52,24 +52,24 @@ struct packet_agreement {
     uint8_t binding[TLS_BINDING_BYTES]; /* Zeros on a plain connection. */
 };
 
-/* One side's keys, and the numbers that it has accepted. */
+/* One node's send and receive keys for UDP packets, and its anti-replay windows. */
 struct packet_keys {
     uint8_t seals[PACKET_KEY_BYTES], checks[PACKET_KEY_BYTES];
     struct packet_window {
         uint64_t highest;
-        uint64_t seen; /* Bit i stands for highest - i. */
+        uint64_t seen; /* Bit i: packet number `highest` - i was accepted. */
     } windows[PACKET_PATHS_MAX];
 };
 
-/* Returns false if the cryptographic library fails; *ret must then not be used. */
+/* Derive the UDP packet keys of `side`. Returns false if GnuTLS fails; *ret is then invalid. */
 bool packet_keys_derive(const struct packet_agreement *a, enum packet_side side,
                         struct packet_keys *ret);
 /* Write `p` with its MAC. Returns the length, or 0 if the cryptographic library fails. */
-size_t packet_seal(const struct packet_keys *k, const struct packet *p,
-                   uint8_t ret[PACKET_BYTES_MAX]);
-/* Parse untrusted bytes, to find out which key applies. The result is not authentic yet. */
+size_t packet_encode_with_mac(const struct packet_keys *k, const struct packet *p,
+                              uint8_t ret[PACKET_BYTES_MAX]);
+/* Parse an untrusted UDP packet, to find its key. This does not authenticate the packet. */
 bool packet_parse(const uint8_t *bytes, size_t len, struct packet *ret);
-/* Return whether the bytes are an authentic packet that is new, and note its number. */
-bool packet_accept(struct packet_keys *k, const uint8_t *bytes, size_t len);
+/* Return whether a UDP packet is authentic and not a replay; if so, record its sequence number. */
+bool packet_verify_and_mark_seen(struct packet_keys *k, const uint8_t *bytes, size_t len);
 
 #endif

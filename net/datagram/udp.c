@@ -18,7 +18,7 @@
 enum {
     BATCH = 8,
     BUFFER_BYTES = 1 << 20, /* The kernel may allow less. */
-    /* The loop has a raised priority, so without a pause a flood would take a whole CPU. */
+    /* Pause reading after this many invalid packets: a flood would take a whole CPU. */
     USELESS_MAX = 256,
     PAUSE_MS = 10,
 };
@@ -45,7 +45,7 @@ struct udp_origin {
 /* ------------------------------------------------------------------ receiving */
 
 /* Returns whether more packets may wait. */
-static bool read_batch(struct udp *u)
+static bool receive_packet_batch(struct udp *u)
 {
     struct udp_origin origins[BATCH];
     struct mmsghdr headers[BATCH];
@@ -91,7 +91,7 @@ static void on_readable(uv_poll_t *poll, int status, int events)
     if (status != 0) /* libuv stops polling at an ICMP error. The next read clears the error. */
         uv_poll_start(poll, UV_READABLE, on_readable);
     for (unsigned i = 0; i < UDP_READS_PER_ITERATION / BATCH; i++)
-        if (!read_batch(u))
+        if (!receive_packet_batch(u))
             break;
     if (u->fd >= 0 && u->useless >= USELESS_MAX) {
         uv_poll_stop(poll);
@@ -102,7 +102,7 @@ static void on_readable(uv_poll_t *poll, int status, int events)
 /* -------------------------------------------------------------------- sending */
 
 /* Keep the local address of a received packet, but leave the interface to the routing table. */
-static void clear_interface(struct cmsghdr *c)
+static void clear_pktinfo_interface(struct cmsghdr *c)
 {
     if (c->cmsg_level == IPPROTO_IP && c->cmsg_type == IP_PKTINFO)
         memset(CMSG_DATA(c) + offsetof(struct in_pktinfo, ipi_ifindex), 0, sizeof(int));
@@ -117,7 +117,7 @@ void udp_answer(const struct udp_arrival *arrival, const void *bytes, size_t len
     struct cmsghdr *local = CMSG_FIRSTHDR(&header);
 
     if (local != NULL)
-        clear_interface(local);
+        clear_pktinfo_interface(local);
     header.msg_iov = &vector;
     if (arrival->origin->udp->fd >= 0)
         (void)sendmsg(arrival->origin->udp->fd, &header, 0);
@@ -135,8 +135,8 @@ static void set_option(int fd, int level, int name, int value)
     setsockopt(fd, level, name, &value, sizeof value);
 }
 
-/* The filter only saves work, so a kernel may refuse it. */
-static void require_cookie(int fd, uint64_t cookie)
+/* Attach a BPF filter that drops packets without `cookie`. It is optional, so ignore errors. */
+static void attach_cookie_filter(int fd, uint64_t cookie)
 {
     struct sock_filter code[] = {
         BPF_STMT(BPF_LD | BPF_W | BPF_ABS, sizeof(struct udphdr)),
@@ -151,13 +151,13 @@ static void require_cookie(int fd, uint64_t cookie)
     setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program);
 }
 
-/* Without SO_REUSEADDR: with UDP, that option would let another process take the packets. */
+/* Do not set SO_REUSEADDR: with UDP, that would let another process take the packets. */
 static int bind_listener(int fd, const struct addrinfo *ai, uint64_t cookie)
 {
-    require_cookie(fd, cookie);
+    attach_cookie_filter(fd, cookie);
     set_option(fd, SOL_SOCKET, SO_RCVBUF, BUFFER_BYTES);
     set_option(fd, SOL_SOCKET, SO_SNDBUF, BUFFER_BYTES);
-    set_option(fd, IPPROTO_IP, IP_FREEBIND, 1); /* The address may be away for the moment. */
+    set_option(fd, IPPROTO_IP, IP_FREEBIND, 1); /* The IP address may not be configured yet. */
     if (ai->ai_family == AF_INET)
         set_option(fd, IPPROTO_IP, IP_PKTINFO, 1);
     else

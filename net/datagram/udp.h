@@ -26,7 +26,7 @@ struct udp_arrival {
     size_t len; /* A longer packet is cut to UDP_BYTES_MAX. */
     struct udp_origin *origin;
 };
-/* Returns false if the packet was useless. May close any socket. */
+/* Handles a received UDP packet; returns false if it was invalid. May close any UDP socket. */
 typedef bool (*udp_receiver)(const struct udp_arrival *arrival, void *data);
 
 struct udp_config {
@@ -36,7 +36,7 @@ struct udp_config {
     void *data;
 };
 
-/* Receive at the address the packets that begin with `cookie`, big-endian. Returns 0 or a code. */
+/* Listen for UDP packets that begin with the big-endian `cookie`. Returns 0 or an error code. */
 uint32_t udp_listen(const struct udp_config *config, uint64_t cookie, struct udp **ret);
 /* Answer a packet that a listener has received, from the address to which it was sent. */
 void udp_answer(const struct udp_arrival *arrival, const void *bytes, size_t len);
@@ -44,11 +44,11 @@ void udp_answer(const struct udp_arrival *arrival, const void *bytes, size_t len
 /* Open a socket that sends to the address, and receives only from there. The kernel chooses its
  * source, as for a TCP connection. Returns NULL if that fails, as it does without a route. */
 struct udp *udp_connect(const struct udp_config *config);
-/* Returns false if the socket has lost its route or its IPv4 source address: a new one may work.
- * The source can be a floating IP, if the machine's own address was away at udp_connect(). */
+/* Send a UDP packet. Returns false if the socket has lost its route or IPv4 source address; a new
+ * socket may work. The source can be a floating IP, if the host's was down at udp_connect(). */
 bool udp_send(struct udp *u, const void *bytes, size_t len);
 
-/* The receiver is not called again. `u` is freed once the loop has run; NULL is fine. */
+/* Close a UDP socket (NULL is fine); its callback stops. `u` is freed in a later loop iteration. */
 void udp_close(struct udp *u);
 
 #endif

@@ -9,7 +9,7 @@
 
 enum {
     GREETING_BYTES = 512,
-    /* A peer opens a few connections at once. They are not closed to free slots. */
+    /* A node opens several connections at once. This many are never closed to free slots. */
     EXPECTED_CONNECTIONS = 8,
     PEER_REQUESTS_MAX = 8192,
     /* Without this limit, the kernel keeps megabytes for each client that does not read. */
@@ -19,7 +19,7 @@ enum {
 
 /* ------------------------------------------------------------------ shares */
 
-static struct rpc_share *share_find(struct lane *lane, const char *name)
+static struct rpc_share *find_client_quota(struct lane *lane, const char *name)
 {
     struct rpc_share *s;
 
@@ -27,7 +27,7 @@ static struct rpc_share *share_find(struct lane *lane, const char *name)
     return s;
 }
 
-void share_free_if_unused(struct rpc_share *s)
+void client_quota_free_if_unused(struct rpc_share *s)
 {
     if (s->conns != NULL || s->orphans != NULL || s == s->gate->serving)
         return;
@@ -37,14 +37,14 @@ void share_free_if_unused(struct rpc_share *s)
     free(s);
 }
 
-static void share_leave(struct rpc_conn *c)
+static void remove_connection_from_quota(struct rpc_conn *c)
 {
     struct rpc_slot *slot = &c->slot;
     struct rpc_share *s = slot->share;
 
     if (s == NULL)
         return;
-    gate_unqueue(c);
+    dequeue_ready_connection(c);
     DL_DELETE2(s->conns, c, slot.prev, slot.next);
     s->conn_count--;
     s->kept_count -= slot->kept;
@@ -56,19 +56,19 @@ static void share_leave(struct rpc_conn *c)
     slot->requests = 0;
     slot->request_bytes = slot->held_bytes = 0;
     slot->share = NULL;
-    share_resume_reading(s);
-    share_free_if_unused(s);
+    client_quota_resume_reading(s);
+    client_quota_free_if_unused(s);
 }
 
-/* Move `c` to a share. Its requests and buffers count there from its next rpc_gate_account(). */
-static void share_enter(struct rpc_conn *c, enum lane_kind kind, const char *name)
+/* Move connection `c` to the quota group (share) `name`. Its usage is added at the next update. */
+static void move_connection_to_quota(struct rpc_conn *c, enum lane_kind kind, const char *name)
 {
     struct lane *lane = &c->slot.gate->lanes[kind];
-    struct rpc_share *s = share_find(lane, name);
+    struct rpc_share *s = find_client_quota(lane, name);
 
     if (s != NULL && s == c->slot.share)
         return;
-    share_leave(c);
+    remove_connection_from_quota(c);
     if (s == NULL) {
         s = xcalloc(1, sizeof *s);
         s->name = xstrdup(name);
@@ -85,8 +85,8 @@ static void share_enter(struct rpc_conn *c, enum lane_kind kind, const char *nam
 
 /* --------------------------------------------------------------- unauthorized clients */
 
-/* Get the peer's address without its port, or its user on a Unix socket. */
-static void host_of(const struct rpc_conn *c, char host[HOST_BYTES_MAX])
+/* Get the remote IP address of a connection, or "uid N" for a Unix socket. */
+static void format_remote_host(const struct rpc_conn *c, char host[HOST_BYTES_MAX])
 {
     const char *colon = strrchr(c->peer, ':');
 
@@ -96,29 +96,29 @@ static void host_of(const struct rpc_conn *c, char host[HOST_BYTES_MAX])
         snprintf(host, HOST_BYTES_MAX, "%.*s", colon != NULL ? (int)(colon - c->peer) : 0, c->peer);
 }
 
-static bool is_from_peer_host(const struct rpc_conn *c)
+static bool connection_is_from_node_host(const struct rpc_conn *c)
 {
     char host[HOST_BYTES_MAX];
 
-    host_of(c, host);
+    format_remote_host(c, host);
     for (unsigned i = 0; i < PEER_HOSTS_MAX && host[0] != '\0'; i++)
         if (strcmp(c->slot.gate->peer_hosts[i], host) == 0)
             return true;
     return false;
 }
 
-/* A host has up to three shares of unauthorized connections: silent ones, peers and other callers.
- * So a flood of one kind neither delays nor displaces the connections of another kind. */
-static void enter_unauthorized_share(struct rpc_conn *c, enum lane_kind lane, const char *kind)
+/* Each host has up to three quotas (shares) for unauthorized connections: silent ones, claimed
+ * cluster nodes, and other callers. So a flood of one kind does not affect the other kinds. */
+static void move_to_unauthorized_quota(struct rpc_conn *c, enum lane_kind lane, const char *kind)
 {
     char host[HOST_BYTES_MAX], name[2 * HOST_BYTES_MAX];
 
-    host_of(c, host);
+    format_remote_host(c, host);
     snprintf(name, sizeof name, "%s %s", kind, host);
-    share_enter(c, lane, name);
+    move_connection_to_quota(c, lane, name);
 }
 
-static bool claims_to_be_peer(const struct rpc_conn *c)
+static bool connection_claims_to_be_node(const struct rpc_conn *c)
 {
     const char *const *method = c->slot.gate->config.peer_methods;
     char first[GREETING_BYTES];
@@ -137,21 +137,21 @@ static bool claims_to_be_peer(const struct rpc_conn *c)
     return false;
 }
 
-void gate_classify_first_bytes(struct rpc_conn *c)
+void classify_connection_by_first_bytes(struct rpc_conn *c)
 {
     if (c->slot.greeted || c->slot.rank != RPC_RANK_UNAUTHORIZED)
         return;
     c->slot.greeted = true;
-    if (claims_to_be_peer(c))
-        enter_unauthorized_share(c, is_from_peer_host(c) ? LANE_EXPECTED : LANE_UNAUTHORIZED,
-                                 "peer");
+    if (connection_claims_to_be_node(c))
+        move_to_unauthorized_quota(
+            c, connection_is_from_node_host(c) ? LANE_EXPECTED : LANE_UNAUTHORIZED, "peer");
     else
-        enter_unauthorized_share(c, LANE_UNAUTHORIZED, "caller");
+        move_to_unauthorized_quota(c, LANE_UNAUTHORIZED, "caller");
 }
 
 /* ---------------------------------------------------------------- capacity */
 
-unsigned gate_conn_count(const struct rpc_gate *g)
+unsigned count_limited_connections(const struct rpc_gate *g)
 {
     unsigned count = 0;
 
@@ -160,12 +160,11 @@ unsigned gate_conn_count(const struct rpc_gate *g)
     return count;
 }
 
-/* Close the oldest connection of the unauthorized share that has the most connections. */
 static void drop_oldest_unauthorized(struct rpc_gate *g)
 {
     struct rpc_share *most = g->lanes[LANE_UNAUTHORIZED].shares;
 
-    assert(most != NULL); /* The new connection is in this lane. */
+    assert(most != NULL); /* The connection just accepted is unauthorized, so one exists. */
     for (struct rpc_share *s = most; s != NULL; s = s->hh.next)
         if (s->conn_count > most->conn_count)
             most = s;
@@ -180,64 +179,64 @@ static bool has_slot_for_client(struct rpc_gate *g, enum rpc_rank rank, const ch
 {
     unsigned max = g->config.limits.connections_max;
     struct lane *lane = &g->lanes[LANE_CLIENTS];
-    const struct rpc_share *s = share_find(lane, name);
+    const struct rpc_share *s = find_client_quota(lane, name);
 
     if (rank == RPC_RANK_LOCAL)
         return lane->conn_count < max - max / 8;
     return lane->conn_count < max - max / 4 && (s == NULL || s->conn_count < max / 2);
 }
 
-void rpc_gate_enter(struct rpc_conn *c, struct rpc_gate *g)
+void rpc_start_limiting_connection(struct rpc_conn *c, struct rpc_gate *g)
 {
     uv_os_fd_t fd = -1;
 
     c->slot.gate = g;
-    enter_unauthorized_share(c, LANE_UNAUTHORIZED, "silent");
+    move_to_unauthorized_quota(c, LANE_UNAUTHORIZED, "silent");
     if (!c->local && uv_fileno((uv_handle_t *)c->stream, &fd) == 0)
         socket_limit_unsent(fd, UNSENT_BYTES_MAX, UNACKNOWLEDGED_MS_MAX);
-    gate_sweep_start(g);
+    start_connection_timeout_timer(g);
 }
 
-void rpc_gate_enforce_capacity(struct rpc_conn *c)
+void rpc_enforce_connection_limit(struct rpc_conn *c)
 {
     struct rpc_gate *g = c->slot.gate;
 
     if (c->slot.share == NULL)
         return;
-    if (gate_conn_count(g) > g->config.limits.connections_max)
+    if (count_limited_connections(g) > g->config.limits.connections_max)
         drop_oldest_unauthorized(g);
     if (c->local)
-        rpc_gate_update_rank(c);
+        rpc_reclassify_connection(c);
 }
 
-void rpc_gate_leave(struct rpc_conn *c)
+void rpc_stop_limiting_connection(struct rpc_conn *c)
 {
     if (c->slot.gate != NULL)
         c->slot.gate->ended_lately++;
-    share_leave(c);
+    remove_connection_from_quota(c);
     c->slot.gate = NULL;
 }
 
 /* ------------------------------------------------------------------- ranks */
 
-void rpc_gate_update_rank(struct rpc_conn *c)
+void rpc_reclassify_connection(struct rpc_conn *c)
 {
     if (c->slot.share != NULL && c->state == RPC_OPEN &&
         (c->tls.phase == RPC_PLAIN || c->tls.phase == RPC_SECURE))
         c->slot.gate->config.judge(c, c->slot.gate->config.data);
 }
 
-static void exempt_peer(struct rpc_conn *c)
+static void exempt_node_from_quotas(struct rpc_conn *c)
 {
     struct rpc_gate *g = c->slot.gate;
     uv_os_fd_t fd = -1;
 
-    if (!is_from_peer_host(c))
-        host_of(c, g->peer_hosts[g->peer_host_next++ % PEER_HOSTS_MAX]);
+    if (!connection_is_from_node_host(c))
+        format_remote_host(c, g->peer_hosts[g->peer_host_next++ % PEER_HOSTS_MAX]);
     if (!c->local && uv_fileno((uv_handle_t *)c->stream, &fd) == 0)
         socket_limit_unsent(fd, 0, UNACKNOWLEDGED_MS_MAX);
-    share_leave(c);
-    /* A peer forwards the calls of its clients. These must not block the peer's own calls. */
+    remove_connection_from_quota(c);
+    /* A node forwards its clients' API calls, which must not block that node's own calls. */
     c->limits.in_flight_max = PEER_REQUESTS_MAX;
 }
 
@@ -256,12 +255,12 @@ bool rpc_gate_rank(struct rpc_conn *c, enum rpc_rank rank, const char *share)
     slot->greeted = true;
     slot->unauthorized_ms = 0;
     if (is_client)
-        share_enter(c, LANE_CLIENTS, share);
+        move_connection_to_quota(c, LANE_CLIENTS, share);
     else if (rank == RPC_RANK_UNAUTHORIZED)
-        enter_unauthorized_share(c, LANE_UNAUTHORIZED, "caller");
+        move_to_unauthorized_quota(c, LANE_UNAUTHORIZED, "caller");
     else
-        exempt_peer(c);
-    rpc_turn_schedule(c); /* `c` may have been in the queue of its former share. */
+        exempt_node_from_quotas(c);
+    rpc_turn_schedule(c); /* Moving to another share has unqueued the connection. */
     return true;
 }
 
@@ -307,14 +306,14 @@ static void on_handle_closed(uv_handle_t *handle)
 
 void rpc_gate_close(struct rpc_gate *g)
 {
-    assert(gate_conn_count(g) == 0);
+    assert(count_limited_connections(g) == 0);
     g->closing = true;
     for (struct rpc_share *s = g->lanes[LANE_CLIENTS].shares, *next; s != NULL; s = next) {
         struct rpc_request *r, *after;
 
         next = s->hh.next;
         DL_FOREACH_SAFE(s->orphans, r, after)
-        rpc_gate_release_request(r); /* The last one frees `s`. */
+        rpc_release_orphaned_request(r); /* Releasing the last request frees `s`. */
     }
     uv_close((uv_handle_t *)&g->idle, on_handle_closed);
     uv_close((uv_handle_t *)&g->check, on_handle_closed);

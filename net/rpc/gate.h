@@ -26,39 +26,39 @@ struct rpc_gate;
 enum { RPC_GATE_TURN_US = 4000 };
 
 enum rpc_rank {
-    RPC_RANK_UNAUTHORIZED, /* Not known yet, or without permissions. Every connection begins so. */
+    RPC_RANK_UNAUTHORIZED, /* Unidentified, or without permissions. The initial rank. */
     RPC_RANK_CLIENT,
-    RPC_RANK_LOCAL, /* A client for which capacity is kept: the machine's administrator. */
+    RPC_RANK_LOCAL, /* The local administrator, for whom connection slots are reserved. */
     RPC_RANK_PEER,
 };
 
 struct rpc_gate_limits {
-    /* Clients may take three quarters of the connections, and one share half of them. */
+    /* Connection limit. All clients may use three quarters of it, and one identity half. */
     unsigned connections_max;
-    /* A share at one of these three limits is not read from; nothing is refused. A connection may
-     * always have one small request under way, so that it never waits for another connection. */
+    /* When one identity's connections reach one of these three limits, reading pauses; nothing is
+     * refused. Each connection may always have one small request in progress. */
     unsigned share_requests_max;    /* Requests received and not answered. */
     size_t share_request_bytes_max; /* Total size of those requests. */
     size_t share_unread_bytes_max;  /* Buffers; pauses only connections whose socket is full. */
-    /* Beyond one of these three limits for buffers, the connection that holds most is closed. */
+    /* If buffers exceed one of these three limits, the connection that uses most is closed. */
     size_t share_bytes_max, clients_bytes_max, unauthorized_bytes_max;
     size_t unauthorized_frame_bytes_max;
-    unsigned message_ms;  /* To send the first message, or the rest of one that was begun. */
+    unsigned message_ms; /* Timeout for the first message, and for the rest of a partial one. */
     unsigned unauthorized_ms; /* An unauthorized client's time limit, from its first message. */
-    unsigned unread_ms;   /* To take any byte of the output that waits. */
-    unsigned idle_ms; /* Without a message or a request under way. See rpc_gate_add_subscriber(). */
+    unsigned unread_ms;       /* Timeout for a client that reads none of its pending output. */
+    unsigned idle_ms; /* Timeout for a connection without requests; subscribers are exempt. */
 };
 
 struct rpc_gate_config {
     uv_loop_t *loop;
     struct rpc_gate_limits limits; /* None may be 0. */
-    /* The first request of a plain peer has one of these methods; ends with NULL. A TLS peer says
-     * in its handshake that it is one. An unauthorized client that claims to be a peer gets a share
-     * of its own, so that its handshake does not wait behind those of clients. If a peer has come
-     * from the same host before, that share is also served before all others. */
+    /* The RPC methods with which a cluster node (peer) begins a connection without TLS; ends with
+     * NULL. With TLS, a peer says so in its handshake. An unauthorized client that claims to be a
+     * peer gets a share of its own, so that its handshake does not wait behind those of clients. If
+     * a peer has come from the same host before, that share is also served before all others. */
     const char *const *peer_methods;
-    /* Called once the credentials of `c` are known, and again around each of its messages. May call
-     * rpc_gate_rank(). */
+    /* Authorizes a connection by calling rpc_gate_rank(). Called once the credentials of `c` are
+     * known, and again around each of its messages. */
     void (*judge)(struct rpc_conn *c, void *data);
     /* Called, instead of logging, when `c` is closed for a fault or a limit. `topic` is one of a
      * few literals, for counting. */
@@ -70,21 +70,21 @@ struct rpc_gate_config {
 };
 
 struct rpc_gate *rpc_gate_open(const struct rpc_gate_config *config);
-/* Call it after rpc_server_close() of the gate's servers. `g` is freed once the loop has run. */
+/* Close the connection scheduler, after all its servers. `g` is freed in a later loop iteration. */
 void rpc_gate_close(struct rpc_gate *g);
-/* Let the connections that `s` accepts from now on go through `g`. */
+/* Apply the limits and fair scheduling of `g` to the connections that `s` accepts from now on. */
 void rpc_server_set_gate(struct rpc_server *s, struct rpc_gate *g);
 
-/* Give `c` a rank. `share` names a client's share; an unauthorized client uses that of its host. A
- * peer stays a peer. Returns false, and changes nothing, if no slot is free for a client. */
+/* Set the priority class of connection `c`. `share` names a client's quota group; an unauthorized
+ * client uses its host's. A peer stays a peer. Returns false if no client slot is free. */
 bool rpc_gate_rank(struct rpc_conn *c, enum rpc_rank rank, const char *share);
-/* Count `c` as a subscriber to events, which may be idle for any time. Returns false, and changes
- * nothing, if its share has `share_max` others. */
+/* Mark `c` as an event subscriber, which has no idle timeout. Returns false, and changes nothing,
+ * if its identity already has `share_max` subscribers. */
 bool rpc_gate_add_subscriber(struct rpc_conn *c, unsigned share_max);
 
-/* Call `work` once, in the time of the share that `r` came from. Use it to make an answer that has
- * waited for something: otherwise all such answers would be made in one loop iteration. `work` runs
- * at once if there is no gate. It also runs if the connection closes meanwhile. */
+/* Call `work` once, within the CPU quota of the client that sent `r`. Use this for a delayed reply:
+ * otherwise all such replies would be built in one loop iteration. `work` runs at once if the
+ * connection has no quota. It also runs if the connection closes meanwhile. */
 void rpc_gate_defer(struct rpc_request *r, void (*work)(void *data), void *data);
 
 #endif

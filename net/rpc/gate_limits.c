@@ -10,8 +10,8 @@ enum {
     CONNECTION_BYTES = 1500,
     SESSION_BYTES = 32 << 10,
     RELIEF_BYTES = 2 << 20,
-    /* Many short connections leave pages resident without ever holding much at once. Give memory
-     * back after RELIEF_ENDED have closed, in the first sweep that finds few more closed. */
+    /* Many short connections leave pages resident without a high peak. So return memory to the
+     * kernel once RELIEF_ENDED have closed, at the first timeout check with few new closes. */
     RELIEF_ENDED = 256,
     CALM_ENDED_MAX = 8,
     SWEEP_MS_MAX = 1000,
@@ -19,7 +19,7 @@ enum {
 
 /* ---------------------------------------------------------------- requests */
 
-bool gate_is_backed_up(const struct rpc_conn *c)
+bool connection_output_is_blocked(const struct rpc_conn *c)
 {
     const struct rpc_share *s = c->slot.share;
 
@@ -28,14 +28,14 @@ bool gate_is_backed_up(const struct rpc_conn *c)
             s->held_bytes >= c->slot.gate->config.limits.share_unread_bytes_max);
 }
 
-/* Each reason to stall has an event that queues `c` again: the end of its write, its own next
- * reply, or share_resume_reading(). */
-bool rpc_gate_is_stalled(const struct rpc_conn *c)
+/* Return whether reading from `c` must pause. Each cause has an event that queues `c` again: the
+ * end of its write, its next reply, or client_quota_resume_reading(). */
+bool rpc_quota_pauses_reading(const struct rpc_conn *c)
 {
     const struct rpc_gate_limits *limits = &c->slot.gate->config.limits;
     struct rpc_share *s = c->slot.share;
 
-    if (gate_is_backed_up(c))
+    if (connection_output_is_blocked(c))
         return true;
     if (c->slot.rank == RPC_RANK_UNAUTHORIZED)
         return c->in_flight >= UNAUTHORIZED_REQUESTS_MAX;
@@ -48,21 +48,21 @@ bool rpc_gate_is_stalled(const struct rpc_conn *c)
     return true;
 }
 
-void share_resume_reading(struct rpc_share *s)
+void client_quota_resume_reading(struct rpc_share *s)
 {
     if (!s->has_parked || s->request_bytes >= s->gate->config.limits.share_request_bytes_max)
         return;
     s->has_parked = false;
     for (struct rpc_conn *c = s->conns; c != NULL; c = c->slot.next)
         if (c->in.len > 0 || c->in_flight > 0)
-            rpc_gate_queue(c);
+            rpc_queue_connection_for_service(c);
 }
 
-void rpc_gate_adopt_request(struct rpc_conn *c, struct rpc_request *r)
+void rpc_track_orphaned_request(struct rpc_conn *c, struct rpc_request *r)
 {
     struct rpc_share *s = c->slot.share;
 
-    if (s == NULL || !share_is_of_clients(s))
+    if (s == NULL || !quota_is_for_authorized_client(s))
         return;
     r->share = s;
     DL_APPEND(s->orphans, r);
@@ -70,7 +70,7 @@ void rpc_gate_adopt_request(struct rpc_conn *c, struct rpc_request *r)
     s->request_bytes += r->frame_len;
 }
 
-void rpc_gate_release_request(struct rpc_request *r)
+void rpc_release_orphaned_request(struct rpc_request *r)
 {
     struct rpc_share *s = r->share;
 
@@ -80,8 +80,8 @@ void rpc_gate_release_request(struct rpc_request *r)
     DL_DELETE(s->orphans, r);
     s->requests--;
     s->request_bytes -= r->frame_len;
-    share_resume_reading(s);
-    share_free_if_unused(s);
+    client_quota_resume_reading(s);
+    client_quota_free_if_unused(s);
 }
 
 size_t rpc_frame_bytes_max(const struct rpc_conn *c)
@@ -93,18 +93,18 @@ size_t rpc_frame_bytes_max(const struct rpc_conn *c)
 
 /* ----------------------------------------------------------------- buffers */
 
-static size_t conn_held_bytes(const struct rpc_conn *c)
+static size_t count_connection_buffer_bytes(const struct rpc_conn *c)
 {
     bool has_session = c->slot.rank == RPC_RANK_UNAUTHORIZED && c->tls.session != NULL;
 
     return c->in.size + rpc_conn_waiting(c) + (has_session ? SESSION_BYTES : 0);
 }
 
-static void share_drop_largest(struct rpc_share *s, size_t limit_bytes)
+static void drop_largest_connection(struct rpc_share *s, size_t limit_bytes)
 {
     struct rpc_conn *largest = s->conns;
 
-    assert(largest != NULL); /* Only connections hold bytes. */
+    assert(largest != NULL); /* A share without connections holds no buffers. */
     for (struct rpc_conn *c = s->conns; c != NULL; c = c->slot.next)
         if (c->slot.held_bytes > largest->slot.held_bytes)
             largest = c;
@@ -114,7 +114,7 @@ static void share_drop_largest(struct rpc_share *s, size_t limit_bytes)
              largest->slot.held_bytes, rpc_conn_waiting(largest), limit_bytes);
 }
 
-static struct rpc_share *lane_largest(const struct lane *lane)
+static struct rpc_share *find_client_using_most_memory(const struct lane *lane)
 {
     struct rpc_share *largest = lane->shares;
 
@@ -125,12 +125,12 @@ static struct rpc_share *lane_largest(const struct lane *lane)
     return largest;
 }
 
-void rpc_gate_account(struct rpc_conn *c)
+void rpc_update_quota_usage(struct rpc_conn *c)
 {
     struct rpc_slot *slot = &c->slot;
     struct rpc_gate *g = slot->gate;
     struct rpc_share *s = slot->share;
-    size_t held_bytes = conn_held_bytes(c), lane_max;
+    size_t held_bytes = count_connection_buffer_bytes(c), lane_max;
     struct lane *lane;
 
     if (s == NULL)
@@ -144,49 +144,50 @@ void rpc_gate_account(struct rpc_conn *c)
     slot->requests = c->in_flight;
     slot->request_bytes = c->request_bytes;
     slot->held_bytes = held_bytes;
-    if (lane->held_bytes > g->peak_bytes) /* A peak may fall between two sweeps. */
+    if (lane->held_bytes > g->peak_bytes) /* Track here: the periodic check could miss a peak. */
         g->peak_bytes = lane->held_bytes;
-    share_resume_reading(s);
+    client_quota_resume_reading(s);
 
-    lane_max = share_is_of_clients(s) ? g->config.limits.clients_bytes_max
-                                      : g->config.limits.unauthorized_bytes_max;
+    lane_max = quota_is_for_authorized_client(s) ? g->config.limits.clients_bytes_max
+                                                 : g->config.limits.unauthorized_bytes_max;
     while (slot->share != NULL && s->held_bytes > g->config.limits.share_bytes_max)
-        share_drop_largest(s, g->config.limits.share_bytes_max);
+        drop_largest_connection(s, g->config.limits.share_bytes_max);
     while (lane->held_bytes > lane_max)
-        share_drop_largest(lane_largest(lane), lane_max);
+        drop_largest_connection(find_client_using_most_memory(lane), lane_max);
 }
 
 /* ------------------------------------------------------------------- times */
 
 enum overdue { IN_TIME, NO_MESSAGE, NOT_AUTHORIZED, NOT_READING, IDLE };
 
-static enum overdue conn_overdue(const struct rpc_conn *c)
+static enum overdue find_expired_timeout(const struct rpc_conn *c)
 {
     const struct rpc_slot *slot = &c->slot;
     const struct rpc_gate_limits *limits = &slot->gate->config.limits;
 
     if (c->state != RPC_OPEN)
-        return IN_TIME; /* Draining has a deadline of its own. */
+        return IN_TIME; /* A closing connection has a separate deadline. */
     if (slot->unread_ms > limits->unread_ms)
         return NOT_READING;
     if (slot->message_ms > limits->message_ms)
         return NO_MESSAGE;
-    /* An unauthorized client's call that is under way may be the one that gives it permissions. */
+    /* Give an unauthorized client more time while its call runs: the call may grant permissions. */
     if (slot->unauthorized_ms >
         limits->unauthorized_ms + (c->in_flight > 0 ? limits->message_ms : 0))
         return NOT_AUTHORIZED;
     return slot->idle_ms > limits->idle_ms ? IDLE : IN_TIME;
 }
 
-void gate_check_timeouts(struct rpc_conn *c)
+void drop_connection_if_timed_out(struct rpc_conn *c)
 {
     const struct rpc_gate_limits *limits = &c->slot.gate->config.limits;
 
-    if (conn_overdue(c) == NOT_AUTHORIZED)
-        rpc_gate_update_rank(c); /* The caller may have got permissions since its last message. */
+    if (find_expired_timeout(c) == NOT_AUTHORIZED)
+        rpc_reclassify_connection(
+            c); /* The caller may have got permissions since its last message. */
     if (c->slot.share == NULL)
         return;
-    switch (conn_overdue(c)) {
+    switch (find_expired_timeout(c)) {
     case IN_TIME:
         break;
     case NO_MESSAGE:
@@ -205,33 +206,33 @@ void gate_check_timeouts(struct rpc_conn *c)
     }
 }
 
-static unsigned next_age_ms(unsigned age_ms, bool goes_on, unsigned passed_ms)
+static unsigned advance_or_reset_age(unsigned age_ms, bool goes_on, unsigned passed_ms)
 {
     return goes_on ? age_ms + passed_ms : 0;
 }
 
-/* Timeouts count sweeps, not the clock: a freeze of this process must not drop its clients. */
-static void conn_advance_ages(struct rpc_conn *c, unsigned ms)
+/* Connection timeouts count timer ticks, so that a freeze of this process drops no clients. */
+static void advance_connection_timeouts(struct rpc_conn *c, unsigned ms)
 {
     struct rpc_slot *slot = &c->slot;
     size_t unwritten = uv_stream_get_write_queue_size(c->stream);
     bool owes_rest = c->in.len > 0 && !c->has_backlog && !rpc_is_stalled(c);
 
     slot->unread_ms =
-        next_age_ms(slot->unread_ms, unwritten > 0 && unwritten == slot->unwritten, ms);
+        advance_or_reset_age(slot->unread_ms, unwritten > 0 && unwritten == slot->unwritten, ms);
     slot->unwritten = unwritten;
-    slot->message_ms = next_age_ms(slot->message_ms, !slot->spoke || owes_rest, ms);
-    slot->unauthorized_ms =
-        next_age_ms(slot->unauthorized_ms, slot->spoke && slot->rank == RPC_RANK_UNAUTHORIZED, ms);
-    slot->idle_ms = next_age_ms(slot->idle_ms, c->in_flight == 0 && !slot->kept, ms);
-    /* Closing takes time, too, and thousands may be due at once. */
-    if (conn_overdue(c) != IN_TIME)
-        rpc_gate_queue(c);
+    slot->message_ms = advance_or_reset_age(slot->message_ms, !slot->spoke || owes_rest, ms);
+    slot->unauthorized_ms = advance_or_reset_age(
+        slot->unauthorized_ms, slot->spoke && slot->rank == RPC_RANK_UNAUTHORIZED, ms);
+    slot->idle_ms = advance_or_reset_age(slot->idle_ms, c->in_flight == 0 && !slot->kept, ms);
+    /* Queue a timed-out connection instead of closing it here: thousands may expire at once. */
+    if (find_expired_timeout(c) != IN_TIME)
+        rpc_queue_connection_for_service(c);
 }
 
 static void report_freed_memory(struct rpc_gate *g)
 {
-    size_t bytes = (size_t)gate_conn_count(g) * CONNECTION_BYTES;
+    size_t bytes = (size_t)count_limited_connections(g) * CONNECTION_BYTES;
     bool has_shrunk, has_calmed;
 
     for (unsigned i = 0; i < LANE_COUNT; i++)
@@ -251,7 +252,7 @@ static void report_freed_memory(struct rpc_gate *g)
         g->config.relieved(g->config.data);
 }
 
-static void on_sweep(void *data)
+static void on_timeout_check_timer(void *data)
 {
     struct rpc_gate *g = data;
     unsigned ms = (unsigned)uv_timer_get_repeat(&g->sweep.handle);
@@ -259,13 +260,13 @@ static void on_sweep(void *data)
     for (unsigned i = 0; i < LANE_COUNT; i++)
         for (struct rpc_share *s = g->lanes[i].shares; s != NULL; s = s->hh.next)
             for (struct rpc_conn *c = s->conns; c != NULL; c = c->slot.next)
-                conn_advance_ages(c, ms);
-    if (gate_conn_count(g) == 0 && g->ended_lately == 0)
+                advance_connection_timeouts(c, ms);
+    if (count_limited_connections(g) == 0 && g->ended_lately == 0)
         loop_timer_stop(&g->sweep);
     report_freed_memory(g);
 }
 
-void gate_sweep_start(struct rpc_gate *g)
+void start_connection_timeout_timer(struct rpc_gate *g)
 {
     const struct rpc_gate_limits *l = &g->config.limits;
     const unsigned limits_ms[] = {l->message_ms, l->unauthorized_ms, l->unread_ms, l->idle_ms};
@@ -276,5 +277,5 @@ void gate_sweep_start(struct rpc_gate *g)
     for (size_t i = 0; i < COUNT(limits_ms); i++)
         if (limits_ms[i] / 4 < ms)
             ms = limits_ms[i] / 4 + 1;
-    loop_timer_start(&g->sweep, on_sweep, ms, ms);
+    loop_timer_start(&g->sweep, on_timeout_check_timer, ms, ms);
 }

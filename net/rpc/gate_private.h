@@ -17,9 +17,9 @@
 
 enum { PEER_HOSTS_MAX = 128, HOST_BYTES_MAX = 64 };
 
-/* The queues of a gate, in the order in which each loop iteration serves them. */
+/* The classes of connections, in the order in which each loop iteration serves them. */
 enum lane_kind {
-    LANE_EXPECTED, /* Unauthorized clients that claim to be peers, from the hosts of peers. */
+    LANE_EXPECTED, /* Unauthorized connections that claim to be nodes, from known node hosts. */
     LANE_CLIENTS,
     LANE_UNAUTHORIZED,
     LANE_COUNT,
@@ -30,10 +30,10 @@ struct lane {
     struct rpc_share *ready;  /* Shares that have a connection to serve. */
     unsigned conn_count;
     size_t held_bytes;
-    int64_t credit_ns; /* Time that unauthorized clients may still use. */
+    int64_t credit_ns; /* CPU time that unauthorized clients may still use. */
 };
 
-/* A share lives while it has connections or requests, or is being served. */
+/* The quota shared by one identity's connections. Freed when it is unused and not being served. */
 struct rpc_share {
     char *name;
     struct rpc_gate *gate;
@@ -43,8 +43,8 @@ struct rpc_share {
     struct rpc_conn *ready;
     unsigned conn_count, ready_count, kept_count, requests;
     size_t request_bytes, held_bytes;
-    bool has_parked;               /* A connection may wait for `request_bytes` to fall. */
-    int64_t debt_ns;               /* Time used beyond the share's portions so far. */
+    bool has_parked;               /* A connection may be paused until `request_bytes` falls. */
+    int64_t debt_ns;               /* CPU time used beyond this share's time slices. */
     struct rpc_share *prev, *next; /* In `lane->ready`. */
     UT_hash_handle hh;
 };
@@ -52,56 +52,54 @@ struct rpc_share {
 struct rpc_gate {
     struct rpc_gate_config config;
     struct lane lanes[LANE_COUNT];
-    uv_idle_t idle; /* Idle and check run only while a connection can be served. */
+    uv_idle_t idle; /* `idle` and `check` run only while a connection is ready. */
     uv_check_t check;
-    /* Runs while unauthorized clients wait for credit, or a busy share is throttled. */
+    /* Delays serving while only clients that have used up their CPU quota are ready. */
     uv_timer_t pause;
-    struct loop_timer sweep; /* Runs while there are connections, and once more. */
+    struct loop_timer sweep; /* Checks timeouts; stops one tick after the last connection. */
     unsigned handles_open;
     bool closing;
 
     struct rpc_share *serving;
-    uint64_t slice_end_ns; /* When the connection that is being served must give way. */
-    uint64_t credited_ns;  /* When unauthorized clients last got credit. */
+    uint64_t slice_end_ns; /* End of the current connection's time slice. */
+    uint64_t credited_ns;  /* When the CPU credit of unauthorized clients was last raised. */
     const struct rpc_share *last_client; /* Only compared: it may have been freed. */
     uint64_t contended_until_ns;
-    const struct rpc_share *modest; /* The last modest share that was served. Only compared. */
+    const struct rpc_share *modest; /* The last low-load client served. Never dereferenced. */
     uint64_t modest_until_ns;
 
-    size_t peak_bytes; /* The most that connections have held since relieved() was last called. */
-    unsigned ended;    /* Connections that have closed since then, */
-    unsigned ended_lately;                           /* and since the last sweep. */
+    size_t peak_bytes;     /* Peak memory of all connections since relieved() was last called. */
+    unsigned ended;        /* Connections closed since memory was last returned for that reason. */
+    unsigned ended_lately; /* Connections closed since the last timeout check. */
     char peer_hosts[PEER_HOSTS_MAX][HOST_BYTES_MAX]; /* A ring. */
     unsigned peer_host_next;
 };
 
-static inline bool share_is_of_clients(const struct rpc_share *s)
+static inline bool quota_is_for_authorized_client(const struct rpc_share *s)
 {
     return s->lane == &s->gate->lanes[LANE_CLIENTS];
 }
 
 /* ------------------------------------------------------------- gate.c */
 
-unsigned gate_conn_count(const struct rpc_gate *g);
+unsigned count_limited_connections(const struct rpc_gate *g);
 /* Free `s` if it has no connections or requests, and is not being served. */
-void share_free_if_unused(struct rpc_share *s);
-/* Sort an unauthorized connection by its first bytes: does it claim to be a peer? */
-void gate_classify_first_bytes(struct rpc_conn *c);
+void client_quota_free_if_unused(struct rpc_share *s);
+/* Move an unauthorized connection to the quota of nodes or of clients, by its first bytes. */
+void classify_connection_by_first_bytes(struct rpc_conn *c);
 
 /* -------------------------------------------------------- gate_schedule.c */
 
 void gate_schedule_init(struct rpc_gate *g);
-/* Take `c` out of its share's queue. */
-void gate_unqueue(struct rpc_conn *c);
+void dequeue_ready_connection(struct rpc_conn *c);
 
 /* ------------------------------------------------------ gate_limits.c */
 
-void gate_sweep_start(struct rpc_gate *g);
-/* Close `c` if one of its timeouts has expired. */
-void gate_check_timeouts(struct rpc_conn *c);
-/* Return whether more output must wait until the peer has read. */
-bool gate_is_backed_up(const struct rpc_conn *c);
-/* Resume reading large requests of `s`, if the share is below its limit again. */
-void share_resume_reading(struct rpc_share *s);
+void start_connection_timeout_timer(struct rpc_gate *g);
+void drop_connection_if_timed_out(struct rpc_conn *c);
+/* Return whether `c` gets no more replies until its client has read the pending output. */
+bool connection_output_is_blocked(const struct rpc_conn *c);
+/* Resume reading large requests on the connections of `s`, if they are below their quota again. */
+void client_quota_resume_reading(struct rpc_share *s);
 
 #endif

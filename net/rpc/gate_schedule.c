@@ -17,21 +17,21 @@
 
 enum {
     SLICE_NS = 100000,
-    /* The gate's time in one loop iteration is short while several shares are busy, because a call
-     * needs a few iterations. It is long for one share alone, because the changes of an iteration
-     * make one entry of the log. */
+    /* The time for clients in one loop iteration is short while several clients are busy, because
+     * an API call needs a few iterations. It is long for a single client, because the changes of
+     * one iteration are batched into one Raft entry. */
     TURN_NS = RPC_GATE_TURN_US * 1000,
     SHORT_TURN_NS = 200000,
     CONTENDED_NS = 100000000,
-    UNAUTHORIZED_PART = 4, /* Of the loop's time: a quarter. */
-    /* Credit has an upper limit so that it serves a few handshakes at once and no more. The lower
-     * limits forgive time in which this thread did not run. */
+    UNAUTHORIZED_PART = 4, /* Unauthorized clients get 1/4 of the loop's time. */
+    /* The CPU credit of unauthorized clients is capped, to allow only a few TLS handshakes in a
+     * burst. Debt is capped, too, because it may include time in which this thread did not run. */
     CREDIT_NS_MAX = 10000000,
     DEBT_NS_MAX = 50000000,
-    /* A new connection goes first in its share this many times: enough for a handshake. */
+    /* A new connection jumps the queue this many times, which is enough for a TLS handshake. */
     FIRST_SERVICES = 4,
-    MODEST_MAX = 8, /* Connections of a modest share, and its requests. */
-    CROWD_MIN = 64, /* Requests and waiting connections of a crowd, together. */
+    MODEST_MAX = 8, /* A low-load client has at most this many connections, and requests. */
+    CROWD_MIN = 64, /* A high-load client has this many requests plus ready connections. */
     MODEST_ACTIVE_NS = 3000000,
     PERIOD_NS = 16000000,
 };
@@ -53,7 +53,7 @@ static void start_serving(struct rpc_gate *g)
     uv_check_start(&g->check, on_check);
 }
 
-void rpc_gate_queue(struct rpc_conn *c)
+void rpc_queue_connection_for_service(struct rpc_conn *c)
 {
     struct rpc_slot *slot = &c->slot;
     struct rpc_share *s = slot->share;
@@ -73,7 +73,7 @@ void rpc_gate_queue(struct rpc_conn *c)
     start_serving(slot->gate);
 }
 
-void gate_unqueue(struct rpc_conn *c)
+void dequeue_ready_connection(struct rpc_conn *c)
 {
     struct rpc_share *s = c->slot.share;
 
@@ -86,15 +86,15 @@ void gate_unqueue(struct rpc_conn *c)
         DL_DELETE(s->lane->ready, s);
 }
 
-void rpc_gate_readable(struct rpc_conn *c)
+void rpc_queue_readable_connection(struct rpc_conn *c)
 {
-    /* A connection that still waits would end each poll at once. Stop polling it only now: most
-     * connections are served before the next poll, and need no system call for that. */
+    /* Stop polling a socket that is still queued, or each poll would return at once. Stop only now:
+     * most connections are served before the next poll, which saves the system call. */
     if (c->slot.readable)
         uv_read_stop(c->stream);
     c->slot.readable = true;
-    gate_classify_first_bytes(c);
-    rpc_gate_queue(c);
+    classify_connection_by_first_bytes(c);
+    rpc_queue_connection_for_service(c);
 }
 
 /* ----------------------------------------------------------- deferred work */
@@ -111,10 +111,10 @@ void rpc_gate_defer(struct rpc_request *r, void (*work)(void *data), void *data)
     w = xmalloc(sizeof *w);
     *w = (struct rpc_work){.run = work, .data = data};
     DL_APPEND(c->slot.works, w);
-    rpc_gate_queue(c);
+    rpc_queue_connection_for_service(c);
 }
 
-static void work_run_first(struct rpc_conn *c)
+static void run_next_deferred_work(struct rpc_conn *c)
 {
     struct rpc_work *first = c->slot.works;
     struct rpc_work w = *first;
@@ -127,12 +127,12 @@ static void work_run_first(struct rpc_conn *c)
 void rpc_gate_finish_deferred_work(struct rpc_conn *c)
 {
     while (c->slot.works != NULL)
-        work_run_first(c);
+        run_next_deferred_work(c);
 }
 
 /* ---------------------------------------------------------- one connection */
 
-bool rpc_gate_has_time(const struct rpc_conn *c)
+bool rpc_time_slice_remains(const struct rpc_conn *c)
 {
     const struct rpc_gate *g = c->slot.gate;
 
@@ -141,7 +141,7 @@ bool rpc_gate_has_time(const struct rpc_conn *c)
 
 /* Return whether a client has given up while it waited for its handshake. Handshakes with such
  * clients would make all later clients time out, too. */
-static bool has_left_before_handshake(const struct rpc_conn *c)
+static bool client_hung_up_before_handshake(const struct rpc_conn *c)
 {
     struct pollfd p = {.fd = -1, .events = POLLRDHUP};
     uint8_t first = 0;
@@ -155,47 +155,47 @@ static bool has_left_before_handshake(const struct rpc_conn *c)
 static void conn_read(struct rpc_conn *c)
 {
     c->slot.readable = false;
-    if (has_left_before_handshake(c))
+    if (client_hung_up_before_handshake(c))
         rpc_end(c, ERROR_CONNECTION_ABORTED);
     else
         rpc_read_now(c);
 }
 
-/* Do some work for `c`. Each step does something even if the time is over, so `c` never starves. */
+/* Serve connection `c` for one time slice. Each step makes some progress even if time is up. */
 static void conn_serve(struct rpc_conn *c)
 {
     struct rpc_slot *slot = &c->slot;
 
     slot->services += slot->readable && slot->services < FIRST_SERVICES;
-    gate_check_timeouts(c);
-    for (bool go = true; go && slot->works != NULL && !gate_is_backed_up(c);
-         go = rpc_gate_has_time(c))
-        work_run_first(c);
+    drop_connection_if_timed_out(c);
+    for (bool go = true; go && slot->works != NULL && !connection_output_is_blocked(c);
+         go = rpc_time_slice_remains(c))
+        run_next_deferred_work(c);
     if (slot->readable && (c->state == RPC_DRAINING ||
                            (c->state == RPC_OPEN && !c->has_backlog && !rpc_is_stalled(c))))
         conn_read(c);
     else if (c->state == RPC_OPEN)
         rpc_dispatch(c);
     if (slot->share == NULL)
-        return; /* `c` has closed, or is a peer's and bypasses the gate. */
-    gate_unqueue(c);
+        return; /* The connection has closed, or is a node's and so has no quota. */
+    dequeue_ready_connection(c);
     rpc_write_out(c);
-    rpc_gate_account(c);
+    rpc_update_quota_usage(c);
     if (slot->share == NULL)
         return;
     if (c->state == RPC_DRAINING)
         rpc_read_start(c);
     if (slot->share != NULL &&
-        ((slot->works != NULL && !gate_is_backed_up(c)) ||
+        ((slot->works != NULL && !connection_output_is_blocked(c)) ||
          (c->state == RPC_OPEN && (c->has_backlog || slot->readable) && !rpc_is_stalled(c))))
-        rpc_gate_queue(c);
+        rpc_queue_connection_for_service(c);
     else if (c->state == RPC_OPEN && !rpc_is_stalled(c))
-        rpc_read_start(c); /* The write may have ended a stall. */
+        rpc_read_start(c); /* The write may have lifted the backpressure. */
 }
 
 /* ------------------------------------------------------------------- lanes */
 
-static bool share_is_throttled(const struct rpc_share *s, uint64_t now_ns)
+static bool busy_client_is_throttled(const struct rpc_share *s, uint64_t now_ns)
 {
     const struct rpc_gate *g = s->gate;
 
@@ -203,20 +203,20 @@ static bool share_is_throttled(const struct rpc_share *s, uint64_t now_ns)
            s->requests + s->ready_count >= CROWD_MIN && now_ns % PERIOD_NS >= PERIOD_NS / 4;
 }
 
-static bool lane_is_ready(const struct lane *lane, uint64_t now_ns)
+static bool class_has_ready_client(const struct lane *lane, uint64_t now_ns)
 {
     for (const struct rpc_share *s = lane->ready; s != NULL; s = s->next)
-        if (!share_is_throttled(s, now_ns))
+        if (!busy_client_is_throttled(s, now_ns))
             return true;
     return false;
 }
 
 /* `lane` must be ready at `now_ns`. */
-static struct rpc_share *lane_next(struct lane *lane, uint64_t now_ns)
+static struct rpc_share *pick_next_client(struct lane *lane, uint64_t now_ns)
 {
     struct rpc_share *s;
 
-    while ((s = lane->ready)->debt_ns > 0 || share_is_throttled(s, now_ns)) {
+    while ((s = lane->ready)->debt_ns > 0 || busy_client_is_throttled(s, now_ns)) {
         if (s->debt_ns > 0)
             s->debt_ns -= SLICE_NS;
         DL_DELETE(lane->ready, s);
@@ -225,7 +225,7 @@ static struct rpc_share *lane_next(struct lane *lane, uint64_t now_ns)
     return s;
 }
 
-static void note_client_served(struct rpc_gate *g, const struct rpc_share *s, uint64_t now_ns)
+static void track_client_contention(struct rpc_gate *g, const struct rpc_share *s, uint64_t now_ns)
 {
     if (s != g->last_client) {
         g->last_client = s;
@@ -237,16 +237,16 @@ static void note_client_served(struct rpc_gate *g, const struct rpc_share *s, ui
     }
 }
 
-/* Serve one connection of `lane`. Returns the time after that. */
-static uint64_t lane_serve_one(struct rpc_gate *g, struct lane *lane, uint64_t now_ns)
+/* Serve the next ready connection of the class `lane`. Returns the uv_hrtime() afterwards. */
+static uint64_t serve_next_connection(struct rpc_gate *g, struct lane *lane, uint64_t now_ns)
 {
-    struct rpc_share *s = lane_next(lane, now_ns);
+    struct rpc_share *s = pick_next_client(lane, now_ns);
     struct rpc_conn *c = s->ready;
     uint64_t end_ns;
 
-    if (share_is_of_clients(s))
-        note_client_served(g, s, now_ns);
-    gate_unqueue(c);
+    if (quota_is_for_authorized_client(s))
+        track_client_contention(g, s, now_ns);
+    dequeue_ready_connection(c);
     g->serving = s;
     g->slice_end_ns = now_ns + SLICE_NS;
     conn_serve(c);
@@ -255,34 +255,35 @@ static uint64_t lane_serve_one(struct rpc_gate *g, struct lane *lane, uint64_t n
     s->debt_ns += (int64_t)(end_ns - now_ns);
     if (s->debt_ns > DEBT_NS_MAX)
         s->debt_ns = DEBT_NS_MAX;
-    share_free_if_unused(s);
+    client_quota_free_if_unused(s);
     return end_ns;
 }
 
-static uint64_t clients_serve(struct rpc_gate *g, uint64_t begin_ns)
+static uint64_t serve_authorized_clients(struct rpc_gate *g, uint64_t begin_ns)
 {
     struct lane *lane = &g->lanes[LANE_CLIENTS];
     uint64_t now_ns = begin_ns;
 
-    while (lane_is_ready(lane, now_ns) &&
+    while (class_has_ready_client(lane, now_ns) &&
            now_ns - begin_ns < (now_ns < g->contended_until_ns ? SHORT_TURN_NS : TURN_NS))
-        now_ns = lane_serve_one(g, lane, now_ns);
+        now_ns = serve_next_connection(g, lane, now_ns);
     return now_ns;
 }
 
-static uint64_t unauthorized_serve(struct rpc_gate *g, struct lane *lane, uint64_t begin_ns)
+static uint64_t serve_unauthorized_clients(struct rpc_gate *g, struct lane *lane, uint64_t begin_ns)
 {
     uint64_t now_ns = begin_ns;
 
-    while (lane_is_ready(lane, now_ns) && lane->credit_ns > 0 && now_ns - begin_ns < SLICE_NS)
-        now_ns = lane_serve_one(g, lane, now_ns);
+    while (class_has_ready_client(lane, now_ns) && lane->credit_ns > 0 &&
+           now_ns - begin_ns < SLICE_NS)
+        now_ns = serve_next_connection(g, lane, now_ns);
     lane->credit_ns -= (int64_t)(now_ns - begin_ns);
     if (lane->credit_ns < -CREDIT_NS_MAX)
         lane->credit_ns = -CREDIT_NS_MAX;
     return now_ns;
 }
 
-static void lane_add_credit(struct lane *lane, uint64_t passed_ns)
+static void add_cpu_credit(struct lane *lane, uint64_t passed_ns)
 {
     lane->credit_ns += (int64_t)(passed_ns / UNAUTHORIZED_PART);
     if (lane->credit_ns > CREDIT_NS_MAX)
@@ -294,21 +295,21 @@ static void on_pause_over(uv_timer_t *timer)
     start_serving(timer->data);
 }
 
-static void gate_serve(struct rpc_gate *g)
+static void serve_ready_connections(struct rpc_gate *g)
 {
     struct lane *expected = &g->lanes[LANE_EXPECTED], *unauthorized = &g->lanes[LANE_UNAUTHORIZED];
     const struct lane *clients = &g->lanes[LANE_CLIENTS];
     uint64_t now_ns = uv_hrtime();
 
-    lane_add_credit(expected, now_ns - g->credited_ns);
-    lane_add_credit(unauthorized, now_ns - g->credited_ns);
+    add_cpu_credit(expected, now_ns - g->credited_ns);
+    add_cpu_credit(unauthorized, now_ns - g->credited_ns);
     g->credited_ns = now_ns;
-    now_ns = unauthorized_serve(g, expected, now_ns);
-    now_ns = clients_serve(g, now_ns);
-    now_ns = unauthorized_serve(g, unauthorized, now_ns);
-    if (g->closing || lane_is_ready(clients, now_ns) ||
-        (lane_is_ready(expected, now_ns) && expected->credit_ns > 0) ||
-        (lane_is_ready(unauthorized, now_ns) && unauthorized->credit_ns > 0))
+    now_ns = serve_unauthorized_clients(g, expected, now_ns);
+    now_ns = serve_authorized_clients(g, now_ns);
+    now_ns = serve_unauthorized_clients(g, unauthorized, now_ns);
+    if (g->closing || class_has_ready_client(clients, now_ns) ||
+        (class_has_ready_client(expected, now_ns) && expected->credit_ns > 0) ||
+        (class_has_ready_client(unauthorized, now_ns) && unauthorized->credit_ns > 0))
         return;
     uv_idle_stop(&g->idle);
     uv_check_stop(&g->check);
@@ -318,12 +319,12 @@ static void gate_serve(struct rpc_gate *g)
 
 static void on_idle(uv_idle_t *idle)
 {
-    gate_serve(idle->data);
+    serve_ready_connections(idle->data);
 }
 
 static void on_check(uv_check_t *check)
 {
-    gate_serve(check->data);
+    serve_ready_connections(check->data);
 }
 
 void gate_schedule_init(struct rpc_gate *g)

@@ -12,7 +12,7 @@
  * 1280 bytes, the smallest MTU of IPv6. */
 static inline void mtu_limit_segments(int fd, const struct addrinfo *ai)
 {
-    const int segment_bytes = 1280 - 40 - 20; /* Less the headers of IPv6 and TCP. */
+    const int segment_bytes = 1280 - 40 - 20; /* Subtract the IPv6 and TCP headers. */
     struct address own = {0};
 
     getnameinfo(ai->ai_addr, ai->ai_addrlen, own.host, sizeof own.host, NULL, 0, NI_NUMERICHOST);

@@ -187,39 +187,39 @@ void rpc_write_out(struct rpc_conn *c);
 /* ------------------------------------------------------------ rpc_gate*.c */
 
 /* A server calls the first before its `accepted` callback, and the second after it. */
-void rpc_gate_enter(struct rpc_conn *c, struct rpc_gate *g);
-void rpc_gate_enforce_capacity(struct rpc_conn *c);
-void rpc_gate_leave(struct rpc_conn *c);
+void rpc_start_limiting_connection(struct rpc_conn *c, struct rpc_gate *g);
+void rpc_enforce_connection_limit(struct rpc_conn *c);
+void rpc_stop_limiting_connection(struct rpc_conn *c);
 /* Let a request count in its share until it is answered, although its connection ends. Otherwise a
  * caller could leave any number of requests behind. */
-void rpc_gate_adopt_request(struct rpc_conn *c, struct rpc_request *r);
-void rpc_gate_release_request(struct rpc_request *r);
+void rpc_track_orphaned_request(struct rpc_conn *c, struct rpc_request *r);
+void rpc_release_orphaned_request(struct rpc_request *r);
 void rpc_gate_finish_deferred_work(struct rpc_conn *c);
 /* Calls that also take a connection without a share. */
-void rpc_gate_update_rank(struct rpc_conn *c);
-bool rpc_gate_has_time(const struct rpc_conn *c);
+void rpc_reclassify_connection(struct rpc_conn *c);
+bool rpc_time_slice_remains(const struct rpc_conn *c);
 size_t rpc_frame_bytes_max(const struct rpc_conn *c);
 /* Bring the share's sums up to date. May end any connection of the gate. */
-void rpc_gate_account(struct rpc_conn *c);
+void rpc_update_quota_usage(struct rpc_conn *c);
 /* Calls that need a share. */
-void rpc_gate_readable(struct rpc_conn *c);
-void rpc_gate_queue(struct rpc_conn *c);
-bool rpc_gate_is_stalled(const struct rpc_conn *c);
+void rpc_queue_readable_connection(struct rpc_conn *c);
+void rpc_queue_connection_for_service(struct rpc_conn *c);
+bool rpc_quota_pauses_reading(const struct rpc_conn *c);
 void rpc_gate_log_dropped(struct rpc_conn *c, const char *topic, const char *reason);
 
 /* -------------------------------------------------------------- tls.c */
 
 /* Let the first byte of an accepted connection decide whether it speaks TLS. */
-void rpc_tls_offer(struct rpc_conn *c, struct tls_key *key);
+void rpc_offer_optional_tls(struct rpc_conn *c, struct tls_key *key);
 /* Begin a client's handshake. `shaken` is called at its end, before any message is dispatched. */
 void rpc_tls_begin(struct rpc_conn *c, struct tls_key *key,
                    void (*shaken)(struct rpc_conn *c, void *data));
 /* Take `len` bytes that were read to the end of `c->in`, and leave there what they mean. */
-void rpc_tls_received(struct rpc_conn *c, size_t len);
+void rpc_tls_handle_received_bytes(struct rpc_conn *c, size_t len);
 /* Encrypt a piece of `c->out` into `c->tls.wire`. */
 void rpc_tls_encrypt(struct rpc_conn *c);
 /* Return whether this side has begun a handshake, and the peer has not sent a byte. */
-bool rpc_tls_has_no_reply(const struct rpc_conn *c);
+bool rpc_tls_peer_sent_nothing(const struct rpc_conn *c);
 void rpc_tls_release(struct rpc_conn *c);
 
 /* ------------------------------------------------------------- rpc_call.c */

@@ -20,7 +20,7 @@ static void read_ended(struct rpc_conn *c, int rc);
 bool rpc_is_stalled(const struct rpc_conn *c)
 {
     return c->in_flight >= c->limits.in_flight_max ||
-           (c->slot.share != NULL && rpc_gate_is_stalled(c));
+           (c->slot.share != NULL && rpc_quota_pauses_reading(c));
 }
 
 /* --------------------------------------------------------------- messages */
@@ -94,8 +94,8 @@ static void frame_dispatch(struct rpc_conn *c, const uint8_t *frame, size_t len)
         c->deadline_ms = 0; /* The peer has sent a valid message in time. */
     c->slot.spoke = true;
     c->slot.message_ms = c->slot.idle_ms = 0;
-    rpc_gate_update_rank(c);
-    rpc_gate_account(c);
+    rpc_reclassify_connection(c);
+    rpc_update_quota_usage(c);
 }
 
 /* Handle one frame at the start of `data`. Returns its length, or 0 if the
@@ -132,9 +132,9 @@ void rpc_dispatch(struct rpc_conn *c)
 
     assert(!c->dispatching);
     c->dispatching = true;
-    rpc_gate_update_rank(c);
+    rpc_reclassify_connection(c);
     while (c->state == RPC_OPEN && start < c->in.len && taken > 0 && !rpc_is_stalled(c) &&
-           (start == 0 || rpc_gate_has_time(c))) {
+           (start == 0 || rpc_time_slice_remains(c))) {
         taken = frame_take(c, c->in.data + start, c->in.len - start);
         start += taken;
     }
@@ -183,7 +183,7 @@ static void read_ended(struct rpc_conn *c, int rc)
 {
     if (c->state == RPC_DRAINING)
         rpc_end(c, ERROR_OPERATION_ABORTED);
-    else if (rpc_tls_has_no_reply(c))
+    else if (rpc_tls_peer_sent_nothing(c))
         rpc_end(c, ERROR_NOT_SUPPORTED); /* A server without TLS takes a handshake for garbage. */
     else if (c->in.len > 0)
         rpc_fault(c, "disconnected in the middle of a message (%s)", uv_err_name(rc));
@@ -201,7 +201,7 @@ static void read_done(struct rpc_conn *c, ssize_t nread)
     if (nread == 0 ||
         (c->state == RPC_DRAINING && (c->tls.phase == RPC_PLAIN || c->tls.phase == RPC_SECURE)))
         return;
-    rpc_tls_received(c, (size_t)nread);
+    rpc_tls_handle_received_bytes(c, (size_t)nread);
     rpc_dispatch(c);
 }
 
@@ -211,7 +211,7 @@ static void on_read(uv_stream_t *stream, ssize_t nread, const uv_buf_t *buf)
 
     (void)buf;
     if (nread == UV_ENOBUFS && c->slot.share != NULL)
-        rpc_gate_readable(c);
+        rpc_queue_readable_connection(c);
     else
         read_done(c, nread);
 }

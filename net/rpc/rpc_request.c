@@ -34,7 +34,7 @@ void rpc_requests_orphan(struct rpc_conn *c)
     {
         DL_DELETE(c->requests, r);
         r->conn = NULL;
-        rpc_gate_adopt_request(c, r);
+        rpc_track_orphaned_request(c, r);
     }
     c->in_flight = 0;
     c->request_bytes = 0;
@@ -74,7 +74,7 @@ static struct bytes *reply_begin(struct rpc_request *r, uint32_t code, struct rp
         c->request_bytes -= r->frame_len;
         out = rpc_out(c);
     }
-    rpc_gate_release_request(r);
+    rpc_release_orphaned_request(r);
     free(r);
     if (out == NULL)
         return NULL;

@@ -83,16 +83,16 @@ static void conn_accepted(struct rpc_server *s, int fd)
         c->server = s;
         DL_APPEND(s->conns, c);
         if (s->key != NULL && !c->local)
-            rpc_tls_offer(c, s->key);
+            rpc_offer_optional_tls(c, s->key);
         if (s->gate != NULL)
-            rpc_gate_enter(c, s->gate);
+            rpc_start_limiting_connection(c, s->gate);
         else
             c->deadline_ms = uv_now(s->loop) + c->limits.idle_ms;
         rpc_timer_update(c);
     }
     if (s->accepted != NULL)
         s->accepted(c, s->data);
-    rpc_gate_enforce_capacity(c);
+    rpc_enforce_connection_limit(c);
 }
 
 /* True if an error of accept() concerns only the connection that it was about to return (accept(2)
@@ -142,7 +142,7 @@ void rpc_server_forget(struct rpc_conn *c)
 {
     if (c->server == NULL)
         return;
-    rpc_gate_leave(c);
+    rpc_stop_limiting_connection(c);
     DL_DELETE(c->server->conns, c);
     c->server = NULL;
 }

@@ -24,7 +24,7 @@ static void on_written(uv_write_t *write, int status)
     if (status != 0)
         rpc_end(c, rpc_error_from_uv(status));
     else if (c->slot.share != NULL)
-        rpc_gate_queue(c);
+        rpc_queue_connection_for_service(c);
     else
         rpc_write_out(c);
 }
@@ -127,7 +127,7 @@ void rpc_turn_init(struct rpc_conn *c)
 void rpc_turn_schedule(struct rpc_conn *c)
 {
     if (c->slot.share != NULL) {
-        rpc_gate_queue(c);
+        rpc_queue_connection_for_service(c);
         return;
     }
     if (c->turn_pending || c->state == RPC_ENDED || c->state == RPC_DETACHED)
@@ -149,5 +149,5 @@ void rpc_out_queued(struct rpc_conn *c)
     if (waiting > c->limits.out_bytes_max)
         rpc_drop(c, "slow reader", "is not reading: %zu bytes are queued for it", waiting);
     rpc_turn_schedule(c);
-    rpc_gate_account(c);
+    rpc_update_quota_usage(c);
 }

@@ -5,7 +5,7 @@
 /* Encrypt at most this much at once, so that a large answer does not hold up the loop. */
 #define SEAL_BYTES_MAX ((size_t)256 << 10)
 
-void rpc_tls_offer(struct rpc_conn *c, struct tls_key *key)
+void rpc_offer_optional_tls(struct rpc_conn *c, struct tls_key *key)
 {
     c->tls.engine = tls_engine_of(key);
     c->tls.offer = c->tls.engine->key_hold(key);
@@ -85,7 +85,7 @@ void rpc_tls_begin(struct rpc_conn *c, struct tls_key *key,
     continue_handshake(c);
 }
 
-void rpc_tls_received(struct rpc_conn *c, size_t len)
+void rpc_tls_handle_received_bytes(struct rpc_conn *c, size_t len)
 {
     const uint8_t *data = c->in.data + c->in.len;
 
@@ -94,7 +94,7 @@ void rpc_tls_received(struct rpc_conn *c, size_t len)
         if (data[0] == TLS_FIRST_BYTE)
             tls_open(c, c->tls.offer, TLS_SERVER);
         drop_offered_key(c);
-        rpc_turn_schedule(c); /* Output may have waited for this. */
+        rpc_turn_schedule(c); /* Output was held until TLS or plain was decided. */
     }
     if (c->tls.phase == RPC_PLAIN) {
         c->in.len += len;
@@ -121,7 +121,7 @@ void rpc_tls_encrypt(struct rpc_conn *c)
         return;
     }
     t->sealed += len;
-    /* Move the rest only when it is the smaller half, so that each byte is moved once at most. */
+    /* Compact the output buffer only when half is encrypted, so each byte moves once at most. */
     if (t->sealed >= c->out.len - t->sealed) {
         bytes_consume(&c->out, t->sealed);
         t->sealed = 0;
@@ -132,7 +132,7 @@ void rpc_tls_encrypt(struct rpc_conn *c)
     }
 }
 
-bool rpc_tls_has_no_reply(const struct rpc_conn *c)
+bool rpc_tls_peer_sent_nothing(const struct rpc_conn *c)
 {
     return c->tls.session != NULL && !c->tls.engine->has_heard(c->tls.session);
 }

@@ -9,13 +9,13 @@
 
 struct tls_authority;
 
-/* Read a PEM file; blocks. Returns NULL if it cannot be read, or holds no certificate. */
+/* Load CA certificates from a PEM file; blocks. Returns NULL on error, or if there are none. */
 struct tls_authority *tls_authority_load(const char *path);
 void tls_authority_free(struct tls_authority *a); /* NULL is fine. */
 
-/* Read the `count` certificates of a client, at least one. Returns what is wrong with them; or NULL
- * with the client's key, and with its subject (to free) if `authority`, which may be NULL,
- * validates it now. */
+/* Check the `count` (at least 1) certificates of a TLS client. Returns an error message, or NULL
+ * with the client's key fingerprint. If the optional CA `authority` validates the chain, also sets
+ * *ret_subject, which the caller frees. */
 const char *tls_client_certificates_check(const gnutls_datum_t *ders, unsigned count,
                                           const struct tls_authority *authority,
                                           struct key_id *ret_key, char **ret_subject);

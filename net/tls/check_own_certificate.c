@@ -9,7 +9,7 @@
 #include "net/tls/private.h"
 
 /* The result borrows the key's certificates. */
-static struct tls_chain chain_of(const struct tls_key *k)
+static struct tls_chain borrow_certificate_chain(const struct tls_key *k)
 {
     struct tls_chain chain = {0};
 
@@ -20,7 +20,7 @@ static struct tls_chain chain_of(const struct tls_key *k)
 
 char *tls_own_subject(const struct tls_key *k)
 {
-    struct tls_chain chain = chain_of(k);
+    struct tls_chain chain = borrow_certificate_chain(k);
     char *subject = NULL, *distrust = NULL;
 
     if (k->authority != NULL)
@@ -32,7 +32,7 @@ char *tls_own_subject(const struct tls_key *k)
 char *tls_own_certificate_fault(const struct tls_key *k)
 {
     static const enum tls_side sides[] = {TLS_SERVER, TLS_CLIENT};
-    struct tls_chain chain = chain_of(k);
+    struct tls_chain chain = borrow_certificate_chain(k);
     char *distrust = NULL;
 
     for (unsigned i = 0; i < 2 && k->authority != NULL && distrust == NULL; i++) {
@@ -59,7 +59,7 @@ uint64_t tls_own_expiry_ms(const struct tls_key *k)
 
 char *tls_key_permission_warning(const char *path)
 {
-    /* A container's operator often cannot change the mode of the files there. */
+    /* A container's operator often cannot change the permissions of files in /run/secrets. */
     static const char CONTAINER_SECRETS[] = "/run/secrets/";
     struct stat file;
 

@@ -12,10 +12,8 @@
 
 enum { FILE_BYTES_MAX = 1 << 20 };
 
-/* ----------------------------------------------------------------- reading */
-
 /* Overwrite and free a block of malloc(), which may hold a private key. */
-static void contents_free(gnutls_datum_t *contents)
+static void wipe_and_free_contents(gnutls_datum_t *contents)
 {
     if (contents->data != NULL)
         explicit_bzero(contents->data, contents->size);
@@ -23,7 +21,7 @@ static void contents_free(gnutls_datum_t *contents)
 }
 
 /* Returns 0 or an errno. */
-static int contents_read(int fd, gnutls_datum_t *ret)
+static int read_pem_contents(int fd, gnutls_datum_t *ret)
 {
     gnutls_datum_t contents = {0};
     struct stat status;
@@ -43,7 +41,7 @@ static int contents_read(int fd, gnutls_datum_t *ret)
         } else if (n < 0 && errno != EINTR) {
             int errnum = errno;
 
-            contents_free(&contents);
+            wipe_and_free_contents(&contents);
             return errnum;
         }
     }
@@ -51,16 +49,16 @@ static int contents_read(int fd, gnutls_datum_t *ret)
     return 0;
 }
 
-/* This function and the next two each decode one file into `k`. Returns 0 or GnuTLS's error. */
+/* The decode_ functions each parse one PEM file into `k`, and return 0 or a GnuTLS error. */
 
-static int secret_decode(struct tls_key *k, const gnutls_datum_t *pem)
+static int decode_private_key(struct tls_key *k, const gnutls_datum_t *pem)
 {
     int rc = gnutls_x509_privkey_init(&k->secret);
 
     return rc < 0 ? rc : gnutls_x509_privkey_import2(k->secret, pem, GNUTLS_X509_FMT_PEM, NULL, 0);
 }
 
-static int chain_decode(struct tls_key *k, const gnutls_datum_t *pem)
+static int decode_certificate_chain(struct tls_key *k, const gnutls_datum_t *pem)
 {
     unsigned len = TLS_CHAIN_MAX;
     int rc;
@@ -74,7 +72,7 @@ static int chain_decode(struct tls_key *k, const gnutls_datum_t *pem)
     return 0;
 }
 
-static int authority_decode(struct tls_key *k, const gnutls_datum_t *pem)
+static int decode_ca_certificates(struct tls_key *k, const gnutls_datum_t *pem)
 {
     int rc = gnutls_x509_trust_list_init(&k->authority, 0);
 
@@ -90,7 +88,7 @@ static uint32_t load_pem(struct tls_key *k, const char *what, const char *path,
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     gnutls_datum_t pem = {0};
-    int rc = fd < 0 ? errno : contents_read(fd, &pem);
+    int rc = fd < 0 ? errno : read_pem_contents(fd, &pem);
 
     if (fd >= 0)
         close(fd);
@@ -99,33 +97,33 @@ static uint32_t load_pem(struct tls_key *k, const char *what, const char *path,
         return rc == ENOENT ? (uint32_t)ERROR_FILE_NOT_FOUND : error_from_errno(rc);
     }
     rc = decode(k, &pem);
-    contents_free(&pem);
+    wipe_and_free_contents(&pem);
     if (rc >= 0)
         return ERROR_SUCCESS;
     *ret_why = xasprintf("%s holds no %s in PEM format: %s", path, what, gnutls_strerror(rc));
     return ERROR_INVALID_DATA;
 }
 
-static uint32_t files_load(struct tls_key *k, const struct tls_files *files, char **ret_why)
+static uint32_t load_key_files(struct tls_key *k, const struct tls_files *files, char **ret_why)
 {
-    uint32_t code = load_pem(k, "key", files->key, secret_decode, ret_why);
+    uint32_t code = load_pem(k, "key", files->key, decode_private_key, ret_why);
     int rc;
 
     if (code != ERROR_SUCCESS)
         return code;
-    code = load_pem(k, "certificate", files->certificate, chain_decode, ret_why);
+    code = load_pem(k, "certificate", files->certificate, decode_certificate_chain, ret_why);
     if (code == ERROR_SUCCESS && files->authority != NULL)
-        code = load_pem(k, "CA certificate", files->authority, authority_decode, ret_why);
-    /* A caller makes a new key after ERROR_FILE_NOT_FOUND, which would replace the one here. */
+        code = load_pem(k, "CA certificate", files->authority, decode_ca_certificates, ret_why);
+    /* Only a missing key may return ERROR_FILE_NOT_FOUND: callers then generate a new key. */
     if (code != ERROR_SUCCESS)
         return code == ERROR_FILE_NOT_FOUND ? (uint32_t)ERROR_INVALID_DATA : code;
-    rc = tls_key_complete(k);
+    rc = tls_key_finish_setup(k);
     if (rc < 0) {
         *ret_why = xasprintf("the key %s cannot be used with the certificate %s: %s", files->key,
                              files->certificate, gnutls_strerror(rc));
         return ERROR_INVALID_DATA;
     }
-    if (!tls_public_key_is_cheap(k->public_key)) {
+    if (!tls_key_is_cheap_to_verify(k->public_key)) {
         *ret_why =
             xasprintf("the key %s is not ECDSA, EdDSA or RSA of at most 8192 bits", files->key);
         return ERROR_INVALID_DATA;
@@ -136,7 +134,7 @@ static uint32_t files_load(struct tls_key *k, const struct tls_files *files, cha
 uint32_t tls_key_load(const struct tls_files *files, struct tls_key **ret, char **ret_why)
 {
     struct tls_key *k = tls_key_new();
-    uint32_t code = files_load(k, files, ret_why);
+    uint32_t code = load_key_files(k, files, ret_why);
 
     if (code == ERROR_SUCCESS)
         *ret = k;
@@ -144,8 +142,6 @@ uint32_t tls_key_load(const struct tls_files *files, struct tls_key **ret, char 
         tls_key_drop(k);
     return code;
 }
-
-/* ----------------------------------------------------------------- writing */
 
 /* Replace the file durably. Returns 0, or a code with *ret_why (to free). */
 

@@ -12,7 +12,7 @@
     "NORMAL:-VERS-ALL:+VERS-TLS1.3:-GROUP-ALL:+GROUP-X25519:+GROUP-SECP256R1:+GROUP-SECP384R1" \
     ":-CIPHER-ALL:+AES-128-GCM:+AES-256-GCM:+CHACHA20-POLY1305"
 
-/* Begins all that tls_sign() signs, so that no signature is valid in a handshake or certificate. */
+/* Prefix of all data for tls_sign(), so that no signature is valid in TLS or a certificate. */
 static const char signed_prefix[] = "holdfast signature 1";
 
 enum {
@@ -31,7 +31,7 @@ struct tls_key *tls_key_new(void)
     return k;
 }
 
-struct tls_key *tls_key_hold(struct tls_key *k)
+struct tls_key *tls_key_ref(struct tls_key *k)
 {
     atomic_fetch_add(&k->holders, 1);
     return k;
@@ -76,7 +76,7 @@ int tls_public_key_id(gnutls_pubkey_t key, struct key_id *ret)
     return rc;
 }
 
-bool tls_public_key_is_cheap(gnutls_pubkey_t key)
+bool tls_key_is_cheap_to_verify(gnutls_pubkey_t key)
 {
     gnutls_datum_t exponent;
     unsigned bits = 0;
@@ -97,9 +97,9 @@ bool tls_public_key_is_cheap(gnutls_pubkey_t key)
     }
 }
 
-/* Give the credentials copies of key and chain. gnutls_certificate_set_x509_key() would do that,
- * but leaks its copy of the key if a certificate is damaged. */
-static int credentials_fill(struct tls_key *k)
+/* Copy the private key and certificate chain into the GnuTLS credentials.
+ * gnutls_certificate_set_x509_key() does that, but leaks its key if a certificate is damaged. */
+static int fill_gnutls_credentials(struct tls_key *k)
 {
     gnutls_pcert_st *chain = xcalloc(k->chain_len, sizeof *chain);
     gnutls_privkey_t secret = NULL;
@@ -111,7 +111,7 @@ static int credentials_fill(struct tls_key *k)
     rc = gnutls_privkey_init(&secret);
     if (rc >= 0)
         rc = gnutls_privkey_import_x509(secret, k->secret, GNUTLS_PRIVKEY_IMPORT_COPY);
-    if (rc >= 0) /* Takes the key and the certificates if it succeeds, but never the array. */
+    if (rc >= 0) /* On success GnuTLS owns the key and the certificates, but not the array. */
         rc = gnutls_certificate_set_key(k->credentials, NULL, 0, chain, (int)len, secret);
     if (rc < 0) {
         gnutls_privkey_deinit(secret);
@@ -123,12 +123,12 @@ free_chain:
     return rc;
 }
 
-int tls_key_complete(struct tls_key *k)
+int tls_key_finish_setup(struct tls_key *k)
 {
     int rc = gnutls_certificate_allocate_credentials(&k->credentials);
 
     if (rc >= 0)
-        rc = credentials_fill(k);
+        rc = fill_gnutls_credentials(k);
     if (rc >= 0)
         rc = gnutls_priority_init(&k->priority, PRIORITY, NULL);
     if (rc >= 0)
@@ -145,7 +145,7 @@ int tls_key_complete(struct tls_key *k)
 /* ------------------------------------------------------------------ making */
 
 /* Add `text` to the certificate's subject, cut after a whole character if it is too long. */
-static int subject_add(gnutls_x509_crt_t certificate, const char *oid, const char *text)
+static int add_subject_attribute(gnutls_x509_crt_t certificate, const char *oid, const char *text)
 {
     size_t len = text == NULL ? 0 : strnlen(text, NAME_PART_BYTES_MAX);
 
@@ -154,23 +154,23 @@ static int subject_add(gnutls_x509_crt_t certificate, const char *oid, const cha
     return len == 0 ? 0 : gnutls_x509_crt_set_dn_by_oid(certificate, oid, 0, text, (unsigned)len);
 }
 
-static int certificate_fill(gnutls_x509_crt_t certificate, gnutls_x509_privkey_t secret,
-                            const char *name, const char *cluster)
+static int fill_and_self_sign_cert(gnutls_x509_crt_t certificate, gnutls_x509_privkey_t secret,
+                                   const char *name, const char *cluster)
 {
     uint8_t serial[16], id[64];
     size_t id_len = sizeof id;
     int rc = gnutls_rnd(GNUTLS_RND_NONCE, serial, sizeof serial);
 
-    serial[0] = (serial[0] & 0x3f) | 0x40; /* Positive, and without a leading zero. */
+    serial[0] = (serial[0] & 0x3f) | 0x40; /* Make the serial positive, with no leading zero. */
     if (rc >= 0)
         rc = gnutls_x509_crt_set_version(certificate, 3);
     if (rc >= 0)
         rc = gnutls_x509_crt_set_serial(certificate, serial, sizeof serial);
     if (rc >= 0)
-        rc = subject_add(certificate, GNUTLS_OID_X520_ORGANIZATION_NAME, cluster);
+        rc = add_subject_attribute(certificate, GNUTLS_OID_X520_ORGANIZATION_NAME, cluster);
     if (rc >= 0)
-        rc = subject_add(certificate, GNUTLS_OID_X520_COMMON_NAME,
-                         name != NULL && name[0] != '\0' ? name : "holdfast");
+        rc = add_subject_attribute(certificate, GNUTLS_OID_X520_COMMON_NAME,
+                                   name != NULL && name[0] != '\0' ? name : "holdfast");
     if (rc >= 0)
         rc = gnutls_x509_crt_set_activation_time(certificate, 1);
     if (rc >= 0)
@@ -178,7 +178,7 @@ static int certificate_fill(gnutls_x509_crt_t certificate, gnutls_x509_privkey_t
                                                  GNUTLS_X509_NO_WELL_DEFINED_EXPIRATION);
     if (rc >= 0)
         rc = gnutls_x509_crt_set_key(certificate, secret);
-    /* The two identifiers let other TLS libraries distinguish certificates of one name. */
+    /* Key identifiers let other TLS libraries distinguish certificates with the same name. */
     if (rc >= 0)
         rc = gnutls_x509_crt_get_key_id(certificate, 0, id, &id_len);
     if (rc >= 0)
@@ -199,7 +199,7 @@ static int certificate_make(struct tls_key *k, const char *name, const char *clu
 
     if (rc < 0)
         return rc;
-    rc = certificate_fill(draft, k->secret, name, cluster);
+    rc = fill_and_self_sign_cert(draft, k->secret, name, cluster);
     if (rc >= 0)
         rc = gnutls_x509_crt_export2(draft, GNUTLS_X509_FMT_DER, &der);
     gnutls_x509_crt_deinit(draft);
@@ -225,7 +225,7 @@ uint32_t tls_key_make(const char *name, const char *cluster, struct tls_key **re
     if (rc >= 0)
         rc = certificate_make(k, name, cluster);
     if (rc >= 0)
-        rc = tls_key_complete(k);
+        rc = tls_key_finish_setup(k);
     if (rc < 0) {
         tls_key_drop(k);
         return ERROR_INTERNAL_ERROR;
@@ -239,7 +239,7 @@ uint32_t tls_key_make(const char *name, const char *cluster, struct tls_key **re
 /* A signature is the length of the public key (2 bytes, big-endian), the key as
  * SubjectPublicKeyInfo, and what the key's algorithm makes of `signed_prefix` and the data. */
 
-static gnutls_sign_algorithm_t algorithm_of(gnutls_pubkey_t key)
+static gnutls_sign_algorithm_t choose_signature_algorithm(gnutls_pubkey_t key)
 {
     switch (gnutls_pubkey_get_pk_algorithm(key, NULL)) {
     case GNUTLS_PK_ECDSA:
@@ -255,7 +255,7 @@ static gnutls_sign_algorithm_t algorithm_of(gnutls_pubkey_t key)
     }
 }
 
-static gnutls_datum_t message_make(struct bytes *message, const void *data, size_t len)
+static gnutls_datum_t prefix_data_for_signing(struct bytes *message, const void *data, size_t len)
 {
     bytes_append(message, signed_prefix, sizeof signed_prefix);
     bytes_append(message, data, len);
@@ -265,11 +265,12 @@ static gnutls_datum_t message_make(struct bytes *message, const void *data, size
 uint32_t tls_sign(const struct tls_key *k, const void *data, size_t len, struct bytes *signature)
 {
     struct bytes buffer = BYTES_INIT;
-    gnutls_datum_t message = message_make(&buffer, data, len), der = {0}, made = {0};
+    gnutls_datum_t message = prefix_data_for_signing(&buffer, data, len), der = {0}, made = {0};
     int rc = gnutls_pubkey_export2(k->public_key, GNUTLS_X509_FMT_DER, &der);
 
     if (rc >= 0)
-        rc = gnutls_privkey_sign_data2(k->signer, algorithm_of(k->public_key), 0, &message, &made);
+        rc = gnutls_privkey_sign_data2(k->signer, choose_signature_algorithm(k->public_key), 0,
+                                       &message, &made);
     if (rc >= 0) {
         uint8_t head[] = {(uint8_t)(der.size >> 8), (uint8_t)der.size};
 
@@ -298,11 +299,12 @@ bool tls_verify(const void *data, size_t len, const void *signature, size_t sign
     if (der.size == 0 || der.size >= signature_len - 2 || gnutls_pubkey_init(&key) < 0)
         return false;
     made = (gnutls_datum_t){der.data + der.size, (unsigned)signature_len - 2 - der.size};
-    message = message_make(&buffer, data, len);
-    valid = gnutls_pubkey_import(key, &der, GNUTLS_X509_FMT_DER) >= 0 &&
-            tls_public_key_is_cheap(key) &&
-            gnutls_pubkey_verify_data2(key, algorithm_of(key), 0, &message, &made) >= 0 &&
-            tls_public_key_id(key, ret_signer) >= 0;
+    message = prefix_data_for_signing(&buffer, data, len);
+    valid =
+        gnutls_pubkey_import(key, &der, GNUTLS_X509_FMT_DER) >= 0 &&
+        tls_key_is_cheap_to_verify(key) &&
+        gnutls_pubkey_verify_data2(key, choose_signature_algorithm(key), 0, &message, &made) >= 0 &&
+        tls_public_key_id(key, ret_signer) >= 0;
     bytes_release(&buffer);
     gnutls_pubkey_deinit(key);
     return valid;

@@ -19,7 +19,7 @@ static const char *chain_add(struct tls_chain *chain, const gnutls_datum_t *der)
         gnutls_pubkey_init(&key) < 0)
         return wrong;
     if (gnutls_pubkey_import_x509(key, certificate, 0) >= 0) {
-        if (!tls_public_key_is_cheap(key))
+        if (!tls_key_is_cheap_to_verify(key))
             wrong = "a certificate's key is not ECDSA, EdDSA or standard RSA of at most 8192 bits";
         else if (chain->len > 1 || tls_public_key_id(key, &chain->key) >= 0)
             wrong = NULL;
@@ -61,7 +61,7 @@ bool tls_peer_certificate_is_invalid(const struct tls_peer *peer)
            strcmp(peer->distrust, FOREIGN) != 0;
 }
 
-static const char *distrust_text(unsigned status, enum tls_side side)
+static const char *describe_verification_failure(unsigned status, enum tls_side side)
 {
     if (status & (GNUTLS_CERT_SIGNER_NOT_FOUND | GNUTLS_CERT_SIGNER_NOT_CA))
         return FOREIGN;
@@ -95,7 +95,7 @@ void tls_chain_check(struct tls_chain *chain, gnutls_x509_trust_list_t authority
     if (gnutls_x509_trust_list_verify_crt2(authority, chain->certificates, chain->len, &purpose, 1,
                                            0, &status, NULL) < 0 ||
         status != 0) {
-        *ret_distrust = xstrdup(distrust_text(status, side));
+        *ret_distrust = xstrdup(describe_verification_failure(status, side));
         return;
     }
     if (gnutls_x509_crt_get_dn3(chain->certificates[0], &subject, 0) < 0 || subject.size == 0 ||

@@ -15,7 +15,7 @@
 
 #include "net/tls/session.h"
 
-enum { TLS_CHAIN_MAX = 8 }; /* Certificates that one side may show. */
+enum { TLS_CHAIN_MAX = 8 }; /* The longest certificate chain that is accepted. */
 
 struct tls_key {
     const struct tls_engine *engine; /* Stays first: see tls_engine_of(). */
@@ -26,7 +26,7 @@ struct tls_key {
     unsigned chain_len;
     gnutls_x509_trust_list_t authority; /* NULL: none. */
 
-    /* Derived by tls_key_complete(). */
+    /* Derived by tls_key_finish_setup(). */
     gnutls_privkey_t signer;
     gnutls_pubkey_t public_key;
     gnutls_certificate_credentials_t credentials;
@@ -35,16 +35,16 @@ struct tls_key {
 
 extern const struct tls_engine tls_gnutls_engine;
 
-/* Make an empty key. The caller fills `secret` and `chain`, then calls tls_key_complete(). */
+/* Make an empty key. The caller fills `secret` and `chain`, then calls tls_key_finish_setup(). */
 struct tls_key *tls_key_new(void);
-/* Returns 0 or GnuTLS's error, such as for a certificate of another key. */
-int tls_key_complete(struct tls_key *k);
+/* Derive a TLS key's GnuTLS objects. Returns 0 or a GnuTLS error, as for a wrong certificate. */
+int tls_key_finish_setup(struct tls_key *k);
 
 /* Returns 0 or GnuTLS's error. */
 int tls_public_key_id(gnutls_pubkey_t key, struct key_id *ret);
 /* Return whether a signature of `key` is checked within a few milliseconds. An unauthorized client
  * chooses the key, and RSA with a huge exponent would hold up the loop for a second. */
-bool tls_public_key_is_cheap(gnutls_pubkey_t key);
+bool tls_key_is_cheap_to_verify(gnutls_pubkey_t key);
 
 /* The certificates that a peer has shown. */
 struct tls_chain {
@@ -56,10 +56,10 @@ struct tls_chain {
 /* Read the certificates of the session's peer into the empty `chain`, before any signature is
  * checked. Returns NULL, or what is wrong with them. Release `chain` in both cases. */
 const char *tls_chain_read(struct tls_chain *chain, gnutls_session_t session);
-/* Do as tls_chain_read() does, with certificates in DER. */
+/* Like tls_chain_read(), but take the certificates from an array of DER encodings. */
 const char *tls_chain_fill(struct tls_chain *chain, const gnutls_datum_t *ders, unsigned count);
 void tls_chain_release(struct tls_chain *chain);
-/* Verify the peer's chain against the CA; `side` is this end's. Sets one of the texts, to free. */
+/* Verify a peer's certificates against the CA; `side` is local. Sets one of two texts; free it. */
 void tls_chain_check(struct tls_chain *chain, gnutls_x509_trust_list_t authority,
                      enum tls_side side, char **ret_subject, char **ret_distrust);
 

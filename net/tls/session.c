@@ -19,9 +19,9 @@ struct tls_session {
     gnutls_session_t gnutls;
     struct tls_key *key;
     enum tls_side side;
-    struct bytes fed; /* From the peer; GnuTLS has taken the first `fed_start` bytes. */
+    struct bytes fed; /* Received bytes; GnuTLS has consumed the first `fed_start`. */
     size_t fed_start;
-    size_t gathered_bytes; /* Taken by GnuTLS since the handshake finished, or it last gave data. */
+    size_t gathered_bytes; /* Bytes that GnuTLS has buffered without yielding any plaintext. */
     struct bytes *wire; /* Borrowed for the present call. */
     bool heard, foreign, shaken;
     const char *why; /* Static; NULL until the session fails. */
@@ -30,9 +30,9 @@ struct tls_session {
     char *subject, *distrust;
 };
 
-/* GnuTLS gathers a message of the handshake, of up to 16 MiB, before it checks its length. Such a
- * message may come after the handshake, too. */
-static ssize_t on_pull(gnutls_transport_ptr_t data, void *buffer, size_t size)
+/* GnuTLS buffers a handshake message of up to 16 MiB before it checks the length, even after the
+ * handshake. So limit how much it may read without returning data. */
+static ssize_t on_gnutls_read(gnutls_transport_ptr_t data, void *buffer, size_t size)
 {
     struct tls_session *s = data;
     size_t len = s->fed.len - s->fed_start;
@@ -52,13 +52,13 @@ static ssize_t on_pull(gnutls_transport_ptr_t data, void *buffer, size_t size)
     s->fed_start += len;
     s->gathered_bytes += len;
     if (s->fed_start == s->fed.len) {
-        bytes_release(&s->fed); /* An idle connection costs no buffer. */
+        bytes_release(&s->fed); /* An idle connection keeps no receive buffer. */
         s->fed_start = 0;
     }
     return (ssize_t)len;
 }
 
-static int on_pull_timeout(gnutls_transport_ptr_t data, unsigned ms)
+static int on_gnutls_poll(gnutls_transport_ptr_t data, unsigned ms)
 {
     const struct tls_session *s = data;
 
@@ -66,7 +66,7 @@ static int on_pull_timeout(gnutls_transport_ptr_t data, unsigned ms)
     return s->fed.len > 0;
 }
 
-static ssize_t on_push(gnutls_transport_ptr_t data, const void *buffer, size_t len)
+static ssize_t on_gnutls_write(gnutls_transport_ptr_t data, const void *buffer, size_t len)
 {
     struct tls_session *s = data;
 
@@ -99,7 +99,7 @@ static struct tls_session *session_open(struct tls_key *k, enum tls_side side)
                          ? GNUTLS_SERVER
                          : GNUTLS_CLIENT | GNUTLS_FORCE_CLIENT_CERT | GNUTLS_KEY_SHARE_TOP;
 
-    s->key = tls_key_hold(k);
+    s->key = tls_key_ref(k);
     s->side = side;
     /* GnuTLS fails here only without memory, which ends the process everywhere (base/memory.h). */
     if (gnutls_init(&s->gnutls, flags | GNUTLS_NONBLOCK | GNUTLS_NO_TICKETS) < 0 ||
@@ -111,14 +111,14 @@ static struct tls_session *session_open(struct tls_key *k, enum tls_side side)
     if (side == TLS_PEER)
         gnutls_alpn_set_protocols(s->gnutls, &protocol, 1, 0);
     gnutls_session_set_ptr(s->gnutls, s);
-    gnutls_handshake_set_timeout(s->gnutls, 0); /* The socket's owner has the timeout. */
+    gnutls_handshake_set_timeout(s->gnutls, 0); /* The socket's owner enforces the timeout. */
     gnutls_handshake_set_max_packet_length(s->gnutls, HANDSHAKE_BYTES_MAX);
     gnutls_handshake_set_hook_function(s->gnutls, GNUTLS_HANDSHAKE_CERTIFICATE_VERIFY,
                                        GNUTLS_HOOK_PRE, on_certificate_verify);
     gnutls_transport_set_ptr(s->gnutls, s);
-    gnutls_transport_set_pull_function(s->gnutls, on_pull);
-    gnutls_transport_set_pull_timeout_function(s->gnutls, on_pull_timeout);
-    gnutls_transport_set_push_function(s->gnutls, on_push);
+    gnutls_transport_set_pull_function(s->gnutls, on_gnutls_read);
+    gnutls_transport_set_pull_timeout_function(s->gnutls, on_gnutls_poll);
+    gnutls_transport_set_push_function(s->gnutls, on_gnutls_write);
     return s;
 }
 
@@ -133,7 +133,7 @@ static void session_close(struct tls_session *s)
     free(s);
 }
 
-static void session_feed(struct tls_session *s, const void *data, size_t len)
+static void buffer_received_bytes(struct tls_session *s, const void *data, size_t len)
 {
     uint8_t first = len > 0 ? *(const uint8_t *)data : 0;
 
@@ -153,7 +153,6 @@ static enum tls_result session_fail(struct tls_session *s, int rc)
     return TLS_FAILED;
 }
 
-/* Fill `s->peer` at the end of the handshake. */
 static enum tls_result session_record_peer(struct tls_session *s)
 {
     int rc = gnutls_prf_rfc5705(s->gnutls, sizeof binding_label - 1, binding_label, 0, "",
@@ -183,7 +182,7 @@ static enum tls_result session_handshake(struct tls_session *s, struct bytes *wi
         return TLS_FOREIGN;
     }
     s->wire = wire;
-    /* GnuTLS also asks to be called again after a record that it skips. */
+    /* GnuTLS also returns GNUTLS_E_AGAIN after a skipped record, so retry while data is left. */
     do
         rc = gnutls_handshake(s->gnutls);
     while (rc == GNUTLS_E_AGAIN && s->fed.len > 0);
@@ -229,38 +228,38 @@ static enum tls_result session_write(struct tls_session *s, const void *data, si
     return TLS_OK;
 }
 
-static void session_finish(struct tls_session *s, struct bytes *wire)
+static void send_close_notify(struct tls_session *s, struct bytes *wire)
 {
     s->wire = wire;
     gnutls_bye(s->gnutls, GNUTLS_SHUT_WR);
 }
 
-static bool session_has_received(const struct tls_session *s)
+static bool session_has_received_bytes(const struct tls_session *s)
 {
     return s->heard;
 }
 
-static const struct tls_peer *session_peer(const struct tls_session *s)
+static const struct tls_peer *get_session_peer(const struct tls_session *s)
 {
     return s->shaken ? &s->peer : NULL;
 }
 
-static const char *session_error(const struct tls_session *s)
+static const char *get_session_error(const struct tls_session *s)
 {
     return s->why;
 }
 
 const struct tls_engine tls_gnutls_engine = {
-    .key_hold = tls_key_hold,
+    .key_hold = tls_key_ref,
     .key_drop = tls_key_drop,
     .open = session_open,
     .close = session_close,
-    .feed = session_feed,
+    .feed = buffer_received_bytes,
     .shake = session_handshake,
     .read = session_read,
     .write = session_write,
-    .finish = session_finish,
-    .has_heard = session_has_received,
-    .peer = session_peer,
-    .why = session_error,
+    .finish = send_close_notify,
+    .has_heard = session_has_received_bytes,
+    .peer = get_session_peer,
+    .why = get_session_error,
 };

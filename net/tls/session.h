@@ -21,7 +21,7 @@ enum tls_side { TLS_CLIENT, TLS_PEER, TLS_SERVER };
 enum tls_result {
     TLS_OK,
     TLS_MORE,    /* The handshake needs more of the peer's bytes. */
-    TLS_CLOSED,  /* The peer has said that it sends no more. */
+    TLS_CLOSED,  /* The peer has sent close_notify. */
     TLS_FOREIGN, /* The peer's first byte is not TLS. */
     TLS_FAILED,  /* See why(). The session can only be freed. */
 };
@@ -31,10 +31,10 @@ struct tls_engine {
     struct tls_key *(*key_hold)(struct tls_key *k);
     void (*key_drop)(struct tls_key *k);
 
-    /* Make a session, which holds `k`. */
+    /* Create a TLS session, which takes a reference to the key `k`. */
     struct tls_session *(*open)(struct tls_key *k, enum tls_side side);
     void (*close)(struct tls_session *s);
-    /* Keep a copy of bytes from the peer for shake() or read(). */
+    /* Buffer bytes received from the peer, for shake() or read(). */
     void (*feed)(struct tls_session *s, const void *data, size_t len);
     /* Continue the handshake. One call may compute for a millisecond. */
     enum tls_result (*shake)(struct tls_session *s, struct bytes *wire);
@@ -47,7 +47,7 @@ struct tls_engine {
 
     /* Return whether the peer has sent any byte. */
     bool (*has_heard)(const struct tls_session *s);
-    /* Get what the handshake has proved; NULL until it completes. */
+    /* Get the peer's authenticated identity; NULL until the TLS handshake completes. */
     const struct tls_peer *(*peer)(const struct tls_session *s);
     const char *(*why)(const struct tls_session *s);
 };

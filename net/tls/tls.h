@@ -28,13 +28,13 @@ struct tls_files {
     const char *authority;         /* PEM; NULL: none. See tls_peer.subject. */
 };
 
-/* Read a key; blocks. Returns 0, or a code with *ret_why (to free), which names the file.
- * ERROR_FILE_NOT_FOUND: there is no file `key`. */
+/* Load a TLS key and its certificates; blocks. Returns 0, or a code with *ret_why (to free), which
+ * names the file. ERROR_FILE_NOT_FOUND: there is no file `key`. */
 uint32_t tls_key_load(const struct tls_files *files, struct tls_key **ret, char **ret_why);
 /* Write the key (mode 0600) and its certificate, each whole and durably; blocks. The key is written
  * last, so a crash leaves both or no key. Returns 0, or a code with *ret_why (to free). */
 uint32_t tls_key_save(const struct tls_key *k, const struct tls_files *files, char **ret_why);
-struct tls_key *tls_key_hold(struct tls_key *k); /* Returns `k`. */
+struct tls_key *tls_key_ref(struct tls_key *k);  /* Returns `k`. */
 void tls_key_drop(struct tls_key *k);            /* NULL is fine. */
 const struct key_id *tls_key_id(const struct tls_key *k);
 
@@ -47,15 +47,15 @@ bool tls_verify(const void *data, size_t len, const void *signature, size_t sign
 
 enum { TLS_BINDING_BYTES = 32 };
 
-/* The facts that the handshake has proved. Borrowed from the connection. */
+/* The peer's identity as authenticated by the TLS handshake. Borrowed from the connection. */
 struct tls_peer {
     struct key_id key; /* The peer's key; none if it showed no certificate. */
     struct key_id own; /* The key that this side showed. */
-    /* Equal at both ends, and different for each connection (RFC 9266). A proof that covers it is
-     * worthless on any other connection. */
+    /* The TLS channel binding (RFC 9266): equal at both ends, and unique to the connection. So a
+     * proof that includes it cannot be replayed on another connection. */
     uint8_t binding[TLS_BINDING_BYTES];
-    /* Set only if this side's key was loaded with a CA; then exactly one is not NULL. */
-    const char *subject;  /* "CN=ops,O=Example" (RFC 4514): the CA validates it now. */
+    /* If a CA is configured, exactly one of `subject` and `distrust` is set; otherwise neither. */
+    const char *subject;  /* Subject of a valid certificate (RFC 4514): "CN=ops,O=Example". */
     const char *distrust; /* Why the CA does not validate the peer, as a message. */
 };
 

@@ -7,10 +7,10 @@
 #include "base/log/log.h"
 #include "node/config/config.h"
 
-/* The kernel shows this number for each user that a container does not map. */
+/* The overflow uid, which the kernel shows for users that a container does not map. */
 enum { UNMAPPED_UID = 65534 };
 
-static uint32_t uid_of(const char *name)
+static uint32_t look_up_uid(const char *name)
 {
     if (name[strspn(name, "0123456789")] == '\0') {
         unsigned long long number = strtoull(name, NULL, 10);
@@ -23,7 +23,7 @@ static uint32_t uid_of(const char *name)
 
 void web_user_find(struct config *c)
 {
-    uint32_t uid = uid_of(c->web_user != NULL ? c->web_user : "holdfast-web");
+    uint32_t uid = look_up_uid(c->web_user != NULL ? c->web_user : "holdfast-web");
 
     c->web_uid = uid != UNMAPPED_UID ? uid : 0;
     if (uid == UNMAPPED_UID && c->web_user != NULL)

@@ -4,9 +4,9 @@
 
 struct config;
 
-/* Set c->web_uid. A user that the file names and the machine lacks gets a warning in the log: the
- * console must not keep a node from starting. Asks the name service, so it may block: call it
- * before the loop runs. */
+/* Look up the uid of holdfast-web, and set c->web_uid. An unknown configured user only causes a
+ * warning: the web console must not keep a node from starting. The name service may block, so call
+ * this before the event loop runs. */
 void web_user_find(struct config *c);
 
 #endif

@@ -21,7 +21,7 @@ static const struct {
     {"retry_on", offsetof(struct fence_times, retry_on)},
 };
 
-static unsigned *wait_find(struct fence_times *t, const char *name)
+static unsigned *find_timeout_field(struct fence_times *t, const char *name)
 {
     for (unsigned i = 0; i < COUNT(waits); i++)
         if (strcmp(waits[i].name, name) == 0)
@@ -29,15 +29,14 @@ static unsigned *wait_find(struct fence_times *t, const char *name)
     return NULL;
 }
 
-/* Read a number of seconds, limited to the longest time that a call may take. */
-static unsigned read_number(const char *text)
+static unsigned parse_capped_seconds(const char *text)
 {
     unsigned long number = strtoul(text, NULL, 10);
 
     return number > CALL_S_MAX ? CALL_S_MAX : (unsigned)number;
 }
 
-/* Get the first attribute `default` of `e` or below it; NULL: none. */
+/* Find the first `default` attribute in the XML element `e` or its descendants; NULL: none. */
 static const char *find_default(const struct xml *e)
 {
     const char *found = NULL;
@@ -50,15 +49,15 @@ static const char *find_default(const struct xml *e)
     return found;
 }
 
-/* Parameters and actions count at any depth. */
+/* Read a fence agent's <parameter> and <action> elements, at any depth below `e`. */
 static void read_element(const struct xml *e, struct fence_metadata *m)
 {
     bool is_parameter = strcmp(e->name, "parameter") == 0;
-    unsigned *wait = is_parameter ? wait_find(&m->times, xml_get(e, "name")) : NULL;
+    unsigned *wait = is_parameter ? find_timeout_field(&m->times, xml_get(e, "name")) : NULL;
     const char *preset = wait != NULL ? find_default(e) : NULL;
 
     if (preset != NULL) {
-        *wait = read_number(preset);
+        *wait = parse_capped_seconds(preset);
         m->times.known |= wait == &m->times.power_timeout;
     }
     m->on_target |= strcmp(e->name, "action") == 0 && xml_get(e, "on_target")[0] == '1';
@@ -73,7 +72,7 @@ void fence_metadata_read(const char *text, struct fence_metadata *ret)
     struct xml *document = xml_new("", &a);
 
     *ret = (struct fence_metadata){0};
-    xml_parse_metadata(document, text, strlen(text), options); /* Any part is better than none. */
+    xml_parse_metadata(document, text, strlen(text), options); /* Ignore errors. */
     read_element(document, ret);
     arena_release(&a);
 }
@@ -85,16 +84,16 @@ unsigned fence_call_ms(const struct fence_times *t, const char *action,
     unsigned seconds, attempts = 1;
 
     for (unsigned i = 0; i < count; i++) {
-        unsigned *wait = wait_find(&now, parameters[i].name);
+        unsigned *wait = find_timeout_field(&now, parameters[i].name);
 
         if (wait == NULL)
             continue;
-        *wait = read_number(parameters[i].value);
+        *wait = parse_capped_seconds(parameters[i].value);
         now.known |= wait == &now.power_timeout;
     }
     if (!now.known)
         return least_ms;
-    /* An agent logs in, asks for the status, switches, and asks until the status has changed. */
+    /* A fence agent logs in, reads the power status, switches, and polls for the change. */
     seconds = START_S + now.login_timeout + 3 * now.shell_timeout;
     if (strcmp(action, "on") == 0)
         attempts += now.retry_on;

@@ -10,8 +10,8 @@
 
 #include "node/fencing/fence_agent.h"
 
-/* The times of one call in seconds, and the number of attempts. The names are those of the
- * agents' parameters. */
+/* A fence agent's delays and timeouts in seconds, and its number of retries. The members are named
+ * after the agent's parameters. */
 struct fence_times {
     bool known; /* The agent has a power_timeout. Otherwise the times below mean nothing. */
     unsigned delay, login_timeout, shell_timeout, power_timeout, power_wait, retry_on;
@@ -26,9 +26,9 @@ struct fence_metadata {
 
 void fence_metadata_read(const char *text, struct fence_metadata *ret);
 
-/* Get how long one call for `action` may take, in ms: a moment to start, plus the sum of the
- * agent's own waits. A value in `parameters` replaces the agent's default for that wait. The result
- * is at least `least_ms`. */
+/* Get the timeout for running a fence agent's `action`, in ms: startup time plus the agent's delays
+ * and timeouts. Values in `parameters` override the agent's defaults. The result is at least
+ * `least_ms`. */
 unsigned fence_call_ms(const struct fence_times *t, const char *action,
                        const struct fence_parameter *parameters, unsigned count, unsigned least_ms);
 

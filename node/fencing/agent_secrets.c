@@ -20,19 +20,19 @@ struct agent_secrets {
     struct fence_parameter *parameters;
 
     pthread_mutex_t lock;
-    unsigned references; /* The two handles, and the thread. The last one frees. */
+    unsigned references; /* Held by two libuv handles and the thread; the last frees. */
     bool closing;     /* `wake` must not be sent any more. */
 };
 
-static bool refers_to_file(const struct fence_parameter *p)
+static bool parameter_names_secret_file(const struct fence_parameter *p)
 {
     return !secret_may_show(p->name) && secret_path(p->value) != NULL;
 }
 
-bool fence_call_has_files(const struct fence_call *call)
+bool fence_call_uses_secret_files(const struct fence_call *call)
 {
     for (unsigned i = 0; i < call->parameter_count; i++)
-        if (refers_to_file(&call->parameters[i]))
+        if (parameter_names_secret_file(&call->parameters[i]))
             return true;
     return false;
 }
@@ -64,7 +64,7 @@ static void *read_secret_files(void *data)
     for (unsigned i = 0; i < f->call.parameter_count; i++) {
         struct fence_parameter *p = &f->parameters[i];
 
-        if (!refers_to_file(p))
+        if (!parameter_names_secret_file(p))
             continue;
         if (!secrets_read(&f->secrets, p->name, p->value))
             break;
@@ -89,7 +89,7 @@ void agent_secrets_cancel(struct agent_secrets *f)
     uv_close((uv_handle_t *)&f->timer, on_closed);
 }
 
-static void on_read(uv_async_t *wake)
+static void on_secret_files_read(uv_async_t *wake)
 {
     struct agent_secrets *f = wake->data;
     uint64_t left_ms = uv_timer_get_due_in(&f->timer);
@@ -134,7 +134,7 @@ struct agent_secrets *agent_secrets_read(uv_loop_t *loop, const struct fence_cal
     f->references = 3;
     copy_call(f, call);
     pthread_mutex_init(&f->lock, NULL);
-    uv_async_init(loop, &f->wake, on_read);
+    uv_async_init(loop, &f->wake, on_secret_files_read);
     uv_timer_init(loop, &f->timer);
     f->wake.data = f->timer.data = f;
     uv_timer_start(&f->timer, on_timeout, call->timeout_ms, 0);

@@ -10,15 +10,15 @@
 
 struct agent_secrets;
 
-bool fence_call_has_files(const struct fence_call *call);
+bool fence_call_uses_secret_files(const struct fence_call *call);
 
-/* `call` has the files' contents in place of their paths, and what is left of its time. If it is
- * NULL, `outcome` and `why` report the failure. All is borrowed during the callback. */
+/* Receives the fence agent `call` with the secret files' contents in place of their paths, and its
+ * remaining timeout. NULL: `outcome` and `why` describe the failure. Arguments are borrowed. */
 typedef void (*fence_files_done)(const struct fence_call *call, enum fence_outcome outcome,
                                  const char *why, void *data);
 
-/* Read the files of `call`, which is copied. `done` is called once, later, within the call's
- * time. */
+/* Read the secret files that the fence agent `call` (copied) refers to. `done` is called once,
+ * later, within the call's timeout. */
 struct agent_secrets *agent_secrets_read(uv_loop_t *loop, const struct fence_call *call,
                                          fence_files_done done, void *data);
 void agent_secrets_cancel(struct agent_secrets *f); /* `done` is not called. */

@@ -48,7 +48,7 @@ static struct agent *agent_find(const struct fence_agents *a, const char *name)
     return g;
 }
 
-static bool is_being_queried(const struct fence_agents *a, const char *name)
+static bool metadata_query_is_running(const struct fence_agents *a, const char *name)
 {
     const struct query *q = a->queries;
 
@@ -57,8 +57,8 @@ static bool is_being_queried(const struct fence_agents *a, const char *name)
     return q != NULL;
 }
 
-/* Store the metadata of an agent. If `text` is NULL, the agent gave no answer, and its last answer
- * stays in force. */
+/* Cache a fence agent's metadata. If `text` is NULL, the agent has failed to print any, and the
+ * cached metadata stays valid. */
 static const struct agent *store_metadata(struct fence_agents *a, const char *name,
                                           const char *text)
 {
@@ -77,8 +77,6 @@ static const struct agent *store_metadata(struct fence_agents *a, const char *na
     fence_metadata_read(text, &g->metadata);
     return g;
 }
-
-/* -------------------------------------------------------------------- asking */
 
 static void report_check_result(const struct agent *g, const char *metadata,
                                 fence_agents_checked done, void *data)
@@ -146,22 +144,22 @@ void fence_agents_check(struct fence_agents *a, const char *agent, fence_agents_
         query_metadata(a, agent, done, data);
 }
 
-static int is_agent(const struct dirent *entry)
+static int entry_is_fence_agent(const struct dirent *entry)
 {
     return strncmp(entry->d_name, "fence_", 6) == 0;
 }
 
-/* List the installed agents. Returns their number, or a value below 1 if there are none. */
-static int agents_scan(struct dirent ***ret)
+/* List the fence agents in /usr/sbin. Returns their number; 0 or -1 if there are none. */
+static int scan_installed_agents(struct dirent ***ret)
 {
     *ret = NULL;
-    return scandir("/usr/sbin", ret, is_agent, alphasort);
+    return scandir("/usr/sbin", ret, entry_is_fence_agent, alphasort);
 }
 
 bool fence_agents_are_installed(void)
 {
     struct dirent **entries;
-    int count = agents_scan(&entries);
+    int count = scan_installed_agents(&entries);
 
     for (int i = 0; i < count; i++)
         free(entries[i]);
@@ -172,7 +170,7 @@ bool fence_agents_are_installed(void)
 void fence_agents_list(struct sink *s)
 {
     struct dirent **entries;
-    int count = agents_scan(&entries);
+    int count = scan_installed_agents(&entries);
 
     sink_array(s, count > 0 ? (uint32_t)count : 0);
     for (int i = 0; i < count; i++) {
@@ -183,9 +181,7 @@ void fence_agents_list(struct sink *s)
     free(entries);
 }
 
-/* --------------------------------------------------------------------- using */
-
-static bool needs_query(const struct agent *g)
+static bool agent_needs_metadata_query(const struct agent *g)
 {
     return g == NULL || (!g->has_answered && clock_boot_ms() > g->asked_ms + AGAIN_MS);
 }
@@ -198,18 +194,18 @@ static bool has_explicit_timeout(const struct fence_device *d)
     return false;
 }
 
-void fence_agents_learn(struct fence_agents *a, const struct fence_device *d)
+void fence_agents_prefetch_metadata(struct fence_agents *a, const struct fence_device *d)
 {
     const char *name = fence_device_agent(d);
 
     if (a->queries == NULL && !a->closing && !has_explicit_timeout(d) &&
-        needs_query(agent_find(a, name)))
+        agent_needs_metadata_query(agent_find(a, name)))
         query_metadata(a, name, NULL, NULL);
 }
 
-unsigned fence_agents_call_ms(struct fence_agents *a, const struct fence_device *d,
-                              const char *action, const struct fence_parameter *parameters,
-                              unsigned count)
+unsigned fence_agents_get_timeout_ms(struct fence_agents *a, const struct fence_device *d,
+                                     const char *action, const struct fence_parameter *parameters,
+                                     unsigned count)
 {
     const char *name = fence_device_agent(d);
     unsigned preset_ms = fence_device_number(d, "FenceTimeout");
@@ -217,15 +213,13 @@ unsigned fence_agents_call_ms(struct fence_agents *a, const struct fence_device 
 
     if (has_explicit_timeout(d))
         return preset_ms;
-    if (agent_find(a, name) == NULL && !is_being_queried(a, name) && !a->closing)
+    if (agent_find(a, name) == NULL && !metadata_query_is_running(a, name) && !a->closing)
         query_metadata(a, name, NULL, NULL);
     g = agent_find(a, name);
     if (g == NULL)
         return a->closing ? preset_ms : 0;
     return fence_call_ms(&g->metadata.times, action, parameters, count, preset_ms);
 }
-
-/* ------------------------------------------------------- opening and closing */
 
 struct fence_agents *fence_agents_open(uv_loop_t *loop)
 {

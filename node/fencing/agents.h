@@ -19,19 +19,19 @@ struct fence_agents;
 struct sink;
 
 struct fence_agents *fence_agents_open(uv_loop_t *loop);
-/* Checks in progress fail with ERROR_CLUSTER_NODE_SHUTTING_DOWN. */
+/* Cancel all metadata queries; pending checks fail with ERROR_CLUSTER_NODE_SHUTTING_DOWN. */
 void fence_agents_close(struct fence_agents *a);
 void fence_agents_free(struct fence_agents *a); /* Call it once the loop has run. */
 
-/* Fetch the metadata of the agent of `d`, unless it is known or another query is running. */
-void fence_agents_learn(struct fence_agents *a, const struct fence_device *d);
+/* Fetch the metadata of fence device `d`'s agent, unless it is cached or a query is running. */
+void fence_agents_prefetch_metadata(struct fence_agents *a, const struct fence_device *d);
 
-/* Get how long one call of the agent of `d` for `action` may take, in ms. The time is the
- * FenceTimeout of `d` if that is set, or else what the agent says for these `parameters`. Returns 0
- * while the agent is being asked: call again soon. */
-unsigned fence_agents_call_ms(struct fence_agents *a, const struct fence_device *d,
-                              const char *action, const struct fence_parameter *parameters,
-                              unsigned count);
+/* Get the timeout in ms for running `action` on fence device `d`: its FenceTimeout if that is set,
+ * or else a value computed from the agent's metadata and `parameters`. Returns 0 while the metadata
+ * is being fetched: call again soon. */
+unsigned fence_agents_get_timeout_ms(struct fence_agents *a, const struct fence_device *d,
+                                     const char *action, const struct fence_parameter *parameters,
+                                     unsigned count);
 
 /* Find out whether `agent` can be used from this node. `done` is called exactly once, maybe before
  * this returns: with 0, ERROR_FILE_NOT_FOUND, or ERROR_NOT_SUPPORTED and the reason. An agent
@@ -39,7 +39,7 @@ unsigned fence_agents_call_ms(struct fence_agents *a, const struct fence_device 
 typedef void (*fence_agents_checked)(uint32_t code, const char *why, void *data);
 void fence_agents_check(struct fence_agents *a, const char *agent, fence_agents_checked done,
                         void *data);
-/* Write the installed agents of ClusterLabs: an array of maps with `name`. */
+/* Write the names of the installed fence agents, as an array of maps with the key `name`. */
 void fence_agents_list(struct sink *s);
 bool fence_agents_are_installed(void); /* Whether this node has such agents. */
 

@@ -340,7 +340,7 @@ static void look_at(struct fence *f, const struct node *n)
     else if (cluster_is_released(replica_cluster(f->replica)))
         return;
     else if (n->id != f->self && is_silent(f, n) && n->life.direct && n->suspicion == 0)
-        pulse_suspect(f->pulse, n);
+        propose_node_suspect(f->pulse, n);
     else if (n->id != f->self && is_silent(f, n))
         propose_fencing(j, n, "the node was unreachable for longer than FencingAfter");
     else if (n->id != f->self && fencing_is_due_again(f, n))
@@ -372,7 +372,8 @@ void fence_look(struct fence *f)
     pulse_listen(f->pulse);
     for (const struct fence_device *d = cluster_next_fence_device(c, NULL); d != NULL;
          d = cluster_next_fence_device(c, d))
-        fence_agents_learn(f->agents, d); /* Followers learn, too: any of them may lead soon. */
+        fence_agents_prefetch_metadata(f->agents,
+                                       d); /* Followers learn, too: any of them may lead soon. */
     for (unsigned i = 0; i <= NODES_MAX; i++) {
         struct job *j = &f->jobs[i];
 

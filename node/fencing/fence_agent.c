@@ -274,7 +274,7 @@ uint32_t fence_agent_start(uv_loop_t *loop, const struct fence_call *call, fence
     f->is_whole = call->whole;
     f->done = done;
     f->data = data;
-    if (fence_call_has_files(call))
+    if (fence_call_uses_secret_files(call))
         f->files = agent_secrets_read(loop, call, on_files_read, f);
     else if ((code = run(f, call)) != 0)
         return code;

@@ -175,8 +175,8 @@ static void step_begin(struct fence_devices *w)
                                   .node = n->name,
                                   .parameters = parameters};
         call.parameter_count = parameters_of(d, &w->steps[w->at].item, parameters);
-        call.timeout_ms =
-            fence_agents_call_ms(w->plan.agents, d, call.action, parameters, call.parameter_count);
+        call.timeout_ms = fence_agents_get_timeout_ms(w->plan.agents, d, call.action, parameters,
+                                                      call.parameter_count);
         if (call.timeout_ms == 0) {
             step_later(w, LEARN_MS);
             return;

@@ -18,8 +18,8 @@ struct background_file {
     struct background_task *writer; /* NULL until the first write. */
 };
 
-/* After a failure, do not try again until the text changes: on a full disk each try would fail. */
-static void write_next(void *data)
+/* Write the pending text to the file. Do not retry a failure: on a full disk each try fails. */
+static void write_pending_text(void *data)
 {
     struct background_file *f = data;
 
@@ -47,7 +47,7 @@ struct background_file *background_file_open(const char *dir, const char *name, 
 void background_file_write(struct background_file *f, const char *text)
 {
     if (f->writer == NULL)
-        f->writer = background_task_open(write_next, f);
+        f->writer = background_task_open(write_pending_text, f);
     if (f->writer == NULL) {
         log_warn("daemon", "cannot start a thread to write %s/%s", f->dir, f->name);
         return;

@@ -6,9 +6,9 @@
 
 struct background_file;
 
-/* Both texts are borrowed until the file is closed. `is_durable`: it must survive a power cut. */
+/* `dir` and `name` are borrowed until the close. `is_durable`: fsync each write. */
 struct background_file *background_file_open(const char *dir, const char *name, bool is_durable);
-/* Have the file replaced by `text`. A failure is logged. */
+/* Replace the file's contents by `text`, in a background thread. A failure is logged. */
 void background_file_write(struct background_file *f, const char *text);
 /* Wait until the last text is written, and free `f`. */
 void background_file_close(struct background_file *f);

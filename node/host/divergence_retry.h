@@ -17,14 +17,14 @@
 
 struct divergence_retry {
     const char *dir;   /* Borrowed. */
-    uint64_t position; /* Position of the first divergence; 0: none. */
+    uint64_t position; /* Log position at which this replica first diverged; 0: none. */
 };
 
 void divergence_retry_open(struct divergence_retry *d, const char *dir);
-/* Record a divergence at `position`. Returns whether the node may restart from its disk; false if
- * it has already done so after a divergence, or if the file cannot be written. */
+/* Record that this node's replica has diverged at log `position`. Returns whether the node may
+ * restart from its disk; false if it has tried that already, or if the file cannot be written. */
 bool divergence_retry_record(struct divergence_retry *d, uint64_t position);
-/* Forget the divergence, because the majority has confirmed the replica at `position`. */
+/* Clear the recorded divergence, because a majority has confirmed this replica at `position`. */
 void divergence_retry_clear(struct divergence_retry *d, uint64_t position);
 
 #endif

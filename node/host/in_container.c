@@ -20,7 +20,7 @@ static bool is_single_child_init(const char *name)
     return false;
 }
 
-bool container_exits_with(const char *proc, pid_t process)
+bool container_exits_with_process(const char *proc, pid_t process)
 {
     while (process > 1) {
         char path[PATH_MAX], name[32];

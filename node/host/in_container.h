@@ -9,6 +9,6 @@
  * `process` is PID 1, or if PID 1 was started only to run `process`: init programs such as tini
  * exit with their child, and the kernel then kills what is left in the container. `proc` is /proc,
  * or another directory for tests. */
-bool container_exits_with(const char *proc, pid_t process);
+bool container_exits_with_process(const char *proc, pid_t process);
 
 #endif

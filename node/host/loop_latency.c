@@ -10,10 +10,10 @@
 
 static const uint64_t slot_ns = (uint64_t)GAP_SLOT_MS * 1000000;
 
-/* Shorter stretches are not shown, so they need not be measured. */
+/* Read the thread's CPU times only after the loop has been busy this long. */
 enum { MEASURED_NS = 1000000 };
 
-static struct thread_use read_thread_use(const struct loop_latency *g)
+static struct thread_use read_thread_cpu_times(const struct loop_latency *g)
 {
     struct thread_use use = {0};
     struct timespec t;
@@ -28,7 +28,7 @@ static struct thread_use read_thread_use(const struct loop_latency *g)
     return use;
 }
 
-static void finish_noted_work(struct loop_latency *g, uint64_t now)
+static void finish_timing_current_task(struct loop_latency *g, uint64_t now)
 {
     if (g->work != NULL && now - g->noted_ns > g->longest_work.ns)
         g->longest_work = (struct gap){.ns = now - g->noted_ns, .work = g->work};
@@ -41,12 +41,12 @@ void loop_latency_note(struct loop_latency *g, const char *work)
         return; /* The same work goes on. */
     uint64_t now = uv_hrtime();
 
-    finish_noted_work(g, now);
+    finish_timing_current_task(g, now);
     g->noted_ns = now;
     g->work = work;
 }
 
-/* Advance to `slot`, and empty the slots in which no loop iteration finished. */
+/* Advance the ring of ten-second latency records to `slot`, clearing the slots that are skipped. */
 static void advance_to_slot(struct loop_latency *g, uint64_t slot)
 {
     if (slot - g->slot >= GAP_SLOTS)
@@ -57,10 +57,10 @@ static void advance_to_slot(struct loop_latency *g, uint64_t slot)
     g->slot = slot;
 }
 
-/* Measure the stretch of `ns` that ends now. */
-static struct gap measure_stretch(struct loop_latency *g, uint64_t ns)
+/* Split the event loop's busy period of `ns`, which ends now, into CPU time and run-queue wait. */
+static struct gap measure_busy_period(struct loop_latency *g, uint64_t ns)
 {
-    struct thread_use use = read_thread_use(g);
+    struct thread_use use = read_thread_cpu_times(g);
     struct gap gap = {.ns = ns, .work = g->longest_work.work};
 
     gap.cpu_ns = MIN(use.cpu_ns - g->use.cpu_ns, ns);
@@ -70,7 +70,7 @@ static struct gap measure_stretch(struct loop_latency *g, uint64_t ns)
     return gap;
 }
 
-static void keep_longer(struct gap *longest, struct gap gap)
+static void keep_longer_busy_period(struct gap *longest, struct gap gap)
 {
     if (gap.ns > longest->ns)
         *longest = gap;
@@ -85,15 +85,15 @@ static void on_prepare(uv_prepare_t *prepare)
     uint64_t passed = now - g->polled_ns, slept = idle - g->idle_ns;
     uint64_t stretch = passed > slept ? passed - slept : 0;
 
-    finish_noted_work(g, now);
+    finish_timing_current_task(g, now);
     advance_to_slot(g, now / slot_ns);
     g->busy_ns += stretch;
     if (g->busy_ns >= MEASURED_NS) {
-        struct gap gap = measure_stretch(g, stretch);
+        struct gap gap = measure_busy_period(g, stretch);
 
-        if (g->polled_ns != 0) { /* Skip the stretch before the first poll: no call was waiting. */
-            keep_longer(&g->longest, gap);
-            keep_longer(&g->slots[g->slot % GAP_SLOTS], gap);
+        if (g->polled_ns != 0) { /* Skip startup: no client waits before the first poll. */
+            keep_longer_busy_period(&g->longest, gap);
+            keep_longer_busy_period(&g->slots[g->slot % GAP_SLOTS], gap);
         }
     }
     g->longest_work = (struct gap){0};
@@ -132,6 +132,6 @@ struct gap loop_latency_recent(const struct loop_latency *g)
 
     for (unsigned i = 0; i < GAP_SLOTS; i++)
         if (g->slot >= i && now - (g->slot - i) < GAP_SLOTS)
-            keep_longer(&longest, g->slots[(g->slot - i) % GAP_SLOTS]);
+            keep_longer_busy_period(&longest, g->slots[(g->slot - i) % GAP_SLOTS]);
     return longest;
 }

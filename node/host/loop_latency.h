@@ -16,9 +16,9 @@ enum { GAP_SLOTS = 6, GAP_SLOT_MS = 10000 };
 
 struct gap {
     uint64_t ns;
-    uint64_t cpu_ns;    /* Time spent working. May include 1 ms of earlier iterations. */
-    uint64_t queued_ns; /* Time spent waiting for a processor, at most: late wake-ups count, too. */
-    const char *work;   /* A literal; NULL: nothing was noted. */
+    uint64_t cpu_ns;    /* CPU time used; may include 1 ms of earlier loop iterations. */
+    uint64_t queued_ns; /* Upper bound of the run-queue wait; includes late wake-ups. */
+    const char *work;   /* Static name of the longest task; NULL: none was named. */
 };
 
 /* Times that the kernel has counted for this thread. */
@@ -29,27 +29,26 @@ struct thread_use {
 
 struct loop_latency {
     uv_prepare_t prepare;
-    int schedstat; /* The kernel's file that says how long this thread waited; -1: there is none. */
-    uint64_t polled_ns,
-        idle_ns; /* After the last loop iteration: the time, and the time spent idle. */
+    int schedstat;               /* Descriptor of /proc/thread-self/schedstat; -1: unavailable. */
+    uint64_t polled_ns, idle_ns; /* The clock and the loop's total idle time at the last poll. */
     struct thread_use use;
-    uint64_t busy_ns;  /* Length of all stretches since `use` was read. */
+    uint64_t busy_ns;  /* The event loop's busy time since `use` was read. */
     uint64_t noted_ns; /* When `work` began. */
     const char *work;
-    struct gap longest_work;     /* Longest stretch of this loop iteration. */
-    struct gap longest;          /* Longest stretch of this process. */
-    struct gap slots[GAP_SLOTS]; /* Longest stretch in each ten seconds; slot % GAP_SLOTS. */
+    struct gap longest_work;     /* The longest named task of this loop iteration. */
+    struct gap longest;          /* The longest busy period since the process started. */
+    struct gap slots[GAP_SLOTS]; /* The longest busy period of each ten seconds; a ring. */
     uint64_t slot;
 };
 
 void loop_latency_open(struct loop_latency *g, uv_loop_t *loop);
 void loop_latency_close(struct loop_latency *g);
 
-/* Note that `work` begins; it lasts until the next note or the end of the loop iteration. */
+/* Name the task that the event loop begins; it lasts until the next task or the next poll. */
 void loop_latency_note(struct loop_latency *g, const char *work);
 
-/* loop_latency_longest() gets the longest stretch since the start. loop_latency_recent() gets the
- * longest stretch of about the last minute. */
+/* Get the event loop's longest busy period: since the daemon started, or within about the last
+ * minute. */
 struct gap loop_latency_longest(const struct loop_latency *g);
 struct gap loop_latency_recent(const struct loop_latency *g);
 

@@ -28,7 +28,6 @@
 
 enum { TEXT_BYTES = 128 };
 
-/* Read the first line of a file below `root`; false if there is none. */
 static bool read_line(const char *root, const char *path, char ret[TEXT_BYTES])
 {
     char *whole = xasprintf("%s%s", root, path);
@@ -59,7 +58,7 @@ static uint64_t random_id(void)
 /* Read the hardware address of a network card. Returns false if `card` is not hardware, or has a
  * random address. A random address changes with each boot; virtual functions often have one. A card
  * in a bond has the address of the bond, so try its permanent address first. */
-static bool card_address(const char *root, const char *card, char ret[TEXT_BYTES])
+static bool read_nic_mac_address(const char *root, const char *card, char ret[TEXT_BYTES])
 {
     static const char *const files[] = {"bonding_slave/perm_hwaddr", "address"};
     char *device = xasprintf("%s/sys/class/net/%s/device", root, card);
@@ -80,8 +79,8 @@ static bool card_address(const char *root, const char *card, char ret[TEXT_BYTES
     return false;
 }
 
-/* Sum of the cards' digests, since cards come in any order. 0: there are no cards. */
-static uint64_t cards_digest(const char *root)
+/* Sum the hashes of the network cards' MAC addresses, so that order is irrelevant. 0: no cards. */
+static uint64_t hash_mac_addresses(const char *root)
 {
     char *path = xasprintf("%s/sys/class/net", root), text[TEXT_BYTES];
     DIR *dir = opendir(path);
@@ -91,16 +90,16 @@ static uint64_t cards_digest(const char *root)
     if (dir == NULL)
         return 0;
     for (const struct dirent *e = readdir(dir); e != NULL; e = readdir(dir))
-        if (e->d_name[0] != '.' && card_address(root, e->d_name, text))
+        if (e->d_name[0] != '.' && read_nic_mac_address(root, e->d_name, text))
             sum += digest_text(text);
     closedir(dir);
     return sum;
 }
 
-static uint64_t machine_digest(const char *root)
+static uint64_t hash_machine_identifiers(const char *root)
 {
     char firmware[TEXT_BYTES] = "", system[TEXT_BYTES] = "";
-    uint64_t parts[3] = {0, 0, cards_digest(root)};
+    uint64_t parts[3] = {0, 0, hash_mac_addresses(root)};
 
     if (read_line(root, "/sys/class/dmi/id/product_uuid", firmware))
         parts[0] = digest_text(firmware);
@@ -109,7 +108,7 @@ static uint64_t machine_digest(const char *root)
     return parts[0] == 0 && parts[2] == 0 ? 0 : digest_bytes(parts, sizeof parts);
 }
 
-static uint64_t dir_digest(const char *data_dir)
+static uint64_t hash_lock_file_inode(const char *data_dir)
 {
     char *path = xasprintf("%s/monitor.lock", data_dir);
     int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
@@ -126,11 +125,12 @@ static uint64_t dir_digest(const char *data_dir)
     return digest != 0 ? digest : random_id();
 }
 
-void machine_id_read_below(const char *root, const char *data_dir, struct life_facts *ret)
+void machine_id_read_under_root(const char *root, const char *data_dir, struct life_facts *ret)
 {
     char boot[TEXT_BYTES];
 
-    *ret = (struct life_facts){.machine = machine_digest(root), .folder = dir_digest(data_dir)};
+    *ret = (struct life_facts){.machine = hash_machine_identifiers(root),
+                               .folder = hash_lock_file_inode(data_dir)};
     if (read_line(root, "/proc/sys/kernel/random/boot_id", boot))
         ret->boot = digest_text(boot);
     if (ret->boot == 0)
@@ -139,5 +139,5 @@ void machine_id_read_below(const char *root, const char *data_dir, struct life_f
 
 void machine_id_read(const char *data_dir, struct life_facts *ret)
 {
-    machine_id_read_below("", data_dir, ret);
+    machine_id_read_under_root("", data_dir, ret);
 }

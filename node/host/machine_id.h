@@ -6,12 +6,12 @@
 
 #include "groupmgr/groupmgr.h"
 
-/* Fill in `machine`, `boot` and `folder` of *ret; all else is 0. If the system does not give an id,
- * its value equals no other value. The node then comes up only when its former lease has expired.
- * Makes DATA/monitor.lock if it is not there. Reads files: call it before the loop runs. */
+/* Read the ids of this machine, boot and data directory into *ret; all else is 0. A missing id
+ * matches no other, so the node then comes up only when its former lease has expired. Creates
+ * DATA/monitor.lock if it is missing. Reads files: call it before the loop runs. */
 void machine_id_read(const char *data_dir, struct life_facts *ret);
 
 /* For tests: as machine_id_read(), with the system's files below `root`. */
-void machine_id_read_below(const char *root, const char *data_dir, struct life_facts *ret);
+void machine_id_read_under_root(const char *root, const char *data_dir, struct life_facts *ret);
 
 #endif

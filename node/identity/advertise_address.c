@@ -16,7 +16,7 @@ enum { LOOK_UP_MS = 2000 };
 
 struct search {
     struct config *config;
-    bool all_here; /* Another node is on this machine, and is reached through the loopback. */
+    bool all_here; /* Another node runs on this machine, reached over loopback. */
     bool unknown;  /* A node could not be looked up, or there is no route to it. */
 };
 
@@ -41,7 +41,7 @@ static bool find_source_towards(struct search *s, const char *other)
     return true;
 }
 
-static bool try_configured_peers(struct search *s)
+static bool find_source_via_config_peers(struct search *s)
 {
     const struct config *c = s->config;
     const struct config_peer *self = config_self(c);
@@ -52,9 +52,9 @@ static bool try_configured_peers(struct search *s)
     return found;
 }
 
-/* Check the members that the data directory lists. A node that joined has that list once it is a
- * member, and the addresses in its configuration file may be out of date. */
-static bool try_known_members(struct search *s)
+/* Find this machine's source address toward the members that the data directory lists. A node that
+ * has joined has that list; the addresses in its configuration file may be out of date. */
+static bool find_source_via_known_members(struct search *s)
 {
     struct peers_file_entry *members = xcalloc(NODES_MAX, sizeof *members);
     unsigned count = peers_file_read(s->config->data_dir, members);
@@ -66,7 +66,7 @@ static bool try_known_members(struct search *s)
     return found;
 }
 
-static bool try_join_addresses(struct search *s)
+static bool find_source_via_join_addresses(struct search *s)
 {
     char *copy = xstrdup(s->config->join != NULL ? s->config->join : "");
     char *rest = copy, *word;
@@ -85,7 +85,8 @@ uint32_t advertise_address_find(struct config *c, char **ret_why)
     c->reached = (struct address){.is_unix = false};
     if (!source_address_is_own_name(&c->listen, LOOK_UP_MS))
         return 0;
-    if (try_configured_peers(&s) || try_known_members(&s) || try_join_addresses(&s)) {
+    if (find_source_via_config_peers(&s) || find_source_via_known_members(&s) ||
+        find_source_via_join_addresses(&s)) {
         log_info("api",
                  "%s resolves to loopback here (/etc/hosts): other nodes reach this node at %s",
                  c->listen.host, c->reached.host);
@@ -114,7 +115,7 @@ uint32_t advertise_address_check(const struct config *c, char **ret_why)
     if (c->witness_host != 0)
         return 0;
     bool is_member = own_id_recall(c->data_dir, &member);
-    /* A member does not wait for a name server: it may restart within its lease. */
+    /* Skip DNS on an existing member: its restart must finish before its lease expires. */
     bool is_missing = (!is_member || ip_parse(c->listen.host, &(struct ip_address){0})) &&
                       source_address_bind_error(&c->listen, LOOK_UP_MS) == EADDRNOTAVAIL;
 

@@ -7,7 +7,7 @@
 #include "node/host/small_file.h"
 #include "node/identity/own_id.h"
 
-uint32_t credential_of_file(const struct config *config, struct credential *ret, char **ret_why)
+uint32_t credential_load(const struct config *config, struct credential *ret, char **ret_why)
 {
     struct joined member;
     char *why = NULL;
@@ -28,7 +28,7 @@ uint32_t credential_of_file(const struct config *config, struct credential *ret,
     return 0;
 }
 
-struct credential credential_to_join(const struct config *config, const struct credential *of_file)
+struct credential credential_choose(const struct config *config, const struct credential *of_file)
 {
     char *text = small_file_read(config->data_dir, TOKEN_FILE);
     struct credential c = {.kind = PROOF_TOKEN};
@@ -36,8 +36,8 @@ struct credential credential_to_join(const struct config *config, const struct c
 
     if (text == NULL)
         return *of_file;
-    /* A damaged token stays a token, which no member knows. Without one, this node would ask on a
-     * plain connection, and believe whoever answers. */
+    /* Replace a damaged join token by a random one, which members refuse. With no token at all,
+     * this node would join without TLS, and trust whoever answers. */
     if (token_parse(text, &token) != NULL)
         (void)token_make(&token);
     (void)proof_derive(token.secret, sizeof token.secret, &c.keys);

@@ -8,14 +8,13 @@
 #include "net/auth/proof.h"
 #include "node/config/config.h"
 
-/* Get what the configuration file names; PROOF_NONE if it names nothing. Returns 0, or a code with
- * *ret_why (to free). A member needs no secret to start: if it cannot be read, that is only
+/* Load the secret or CA credential that the configuration file names; PROOF_NONE if none. Returns
+ * 0, or a code with *ret_why (to free). On an existing member, an unreadable secret is only
  * logged. */
-uint32_t credential_of_file(const struct config *config, struct credential *ret, char **ret_why);
-/* Get what this node joins with: the token that `holdfast node join` has left in the data
- * directory, or else `of_file`. */
-struct credential credential_to_join(const struct config *config, const struct credential *of_file);
-/* Remove the token from the data directory, if it is there. */
+uint32_t credential_load(const struct config *config, struct credential *ret, char **ret_why);
+/* Get the credential for joining the cluster: the token that `holdfast node join` has left in the
+ * data directory, or else `of_file`, from the configuration file. */
+struct credential credential_choose(const struct config *config, const struct credential *of_file);
 void credential_forget_token(const struct config *config);
 
 #endif

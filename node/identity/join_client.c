@@ -25,7 +25,7 @@ enum {
     CALL_MS = 15000,
     PAUSE_MS = 300,
     PAUSE_DENIED_MS = 1000,
-    PAUSE_EXISTS_MS = 5000, /* While the name is taken: only an operator can help. */
+    PAUSE_EXISTS_MS = 5000, /* Retry delay if the node name is taken: needs an operator. */
 };
 
 struct join_attempt {
@@ -36,9 +36,10 @@ struct join_attempt {
     char why[400]; /* The last refusal of a member, or network error. */
 };
 
-/* Get what only this node can find wrong with its [tls] (to free), or NULL. The member decides
- * whether that matters: an open cluster refuses no certificate. */
-static char *certificate_problem(const struct join_attempt *k, const struct tls_peer *member)
+/* Describe (to free) a certificate problem that only this joining node can see; or NULL. The member
+ * decides whether the problem matters: an unsecured cluster refuses no certificate. */
+static char *describe_certificate_problem(const struct join_attempt *k,
+                                          const struct tls_peer *member)
 {
     char *own = tls_own_certificate_fault(keyring_own(k->keyring)), *text = NULL;
 
@@ -51,13 +52,13 @@ static char *certificate_problem(const struct join_attempt *k, const struct tls_
     return text;
 }
 
-/* `member` is the other end of a client's connection; NULL on a plain one. */
+/* Write the parameters of peer.join. `member` is the TLS peer; NULL on a plain connection. */
 static void write_request(const struct join_attempt *k, const struct tls_peer *member,
                           struct sink *s)
 {
     const struct config *c = k->config;
     const struct config_peer *self = config_self(c);
-    char *unfit = member != NULL ? certificate_problem(k, member) : NULL;
+    char *unfit = member != NULL ? describe_certificate_problem(k, member) : NULL;
 
     if (unfit != NULL)
         sink_kv_str(s, "unfit", unfit);
@@ -107,7 +108,7 @@ static uint32_t handle_answer(struct join_attempt *k, const char *seed, const st
     char *text = NULL;
 
     if (code == 0 && k->credential.kind != PROOF_NONE)
-        code = keyring_take_welcome(k->keyring, value_get(answer, "welcome"), &text);
+        code = keyring_store_keys_from_join(k->keyring, value_get(answer, "welcome"), &text);
     if (code != 0)
         snprintf(k->why, sizeof k->why, "%s: %s", seed,
                  text != NULL ? text : "the member's answer is malformed");
@@ -115,8 +116,9 @@ static uint32_t handle_answer(struct join_attempt *k, const char *seed, const st
     return code;
 }
 
-/* Ask one member. Returns 0, or a code with the reason in `why`. */
-static uint32_t ask_member(struct join_attempt *k, const char *seed, struct joined *ret)
+/* Send a join request to the member at `seed`. Returns 0, or a code with a message in k->why. */
+static uint32_t request_join_from_member(struct join_attempt *k, const char *seed,
+                                         struct joined *ret)
 {
     bool enrolls = k->credential.kind != PROOF_NONE;
     struct arena a = {0};
@@ -151,9 +153,9 @@ static uint32_t ask_member(struct join_attempt *k, const char *seed, struct join
     return code;
 }
 
-/* If no member admits this node, keep the reason of one that has refused it: a member that is down
- * explains nothing. */
-static uint32_t ask_all_members(struct join_attempt *k, struct joined *ret)
+/* Send a join request to each configured member until one accepts. If none does, report a member's
+ * refusal in preference to a connection error, which explains less. */
+static uint32_t request_join_from_any_member(struct join_attempt *k, struct joined *ret)
 {
     char *copy = xstrdup(k->config->join);
     char *rest = copy;
@@ -163,7 +165,7 @@ static uint32_t ask_all_members(struct join_attempt *k, struct joined *ret)
 
     while (code != 0 && (word = strsep(&rest, " \t,")) != NULL) {
         if (word[0] != '\0')
-            code = ask_member(k, word, ret);
+            code = request_join_from_member(k, word, ret);
         if (code == ERROR_ACCESS_DENIED || code == ERROR_CLUSTER_NODE_EXISTS) {
             refusal = code;
             memcpy(refused, k->why, sizeof refused);
@@ -176,8 +178,8 @@ static uint32_t ask_all_members(struct join_attempt *k, struct joined *ret)
     return refusal;
 }
 
-/* A secured cluster does not reveal to a caller without a token whether its name is a member's. */
-static void advise_replacing(const struct config *c)
+/* Log how to replace a node: a secured cluster does not say whether the name is a member's. */
+static void log_how_to_replace_node(const struct config *c)
 {
     bool is_usual = c->path == NULL || strcmp(c->path, CONFIG_DEFAULT) == 0;
 
@@ -189,8 +191,8 @@ static void advise_replacing(const struct config *c)
              is_usual ? "" : shell_path(c->path).text);
 }
 
-void own_join(const struct config *config, const char *disk, const struct own_keys *keys,
-              struct joined *ret)
+void join_cluster_blocking(const struct config *config, const char *disk,
+                           const struct own_keys *keys, struct joined *ret)
 {
     struct join_attempt k = {.config = config, .disk = disk, .keyring = keys->keyring};
     char logged[sizeof k.why] = "";
@@ -198,8 +200,8 @@ void own_join(const struct config *config, const char *disk, const struct own_ke
     log_info("join", "asking %s to let this node join cluster %s", config->join, config->cluster);
     for (;;) {
         /* `holdfast node join` may bring a token, or a new one, while this daemon asks. */
-        k.credential = credential_to_join(config, keys->credential);
-        uint32_t code = ask_all_members(&k, ret);
+        k.credential = credential_choose(config, keys->credential);
+        uint32_t code = request_join_from_any_member(&k, ret);
         if (code == 0)
             break;
         unsigned ms = code == ERROR_CLUSTER_NODE_EXISTS ? PAUSE_EXISTS_MS
@@ -211,8 +213,8 @@ void own_join(const struct config *config, const char *disk, const struct own_ke
             snprintf(status, sizeof status, "STATUS=not a member yet: %s", k.why);
             log_warn("join", FORMAT_JOIN_WAITS, k.why);
             if (code == ERROR_ACCESS_DENIED && k.credential.kind != PROOF_TOKEN)
-                advise_replacing(config);
-            notify_state("READY=1"); /* The boot of this machine must not wait for the others. */
+                log_how_to_replace_node(config);
+            notify_state("READY=1"); /* Do not make systemd's boot wait for the join. */
             notify_state(status);
         }
         memcpy(logged, k.why, sizeof logged);

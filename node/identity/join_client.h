@@ -4,9 +4,9 @@
 
 #include "node/identity/own_id.h"
 
-/* Ask the members of `config` in turn. Blocks until one has admitted this node, and the keyring has
- * its welcome, for ever if need be; each new refusal is logged. */
-void own_join(const struct config *config, const char *disk, const struct own_keys *keys,
-              struct joined *ret);
+/* Ask the members in `config`, one by one, to admit this node. Blocks, forever if necessary, until
+ * one has, and its key list is stored. Each new refusal is logged. */
+void join_cluster_blocking(const struct config *config, const char *disk,
+                           const struct own_keys *keys, struct joined *ret);
 
 #endif

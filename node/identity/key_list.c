@@ -7,7 +7,7 @@
 static const char *const standings[] = {
     [KEY_MEMBER] = "member", [KEY_FOUNDER] = "founder", [KEY_DEPARTING] = "departing"};
 
-struct key_version key_version_of(const struct cluster *c)
+struct key_version get_cluster_key_list_version(const struct cluster *c)
 {
     return (struct key_version){cluster_epoch(c), cluster_access_index(c)};
 }
@@ -19,9 +19,7 @@ bool key_version_is_newer(struct key_version a, struct key_version than)
     return a.epoch != than.epoch ? a.epoch > than.epoch : a.index > than.index;
 }
 
-/* -------------------------------------------------------------------- entries */
-
-static uint64_t node_bit(uint32_t node)
+static uint64_t node_id_to_bitmask(uint32_t node)
 {
     return node >= 1 && node <= FOUNDER_ID_MAX ? UINT64_C(1) << (node - 1) : 0;
 }
@@ -48,10 +46,10 @@ uint32_t key_list_node_of(const struct key_list *l, const struct key_id *key)
     return 0;
 }
 
-/* After a recovery all nodes but one have joined, so no initial member is awaited any more. */
-bool key_list_is_unclaimed(const struct key_list *l, uint32_t node)
+/* After a forced recovery (epoch > 1), other nodes must join: none may claim an initial id. */
+bool node_id_is_unclaimed(const struct key_list *l, uint32_t node)
 {
-    return l->version.epoch <= 1 && (node_bit(node) & ~l->retired) != 0 &&
+    return l->version.epoch <= 1 && (node_id_to_bitmask(node) & ~l->retired) != 0 &&
            key_list_find(l, node) == NULL;
 }
 
@@ -63,7 +61,7 @@ bool key_list_add(struct key_list *l, const struct key_entry *e)
     return true;
 }
 
-void key_list_retire(struct key_list *l, uint32_t node)
+void key_list_remove_node_permanently(struct key_list *l, uint32_t node)
 {
     unsigned kept = 0;
 
@@ -71,47 +69,44 @@ void key_list_retire(struct key_list *l, uint32_t node)
         if (l->entries[i].node != node)
             l->entries[kept++] = l->entries[i];
     l->count = kept;
-    l->retired |= node_bit(node);
+    l->retired |= node_id_to_bitmask(node);
 }
 
-/* ------------------------------------------------------------ the next list */
-
-bool key_holder_has_left(const struct cluster *c, uint32_t node)
+bool node_is_evicted_or_vacant(const struct cluster *c, uint32_t node)
 {
     return cluster_departed(c, node, NULL) || cluster_is_vacant(c, node);
 }
 
-void key_list_keep_founders(struct key_list *l, const struct key_list *old)
+void key_list_copy_initial_members(struct key_list *l, const struct key_list *old)
 {
     for (unsigned i = 0; i < old->count; i++)
         if (old->entries[i].standing == KEY_FOUNDER &&
-            key_list_is_unclaimed(l, old->entries[i].node))
+            node_id_is_unclaimed(l, old->entries[i].node))
             key_list_add(l, &old->entries[i]);
 }
 
 void key_list_from_state(const struct key_list *old, const struct cluster *c, struct key_list *ret)
 {
-    *ret = (struct key_list){.version = key_version_of(c), .secured = cluster_is_secured(c)};
+    *ret = (struct key_list){.version = get_cluster_key_list_version(c),
+                             .secured = cluster_is_secured(c)};
     for (uint32_t node = 1; node <= FOUNDER_ID_MAX; node++)
-        if (key_holder_has_left(c, node))
-            ret->retired |= node_bit(node);
+        if (node_is_evicted_or_vacant(c, node))
+            ret->retired |= node_id_to_bitmask(node);
     for (const struct node_keys *n = cluster_next_node_keys(c, NULL); n != NULL;
          n = cluster_next_node_keys(c, n))
         key_list_add(ret, &(struct key_entry){n->node, KEY_MEMBER, {n->keys[0], n->keys[1]}});
-    key_list_keep_founders(ret, old);
-    /* A recovery takes the other nodes out of raft's configuration at once. */
+    key_list_copy_initial_members(ret, old);
+    /* Keep evicted nodes' keys only within one epoch: a recovery removes them from Raft at once. */
     for (unsigned i = 0; old->version.epoch == ret->version.epoch && i < old->count; i++) {
         struct key_entry e = old->entries[i];
         bool removed = false;
 
         cluster_departed(c, e.node, &removed);
         e.standing = KEY_DEPARTING;
-        if (key_holder_has_left(c, e.node) && !removed)
+        if (node_is_evicted_or_vacant(c, e.node) && !removed)
             key_list_add(ret, &e);
     }
 }
-
-/* ----------------------------------------------------------------------- text */
 
 void key_list_write(const struct key_list *l, struct bytes *out)
 {

@@ -22,8 +22,8 @@ enum {
 };
 
 enum key_standing {
-    KEY_MEMBER,    /* The state lists the key. */
-    KEY_FOUNDER,   /* An initial member has proved itself, and the state has no key for it yet. */
+    KEY_MEMBER,    /* The cluster state lists the node's key. */
+    KEY_FOUNDER,   /* An authenticated initial member, not yet in the cluster state. */
     KEY_DEPARTING, /* The node was evicted, and raft's configuration may still have it. */
 };
 
@@ -33,46 +33,45 @@ struct key_entry {
     struct key_id keys[NODE_KEYS_MAX]; /* keys[0] is the one that the node presents. */
 };
 
-/* The age of a list. A recovery may take the index back, so the epoch counts first. */
+/* The version of a node key list. The epoch is compared first: a recovery may lower the index. */
 struct key_version {
     uint32_t epoch;
-    uint64_t index; /* cluster_access_index(); 0: nothing was taken from a state yet. */
+    uint64_t index; /* cluster_access_index(); 0: not yet copied from the cluster state. */
 };
 
 struct key_list {
     struct key_version version;
     bool secured;
-    uint64_t retired; /* Ids that no initial member may claim any more. */
+    uint64_t retired; /* Bitmap of the node ids that no initial member may claim any more. */
     unsigned count;
     struct key_entry entries[KEY_LIST_MAX];
 };
 
-struct key_version key_version_of(const struct cluster *c);
+struct key_version get_cluster_key_list_version(const struct cluster *c);
 bool key_version_is_newer(struct key_version a, struct key_version than);
 
 bool key_entry_has(const struct key_entry *e, const struct key_id *key);
 const struct key_entry *key_list_find(const struct key_list *l, uint32_t node); /* NULL if none. */
-/* Get the node that has `key` and is not departing; 0: none. */
+/* Get the id of the node that has `key`, unless that node is being evicted; 0: none. */
 uint32_t key_list_node_of(const struct key_list *l, const struct key_id *key);
-/* Return whether an initial member may still claim `node`: the id has no key, and has never
- * left. */
-bool key_list_is_unclaimed(const struct key_list *l, uint32_t node);
+/* Return whether an initial member may still register a key for the id `node`: that id has no key,
+ * and was never evicted. */
+bool node_id_is_unclaimed(const struct key_list *l, uint32_t node);
 /* Add `e`, unless its node has an entry or the list is full. Returns whether it was added. */
 bool key_list_add(struct key_list *l, const struct key_entry *e);
 /* Remove the entry of `node`, permanently. */
-void key_list_retire(struct key_list *l, uint32_t node);
+void key_list_remove_node_permanently(struct key_list *l, uint32_t node);
 
-/* Return whether `c` has `node` as evicted, or as waiting to be replaced. */
-bool key_holder_has_left(const struct cluster *c, uint32_t node);
-/* Make the list that follows `old` when the state is `c`. Initial members that `c` has no key for
- * stay. Nodes that have left `c` become departing. */
+bool node_is_evicted_or_vacant(const struct cluster *c, uint32_t node);
+/* Build the new node key list from the cluster state `c` and the `old` list. Initial members
+ * without a key in `c` are kept. Nodes that have left `c` become KEY_DEPARTING. */
 void key_list_from_state(const struct key_list *old, const struct cluster *c, struct key_list *ret);
-/* Add to `l` the initial members of `old` whose ids are unclaimed in `l`. */
-void key_list_keep_founders(struct key_list *l, const struct key_list *old);
+/* Copy from `old` to `l` the keys of initial members whose ids have no key in `l` yet. */
+void key_list_copy_initial_members(struct key_list *l, const struct key_list *old);
 
 /* Append the text of `l` to `out`, without a NUL. */
 void key_list_write(const struct key_list *l, struct bytes *out);
-/* Read `text`, which may be anything. Returns false if it is no list; *ret is then undefined. */
+/* Parse an untrusted node key list. Returns false if it is malformed; *ret is then undefined. */
 bool key_list_read(const char *text, struct key_list *ret);
 
 #endif

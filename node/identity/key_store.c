@@ -22,7 +22,7 @@ static const char SECURED_MARKER[] = "secured";
 
 void key_record_copy(struct key_record *to, const struct key_record *from)
 {
-    *to = (struct key_record){.own = tls_key_hold(from->own), .list = from->list};
+    *to = (struct key_record){.own = tls_key_ref(from->own), .list = from->list};
     bytes_append(&to->vouchers, from->vouchers.data, from->vouchers.len);
 }
 
@@ -35,8 +35,8 @@ void key_record_release(struct key_record *r)
 
 /* ----------------------------------------------------------------------- keys */
 
-static struct tls_files key_file_paths(const struct key_store *s, const char *prefix,
-                                       struct arena *a)
+static struct tls_files build_key_file_paths(const struct key_store *s, const char *prefix,
+                                             struct arena *a)
 {
     return (struct tls_files){.key = arena_printf(a, "%s/keys/%skey.pem", s->data_dir, prefix),
                               .certificate =
@@ -47,7 +47,7 @@ static uint32_t key_load(const struct key_store *s, const char *prefix, struct t
                          char **ret_why)
 {
     struct arena a = {0};
-    struct tls_files files = key_file_paths(s, prefix, &a);
+    struct tls_files files = build_key_file_paths(s, prefix, &a);
     uint32_t code = tls_key_load(&files, ret, ret_why);
 
     arena_release(&a);
@@ -58,15 +58,15 @@ static uint32_t key_save(const struct key_store *s, const char *prefix, const st
                          char **ret_why)
 {
     struct arena a = {0};
-    struct tls_files files = key_file_paths(s, prefix, &a);
+    struct tls_files files = build_key_file_paths(s, prefix, &a);
     uint32_t code = tls_key_save(key, &files, ret_why);
 
     arena_release(&a);
     return code;
 }
 
-/* Load the key that the list names; without a list, that of key.pem. Returns NULL, or what is
- * wrong (to free). */
+/* Load this node's key: the one named in keys/list, or key.pem if there is no list. Returns NULL,
+ * or an error message (to free). */
 static char *read_own_key(struct key_store *s, struct tls_key **ret, uint32_t *ret_code)
 {
     struct tls_key *key = NULL;
@@ -95,7 +95,7 @@ static char *read_own_key(struct key_store *s, struct tls_key **ret, uint32_t *r
 
 /* ------------------------------------------------------------------- the list */
 
-static char *list_text(const struct key_record *r)
+static char *format_key_list_file(const struct key_record *r)
 {
     struct bytes body = BYTES_INIT;
 
@@ -136,7 +136,7 @@ static bool list_parse(struct key_store *s, const char *text, struct key_record 
     return true;
 }
 
-/* Returns NULL, or what is wrong (to free). */
+/* Read the file keys/list. Returns NULL, or an error message (to free). */
 static char *read_list(struct key_store *s, struct key_record *ret, bool *ret_missing)
 {
     char *path = xasprintf("%s/keys/list", s->data_dir), *why = NULL;
@@ -174,7 +174,7 @@ uint32_t key_store_read(struct key_store *s, const char *data_dir, struct key_re
     const char *fault = list_fault != NULL ? list_fault : key_fault;
 
     if (key_fault != NULL && key_code == ERROR_IO_DEVICE) {
-        /* The disk may come back with the key: the node is not lost, and needs no new key. */
+        /* An I/O error may be temporary, so do not treat the node's key as lost. */
         code = key_code;
         *ret_why = xasprintf("%s: %s", key_fault, error_text(code));
         key_record_release(ret);
@@ -213,7 +213,7 @@ static uint32_t make_dir(const struct key_store *s, const char *dir, char **ret_
     return describe_write_error(small_file_sync(s->data_dir), s->data_dir, "keys", ret_why);
 }
 
-/* Write the key that `list` names over key.pem. */
+/* Overwrite key.pem with the node's new key, which keys/list already names. */
 static uint32_t install_key(struct key_store *s, const char *dir, const struct tls_key *key,
                             char **ret_why)
 {
@@ -228,7 +228,7 @@ static uint32_t install_key(struct key_store *s, const char *dir, const struct t
     return 0;
 }
 
-/* Before next-*.pem is written again, move the key that only those files have. */
+/* If the node's current key exists only in next-*.pem, install it before those are overwritten. */
 static uint32_t finish_key_install(struct key_store *s, const char *dir, char **ret_why)
 {
     struct tls_key *key = NULL;
@@ -255,7 +255,7 @@ static uint32_t write_keys(struct key_store *s, const char *dir, const struct ke
         code = key_save(s, "next-", r->own, ret_why);
     if (code != 0)
         return code;
-    char *text = list_text(r);
+    char *text = format_key_list_file(r);
     code = describe_write_error(small_file_write(dir, "list", text), dir, "list", ret_why);
     free(text);
     if (code != 0)
@@ -265,7 +265,7 @@ static uint32_t write_keys(struct key_store *s, const char *dir, const struct ke
     return key_id_equal(own, &s->saved) ? 0 : install_key(s, dir, r->own, ret_why);
 }
 
-static bool has_vanished(const struct key_store *s, const char *name)
+static bool warn_if_key_file_vanished(const struct key_store *s, const char *name)
 {
     char *path = xasprintf("%s/%s", s->data_dir, name);
     bool vanished = access(path, F_OK) != 0 && errno == ENOENT;
@@ -280,12 +280,12 @@ static bool has_vanished(const struct key_store *s, const char *name)
 
 void key_store_detect_lost_files(struct key_store *s)
 {
-    if (!key_id_is_none(&s->saved) &&
-        (has_vanished(s, "keys/key.pem") || has_vanished(s, "keys/cert.pem")))
+    if (!key_id_is_none(&s->saved) && (warn_if_key_file_vanished(s, "keys/key.pem") ||
+                                       warn_if_key_file_vanished(s, "keys/cert.pem")))
         s->saved = (struct key_id){0};
-    if (s->listed > 0 && has_vanished(s, "keys/list"))
+    if (s->listed > 0 && warn_if_key_file_vanished(s, "keys/list"))
         s->listed = 0;
-    if (s->has_marker && has_vanished(s, SECURED_MARKER))
+    if (s->has_marker && warn_if_key_file_vanished(s, SECURED_MARKER))
         s->has_marker = false;
 }
 
@@ -301,8 +301,8 @@ uint32_t key_store_write(struct key_store *s, const struct key_record *r, char *
     }
     if (code == 0)
         code = write_keys(s, dir, r, ret_why);
-    /* An empty file fits on a disk that has no space for the list. With a list that lacks nodes, it
-     * would lock this node out. */
+    /* Write the empty `secured` marker file even if the disk had no space for the key list. But not
+     * if the list on disk lacks nodes: that would lock this node out. */
     if (r->list.secured && !s->has_marker &&
         (code == 0 || (s->listed > 0 && s->listed >= r->list.count))) {
         uint32_t marker_code = small_file_write(s->data_dir, SECURED_MARKER, "");

@@ -23,9 +23,9 @@
 #include "net/tls/tls.h"
 #include "node/identity/key_list.h"
 
-/* Everything that the files hold. */
+/* The contents of a node's key files: its key, that key's endorsements, and all nodes' keys. */
 struct key_record {
-    struct tls_key *own; /* Held; NULL: the directory has none. */
+    struct tls_key *own; /* A reference to this node's key; NULL: there is none. */
     struct bytes vouchers;
     struct key_list list;
 };
@@ -42,16 +42,16 @@ struct key_store {
     bool has_marker;      /* DATA/secured is there. */
 };
 
-/* Read the files, and change none. In an open cluster, what is lost or damaged is left out of *ret,
- * since the node can make a new key. In a secured one it gives ERROR_FILE_CORRUPT, with *ret_why
- * (to free). `s->has_marker` may be true although `ret->list` is of an open cluster: the disk was
- * full when the cluster was secured. */
+/* Read a node's key files, and change none. In an open cluster, what is lost or damaged is left out
+ * of *ret, since the node can make a new key. In a secured one it gives ERROR_FILE_CORRUPT, with
+ * *ret_why (to free). `s->has_marker` may be true although `ret->list` is of an open cluster: the
+ * disk was full when the cluster was secured. */
 uint32_t key_store_read(struct key_store *s, const char *data_dir, struct key_record *ret,
                         char **ret_why);
-/* Detect and log which files have vanished, so that the next key_store_write() writes them. */
+/* Detect and log which key files have vanished, so that key_store_write() recreates them. */
 void key_store_detect_lost_files(struct key_store *s);
-/* Make `r` durable. Returns 0, or a code with *ret_why (to free); the files then hold `r` or what
- * they held before. */
+/* Write `r` durably to the node's key files. Returns 0, or a code with *ret_why (to free); the
+ * files then hold either `r` or their former contents. */
 uint32_t key_store_write(struct key_store *s, const struct key_record *r, char **ret_why);
 
 #endif

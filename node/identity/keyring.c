@@ -12,7 +12,7 @@
 /* -------------------------------------------------------------------- writing */
 
 struct writing {
-    uv_work_t work; /* First: it is cast to the writing. */
+    uv_work_t work; /* Must be first: the work request is cast to this struct. */
     struct keyring *keyring;
     struct key_record record;
     bool rekeys;
@@ -30,7 +30,7 @@ static void record_write_result(struct keyring *k, uint32_t code, const char *wh
     k->own_is_durable |= code == 0;
 }
 
-static uint32_t write_now(struct keyring *k, char **ret_why)
+static uint32_t write_key_files_blocking(struct keyring *k, char **ret_why)
 {
     assert(k->loop == NULL);
     uint32_t code = key_store_write(&k->store, &k->now, ret_why);
@@ -40,7 +40,7 @@ static uint32_t write_now(struct keyring *k, char **ret_why)
     return code;
 }
 
-static void write_in_thread(uv_work_t *work)
+static void write_key_files_in_thread(uv_work_t *work)
 {
     struct writing *w = (struct writing *)work;
 
@@ -49,11 +49,11 @@ static void write_in_thread(uv_work_t *work)
     w->code = key_store_write(&w->keyring->store, &w->record, &w->why);
 }
 
-static void on_written(uv_work_t *work, int status)
+static void on_key_files_written(uv_work_t *work, int status)
 {
     struct writing *w = (struct writing *)work;
     struct keyring *k = w->keyring;
-    /* The new key counts once the list names it, even if it could not be copied to key.pem. */
+    /* A new key is in effect once keys/list names it, even if copying it to key.pem has failed. */
     bool named = key_id_equal(&k->store.named, tls_key_id(w->record.own));
 
     (void)status;
@@ -74,7 +74,7 @@ void keyring_flush(struct keyring *k)
         return;
     if (k->loop == NULL) {
         char *why = NULL;
-        uint32_t code = write_now(k, &why);
+        uint32_t code = write_key_files_blocking(k, &why);
 
         record_write_result(k, code, why);
         free(why);
@@ -88,7 +88,7 @@ void keyring_flush(struct keyring *k)
     k->has_lost_files = false;
     k->dirty = false;
     k->writing = true;
-    if (uv_queue_work(k->loop, &w->work, write_in_thread, on_written) != 0)
+    if (uv_queue_work(k->loop, &w->work, write_key_files_in_thread, on_key_files_written) != 0)
         abort(); /* uv_queue_work() fails only without a function to call. */
 }
 
@@ -97,7 +97,7 @@ void keyring_stop(struct keyring *k)
     k->loop = NULL;
 }
 
-void keyring_restore(struct keyring *k)
+void keyring_rewrite_lost_files(struct keyring *k)
 {
     if (k->loop == NULL)
         key_store_detect_lost_files(&k->store);
@@ -107,7 +107,7 @@ void keyring_restore(struct keyring *k)
     keyring_flush(k);
 }
 
-void keyring_changed(struct keyring *k)
+void keyring_save_and_notify(struct keyring *k)
 {
     k->dirty = true;
     k->changes++;
@@ -127,12 +127,13 @@ static void replace_list(struct keyring *k, const struct key_list *list)
         log_warn("keys", "the cluster is open: anyone who can reach a node's port can control it");
     k->now.list = *list;
     k->only_marker_is_secured = false;
-    keyring_changed(k);
+    keyring_save_and_notify(k);
 }
 
-/* A recovery may lose the command that secured the cluster. So a list of a later epoch does not
- * turn this node's authentication off: key_announcer.c secures the cluster again. */
-static bool may_accept_list(const struct keyring *k, struct key_version version, bool secured)
+/* A forced recovery may lose the command that secured the cluster. So a key list of a later epoch
+ * must not turn authentication off: key_announcer.c secures the cluster again. */
+static bool key_list_may_replace_local(const struct keyring *k, struct key_version version,
+                                       bool secured)
 {
     const struct key_list *l = &k->now.list;
 
@@ -153,14 +154,14 @@ void keyring_adopt_state(struct keyring *k, const struct cluster *c)
 
 void keyring_update_from_state(struct keyring *k, const struct cluster *c)
 {
-    if (may_accept_list(k, key_version_of(c), cluster_is_secured(c)))
+    if (key_list_may_replace_local(k, get_cluster_key_list_version(c), cluster_is_secured(c)))
         keyring_adopt_state(k, c);
 }
 
-void keyring_drop_departed(struct keyring *k, uint32_t id)
+void keyring_drop_evicted_node(struct keyring *k, uint32_t id)
 {
-    key_list_retire(&k->now.list, id);
-    keyring_changed(k);
+    key_list_remove_node_permanently(&k->now.list, id);
+    keyring_save_and_notify(k);
 }
 
 static void write_list_text(const struct keyring *k, struct sink *s)
@@ -173,7 +174,7 @@ static void write_list_text(const struct keyring *k, struct sink *s)
     bytes_release(&text);
 }
 
-/* Read a list that another node has sent. Returns NULL if it is none; else the caller frees it. */
+/* Parse a key list from another node. Returns NULL if it is malformed; else the caller frees it. */
 static struct key_list *parse_received_list(const struct value *text)
 {
     if (text == NULL || text->type != VALUE_STR || text->len > KEY_LIST_BYTES_MAX)
@@ -193,13 +194,13 @@ void keyring_write_list(const struct keyring *k, const struct tls_peer *peer, st
         sink_nil(s);
 }
 
-void keyring_take_list(struct keyring *k, const struct tls_peer *peer, const struct value *list)
+void keyring_adopt_list(struct keyring *k, const struct tls_peer *peer, const struct value *list)
 {
     struct key_list *received =
         peer != NULL && keyring_node_of(k, &peer->key) != 0 ? parse_received_list(list) : NULL;
 
-    if (received != NULL && may_accept_list(k, received->version, received->secured)) {
-        key_list_keep_founders(received, &k->now.list);
+    if (received != NULL && key_list_may_replace_local(k, received->version, received->secured)) {
+        key_list_copy_initial_members(received, &k->now.list);
         replace_list(k, received);
     }
     free(received);
@@ -210,7 +211,7 @@ void keyring_on_leader_list(struct keyring *k, const struct tls_peer *peer,
 {
     const struct key_list *l = &k->now.list;
 
-    keyring_take_list(k, peer, list);
+    keyring_adopt_list(k, peer, list);
     struct key_list *received =
         peer != NULL && keyring_node_of(k, &peer->key) != 0 ? parse_received_list(list) : NULL;
     if (received == NULL || key_version_is_newer(l->version, received->version)) {
@@ -220,7 +221,7 @@ void keyring_on_leader_list(struct keyring *k, const struct tls_peer *peer,
     for (unsigned i = l->count; i-- > 0;)
         if (l->entries[i].standing == KEY_DEPARTING &&
             key_list_find(received, l->entries[i].node) == NULL)
-            keyring_drop_departed(k, l->entries[i].node);
+            keyring_drop_evicted_node(k, l->entries[i].node);
     free(received);
 }
 
@@ -231,7 +232,7 @@ bool keyring_is_secured(const struct keyring *k)
 
 bool keyring_is_ahead(const struct keyring *k, const struct cluster *c)
 {
-    return key_version_is_newer(k->now.list.version, key_version_of(c)) ||
+    return key_version_is_newer(k->now.list.version, get_cluster_key_list_version(c)) ||
            (k->now.list.secured && !cluster_is_secured(c));
 }
 
@@ -242,16 +243,16 @@ uint32_t keyring_bootstrap_secured(struct keyring *k)
     char *why = NULL;
 
     k->now.list.secured = true;
-    uint32_t code = write_now(k, &why);
+    uint32_t code = write_key_files_blocking(k, &why);
     if (code != 0)
         log_error("keys", "%s", why);
     free(why);
     return code;
 }
 
-bool keyring_awaits_founder(const struct keyring *k, uint32_t id)
+bool keyring_awaits_initial_member(const struct keyring *k, uint32_t id)
 {
-    return k->now.list.secured && key_list_is_unclaimed(&k->now.list, id);
+    return k->now.list.secured && node_id_is_unclaimed(&k->now.list, id);
 }
 
 const char *keyring_add_founder(struct keyring *k, uint32_t id, const struct key_id *key)
@@ -266,10 +267,10 @@ const char *keyring_add_founder(struct keyring *k, uint32_t id, const struct key
     if (e != NULL && e->standing != KEY_DEPARTING)
         return "this node is known by another key. If it has lost its data directory, bring it "
                "back with `holdfast node join --replace`";
-    if (!key_list_is_unclaimed(&k->now.list, id) ||
+    if (!node_id_is_unclaimed(&k->now.list, id) ||
         !key_list_add(&k->now.list, &(struct key_entry){id, KEY_FOUNDER, {*key}}))
         return "this node was evicted or replaced: only `holdfast node invite` lets it in again";
-    keyring_changed(k);
+    keyring_save_and_notify(k);
     return NULL;
 }
 
@@ -289,7 +290,8 @@ void keyring_write_welcome(const struct keyring *k, uint32_t id, const struct ke
     bytes_release(&chain);
 }
 
-uint32_t keyring_take_welcome(struct keyring *k, const struct value *welcome, char **ret_why)
+uint32_t keyring_store_keys_from_join(struct keyring *k, const struct value *welcome,
+                                      char **ret_why)
 {
     struct key_list *list = parse_received_list(value_get(welcome, "list"));
     const uint8_t *chain;
@@ -305,7 +307,7 @@ uint32_t keyring_take_welcome(struct keyring *k, const struct value *welcome, ch
     free(list);
     bytes_clear(&k->now.vouchers);
     bytes_append(&k->now.vouchers, chain, len);
-    return write_now(k, ret_why);
+    return write_key_files_blocking(k, ret_why);
 }
 
 /* ------------------------------------------------------------------ lifecycle */
@@ -333,7 +335,7 @@ uint32_t keyring_open(const struct config *config, struct keyring **ret, char **
 
     if (code != 0)
         return code;
-    code = keyring_find_own(k, ret_why);
+    code = keyring_choose_own_key(k, ret_why);
     if (code != 0) {
         keyring_free(k);
         return code;
@@ -343,7 +345,7 @@ uint32_t keyring_open(const struct config *config, struct keyring **ret, char **
     k->own_is_durable = key_id_equal(own, &k->store.named);
     k->dirty = !k->own_is_durable || !key_id_equal(own, &k->store.saved) ||
                k->now.list.secured != k->store.has_marker;
-    keyring_flush(k); /* Go on if this fails: a full disk must not keep the node away. */
+    keyring_flush(k); /* Ignore a failure: a full disk must not keep the node from starting. */
     *ret = k;
     return 0;
 }
@@ -354,7 +356,7 @@ struct keyring *keyring_open_read_only(const struct config *config)
     char *why = NULL;
 
     if (keyring_read(config, &k, &why) == 0 && k->now.own != NULL && config->tls.key != NULL &&
-        keyring_find_own(k, &why) != 0) {
+        keyring_choose_own_key(k, &why) != 0) {
         keyring_free(k);
         k = NULL;
     }
@@ -367,7 +369,7 @@ void keyring_start(struct keyring *k, uv_loop_t *loop)
     k->loop = loop;
 }
 
-void keyring_watch(struct keyring *k, void (*changed)(void *data), void *data)
+void keyring_set_change_callback(struct keyring *k, void (*changed)(void *data), void *data)
 {
     k->changed = changed;
     k->data = data;

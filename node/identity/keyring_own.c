@@ -14,7 +14,7 @@
 #include "node/identity/own_id.h"
 
 struct rekey {
-    uv_work_t work; /* First: it is cast to the rekey. */
+    uv_work_t work; /* Must be first: the work request is cast to this struct. */
     struct keyring *keyring;
     struct tls_key *key;
     struct bytes vouchers;
@@ -35,7 +35,6 @@ const struct bytes *keyring_vouchers(const struct keyring *k)
     return &k->now.vouchers;
 }
 
-/* Read the key of [tls], or make one. Blocks. */
 static uint32_t load_or_make_key(const struct config *c, struct tls_key **ret, char **ret_why)
 {
     struct tls_files files = {c->tls.key, c->tls.certificate, c->tls.authority};
@@ -57,8 +56,8 @@ static void warn_of_key_permissions(const struct config *c)
     free(exposure);
 }
 
-/* The node starts in spite of a fault: its clock may be wrong for a while, and a daemon that runs
- * can be asked why it is alone. */
+/* A bad certificate is only logged: the clock may be wrong for a while, and a running daemon can be
+ * asked why it has no peers. */
 void keyring_warn_of_certificate(const struct keyring *k)
 {
     char *fault = tls_own_certificate_fault(k->now.own);
@@ -72,8 +71,8 @@ void keyring_warn_of_certificate(const struct keyring *k)
     warn_of_key_permissions(k->config);
 }
 
-/* Sign `next` with the current key. No command has listed `next` yet, so the voucher has the
- * highest index: it holds for as long as its reader lists the present key. */
+/* Endorse the node's `next` key with its current key. The cluster state lacks `next`, so the
+ * endorsement has the highest index: it is valid while the verifier lists the current key. */
 static uint32_t sign_next_key(const struct keyring *k, const struct tls_key *next, uint32_t self,
                               struct bytes *chain, char **ret_why)
 {
@@ -85,12 +84,12 @@ static uint32_t sign_next_key(const struct keyring *k, const struct tls_key *nex
     return code;
 }
 
-/* A node that returns to a key revives that key's voucher, and with it the key that it gives up. */
+/* Reusing an old key would revive that key's endorsement of the key that is being retired. */
 #define FORMER_KEY "reuses an old key of this node, so the key that replaced it would stay valid"
 
-/* The directory keeps a copy of the key of [tls]. If the files have another key at the next start,
- * the copy signs that one. */
-uint32_t keyring_find_own(struct keyring *k, char **ret_why)
+/* The data directory keeps a copy of the key in [tls]. If the configured key has changed at the
+ * next start, the saved old key signs the new one. */
+uint32_t keyring_choose_own_key(struct keyring *k, char **ret_why)
 {
     struct tls_key *key = NULL;
     struct joined member;
@@ -107,7 +106,7 @@ uint32_t keyring_find_own(struct keyring *k, char **ret_why)
     }
     if (code != 0) {
         tls_key_drop(key);
-        return code == ERROR_FILE_CORRUPT ? ERROR_INVALID_DATA : code; /* The directory is good. */
+        return code == ERROR_FILE_CORRUPT ? ERROR_INVALID_DATA : code; /* The data is intact. */
     }
     tls_key_drop(k->now.own);
     k->now.own = key;
@@ -125,10 +124,10 @@ void rekey_finish(struct keyring *k, uint32_t code, const char *why)
         log_info("keys", "this node now authenticates with key %s",
                  key_id_brief(tls_key_id(r->key)).text);
         tls_key_drop(k->now.own);
-        k->now.own = tls_key_hold(r->key);
+        k->now.own = tls_key_ref(r->key);
         bytes_clear(&k->now.vouchers);
         bytes_append(&k->now.vouchers, r->vouchers.data, r->vouchers.len);
-        keyring_changed(k);
+        keyring_save_and_notify(k);
     }
     r->done(code, why, r->data);
     tls_key_drop(r->key);
@@ -144,7 +143,7 @@ bool rekey_prepare(const struct keyring *k, struct key_record *record)
     if (r == NULL || !r->ready)
         return false;
     tls_key_drop(record->own);
-    record->own = tls_key_hold(r->key);
+    record->own = tls_key_ref(r->key);
     bytes_clear(&record->vouchers);
     bytes_append(&record->vouchers, r->vouchers.data, r->vouchers.len);
     return true;
@@ -155,7 +154,7 @@ static void obtain_key_in_thread(uv_work_t *work)
     struct rekey *r = (struct rekey *)work;
 
     r->code = load_or_make_key(r->keyring->config, &r->key, &r->why);
-    /* With a certificate that the others refuse, the node would lose its lease. */
+    /* Check the new certificate first: if the other nodes refuse it, this node loses its lease. */
     char *fault = r->code == 0 ? tls_own_certificate_fault(r->key) : NULL;
     if (fault != NULL) {
         r->code = ERROR_INVALID_DATA;
@@ -167,9 +166,9 @@ static void obtain_key_in_thread(uv_work_t *work)
     warn_of_key_permissions(r->keyring->config);
 }
 
-/* Sign the new key of `r` with the current one. A chain has space for few vouchers: changes that
- * the state has not listed would push out the one that the other nodes can follow. */
-static uint32_t rekey_sign(const struct keyring *k, struct rekey *r)
+/* Sign the new key of `r` with the current one. Refuse while the last rotation is uncommitted: the
+ * chain of endorsements is short, and could lose the one that other nodes can verify. */
+static uint32_t check_and_endorse_new_key(const struct keyring *k, struct rekey *r)
 {
     uint32_t self = config_self(k->config)->id;
     const struct key_entry *e = key_list_find(&k->now.list, self);
@@ -194,7 +193,7 @@ static void on_key_obtained(uv_work_t *work, int status)
     (void)status;
     bytes_append(&r->vouchers, k->now.vouchers.data, k->now.vouchers.len);
     if (r->code == 0 && !key_id_equal(tls_key_id(r->key), tls_key_id(k->now.own)))
-        r->code = rekey_sign(k, r);
+        r->code = check_and_endorse_new_key(k, r);
     if (r->code != 0) {
         rekey_finish(k, r->code, r->why);
         return;

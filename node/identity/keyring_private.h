@@ -1,5 +1,5 @@
-/* Shared by keyring.c (the copy and its files), keyring_verify.c (connections) and keyring_own.c
- * (the node's key). */
+/* Shared by keyring.c (the key list and its files), keyring_verify.c (connections) and
+ * keyring_own.c (the node's key). */
 #ifndef HOLDFAST_NODE_IDENTITY_KEYRING_PRIVATE_H
 #define HOLDFAST_NODE_IDENTITY_KEYRING_PRIVATE_H
 
@@ -9,8 +9,8 @@
 
 /* A key that is not in the local key list, but is endorsed by a chain of signed vouchers. */
 struct endorsed {
-    struct voucher voucher; /* voucher.node is 0 if this place is free. */
-    struct bytes chain;     /* Checked again whenever the copy changes. */
+    struct voucher voucher; /* voucher.node is 0 if this slot is free. */
+    struct bytes chain;     /* The endorsements; verified again when the key list changes. */
 };
 
 struct keyring {
@@ -18,18 +18,18 @@ struct keyring {
     uv_loop_t *loop; /* NULL until keyring_start(). */
     struct key_record now;
     struct key_store store; /* Belongs to the writing thread while `writing`. */
-    bool dirty;             /* `now` has changed since the last write began, or that failed. */
-    uint64_t changes;       /* Calls of keyring_changed(). */
+    bool dirty;             /* The keys in `now` have yet to be written to disk. */
+    uint64_t changes;       /* Calls of keyring_save_and_notify(). */
     bool writing;
     bool has_lost_files; /* Files have vanished since the last write began. */
     bool own_is_durable;
-    bool write_failed; /* The last write has failed, and the log says so. */
-    /* DATA/secured is newer than the list on the disk. So a list of an open cluster may be from
-     * before it was secured, although it is newer than the copy. */
+    bool write_failed; /* The last write of the key files failed, and was logged. */
+    /* The marker file DATA/secured exists, but the key list on disk says "open". So a newer list
+     * that says "open" may still predate the securing of the cluster. */
     bool only_marker_is_secured;
-    struct rekey *rekey; /* A change of key that waits for the disk; or NULL. */
+    struct rekey *rekey; /* A key rotation in progress; or NULL. */
     struct endorsed endorsed[NODES_MAX];
-    uint32_t tls_tried[NODES_MAX]; /* See keyring_try_tls(); 0: a free place. */
+    uint32_t tls_tried[NODES_MAX]; /* Node ids for keyring_force_tls_to_node(); 0: a free slot. */
     void (*changed)(void *data);
     void *data;
     char refusal[600];
@@ -37,23 +37,23 @@ struct keyring {
 
 /* keyring.c */
 
-/* Note that `now` has changed: write it, and notify the watcher. */
-void keyring_changed(struct keyring *k);
+/* After a change of the keys in `now`: write them to disk, and call the change callback. */
+void keyring_save_and_notify(struct keyring *k);
 
-/* keyring_verify.c: forget the keys that vouchers no longer lead to. */
+/* keyring_verify.c: forget the node keys whose endorsements are no longer valid. */
 void keyring_recheck_endorsed(struct keyring *k);
 
 /* keyring_own.c */
 
-/* Give `k` its key at the start: that of [tls], else that of the directory, else a new one. Returns
- * 0, or a code with *ret_why (to free). */
-uint32_t keyring_find_own(struct keyring *k, char **ret_why);
-/* Log what is wrong with the files of [tls]. Blocks. */
+/* Choose this node's key at startup: the one in [tls], else the data directory's, else a new one.
+ * Returns 0, or a code with *ret_why (to free). */
+uint32_t keyring_choose_own_key(struct keyring *k, char **ret_why);
+/* Log problems with the certificate and key that section [tls] names. Blocks. */
 void keyring_warn_of_certificate(const struct keyring *k);
-/* Put the new key of the rekey into `r`, which is about to be written. Returns false if there is
- * none yet. */
+/* During a key rotation, put the new key into the record `r` that is about to be written. Returns
+ * false if no new key is ready. */
 bool rekey_prepare(const struct keyring *k, struct key_record *r);
-/* Finish the rekey. If `code` is 0, its key is durable, and is presented from now on. */
+/* Finish a key rotation. If `code` is 0, the new key is durable, and is used from now on. */
 void rekey_finish(struct keyring *k, uint32_t code, const char *why);
 
 #endif

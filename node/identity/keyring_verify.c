@@ -1,4 +1,4 @@
-/* How the keyring dials other nodes, and which connections it accepts as theirs. */
+/* Decides which key to use toward other nodes, and authenticates their connections. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -11,33 +11,34 @@
 
 /* ------------------------------------------------------------------- vouchers */
 
-static bool is_listed(const struct key_id *key, void *data)
+static bool key_belongs_to_listed_node(const struct key_id *key, void *data)
 {
     return key_list_node_of(data, key) != 0;
 }
 
-static bool is_key_of_entry(const struct key_id *key, void *data)
+static bool key_belongs_to_entry(const struct key_id *key, void *data)
 {
     return key_entry_has(data, key);
 }
 
-/* A departing node can endorse only its own keys. It may have changed its key around its eviction,
- * and the state lists no new key for it any more; yet the others may need its vote. */
-static bool chain_leads_to(struct keyring *k, const void *chain, size_t len, uint32_t id,
-                           const struct key_id *key, struct voucher *ret)
+/* A node that is being evicted may endorse only its own keys. It may have rotated its key around
+ * the eviction, which the cluster state no longer records; yet its vote may be needed. */
+static bool endorsements_prove_node_key(struct keyring *k, const void *chain, size_t len,
+                                        uint32_t id, const struct key_id *key, struct voucher *ret)
 {
     const struct key_entry *e = key_list_find(&k->now.list, id);
-    struct voucher_reader reader = {k->now.list.version.index, is_listed, &k->now.list};
+    struct voucher_reader reader = {k->now.list.version.index, key_belongs_to_listed_node,
+                                    &k->now.list};
 
     if (e != NULL && e->standing == KEY_DEPARTING) {
-        reader.knows = is_key_of_entry;
+        reader.knows = key_belongs_to_entry;
         reader.data = (void *)e;
     }
     return voucher_chain_verify(chain, len, &reader, key, ret) && ret->node == id;
 }
 
-/* Get the node for which vouchers have led to `key`, even a departing one; 0: none. */
-static uint32_t endorsed_node_of(const struct keyring *k, const struct key_id *key)
+/* Get the node whose `key` was accepted by endorsement, even one being evicted; 0: none. */
+static uint32_t find_node_by_endorsed_key(const struct keyring *k, const struct key_id *key)
 {
     uint32_t id = 0;
 
@@ -54,21 +55,20 @@ void keyring_recheck_endorsed(struct keyring *k)
 
         if (v->voucher.node != 0 &&
             (key_list_node_of(&k->now.list, &v->voucher.key) == v->voucher.node ||
-             !chain_leads_to(k, v->chain.data, v->chain.len, v->voucher.node, &v->voucher.key,
-                             &again)))
+             !endorsements_prove_node_key(k, v->chain.data, v->chain.len, v->voucher.node,
+                                          &v->voucher.key, &again)))
             v->voucher.node = 0;
     }
 }
 
-/* Remember `key` as that of node `id`, if `vouchers` lead to it. */
-static bool accept_vouchers(struct keyring *k, uint32_t id, const struct key_id *key,
-                            const struct value *vouchers)
+static bool remember_key_if_endorsed(struct keyring *k, uint32_t id, const struct key_id *key,
+                                     const struct value *vouchers)
 {
     struct endorsed *place = k->endorsed;
     struct voucher v;
 
     if (vouchers == NULL || vouchers->type != VALUE_BIN ||
-        !chain_leads_to(k, vouchers->bin, vouchers->len, id, key, &v))
+        !endorsements_prove_node_key(k, vouchers->bin, vouchers->len, id, key, &v))
         return false;
     for (struct endorsed *old = k->endorsed; old < k->endorsed + NODES_MAX; old++)
         if (key_id_equal(&old->voucher.key, key) ||
@@ -82,11 +82,11 @@ static bool accept_vouchers(struct keyring *k, uint32_t id, const struct key_id 
     return true;
 }
 
-/* A voucher counts before the list, since it is newer: a node that is replaced gets a new id, and
- * may keep the key of [tls]. */
+/* An endorsed key takes precedence over the key list, being newer: a replaced node gets a new id,
+ * but may keep the key in [tls]. */
 uint32_t keyring_node_of(const struct keyring *k, const struct key_id *key)
 {
-    uint32_t id = endorsed_node_of(k, key);
+    uint32_t id = find_node_by_endorsed_key(k, key);
 
     return id != 0 && !keyring_is_departing(k, id) ? id : key_list_node_of(&k->now.list, key);
 }
@@ -100,8 +100,8 @@ void keyring_write_identity(const struct keyring *k, struct sink *s)
     sink_kv_uint(s, "keys_index", k->now.list.version.index);
 }
 
-/* A node's own key is in each list that the node has, or its vouchers lead from that list to the
- * key. So if a newer list has other keys for the node, the node has changed its key since. */
+/* A node's key is always in, or endorsed from, that node's own key list. So if a newer list has
+ * only other keys for the node, the node has rotated its key since. */
 bool keyring_is_superseded(const struct keyring *k, uint32_t id, const struct tls_peer *peer,
                            const struct value *claim)
 {
@@ -116,7 +116,7 @@ bool keyring_is_superseded(const struct keyring *k, uint32_t id, const struct tl
 
 /* ------------------------------------------------------------------- dialling */
 
-void keyring_try_tls(struct keyring *k, uint32_t id, bool on)
+void keyring_force_tls_to_node(struct keyring *k, uint32_t id, bool on)
 {
     for (unsigned i = 0; i < NODES_MAX; i++)
         if (k->tls_tried[i] == id)
@@ -128,7 +128,7 @@ void keyring_try_tls(struct keyring *k, uint32_t id, bool on)
         }
 }
 
-struct tls_key *keyring_key_for(const struct keyring *k, uint32_t id)
+struct tls_key *keyring_get_key_for_peer(const struct keyring *k, uint32_t id)
 {
     const struct key_list *l = &k->now.list;
     bool tls = l->secured || (k->now.own != NULL && key_list_find(l, id) != NULL &&
@@ -145,7 +145,7 @@ bool keyring_connection_is_current(const struct keyring *k, uint32_t id,
     const struct key_entry *e = key_list_find(&k->now.list, id);
 
     if (peer == NULL)
-        return keyring_key_for(k, id) == NULL;
+        return keyring_get_key_for_peer(k, id) == NULL;
     return key_id_equal(&peer->own, tls_key_id(k->now.own)) &&
            (e == NULL || key_id_is_none(&peer->key) || !key_id_equal(&peer->key, &e->keys[1]));
 }
@@ -165,13 +165,13 @@ static bool admit_initial_member(struct keyring *k, uint32_t id, const struct tl
     const struct config *c = k->config;
 
     for (unsigned i = 0; peer->subject != NULL && i < c->peer_count; i++) {
-        if (peer_ids_claimable(&c->peers[i]) != id ||
+        if (get_claimable_node_id(&c->peers[i]) != id ||
             !proof_has_certified_name(peer, c->peers[i].name) ||
-            !key_list_is_unclaimed(&k->now.list, id))
+            !node_id_is_unclaimed(&k->now.list, id))
             continue;
         k->dirty = key_list_add(&k->now.list, &(struct key_entry){id, KEY_FOUNDER, {peer->key}}) ||
                    k->dirty;
-        return key_list_find(&k->now.list, id) != NULL; /* key_announcer.c has it written. */
+        return key_list_find(&k->now.list, id) != NULL; /* key_announcer.c saves the list. */
     }
     return false;
 }
@@ -194,7 +194,7 @@ const char *keyring_check_peer(struct keyring *k, uint32_t id, const struct tls_
     const struct key_entry *e = key_list_find(&k->now.list, id);
 
     if (!k->now.list.secured)
-        return NULL; /* A caller whose key was refused could come back without TLS. */
+        return NULL; /* If unsecured, a refused node could come back without TLS anyway. */
     if (peer == NULL || key_id_is_none(&peer->key))
         return FORMAT_KEY_REQUIRED
             "the other node presents no key. An initial member needs `[cluster] secret` or [tls] "
@@ -207,8 +207,8 @@ const char *keyring_check_peer(struct keyring *k, uint32_t id, const struct tls_
             id, peer->distrust);
     uint32_t holder = keyring_node_of(k, &peer->key);
     if ((e != NULL && key_entry_has(e, &peer->key)) ||
-        (id != 0 && endorsed_node_of(k, &peer->key) == id) ||
-        accept_vouchers(k, id, &peer->key, vouchers))
+        (id != 0 && find_node_by_endorsed_key(k, &peer->key) == id) ||
+        remember_key_if_endorsed(k, id, &peer->key, vouchers))
         return NULL;
     if (holder != 0)
         return format_refusal(
@@ -216,7 +216,7 @@ const char *keyring_check_peer(struct keyring *k, uint32_t id, const struct tls_
             key_id_brief(&peer->key).text, holder, id);
     if (admit_initial_member(k, id, peer))
         return NULL;
-    if (k->config->secret != NULL && keyring_awaits_founder(k, id))
+    if (k->config->secret != NULL && keyring_awaits_initial_member(k, id))
         return format_refusal(
             k,
             FORMAT_KEY_REQUIRED

@@ -185,7 +185,7 @@ uint32_t own_id_find(struct config *config, struct data_dir *folder, const struc
     } else if ((code = check_emptied(config, mark, ret_why)) == 0 &&
                (code = check_founding(config, found, ret_why)) == 0) {
         if (config->join != NULL) {
-            own_join(config, data_dir_disk(folder), keys, &j);
+            join_cluster_blocking(config, data_dir_disk(folder), keys, &j);
             code = take_epoch(config, folder, j.epoch, ret_why);
         } else {
             j = (struct joined){.id = self->id, .founders = own_id_founders(config)};

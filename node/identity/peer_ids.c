@@ -32,9 +32,9 @@ static bool config_has_peer(const struct config *c, const char *name)
     return false;
 }
 
-/* Get the id of a peer, by its name, or else by its address: a node that has a new name in this
- * file keeps its address. Ignore the address if the file also has the node's old name: the peer
- * with the old name is then that node. */
+/* Find a configured peer's node id by name, or else by address, since a renamed node keeps its
+ * address. Ignore the address if the configuration also has the node's old name: that entry is then
+ * the node. */
 static uint32_t find_peer_id(const struct config *c, const struct known *known,
                              const struct config_peer *p)
 {
@@ -48,7 +48,7 @@ static uint32_t find_peer_id(const struct config *c, const struct known *known,
     return 0;
 }
 
-uint32_t peer_ids_recall(struct config *config, char **ret_why)
+uint32_t peer_ids_load_from_data_dir(struct config *config, char **ret_why)
 {
     const struct config_peer *self = config_self(config);
     struct known known;
@@ -63,8 +63,7 @@ uint32_t peer_ids_recall(struct config *config, char **ret_why)
             *ret_why = xasprintf("cannot remove %s/member: %s", config->data_dir, error_text(code));
         return code;
     }
-    /* This node has never had the cluster's state, so its file may still be that of its first
-     * start. */
+    /* A node that has never received the cluster state keeps the ids of its configuration file. */
     if (known.count == 0 && self->id == member.id)
         return 0;
     bool names_founders = member.founders == own_id_founders(config);
@@ -77,7 +76,7 @@ uint32_t peer_ids_recall(struct config *config, char **ret_why)
     return 0;
 }
 
-uint32_t peer_ids_claimable(const struct config_peer *p)
+uint32_t get_claimable_node_id(const struct config_peer *p)
 {
     return p->id != 0 ? p->id : p->founder_id;
 }

@@ -13,14 +13,14 @@
 
 #include "node/config/config.h"
 
-/* Set the ids that the directory gives. Call it before own_id_find(), which finds this node's own
- * id. If the first start ended before raft began, this node has not voted under its id. The id is
- * then forgotten, since `peers` may have been corrected. Returns 0, or a code with *ret_why (to
- * free) if the directory cannot be written. */
-uint32_t peer_ids_recall(struct config *config, char **ret_why);
-/* Get the id that `p` may claim as an initial member if the keyring has it as unclaimed; 0: none.
- * The directory does not know an initial member that has never been up. Its id is still its place
- * in `peers`, as long as the file has the names of the first start. */
-uint32_t peer_ids_claimable(const struct config_peer *p);
+/* Set the peers' node ids from the data directory. Call it before own_id_find(), which finds this
+ * node's own id. If the first start ended before raft began, this node has not voted under its id.
+ * The id is then forgotten, since `peers` may have been corrected. Returns 0, or a code with
+ * *ret_why (to free) if the directory cannot be written. */
+uint32_t peer_ids_load_from_data_dir(struct config *config, char **ret_why);
+/* Get the node id that the configured peer `p` may claim as an initial member; 0: none. The data
+ * directory does not know an initial member that has never been up. That member's id is its
+ * position in `peers`, while the configuration lists the same names as at the first start. */
+uint32_t get_claimable_node_id(const struct config_peer *p);
 
 #endif

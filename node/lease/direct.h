@@ -43,16 +43,16 @@ struct pulse;
 
 struct direct {
     uv_timer_t retry;
-    uint64_t incarnation;  /* Whose lease is requested; 0: none. */
+    uint64_t incarnation;  /* The node incarnation whose lease is requested; 0: none. */
     uint64_t round_ms;     /* When the last regular request was sent. */
-    uint64_t ungranted_ms; /* The oldest request that no majority has granted; 0: none. */
-    uint64_t unleased_ms;  /* Like `ungranted_ms`, but the log has not renewed it either. */
-    uint64_t change_ms;    /* When an answer last named a change of members. */
+    uint64_t ungranted_ms; /* Send time of the oldest renewal without a majority; 0: none. */
+    uint64_t unleased_ms;  /* Like `ungranted_ms`, but a renewal via Raft also clears it. */
+    uint64_t change_ms;    /* When a voter last reported a pending membership change. */
     struct grants grants;
-    struct tally replies; /* Sending times, whether granted or refused. */
+    struct tally replies; /* Send time of the last request that each voter has answered. */
     unsigned retries;     /* In this round. */
-    bool saw_other;       /* A grant of this round has named another configuration than its own. */
-    bool asks_all;        /* The voters that this node knows may not be the present ones. */
+    bool saw_other;       /* A voter has named another Raft configuration in this round. */
+    bool asks_all;        /* Ask non-voters, too: this node's list of voters may be stale. */
     struct pacing pacing;
     struct contact contact;
     struct voter_history voters;
@@ -60,32 +60,31 @@ struct direct {
 
 /* ---------------------------------------------------------------- direct_ask.c */
 
-void direct_start(struct pulse *p);
-/* Ask the voters to renew the lease of `incarnation`. With 0, only test the contact with them. */
-void direct_request_renewal(struct pulse *p, uint64_t incarnation, uint64_t now);
-/* Return whether this node must renew its lease through the log. */
-bool direct_needs_log(const struct pulse *p, uint64_t now);
-/* Return whether a majority of the voters has lately replied to this node. */
-bool direct_has_contact(const struct pulse *p, uint64_t now);
+void register_lease_datagram_handlers(struct pulse *p);
+/* Ask the voters to renew this node's lease for `incarnation`. With 0, only test connectivity. */
+void request_lease_from_voters(struct pulse *p, uint64_t incarnation, uint64_t now);
+bool lease_needs_raft_renewal(const struct pulse *p, uint64_t now);
+bool node_has_contact_with_quorum(const struct pulse *p, uint64_t now);
 
 /* -------------------------------------------------------------- direct_grant.c */
 
-bool direct_is_voter(const struct pulse *p, uint32_t id);
-struct voter_set direct_newest_voters(const struct pulse *p);
-/* Update `voters`, and return whether it has the newest configuration of this node's log. */
-bool direct_update_voters(struct pulse *p);
-struct direct_answer direct_grant(struct pulse *p, uint32_t from, const struct direct_request *r);
-void direct_on_request(const struct datagram *message, void *data);
-/* Fill in `r->silent_ms`. Returns false unless that suspicion is in force in this replica. */
+bool node_id_is_raft_voter(const struct pulse *p, uint32_t id);
+struct voter_set get_newest_voter_set(const struct pulse *p);
+/* Update the history of voters. Returns false if the newest Raft configuration is not applied. */
+bool update_voter_history(struct pulse *p);
+struct direct_answer grant_or_refuse_lease(struct pulse *p, uint32_t from,
+                                           const struct direct_request *r);
+void on_lease_request_datagram(const struct datagram *message, void *data);
+/* Report in r->silent_ms when this voter last granted a lease. False: no such suspicion here. */
 bool direct_report(struct pulse *p, struct direct_report *r);
-void direct_on_inquiry(const struct datagram *message, void *data);
+void on_last_grant_query(const struct datagram *message, void *data);
 
 /* ------------------------------------------------------------ direct_suspect.c */
 
-/* Get a time after which the suspected node `n` has sent no request that a majority grants. Returns
- * false if too few voters have reported, and asks them. */
-bool direct_last_grant_time(struct pulse *p, const struct node *n, struct member *m,
-                            uint64_t *ret_ms);
-void direct_on_report(const struct datagram *message, void *data);
+/* Get a time after which no majority has granted a lease renewal of the suspected node `n`. If too
+ * few voters have reported, query them and return false. */
+bool find_last_majority_grant_time(struct pulse *p, const struct node *n, struct member *m,
+                                   uint64_t *ret_ms);
+void on_last_grant_report(const struct datagram *message, void *data);
 
 #endif

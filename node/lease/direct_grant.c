@@ -1,4 +1,4 @@
-/* A voter grants leases, and reports when it last did: node/lease/direct.h. */
+/* A voter grants leases to other nodes, and reports when it last did: node/lease/direct.h. */
 #include <stddef.h>
 
 #include "base/clock.h"
@@ -8,22 +8,22 @@
 #include "node/lease/pulse_private.h"
 #include "node/peers/datagrams.h"
 
-bool direct_is_voter(const struct pulse *p, uint32_t id)
+bool node_id_is_raft_voter(const struct pulse *p, uint32_t id)
 {
     enum consensus_role role;
 
     return consensus_role_of(p->consensus, id, &role) && role == CONSENSUS_VOTER;
 }
 
-static uint64_t digest_of_id(uint64_t id)
+static uint64_t hash_node_id(uint64_t id)
 {
     uint8_t bytes[sizeof id];
 
-    direct_encode(&id, sizeof id, bytes);
+    lease_datagram_encode(&id, sizeof id, bytes);
     return digest_bytes(bytes, sizeof bytes);
 }
 
-struct voter_set direct_newest_voters(const struct pulse *p)
+struct voter_set get_newest_voter_set(const struct pulse *p)
 {
     struct voter_set set = {.own_changes = consensus_changes_begun(p->consensus)};
     struct consensus_server s;
@@ -31,7 +31,7 @@ struct voter_set direct_newest_voters(const struct pulse *p)
     for (unsigned i = 0; consensus_server_at(p->consensus, i, &s); i++) {
         if (s.role != CONSENSUS_VOTER)
             continue;
-        set.digest += digest_of_id(s.id);
+        set.digest += hash_node_id(s.id);
         set.count++;
     }
     set.id = set.digest + consensus_configuration(p->consensus);
@@ -45,9 +45,9 @@ static bool has_applied_configuration(const struct pulse *p, uint64_t id, uint64
                                                  !consensus_is_catching_up(p->consensus));
 }
 
-bool direct_update_voters(struct pulse *p)
+bool update_voter_history(struct pulse *p)
 {
-    struct voter_set set = direct_newest_voters(p);
+    struct voter_set set = get_newest_voter_set(p);
 
     if (!has_applied_configuration(p, set.id, consensus_configuration(p->consensus)))
         return false;
@@ -62,22 +62,22 @@ static bool is_disk_witness(const struct pulse *p)
     return p->config.config->witness_host != 0;
 }
 
-/* Get the change that has brought the configuration `to`, if all before it is applied here. */
-static bool find_pending_change(const struct pulse *p, const struct voter_set *to,
-                                struct direct_change *ret)
+/* Get the Raft membership change that leads to `to`, if the preceding configuration is applied. */
+static bool find_pending_voter_change(const struct pulse *p, const struct voter_set *to,
+                                      struct direct_change *ret)
 {
     struct consensus_change pending;
 
-    if (!consensus_pending_change(p->consensus, &pending))
+    if (!consensus_get_pending_voter_change(p->consensus, &pending))
         return false;
     struct direct_change c = {to->digest + pending.former, to->count, to->id, to->count,
                               pending.voter};
 
-    if (direct_is_voter(p, pending.voter)) {
-        c.from -= digest_of_id(pending.voter);
+    if (node_id_is_raft_voter(p, pending.voter)) {
+        c.from -= hash_node_id(pending.voter);
         c.from_voters--;
     } else if (pending.voter != 0) {
-        c.from += digest_of_id(pending.voter);
+        c.from += hash_node_id(pending.voter);
         c.from_voters++;
     }
     if (!has_applied_configuration(p, c.from, pending.former))
@@ -86,17 +86,18 @@ static bool find_pending_change(const struct pulse *p, const struct voter_set *t
     return true;
 }
 
-/* *ret_change is set if `newest` is not applied yet. */
-static bool may_grant(struct pulse *p, const struct voter_set *newest,
-                      struct direct_change *ret_change)
+/* Return whether this node may grant leases. Sets *ret_change if `newest` is not applied yet. */
+static bool this_node_may_grant_leases(struct pulse *p, const struct voter_set *newest,
+                                       struct direct_change *ret_change)
 {
-    bool is_applied = direct_update_voters(p);
+    bool is_applied = update_voter_history(p);
 
     return !is_disk_witness(p) && relay_has_caught_up(p->config.relay) &&
-           (is_applied || find_pending_change(p, newest, ret_change));
+           (is_applied || find_pending_voter_change(p, newest, ret_change));
 }
 
-struct direct_answer direct_grant(struct pulse *p, uint32_t from, const struct direct_request *r)
+struct direct_answer grant_or_refuse_lease(struct pulse *p, uint32_t from,
+                                           const struct direct_request *r)
 {
     struct direct_answer a = {.incarnation = r->incarnation,
                               .sent_ms = r->sent_ms,
@@ -109,38 +110,38 @@ struct direct_answer direct_grant(struct pulse *p, uint32_t from, const struct d
     if (m == NULL || r->generation < pulse_generation(p, from))
         return a;
     m->asked_ms = now;
-    lead_on_direct_renewal(p, &(struct renewal){from, r->incarnation, r->seq, (uint32_t)r->flags},
-                           e);
+    leader_track_udp_renewal(p, &(struct renewal){from, r->incarnation, r->seq, (uint32_t)r->flags},
+                             e);
     if (!node_may_renew_directly(pulse_state(p), from, r->incarnation) || !lag_allows_renewal(n, e))
         return a;
     if (r->overdue_ms < now - m->leased_ms)
         m->leased_ms = now - r->overdue_ms;
-    struct voter_set newest = direct_newest_voters(p);
-    if (!may_grant(p, &newest, &a.change))
+    struct voter_set newest = get_newest_voter_set(p);
+    if (!this_node_may_grant_leases(p, &newest, &a.change))
         return a;
     m->granted_ms = now;
-    if (a.change.from == 0 && direct_is_voter(p, p->self))
+    if (a.change.from == 0 && node_id_is_raft_voter(p, p->self))
         a.lease_ms = n->life.lease_ms;
     else
         a.joint_ms = n->life.lease_ms;
     a.configuration = newest.id;
     a.voters = newest.count;
-    a.is_non_voter = !direct_is_voter(p, p->self);
+    a.is_non_voter = !node_id_is_raft_voter(p, p->self);
     return a;
 }
 
-void direct_on_request(const struct datagram *message, void *data)
+void on_lease_request_datagram(const struct datagram *message, void *data)
 {
     struct pulse *p = data;
     struct direct_request r = {0};
     size_t size = message->len < sizeof r ? offsetof(struct direct_request, owes) : sizeof r;
 
-    if (p->closing || !direct_decode(message->payload, message->len, &r, size))
+    if (p->closing || !lease_datagram_decode(message->payload, message->len, &r, size))
         return;
-    struct direct_answer a = direct_grant(p, message->from, &r);
+    struct direct_answer a = grant_or_refuse_lease(p, message->from, &r);
     uint8_t payload[sizeof a];
 
-    direct_encode(&a, sizeof a, payload);
+    lease_datagram_encode(&a, sizeof a, payload);
     datagram_answer(message, DATAGRAM_RENEWED, payload, sizeof a);
 }
 
@@ -151,7 +152,7 @@ bool direct_report(struct pulse *p, struct direct_report *r)
 
     if (m == NULL || n->suspicion == 0 || n->suspicion != r->suspicion)
         return false;
-    /* A former daemon may have granted a lease just before this one started. */
+    /* This node's previous daemon may have granted a lease just before this process started. */
     uint64_t last_ms = m->granted_ms > p->started_ms ? m->granted_ms : p->started_ms;
 
     INVARIANT(last_ms <= clock_boot_ms());
@@ -159,15 +160,15 @@ bool direct_report(struct pulse *p, struct direct_report *r)
     return true;
 }
 
-void direct_on_inquiry(const struct datagram *message, void *data)
+void on_last_grant_query(const struct datagram *message, void *data)
 {
     struct pulse *p = data;
     struct direct_report r;
     uint8_t payload[sizeof r];
 
-    if (p->closing || !direct_decode(message->payload, message->len, &r, sizeof r) ||
+    if (p->closing || !lease_datagram_decode(message->payload, message->len, &r, sizeof r) ||
         !direct_report(p, &r))
         return;
-    direct_encode(&r, sizeof r, payload);
+    lease_datagram_encode(&r, sizeof r, payload);
     datagram_answer(message, DATAGRAM_REPORT, payload, sizeof r);
 }

@@ -6,7 +6,7 @@
 
 #include "base/invariant.h"
 
-/* ARP asks once a second, so the paths through one switch come back up to a second apart. */
+/* After a switch recovers, paths return up to a second apart, because ARP retries each second. */
 enum { HEALING_MS_MAX = 1500 };
 
 static void copy_little_endian(uint8_t *to, const uint8_t *from, size_t size)
@@ -21,12 +21,12 @@ static void copy_little_endian(uint8_t *to, const uint8_t *from, size_t size)
     }
 }
 
-void direct_encode(const void *message, size_t size, uint8_t *ret)
+void lease_datagram_encode(const void *message, size_t size, uint8_t *ret)
 {
     copy_little_endian(ret, message, size);
 }
 
-bool direct_decode(const uint8_t *payload, size_t len, void *ret, size_t size)
+bool lease_datagram_decode(const uint8_t *payload, size_t len, void *ret, size_t size)
 {
     if (len < size)
         return false;
@@ -50,7 +50,7 @@ void tally_add(struct tally *t, uint32_t voter, uint64_t key, uint64_t value)
     t->entries[at] = (struct tally_entry){voter, key, value};
 }
 
-static struct tally_entry entry_of(const struct tally *t, uint32_t voter)
+static struct tally_entry find_voter_entry(const struct tally *t, uint32_t voter)
 {
     for (unsigned i = 0; i < t->count; i++)
         if (t->entries[i].voter == voter)
@@ -60,10 +60,10 @@ static struct tally_entry entry_of(const struct tally *t, uint32_t voter)
 
 uint64_t tally_of(const struct tally *t, uint32_t voter)
 {
-    return entry_of(t, voter).value;
+    return find_voter_entry(t, voter).value;
 }
 
-uint64_t tally_majority(const struct tally *t, uint64_t key, uint64_t voters)
+uint64_t tally_get_majority_value(const struct tally *t, uint64_t key, uint64_t voters)
 {
     uint64_t best = 0;
 
@@ -79,7 +79,7 @@ uint64_t tally_majority(const struct tally *t, uint64_t key, uint64_t voters)
     return best;
 }
 
-static uint64_t joint_majority(const struct grants *g)
+static uint64_t get_joint_majority_grant_time(const struct grants *g)
 {
     const struct direct_change *c = &g->change;
     struct tally smaller = {0};
@@ -91,14 +91,14 @@ static uint64_t joint_majority(const struct grants *g)
             tally_add(&smaller, e->voter, 0, e->value);
     }
     struct tally larger = smaller;
-    const struct tally_entry of_node[] = {entry_of(&g->voters, (uint32_t)c->node),
-                                          entry_of(&g->non_voters, (uint32_t)c->node)};
+    const struct tally_entry of_node[] = {find_voter_entry(&g->voters, (uint32_t)c->node),
+                                          find_voter_entry(&g->non_voters, (uint32_t)c->node)};
 
     for (unsigned i = 0; i < 2; i++)
         if (of_node[i].key == c->from || of_node[i].key == c->to)
             tally_add(&larger, of_node[i].voter, 0, of_node[i].value);
-    uint64_t smaller_ms = tally_majority(&smaller, 0, MIN(c->from_voters, c->to_voters));
-    uint64_t larger_ms = tally_majority(&larger, 0, MAX(c->from_voters, c->to_voters));
+    uint64_t smaller_ms = tally_get_majority_value(&smaller, 0, MIN(c->from_voters, c->to_voters));
+    uint64_t larger_ms = tally_get_majority_value(&larger, 0, MAX(c->from_voters, c->to_voters));
 
     return MIN(smaller_ms, larger_ms);
 }
@@ -111,30 +111,31 @@ uint64_t grants_add(struct grants *g, uint32_t from, const struct direct_answer 
     tally_add(a->is_non_voter ? &g->non_voters : &g->voters, from, a->configuration, a->sent_ms);
     if (a->change.from != 0)
         g->change = a->change;
-    uint64_t plain_ms = tally_majority(&g->plain, a->configuration, a->voters);
-    uint64_t joint_ms = g->change.from != 0 ? joint_majority(g) : 0;
+    uint64_t plain_ms = tally_get_majority_value(&g->plain, a->configuration, a->voters);
+    uint64_t joint_ms = g->change.from != 0 ? get_joint_majority_grant_time(g) : 0;
 
     return MAX(plain_ms, joint_ms);
 }
 
-void pacing_on_answer(struct pacing *p, uint32_t voter, uint64_t sent_ms, uint64_t retries)
+void adapt_retry_rate_to_answer(struct pacing *p, uint32_t voter, uint64_t sent_ms,
+                                uint64_t retries)
 {
-    struct tally_entry last = entry_of(&p->answers, voter);
+    struct tally_entry last = find_voter_entry(&p->answers, voter);
     uint64_t most = MIN(last.key + 1, RETRIES_PER_PULSE / 2);
 
-    if (sent_ms > last.value) /* A copy that took a slower path says nothing about the voter. */
+    if (sent_ms > last.value) /* Ignore a duplicate answer from a slower network path. */
         tally_add(&p->answers, voter, MIN(retries, most), sent_ms);
 }
 
-bool pacing_allows(const struct pacing *p, uint32_t voter, unsigned number)
+bool voter_is_due_for_retry(const struct pacing *p, uint32_t voter, unsigned number)
 {
-    return number % (entry_of(&p->answers, voter).key + 1) == 0;
+    return number % (find_voter_entry(&p->answers, voter).key + 1) == 0;
 }
 
 void voter_history_update(struct voter_history *h, const struct voter_set *set, uint64_t now_ms)
 {
     const struct voter_set *was = &h->applied;
-    /* Only the leader knows that it has missed no configuration in between. */
+    /* Only a leader can be sure that it has seen every Raft configuration since the last call. */
     bool is_next = set->led_term != 0 && set->led_term == was->led_term &&
                    set->own_changes - was->own_changes <= 1;
     uint64_t own_changes = set->id == was->id ? was->own_changes : set->own_changes;
@@ -145,11 +146,10 @@ void voter_history_update(struct voter_history *h, const struct voter_set *set, 
     }
     INVARIANT(h->floor_ms <= h->since_ms && h->since_ms <= now_ms);
     h->applied = *set;
-    h->applied.own_changes = own_changes; /* A promotion begins before its entry is appended. */
+    h->applied.own_changes = own_changes; /* Promoting a voter is counted before it is logged. */
 }
 
-void contact_on_majority_reply(struct contact *c, uint64_t sent_ms, uint64_t now_ms,
-                               uint64_t gap_ms)
+void record_quorum_contact(struct contact *c, uint64_t sent_ms, uint64_t now_ms, uint64_t gap_ms)
 {
     INVARIANT(sent_ms <= now_ms);
     if (sent_ms <= c->last_ms)

@@ -1,4 +1,4 @@
-/* The messages and the arithmetic of direct renewals (node/lease/direct.h). Pure. Times are
+/* The UDP messages and quorum counting of lease renewals (node/lease/direct.h). Pure. Times are
  * clock_boot_ms() of the node that keeps the struct. */
 #ifndef HOLDFAST_NODE_LEASE_DIRECT_RULES_H
 #define HOLDFAST_NODE_LEASE_DIRECT_RULES_H
@@ -17,39 +17,39 @@
 struct direct_request {
     uint64_t incarnation; /* 0: the node only tests whether it reaches the voters. */
     uint64_t sent_ms;
-    uint64_t overdue_ms; /* For how long the node has asked without getting a lease. */
+    uint64_t overdue_ms; /* How long the node's lease renewals have gone ungranted. */
     uint64_t seq, flags; /* As in struct renewal. */
-    uint64_t position;   /* Entries that the node has applied. */
+    uint64_t position;   /* The log position that the sender has applied. */
     uint64_t generation; /* Of the sender's data directory. */
     uint64_t owes;       /* As in struct node_progress. */
 };
 
-/* A configuration and its direct successor, each as `id` and `count` of struct voter_set. */
+/* A Raft membership change: the `id` and `count` (struct voter_set) before and after. */
 struct direct_change {
     uint64_t from, from_voters; /* 0: there is no change. */
     uint64_t to, to_voters;
-    uint64_t node; /* It votes in only one of the two; 0: the voters are the same. */
+    uint64_t node; /* The node that gains or loses its vote; 0: none. */
 };
 
 struct direct_answer {
     uint64_t incarnation, sent_ms;  /* Of the request. */
-    uint64_t lease_ms;              /* 0: refused, or granted only for a joint lease. */
-    uint64_t configuration, voters; /* The sender's newest struct voter_set: `id` and `count`. */
+    uint64_t lease_ms;              /* The lease granted; 0: refused, or see `joint_ms`. */
+    uint64_t configuration, voters; /* Id and size of the sender's newest set of voters. */
     uint64_t generation;
-    uint64_t joint_ms;     /* Replaces `lease_ms` if the grant counts only for a joint lease, */
-    uint64_t is_non_voter; /* because the sender has no vote in `configuration`, */
-    struct direct_change change; /* or has applied only the configuration before it. */
+    uint64_t joint_ms;           /* Replaces `lease_ms` for a grant that needs a joint majority. */
+    uint64_t is_non_voter;       /* The sender has no vote in `configuration`. */
+    struct direct_change change; /* A membership change that the sender has not applied. */
 };
 
 /* The leader's question about a suspected node, and a voter's reply. */
 struct direct_report {
     uint64_t node, suspicion;
-    uint64_t silent_ms; /* In the reply: the voter has granted the node nothing for so long. */
+    uint64_t silent_ms; /* In the reply: time since the voter last granted the node a lease. */
 };
 
 /* Convert a datagram's struct of `size` bytes to or from its form on the wire. */
-void direct_encode(const void *message, size_t size, uint8_t *ret);
-bool direct_decode(const uint8_t *payload, size_t len, void *ret, size_t size);
+void lease_datagram_encode(const void *message, size_t size, uint8_t *ret);
+bool lease_datagram_decode(const uint8_t *payload, size_t len, void *ret, size_t size);
 
 /* ---------------------------------------------------------------------- tally */
 
@@ -62,40 +62,41 @@ struct tally {
     } entries[NODES_MAX];
 };
 
-/* Note a value, unless the voter has given a higher one. A full tally forgets its lowest. */
+/* Record a voter's value, unless it has a higher one. A full table evicts its lowest value. */
 void tally_add(struct tally *t, uint32_t voter, uint64_t key, uint64_t value);
 uint64_t tally_of(const struct tally *t, uint32_t voter); /* 0: none. */
 /* Get the highest value that more than half of `voters` have reached with `key`; 0: none. */
-uint64_t tally_majority(const struct tally *t, uint64_t key, uint64_t voters);
+uint64_t tally_get_majority_value(const struct tally *t, uint64_t key, uint64_t voters);
 
 /* --------------------------------------------------------------------- grants */
 
-/* The grants that a node has got: sending times, by configuration. A zeroed struct is empty. */
+/* The lease grants that this node has received, as request times for each Raft configuration. */
 struct grants {
-    struct tally plain;              /* Of voters that had applied that configuration. */
-    struct tally voters, non_voters; /* All grants, by the sender's role in it. */
-    struct direct_change change;     /* The last one that an answer has named. */
+    struct tally plain;              /* Grants of voters that had applied their configuration. */
+    struct tally voters, non_voters; /* All grants, split by the sender's Raft role. */
+    struct direct_change change;     /* The last membership change that a voter has reported. */
 };
 
-/* Note the grant `a` of node `from`. Returns the time from which a plain or a joint lease counts;
- * 0: the grants make no lease. */
+/* Record the lease grant `a` from node `from`. Returns the request time from which a majority has
+ * granted the lease; 0: there is no majority yet. */
 uint64_t grants_add(struct grants *g, uint32_t from, const struct direct_answer *a);
 
 /* --------------------------------------------------------------------- pacing */
 
-/* Which retries of a round go to which voter. A retry helps against loss, but only adds to the work
- * of a voter that answers late. So each late answer makes that voter's retries rarer, down to one a
- * round, and one prompt answer restores them all. A zeroed struct skips none. */
+/* Decides which retries of a lease request go to which voter. A retry helps against loss, but only
+ * burdens a slow voter. So each late answer makes that voter's retries rarer, down to one a round,
+ * and one prompt answer restores them all. A zeroed struct skips none. */
 struct pacing {
-    struct tally answers; /* Value: the sending time. Key: retries skipped before each one sent. */
+    struct tally answers; /* Value: the request's send time. Key: how many retries to skip. */
 };
 
 enum { RETRIES_PER_PULSE = 8 };
 
-/* Note that a request of `sent_ms` was answered after the time of so many `retries`. */
-void pacing_on_answer(struct pacing *p, uint32_t voter, uint64_t sent_ms, uint64_t retries);
-/* Return whether `voter` gets retry `number` of a round. All get the first request, number 0. */
-bool pacing_allows(const struct pacing *p, uint32_t voter, unsigned number);
+/* Record that `voter` took `retries` retry intervals to answer the lease request of `sent_ms`. */
+void adapt_retry_rate_to_answer(struct pacing *p, uint32_t voter, uint64_t sent_ms,
+                                uint64_t retries);
+/* Return whether to send retry `number` of a lease request to `voter`. Number 0 is always sent. */
+bool voter_is_due_for_retry(const struct pacing *p, uint32_t voter, unsigned number);
 
 /* --------------------------------------------------------------------- voters */
 
@@ -104,7 +105,7 @@ struct voter_set {
     uint64_t id;     /* Identifies the configuration in the whole cluster. */
     uint64_t digest; /* Of its voters. */
     unsigned count;
-    uint64_t led_term;    /* The term that this node leads; 0: it does not. */
+    uint64_t led_term;    /* The Raft term in which this node is leader; 0: it is not. */
     uint64_t own_changes; /* consensus_changes_begun(). */
 };
 
@@ -112,24 +113,23 @@ struct voter_set {
  * voters that differ from them by one, or from a later configuration. */
 struct voter_history {
     struct voter_set applied;
-    uint64_t since_ms; /* The voters have been the same since then. */
+    uint64_t since_ms; /* When the set of voters last changed. */
     uint64_t floor_ms;
 };
 
-/* Note the newest configuration, which is committed and applied. */
+/* Record the newest Raft configuration, which must be committed and applied. */
 void voter_history_update(struct voter_history *h, const struct voter_set *set, uint64_t now_ms);
 
 /* -------------------------------------------------------------------- contact */
 
-/* Since when this voter has had uninterrupted contact with a majority. Other nodes may have been
- * unable to ask during a gap, and need time to be heard after it. */
+/* Since when this voter has had uninterrupted contact with a majority. After a gap, other nodes
+ * need time to renew their leases, since their requests may have been lost. */
 struct contact {
     uint64_t last_ms; /* Sending time of the last request to which a majority replied. */
     uint64_t since_ms;
-    uint64_t healed_ms; /* Until then, paths to other nodes may still be coming back. */
+    uint64_t healed_ms; /* Until this time, network paths may still be recovering. */
 };
 
-void contact_on_majority_reply(struct contact *c, uint64_t sent_ms, uint64_t now_ms,
-                               uint64_t gap_ms);
+void record_quorum_contact(struct contact *c, uint64_t sent_ms, uint64_t now_ms, uint64_t gap_ms);
 
 #endif

@@ -1,4 +1,4 @@
-/* How other parts work while the log rests:
+/* How other parts work while the Raft log is idle:
  * - `until_ms`: Nodes add the elapsed time. The state machine refuses an estimate that is too
  *   far ahead.
  * - Reads of the status, groups, resources and registry: A majority confirms the leader's term,
@@ -15,16 +15,16 @@
 #include "node/lease/pulse_private.h"
 
 enum {
-    QUIET_MS = 1000, /* A rest begins after this idle time plus the longest lease. */
-    NEAR_PULSES = 2, /* A rest ends this many pulses before a deadline. */
+    QUIET_MS = 1000, /* The log goes idle after this quiet time plus the longest lease. */
+    NEAR_PULSES = 2, /* Wake an idle log this many pulse_ms before a deadline. */
     JUMP_MS = 500,
-    CHECK_MS = 200, /* Least time between two checks of the replica. */
+    CHECK_MS = 200, /* Minimum interval between replica checks while the log is idle. */
 };
 
 /* ------------------------------------------------------------------- as leader */
 
-/* Get until when a majority has followed and all nodes were healthy; 0: some node is not. */
-static uint64_t healthy_until_ms(struct pulse *p, uint64_t now)
+/* Get the last time at which the leader had a quorum and all nodes were healthy; 0: one is not. */
+static uint64_t get_last_all_healthy_time(struct pulse *p, uint64_t now)
 {
     uint64_t until_ms = consensus_progress_ms(p->consensus);
 
@@ -32,17 +32,17 @@ static uint64_t healthy_until_ms(struct pulse *p, uint64_t now)
         if (n->state == NODE_DOWN)
             continue;
         const struct member *m = pulse_member(p, n->id);
-        if (m == NULL || !lag_is_healthy(&m->lag_tracker, n, now))
+        if (m == NULL || !node_keeps_up_with_log(&m->lag_tracker, n, now))
             return 0;
         if (n->id != p->self && m->answered_ms + p->config.config->timing.lease_ms / 2 < now)
-            return 0; /* Only its datagrams arrive. */
+            return 0; /* The node renews by UDP, but does not answer over TCP. */
         if (m->lag_tracker.at_ms < until_ms)
             until_ms = m->lag_tracker.at_ms;
     }
     return until_ms;
 }
 
-static bool has_work(const struct pulse *p)
+static bool cluster_needs_log_writes(const struct pulse *p)
 {
     uint64_t near_ms = (uint64_t)NEAR_PULSES * p->config.config->timing.pulse_ms;
 
@@ -52,28 +52,28 @@ static bool has_work(const struct pulse *p)
            !replica_is_agreed(p->config.replica);
 }
 
-/* Return whether the present rest must end although all nodes are healthy. */
+/* Return whether the leader must wake the idle Raft log although all nodes are healthy. */
 static bool must_wake_log(const struct pulse *p, uint64_t now)
 {
     const struct rest *r = &p->rest;
     uint64_t wall_ms = clock_wall_ms(), expected_ms = now + r->wall_offset_ms;
 
     return wall_ms > expected_ms + JUMP_MS || wall_ms + JUMP_MS < expected_ms ||
-           now - r->idle_ms > pulse_lease_ms(p) / 2 || /* This process was frozen. */
+           now - r->idle_ms > get_own_lease_ms(p) / 2 || /* This process was frozen. */
            now - r->active_ms > REST_MS_MAX ||
            r->configuration != consensus_configuration(p->consensus) ||
            !(p->tick_under_way || replica_rests(p->config.replica));
 }
 
-enum rest_step idle_log_next_step(struct pulse *p)
+enum rest_step decide_whether_log_may_idle(struct pulse *p)
 {
     struct rest *r = &p->rest;
 
     if (cluster_level(pulse_state(p)) < REST_LEVEL)
         return REST_AWAKE;
-    uint64_t now = clock_boot_ms(), well_ms = healthy_until_ms(p, now);
-    uint64_t lease_ms = pulse_longest_lease_ms(p);
-    if (well_ms == 0 || well_ms + lease_ms / 2 < now || has_work(p) ||
+    uint64_t now = clock_boot_ms(), well_ms = get_last_all_healthy_time(p, now);
+    uint64_t lease_ms = get_longest_node_lease_ms(p);
+    if (well_ms == 0 || well_ms + lease_ms / 2 < now || cluster_needs_log_writes(p) ||
         consensus_writing_ms(p->consensus) > lease_ms / 2 ||
         (r->awake_term == 0 && must_wake_log(p, now))) {
         r->active_ms = now;
@@ -86,18 +86,18 @@ enum rest_step idle_log_next_step(struct pulse *p)
     return REST_GOES_ON;
 }
 
-void idle_log_on_pulse(struct pulse *p, struct command *cmd)
+void idle_log_record_renewal_batch(struct pulse *p, struct command *cmd)
 {
     uint64_t now = clock_boot_ms(), term = consensus_term(p->consensus);
     struct rest *r = &p->rest;
 
     if (r->led_term != term) {
         r->led_term = term;
-        r->commit_ms = pulse_lease_ms(p) / 2; /* Until it is known, disks may be slow. */
+        r->commit_ms = get_own_lease_ms(p) / 2; /* Assume slow disks until a commit is measured. */
         for (unsigned i = 0; i <= NODES_MAX; i++)
             lag_reset(&p->members[i].lag_tracker);
     }
-    /* A pulse that is still under way shows that most disks wait, so no single node is behind. */
+    /* An uncommitted lease renewal entry means that most disks are slow, not that one node lags. */
     if (p->tick_under_way && now - r->pulsed_ms > r->commit_ms)
         r->commit_ms = now - r->pulsed_ms;
     if (r->awake_term != term || p->gathered_count > 0)
@@ -117,10 +117,10 @@ void idle_log_wake_for_proposal(void *data)
     if (p->is_pulsing || p->closing || !consensus_is_leader(p->consensus) ||
         cluster_level(pulse_state(p)) < REST_LEVEL)
         return;
-    /* Slow disks make pulses rare, too. A NODE_UP would take that for a cold start. */
+    /* Renew leases first after slow disks, too: else NODE_UP would assume a cold start. */
     if (p->rest.awake_term != consensus_term(p->consensus) ||
-        (p->tick_under_way && clock_boot_ms() - p->rest.pulsed_ms > pulse_lease_ms(p) / 2))
-        lead_propose_pulse_now(p);
+        (p->tick_under_way && clock_boot_ms() - p->rest.pulsed_ms > get_own_lease_ms(p) / 2))
+        leader_propose_renewals_now(p);
     INVARIANT(p->rest.awake_term == consensus_term(p->consensus) ||
               consensus_is_handing_over(p->consensus));
 }
@@ -142,7 +142,7 @@ void idle_log_on_command(struct pulse *p, const struct command *cmd)
         r->seen_term = consensus_term(p->consensus);
 }
 
-/* A leader that has just started does not know how long the log had rested before the outage. */
+/* Propose how long the Raft log was idle before an outage, which a restarted leader cannot know. */
 static void report_idle_time(struct pulse *p)
 {
     struct replica_rest *unreported = &p->rest.unreported;
@@ -164,13 +164,13 @@ void idle_log_tick(struct pulse *p)
         report_idle_time(p);
     if (!replica_rests(replica))
         return;
-    /* The leader that began the rest would end it if anything were wrong. */
+    /* The term is unchanged, so the leader that made the log idle would wake it on any problem. */
     if (!consensus_is_leader(p->consensus) && consensus_term(p->consensus) == r->seen_term)
-        replica_confirm_rest(replica, consensus_idle_ms(p->consensus));
+        replica_confirm_rest(replica, consensus_get_last_idle_time(p->consensus));
     r->seen = replica_rest(replica);
     if (now - r->checked_ms < CHECK_MS)
         return;
     r->checked_ms = now;
-    if (!replica_check_at_rest(replica) || consensus_needs_entry(p->consensus))
+    if (!replica_check_at_rest(replica) || consensus_snapshot_awaits_entry(p->consensus))
         relay_wake(p->config.relay);
 }

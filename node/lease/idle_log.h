@@ -18,36 +18,36 @@
 
 struct pulse;
 
-/* The longest rest. Only a write proves that a disk still works, and the last entry also shows
- * roughly when a power cut began. */
+/* The longest time without a Raft log write. Only a write proves that a disk still works, and the
+ * last entry also shows roughly when a power cut began. */
 enum { REST_MS_MAX = 15 * 60 * 1000 };
 
-/* Part of struct pulse. Times are boot times. */
+/* Tracks the idle periods of the Raft log. Times are from clock_boot_ms(). */
 struct rest {
     /* As leader. */
-    uint64_t awake_term; /* The term in which pulses run; 0: the last one has announced a rest. */
-    uint64_t led_term;   /* The term of the last pulse. */
-    uint64_t pulsed_ms;  /* When it was proposed. */
-    uint64_t active_ms;  /* The last time with a reason for pulses. */
-    uint64_t idle_ms;    /* The last time without such a reason. */
-    uint64_t wall_offset_ms; /* The wall clock minus the boot time when the rest began, */
-    uint64_t configuration;  /* and consensus_configuration(). */
-    uint64_t commit_ms;      /* How long pulses have lately taken to commit. */
+    uint64_t awake_term;     /* The Raft term in which renewals are logged; 0: the log is idle. */
+    uint64_t led_term;       /* The Raft term of the last lease renewal entry. */
+    uint64_t pulsed_ms;      /* When that entry was proposed. */
+    uint64_t active_ms;      /* When the cluster last needed Raft log writes. */
+    uint64_t idle_ms;        /* When the cluster last needed no Raft log writes. */
+    uint64_t wall_offset_ms; /* Wall clock minus boot clock when the log went idle. */
+    uint64_t configuration;  /* The Raft configuration when the log went idle. */
+    uint64_t commit_ms;      /* How long lease renewal entries have lately taken to commit. */
 
     /* On every node. */
-    struct replica_rest seen;   /* The rest that the last command began, */
-    uint64_t seen_term;         /* and its term. */
-    struct replica_rest unreported; /* A rest whose length the log lacks. */
+    struct replica_rest seen;       /* The idle period that the last command began. */
+    uint64_t seen_term;             /* The Raft term of `seen`. */
+    struct replica_rest unreported; /* An idle period whose length is not logged yet. */
     uint64_t checked_ms;
 };
 
 enum rest_step { REST_AWAKE, REST_BEGINS, REST_GOES_ON };
 
-/* As leader, when a regular pulse is due: decide whether it is needed. */
-enum rest_step idle_log_next_step(struct pulse *p);
-/* As leader: note that the pulse `cmd` is about to be proposed, and add the rest that it ends. */
-void idle_log_on_pulse(struct pulse *p, struct command *cmd);
-/* For consensus_before_proposals(); `data` is the pulse. */
+/* On the leader: decide whether the periodic lease renewal entry is needed, or the log can idle. */
+enum rest_step decide_whether_log_may_idle(struct pulse *p);
+/* On the leader: record the lease renewal entry `cmd`, and add the idle period that it ends. */
+void idle_log_record_renewal_batch(struct pulse *p, struct command *cmd);
+/* Before any Raft proposal, wake an idle log with a lease renewal entry. `data`: struct pulse. */
 void idle_log_wake_for_proposal(void *data);
 void idle_log_on_command(struct pulse *p, const struct command *cmd);
 /* Call this on every node, once per pulse_ms. */

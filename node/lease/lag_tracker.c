@@ -2,7 +2,7 @@
 
 #include "base/invariant.h"
 
-void lag_on_position(struct lag_tracker *h, uint64_t position, uint64_t own)
+void lag_record_node_position(struct lag_tracker *h, uint64_t position, uint64_t own)
 {
     if (position < h->awaited)
         return;
@@ -28,7 +28,7 @@ void lag_on_renewal(struct lag_tracker *h, const struct node *n, const struct re
     h->at_ms = now_ms;
     h->lag_ms += gap_ms < gap_ms_max ? gap_ms : gap_ms_max;
     if (!e.owes)
-        lag_on_position(h, e.position, own);
+        lag_record_node_position(h, e.position, own);
 }
 
 void lag_reset(struct lag_tracker *h)
@@ -36,16 +36,17 @@ void lag_reset(struct lag_tracker *h)
     *h = (struct lag_tracker){.last = h->last, .at_ms = h->at_ms};
 }
 
-bool lag_has_recent_renewal(const struct lag_tracker *h, const struct node *n, uint64_t now_ms)
+bool node_renewed_lease_recently(const struct lag_tracker *h, const struct node *n, uint64_t now_ms)
 {
     return h->last.incarnation == n->incarnation && now_ms < h->at_ms + n->life.lease_ms / 2;
 }
 
-uint32_t lag_renewal_flags(const struct lag_tracker *h, const struct node *n, uint64_t commit_ms)
+uint32_t lag_compute_renewal_flags(const struct lag_tracker *h, const struct node *n,
+                                   uint64_t commit_ms)
 {
-    /* A leader applies what others have written, so only its own word shows that its disk waits. */
+    /* A leader applies entries that others have stored, so rely on its report of a slow disk. */
     bool waits = (h->last.flags & RENEWAL_BEHIND) != 0;
-    uint32_t patience_ms = lag_limit_ms(n->life.lease_ms);
+    uint32_t patience_ms = get_max_log_lag_ms(n->life.lease_ms);
     bool behind = n->log != LOG_CURRENT ? waits || !h->has_followed || h->lag_ms >= patience_ms
                                         : (waits && commit_ms < patience_ms / 4) ||
                                               h->lag_ms >= patience_ms + 3 * commit_ms;
@@ -53,9 +54,9 @@ uint32_t lag_renewal_flags(const struct lag_tracker *h, const struct node *n, ui
     return (h->last.flags & RENEWAL_LOW) | (behind ? RENEWAL_BEHIND : 0);
 }
 
-bool lag_is_healthy(const struct lag_tracker *h, const struct node *n, uint64_t now_ms)
+bool node_keeps_up_with_log(const struct lag_tracker *h, const struct node *n, uint64_t now_ms)
 {
-    return lag_has_recent_renewal(h, n, now_ms) && n->log == LOG_CURRENT &&
+    return node_renewed_lease_recently(h, n, now_ms) && n->log == LOG_CURRENT &&
            h->lag_ms < n->life.lease_ms / 2 &&
-           lag_renewal_flags(h, n, 0) == (n->disk_low ? RENEWAL_LOW : 0);
+           lag_compute_renewal_flags(h, n, 0) == (n->disk_low ? RENEWAL_LOW : 0);
 }

@@ -20,8 +20,8 @@
 
 #include "groupmgr/groupmgr.h"
 
-/* Get for how long a log may lag: a lease, unless that is shorter than a disk's usual hiccups. */
-static inline uint32_t lag_limit_ms(uint32_t lease_ms)
+/* Get how long a node may lag behind the Raft log: one lease, or a usual disk stall if longer. */
+static inline uint32_t get_max_log_lag_ms(uint32_t lease_ms)
 {
     enum { PATIENCE_MS_MIN = 800 };
 
@@ -30,11 +30,11 @@ static inline uint32_t lag_limit_ms(uint32_t lease_ms)
 
 /* The progress that a node reports with each renewal. */
 struct node_progress {
-    uint64_t position; /* Entries that it has applied. */
+    uint64_t position; /* The log position that the node has applied. */
     bool owes;
 };
 
-/* Return whether a renewal of `n` may be granted, directly or through the log. */
+/* Return whether `n` may renew its lease: not if it lags while it has unreported outcomes. */
 static inline bool lag_allows_renewal(const struct node *n, struct node_progress e)
 {
     return n->log == LOG_CURRENT || !e.owes;
@@ -43,23 +43,25 @@ static inline bool lag_allows_renewal(const struct node *n, struct node_progress
 struct lag_tracker {
     struct renewal last; /* The node's newest direct renewal. */
     uint64_t at_ms;      /* When it came. */
-    uint64_t awaited;    /* A position that is applied here, and awaited of the node; 0: none. */
-    uint64_t lag_ms;     /* For how long the node has renewed without reaching it. */
-    bool has_followed;   /* It has reached such a position since lag_reset(). */
+    uint64_t awaited;    /* The log position that the node must reach next; 0: none. */
+    uint64_t lag_ms;     /* How long the node has renewed without reaching `awaited`. */
+    bool has_followed;   /* The node has reached an awaited position since lag_reset(). */
 };
 
-/* A direct renewal `r` of `n` has come. This node has applied `own`. */
+/* Update the lag of node `n` for its UDP lease renewal `r`. `own` is the local log position. */
 void lag_on_renewal(struct lag_tracker *h, const struct node *n, const struct renewal *r,
                     struct node_progress e, uint64_t own, uint64_t now_ms);
-/* The node has shown `position` to this leader over its connection. */
-void lag_on_position(struct lag_tracker *h, uint64_t position, uint64_t own);
-/* Forget the lag, since this node has begun to lead. */
+/* Record the log `position` that a node has reported over TCP. `own` is the leader's position. */
+void lag_record_node_position(struct lag_tracker *h, uint64_t position, uint64_t own);
+/* Discard a node's measured lag, because this node has just become the leader. */
 void lag_reset(struct lag_tracker *h);
 /* Return whether the present incarnation of `n` has renewed within half of its lease. */
-bool lag_has_recent_renewal(const struct lag_tracker *h, const struct node *n, uint64_t now_ms);
-/* Get RENEWAL_BEHIND and RENEWAL_LOW for `n`. A majority takes `commit_ms` to store an entry. */
-uint32_t lag_renewal_flags(const struct lag_tracker *h, const struct node *n, uint64_t commit_ms);
-/* Return whether `n` renews its lease, follows the log, and has no new flags for the state. */
-bool lag_is_healthy(const struct lag_tracker *h, const struct node *n, uint64_t now_ms);
+bool node_renewed_lease_recently(const struct lag_tracker *h, const struct node *n,
+                                 uint64_t now_ms);
+/* Get the flags RENEWAL_BEHIND and RENEWAL_LOW for node `n`. `commit_ms`: Raft's commit latency. */
+uint32_t lag_compute_renewal_flags(const struct lag_tracker *h, const struct node *n,
+                                   uint64_t commit_ms);
+/* Return whether `n` renews its lease, keeps up with the log, and has no changed disk flags. */
+bool node_keeps_up_with_log(const struct lag_tracker *h, const struct node *n, uint64_t now_ms);
 
 #endif

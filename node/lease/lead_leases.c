@@ -31,7 +31,7 @@ static void propose_death(struct pulse *p, const struct node *n, uint64_t silent
                                         .cause = CAUSE_NODE_LEASE_EXPIRED,
                                         .silent_ms = (uint32_t)silent_ms}};
 
-    INVARIANT(silent_ms > pulse_down_after_ms(p, n));
+    INVARIANT(silent_ms > get_node_down_timeout_ms(p, n));
     INVARIANT(!n->life.direct || n->suspicion != 0);
     log_warn("pulse", "no lease renewal from node %s for %" PRIu64 " ms: proposing that it is down",
              n->name, silent_ms);
@@ -77,7 +77,7 @@ static uint64_t fair_ms(const struct pulse *p, const struct node *n, const struc
 {
     const struct contact *c = &p->direct.contact;
     uint64_t short_ms = 2 * (uint64_t)p->config.config->timing.election_ms;
-    uint64_t patience_ms = pulse_down_after_ms(p, n);
+    uint64_t patience_ms = get_node_down_timeout_ms(p, n);
 
     if (!n->life.direct)
         return p->listening_ms + (m->answered_ms >= p->listening_ms ? patience_ms : short_ms);
@@ -112,21 +112,21 @@ static uint64_t check_node(struct pulse *p, const struct node *n, struct member 
 {
     uint64_t last_ms = later(m->heard_ms, m->leased_ms), granted_ms = 0;
     bool must_suspect = n->life.direct && n->suspicion == 0;
-    uint64_t early_ms = must_suspect ? lease_length_guard_ms(p, n->life.lease_ms) : 0;
+    uint64_t early_ms = must_suspect ? get_lease_safety_margin_ms(p, n->life.lease_ms) : 0;
 
-    if (n->suspicion != 0 && !direct_last_grant_time(p, n, m, &granted_ms))
+    if (n->suspicion != 0 && !find_last_majority_grant_time(p, n, m, &granted_ms))
         return RECHECK_MS;
-    uint64_t due_ms =
-        later(later(last_ms, granted_ms) + pulse_down_after_ms(p, n) - early_ms, fair_ms(p, n, m));
+    uint64_t due_ms = later(later(last_ms, granted_ms) + get_node_down_timeout_ms(p, n) - early_ms,
+                            fair_ms(p, n, m));
 
     due_ms = later(due_ms, m->awaited_ms);
     if (now <= due_ms)
         return due_ms + 1 - now;
     if (!p->config.hears_majority(p->config.data) ||
-        (n->life.direct && !direct_has_contact(p, now)))
+        (n->life.direct && !node_has_contact_with_quorum(p, now)))
         return n->life.direct ? RECHECK_MS : p->config.config->timing.heartbeat_ms;
     if (must_suspect)
-        pulse_suspect(p, n);
+        propose_node_suspect(p, n);
     else
         propose_death(p, n, now - later(last_ms, granted_ms));
     return UINT64_MAX;
@@ -239,7 +239,7 @@ void lead_begin(struct pulse *p)
 void lead_tick(struct pulse *p, uint64_t now)
 {
     lead_begin(p); /* Again, in case the first command was lost. */
-    lead_propose_regular_pulse(p); /* Before any death, so that gathered renewals count. */
+    leader_propose_periodic_renewals(p); /* Before any death, so that gathered renewals count. */
     propose_deaths(p, now);
     propose_endings(p, now);
 }

@@ -11,11 +11,11 @@
 #include "node/lease/pulse_private.h"
 #include "node/peers/peers.h"
 
-static void propose_pulse(struct pulse *p, bool rests);
+static void propose_batch_unless_in_flight(struct pulse *p, bool rests);
 
 /* ------------------------------------------------------------------- gathering */
 
-/* Return whether `r` is a late renewal, which must not wait for the next regular pulse. The asking
+/* Return whether the lease renewal `r` is late, and so must not wait for the next batch. The asking
  * node's own clock decides: a renewal's number is the boot time at which it was sent, and the state
  * has the number of the last one accepted. Do not use the time at which this leader applied that
  * renewal: a leader that has just started has applied every node's last renewal a moment ago. */
@@ -24,19 +24,19 @@ static bool is_late_renewal(const struct pulse *p, const struct renewal *r)
     const struct node *n = cluster_node(pulse_state(p), r->node);
     unsigned late_ms = p->config.config->timing.pulse_ms * 3 / 2;
 
-    /* A lease may be short compared with this leader's pulses. */
+    /* The node's lease may be short compared with this leader's pulse_ms. */
     if (n != NULL && n->life.lease_ms != 0 && n->life.lease_ms / 4 < late_ms)
         late_ms = n->life.lease_ms / 4;
 
-    /* This copy does not know the node's incarnation yet: it is behind the log, for example after a
-     * start. */
+    /* If this replica lags behind the log, as after a start, it may not know the node's incarnation
+     * yet. Treat such a lease renewal as late. */
     if (n == NULL || n->incarnation < r->incarnation)
         return true;
     return n->state != NODE_DOWN && n->incarnation == r->incarnation && r->seq > n->renewed_seq &&
            r->seq - n->renewed_seq > late_ms;
 }
 
-static void add_to_next_pulse(struct pulse *p, const struct renewal *r)
+static void add_renewal_to_next_batch(struct pulse *p, const struct renewal *r)
 {
     for (unsigned i = 0; i < p->gathered_count; i++) {
         if (p->gathered[i].node != r->node)
@@ -57,14 +57,14 @@ void lead_queue_renewal(struct pulse *p, const struct renewal *r, struct node_pr
     if (m != NULL && m->incarnation == r->incarnation) {
         m->asked_ms = clock_boot_ms();
         if (e.owes)
-            lag_on_position(&m->lag_tracker, e.position, consensus_position(p->consensus));
+            lag_record_node_position(&m->lag_tracker, e.position, consensus_position(p->consensus));
         if (!lag_allows_renewal(n, e))
             return;
     }
-    add_to_next_pulse(p, r);
+    add_renewal_to_next_batch(p, r);
     if (!is_late_renewal(p, r))
         return;
-    propose_pulse(p, false);
+    propose_batch_unless_in_flight(p, false);
     INVARIANT(p->tick_under_way || consensus_is_handing_over(p->consensus));
 }
 
@@ -92,7 +92,7 @@ void pulse_on_renewal(struct pulse *p, const struct value *params)
         (struct node_progress){value_number(params, "position"), value_is_true(params, "owes")});
 }
 
-void lead_on_direct_renewal(struct pulse *p, const struct renewal *r, struct node_progress e)
+void leader_track_udp_renewal(struct pulse *p, const struct renewal *r, struct node_progress e)
 {
     const struct node *n = cluster_node(pulse_state(p), r->node);
     struct member *m = n != NULL ? pulse_member(p, r->node) : NULL;
@@ -101,8 +101,8 @@ void lead_on_direct_renewal(struct pulse *p, const struct renewal *r, struct nod
         lag_on_renewal(&m->lag_tracker, n, r, e, consensus_position(p->consensus), clock_boot_ms());
 }
 
-/* Notify a node that its renewal was accepted, since it may not see that in its own log. The pulse
- * is committed and applied, so this is true even if this node does not lead any more. */
+/* Notify a node that its lease renewal was committed, since its own log may lag. The entry is
+ * committed and applied, so the notice is true even if this node is no longer the leader. */
 void lead_confirm_renewal(const struct pulse *p, const struct renewal *r)
 {
     struct rpc_conn *conn = peers_get(p->peers, r->node);
@@ -122,12 +122,12 @@ void lead_confirm_renewal(const struct pulse *p, const struct renewal *r)
 /* --------------------------------------------------------------------- pulses */
 
 struct tick {
-    struct proposal proposal; /* Must be first: it is cast to the tick. */
+    struct proposal proposal; /* Must be first: the proposal is cast to this struct. */
     struct pulse *pulse;
     uint64_t proposed_ms;
 };
 
-static void on_pulse_done(struct proposal *proposal, uint32_t code)
+static void on_renewal_batch_done(struct proposal *proposal, uint32_t code)
 {
     struct tick *t = (struct tick *)proposal;
     struct pulse *p = t->pulse;
@@ -137,18 +137,18 @@ static void on_pulse_done(struct proposal *proposal, uint32_t code)
     free(t);
     p->tick_under_way = false;
     if (code != 0 || p->closing)
-        return; /* This node does not lead any more: all nodes ask the next leader. */
+        return; /* Leadership is lost: the nodes will renew with the next leader. */
     for (unsigned i = 0; i < p->gathered_count; i++) {
         if (!is_late_renewal(p, &p->gathered[i]))
             continue;
-        propose_pulse(p, false);
+        propose_batch_unless_in_flight(p, false);
         return;
     }
 }
 
-/* List the direct renewals that the state has not seen, and return their number. This leader's
- * measurement of a node's lag also replaces the node's own flags in a gathered renewal. */
-static unsigned list_direct_renewals(struct pulse *p, struct renewal ret[NODES_MAX])
+/* List the UDP lease renewals that the cluster state lacks, and return their number. Also replace
+ * the flags of queued renewals by the lag that this leader has measured. */
+static unsigned list_unlogged_udp_renewals(struct pulse *p, struct renewal ret[NODES_MAX])
 {
     uint64_t now = clock_boot_ms();
     unsigned count = 0;
@@ -159,9 +159,10 @@ static unsigned list_direct_renewals(struct pulse *p, struct renewal ret[NODES_M
         if (m == NULL || n->state == NODE_DOWN || m->lag_tracker.last.incarnation != n->incarnation)
             continue;
         struct renewal r = m->lag_tracker.last;
-        bool is_fresh = lag_has_recent_renewal(&m->lag_tracker, n, now);
+        bool is_fresh = node_renewed_lease_recently(&m->lag_tracker, n, now);
 
-        r.flags = is_fresh ? lag_renewal_flags(&m->lag_tracker, n, p->rest.commit_ms) : RENEWAL_OLD;
+        r.flags = is_fresh ? lag_compute_renewal_flags(&m->lag_tracker, n, p->rest.commit_ms)
+                           : RENEWAL_OLD;
         INVARIANT(count < NODES_MAX);
         if (r.seq > n->heard_seq)
             ret[count++] = r;
@@ -172,7 +173,7 @@ static unsigned list_direct_renewals(struct pulse *p, struct renewal ret[NODES_M
     return count;
 }
 
-static void append_pulse(struct pulse *p, bool rests)
+static void append_renewal_batch_to_log(struct pulse *p, bool rests)
 {
     struct renewal heard[NODES_MAX];
     struct command cmd = {.kind = COMMAND_PULSE,
@@ -182,16 +183,17 @@ static void append_pulse(struct pulse *p, bool rests)
 
     INVARIANT(!p->is_pulsing && (!rests || p->gathered_count == 0));
     if (consensus_is_handing_over(p->consensus))
-        return; /* Gathered renewals are kept. */
+        return; /* The queued lease renewals stay queued. */
     for (unsigned i = 0; i < p->gathered_count; i++)
         if (cluster_level(pulse_state(p)) < RENEWAL_FLAGS_LEVEL)
             p->gathered[i].flags = 0;
     if (cluster_level(pulse_state(p)) >= REST_LEVEL) {
-        idle_log_on_pulse(p, &cmd);
-        cmd.pulse.heard = (struct renewal_list){heard, list_direct_renewals(p, heard)};
+        idle_log_record_renewal_batch(p, &cmd);
+        cmd.pulse.heard = (struct renewal_list){heard, list_unlogged_udp_renewals(p, heard)};
     }
     struct tick *t = xmalloc(sizeof *t);
-    *t = (struct tick){.proposal.done = on_pulse_done, .pulse = p, .proposed_ms = clock_boot_ms()};
+    *t = (struct tick){
+        .proposal.done = on_renewal_batch_done, .pulse = p, .proposed_ms = clock_boot_ms()};
     p->tick_under_way = p->is_pulsing = true;
     if (replica_write_check(p->config.replica, &encoded))
         consensus_propose(p->consensus, encoded.data, encoded.len, encoded.len, NULL);
@@ -204,33 +206,33 @@ static void append_pulse(struct pulse *p, bool rests)
     p->gathered_count = 0;
 }
 
-/* Propose one pulse at a time, so that pulses do not queue up on a slow disk. Renewals that are
- * gathered meanwhile go with the next pulse, at once if one of them is late: see on_pulse_done(). A
- * leader that is catching up does not wait for its last pulse: the other nodes apply a pulse, and
- * have their leases, long before this leader applies it. */
-static void propose_pulse(struct pulse *p, bool rests)
+/* Propose one batch of lease renewals at a time, so that batches do not pile up on a slow disk.
+ * Renewals that arrive meanwhile go with the next batch, at once if one is late. A leader that is
+ * catching up does not wait for its last batch: the other nodes apply a batch, and have their
+ * leases, long before this leader applies it. */
+static void propose_batch_unless_in_flight(struct pulse *p, bool rests)
 {
     if (!p->tick_under_way || consensus_is_catching_up(p->consensus))
-        append_pulse(p, rests);
+        append_renewal_batch_to_log(p, rests);
 }
 
-void lead_propose_pulse_now(struct pulse *p)
+void leader_propose_renewals_now(struct pulse *p)
 {
-    append_pulse(p, false);
+    append_renewal_batch_to_log(p, false);
 }
 
-void lead_propose_regular_pulse(struct pulse *p)
+void leader_propose_periodic_renewals(struct pulse *p)
 {
-    enum rest_step step = idle_log_next_step(p);
+    enum rest_step step = decide_whether_log_may_idle(p);
 
     if (step != REST_GOES_ON)
-        propose_pulse(p, step == REST_BEGINS);
+        propose_batch_unless_in_flight(p, step == REST_BEGINS);
 }
 
 /* ------------------------------------------------------------------- deadlines */
 
-/* A deadline of the state machine has passed between two pulses: propose a command that carries
- * nothing but its time. */
+/* A timer of the cluster state has expired between two lease renewal entries: propose a command
+ * that only advances the cluster's time. */
 static void on_deadline(uv_timer_t *timer)
 {
     struct pulse *p = timer->data;
@@ -245,7 +247,7 @@ static void on_deadline(uv_timer_t *timer)
     message_release(&m);
 }
 
-void pulse_on_applied(struct pulse *p)
+void schedule_next_state_deadline(struct pulse *p)
 {
     uint64_t deadline = cluster_next_deadline(pulse_state(p));
     uint64_t now = clock_wall_ms();

@@ -16,7 +16,7 @@ static uint32_t told_by_others(struct pulse *p, uint64_t now)
     if (consensus_position(p->consensus) >= p->told_position ||
         consensus_term(p->consensus) != p->told_term)
         p->told_since_ms = 0;
-    if (p->told_since_ms != 0 && now - p->told_since_ms >= pulse_lease_ms(p))
+    if (p->told_since_ms != 0 && now - p->told_since_ms >= get_own_lease_ms(p))
         return RENEWAL_BEHIND | RENEWAL_TELL;
     return now - p->seen_ms >= patience_ms ? RENEWAL_TELL : 0;
 }
@@ -28,8 +28,8 @@ static uint32_t told_by_others(struct pulse *p, uint64_t now)
 uint32_t renewal_flags_now(struct pulse *p, uint64_t now)
 {
     uint32_t patience_ms = cluster_level(pulse_state(p)) >= REST_LEVEL
-                               ? lag_limit_ms(pulse_lease_ms(p))
-                               : pulse_lease_ms(p);
+                               ? get_max_log_lag_ms(get_own_lease_ms(p))
+                               : get_own_lease_ms(p);
     uint32_t waits = consensus_writing_ms(p->consensus) >= patience_ms ? RENEWAL_BEHIND : 0;
 
     return consensus_is_leader(p->consensus) ? waits : waits | told_by_others(p, now);
@@ -44,7 +44,7 @@ void pulse_on_renewed(struct pulse *p, const struct value *params)
         !value_get_uint(params, "incarnation", &incarnation) ||
         !value_get_uint(params, "seq", &seq) || !value_get_uint(params, "position", &position))
         return;
-    if (incarnation == 0 || incarnation != pulse_own_incarnation(p) ||
+    if (incarnation == 0 || incarnation != get_own_or_resumed_incarnation(p) ||
         !pulse_sent_time(p, seq, &sent_ms))
         return;
     if (position > consensus_position(p->consensus) && p->told_since_ms == 0) {
@@ -55,5 +55,5 @@ void pulse_on_renewed(struct pulse *p, const struct value *params)
     /* The leader reports the length, since this copy may not have reached the incarnation that the
      * message is about. */
     value_get_u32(params, "lease_ms", &lease_ms);
-    pulse_extend_lease(p, sent_ms, lease_ms != 0 ? lease_ms : pulse_lease_ms(p));
+    pulse_extend_lease(p, sent_ms, lease_ms != 0 ? lease_ms : get_own_lease_ms(p));
 }

@@ -35,9 +35,9 @@ static unsigned find_peer_lease(const struct pulse *p, uint32_t node)
     return i;
 }
 
-/* Get the table entry of `node`, or one that it may reuse. Prefer a free entry; otherwise take that
- * of the former member with the oldest hello. Former members pile up here because every node that
- * joins has a new id. Returns NODES_MAX if members have all entries and `node` is not a member. */
+/* Find `node` in the table of reported lease lengths. Otherwise take a free entry, or that of the
+ * former member with the oldest hello. Former members pile up here because every node that joins
+ * has a new id. Returns NODES_MAX if members have all entries and `node` is not a member. */
 static unsigned find_or_reuse_peer_lease(const struct pulse *p, uint32_t node)
 {
     unsigned place = find_peer_lease(p, node);
@@ -93,9 +93,9 @@ void pulse_on_election_ms(struct pulse *p, uint32_t node, uint32_t election_ms)
                  replica_label(p->config.replica, node).text, election_ms, lease_ms);
 }
 
-/* Get the lease length for an incarnation for which the state has none: the shortest of this node's
- * file, the length that this node has reported, and the lengths of the other members. */
-static uint32_t shortest_known_lease_ms(const struct pulse *p)
+/* Get the lease length to use if the cluster state has none for this node: the minimum of the
+ * configured length, the length that this node has reported, and the other members' lengths. */
+static uint32_t get_shortest_known_lease_ms(const struct pulse *p)
 {
     uint32_t least_ms = p->config.config->timing.lease_ms;
 
@@ -110,18 +110,17 @@ static uint32_t shortest_known_lease_ms(const struct pulse *p)
     return least_ms;
 }
 
-uint32_t pulse_lease_ms(const struct pulse *p)
+uint32_t get_own_lease_ms(const struct pulse *p)
 {
     const struct node *self = cluster_node(pulse_state(p), p->self);
-    uint64_t life = pulse_own_incarnation(p);
+    uint64_t life = get_own_or_resumed_incarnation(p);
 
     if (self != NULL && life != 0 && self->incarnation == life && self->life.lease_ms != 0)
         return self->life.lease_ms;
-    return shortest_known_lease_ms(p);
+    return get_shortest_known_lease_ms(p);
 }
 
-/* Get how long the leases of `n` last at most. */
-static uint32_t lease_ms_of(const struct pulse *p, const struct node *n)
+static uint32_t get_max_lease_ms_of_node(const struct pulse *p, const struct node *n)
 {
     unsigned place = find_peer_lease(p, n->id);
     uint32_t file_ms = p->config.config->timing.lease_ms;
@@ -133,20 +132,20 @@ static uint32_t lease_ms_of(const struct pulse *p, const struct node *n)
                : file_ms;
 }
 
-uint64_t pulse_down_after_ms(const struct pulse *p, const struct node *n)
+uint64_t get_node_down_timeout_ms(const struct pulse *p, const struct node *n)
 {
-    return lease_patience_ms(lease_ms_of(p, n));
+    return lease_patience_ms(get_max_lease_ms_of_node(p, n));
 }
 
-uint32_t pulse_longest_lease_ms(const struct pulse *p)
+uint32_t get_longest_node_lease_ms(const struct pulse *p)
 {
     uint32_t most_ms = 0;
 
     for (const struct node *n = cluster_next_node(pulse_state(p), NULL); n != NULL;
          n = cluster_next_node(pulse_state(p), n))
-        if (lease_ms_of(p, n) > most_ms)
-            most_ms = lease_ms_of(p, n);
-    /* Also count nodes that the state does not have yet. */
+        if (get_max_lease_ms_of_node(p, n) > most_ms)
+            most_ms = get_max_lease_ms_of_node(p, n);
+    /* Also count nodes that have connected but are not in the cluster state yet. */
     for (unsigned i = 0; i < NODES_MAX; i++)
         if (p->told_leases[i].most_ms > most_ms)
             most_ms = p->told_leases[i].most_ms;
@@ -155,8 +154,8 @@ uint32_t pulse_longest_lease_ms(const struct pulse *p)
 
 /* -------------------------------------------------------------------- reporting */
 
-/* The shorter lease need not outlast an election. With a disk witness it must: the witness grants
- * nothing directly, so a node that has lost its partner renews through the log. */
+/* The shorter lease for UDP renewals need not outlast an election. With a disk witness it must: the
+ * witness grants no leases by UDP, so a node that has lost its partner renews through Raft. */
 uint32_t lease_length_next_ms(const struct config_timing *t, const struct cluster *c,
                               bool has_disk_witness)
 {
@@ -165,23 +164,23 @@ uint32_t lease_length_next_ms(const struct config_timing *t, const struct cluste
     return is_direct && t->direct_lease_ms != 0 ? t->direct_lease_ms : t->lease_ms;
 }
 
-uint32_t pulse_next_lease_ms(const struct pulse *p)
+uint32_t get_next_incarnation_lease_ms(const struct pulse *p)
 {
     return lease_length_next_ms(&p->config.config->timing, pulse_state(p),
                                 pulse_has_disk_witness(p));
 }
 
-struct life_facts pulse_incarnation_facts(const struct pulse *p, uint32_t lease_ms)
+struct life_facts build_own_incarnation_info(const struct pulse *p, uint32_t lease_ms)
 {
     struct life_facts life = p->config.place;
 
     life.lease_ms = lease_ms;
     life.direct = cluster_level(pulse_state(p)) >= DIRECT_LEASE_LEVEL;
-    /* Programs that know only earlier levels could not read these facts. */
+    /* Below LIFE_FACTS_LEVEL, leave these fields out: older daemons could not read them. */
     return cluster_level(pulse_state(p)) >= LIFE_FACTS_LEVEL ? life : (struct life_facts){0};
 }
 
-const char *pulse_client_address(const struct pulse *p)
+const char *get_client_address_to_publish(const struct pulse *p)
 {
     return cluster_level(pulse_state(p)) >= LIFE_FACTS_LEVEL ? p->config.config->client_address
                                                              : NULL;
@@ -192,13 +191,12 @@ static void on_length_reported(uint32_t code, const struct reply *reply, void *d
     struct pulse *p = data;
 
     (void)code;
-    (void)reply; /* If the command was lost or refused, the state still has no length, and the next
-                    step repeats it. */
+    (void)reply; /* If the command failed, the lease length is proposed again later. */
     p->life_under_way = false;
 }
 
-/* Log which nodes have another lease length in their file. At LIFE_FACTS_LEVEL or above each node
- * may have its own length. So log nothing until this node has the state, which shows the functional
+/* Warn of nodes that are configured with another lease_ms. From LIFE_FACTS_LEVEL on, that is
+ * allowed. So log nothing until this node has the cluster state, which shows the functional
  * level. */
 static void warn_of_different_lengths(struct pulse *p)
 {
@@ -222,9 +220,9 @@ static void warn_of_different_lengths(struct pulse *p)
     }
 }
 
-/* Return whether this node has an incarnation that began below LIFE_FACTS_LEVEL and has not
- * reported its length yet. */
-static bool must_report_length(const struct pulse *p)
+/* Return whether this node came up below LIFE_FACTS_LEVEL, and has yet to record its lease length
+ * in the cluster state. */
+static bool lease_length_is_unreported(const struct pulse *p)
 {
     const struct node *self = cluster_node(pulse_state(p), p->self);
 
@@ -234,22 +232,22 @@ static bool must_report_length(const struct pulse *p)
            self->state != NODE_DOWN && self->life.lease_ms == 0;
 }
 
-static void report_length(struct pulse *p, uint32_t lease_ms)
+static void propose_lease_length(struct pulse *p, uint32_t lease_ms)
 {
     struct command cmd = {.kind = COMMAND_NODE_LIFE,
                           .node_life = {.node = p->self,
                                         .incarnation = p->incarnation,
-                                        .life = pulse_incarnation_facts(p, lease_ms),
-                                        .client_address = pulse_client_address(p)}};
+                                        .life = build_own_incarnation_info(p, lease_ms),
+                                        .client_address = get_client_address_to_publish(p)}};
 
     INVARIANT(lease_ms != 0 && !p->life_under_way);
     p->life_under_way = true;
     pulse_propose(p, &cmd, DOWN_TIMEOUT_MS, on_length_reported);
 }
 
-/* Let an incarnation from below DIRECT_LEASE_LEVEL renew directly, and give up the shorter lease
- * once the cluster has a disk witness. */
-static void update_lease_kind(struct pulse *p)
+/* Switch to lease renewal by UDP once the cluster has reached DIRECT_LEASE_LEVEL, and go back to
+ * the longer lease once the cluster has a disk witness. */
+static void update_lease_renewal_mode(struct pulse *p)
 {
     const struct node *self = cluster_node(pulse_state(p), p->self);
     const struct config_timing *t = &p->config.config->timing;
@@ -258,27 +256,27 @@ static void update_lease_kind(struct pulse *p)
         self->incarnation != p->incarnation || self->life.lease_ms == 0 || p->life_under_way)
         return;
     if (self->life.lease_ms < t->lease_ms && pulse_has_disk_witness(p))
-        report_length(p, t->lease_ms);
+        propose_lease_length(p, t->lease_ms);
     else if (!self->life.direct)
-        report_length(p, self->life.lease_ms);
+        propose_lease_length(p, self->life.lease_ms);
 }
 
 void lease_length_report_if_due(struct pulse *p)
 {
     warn_of_different_lengths(p);
-    update_lease_kind(p);
-    if (!must_report_length(p) || p->stopped || p->life_under_way)
+    update_lease_renewal_mode(p);
+    if (!lease_length_is_unreported(p) || p->stopped || p->life_under_way)
         return;
-    if (clock_boot_ms() < p->unknown_ms) /* A former daemon's lease, of unknown length, may run. */
+    if (clock_boot_ms() < p->unknown_ms) /* A former daemon's lease may still be valid. */
         return;
     if (p->said_ms == 0)
-        p->said_ms = pulse_lease_ms(p) > p->most_ms ? pulse_lease_ms(p) : p->most_ms;
-    report_length(p, p->said_ms);
+        p->said_ms = get_own_lease_ms(p) > p->most_ms ? get_own_lease_ms(p) : p->most_ms;
+    propose_lease_length(p, p->said_ms);
 }
 
 void lease_length_warn_if_changed(const struct pulse *p)
 {
-    uint32_t lease_ms = pulse_lease_ms(p), file_ms = pulse_next_lease_ms(p);
+    uint32_t lease_ms = get_own_lease_ms(p), file_ms = get_next_incarnation_lease_ms(p);
 
     if (lease_ms != file_ms)
         log_warn("pulse",
@@ -288,13 +286,13 @@ void lease_length_warn_if_changed(const struct pulse *p)
                  lease_ms, file_ms);
 }
 
-unsigned lease_length_pulse_ms(const struct pulse *p)
+unsigned get_lease_renewal_interval_ms(const struct pulse *p)
 {
-    enum { RENEWALS = 8 }; /* Renewals in the time of a lease, as in the profiles. */
+    enum { RENEWALS = 8 }; /* Renewals per lease period, as in the timing profiles. */
     const struct config_timing *t = &p->config.config->timing;
-    uint32_t lease_ms = pulse_lease_ms(p);
+    uint32_t lease_ms = get_own_lease_ms(p);
 
-    /* The leader may have reported the length while this copy does not have the incarnation yet. */
+    /* The leader may have named the lease length before this replica knows the incarnation. */
     if (p->most_ms != 0 && p->most_ms < lease_ms)
         lease_ms = p->most_ms;
     if (lease_ms >= t->lease_ms || lease_ms / RENEWALS >= t->pulse_ms)
@@ -302,7 +300,7 @@ unsigned lease_length_pulse_ms(const struct pulse *p)
     return lease_ms > RENEWALS ? lease_ms / RENEWALS : 1;
 }
 
-unsigned lease_length_guard_ms(const struct pulse *p, uint32_t lease_ms)
+unsigned get_lease_safety_margin_ms(const struct pulse *p, uint32_t lease_ms)
 {
     unsigned guard_ms = p->config.config->timing.guard_ms;
 

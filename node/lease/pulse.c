@@ -46,7 +46,7 @@ static void renew_through_log(struct pulse *p, uint64_t now)
 {
     uint32_t leader = consensus_leader(p->consensus);
     bool leading = consensus_is_leader(p->consensus);
-    uint64_t incarnation = pulse_incarnation_to_renew(p);
+    uint64_t incarnation = get_incarnation_to_renew(p);
 
     if (incarnation == 0 || (!leading && (leader == 0 || leader == p->self)))
         return;
@@ -82,11 +82,11 @@ static void note_unreported_outcome(struct pulse *p, uint64_t now)
 {
     if (!has_unreported_outcome(p))
         p->owing_ms = 0;
-    else if (p->owing_ms == 0 || !direct_has_contact(p, now))
+    else if (p->owing_ms == 0 || !node_has_contact_with_quorum(p, now))
         p->owing_ms = now; /* Time in which this node is cut off does not count. */
     p->position = consensus_position(p->consensus);
     if (p->owing_ms != 0 && p->phase != PULSE_MEMBER && !p->has_warned &&
-        now - p->owing_ms > lag_limit_ms(pulse_lease_ms(p))) {
+        now - p->owing_ms > get_max_log_lag_ms(get_own_lease_ms(p))) {
         p->has_warned = true;
         log_warn("pulse",
                  "the restarted daemon has not joined the cluster yet, which can cost this "
@@ -98,8 +98,8 @@ void pulse_renew(struct pulse *p, uint64_t now)
 {
     note_unreported_outcome(p, now);
     INVARIANT(p->phase != PULSE_MEMBER || !p->crashed); /* See pulse_on_crash(). */
-    direct_request_renewal(p, pulse_incarnation_to_renew(p), now);
-    if (direct_needs_log(p, now))
+    request_lease_from_voters(p, get_incarnation_to_renew(p), now);
+    if (lease_needs_raft_renewal(p, now))
         renew_through_log(p, now);
 }
 
@@ -107,7 +107,7 @@ void pulse_renew(struct pulse *p, uint64_t now)
  * incarnation whose lease is shorter than its configured pulse_ms, and must renew it in time. */
 void pulse_adjust_timer(struct pulse *p)
 {
-    unsigned ms = lease_length_pulse_ms(p);
+    unsigned ms = get_lease_renewal_interval_ms(p);
 
     if (ms == p->period_ms || p->closing)
         return;
@@ -127,7 +127,7 @@ static void count_renewal_metrics(struct pulse *p, uint64_t now, uint64_t end_ms
                        lease_ms);
     if (p->lease_end_ms > now)
         return;
-    pulse_measure_obstacles(p);
+    measure_renewal_failure_causes(p);
     enum cause cause = lapse_verdict(&p->lapse, &ms);
     if (cause != CAUSE_NONE)
         metrics_on_lease_expiry(p->config.metrics, cause);
@@ -135,10 +135,10 @@ static void count_renewal_metrics(struct pulse *p, uint64_t now, uint64_t end_ms
 
 void pulse_extend_lease(struct pulse *p, uint64_t sent_ms, uint32_t lease_ms)
 {
-    uint64_t end_ms = sent_ms + lease_ms - lease_length_guard_ms(p, lease_ms);
+    uint64_t end_ms = sent_ms + lease_ms - get_lease_safety_margin_ms(p, lease_ms);
     uint64_t now = clock_boot_ms();
 
-    INVARIANT(pulse_own_incarnation(p) != 0 && sent_ms <= now);
+    INVARIANT(get_own_or_resumed_incarnation(p) != 0 && sent_ms <= now);
     if (sent_ms >= p->direct.unleased_ms)
         p->direct.unleased_ms = 0;
     if (lease_ms > p->most_ms)
@@ -153,12 +153,12 @@ void pulse_extend_lease(struct pulse *p, uint64_t sent_ms, uint32_t lease_ms)
                  p->lease_end_ms > now ? p->lease_end_ms - now : 0);
     count_renewal_metrics(p, now, end_ms, lease_ms);
     p->lease_end_ms = end_ms;
-    pulse_note_vm_pause(p);
+    accumulate_vm_pause_time(p);
     if (sent_ms > p->noticed_ms)
         p->allowed_ms = p->missed_ms;
     if (end_ms > now) /* Skip the reset if the answer came after the end of that lease. */
         lapse_reset(&p->lapse);
-    p->config.lease(pulse_own_incarnation(p), sent_ms, end_ms, p->config.data);
+    p->config.lease(get_own_or_resumed_incarnation(p), sent_ms, end_ms, p->config.data);
 }
 
 bool pulse_sent_time(const struct pulse *p, uint64_t seq, uint64_t *ret_ms)
@@ -191,8 +191,8 @@ void pulse_on_timer(uv_timer_t *timer)
     struct pulse *p = timer->data;
     uint64_t now = clock_boot_ms();
 
-    pulse_check_monitor(p);
-    pulse_measure_obstacles(p);
+    check_monitor_process_responds(p);
+    measure_renewal_failure_causes(p);
     pulse_adjust_timer(p);
     pulse_renew(p, now);
     if (consensus_is_leader(p->consensus)) {
@@ -201,7 +201,7 @@ void pulse_on_timer(uv_timer_t *timer)
         p->gathered_count = 0;
         p->listening_ms = 0;
     }
-    pulse_join_step(p);
+    attempt_cluster_join(p);
     lease_length_report_if_due(p);
     idle_log_tick(p);
 }
@@ -237,12 +237,12 @@ void pulse_start(struct pulse *p, struct consensus *consensus, struct peers *pee
 {
     unsigned ms = p->config.config->timing.pulse_ms;
 
-    consensus_before_proposals(consensus, idle_log_wake_for_proposal, p);
+    consensus_set_pre_proposal_hook(consensus, idle_log_wake_for_proposal, p);
     p->consensus = consensus;
     p->peers = peers;
     p->started_ms = clock_boot_ms();
     p->period_ms = ms;
-    direct_start(p);
+    register_lease_datagram_handlers(p);
     uv_timer_start(&p->timer, pulse_on_timer, 0, ms);
 }
 

@@ -103,7 +103,7 @@ void pulse_join(struct pulse *p, uint64_t incarnation);
 void pulse_on_crash(struct pulse *p);
 uint64_t pulse_incarnation(const struct pulse *p); /* 0: not a member now. */
 /* The member `node` has answered this leader. */
-void pulse_on_answer(struct pulse *p, uint32_t node);
+void record_node_answer_time(struct pulse *p, uint32_t node);
 /* Get for how long nothing has been heard of `node`: it did not answer this leader or ask it to
  * renew its lease, and no renewal of it was applied here. A node with a slow disk does not count as
  * silent. Returns 0 if the time is not known, or if healthy nodes may be silent for that long,
@@ -115,14 +115,14 @@ enum { PULSE_LISTEN_MS = 100 };
 uint64_t pulse_listen(struct pulse *p);
 /* Get for how long, at most, this machine was paused since the lease was asked for. Its clocks
  * stood still meanwhile, so the lease ends that much sooner than they say. */
-uint64_t pulse_paused_ms(struct pulse *p);
+uint64_t get_unhandled_vm_pause_ms(struct pulse *p);
 /* As leader: propose NODE_SUSPECT for the silent node `n`, unless that is under way. */
-void pulse_suspect(struct pulse *p, const struct node *n);
+void propose_node_suspect(struct pulse *p, const struct node *n);
 /* Get the lease length of an incarnation that a node with this timing would begin now. */
 uint32_t lease_length_next_ms(const struct config_timing *t, const struct cluster *c,
                               bool has_disk_witness);
 /* Get the longest lease that a node of the cluster may have. */
-uint32_t pulse_longest_lease_ms(const struct pulse *p);
+uint32_t get_longest_node_lease_ms(const struct pulse *p);
 const struct config_timing *pulse_timing(const struct pulse *p); /* Of this node's file. */
 /* Stop renewing: the node is leaving. */
 void pulse_stop(struct pulse *p);
@@ -138,9 +138,10 @@ void pulse_on_restart(struct pulse *p, uint32_t node);
 void pulse_on_renewal(struct pulse *p, const struct value *params);
 /* Another node has sent peer.renewed: it has applied the pulse that renewed this node's lease. */
 void pulse_on_renewed(struct pulse *p, const struct value *params);
-void pulse_on_command(struct pulse *p, const struct command *cmd, const struct reply *reply);
-void pulse_on_applied(struct pulse *p);
-void pulse_on_restored(struct pulse *p);
+void lease_handle_applied_command(struct pulse *p, const struct command *cmd,
+                                  const struct reply *reply);
+void schedule_next_state_deadline(struct pulse *p);
+void lease_handle_restored_snapshot(struct pulse *p);
 void pulse_on_leadership(struct pulse *p);
 
 #endif

@@ -7,7 +7,7 @@
 #include "base/log/log.h"
 #include "node/lease/pulse_private.h"
 
-static struct member *known_member(struct pulse *p, uint32_t node)
+static struct member *find_member_by_node_id(struct pulse *p, uint32_t node)
 {
     const struct node *n = cluster_node(pulse_state(p), node);
 
@@ -17,9 +17,9 @@ static struct member *known_member(struct pulse *p, uint32_t node)
     return NULL;
 }
 
-void pulse_on_answer(struct pulse *p, uint32_t node)
+void record_node_answer_time(struct pulse *p, uint32_t node)
 {
-    struct member *m = known_member(p, node);
+    struct member *m = find_member_by_node_id(p, node);
 
     if (m != NULL)
         m->answered_ms = clock_boot_ms();
@@ -28,7 +28,7 @@ void pulse_on_answer(struct pulse *p, uint32_t node)
 uint64_t pulse_silence_ms(struct pulse *p, uint32_t node)
 {
     enum { HEARTBEATS = 4 };
-    const struct member *m = known_member(p, node);
+    const struct member *m = find_member_by_node_id(p, node);
 
     if (m == NULL)
         return 0;
@@ -37,11 +37,11 @@ uint64_t pulse_silence_ms(struct pulse *p, uint32_t node)
     return ms > (uint64_t)HEARTBEATS * p->config.config->timing.heartbeat_ms ? ms : 0;
 }
 
-/* Get when the entry that is being applied came to this node's log, which was after its renewals
- * were sent. Do not use the time at which the entry is applied. A leader may die before it has
- * announced that its last pulse is committed. The other nodes would then count a whole lease from
- * the next leader's announcement. */
-static uint64_t arrived_ms(const struct pulse *p)
+/* Get when the Raft entry that is being applied reached this node's log, which was after its lease
+ * renewals were sent. Do not use the time of applying: a leader may die before it announces that
+ * its last entry is committed. The other nodes would then count a whole lease from the next
+ * leader's announcement. */
+static uint64_t get_entry_arrival_time(const struct pulse *p)
 {
     return p->consensus != NULL ? consensus_arrived_ms(p->consensus) : clock_boot_ms();
 }
@@ -58,15 +58,14 @@ static void note_renewal_time(struct pulse *p, uint32_t node, uint64_t incarnati
     m->heard_ms = at_ms;
 }
 
-/* Align this node's renewals with the leader's pulses: send the next renewal shortly before its
- * next pulse, so that the renewal waits at the leader only for a moment, not for up to a whole
- * pulse. Count from when this pulse came to the log, since the disk delays only its commit. If the
- * new schedule delays the renewal by much, also send one now. Otherwise many extra pulses would
- * delay the renewal for ever. */
-static void align_with_leader(struct pulse *p)
+/* Send this node's next lease renewal shortly before the leader's next batch (pulse), so that the
+ * renewal waits at the leader only briefly. Count from when the last batch reached the log, since
+ * the disk delays only its commit. If the new schedule delays the renewal by much, also send one
+ * now. Otherwise frequent extra batches would delay the renewal forever. */
+static void align_renewals_with_leader(struct pulse *p)
 {
-    unsigned ms = lease_length_pulse_ms(p);
-    uint64_t due_ms = arrived_ms(p) + ms - ms / 8, now = clock_boot_ms();
+    unsigned ms = get_lease_renewal_interval_ms(p);
+    uint64_t due_ms = get_entry_arrival_time(p) + ms - ms / 8, now = clock_boot_ms();
 
     if (p->closing || consensus_is_leader(p->consensus) || due_ms <= now)
         return;
@@ -75,26 +74,27 @@ static void align_with_leader(struct pulse *p)
     uv_timer_start(&p->timer, pulse_on_timer, due_ms - now, ms);
 }
 
-static void on_pulse(struct pulse *p, const struct command *cmd)
+static void apply_lease_renewal_batch(struct pulse *p, const struct command *cmd)
 {
     uint64_t sent_ms;
 
-    if (p->consensus != NULL && p->phase == PULSE_MEMBER && direct_needs_log(p, clock_boot_ms()))
-        align_with_leader(p);
+    if (p->consensus != NULL && p->phase == PULSE_MEMBER &&
+        lease_needs_raft_renewal(p, clock_boot_ms()))
+        align_renewals_with_leader(p);
     for (unsigned i = 0; i < cmd->pulse.renewals.count; i++) {
         const struct renewal *r = &cmd->pulse.renewals.items[i];
         const struct node *n = cluster_node(pulse_state(p), r->node);
-        /* Committed does not mean accepted: a renewal of an incarnation that is down, or an older
-         * one that comes late, changes nothing. */
+        /* The cluster state may have ignored a committed lease renewal: one from an incarnation
+         * that is down, or one that a newer renewal has overtaken. */
         if (n == NULL || n->state == NODE_DOWN || n->incarnation != r->incarnation ||
             n->renewed_seq != r->seq)
             continue;
-        note_renewal_time(p, r->node, r->incarnation, arrived_ms(p));
-        if (r->node == p->self && r->incarnation == pulse_own_incarnation(p) &&
+        note_renewal_time(p, r->node, r->incarnation, get_entry_arrival_time(p));
+        if (r->node == p->self && r->incarnation == get_own_or_resumed_incarnation(p) &&
             pulse_sent_time(p, r->seq, &sent_ms)) {
-            INVARIANT(sent_ms <= arrived_ms(p)); /* s <= a, in the terms of pulse.h. */
+            INVARIANT(sent_ms <= get_entry_arrival_time(p)); /* Sent before it arrived. */
             p->seen_ms = sent_ms;
-            pulse_extend_lease(p, sent_ms, pulse_lease_ms(p));
+            pulse_extend_lease(p, sent_ms, get_own_lease_ms(p));
         } else if (r->node != p->self && (r->flags & RENEWAL_TELL) != 0 && p->peers != NULL &&
                    consensus_is_leader(p->consensus)) {
             lead_confirm_renewal(p, r);
@@ -106,32 +106,31 @@ static void on_node_up(struct pulse *p, const struct command *cmd, const struct 
 {
     const struct node *n = cluster_node(pulse_state(p), cmd->node_up.node);
 
-    /* A repeated NODE_UP gets the first one's answer, and the incarnation that the first one began
-     * may be over by now. */
+    /* A repeated NODE_UP command returns the first one's result, but the node incarnation that the
+     * first one began may have ended by now. */
     if (reply->code != 0 || n == NULL || n->state == NODE_DOWN || n->incarnation != reply->index)
         return;
-    note_renewal_time(p, cmd->node_up.node, n->incarnation, arrived_ms(p));
+    note_renewal_time(p, cmd->node_up.node, n->incarnation, get_entry_arrival_time(p));
     if (cmd->node_up.node != p->self || n->incarnation == p->incarnation || p->stopped)
         return;
     if (pulse_is_joining(p) && cmd->client == p->join_client && cmd->seq == p->join_seq) {
-        pulse_enter(p, PULSE_MEMBER, n->incarnation);
-        p->lease_end_ms = p->unknown_ms = 0; /* Left from another incarnation. */
+        set_membership_phase(p, PULSE_MEMBER, n->incarnation);
+        p->lease_end_ms = p->unknown_ms = 0; /* Those were the former incarnation's. */
         p->most_ms = p->said_ms = 0;
-        /* Extend the lease before anything is started. */
-        pulse_extend_lease(p, p->join_sent_ms, pulse_lease_ms(p));
-        pulse_on_joined(p, false);
+        /* Extend this node's lease before any resource is started. */
+        pulse_extend_lease(p, p->join_sent_ms, get_own_lease_ms(p));
+        on_local_node_joined(p, false);
     } else if (p->phase == PULSE_MEMBER) {
-        /* A NODE_UP of an earlier attempt, which was given up, was committed after all. That
-         * command has ended the present incarnation, and this node does not know when it was
-         * sent. */
-        pulse_enter(p, PULSE_DOWN, 0);
+        /* An abandoned earlier NODE_UP was committed after all, and has ended this node's
+         * incarnation. Its send time is unknown, so this node cannot derive a lease from it. */
+        set_membership_phase(p, PULSE_DOWN, 0);
         p->config.lost(p->config.data);
     }
 }
 
-/* Note when a node was declared down: from then on the budgets of what it ran are counted
+/* Record when a node was declared down: the TerminateBudget of its resources counts from then
  * (groupmgr/rules/recovery/terminate_budget.c). */
-static void note_down_time(struct pulse *p, uint32_t node)
+static void record_node_down_time(struct pulse *p, uint32_t node)
 {
     const struct node *n = cluster_node(pulse_state(p), node);
     struct member *m = n != NULL && n->state == NODE_DOWN ? pulse_member(p, node) : NULL;
@@ -150,17 +149,17 @@ static void on_node_down(struct pulse *p)
     if (n == NULL || n->state != NODE_DOWN || p->phase != PULSE_MEMBER ||
         n->incarnation != p->incarnation)
         return;
-    pulse_enter(p, PULSE_DOWN, 0);
+    set_membership_phase(p, PULSE_DOWN, 0);
     if (p->stopped)
         return; /* This node has reported its shutdown itself. */
     log_error("pulse", "this node was declared down: %s",
               cause_text(n->why.cause, n->name, &phrase));
-    pulse_record_expiry_cause(p);
+    record_lease_expiry_cause(p);
     p->config.lost(p->config.data);
 }
 
-/* A node has become suspected. The leader asks the voters for their reports at once, and the
- * suspected node renews at once, which clears the suspicion. */
+/* A node is suspected of being down. The leader at once asks the voters when they last granted its
+ * lease, and the suspected node at once renews its lease, which clears the suspicion. */
 static void on_node_suspect(struct pulse *p, uint32_t node)
 {
     if (p->consensus == NULL || p->closing)
@@ -170,41 +169,42 @@ static void on_node_suspect(struct pulse *p, uint32_t node)
         uv_timer_start(&p->timer, pulse_on_timer, 0, p->period_ms);
 }
 
-/* A restarted daemon is back: see report_resumption(). */
-static void on_node_life(struct pulse *p, uint32_t node)
+/* A node's restarted daemon has reported that it is back, so stop waiting for it. */
+static void on_node_daemon_reported(struct pulse *p, uint32_t node)
 {
-    struct member *m = known_member(p, node);
+    struct member *m = find_member_by_node_id(p, node);
 
     if (m != NULL)
         m->awaited_ms = 0;
 }
 
-void pulse_on_command(struct pulse *p, const struct command *cmd, const struct reply *reply)
+void lease_handle_applied_command(struct pulse *p, const struct command *cmd,
+                                  const struct reply *reply)
 {
     idle_log_on_command(p, cmd);
     switch (cmd->kind) {
     case COMMAND_PULSE:
-        on_pulse(p, cmd);
+        apply_lease_renewal_batch(p, cmd);
         break;
     case COMMAND_NODE_UP:
         on_node_up(p, cmd, reply);
         break;
     case COMMAND_NODE_LIFE:
-        on_node_life(p, cmd->node_life.node);
+        on_node_daemon_reported(p, cmd->node_life.node);
         break;
     case COMMAND_NODE_SUSPECT:
         on_node_suspect(p, cmd->node_suspect.node);
         break;
     case COMMAND_NODE_DOWN:
-        note_down_time(p, cmd->node_down.node);
+        record_node_down_time(p, cmd->node_down.node);
         on_node_down(p);
         break;
     case COMMAND_CLUSTER_RECOVER:
-        note_down_time(p, cmd->recover.node);
+        record_node_down_time(p, cmd->recover.node);
         on_node_down(p);
         break;
     case COMMAND_FENCE_RESULT:
-        note_down_time(p, cmd->fence_result.node);
+        record_node_down_time(p, cmd->fence_result.node);
         on_node_down(p);
         break;
     case COMMAND_FENCE_CONFIRM:
@@ -215,24 +215,24 @@ void pulse_on_command(struct pulse *p, const struct command *cmd, const struct r
     }
 }
 
-/* A snapshot says which nodes are up, not when they last renewed their leases. These nodes get a
- * whole lease from now on. That lease ends later than the real one, which is safe. Nodes that are
- * down likewise get the whole budgets of what they ran. */
-void pulse_on_restored(struct pulse *p)
+/* A snapshot says which nodes are up, but not when they last renewed their leases. So assume a
+ * whole lease from now on, which is safe, since the real one ends sooner. Likewise, restart the
+ * TerminateBudget of nodes that are down. */
+void lease_handle_restored_snapshot(struct pulse *p)
 {
     const struct node *self = NULL;
 
     for (const struct node *n = cluster_next_node(pulse_state(p), NULL); n != NULL;
          n = cluster_next_node(pulse_state(p), n)) {
         note_renewal_time(p, n->id, n->incarnation, clock_boot_ms());
-        note_down_time(p, n->id);
+        record_node_down_time(p, n->id);
         if (n->id == p->self)
             self = n;
     }
     if (p->phase == PULSE_MEMBER && !p->stopped &&
         (self == NULL || self->state == NODE_DOWN || self->incarnation != p->incarnation)) {
-        pulse_enter(p, PULSE_DOWN, 0);
-        pulse_record_expiry_cause(p);
+        set_membership_phase(p, PULSE_DOWN, 0);
+        record_lease_expiry_cause(p);
         p->config.lost(p->config.data);
     }
 }

@@ -16,12 +16,12 @@ static const unsigned next_phases[] = {
     [PULSE_DOWN] = TO(JOINING) | TO(RESUMING),
     [PULSE_JOINING] = TO(MEMBER),
     [PULSE_RESUMING] = TO(MEMBER) | TO(DOWN),
-    /* The daemon may give up an incarnation itself, and call pulse_join() without lost(). */
+    /* The daemon may end its own membership, and call pulse_join() without the lost() callback. */
     [PULSE_MEMBER] = TO(DOWN) | TO(JOINING) | TO(RESUMING),
 };
 #undef TO
 
-void pulse_enter(struct pulse *p, enum pulse_phase next, uint64_t incarnation)
+void set_membership_phase(struct pulse *p, enum pulse_phase next, uint64_t incarnation)
 {
     INVARIANT((next_phases[p->phase] & (1U << next)) != 0);
     INVARIANT((incarnation != 0) == (next == PULSE_RESUMING || next == PULSE_MEMBER));
@@ -33,14 +33,14 @@ void pulse_enter(struct pulse *p, enum pulse_phase next, uint64_t incarnation)
 /* Get the incarnation whose lease this node asks to renew; 0: none. A restarted daemon asks for a
  * renewal before it knows whether its former incarnation is still up; the state machine decides
  * that. If the daemon waited until it has joined, the leader might be gone by then. */
-uint64_t pulse_own_incarnation(const struct pulse *p)
+uint64_t get_own_or_resumed_incarnation(const struct pulse *p)
 {
     return p->phase == PULSE_RESUMING ? p->former_incarnation : p->incarnation;
 }
 
-uint64_t pulse_incarnation_to_renew(const struct pulse *p)
+uint64_t get_incarnation_to_renew(const struct pulse *p)
 {
-    return p->stopped || p->monitor_hangs ? 0 : pulse_own_incarnation(p);
+    return p->stopped || p->monitor_hangs ? 0 : get_own_or_resumed_incarnation(p);
 }
 
 uint64_t pulse_incarnation(const struct pulse *p)
@@ -48,9 +48,9 @@ uint64_t pulse_incarnation(const struct pulse *p)
     return p->incarnation;
 }
 
-/* Return whether `refusal` differs from the last reason. Attempts to join follow one another, and
- * each reason is logged once. */
-static bool is_new_refusal(struct pulse *p, const char *refusal)
+/* Return whether the reason for a refused join differs from the previous reason, so that repeated
+ * attempts to join log each reason only once. */
+static bool join_refusal_has_changed(struct pulse *p, const char *refusal)
 {
     uint64_t digest = digest_bytes(refusal, strlen(refusal)) | 1;
     bool news = digest != p->refusal;
@@ -72,7 +72,7 @@ static void on_join_answer(uint32_t code, const struct reply *reply, void *data)
              error_name(reply->code));
     snprintf(trouble, sizeof trouble, "it cannot join: %s", why);
     pulse_report_trouble(p, trouble);
-    if (is_new_refusal(p, reply->detail))
+    if (join_refusal_has_changed(p, reply->detail))
         log_error("pulse", "this node cannot join: %s", why);
 }
 
@@ -83,13 +83,13 @@ void pulse_ignore_reply(uint32_t code, const struct reply *reply, void *data)
     (void)data;
 }
 
-/* Report that this daemon goes on with the incarnation of a former one, which died without a
- * report. Otherwise no other node would know of it. */
-static void report_resumption(struct pulse *p)
+/* Tell the cluster that this daemon has taken over the membership of a daemon that crashed.
+ * Otherwise no other node would know of the crash. */
+static void report_daemon_restart(struct pulse *p)
 {
     enum { REPORT_MS = 10000 };
     const struct node *n = cluster_node(pulse_state(p), p->self);
-    uint64_t now_ms = clock_slewed_ms(); /* The clock that numbers renewals. */
+    uint64_t now_ms = clock_slewed_ms(); /* Lease renewals are numbered by this clock. */
     struct command cmd = {.kind = COMMAND_NODE_LIFE,
                           .node_life = {.node = p->self, .incarnation = p->incarnation}};
 
@@ -100,11 +100,11 @@ static void report_resumption(struct pulse *p)
     pulse_propose(p, &cmd, REPORT_MS, pulse_ignore_reply);
 }
 
-void pulse_on_joined(struct pulse *p, bool resumed)
+void on_local_node_joined(struct pulse *p, bool resumed)
 {
     INVARIANT(p->phase == PULSE_MEMBER && (resumed || p->lease_end_ms != 0));
     p->crashed = false;
-    p->lapse_cause = CAUSE_NONE; /* The reason was sent with the attempt to join. */
+    p->lapse_cause = CAUSE_NONE; /* NODE_UP has reported why the lease expired. */
     p->lapse_ms = 0;
     p->refusal = p->crashed_ms = 0;
     if (!p->monitor_hangs)
@@ -116,12 +116,12 @@ void pulse_on_joined(struct pulse *p, bool resumed)
     p->config.joined(p->incarnation, resumed, p->config.data);
     if (!resumed)
         return;
-    pulse_renew(p, clock_boot_ms()); /* The rest of the old lease is running out. */
+    pulse_renew(p, clock_boot_ms()); /* Renew now: the former daemon's lease is running out. */
     pulse_adjust_timer(p);
-    report_resumption(p);
+    report_daemon_restart(p);
 }
 
-/* The former incarnation cannot be taken over: join as a new one when nothing runs. */
+/* Give up the former daemon's membership; this node rejoins once none of its resources runs. */
 static void give_up_former_incarnation(struct pulse *p)
 {
     const struct node *n = cluster_node(pulse_state(p), p->self);
@@ -131,21 +131,20 @@ static void give_up_former_incarnation(struct pulse *p)
      * Otherwise the former daemon had died: the number of its last renewal is a boot time, and
      * shows since when it was silent. */
     if (n != NULL && n->why.cause == CAUSE_RECOVERED) {
-        p->lapse_cause = CAUSE_NONE; /* The recovery ended all incarnations. */
-    } else if (now - p->started_ms >= pulse_lease_ms(p) / 2) {
-        pulse_record_expiry_cause(p);
+        p->lapse_cause = CAUSE_NONE; /* A forced recovery, not a lease expiry, ended it. */
+    } else if (now - p->started_ms >= get_own_lease_ms(p) / 2) {
+        record_lease_expiry_cause(p);
     } else if (n != NULL && n->incarnation == p->former_incarnation) {
         p->lapse_cause = CAUSE_LAPSE_DAEMON_DEAD;
         p->lapse_ms = node_last_renewal(n) < number && number - node_last_renewal(n) < UINT32_MAX
                           ? (uint32_t)(number - node_last_renewal(n))
                           : 0;
     }
-    pulse_enter(p, PULSE_DOWN, 0); /* First: lost() may begin to join. */
+    set_membership_phase(p, PULSE_DOWN, 0); /* Change phase first: lost() may start a new join. */
     p->config.lost(p->config.data);
 }
 
-/* Return whether this replica knows of services with a TerminateBudget here since the boot. */
-static bool ran_with_terminate_budget(const struct pulse *p)
+static bool node_ran_terminate_budget_services(const struct pulse *p)
 {
     const struct node *n = cluster_node(pulse_state(p), p->self);
 
@@ -155,26 +154,26 @@ static bool ran_with_terminate_budget(const struct pulse *p)
 
 void pulse_on_crash(struct pulse *p)
 {
-    if (p->phase == PULSE_MEMBER && !ran_with_terminate_budget(p))
+    if (p->phase == PULSE_MEMBER && !node_ran_terminate_budget_services(p))
         return;
     p->crashed = true;
     if (p->phase == PULSE_MEMBER)
         p->crashed_ms = clock_boot_ms();
-    if (pulse_own_incarnation(p) == 0)
+    if (get_own_or_resumed_incarnation(p) == 0)
         return;
-    /* A daemon that is still resuming gives up in any case: its replica may lack the budgets. */
-    pulse_enter(p, PULSE_DOWN, 0);
+    /* A restarting daemon always gives up: its replica may not show the TerminateBudget yet. */
+    set_membership_phase(p, PULSE_DOWN, 0);
     p->config.lost(p->config.data);
 }
 
-/* Return whether a former incarnation of this node, `n`, may still run something; log why. */
+/* Return whether this node `n` may still have resources running from before; if so, log why. */
 static bool must_wait_to_join(struct pulse *p, const struct node *n, const struct life_facts *life)
 {
     if (node_may_run_elsewhere(pulse_state(p), n, life)) {
         pulse_report_trouble(
             p, "the node was last up on another machine, or with another copy of its data "
                "directory: it rejoins once no service can still be running there");
-        if (is_new_refusal(p, "elsewhere"))
+        if (join_refusal_has_changed(p, "elsewhere"))
             log_warn("pulse",
                      "this node was last up on another machine, or with another copy of %s, and "
                      "may still run there: it joins once its former lease, the TerminateBudget and "
@@ -182,18 +181,18 @@ static bool must_wait_to_join(struct pulse *p, const struct node *n, const struc
                      p->config.config->data_dir);
         return true;
     }
-    if (!p->crashed || !ran_with_terminate_budget(p))
+    if (!p->crashed || !node_ran_terminate_budget_services(p))
         return false;
     pulse_report_trouble(
         p, "the node's monitor was killed, so no StopCommand has run: it rejoins when the "
            "TerminateBudget of its services expires");
-    if (is_new_refusal(p, "crashed"))
+    if (join_refusal_has_changed(p, "crashed"))
         log_warn("pulse", "services were killed with their monitor, and no StopCommand has run: "
                           "this node joins once its lease and their TerminateBudget have expired");
     return true;
 }
 
-/* The replica is up to date: take over the former incarnation, or begin a new one. */
+/* Once the replica is up to date, resume the former daemon's membership, or propose NODE_UP. */
 static void join_when_caught_up(uint32_t code, void *data)
 {
     struct pulse *p = data;
@@ -204,17 +203,17 @@ static void join_when_caught_up(uint32_t code, void *data)
     if (code != 0 || !pulse_is_joining(p) || p->closing || p->stopped)
         return;
     if (p->phase == PULSE_RESUMING) {
-        /* Take over an incarnation that is leaving, too: its resources need the lease to stop. */
+        /* Resume the membership even of a leaving node: its resources need the lease to stop. */
         if (n != NULL && n->state != NODE_DOWN && n->incarnation == p->former_incarnation) {
-            p->unknown_ms = p->started_ms + TIMING_MS_MAX; /* Longest lease of a former daemon. */
-            pulse_enter(p, PULSE_MEMBER, p->former_incarnation);
-            pulse_on_joined(p, true);
+            p->unknown_ms = p->started_ms + TIMING_MS_MAX; /* The longest possible old lease. */
+            set_membership_phase(p, PULSE_MEMBER, p->former_incarnation);
+            on_local_node_joined(p, true);
         } else {
             give_up_former_incarnation(p);
         }
         return;
     }
-    struct life_facts life = pulse_incarnation_facts(p, pulse_next_lease_ms(p));
+    struct life_facts life = build_own_incarnation_info(p, get_next_incarnation_lease_ms(p));
     if (n != NULL && must_wait_to_join(p, n, &life))
         return;
     p->join_sent_ms = clock_boot_ms();
@@ -231,7 +230,7 @@ static void join_when_caught_up(uint32_t code, void *data)
                           .node_up = {.node = p->self,
                                       .flags = self->witness ? NODE_UP_WITNESS : 0,
                                       .address = self->address,
-                                      .client_address = pulse_client_address(p),
+                                      .client_address = get_client_address_to_publish(p),
                                       .disk = p->config.disk,
                                       .life = life,
                                       .levels.max = p->config.config->functional_level,
@@ -242,7 +241,7 @@ static void join_when_caught_up(uint32_t code, void *data)
     pulse_propose(p, &cmd, JOIN_TIMEOUT_MS, on_join_answer);
 }
 
-void pulse_join_step(struct pulse *p)
+void attempt_cluster_join(struct pulse *p)
 {
     if (!pulse_is_joining(p) || p->join_under_way || p->stopped || p->monitor_hangs)
         return;
@@ -255,9 +254,9 @@ void pulse_join_step(struct pulse *p)
 
 void pulse_join(struct pulse *p, uint64_t incarnation)
 {
-    pulse_enter(p, incarnation != 0 ? PULSE_RESUMING : PULSE_JOINING, incarnation);
+    set_membership_phase(p, incarnation != 0 ? PULSE_RESUMING : PULSE_JOINING, incarnation);
     if (p->consensus == NULL)
         return;
     pulse_renew(p, clock_boot_ms());
-    pulse_join_step(p);
+    attempt_cluster_join(p);
 }

@@ -1,5 +1,5 @@
-/* Watches what keeps this node from renewing its lease: a hanging monitor, a paused machine, the
- * disk or the network. node/lease/lapse.h adds up their times. */
+/* Tracks what keeps this node from renewing its lease: a hanging monitor process, a paused VM, the
+ * disk or the network. node/lease/lapse.h adds up the time of each cause. */
 #include <inttypes.h>
 
 #include "base/clock.h"
@@ -7,7 +7,7 @@
 #include "node/lease/pulse_private.h"
 #include "node/peers/peers.h"
 
-static bool has_any_connection(const struct pulse *p)
+static bool any_peer_is_connected(const struct pulse *p)
 {
     for (const struct node *n = cluster_next_node(pulse_state(p), NULL); n != NULL;
          n = cluster_next_node(pulse_state(p), n))
@@ -16,7 +16,6 @@ static bool has_any_connection(const struct pulse *p)
     return false;
 }
 
-/* Return whether another voter has replied since a majority last did. */
 static bool has_reply_from_any_voter(const struct pulse *p)
 {
     const struct tally *t = &p->direct.replies;
@@ -27,17 +26,17 @@ static bool has_reply_from_any_voter(const struct pulse *p)
     return false;
 }
 
-/* Note whether the monitor has been silent for a whole lease. By then its services were killed, and
- * it can neither report that nor start them again. So this node lets its lease run out, and other
- * nodes take its groups. */
-void pulse_check_monitor(struct pulse *p)
+/* Check whether the monitor process has been silent for a whole lease. By then the services were
+ * killed, and that process can neither report this nor restart them. So this node lets its lease
+ * expire, and other nodes take over its groups. */
+void check_monitor_process_responds(struct pulse *p)
 {
     uint64_t silent_ms = p->config.monitor_silent_ms(p->config.data);
     uint64_t most_ms = p->watched_ms + 2 * (uint64_t)p->period_ms;
 
-    /* If this process was frozen, the monitor's answer may only be unread. */
+    /* Do not count time in which this daemon was frozen: a reply may be waiting in the socket. */
     p->watched_ms = silent_ms < most_ms ? silent_ms : most_ms;
-    bool hangs = p->watched_ms > pulse_lease_ms(p);
+    bool hangs = p->watched_ms > get_own_lease_ms(p);
 
     if (hangs && !p->monitor_hangs)
         log_error("pulse",
@@ -50,31 +49,31 @@ void pulse_check_monitor(struct pulse *p)
                        "there, kill it, and another one is started"
                      : NULL);
     if (hangs && p->lapse_cause == CAUSE_LAPSE_FROZEN)
-        p->lapse_ms = clamp_ms(silent_ms); /* The hang outlasts the lease. */
+        p->lapse_ms = clamp_ms(silent_ms); /* Report the whole hang, not just one lease. */
     p->monitor_hangs = hangs;
 }
 
-static enum cause current_obstacle(const struct pulse *p)
+static enum cause find_renewal_failure_cause(const struct pulse *p)
 {
     uint32_t leader = consensus_leader(p->consensus);
 
     if (p->monitor_hangs)
         return CAUSE_LAPSE_FROZEN;
     /* Neither the disk nor the leader is to blame while no majority of the voters replies. */
-    if (node_may_renew_directly(pulse_state(p), p->self, pulse_own_incarnation(p)) &&
-        !direct_has_contact(p, clock_boot_ms()))
+    if (node_may_renew_directly(pulse_state(p), p->self, get_own_or_resumed_incarnation(p)) &&
+        !node_has_contact_with_quorum(p, clock_boot_ms()))
         return has_reply_from_any_voter(p) ? CAUSE_LAPSE_NO_LEADER : CAUSE_LAPSE_NO_CONNECTION;
-    /* A node applies only entries that it has written itself. */
+    /* A stalled disk blocks lease renewal, since a node applies only entries that it has stored. */
     if (consensus_writing_ms(p->consensus) >= p->config.config->timing.pulse_ms)
         return CAUSE_LAPSE_DISK;
     if (leader == 0)
-        return has_any_connection(p) ? CAUSE_LAPSE_NO_LEADER : CAUSE_LAPSE_NO_CONNECTION;
+        return any_peer_is_connected(p) ? CAUSE_LAPSE_NO_LEADER : CAUSE_LAPSE_NO_CONNECTION;
     if (leader != p->self && peers_get(p->peers, leader) == NULL)
         return CAUSE_LAPSE_NO_CONNECTION;
     return CAUSE_LAPSE_NO_ANSWER;
 }
 
-void pulse_note_vm_pause(struct pulse *p)
+void accumulate_vm_pause_time(struct pulse *p)
 {
     uint64_t ms = vm_pause_poll(&p->pause);
 
@@ -83,29 +82,29 @@ void pulse_note_vm_pause(struct pulse *p)
         p->noticed_ms = clock_boot_ms();
 }
 
-uint64_t pulse_paused_ms(struct pulse *p)
+uint64_t get_unhandled_vm_pause_ms(struct pulse *p)
 {
-    pulse_note_vm_pause(p);
+    accumulate_vm_pause_time(p);
     return p->missed_ms - p->allowed_ms;
 }
 
-/* Attribute the time since the last call to whatever prevents renewals now. When the machine was
- * paused, this process was frozen, too, though clock_boot_ms() does not show it. */
-void pulse_measure_obstacles(struct pulse *p)
+/* Attribute the time since the last call to the cause that now prevents lease renewals. A VM pause
+ * counts as a freeze of this process, though clock_boot_ms() does not show it. */
+void measure_renewal_failure_causes(struct pulse *p)
 {
-    pulse_note_vm_pause(p);
+    accumulate_vm_pause_time(p);
     if (p->consensus != NULL && p->peers != NULL)
         lapse_tick(&p->lapse, clock_boot_ms() + p->missed_ms, clock_cpu_ms(),
-                   p->config.config->timing.pulse_ms, current_obstacle(p));
+                   p->config.config->timing.pulse_ms, find_renewal_failure_cause(p));
 }
 
 /* Find out why the lease was lost. Call this as soon as this node learns of the loss. */
-void pulse_record_expiry_cause(struct pulse *p)
+void record_lease_expiry_cause(struct pulse *p)
 {
     struct phrase phrase;
     uint64_t ms;
 
-    pulse_measure_obstacles(p); /* Include what froze this process until just now. */
+    measure_renewal_failure_causes(p); /* Include a freeze that has only just ended. */
     p->lapse_cause = lapse_verdict(&p->lapse, &ms);
     p->lapse_ms = clamp_ms(ms);
     lapse_reset(&p->lapse);

@@ -44,7 +44,7 @@ struct told_lease {
     uint64_t heard; /* Number of its last hello; 0: none. */
 };
 
-/* This node's membership, as far as this process knows it. pulse_enter() has the legal moves. */
+/* This node's membership, as this process knows it. set_membership_phase() has the legal moves. */
 enum pulse_phase {
     PULSE_DOWN,     /* It has no incarnation, and waits for pulse_join(). */
     PULSE_JOINING,  /* It asks for a new incarnation. */
@@ -89,7 +89,7 @@ struct pulse {
     bool stopped;        /* pulse_stop() was called, in any phase. */
     bool crashed;        /* pulse_on_crash() was called, and this node has not come up since. */
     uint64_t crashed_ms; /* When that call ended an incarnation of this daemon; 0: it did not. */
-    bool monitor_hangs;  /* See pulse_check_monitor(). */
+    bool monitor_hangs;  /* See check_monitor_process_responds(). */
     uint64_t watched_ms; /* The part of the monitor's silence in which this process ran. */
     unsigned period_ms;  /* Period of `timer`. */
     uint64_t refusal;    /* Digest of the last logged reason why this node could not join. */
@@ -203,45 +203,45 @@ void pulse_extend_lease(struct pulse *p, uint64_t sent_ms, uint32_t lease_ms);
 
 /* The only function that writes the phase and the incarnations. `incarnation` is the one to resume
  * or to be a member with; 0 for the other phases. */
-void pulse_enter(struct pulse *p, enum pulse_phase next, uint64_t incarnation);
+void set_membership_phase(struct pulse *p, enum pulse_phase next, uint64_t incarnation);
 /* Get the life whose lease this node asks to renew; 0: none. */
-uint64_t pulse_own_incarnation(const struct pulse *p);
+uint64_t get_own_or_resumed_incarnation(const struct pulse *p);
 /* The same, but 0 while this node lets its lease expire. */
-uint64_t pulse_incarnation_to_renew(const struct pulse *p);
+uint64_t get_incarnation_to_renew(const struct pulse *p);
 /* For pulse_propose(), if the command is repeated anyway, or only informs operators. */
 void pulse_ignore_reply(uint32_t code, const struct reply *reply, void *data);
 /* Begin the next attempt to join, if one is due. */
-void pulse_join_step(struct pulse *p);
+void attempt_cluster_join(struct pulse *p);
 /* Report that this node has entered PULSE_MEMBER. */
-void pulse_on_joined(struct pulse *p, bool resumed);
+void on_local_node_joined(struct pulse *p, bool resumed);
 
 /* --------------------------------------------------------- pulse_obstacles.c */
 
-void pulse_check_monitor(struct pulse *p);
-void pulse_note_vm_pause(struct pulse *p);
-void pulse_measure_obstacles(struct pulse *p);
-void pulse_record_expiry_cause(struct pulse *p);
+void check_monitor_process_responds(struct pulse *p);
+void accumulate_vm_pause_time(struct pulse *p);
+void measure_renewal_failure_causes(struct pulse *p);
+void record_lease_expiry_cause(struct pulse *p);
 
 /* ------------------------------------------------------------ length.c */
 
 /* Get how long each lease lasts, in this node's present life or in one that it would begin now. */
-uint32_t pulse_lease_ms(const struct pulse *p);
-uint32_t pulse_next_lease_ms(const struct pulse *p); /* See lease_length_next_ms(). */
+uint32_t get_own_lease_ms(const struct pulse *p);
+uint32_t get_next_incarnation_lease_ms(const struct pulse *p); /* See lease_length_next_ms(). */
 /* Get for how long this node, as leader, must hear nothing of `n` before it declares `n` down. */
-uint64_t pulse_down_after_ms(const struct pulse *p, const struct node *n);
+uint64_t get_node_down_timeout_ms(const struct pulse *p, const struct node *n);
 /* Get the facts with which this node begins a life; all 0 below LIFE_FACTS_LEVEL. */
-struct life_facts pulse_incarnation_facts(const struct pulse *p, uint32_t lease_ms);
+struct life_facts build_own_incarnation_info(const struct pulse *p, uint32_t lease_ms);
 /* Get the address of this node for clients; NULL: none, or the level is below LIFE_FACTS_LEVEL. */
-const char *pulse_client_address(const struct pulse *p);
+const char *get_client_address_to_publish(const struct pulse *p);
 /* Tell the state how long this life's leases last, if it does not know. */
 void lease_length_report_if_due(struct pulse *p);
 /* Log if the file gives another length than the one in force. */
 void lease_length_warn_if_changed(const struct pulse *p);
-/* lease_length_pulse_ms() gets how often the lease of the present life is renewed.
- * lease_length_guard_ms() gets how long before the end of the lease the monitor ends everything.
- * Each returns the value in the file, or less if the lease is too short for that value. */
-unsigned lease_length_pulse_ms(const struct pulse *p);
-unsigned lease_length_guard_ms(const struct pulse *p, uint32_t lease_ms);
+/* get_lease_renewal_interval_ms() gets how often the lease of the present life is renewed.
+ * get_lease_safety_margin_ms() gets how long before the end of the lease the monitor ends
+ * everything. Each returns the configured value, or less if the lease is too short for it. */
+unsigned get_lease_renewal_interval_ms(const struct pulse *p);
+unsigned get_lease_safety_margin_ms(const struct pulse *p, uint32_t lease_ms);
 
 /* -------------------------------------------------------------------- lease_told.c */
 
@@ -266,11 +266,11 @@ void lead_confirm_renewal(const struct pulse *p, const struct renewal *r);
  * node is slow. */
 bool lead_has_queued_renewal(const struct pulse *p, const struct node *n);
 /* Propose the regular pulse, with the gathered renewals, unless the log may rest. */
-void lead_propose_regular_pulse(struct pulse *p);
+void leader_propose_periodic_renewals(struct pulse *p);
 /* Propose a pulse, even if one is under way. */
-void lead_propose_pulse_now(struct pulse *p);
+void leader_propose_renewals_now(struct pulse *p);
 /* As voter: note a direct renewal, answered or not. */
-void lead_on_direct_renewal(struct pulse *p, const struct renewal *r, struct node_progress e);
+void leader_track_udp_renewal(struct pulse *p, const struct renewal *r, struct node_progress e);
 
 /* -------------------------------------------------------------------- lead_leases.c */
 

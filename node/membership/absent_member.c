@@ -14,7 +14,7 @@ bool initial_member_is_absent(const struct cluster *c, uint32_t id)
 
 /* Get the name of initial member `id`; NULL if `peers` no longer has the initial members' names. A
  * peer's `id` may be that of a later namesake, and its address may have been edited. */
-static const char *configured_name_by_id(const struct config *file, uint32_t id)
+static const char *find_configured_name_by_id(const struct config *file, uint32_t id)
 {
     for (const struct config_peer *p = file->peers; p < file->peers + file->peer_count; p++)
         if ((p->founder_id != 0 ? p->founder_id : p->id) == id)
@@ -22,9 +22,9 @@ static const char *configured_name_by_id(const struct config *file, uint32_t id)
     return NULL;
 }
 
-/* Get the name that `peers` gives `address`. That is a guess, so no node is evicted by it unless an
- * operator asks. */
-static const char *configured_name_by_address(const struct config *file, const char *address)
+/* Get the node name that the setting `peers` has for `address`. That name is a guess, so it is used
+ * for an eviction only if an operator asks. */
+static const char *find_configured_name_by_address(const struct config *file, const char *address)
 {
     for (unsigned i = 0; i < file->peer_count; i++)
         if (strcmp(file->peers[i].address, address) == 0)
@@ -38,10 +38,10 @@ uint32_t absent_member_find(const struct cluster *c, const struct consensus *raf
     struct consensus_server s;
 
     for (unsigned i = 0; consensus_server_at(raft, i, &s); i++) {
-        const char *name = configured_name_by_id(file, s.id);
+        const char *name = find_configured_name_by_id(file, s.id);
 
         if (name == NULL)
-            name = configured_name_by_address(file, s.address);
+            name = find_configured_name_by_address(file, s.address);
         if (initial_member_is_absent(c, s.id) &&
             (strcmp(s.address, text) == 0 || (name != NULL && name_equal(name, text))))
             return s.id;
@@ -59,22 +59,22 @@ bool initial_address_is_taken(const struct cluster *c, const struct consensus *r
     return false;
 }
 
-static bool is_superseded(const struct cluster *c, const struct consensus *raft,
-                          const char *address, const char *name)
+static bool name_or_address_is_taken(const struct cluster *c, const struct consensus *raft,
+                                     const char *address, const char *name)
 {
     return (name != NULL && cluster_node_by_name(c, name) != NULL) ||
            initial_address_is_taken(c, raft, address);
 }
 
-uint32_t absent_member_superseded(const struct cluster *c, const struct consensus *raft,
-                                  const struct config *file)
+uint32_t absent_member_find_replaced(const struct cluster *c, const struct consensus *raft,
+                                     const struct config *file)
 {
     uint32_t self = config_self(file)->id;
     struct consensus_server s;
 
     for (unsigned i = 0; consensus_server_at(raft, i, &s); i++)
         if (s.id != self && initial_member_is_absent(c, s.id) &&
-            is_superseded(c, raft, s.address, configured_name_by_id(file, s.id)))
+            name_or_address_is_taken(c, raft, s.address, find_configured_name_by_id(file, s.id)))
             return s.id;
     for (const struct node_keys *k = cluster_next_node_keys(c, NULL); k != NULL;
          k = cluster_next_node_keys(c, k))

@@ -45,7 +45,7 @@ const struct node *disk_witness_host(const struct cluster *c, const struct node 
     return cluster_node(c, (uint32_t)n->life.machine);
 }
 
-struct life_facts disk_witness_life(uint32_t host)
+struct life_facts make_disk_witness_machine_ids(uint32_t host)
 {
     return (struct life_facts){.machine = host, .boot = 1, .folder = 1};
 }

@@ -8,7 +8,7 @@
 #include "api/witness.h"
 #include "groupmgr/groupmgr.h"
 
-/* How long the witness may take to pass from one node to the other, besides elections. */
+/* Time allowed for moving the disk witness to the other node, not counting elections. */
 enum { WITNESS_MOVE_MS = 20000 };
 
 struct witness_setting {
@@ -17,18 +17,17 @@ struct witness_setting {
     char uuid[WITNESS_UUID_DIGITS + 1];
 };
 
-/* Both return false if there is no valid setting. */
+/* Parse the disk witness setting, from text or the cluster state; false if missing or invalid. */
 bool witness_setting_parse(const char *text, struct witness_setting *ret);
 bool witness_setting_of(const struct cluster *c, struct witness_setting *ret);
 
-/* Get the member that is the disk witness, or NULL. */
 const struct node *disk_witness_of(const struct cluster *c);
-/* Get the node that runs `n`. Returns NULL unless `n` is the disk witness and is up. `n` may be
- * NULL. */
+/* Get the node that hosts the disk witness `n` (may be NULL). Returns NULL unless `n` is the disk
+ * witness and is up. */
 const struct node *disk_witness_host(const struct cluster *c, const struct node *n);
-/* Get the facts with which the witness comes up on node `host`. They show the same kernel and
- * directory everywhere: a witness runs no services, so it need not wait for its former host's lease
- * or fencing. */
-struct life_facts disk_witness_life(uint32_t host);
+/* Get the machine ids that the disk witness reports on node `host`. Boot id and directory id are
+ * the same on all hosts: a witness runs no services, so it need not wait for its former host's
+ * lease or fencing. */
+struct life_facts make_disk_witness_machine_ids(uint32_t host);
 
 #endif

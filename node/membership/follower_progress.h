@@ -12,8 +12,8 @@ enum { SERVERS_MAX = 2 * NODES_MAX };
 struct follower {
     uint32_t id; /* 0: this entry is free. */
     uint64_t heard_ms;
-    /* A node whose disk hangs answers, too, but does not help a majority. So `wrote_ms` is set only
-     * for nodes that write, or have all that is committed. */
+    /* When the follower last stored new entries, or had all committed ones. A follower whose disk
+     * hangs still answers, but does not help to commit. */
     uint64_t wrote_ms;
     uint64_t index;
 };
@@ -22,8 +22,8 @@ struct follower_progress {
     struct follower all[SERVERS_MAX]; /* All zero at first. */
 };
 
-/* Note that server `id` has the log up to `index`, of which the leader has `committed` entries. If
- * there is no space, forget the server that has been silent longest. */
+/* Record that follower `id` has the Raft log up to `index`; `committed` is the leader's commit
+ * index. A full table evicts the follower that has been silent longest. */
 void follower_progress_record(struct follower_progress *f, uint32_t id, uint64_t index,
                               uint64_t committed, uint64_t now_ms);
 /* Get the last answer of server `id`; all zero if it never answered. */

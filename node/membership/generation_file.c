@@ -40,7 +40,7 @@ _Static_assert(sizeof(struct record) == 128, "records lie within a sector");
 
 struct page {
     char magic[8];
-    uint64_t created_ns; /* When the file was made, by the file system; 0: not noted yet. */
+    uint64_t created_ns; /* The file's birth time (statx); 0: not recorded yet. */
     uint64_t origin;
     uint64_t rest[13];
     struct record records[GENERATION_RECORDS_MAX];
@@ -52,12 +52,12 @@ _Static_assert(sizeof(struct page) % sizeof(struct record) == 0, "the head is as
 
 struct generation_store {
     char *dir;
-    struct page *page;           /* All but `created_ns`. Loop thread writes, with `lock`. */
-    bool is_copy;                /* Written like `page`. */
+    struct page *page; /* The file's contents. The loop thread changes them under `lock`. */
+    bool is_copy;      /* The file was copied from another one. Changed under `lock`. */
     pthread_mutex_t lock;        /* Never held while waiting for the disk. */
-    int fd;                      /* Fields `fd` to `written`: use only with `writing` locked. */
+    int fd; /* The mutex `writing` protects the members from `fd` to `written`. */
     uint64_t created_ns;         /* When this file was made; 0: the file system does not say. */
-    uint64_t renewed_ms;         /* When this process last made the file again; 0: never. */
+    uint64_t renewed_ms;         /* When this process last recreated the file; 0: never. */
     bool needs_dir_sync;         /* The name of the new file may not be durable yet. */
     struct page *copy, *written; /* `copy`: content to write. `written`: what the file has. */
     pthread_mutex_t writing;
@@ -65,7 +65,7 @@ struct generation_store {
     atomic_bool must_renew;
     uint64_t seq; /* Highest so far. */
     uint32_t self;
-    /* For each record: `use_counter` at the last report of its node; 0: never. */
+    /* For LRU eviction: the value of `use_counter` when each record was last used; 0: never. */
     uint64_t last_use[GENERATION_RECORDS_MAX], use_counter;
 };
 
@@ -78,8 +78,7 @@ static uint64_t slot_checksum(uint64_t id, const struct slot *s)
     return digest_bytes(words, sizeof words);
 }
 
-/* Get the current slot; NULL: neither is valid. */
-static const struct slot *newest_valid_slot(const struct record *r)
+static const struct slot *find_newest_valid_slot(const struct record *r)
 {
     const struct slot *found = NULL;
 
@@ -98,14 +97,14 @@ static struct record *find_record(const struct generation_store *s, uint32_t id)
     return NULL;
 }
 
-static void touch_record(struct generation_store *s, const struct record *r)
+static void mark_record_recently_used(struct generation_store *s, const struct record *r)
 {
     s->last_use[r - s->page->records] = ++s->use_counter;
 }
 
-/* Make a free record for node `id`. Reuse the least recently used record; first one that this
- * process has never used. Never reuse this node's own record: without its generation the other
- * nodes would take its directory for an old one. */
+/* Allocate a record for node `id`, evicting the least recently used one. Never evict this node's
+ * own record: without its start count, the other nodes would take its data directory for an old
+ * backup. */
 static struct record *allocate_record(const struct generation_store *s, uint32_t id)
 {
     struct record *oldest = NULL;
@@ -113,7 +112,7 @@ static struct record *allocate_record(const struct generation_store *s, uint32_t
 
     for (unsigned i = 0; i < GENERATION_RECORDS_MAX; i++) {
         struct record *r = &s->page->records[i];
-        const struct slot *slot = newest_valid_slot(r);
+        const struct slot *slot = find_newest_valid_slot(r);
         uint64_t seq = slot != NULL ? slot->seq : 0, last_use = slot != NULL ? s->last_use[i] : 0;
 
         if ((slot != NULL && r->id == s->self) || last_use > oldest_use ||
@@ -132,7 +131,7 @@ bool generation_store_get(const struct generation_store *s, uint32_t id,
                           struct generation_record *ret)
 {
     const struct record *r = find_record(s, id);
-    const struct slot *slot = r != NULL ? newest_valid_slot(r) : NULL;
+    const struct slot *slot = r != NULL ? find_newest_valid_slot(r) : NULL;
 
     if (slot == NULL)
         return false;
@@ -149,12 +148,12 @@ void generation_store_put(struct generation_store *s, uint32_t id, uint64_t disk
     pthread_mutex_lock(&s->lock);
     if (r == NULL)
         r = allocate_record(s, id);
-    const struct slot *old = newest_valid_slot(r);
+    const struct slot *old = find_newest_valid_slot(r);
     struct slot *slot = old == &r->slots[0] ? &r->slots[1] : &r->slots[0];
     *slot = (struct slot){.seq = ++s->seq, .disk = disk, .generation = *generation};
     slot->check = slot_checksum(id, slot);
     pthread_mutex_unlock(&s->lock);
-    touch_record(s, r);
+    mark_record_recently_used(s, r);
     background_task_request(s->writer);
 }
 
@@ -164,7 +163,7 @@ void generation_store_set_position(struct generation_store *s, uint32_t id,
     struct record *r = find_record(s, id);
 
     if (r != NULL)
-        touch_record(s, r);
+        mark_record_recently_used(s, r);
     if (r == NULL || position->term < r->position.term ||
         (position->term == r->position.term && position->index <= r->position.index))
         return;
@@ -174,7 +173,7 @@ void generation_store_set_position(struct generation_store *s, uint32_t id,
     background_task_request(s->writer);
 }
 
-uint64_t generation_store_origin(const struct generation_store *s)
+uint64_t generation_store_get_cluster_origin(const struct generation_store *s)
 {
     return s->page->origin;
 }
@@ -189,7 +188,7 @@ void generation_store_set_origin(struct generation_store *s, uint64_t origin)
 
 /* -------------------------------------------------------------- to the file */
 
-/* Get when the file was made. No program can set this time, so a copy of the file has another
+/* Get a file's birth time, or 0. No program can set this time, so a copy of the file has another
  * one. */
 static uint64_t creation_time_ns(int fd)
 {
@@ -200,7 +199,7 @@ static uint64_t creation_time_ns(int fd)
     return (uint64_t)st.stx_btime.tv_sec * 1000000000 + st.stx_btime.tv_nsec;
 }
 
-static void snapshot_page(struct generation_store *s, uint64_t created_ns)
+static void copy_records_for_writing(struct generation_store *s, uint64_t created_ns)
 {
     pthread_mutex_lock(&s->lock);
     memcpy(s->copy, s->page, sizeof *s->copy);
@@ -212,7 +211,7 @@ static void snapshot_page(struct generation_store *s, uint64_t created_ns)
 /* Write each record that has changed, with a call of its own. Each record lies within one sector,
  * so neither the end of this process nor a power cut leaves a record half written. Returns 0, or
  * the code of the first call that failed; its record is written again next time. */
-static uint32_t write_changes(struct generation_store *s)
+static uint32_t write_changed_records(struct generation_store *s)
 {
     enum { STEP = sizeof(struct record) };
     const uint8_t *now = (const uint8_t *)s->copy;
@@ -239,7 +238,7 @@ static int recreate_file(struct generation_store *s)
     unlink(tmp);
     int fd = open(tmp, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     uint64_t created_ns = fd >= 0 ? creation_time_ns(fd) : 0;
-    snapshot_page(s, created_ns);
+    copy_records_for_writing(s, created_ns);
     if (fd < 0 || (created_ns == 0 && s->created_ns != 0) ||
         posix_fallocate(fd, 0, FILE_BYTES) != 0 ||
         pwrite(fd, s->copy, sizeof *s->copy, 0) != sizeof *s->copy || fsync(fd) != 0 ||
@@ -254,8 +253,7 @@ static int recreate_file(struct generation_store *s)
     return fd;
 }
 
-/* Switch to a new file. Returns false if it could not be made. */
-static bool switch_file(struct generation_store *s)
+static bool switch_to_recreated_file(struct generation_store *s)
 {
     int fd = recreate_file(s);
 
@@ -269,10 +267,10 @@ static bool switch_file(struct generation_store *s)
     return true;
 }
 
-/* Replace the file from time to time, so that its creation time soon differs from that in any
- * backup. If old content is then copied into this very file, the creation time stored in the
- * content differs from that of the file. */
-static void renew_file_if_due(struct generation_store *s)
+/* Recreate DATA/marks periodically, so that its birth time soon differs from that in any backup. If
+ * a backup is then restored in place, the birth time stored in the contents differs from the
+ * file's, which reveals the restore. */
+static void recreate_file_if_due(struct generation_store *s)
 {
     uint64_t now = clock_boot_ms();
 
@@ -281,17 +279,17 @@ static void renew_file_if_due(struct generation_store *s)
     if (s->created_ns == 0 || (s->renewed_ms != 0 && now - s->renewed_ms < STORE_RENEW_MS))
         return;
     s->renewed_ms = now;
-    (void)switch_file(s);
+    (void)switch_to_recreated_file(s);
 }
 
-/* Write the file. If `ret_fd` is not NULL, it gets a descriptor of the file, which the caller syncs
- * and closes. */
+/* Write the changed records to DATA/marks. If `ret_fd` is not NULL, it gets a descriptor of the
+ * file, which the caller syncs and closes. */
 static uint32_t write_file(struct generation_store *s, int *ret_fd)
 {
     pthread_mutex_lock(&s->writing);
-    renew_file_if_due(s);
-    snapshot_page(s, s->created_ns);
-    uint32_t code = write_changes(s);
+    recreate_file_if_due(s);
+    copy_records_for_writing(s, s->created_ns);
+    uint32_t code = write_changed_records(s);
     if (code == 0 && s->needs_dir_sync)
         code = small_file_sync(s->dir);
     s->needs_dir_sync = s->needs_dir_sync && code != 0;
@@ -306,7 +304,7 @@ static void write_in_background(void *store)
     write_file(store, NULL);
 }
 
-void generation_store_renew(struct generation_store *s)
+void generation_store_recreate_soon(struct generation_store *s)
 {
     atomic_store(&s->must_renew, true);
     background_task_request(s->writer);
@@ -315,7 +313,7 @@ void generation_store_renew(struct generation_store *s)
 uint32_t generation_store_restore(struct generation_store *s)
 {
     pthread_mutex_lock(&s->writing);
-    bool made = switch_file(s);
+    bool made = switch_to_recreated_file(s);
     pthread_mutex_unlock(&s->writing);
     return made ? generation_store_sync(s) : ERROR_IO_DEVICE;
 }
@@ -334,12 +332,12 @@ uint32_t generation_store_sync(struct generation_store *s)
 
 /* --------------------------------------------------------------------- file */
 
-bool generation_store_is_copy(const struct generation_store *s)
+bool generation_file_was_copied(const struct generation_store *s)
 {
     return s->is_copy;
 }
 
-void generation_store_clear_copy(struct generation_store *s)
+void generation_store_clear_copied_flag(struct generation_store *s)
 {
     pthread_mutex_lock(&s->lock);
     s->is_copy = false;
@@ -359,7 +357,7 @@ static uint32_t read_file(int fd, struct page *ret)
     int rc = posix_fallocate(fd, 0, FILE_BYTES);
     if (rc != 0) {
         if (st.st_size == 0 && ftruncate(fd, 0) != 0)
-            return ERROR_FILE_CORRUPT; /* The file may have grown half-way. */
+            return ERROR_FILE_CORRUPT; /* The failed fallocate may have left a partial file. */
         return error_from_errno(rc);
     }
     if (pread(fd, ret, sizeof *ret, 0) != sizeof *ret)
@@ -411,7 +409,7 @@ uint32_t generation_store_open(const char *data_dir, uint32_t self, struct gener
     memcpy(s->page, s->written, sizeof *s->page);
     memcpy(s->page->magic, magic, sizeof magic);
     for (unsigned i = 0; i < GENERATION_RECORDS_MAX; i++) {
-        const struct slot *slot = newest_valid_slot(&s->page->records[i]);
+        const struct slot *slot = find_newest_valid_slot(&s->page->records[i]);
         if (slot != NULL && slot->seq > s->seq)
             s->seq = slot->seq;
     }

@@ -37,7 +37,7 @@ struct log_position {
 };
 
 struct generation_record {
-    uint64_t disk; /* Digest of the directory's identity (data_dir.h). */
+    uint64_t disk; /* Hash of the data directory's identity (data_dir.h). */
     struct generation generation;
     struct log_position position;
 };
@@ -52,25 +52,25 @@ uint32_t generation_store_open(const char *data_dir, uint32_t self, struct gener
                                char **ret_why);
 void generation_store_close(struct generation_store *s); /* NULL is fine. */
 
-/* Get what is known of node `id`; false: nothing. */
+/* Get the recorded data directory, start count and log position of node `id`; false: none. */
 bool generation_store_get(const struct generation_store *s, uint32_t id,
                           struct generation_record *ret);
-/* Set a node's directory and generation. Its log position stays as it is. */
+/* Record a node's data directory id and start count. Its recorded log position is unchanged. */
 void generation_store_put(struct generation_store *s, uint32_t id, uint64_t disk,
                           const struct generation *generation);
-/* Set how far a node's log reaches. No effect if nothing is known of the node, or if its log was
- * known to reach as far. */
+/* Record how far a node's Raft log reaches. No effect if the node has no record, or if the recorded
+ * position is not lower. */
 void generation_store_set_position(struct generation_store *s, uint32_t id,
                                    const struct log_position *position);
 
-/* Get the cluster's origin: consensus/storage/bootstrap_id.h. 0: not known. */
-uint64_t generation_store_origin(const struct generation_store *s);
+/* Get the hash of the cluster's first command (consensus/storage/bootstrap_id.h); 0: unknown. */
+uint64_t generation_store_get_cluster_origin(const struct generation_store *s);
 void generation_store_set_origin(struct generation_store *s, uint64_t origin);
 
-/* Wait until all that was put is on the disk. From any thread; returns 0 or a code. */
+/* Wait until all recorded start counts are on disk. Any thread; returns 0 or an error code. */
 uint32_t generation_store_sync(struct generation_store *s);
 
-/* Write the file again after it has vanished. From any thread; returns 0 or a code. */
+/* Recreate DATA/marks after it was deleted. Any thread; returns 0 or an error code. */
 uint32_t generation_store_restore(struct generation_store *s);
 
 /* Return whether the content of the file comes from another file. If so, the directory was copied,
@@ -78,10 +78,10 @@ uint32_t generation_store_restore(struct generation_store *s);
  * replaces its file when it begins to write, and every STORE_RENEW_MS. The store does not notice a
  * restore into the present file if the backup was made after that file. */
 enum { STORE_RENEW_MS = 10000 };
-/* Replace the file soon. Call this when the Raft log becomes idle, since no write will do it. */
-void generation_store_renew(struct generation_store *s);
-bool generation_store_is_copy(const struct generation_store *s);
-/* Stop treating the directory as a copy. Durable with the next sync. */
-void generation_store_clear_copy(struct generation_store *s);
+/* Recreate DATA/marks soon. Call this when the Raft log goes idle, since no write will then. */
+void generation_store_recreate_soon(struct generation_store *s);
+bool generation_file_was_copied(const struct generation_store *s);
+/* Clear the flag that says that the data directory was copied. Durable with the next sync. */
+void generation_store_clear_copied_flag(struct generation_store *s);
 
 #endif

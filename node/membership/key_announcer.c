@@ -19,7 +19,7 @@ enum {
     POLL_MS = 250,
     CALL_MS = 5000,
     REFUSED_MS = 1000, /* Pause after a refusal. */
-    AHEAD_MS = 1000,   /* A keyring that is ahead for this long is compared with a current state. */
+    AHEAD_MS = 1000,   /* How long the local key list may be newer than the cluster state. */
 };
 
 struct key_announcer {
@@ -32,16 +32,14 @@ struct key_announcer {
     uint32_t self;
     unsigned proposed;        /* Commands under way. */
     uint64_t paused_until_ms; /* All times are boot times. */
-    uint64_t two_keys_ms;     /* Since when the state lists the old key second; 0: it does not. */
-    uint64_t ahead_ms;        /* Since when the keyring is ahead; 0: it is not. */
-    struct key_version read_version;     /* The keyring's, when the current read began. */
-    uint64_t seen_changes, sent_changes; /* The keyring's count at the last poll, and last sent. */
+    uint64_t two_keys_ms;     /* Since when the cluster state lists two keys; 0: it does not. */
+    uint64_t ahead_ms; /* Since when the key list is newer than the cluster state; 0: it is not. */
+    struct key_version read_version;     /* The key list's version when the read barrier began. */
+    uint64_t seen_changes, sent_changes; /* The keyring's change count: last polled, last sent. */
     bool reading;
     bool refusal_logged, loss_logged;
     bool closing;
 };
-
-/* ------------------------------------------------------------------ proposing */
 
 static void on_proposal_done(uint32_t code, const struct reply *reply, void *data)
 {
@@ -86,7 +84,7 @@ static void announce_own_key(struct key_announcer *a, const struct cluster *c, u
         a->two_keys_ms = 0;
     else if (a->two_keys_ms == 0)
         a->two_keys_ms = now;
-    if (!keyring_status(a->keyring).own_is_durable || key_holder_has_left(c, a->self))
+    if (!keyring_status(a->keyring).own_is_durable || node_is_evicted_or_vacant(c, a->self))
         return;
     if (!is_first)
         propose_keys(a, a->self, own, listed != NULL ? &listed->keys[0] : NULL);
@@ -95,8 +93,8 @@ static void announce_own_key(struct key_announcer *a, const struct cluster *c, u
         propose_keys(a, a->self, own, NULL);
 }
 
-/* Many nodes know the same keys, and the leader knows most. So only the leader proposes all at
- * once. Another node proposes one at a time, and with each answer sees which are still missing. */
+/* Propose the initial members' keys that the cluster state lacks. Only the leader, which knows
+ * most, proposes all at once. To avoid duplicates, other nodes propose one at a time. */
 static void announce_initial_member_keys(struct key_announcer *a, const struct cluster *c)
 {
     const struct key_list *l = keyring_status(a->keyring).list;
@@ -104,20 +102,19 @@ static void announce_initial_member_keys(struct key_announcer *a, const struct c
 
     for (const struct key_entry *e = l->entries; e < l->entries + l->count; e++)
         if ((leads || a->proposed == 0) && e->standing == KEY_FOUNDER && e->node != a->self &&
-            cluster_node_keys(c, e->node) == NULL && !key_holder_has_left(c, e->node))
+            cluster_node_keys(c, e->node) == NULL && !node_is_evicted_or_vacant(c, e->node))
             propose_keys(a, e->node, &e->keys[0], NULL);
 }
 
-/* ------------------------------------------------------------- evicted nodes */
-
-/* Until its removal is committed, the others may need the vote of an evicted node. */
-static bool is_removed(const struct key_announcer *a, const struct cluster *c, uint32_t id)
+/* Return whether an evicted node's removal from Raft is committed; until then it may vote. */
+static bool node_is_removed_from_raft(const struct key_announcer *a, const struct cluster *c,
+                                      uint32_t id)
 {
     enum consensus_role role;
     bool removed = false;
 
     cluster_departed(c, id, &removed);
-    return removed || (key_holder_has_left(c, id) && !consensus_is_changing(a->consensus) &&
+    return removed || (node_is_evicted_or_vacant(c, id) && !consensus_is_changing(a->consensus) &&
                        !consensus_role_of(a->consensus, id, &role));
 }
 
@@ -126,18 +123,17 @@ static void drop_keys_of_removed_nodes(struct key_announcer *a, const struct clu
     const struct key_list *l = keyring_status(a->keyring).list;
 
     for (unsigned i = l->count; i-- > 0;)
-        if (l->entries[i].standing != KEY_MEMBER && is_removed(a, c, l->entries[i].node))
-            keyring_drop_departed(a->keyring, l->entries[i].node);
+        if (l->entries[i].standing != KEY_MEMBER &&
+            node_is_removed_from_raft(a, c, l->entries[i].node))
+            keyring_drop_evicted_node(a->keyring, l->entries[i].node);
 }
 
-/* --------------------------------------------------- a keyring that is ahead */
-
-static void secure_again(struct key_announcer *a, const struct cluster *c)
+static void resecure_cluster(struct key_announcer *a, const struct cluster *c)
 {
     bool possible = cluster_level(c) >= ACCESS_LEVEL && !cluster_was_opened(c);
 
     for (const struct node *n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
-        possible &= cluster_node_keys(c, n->id) != NULL || key_holder_has_left(c, n->id);
+        possible &= cluster_node_keys(c, n->id) != NULL || node_is_evicted_or_vacant(c, n->id);
     if (possible)
         propose(a, &(struct command){.kind = COMMAND_CLUSTER_SECURE, .secure.on = 1});
     if (!a->loss_logged)
@@ -147,8 +143,8 @@ static void secure_again(struct key_announcer *a, const struct cluster *c)
     a->loss_logged = true;
 }
 
-/* The state now has all that was committed when the keyring had `read_version`. */
-static void on_caught_up(uint32_t code, void *data)
+/* The replica now has all that was committed when the local key list had `read_version`. */
+static void reconcile_keys_with_state(uint32_t code, void *data)
 {
     struct key_announcer *a = data;
     const struct key_list *l = keyring_status(a->keyring).list;
@@ -163,7 +159,7 @@ static void on_caught_up(uint32_t code, void *data)
         return;
     if (l->secured && l->version.index != 0 && !cluster_is_secured(c) &&
         (l->version.epoch != cluster_epoch(c) || !cluster_was_opened(c))) {
-        secure_again(a, c);
+        resecure_cluster(a, c);
         return;
     }
     log_warn(
@@ -172,7 +168,8 @@ static void on_caught_up(uint32_t code, void *data)
     keyring_adopt_state(a->keyring, c);
 }
 
-static void check_keyring_ahead(struct key_announcer *a, const struct cluster *c, uint64_t now)
+static void check_keys_newer_than_state(struct key_announcer *a, const struct cluster *c,
+                                        uint64_t now)
 {
     if (!keyring_is_ahead(a->keyring, c))
         a->ahead_ms = 0;
@@ -182,10 +179,8 @@ static void check_keyring_ahead(struct key_announcer *a, const struct cluster *c
         return;
     a->reading = true;
     a->read_version = keyring_status(a->keyring).list->version;
-    relay_read(a->relay, CALL_MS, on_caught_up, a);
+    relay_read(a->relay, CALL_MS, reconcile_keys_with_state, a);
 }
-
-/* ------------------------------------------------------------------ lifecycle */
 
 void key_announcer_on_applied(struct key_announcer *a)
 {
@@ -204,8 +199,8 @@ void key_announcer_on_applied(struct key_announcer *a)
     announce_initial_member_keys(a, c);
 }
 
-/* A node whose log waits for its disk must refuse an evicted node, too. So the leader sends its
- * list, one poll after it has changed: by then the other nodes have it from their logs. */
+/* A node with a stalled disk must refuse an evicted node, too. So the leader sends its key list to
+ * all nodes, one poll after a change: by then the healthy ones have it from their Raft logs. */
 static void send_keys_to_lagging_nodes(struct key_announcer *a)
 {
     if (a->seen_changes != a->sent_changes && consensus_is_leader(a->consensus)) {
@@ -224,7 +219,7 @@ static void on_timer(uv_timer_t *timer)
     key_announcer_on_applied(a);
     send_keys_to_lagging_nodes(a);
     if (consensus_leader(a->consensus) != 0)
-        check_keyring_ahead(a, replica_cluster(a->replica), clock_boot_ms());
+        check_keys_newer_than_state(a, replica_cluster(a->replica), clock_boot_ms());
 }
 
 struct key_announcer *key_announcer_open(uv_loop_t *loop, struct keyring *keyring,

@@ -28,7 +28,7 @@ struct replica;
 struct key_announcer *key_announcer_open(uv_loop_t *loop, struct keyring *keyring,
                                          struct replica *replica, struct relay *relay);
 void key_announcer_start(struct key_announcer *a, struct consensus *consensus, struct peers *peers);
-/* An entry of the log was applied. */
+/* Propose the node keys that the cluster state lacks. Call this after each applied Raft entry. */
 void key_announcer_on_applied(struct key_announcer *a);
 void key_announcer_close(struct key_announcer *a);
 void key_announcer_free(struct key_announcer *a); /* Once the loop has run. */

@@ -195,7 +195,7 @@ static uint32_t add(struct members *m, const struct node *n)
             continue;
         if (is_departing(m, s.id))
             return ERROR_BUSY; /* The address is about to be free. */
-        char *unique = raft_address_unique(n->id, n->address);
+        char *unique = raft_address_add_id_prefix(n->id, n->address);
         uint32_t code = consensus_add(m->consensus, n->id, unique);
         free(unique);
         return code;
@@ -303,7 +303,7 @@ static void evict_superseded(struct members *m)
     if (m->removed_under_way || cluster_level(c) < ACCESS_LEVEL)
         return;
     struct command cmd = {.kind = COMMAND_NODE_EVICT,
-                          .evict.founder = absent_member_superseded(c, m->consensus, m->config)};
+                          .evict.founder = absent_member_find_replaced(c, m->consensus, m->config)};
     if (cmd.evict.founder == 0)
         return;
     m->removed_under_way = true;

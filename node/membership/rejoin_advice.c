@@ -34,7 +34,7 @@ static const char *find_command(const char *text, size_t *ret_len)
     return NULL;
 }
 
-char *remedy_for_this_node(const char *message, const struct config *config)
+char *adapt_advice_to_this_node(const char *message, const struct config *config)
 {
     bool in_container = config->path != NULL && strcmp(config->path, container_path) == 0;
     struct bytes text = BYTES_INIT;
@@ -59,9 +59,9 @@ char *remedy_for_this_node(const char *message, const struct config *config)
     return (char *)text.data;
 }
 
-/* The advice to rejoin would empty the data directory of the witness's host, so drop its sentence.
- */
-static char *remedy_for_witness(const char *message)
+/* For the disk witness, drop the advice to rejoin from `message`: that command would empty the data
+ * directory of the witness's host. */
+static char *rewrite_advice_for_witness(const char *message)
 {
     const char *command = strstr(message, JOIN), *end = command;
 
@@ -74,8 +74,8 @@ static char *remedy_for_witness(const char *message)
         (int)(end != NULL ? (size_t)(end - message) : strlen(message)), message);
 }
 
-/* No backup includes the witness disk. So after a restore it rejects both nodes, and leaves them no
- * cluster to rejoin. */
+/* Add advice for two nodes that were both restored from a backup. No backup includes the witness
+ * disk, so the witness rejects both nodes, and leaves them no cluster to rejoin. */
 static void add_remedy_for_restore(struct bytes *text, const struct config *config)
 {
     char *setting = small_file_read(config->data_dir, "witness");
@@ -90,12 +90,12 @@ static void add_remedy_for_restore(struct bytes *text, const struct config *conf
     free(setting);
 }
 
-char *remedy_for_lost_data(const char *message, const struct config *config)
+char *add_advice_for_lost_data(const char *message, const struct config *config)
 {
     struct bytes whole = BYTES_INIT;
 
     if (config->witness_host != 0)
-        return remedy_for_witness(message);
+        return rewrite_advice_for_witness(message);
     bytes_printf(&whole, "%s", message);
     if (strstr(message, JOIN) == NULL)
         bytes_printf(&whole,
@@ -103,7 +103,7 @@ char *remedy_for_lost_data(const char *message, const struct config *config)
                      "`");
     add_remedy_for_restore(&whole, config);
     bytes_append(&whole, "", 1);
-    char *text = remedy_for_this_node((const char *)whole.data, config);
+    char *text = adapt_advice_to_this_node((const char *)whole.data, config);
     bytes_release(&whole);
     return text;
 }

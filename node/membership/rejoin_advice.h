@@ -7,10 +7,10 @@
 /* Get a copy of `message` in which the recommended command is written as it must be typed on this
  * machine. Another node may have written the message, and does not know where this node's
  * configuration file is. The caller frees the result. */
-char *remedy_for_this_node(const char *message, const struct config *config);
+char *adapt_advice_to_this_node(const char *message, const struct config *config);
 
-/* As remedy_for_this_node(). If the message has no remedy, add the remedy for lost data: rejoin
- * with an empty directory. */
-char *remedy_for_lost_data(const char *message, const struct config *config);
+/* Like adapt_advice_to_this_node(). If `message` suggests no command, append the advice to rejoin
+ * the cluster with an empty data directory. */
+char *add_advice_for_lost_data(const char *message, const struct config *config);
 
 #endif

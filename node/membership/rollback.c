@@ -24,14 +24,14 @@
 #include "node/peers/peers.h"
 
 enum {
-    STEP_MS = 20,          /* Between steps until raft is released. */
-    LATE_STEP_MS = 100,    /* Between those steps, and between calls of "who", after EXPLAIN_MS. */
-    REPORT_MS = 250,       /* Afterwards, between reports of how far this node's log reaches, */
-    CONTACT_MS = 1000,     /* and between searches for nodes that must be sent the generation. */
-    CALL_MS = 5000,        /* Longer than the call that the other node may have to make first. */
-    EXPLAIN_MS = 3000,     /* If raft is still held after this time, log the reason. */
-    PRECEDENCE_MS = 10000, /* Time after the release in which a node with a longer log may lead. */
-    ALONE_MS = 3000,       /* Time for other nodes to object to a copy that knows no other voter. */
+    STEP_MS = 20,       /* Poll interval until this node may take part in Raft. */
+    LATE_STEP_MS = 100, /* The poll interval after EXPLAIN_MS. */
+    REPORT_MS = 250,    /* Interval of reporting this node's last log index to the others. */
+    CONTACT_MS = 1000,  /* Interval of sending the start count to nodes that lack it. */
+    CALL_MS = 5000,     /* RPC timeout; exceeds that of the nested call which the peer may make. */
+    EXPLAIN_MS = 3000,  /* If this node cannot join Raft after this time, log the reason. */
+    PRECEDENCE_MS = 10000, /* How long a starting node defers to one with a longer log. */
+    ALONE_MS = 3000,       /* How long a sole voter on copied data waits for objections. */
     REFUSAL_BYTES_MAX = 1200,
 };
 
@@ -40,7 +40,7 @@ static uint64_t random_number(void)
     uint64_t n;
 
     if (getrandom(&n, sizeof n, 0) != (ssize_t)sizeof n)
-        abort(); /* The kernel has random numbers once it has booted. */
+        abort(); /* getrandom() cannot fail once the kernel has booted. */
     return n | 1;
 }
 
@@ -50,7 +50,7 @@ static void set_generation(struct rollback *m, const struct generation *generati
     snprintf(m->text, sizeof m->text, "%" PRIu64 "-%" PRIx64, generation->count, generation->token);
 }
 
-void rollback_exclude_self(struct rollback *m, const char *message)
+void exclude_rolled_back_node(struct rollback *m, const char *message)
 {
     if (m->phase == PHASE_EXCLUDED || m->closing)
         return;
@@ -65,8 +65,8 @@ static bool has_call_pending(const struct rollback_peer *o)
     return o->ask_pending || o->who_pending || o->keep_pending;
 }
 
-/* Get a slot for one more node. Nodes come and go, each with its own id: if all slots are taken,
- * reuse the slot of a node that is not a server and has no call under way. */
+/* Allocate a table entry for one more peer. Each node that joins has a new id, so if the table is
+ * full, reuse the entry of a node that is not in Raft and has no call in progress. */
 static struct rollback_peer *allocate_peer(struct rollback *m)
 {
     if (m->other_count < OTHERS_MAX)
@@ -91,7 +91,8 @@ static struct rollback_peer *find_or_add_peer(struct rollback *m, uint32_t id)
 /* Begin to record a Raft configuration from a log that ends at `end`. Returns false if the one
  * already known is newer. Of two logs, the one that is newer by raft's measure has all that was
  * committed; an older log may end at a higher index, with entries that were never committed. */
-static bool begin_configuration(struct rollback *m, uint64_t index, const struct log_position *end)
+static bool reset_configuration_if_newer(struct rollback *m, uint64_t index,
+                                         const struct log_position *end)
 {
     if (log_position_is_less(end, &m->source))
         return false;
@@ -115,15 +116,14 @@ static void add_server(struct rollback *m, uint32_t id, bool voter)
     o->voter = voter;
 }
 
-/* Load the newest Raft configuration of this node's log. */
 static void load_own_configuration(struct rollback *m)
 {
     struct consensus_server s;
     struct consensus_end end;
 
     consensus_log_end(m->consensus, &end);
-    if (!begin_configuration(m, consensus_configuration(m->consensus),
-                             &(struct log_position){end.term, end.index}))
+    if (!reset_configuration_if_newer(m, consensus_configuration(m->consensus),
+                                      &(struct log_position){end.term, end.index}))
         return;
     for (unsigned i = 0; consensus_server_at(m->consensus, i, &s); i++)
         add_server(m, s.id, s.role == CONSENSUS_VOTER);
@@ -138,7 +138,7 @@ static void load_reported_configuration(struct rollback_peer *o, const struct va
     uint64_t index;
 
     if (servers == NULL || !value_get_uint(result, "conf", &index) || index == 0 ||
-        !begin_configuration(m, index, &(struct log_position){o->log_term, o->log_index}))
+        !reset_configuration_if_newer(m, index, &(struct log_position){o->log_term, o->log_index}))
         return;
     VALUE_EACH (server, servers) {
         const char *address;
@@ -157,7 +157,7 @@ static void load_reported_configuration(struct rollback_peer *o, const struct va
 
 static void advance_phase(struct rollback *m);
 
-static void write_claim(const struct rollback *m, struct sink *s, const char *stage)
+static void write_data_dir_identity(const struct rollback *m, struct sink *s, const char *stage)
 {
     sink_kv_str(s, "stage", stage);
     sink_kv_uint(s, "disk", m->disk);
@@ -167,8 +167,9 @@ static void write_claim(const struct rollback *m, struct sink *s, const char *st
         sink_kv_bool(s, "moves", true);
 }
 
-/* Evaluate the answer to "ask" or "keep". Returns true if the other node agrees. */
-static bool read_agreement(struct rollback_peer *o, uint32_t code, const struct value *result)
+/* Handle a peer's reply to this node's rollback check. Returns true if the peer has accepted. */
+static bool handle_rollback_check_reply(struct rollback_peer *o, uint32_t code,
+                                        const struct value *result)
 {
     const char *refused;
 
@@ -176,7 +177,7 @@ static bool read_agreement(struct rollback_peer *o, uint32_t code, const struct 
     if (code != 0)
         return o->is_old;
     if (value_get_str(result, "refused", REFUSAL_BYTES_MAX, &refused)) {
-        rollback_exclude_self(o->rollback, refused);
+        exclude_rolled_back_node(o->rollback, refused);
         return false;
     }
     value_get_uint(result, "log_term", &o->log_term);
@@ -186,26 +187,26 @@ static bool read_agreement(struct rollback_peer *o, uint32_t code, const struct 
     return true;
 }
 
-static void on_ask_answer(uint32_t code, const char *message, const struct value *result,
-                          void *data)
+static void on_rollback_check_reply(uint32_t code, const char *message, const struct value *result,
+                                    void *data)
 {
     struct rollback_peer *o = data;
     struct rollback *m = o->rollback;
 
     (void)message;
     o->ask_pending = false;
-    /* Ignore an answer that comes after this phase: it may refuse this node because of what the
-     * other node has learned about this node since the question. */
+    /* Ignore a late reply to the rollback check: the peer may refuse this node because of what it
+     * has learned about this node since the request. */
     if (m->closing || m->phase != PHASE_ASKING)
         return;
-    o->agrees = read_agreement(o, code, result);
+    o->agrees = handle_rollback_check_reply(o, code, result);
     if (o->agrees && !o->is_old)
         load_reported_configuration(o, result);
     advance_phase(m);
 }
 
-static void on_who_answer(uint32_t code, const char *message, const struct value *result,
-                          void *data)
+static void on_liveness_ping_reply(uint32_t code, const char *message, const struct value *result,
+                                   void *data)
 {
     struct rollback_peer *o = data;
 
@@ -215,20 +216,21 @@ static void on_who_answer(uint32_t code, const char *message, const struct value
     o->is_silent = code == ERROR_TIMEOUT;
 }
 
-/* Call "who", which is answered at once, to see whether the other node is alive. The answer to
- * "ask" may take seconds, since the other node may have to make a call first. A machine that has
+/* Ping a peer with the stage "who" of peer.mark, which is answered at once. The rollback check
+ * itself may take seconds, since the peer may have to make a call first, and a machine that has
  * died meanwhile sends no answer at all. */
-static void send_who(struct rollback_peer *o, struct rpc_conn *conn)
+static void send_liveness_ping(struct rollback_peer *o, struct rpc_conn *conn)
 {
     struct message params;
 
     sink_kv_str(message_begin_map(&params), "stage", "who");
     o->who_pending = true;
     o->who_sent_ms = clock_boot_ms();
-    message_call(conn, "peer.mark", &params, o->rollback->config.election_ms, on_who_answer, o);
+    message_call(conn, "peer.mark", &params, o->rollback->config.election_ms,
+                 on_liveness_ping_reply, o);
 }
 
-static void send_ask(struct rollback_peer *o, struct rpc_conn *conn)
+static void request_rollback_check(struct rollback_peer *o, struct rpc_conn *conn)
 {
     struct rollback *m = o->rollback;
     struct message params;
@@ -236,7 +238,7 @@ static void send_ask(struct rollback_peer *o, struct rpc_conn *conn)
 
     consensus_log_end(m->consensus, &end);
     struct sink *s = message_begin_map(&params);
-    write_claim(m, s, "ask");
+    write_data_dir_identity(m, s, "ask");
     sink_kv_uint(s, "term", end.reached);
     sink_kv_uint(s, "index", end.index);
     sink_kv_uint(s, "conf", m->configuration);
@@ -244,7 +246,7 @@ static void send_ask(struct rollback_peer *o, struct rpc_conn *conn)
     o->ask_pending = true;
     o->is_silent = false;
     o->contacted_ms = clock_boot_ms();
-    message_call(conn, "peer.mark", &params, CALL_MS, on_ask_answer, o);
+    message_call(conn, "peer.mark", &params, CALL_MS, on_rollback_check_reply, o);
 }
 
 /* Compare this node's log with what the other node knows of it, whenever a connection is made: a
@@ -259,14 +261,14 @@ static void check_own_log_position(struct rollback *m, const struct value *resul
         return;
     consensus_log_end(m->consensus, &end);
     struct generation_claim claim = {m->disk, m->generation, {end.reached, end.index}};
-    char *why = rollback_reason(&known, &claim);
+    char *why = detect_data_dir_rollback(&known, &claim);
     if (why != NULL)
-        rollback_exclude_self(m, why);
+        exclude_rolled_back_node(m, why);
     free(why);
 }
 
-static void on_keep_answer(uint32_t code, const char *message, const struct value *result,
-                           void *data)
+static void on_generation_stored_reply(uint32_t code, const char *message,
+                                       const struct value *result, void *data)
 {
     struct rollback_peer *o = data;
 
@@ -274,7 +276,7 @@ static void on_keep_answer(uint32_t code, const char *message, const struct valu
     o->keep_pending = false;
     if (o->rollback->closing)
         return;
-    o->keeps = read_agreement(o, code, result);
+    o->keeps = handle_rollback_check_reply(o, code, result);
     if (o->keeps && !o->is_old) {
         load_reported_configuration(o, result);
         check_own_log_position(o->rollback, result);
@@ -282,7 +284,7 @@ static void on_keep_answer(uint32_t code, const char *message, const struct valu
     advance_phase(o->rollback);
 }
 
-static void send_keep(struct rollback_peer *o, struct rpc_conn *conn)
+static void ask_peer_to_store_generation(struct rollback_peer *o, struct rpc_conn *conn)
 {
     const struct rollback *m = o->rollback;
     struct message params;
@@ -295,12 +297,12 @@ static void send_keep(struct rollback_peer *o, struct rpc_conn *conn)
         sink_kv_uint(s, "your_count", known.generation.count);
         sink_kv_uint(s, "your_token", known.generation.token);
     }
-    write_claim(m, s, "keep");
+    write_data_dir_identity(m, s, "keep");
     sink_kv_str(s, "address", m->config.address);
     sink_kv_uint(s, "conf", m->configuration);
     o->keep_pending = true;
     o->contacted_ms = clock_boot_ms();
-    message_call(conn, "peer.mark", &params, CALL_MS, on_keep_answer, o);
+    message_call(conn, "peer.mark", &params, CALL_MS, on_generation_stored_reply, o);
 }
 
 static void sync_generation(uv_work_t *work)
@@ -315,7 +317,7 @@ static void on_generation_synced(uv_work_t *work, int status)
     struct rollback *m = work->data;
 
     (void)status;
-    if (m->closing || m->phase != PHASE_WRITING) /* This node was closed, or refused, meanwhile. */
+    if (m->closing || m->phase != PHASE_WRITING) /* The daemon is closing, or was refused. */
         return;
     if (m->write_code != 0)
         log_error("marks",
@@ -326,8 +328,7 @@ static void on_generation_synced(uv_work_t *work, int status)
         advance_phase(m);
 }
 
-/* Get the longest log of the other voters, as they last reported it. */
-static struct log_position longest_log(const struct rollback *m, bool only_connected)
+static struct log_position find_longest_voter_log(const struct rollback *m, bool only_connected)
 {
     struct log_position longest = {0};
 
@@ -341,9 +342,9 @@ static struct log_position longest_log(const struct rollback *m, bool only_conne
     return longest;
 }
 
-/* Raise `longest` to what any other node has reported to be committed. A non-voter cannot lead, but
- * it shows that a voter that is away has those entries. */
-static void raise_to_committed(const struct rollback *m, struct log_position *longest)
+/* Raise `longest` to the highest commit position that any other node has reported. A non-voter
+ * cannot lead, but its report shows that an absent voter has those entries. */
+static void raise_to_highest_commit(const struct rollback *m, struct log_position *longest)
 {
     for (unsigned i = 0; i < m->other_count; i++)
         if (log_position_is_less(longest, &m->others[i].committed))
@@ -361,25 +362,25 @@ static bool log_is_behind(const struct rollback *m, uint64_t *ret_last)
     return log_position_is_less(&(struct log_position){end.term, end.index}, &m->required);
 }
 
-/* If this directory is a copy and its log is as long as those of all others, it lacks nothing that
- * they have: stop treating it as a copy. Otherwise store the longest of their logs in
+/* If this data directory was copied, but its Raft log is as long as that of every other voter, it
+ * lacks nothing: clear its "copied" flag. Otherwise store the end of the longest log in
  * m->required. */
-static void clear_copy_flag_or_set_target(struct rollback *m)
+static void set_catch_up_target_if_copied(struct rollback *m)
 {
     uint64_t last;
 
     m->required = (struct log_position){0};
     m->caught_up = (struct log_position){0};
-    if (generation_store_is_copy(m->config.store))
-        m->required = longest_log(m, false);
+    if (generation_file_was_copied(m->config.store))
+        m->required = find_longest_voter_log(m, false);
     if (log_is_behind(m, &last))
         return;
     m->required = (struct log_position){0};
-    generation_store_clear_copy(m->config.store);
+    generation_store_clear_copied_flag(m->config.store);
 }
 
-/* Stop treating this directory as a copy once a leader has sent the entries that it lacked, and
- * they are on the disk. */
+/* Clear the data directory's "copied" flag once a leader has sent the missing Raft entries, and
+ * they are on disk. */
 static void clear_copy_flag_if_caught_up(struct rollback *m)
 {
     uint64_t last;
@@ -393,7 +394,7 @@ static void clear_copy_flag_if_caught_up(struct rollback *m)
     if (m->caught_up.index == 0 || m->position.index < m->caught_up.index)
         return;
     m->required = (struct log_position){0};
-    generation_store_clear_copy(m->config.store);
+    generation_store_clear_copied_flag(m->config.store);
 }
 
 static void start_new_generation(struct rollback *m)
@@ -402,7 +403,7 @@ static void start_new_generation(struct rollback *m)
 
     m->phase = PHASE_WRITING;
     generation_store_put(m->config.store, m->config.self, m->disk, &generation);
-    clear_copy_flag_or_set_target(m);
+    set_catch_up_target_if_copied(m);
     set_generation(m, &generation);
     m->writing.data = m;
     if (uv_queue_work(m->config.loop, &m->writing, sync_generation, on_generation_synced) != 0)
@@ -414,18 +415,18 @@ static void start_new_generation(struct rollback *m)
 struct tally {
     unsigned voters, agree, keep;
     unsigned standbys;  /* Standbys that have to agree as well. */
-    bool awaits_answer; /* A node has not answered yet, or is being dialled. */
+    bool awaits_answer; /* A node has not answered yet, or is being connected to. */
 };
 
-/* Return whether this node is a copy, and one of two voters. While the other voter was away, this
- * node may have made a standby a voter, and continued with that standby. Then only the standby
- * knows of the change. With more than two voters another voter knows of such a change. */
-static bool is_copy_among_two_voters(const struct rollback *m, unsigned voters)
+/* Return whether this node runs on a copied data directory, and is one of two voters. While the
+ * other voter was away, the original may have promoted a non-voter, and continued with it. Then
+ * only that node knows of the change. With more than two voters, another voter knows. */
+static bool is_copied_node_of_two_voters(const struct rollback *m, unsigned voters)
 {
-    return m->self_votes && voters == 2 && generation_store_is_copy(m->config.store);
+    return m->self_votes && voters == 2 && generation_file_was_copied(m->config.store);
 }
 
-static struct tally tally_answers(const struct rollback *m, uint64_t now)
+static struct tally count_peer_confirmations(const struct rollback *m, uint64_t now)
 {
     /* Wait only briefly for nodes that do not answer at all: a restarted daemon must soon renew its
      * lease. */
@@ -434,7 +435,7 @@ static struct tally tally_answers(const struct rollback *m, uint64_t now)
 
     for (unsigned i = 0; i < m->other_count; i++)
         c.voters += m->others[i].voter;
-    bool asks_standbys = is_copy_among_two_voters(m, c.voters);
+    bool asks_standbys = is_copied_node_of_two_voters(m, c.voters);
     for (unsigned i = 0; i < m->other_count; i++) {
         const struct rollback_peer *o = &m->others[i];
         bool counts = o->voter || (asks_standbys && o->server);
@@ -458,12 +459,12 @@ static void log_wait_for_agreement(struct rollback *m, unsigned agree, unsigned 
              "waiting to rejoin: %u other node%s must confirm that this node's data directory is "
              "not an old copy, and %u did%s",
              needed, plural_s(needed), agree,
-             generation_store_is_copy(m->config.store)
+             generation_file_was_copied(m->config.store)
                  ? ". All must confirm, because the directory's files were copied"
                  : "");
 }
 
-static bool waits_for_longer_log(const struct rollback *m)
+static bool node_waits_for_longer_log(const struct rollback *m)
 {
     return m->phase == PHASE_RELEASED && m->required.index != 0 &&
            consensus_leader(m->consensus) == 0;
@@ -471,7 +472,7 @@ static bool waits_for_longer_log(const struct rollback *m)
 
 static void log_wait_for_longer_log(struct rollback *m, uint64_t now)
 {
-    if (m->wait_is_logged || !waits_for_longer_log(m) || now - m->released_ms < PRECEDENCE_MS)
+    if (m->wait_is_logged || !node_waits_for_longer_log(m) || now - m->released_ms < PRECEDENCE_MS)
         return;
     m->wait_is_logged = true;
     log_warn("marks",
@@ -480,50 +481,50 @@ static void log_wait_for_longer_log(struct rollback *m, uint64_t now)
              m->required.index, m->required.term);
 }
 
-static bool awaits_recovery(const struct rollback *m)
+static bool salvaged_node_awaits_recovery(const struct rollback *m)
 {
     return m->config.salvaged && !m->config.recovers;
 }
 
 bool rollback_is_waiting(const struct rollback *m)
 {
-    return awaits_recovery(m) ||
-           (m->wait_is_logged && (m->phase < PHASE_RELEASED || waits_for_longer_log(m)));
+    return salvaged_node_awaits_recovery(m) ||
+           (m->wait_is_logged && (m->phase < PHASE_RELEASED || node_waits_for_longer_log(m)));
 }
 
-static unsigned step_ms(const struct rollback *m, uint64_t now)
+static unsigned get_poll_interval_ms(const struct rollback *m, uint64_t now)
 {
     return now - m->began_ms < EXPLAIN_MS ? STEP_MS : LATE_STEP_MS;
 }
 
-/* Two non-voters need not connect at once, except to check a directory that has run before. */
-static struct rpc_conn *connection_to(const struct rollback *m, const struct rollback_peer *o)
+/* Get the connection to a peer. Two non-voters connect at once only to check existing data. */
+static struct rpc_conn *get_peer_connection(const struct rollback *m, const struct rollback_peer *o)
 {
     if (m->self_votes || o->voter || (m->phase == PHASE_ASKING && m->generation.count > 0))
         return peers_get(m->config.peers, o->id);
-    return peers_get_queued(m->config.peers, o->id);
+    return peers_get_or_queue_connection(m->config.peers, o->id);
 }
 
-/* Send the calls that are due to all connected nodes. Until raft is released, repeat this: the
- * voters may have changed, and this node does not learn of that through raft. */
-static void contact_peers(struct rollback *m)
+/* Send the rollback checks that are due to all connected nodes. Repeat them until this node takes
+ * part in Raft: the voters may have changed, which this node cannot learn through Raft yet. */
+static void send_due_rollback_checks(struct rollback *m)
 {
     uint64_t now = clock_boot_ms();
 
     for (unsigned i = 0; i < m->other_count && m->phase != PHASE_EXCLUDED; i++) {
         struct rollback_peer *o = &m->others[i];
         bool is_needed = o->server || m->phase == PHASE_ASKING;
-        struct rpc_conn *conn = is_needed ? connection_to(m, o) : NULL;
+        struct rpc_conn *conn = is_needed ? get_peer_connection(m, o) : NULL;
         if (conn == NULL)
             continue;
         bool again = m->phase < PHASE_RELEASED && now - o->contacted_ms >= CONTACT_MS;
         if (m->phase == PHASE_ASKING && (!o->agrees || again) && !o->ask_pending)
-            send_ask(o, conn);
+            request_rollback_check(o, conn);
         if (o->ask_pending && !o->agrees && !o->who_pending &&
-            now - o->who_sent_ms >= step_ms(m, now))
-            send_who(o, conn);
+            now - o->who_sent_ms >= get_poll_interval_ms(m, now))
+            send_liveness_ping(o, conn);
         if (m->phase >= PHASE_ANNOUNCING && (!o->keeps || again) && !o->keep_pending && !o->is_old)
-            send_keep(o, conn);
+            ask_peer_to_store_generation(o, conn);
     }
 }
 
@@ -535,15 +536,15 @@ static void prefer_longest_log(struct rollback *m, uint64_t now)
     struct log_position longest = {0};
 
     if (now - m->released_ms < PRECEDENCE_MS) {
-        longest = longest_log(m, true);
-        raise_to_committed(m, &longest);
+        longest = find_longest_voter_log(m, true);
+        raise_to_highest_commit(m, &longest);
     }
     if (log_position_is_less(&longest, &m->required))
         longest = m->required;
     consensus_let_lead(m->consensus, longest.term, longest.index);
 }
 
-static void release_raft(struct rollback *m, uint64_t now)
+static void allow_raft_to_run(struct rollback *m, uint64_t now)
 {
     m->phase = PHASE_RELEASED;
     m->wait_is_logged = false;
@@ -555,47 +556,46 @@ static void release_raft(struct rollback *m, uint64_t now)
     m->config.released(m->config.data);
 }
 
-/* Return whether this is a copied directory whose log knows no other voter, and it is too early to
- * go on alone. Voters may have been added since, and they get time to object. */
-static bool must_wait_for_objections(const struct rollback *m, const struct rollback_votes *v,
-                                     uint64_t now)
+/* Return whether this node is a sole voter on a copied data directory, and must not start yet.
+ * Voters may have been added since the copy was made, and they get time to object. */
+static bool sole_copied_voter_must_wait(const struct rollback *m, const struct rollback_votes *v,
+                                        uint64_t now)
 {
     return v->self && v->voters == 1 && v->is_copy && now - m->began_ms < ALONE_MS;
 }
 
-/* Stop this node if its own directory shows a fault. The copy of a running node's directory looks
- * like a restored directory, since its files were copied at different moments. The others know
- * whether that node is up, and get some time to say so. */
-static void exclude_for_own_fault(struct rollback *m, const struct tally *c, uint64_t now)
+/* Stop this node because its own files show a rollback. A copy of a running node's data directory
+ * looks the same, since its files were copied at different moments. So first give the other nodes
+ * time to say that the original is still running. */
+static void stop_node_for_local_rollback(struct rollback *m, const struct tally *c, uint64_t now)
 {
     if ((c->agree > 0 && !c->awaits_answer) || now - m->began_ms >= ALONE_MS)
-        rollback_exclude_self(m, m->own_fault);
+        exclude_rolled_back_node(m, m->own_fault);
 }
 
-/* Move to the next phase if the current one is complete. */
 static void advance_phase(struct rollback *m)
 {
     uint64_t now = clock_boot_ms();
 
-    if (awaits_recovery(m))
+    if (salvaged_node_awaits_recovery(m))
         return;
     if (m->phase == PHASE_ASKING || m->phase == PHASE_ANNOUNCING)
-        contact_peers(m);
-    struct tally c = tally_answers(m, now);
+        send_due_rollback_checks(m);
+    struct tally c = count_peer_confirmations(m, now);
     struct rollback_votes votes = {c.voters, m->self_votes,
-                                   generation_store_is_copy(m->config.store)};
-    unsigned needed = rollback_agreements_needed(&votes);
+                                   generation_file_was_copied(m->config.store)};
+    unsigned needed = count_required_confirmations(&votes);
 
     if (m->phase == PHASE_ASKING && m->own_fault != NULL) {
-        exclude_for_own_fault(m, &c, now);
+        stop_node_for_local_rollback(m, &c, now);
     } else if (m->phase == PHASE_ASKING) {
         if (c.agree >= needed + c.standbys && !c.awaits_answer &&
-            !must_wait_for_objections(m, &votes, now))
+            !sole_copied_voter_must_wait(m, &votes, now))
             start_new_generation(m);
         else
             log_wait_for_agreement(m, c.agree, needed + c.standbys, now);
     } else if (m->phase == PHASE_ANNOUNCING && c.keep >= needed) {
-        release_raft(m, now);
+        allow_raft_to_run(m, now);
     }
 }
 
@@ -603,18 +603,18 @@ static void advance_phase(struct rollback *m)
 
 uint64_t rollback_origin(const struct rollback *m)
 {
-    return generation_store_origin(m->config.store);
+    return generation_store_get_cluster_origin(m->config.store);
 }
 
-/* Note the cluster's origin, unless one is known: the origin is read from the log again after each
- * start, but the remembered origin takes precedence. */
-void rollback_learn_origin(struct rollback *m, uint64_t origin)
+/* Record the hash of the cluster's first command, unless one is recorded: the hash is read from the
+ * log again after each start, but the recorded one takes precedence. */
+void rollback_record_cluster_origin(struct rollback *m, uint64_t origin)
 {
     if (origin != 0 && rollback_origin(m) == 0)
         generation_store_set_origin(m->config.store, origin);
 }
 
-const char *rollback_generation_text(const struct rollback *m)
+const char *rollback_get_generation_text(const struct rollback *m)
 {
     return m->text;
 }
@@ -625,15 +625,15 @@ void rollback_on_connected(struct rollback *m, uint32_t id)
 
     if (o == NULL || m->consensus == NULL || m->closing)
         return;
-    o->keeps = o->is_old = false; /* A restart may bring older data or new programs. */
+    o->keeps = o->is_old = false; /* The peer may have restarted with other data or programs. */
     o->reported = (struct log_position){0};
     if (m->phase == PHASE_ASKING || m->phase == PHASE_ANNOUNCING)
         advance_phase(m);
     else if (m->phase == PHASE_RELEASED)
-        contact_peers(m);
+        send_due_rollback_checks(m);
 }
 
-/* A node that says hello can be reached, and it may know voters that this node does not. */
+/* Connect back to a node that has sent peer.hello: it may know voters that this node does not. */
 void rollback_on_hello(struct rollback *m, uint32_t id)
 {
     if (m->phase >= PHASE_RELEASED || m->consensus == NULL || m->closing)
@@ -654,16 +654,17 @@ static void on_timer(uv_timer_t *timer)
     if (m->phase < PHASE_RELEASED) {
         advance_phase(m);
     } else if (m->phase == PHASE_RELEASED) {
-        rollback_send_position(m);
+        rollback_send_log_position(m);
         clear_copy_flag_if_caught_up(m);
         log_wait_for_longer_log(m, now);
         prefer_longest_log(m, now);
         if (now - m->contacted_ms >= CONTACT_MS) {
             m->contacted_ms = now;
-            contact_peers(m);
+            send_due_rollback_checks(m);
         }
     }
-    housekeeping_schedule(timer, on_timer, m->phase < PHASE_RELEASED ? step_ms(m, now) : REPORT_MS);
+    housekeeping_schedule(timer, on_timer,
+                          m->phase < PHASE_RELEASED ? get_poll_interval_ms(m, now) : REPORT_MS);
 }
 
 struct rollback *rollback_open(const struct rollback_config *config)
@@ -682,9 +683,9 @@ struct rollback *rollback_open(const struct rollback_config *config)
     return m;
 }
 
-/* Compare this node's log with its own record in the generations: the log may be older than the
- * rest of the directory. */
-static void check_own_record(struct rollback *m)
+/* Compare this node's Raft log with its own record in DATA/marks: the log may be older than the
+ * rest of the data directory. */
+static void check_log_against_own_record(struct rollback *m)
 {
     struct generation_record own;
     struct consensus_end end;
@@ -693,7 +694,7 @@ static void check_own_record(struct rollback *m)
     struct generation_claim claim = {m->disk, m->generation, {end.reached, end.index}};
     if (!generation_store_get(m->config.store, m->config.self, &own) || own.disk != m->disk)
         return;
-    m->own_fault = rollback_reason(&own, &claim);
+    m->own_fault = detect_data_dir_rollback(&own, &claim);
 }
 
 void rollback_start(struct rollback *m, struct consensus *consensus)
@@ -703,7 +704,7 @@ void rollback_start(struct rollback *m, struct consensus *consensus)
     peers_tell_address(m->config.peers, false);
     load_own_configuration(m);
     if (!m->config.salvaged)
-        check_own_record(m);
+        check_log_against_own_record(m);
     if (m->phase == PHASE_ASKING)
         advance_phase(m);
     uv_timer_start(&m->timer, on_timer, STEP_MS, 0);

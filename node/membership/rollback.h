@@ -37,7 +37,7 @@
  * the starting node in common, and that is the node that has forgotten.
  *
  * So a node does not count itself if its directory shows that its files were copied
- * (generation_store_is_copy()). It needs all other voters, one of which kept the last generation.
+ * (generation_file_was_copied()). It needs all other voters, one of which kept the last generation.
  * If there are only two voters it also needs the standbys, since one of them may have become a
  * voter meanwhile. One of these nodes also has what this node acknowledged. So the directory counts
  * as a copy until its log is as long as the longest of theirs; until then the node elects no leader
@@ -83,31 +83,31 @@ struct value;
 
 struct rollback_config {
     uv_loop_t *loop;
-    struct generation_store *store; /* Borrowed, like all here. */
+    struct generation_store *store; /* Borrowed, like all pointers in this struct. */
     struct peers *peers;
     uint32_t self;
     const char *disk;
     const char *address;
     unsigned election_ms;
-    /* The log was cut off on purpose (salvage.h), so it is shorter than the generations say. Unless
-     * this start `recovers` the cluster, the node asks nobody and is never released. */
+    /* `salvaged`: the Raft log was truncated on purpose (salvage.h), so it looks rolled back.
+     * Unless this start `recovers` the cluster, the node never takes part in Raft. */
     bool salvaged, recovers;
-    /* The directory is on a reserved disk, and moves between machines with the reservation. A
-     * former process may still answer, but cannot write. So "ask" and "keep" carry `moves`, and the
-     * peers do not look for such a process. Only "keep" gives them the address, since they refuse
-     * a former process's generation. */
+    /* The data directory is on a shared disk, and moves between machines with the SCSI reservation.
+     * A former process may still answer, but cannot write. So peer.mark carries `moves`, and the
+     * peers do not look for a duplicate process. They learn the new address only in the stage
+     * "keep", in which they refuse a former process's start count. */
     bool moves;
     /* See peers_config.label_of. */
     const char *(*label_of)(uint32_t id, void *data);
-    /* Enough nodes keep this node's generation: raft may take part. Called once. */
+    /* Called once, when enough nodes have recorded this start, so that Raft may run. */
     void (*released)(void *data);
-    /* This node must not take part, or not any more: `message` says why, and the fix. */
+    /* Called when this node must stay out of Raft; `message` gives the reason and the fix. */
     void (*forgotten)(const char *message, void *data);
     void *data;
 };
 
 struct rollback *rollback_open(const struct rollback_config *config);
-/* `consensus` is held until released() is called. */
+/* Begin the startup rollback check. `consensus` stays paused until released() is called. */
 void rollback_start(struct rollback *m, struct consensus *consensus);
 void rollback_close(struct rollback *m);
 void rollback_free(struct rollback *m); /* Once the loop has run. NULL is fine. */
@@ -124,48 +124,47 @@ void rollback_serve(struct rollback *m, struct rpc_request *r, uint32_t id,
                     const struct value *params);
 void rollback_on_reached(struct rollback *m, uint32_t id, const struct value *params);
 
-/* Origin of the cluster, as this directory remembers it: consensus/storage/bootstrap_id.h. 0: not
- * known. */
+/* Get the hash of the cluster's first command, as this data directory has recorded it
+ * (consensus/storage/bootstrap_id.h); 0: not known. */
 uint64_t rollback_origin(const struct rollback *m);
-void rollback_learn_origin(struct rollback *m, uint64_t origin);
+void rollback_record_cluster_origin(struct rollback *m, uint64_t origin);
 
 /* For consensus_callbacks.mark and .refuse_mark. */
-const char *rollback_generation_text(const struct rollback *m);
-const char *rollback_refuse_generation(struct rollback *m, uint32_t id, const char *generation);
+const char *rollback_get_generation_text(const struct rollback *m);
+const char *rollback_check_peer_generation(struct rollback *m, uint32_t id, const char *generation);
 /* Get the reason for refusing node `id` if a data directory other than `disk` is known under this
  * id. Otherwise return NULL. */
 const char *rollback_refuse_disk(struct rollback *m, uint32_t id, const char *disk);
-/* Return whether this very directory is known under that id. */
-bool rollback_knows_disk(const struct rollback *m, uint32_t id, const char *disk);
+bool rollback_data_dir_id_matches(const struct rollback *m, uint32_t id, const char *disk);
 
-/* Return whether this node waits for others to agree, or for a longer log, and has logged that.
- * While it waits, it elects no leader. */
+/* Return whether this starting node waits for the others to accept its data directory, or for a
+ * longer Raft log, and has logged that. While it waits, it elects no leader. */
 bool rollback_is_waiting(const struct rollback *m);
 
-/* Get the reason why this node refused the last question of node `id`. Returns NULL if it did not
- * refuse, or if the refusal is old. A refusal counts for ten minutes, or for `down_ms` if that is
- * longer. `down_ms` is how long node `id` has been down; 0 if it is up. Borrowed. */
+/* Get why this node last refused the data directory of node `id` (borrowed); NULL if it did not, or
+ * if the refusal has expired. A refusal lasts ten minutes, or `down_ms` if that is longer.
+ * `down_ms` is how long node `id` has been down; 0 if it is up. */
 const char *rollback_refusal(const struct rollback *m, uint32_t id, uint64_t down_ms);
 
 /* ---------------------------------------------------------------- the decision */
 
-/* Claim of a node about its directory. */
+/* What a node reports about its data directory, for the rollback check. */
 struct generation_claim {
     uint64_t disk;
-    struct generation generation; /* The newest in the directory. */
-    struct log_position position; /* Raft's term there, and the last entry. */
+    struct generation generation; /* The directory's latest start count. */
+    struct log_position position; /* Its Raft term and last log index. */
 };
 
-/* Get the reason why the directory of `claim` is not the newest of its node, or NULL. `known` is
- * what was kept of the newest directory. The caller frees the result. */
-char *rollback_reason(const struct generation_record *known, const struct generation_claim *claim);
+/* Return why the data directory of `claim` is an outdated copy (to free), or NULL. `known` is the
+ * record of that node's newest data directory. */
+char *detect_data_dir_rollback(const struct generation_record *known,
+                               const struct generation_claim *claim);
 
 struct rollback_votes {
     unsigned voters; /* Number of voters in the configuration. */
     bool self;       /* This node is one of them. */
-    bool is_copy;    /* This node's directory is a copy, so its own vote is not counted. */
+    bool is_copy;    /* This node's data directory was copied, so its own vote does not count. */
 };
-/* Get how many other voters have to agree. */
-unsigned rollback_agreements_needed(const struct rollback_votes *v);
+unsigned count_required_confirmations(const struct rollback_votes *v);
 
 #endif

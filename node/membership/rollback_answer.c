@@ -21,19 +21,19 @@ enum {
     REFUSAL_MS = 600000, /* `cluster status` shows a refusal for at least this long. */
 };
 
-/* An "ask" or "keep" of another node that is not answered yet. */
+/* Another node's pending request to check or record its data directory's start count. */
 struct question {
     struct rollback *rollback;
     struct rpc_request *request;
     uint32_t id;
     uint64_t process;   /* Process that asks. */
-    bool wants_servers; /* The question reports a configuration, so the answer does, too. */
-    char *fault;        /* Why its directory is refused, or NULL. Owned. */
+    bool wants_servers; /* The request has a configuration index, so reply with Raft's servers. */
+    char *fault;        /* Why the node's data directory is refused, or NULL. Owned. */
     uv_work_t work;
     uint32_t code;
 };
 
-static struct refusal *refusal_of(const struct rollback *m, uint32_t id)
+static struct refusal *find_refusal_for_node(const struct rollback *m, uint32_t id)
 {
     for (unsigned i = 0; i < OTHERS_MAX; i++)
         if (m->refusals[i].id == id)
@@ -43,7 +43,7 @@ static struct refusal *refusal_of(const struct rollback *m, uint32_t id)
 
 const char *rollback_refusal(const struct rollback *m, uint32_t id, uint64_t down_ms)
 {
-    const struct refusal *r = refusal_of(m, id);
+    const struct refusal *r = find_refusal_for_node(m, id);
     uint64_t most_ms = down_ms > REFUSAL_MS ? down_ms : REFUSAL_MS;
 
     return r != NULL && clock_boot_ms() - r->at_ms < most_ms ? r->text : NULL;
@@ -59,7 +59,7 @@ static void forget_refusal(struct refusal *r)
 
 static void remember_refusal(struct rollback *m, uint32_t id, const char *text)
 {
-    struct refusal *r = refusal_of(m, id);
+    struct refusal *r = find_refusal_for_node(m, id);
 
     if (r == NULL) {
         r = &m->refusals[0];
@@ -80,18 +80,18 @@ static void write_servers(const struct rollback *m, struct sink *s)
     for (unsigned i = 0; consensus_server_at(m->consensus, i, &server); i++) {
         sink_map(s, 3);
         sink_kv_uint(s, "id", server.id);
-        sink_kv_str(s, "address", raft_address_plain(server.address));
+        sink_kv_str(s, "address", raft_address_strip_id_prefix(server.address));
         sink_kv_bool(s, "voter", server.role == CONSENSUS_VOTER);
     }
     sink_end(s);
 }
 
-/* Answer "ask" or "keep". `refused` is the reason for refusing the other node's directory, or NULL
- * if that directory is the newest that is known here. `known` is what was kept of that node.
- * `known` is NULL in an answer to "ask", because for "ask" this node has already checked how far
- * the other node's log reaches. */
-static void reply_to_claim(const struct rollback *m, struct rpc_request *r, bool with_servers,
-                           const struct generation_record *known, const char *refused)
+/* Reply to a node's rollback check. `refused` is why its data directory is refused, or NULL if that
+ * directory is the newest known here. `known` is this node's record of the caller; it is NULL in
+ * the stage "ask", in which this node has already checked how far the caller's Raft log reaches. */
+static void reply_to_rollback_check(const struct rollback *m, struct rpc_request *r,
+                                    bool with_servers, const struct generation_record *known,
+                                    const char *refused)
 {
     bool has_log = refused == NULL && m->consensus != NULL;
     struct consensus_end end;
@@ -116,41 +116,41 @@ static void reply_to_claim(const struct rollback *m, struct rpc_request *r, bool
     message_reply(r, &result);
 }
 
-static void refuse_claim(struct rollback *m, struct rpc_request *r, uint32_t id, const char *why)
+static void refuse_peer_data_directory(struct rollback *m, struct rpc_request *r, uint32_t id,
+                                       const char *why)
 {
     log_warn("marks", "node %s is refused: %s", m->config.label_of(id, m->config.data), why);
     remember_refusal(m, id, why);
-    reply_to_claim(m, r, false, NULL, why);
+    reply_to_rollback_check(m, r, false, NULL, why);
 }
 
-static void finish_ask(struct question *q)
+static void finish_rollback_check(struct question *q)
 {
     struct rollback *m = q->rollback;
 
     if (q->fault != NULL)
-        refuse_claim(m, q->request, q->id, q->fault);
+        refuse_peer_data_directory(m, q->request, q->id, q->fault);
     else
-        reply_to_claim(m, q->request, q->wants_servers, NULL, NULL);
+        reply_to_rollback_check(m, q->request, q->wants_servers, NULL, NULL);
     free(q->fault);
     free(q);
 }
 
-/* Handle the answer to "who" from the other end of the connection that this node already had under
- * the asking node's id. If another process runs there, the asking node is a copy. Give this as the
- * reason even if its directory also has another fault: the advice for that fault is to replace the
- * node, which would be wrong here. */
-static void on_who_answer(uint32_t code, const char *message, const struct value *result,
-                          void *data)
+/* Handle the process id from the existing connection to a starting node's id. If another process
+ * runs there, the starting node is a clone. Give this as the reason even if its directory also has
+ * another fault: the advice for that fault is to replace the node, which would be wrong here. */
+static void on_duplicate_process_reply(uint32_t code, const char *message,
+                                       const struct value *result, void *data)
 {
     struct question *q = data;
     struct rollback *m = q->rollback;
     uint64_t process = 0;
 
     (void)message;
-    /* A node whose version has no generations answers, too. */
+    /* An older version answers "unknown method", which also proves that it is alive. */
     bool is_alive = code == ERROR_INVALID_FUNCTION ||
                     (code == 0 && value_get_uint(result, "process", &process));
-    if (code == ERROR_TIMEOUT && q->fault == NULL) { /* Maybe frozen: that node may go on later. */
+    if (code == ERROR_TIMEOUT && q->fault == NULL) { /* That node may only be frozen. */
         rpc_reply_error(q->request, ERROR_NOT_READY, "another node of this name does not answer");
         free(q);
         return;
@@ -164,7 +164,7 @@ static void on_who_answer(uint32_t code, const char *message, const struct value
         free(q->fault);
         q->fault = why;
     }
-    finish_ask(q);
+    finish_rollback_check(q);
 }
 
 static void check_for_duplicate_process(struct question *q, struct rpc_conn *conn)
@@ -172,12 +172,12 @@ static void check_for_duplicate_process(struct question *q, struct rpc_conn *con
     struct message params;
 
     sink_kv_str(message_begin_map(&params), "stage", "who");
-    message_call(conn, "peer.mark", &params, WHO_CALL_MS, on_who_answer, q);
+    message_call(conn, "peer.mark", &params, WHO_CALL_MS, on_duplicate_process_reply, q);
 }
 
-/* Answer "ask". Takes `fault`. */
-static void serve_ask(struct rollback *m, struct rpc_request *r, uint32_t id, char *fault,
-                      const struct value *params)
+/* Answer a starting node's rollback check (stage "ask"). Takes ownership of `fault`. */
+static void handle_rollback_check_request(struct rollback *m, struct rpc_request *r, uint32_t id,
+                                          char *fault, const struct value *params)
 {
     struct rpc_conn *conn = peers_get(m->config.peers, id);
     struct question *q = xcalloc(1, sizeof *q);
@@ -188,7 +188,7 @@ static void serve_ask(struct rollback *m, struct rpc_request *r, uint32_t id, ch
     if (conn != NULL && !value_is_true(params, "moves"))
         check_for_duplicate_process(q, conn);
     else
-        finish_ask(q);
+        finish_rollback_check(q);
 }
 
 static void sync_peer_generation(uv_work_t *work)
@@ -205,7 +205,7 @@ static void on_peer_generation_synced(uv_work_t *work, int status)
 
     (void)status;
     if (q->code == 0)
-        reply_to_claim(
+        reply_to_rollback_check(
             q->rollback, q->request, q->wants_servers,
             generation_store_get(q->rollback->config.store, q->id, &known) ? &known : NULL, NULL);
     else
@@ -215,7 +215,7 @@ static void on_peer_generation_synced(uv_work_t *work, int status)
     free(q);
 }
 
-/* Compare this node's own generation with what the other node knows of it. */
+/* Stop this node if the caller knows a newer start of this node's data directory. */
 static void check_own_generation(struct rollback *m, const struct value *params)
 {
     struct generation_claim claim = {m->disk, m->generation, {UINT64_MAX, UINT64_MAX}};
@@ -225,13 +225,13 @@ static void check_own_generation(struct rollback *m, const struct value *params)
         !value_get_uint(params, "your_count", &known.generation.count) ||
         !value_get_uint(params, "your_token", &known.generation.token))
         return;
-    char *why = rollback_reason(&known, &claim);
+    char *why = detect_data_dir_rollback(&known, &claim);
     if (why != NULL)
-        rollback_exclude_self(m, why);
+        exclude_rolled_back_node(m, why);
     free(why);
 }
 
-/* The kernel of a frozen former host keeps the connections to the old address open. */
+/* Record a node's address. Reconnect if it has moved: a frozen old host keeps its connections. */
 static void learn_address(struct rollback *m, uint32_t id, const char *address, bool moves)
 {
     const char *former = peers_address(m->config.peers, id);
@@ -244,13 +244,13 @@ static void learn_address(struct rollback *m, uint32_t id, const char *address, 
     consensus_redial(m->consensus, id);
 }
 
-static void serve_keep(struct rollback *m, struct rpc_request *r, uint32_t id,
-                       const struct generation_claim *claim, const struct value *params)
+static void store_peer_generation(struct rollback *m, struct rpc_request *r, uint32_t id,
+                                  const struct generation_claim *claim, const struct value *params)
 {
     struct generation_record known;
     const char *address;
 
-    forget_refusal(refusal_of(m, id));
+    forget_refusal(find_refusal_for_node(m, id));
     if (value_get_str(params, "address", TEXT_BYTES_MAX, &address))
         learn_address(m, id, address, value_is_true(params, "moves"));
     if (!generation_store_get(m->config.store, id, &known) ||
@@ -265,7 +265,7 @@ static void serve_keep(struct rollback *m, struct rpc_request *r, uint32_t id,
         abort(); /* uv_queue_work() fails only without a function to call. */
 }
 
-static void serve_who(const struct rollback *m, struct rpc_request *r)
+static void reply_with_process_id(const struct rollback *m, struct rpc_request *r)
 {
     struct message result;
 
@@ -278,12 +278,12 @@ void rollback_serve(struct rollback *m, struct rpc_request *r, uint32_t id,
 {
     const struct value *stage = value_get(params, "stage");
     bool asks = value_is_str(stage, "ask");
-    /* "keep" reports no log position. */
+    /* The stage "keep" of peer.mark has no log position, so assume the highest. */
     struct generation_claim claim = {.position = {UINT64_MAX, UINT64_MAX}};
     struct generation_record known;
 
     if (value_is_str(stage, "who")) {
-        serve_who(m, r);
+        reply_with_process_id(m, r);
         return;
     }
     if ((!asks && !value_is_str(stage, "keep")) || !value_get_uint(params, "disk", &claim.disk) ||
@@ -295,22 +295,23 @@ void rollback_serve(struct rollback *m, struct rpc_request *r, uint32_t id,
         return;
     }
     check_own_generation(m, params);
-    char *why =
-        generation_store_get(m->config.store, id, &known) ? rollback_reason(&known, &claim) : NULL;
+    char *why = generation_store_get(m->config.store, id, &known)
+                    ? detect_data_dir_rollback(&known, &claim)
+                    : NULL;
     if (asks) {
-        serve_ask(m, r, id, why, params);
+        handle_rollback_check_request(m, r, id, why, params);
         return;
     }
     if (why != NULL)
-        refuse_claim(m, r, id, why);
+        refuse_peer_data_directory(m, r, id, why);
     else
-        serve_keep(m, r, id, &claim, params);
+        store_peer_generation(m, r, id, &claim, params);
     free(why);
 }
 
 /* ----------------------------------------------------------------- connections */
 
-const char *rollback_refuse_generation(struct rollback *m, uint32_t id, const char *generation)
+const char *rollback_check_peer_generation(struct rollback *m, uint32_t id, const char *generation)
 {
     static const char old_copy[] =
         "the node's data directory is an old copy: the node has since run from a newer copy";
@@ -324,15 +325,15 @@ const char *rollback_refuse_generation(struct rollback *m, uint32_t id, const ch
         return "the node's data directory generation (start count) is malformed";
     if (claimed.count > known.generation.count ||
         (claimed.count == known.generation.count && claimed.token == known.generation.token)) {
-        struct refusal *r = refusal_of(m, id);
+        struct refusal *r = find_refusal_for_node(m, id);
 
-        /* A starting node answers handshakes with its previous generation, and its "keep" can
-         * overtake such an answer. The next handshake shows that the directory is no old copy. */
+        /* A starting node may still name its previous start count in a late handshake reply, and so
+         * look like an old copy. Forget that refusal when a later handshake has the new count. */
         if (r != NULL && strcmp(r->text, old_copy) == 0)
             forget_refusal(r);
         return NULL;
     }
-    if (rollback_refusal(m, id, 0) == NULL) /* Keep a more detailed reason from "ask". */
+    if (rollback_refusal(m, id, 0) == NULL) /* Keep an earlier, more detailed reason. */
         remember_refusal(m, id, old_copy);
     return old_copy;
 }
@@ -344,13 +345,13 @@ const char *rollback_refuse_disk(struct rollback *m, uint32_t id, const char *di
 
     if (!generation_store_get(m->config.store, id, &known) || known.disk == claim.disk)
         return NULL;
-    char *why = rollback_reason(&known, &claim);
+    char *why = detect_data_dir_rollback(&known, &claim);
     remember_refusal(m, id, why);
     free(why);
     return rollback_refusal(m, id, 0);
 }
 
-bool rollback_knows_disk(const struct rollback *m, uint32_t id, const char *disk)
+bool rollback_data_dir_id_matches(const struct rollback *m, uint32_t id, const char *disk)
 {
     struct generation_record known;
 

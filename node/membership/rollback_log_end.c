@@ -42,7 +42,7 @@ unsigned rollback_choose_recipients(struct rollback *m, struct rollback_peer *re
     return count;
 }
 
-void rollback_send_position(struct rollback *m)
+void rollback_send_log_position(struct rollback *m)
 {
     struct rollback_peer *recipients[OTHERS_MAX];
     unsigned count = rollback_choose_recipients(m, recipients);

@@ -9,7 +9,8 @@
     "The other nodes have the data: reset and rejoin this node with `holdfast node join " \
     "--replace`"
 
-char *rollback_reason(const struct generation_record *known, const struct generation_claim *claim)
+char *detect_data_dir_rollback(const struct generation_record *known,
+                               const struct generation_claim *claim)
 {
     const struct log_position *k = &known->position, *c = &claim->position;
 
@@ -45,12 +46,12 @@ char *rollback_reason(const struct generation_record *known, const struct genera
  * this node included. But voters may have been removed since a copy of the directory was made.
  * Example: the voters were N, A, B and C. Then A was removed, and N went on with B, but A and C
  * know nothing of that. So if N starts on a copy of its directory, all other voters must agree. */
-unsigned rollback_agreements_needed(const struct rollback_votes *v)
+unsigned count_required_confirmations(const struct rollback_votes *v)
 {
     unsigned majority = v->voters / 2 + 1;
 
     if (v->voters == 0)
-        return 0; /* This node is to be added to a cluster. */
+        return 0; /* This node has yet to be added to a cluster. */
     if (!v->self)
         return majority;
     return v->is_copy ? v->voters - 1 : majority - 1;

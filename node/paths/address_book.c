@@ -40,8 +40,6 @@ static void entry_add(struct bytes *entries, uint32_t id, const struct ip_addres
     bytes_append(entries, &e, sizeof e);
 }
 
-/* --------------------------------------------------------------- the file */
-
 struct address_book *address_book_open(const struct config *config)
 {
     struct address_book *b = xcalloc(1, sizeof *b);
@@ -98,10 +96,8 @@ bool address_book_restore_own_address(const struct address_book *b, struct confi
     return true;
 }
 
-/* -------------------------------------------------------------- the state */
-
-/* The disk witness reports no interfaces: it has those of the node that runs it. */
-static const struct node *host_node_of(const struct cluster *c, const struct node *n)
+/* Get the node whose interfaces `n` uses: for the disk witness its host, otherwise `n` itself. */
+static const struct node *find_host_of_node(const struct cluster *c, const struct node *n)
 {
     const char *port = strrchr(n->address, ':');
 
@@ -113,7 +109,7 @@ static const struct node *host_node_of(const struct cluster *c, const struct nod
     return n;
 }
 
-static bool same_port(const struct node *a, const struct node *b)
+static bool nodes_use_same_port(const struct node *a, const struct node *b)
 {
     const char *first = strrchr(a->address, ':'), *second = strrchr(b->address, ':');
 
@@ -123,22 +119,21 @@ static bool same_port(const struct node *a, const struct node *b)
 static void add_node_addresses(const struct cluster *c, const struct node *self,
                                const struct node *n, struct bytes *entries)
 {
-    const struct node *machine = host_node_of(c, n);
+    const struct node *machine = find_host_of_node(c, n);
 
     for (unsigned k = 0; k < machine->interface_count; k++) {
         const struct net_interface *i = machine->interfaces[k];
-        const struct net_interface *own = node_interface_in(host_node_of(c, self), i->network);
+        const struct net_interface *own = node_interface_in(find_host_of_node(c, self), i->network);
 
         if (own == NULL || i->facts.carries_cluster || !interface_carries_cluster(c, i))
             continue;
-        /* A host-local bridge has the same address on each machine. */
-        if (n == self || !same_port(n, self) ||
+        /* Skip an address that this node has, too: a host-local bridge is the same everywhere. */
+        if (n == self || !nodes_use_same_port(n, self) ||
             memcmp(&own->facts.address, &i->facts.address, sizeof i->facts.address) != 0)
             entry_add(entries, n->id, &i->facts.address);
     }
 }
 
-/* Find the entry of node `id` in `subnet`. */
 static bool entry_find(const struct bytes *entries, uint32_t id, const struct ip_address *subnet,
                        struct ip_address *ret)
 {
@@ -150,8 +145,8 @@ static bool entry_find(const struct bytes *entries, uint32_t id, const struct ip
     return false;
 }
 
-/* Keep an address that has gone without a successor. The report of a short absence may arrive after
- * the address is back, and the node may have no other way to correct that report. */
+/* Keep a node's address that has vanished without a replacement. The report of a short outage may
+ * arrive after the address is back, and the node may need it to correct that report. */
 static void keep_vanished_addresses(const struct address_book *b, const struct strings *chosen,
                                     uint32_t id, struct bytes *entries)
 {
@@ -191,9 +186,7 @@ bool address_book_update(struct address_book *b, const struct cluster *c, uint32
     return changed;
 }
 
-/* ---------------------------------------------------------------- reading */
-
-uint32_t address_book_next(const struct address_book *b, uint32_t after)
+uint32_t address_book_next_node_id(const struct address_book *b, uint32_t after)
 {
     const struct entry *e;
 

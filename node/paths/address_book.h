@@ -18,15 +18,15 @@
 
 struct address_book;
 
-/* Read the file. Blocks. `config` is borrowed. */
+/* Load the nodes' extra addresses from DATA/addresses. Blocks. `config` is borrowed. */
 struct address_book *address_book_open(const struct config *config);
 void address_book_close(struct address_book *b);
 
-/* Update the addresses from the state `c`: those in networks that node `self` has, too. Returns
- * whether they have changed. */
+/* Copy from the cluster state `c` the nodes' addresses in the networks that node `self` is on.
+ * Returns whether the addresses have changed. */
 bool address_book_update(struct address_book *b, const struct cluster *c, uint32_t self);
-/* Get the lowest id above `after` that has an address here; 0: none. */
-uint32_t address_book_next(const struct address_book *b, uint32_t after);
+/* Get the lowest node id above `after` that has an extra address; 0: none. */
+uint32_t address_book_next_node_id(const struct address_book *b, uint32_t after);
 /* Get all addresses of node `id`, whose configured HOST:PORT is `configured`; that may be NULL. */
 void address_book_get(const struct address_book *b, uint32_t id, const char *configured,
                       struct node_addresses *ret);

@@ -13,7 +13,7 @@ enum { UPDATE_MS = 1000, AFTER_COMMAND_MS = 100 };
 struct destination {
     uint32_t id;
     struct route *route;
-    uint32_t interfaces_up; /* A bit for each, as of the last update. */
+    uint32_t interfaces_up; /* Bitmap of the node's interfaces that were up at the last update. */
     struct destination *next;
 };
 
@@ -26,7 +26,7 @@ struct paths {
     bool updates_soon;
 };
 
-static struct destination *destination_of(const struct paths *p, uint32_t id)
+static struct destination *find_destination_by_node(const struct paths *p, uint32_t id)
 {
     struct destination *d = p->destinations;
 
@@ -55,10 +55,10 @@ static void on_route_moved(uint32_t id, const char *from, const char *to, void *
     consensus_redial(p->consensus, id);
     (void)peers_get(p->config.peers, id);
     for (struct destination *d = p->destinations; from != NULL && d != NULL; d = d->next)
-        route_check(d->route);
+        route_schedule_probe(d->route);
 }
 
-static bool is_route_watched(const struct paths *p, uint32_t id)
+static bool route_needs_periodic_probes(const struct paths *p, uint32_t id)
 {
     enum consensus_role role;
 
@@ -66,7 +66,7 @@ static bool is_route_watched(const struct paths *p, uint32_t id)
            (consensus_role_of(p->consensus, id, &role) && role == CONSENSUS_VOTER);
 }
 
-/* Returns whether the node still has several addresses. */
+/* Update the route to one node. Returns whether the node still has several addresses. */
 static bool destination_update(const struct paths *p, struct destination *d)
 {
     const struct node *n = cluster_node(replica_cluster(p->config.replica), d->id);
@@ -77,11 +77,11 @@ static bool destination_update(const struct paths *p, struct destination *d)
     address_book_get(p->config.book, d->id, configured, &all);
     if (all.count == 0)
         return false;
-    route_update(d->route, configured, &all, is_route_watched(p, d->id));
+    route_update(d->route, configured, &all, route_needs_periodic_probes(p, d->id));
     for (unsigned k = 0; n != NULL && k < n->interface_count; k++)
         up |= (uint32_t)(n->interfaces[k]->state == INTERFACE_UP) << k;
     if ((d->interfaces_up & ~up) != 0)
-        route_check(d->route);
+        route_schedule_probe(d->route);
     d->interfaces_up = up;
     return all.count > 1;
 }
@@ -89,7 +89,7 @@ static bool destination_update(const struct paths *p, struct destination *d)
 static bool has_extra_networks(const struct paths *p)
 {
     return cluster_settings(replica_cluster(p->config.replica))->networks.len > 0 ||
-           address_book_next(p->config.book, 0) != 0;
+           address_book_next_node_id(p->config.book, 0) != 0;
 }
 
 static void update_routes(void *data)
@@ -100,8 +100,8 @@ static void update_routes(void *data)
     p->updates_soon = false;
     if (address_book_update(c->book, replica_cluster(c->replica), c->self))
         c->addresses_changed(c->data);
-    for (uint32_t id = 0; (id = address_book_next(c->book, id)) != 0;) {
-        if (id == c->self || destination_of(p, id) != NULL)
+    for (uint32_t id = 0; (id = address_book_next_node_id(c->book, id)) != 0;) {
+        if (id == c->self || find_destination_by_node(p, id) != NULL)
             continue;
         struct destination *d = xmalloc(sizeof *d);
         *d = (struct destination){
@@ -127,20 +127,21 @@ void paths_on_state_changed(struct paths *p)
     loop_timer_start(&p->timer, update_routes, AFTER_COMMAND_MS, 0);
 }
 
-const char *paths_dial_address(struct paths *p, uint32_t id)
+const char *paths_get_connect_address(struct paths *p, uint32_t id)
 {
     const char *configured = p->config.address_of(id, p->config.data);
-    const struct destination *d = destination_of(p, id);
+    const struct destination *d = find_destination_by_node(p, id);
 
-    return d != NULL && configured != NULL ? route_dial_address(d->route, configured) : configured;
+    return d != NULL && configured != NULL ? route_get_connect_address(d->route, configured)
+                                           : configured;
 }
 
 enum path_verdict paths_verdict(const struct paths *p, const struct net_interface *to)
 {
-    const struct destination *d = destination_of(p, to->node);
+    const struct destination *d = find_destination_by_node(p, to->node);
     const struct ip_text host = ip_format(&to->facts.address);
 
-    return d != NULL ? route_verdict(d->route, to->facts.carries_cluster ? NULL : host.text)
+    return d != NULL ? route_get_path_status(d->route, to->facts.carries_cluster ? NULL : host.text)
                      : PATH_UNUSED;
 }
 

@@ -21,9 +21,9 @@ struct paths_config {
     struct replica *replica;
     struct peers *peers;
     uint32_t self;
-    const char *(*address_of)(uint32_t id, void *data); /* The configured one; see peers.h. */
+    const char *(*address_of)(uint32_t id, void *data); /* Gets a node's configured address. */
     void (*addresses_changed)(void *data);
-    void (*looked)(void *data); /* Once a second: paths_verdict() may differ. */
+    void (*looked)(void *data); /* Called once a second, after the routes are updated. */
     void *data;
 };
 
@@ -34,9 +34,9 @@ void paths_free(struct paths *p); /* Once the loop has run. */
 /* Update the routes soon. Call this when commands were applied. */
 void paths_on_state_changed(struct paths *p);
 
-/* Get where to dial node `id` now; otherwise as peers_config.address_of. */
-const char *paths_dial_address(struct paths *p, uint32_t id);
-/* Get what is known of the path to an interface of another node. */
+/* Get the HOST:PORT at which to connect to node `id` now, on a network that works. */
+const char *paths_get_connect_address(struct paths *p, uint32_t id);
+/* Get whether the network path to the interface `to` of another node works. */
 enum path_verdict paths_verdict(const struct paths *p, const struct net_interface *to);
 
 #endif

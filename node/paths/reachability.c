@@ -2,8 +2,8 @@
 
 /* Return whether packets from `self` to `to` leave through `own`. Configured addresses may be in
  * different subnets, with a router between them. */
-static bool is_routed_through(const struct node *self, const struct net_interface *own,
-                              const struct net_interface *to)
+static bool traffic_leaves_via_interface(const struct node *self, const struct net_interface *own,
+                                         const struct net_interface *to)
 {
     const struct net_interface *direct = node_interface_in(self, to->network);
 
@@ -22,7 +22,7 @@ static struct reach_finding check_interface(const struct cluster *c, const struc
         for (unsigned k = 0; n != self && k < n->interface_count; k++) {
             const struct net_interface *to = n->interfaces[k];
 
-            if (to->state < INTERFACE_UNREACHABLE || !is_routed_through(self, own, to))
+            if (to->state < INTERFACE_UNREACHABLE || !traffic_leaves_via_interface(self, own, to))
                 continue;
             enum path_verdict verdict = verdict_of(to, data);
             some_work |= verdict == PATH_WORKS;

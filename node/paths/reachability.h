@@ -12,11 +12,11 @@
 
 enum { REACH_HOLD_MS = 3000, REACH_PARTIAL_HOLD_MS = 7000 };
 
-/* The findings about each interface of this node. All zero at first. */
+/* The reachability of each network interface of this node. All zero at first. */
 struct reach_findings {
     struct reach_finding {
         uint64_t interface;
-        uint32_t unreached; /* These two as in struct interface_facts. */
+        uint32_t unreached; /* This and `is_isolated` are as in struct interface_facts. */
         bool is_isolated;
         bool has_lasted;
         uint64_t since_ms;
@@ -25,11 +25,11 @@ struct reach_findings {
 
 typedef enum path_verdict (*reach_verdict_of)(const struct net_interface *to, const void *data);
 
-/* Update the findings. Call this about once a second. */
+/* Re-evaluate the reachability of this node's interfaces. Call this about once a second. */
 void reachability_update(struct reach_findings *r, const struct cluster *c, const struct node *self,
                          uint64_t now_ms, reach_verdict_of verdict_of, const void *data);
-/* Complete the facts that `self` is to report: with a finding that has lasted, or else as they are
- * in the state. Without `is_probed`, nothing is Unreachable. */
+/* Fill in an interface's reachability for the report of `self`: from a probe result that has been
+ * stable, or else from the cluster state. Without `is_probed`, nothing is Unreachable. */
 void reachability_fill_facts(const struct reach_findings *r, const struct node *self,
                              bool is_probed, struct interface_facts *facts);
 

@@ -12,8 +12,8 @@
 enum {
     STEP_MS_MAX = 50,
     QUIET_MS_MAX = 250,
-    SPARE_MS = 1000,    /* Between probes of a spare path without datagrams. */
-    ROUTINE_MS = 30000, /* Between probes of a path with datagrams. */
+    SPARE_MS = 1000,    /* TCP probe interval of a spare path without UDP traffic. */
+    ROUTINE_MS = 30000, /* TCP probe interval of a path with UDP traffic. */
     FAILED_DIALS_MAX = 8,
 };
 
@@ -24,8 +24,7 @@ struct route_path {
     struct rpc_dial *probe;
     /* Times on the loop's clock; 0: never. */
     uint64_t probed_ms, connected_ms, datagram_ms;
-    uint64_t
-        unanswered_since_ms; /* The start of the first probe since the last one that got through. */
+    uint64_t unanswered_since_ms; /* Start of the first probe since the last success; 0: none. */
     bool has_failed;     /* The result of the last probe. */
 };
 
@@ -37,30 +36,29 @@ struct route {
     unsigned count;
     struct route_path *current;
     bool is_watched, must_check;
-    unsigned dials; /* Since the node was last seen connected, or the route has moved. */
+    unsigned dials; /* Connection attempts since the last success or change of path. */
     uint64_t dialled_ms, pinged_ms;
 };
 
 static void on_timer(uv_timer_t *timer);
 
-static uint64_t smaller(uint64_t a, uint64_t b)
+static uint64_t min_u64(uint64_t a, uint64_t b)
 {
     return a < b ? a : b;
 }
 
-/* Get the time allowed for one round trip, before another probe or path is tried. */
-static uint64_t round_trip_ms(const struct route *r)
+static uint64_t get_round_trip_allowance_ms(const struct route *r)
 {
-    return smaller(r->config->timing->heartbeat_ms, STEP_MS_MAX);
+    return min_u64(r->config->timing->heartbeat_ms, STEP_MS_MAX);
 }
 
-/* The time that a healthy path may go without an answer. */
-static uint64_t silence_limit_ms(const struct route *r)
+/* Get how long a healthy network path may go without an answer. */
+static uint64_t get_path_silence_limit_ms(const struct route *r)
 {
-    return smaller(r->config->timing->pulse_ms, QUIET_MS_MAX);
+    return min_u64(r->config->timing->pulse_ms, QUIET_MS_MAX);
 }
 
-static void check_soon(struct route *r)
+static void schedule_route_check(struct route *r)
 {
     uv_timer_start(&r->timer, on_timer, 0, 0);
 }
@@ -96,14 +94,14 @@ static void on_probed(struct rpc_conn *conn, uint32_t code, void *data)
         p->connected_ms = uv_now(p->route->config->loop);
         p->unanswered_since_ms = 0;
     }
-    /* The whole node may just have come back: give the path in use a new chance. */
+    /* A failed path works again, so the node may have restarted: probe the current path afresh. */
     if (code == 0 && p->has_failed && current->unanswered_since_ms != 0) {
         probe_cancel(current);
         current->unanswered_since_ms = current->probed_ms = 0;
         p->route->must_check = true;
     }
     p->has_failed = code != 0;
-    check_soon(p->route);
+    schedule_route_check(p->route);
 }
 
 static void probe_begin(struct route_path *p, uint64_t now_ms)
@@ -123,29 +121,29 @@ static void probe_begin(struct route_path *p, uint64_t now_ms)
         p->probe = rpc_dial(c->loop, &to, &options, on_probed);
 }
 
-/* Get when `p` is to be probed next; UINT64_MAX: not unless something happens. */
-static uint64_t probe_due_ms(const struct route *r, const struct route_path *p)
+/* Get when the network path `p` is to be probed next; UINT64_MAX: no probe is scheduled. */
+static uint64_t get_next_probe_time(const struct route *r, const struct route_path *p)
 {
     const struct route_path *current = r->current;
-    uint64_t pause_ms = p == current ? silence_limit_ms(r) : SPARE_MS;
+    uint64_t pause_ms = p == current ? get_path_silence_limit_ms(r) : SPARE_MS;
     uint64_t earliest_ms = p->probed_ms != 0 ? p->probed_ms + pause_ms : 0;
-    uint64_t silent_ms = p->datagram_ms + pause_ms + 2 * round_trip_ms(r);
+    uint64_t silent_ms = p->datagram_ms + pause_ms + 2 * get_round_trip_allowance_ms(r);
 
     if (p->probe != NULL)
         return UINT64_MAX;
     if (p != current && current->unanswered_since_ms != 0 && p->probed_ms <= current->probed_ms)
-        return current->probed_ms + round_trip_ms(r);
+        return current->probed_ms + get_round_trip_allowance_ms(r);
     if (p == current && r->must_check)
         return earliest_ms;
     if (!r->is_watched)
         return UINT64_MAX;
     if (!path_works(p) || silent_ms < earliest_ms)
         return earliest_ms;
-    return smaller(silent_ms, p->probed_ms + ROUTINE_MS);
+    return min_u64(silent_ms, p->probed_ms + ROUTINE_MS);
 }
 
-/* Note the answers to datagrams, and send one if none came: that is cheaper than a probe. Returns
- * when to do so again. */
+/* Record which network paths have answered UDP packets, and send a UDP ping if the current one is
+ * quiet: that is cheaper than a TCP probe. Returns the time of the next poll. */
 static uint64_t poll_datagram_answers(struct route *r, uint64_t now_ms)
 {
     struct datagrams *datagrams = peers_datagrams(r->config->peers);
@@ -160,11 +158,11 @@ static uint64_t poll_datagram_answers(struct route *r, uint64_t now_ms)
         return UINT64_MAX;
     if (r->pinged_ms < r->current->datagram_ms)
         r->pinged_ms = r->current->datagram_ms;
-    if (now_ms >= r->pinged_ms + silence_limit_ms(r) + round_trip_ms(r)) {
+    if (now_ms >= r->pinged_ms + get_path_silence_limit_ms(r) + get_round_trip_allowance_ms(r)) {
         datagrams_send(datagrams, r->id, DATAGRAM_PROBE, NULL, 0);
         r->pinged_ms = now_ms;
     }
-    return r->pinged_ms + silence_limit_ms(r) + round_trip_ms(r);
+    return r->pinged_ms + get_path_silence_limit_ms(r) + get_round_trip_allowance_ms(r);
 }
 
 /* --------------------------------------------------------------- choosing */
@@ -192,7 +190,7 @@ static struct route_path *next_working_path(const struct route *r, uint64_t sinc
     return NULL;
 }
 
-/* Leave the path in use if it is dead. Returns when to decide again. */
+/* Switch to another network path if the current one is dead. Returns when to check again. */
 static uint64_t fail_over_if_dead(struct route *r, uint64_t now_ms)
 {
     const struct route_path *p = r->current;
@@ -202,15 +200,15 @@ static uint64_t fail_over_if_dead(struct route *r, uint64_t now_ms)
         r->dials = 0;
     if (other == NULL)
         return UINT64_MAX;
-    /* Probes also get through to another machine with that address, or with too small an MTU. */
+    /* Connections keep failing though probes succeed: a duplicate address, or too small an MTU. */
     if (p->unanswered_since_ms == 0 && r->dials > FAILED_DIALS_MAX)
         switch_path(r, other, NULL);
-    /* One lost probe means nothing while datagrams arrive and the connections hold. */
-    if (p->unanswered_since_ms == 0 ||
-        (p->datagram_ms + silence_limit_ms(r) > now_ms && r->dialled_ms + SPARE_MS < now_ms))
+    /* Ignore a lost TCP probe while UDP is answered and the connections stay up. */
+    if (p->unanswered_since_ms == 0 || (p->datagram_ms + get_path_silence_limit_ms(r) > now_ms &&
+                                        r->dialled_ms + SPARE_MS < now_ms))
         return UINT64_MAX;
-    if (now_ms < p->unanswered_since_ms + 2 * round_trip_ms(r))
-        return p->unanswered_since_ms + 2 * round_trip_ms(r);
+    if (now_ms < p->unanswered_since_ms + 2 * get_round_trip_allowance_ms(r))
+        return p->unanswered_since_ms + 2 * get_round_trip_allowance_ms(r);
     switch_path(r, other, p->address);
     return UINT64_MAX;
 }
@@ -221,12 +219,12 @@ static void on_timer(uv_timer_t *timer)
     uint64_t now_ms = uv_now(r->config->loop);
     uint64_t next_ms = poll_datagram_answers(r, now_ms);
 
-    next_ms = smaller(next_ms, fail_over_if_dead(r, now_ms));
+    next_ms = min_u64(next_ms, fail_over_if_dead(r, now_ms));
     for (unsigned i = 0; i < r->count; i++)
-        if (probe_due_ms(r, r->paths[i]) <= now_ms)
+        if (get_next_probe_time(r, r->paths[i]) <= now_ms)
             probe_begin(r->paths[i], now_ms);
     for (unsigned i = 0; i < r->count; i++)
-        next_ms = smaller(next_ms, probe_due_ms(r, r->paths[i]));
+        next_ms = min_u64(next_ms, get_next_probe_time(r, r->paths[i]));
     if (next_ms != UINT64_MAX)
         uv_timer_start(timer, on_timer, next_ms > now_ms ? next_ms - now_ms : 1, 0);
 }
@@ -244,8 +242,7 @@ static void paths_free(struct route *r)
     }
 }
 
-/* Detach the path to `address` from the route for reuse, or create a new one. */
-static struct route_path *path_detach_or_new(struct route *r, const char *address)
+static struct route_path *reuse_or_create_path(struct route *r, const char *address)
 {
     struct route_path *p;
 
@@ -274,11 +271,11 @@ void route_update(struct route *r, const char *configured, const struct node_add
 
         memcpy(to.host, all->hosts[i], sizeof all->hosts[i]);
         paths[i] =
-            path_detach_or_new(r, i == 0 ? configured : address_format(&to, text, sizeof text));
+            reuse_or_create_path(r, i == 0 ? configured : address_format(&to, text, sizeof text));
         memcpy(paths[i]->host, all->hosts[i], sizeof all->hosts[i]);
         stays |= paths[i] == r->current;
     }
-    /* A node with another configured address may be on another machine. */
+    /* If the node's configured address has changed, the node may have moved: start over there. */
     stays &= r->paths[0] == NULL;
     paths_free(r);
     memcpy(r->paths, paths, sizeof paths);
@@ -288,26 +285,26 @@ void route_update(struct route *r, const char *configured, const struct node_add
         r->current = paths[0];
     else if (!stays)
         switch_path(r, paths[0], NULL);
-    check_soon(r);
+    schedule_route_check(r);
 }
 
-void route_check(struct route *r)
+void route_schedule_probe(struct route *r)
 {
     r->must_check = true;
-    check_soon(r);
+    schedule_route_check(r);
 }
 
-const char *route_dial_address(struct route *r, const char *configured)
+const char *route_get_connect_address(struct route *r, const char *configured)
 {
     if (strcmp(configured, r->paths[0]->address) != 0)
         return configured;
     r->dials++;
     r->dialled_ms = uv_now(r->config->loop);
-    route_check(r);
+    route_schedule_probe(r);
     return r->current->address;
 }
 
-enum path_verdict route_verdict(const struct route *r, const char *host)
+enum path_verdict route_get_path_status(const struct route *r, const char *host)
 {
     const struct route_path *p = host == NULL ? r->paths[0] : NULL;
     bool node_answers = false;

@@ -22,32 +22,31 @@ struct route_config {
     uv_loop_t *loop;
     struct peers *peers;
     const struct config_timing *timing;
-    /* Connections to node `id` are to be made again, at `to`. `from` has stopped answering; it is
-     * NULL if there is another reason. */
+    /* Called when connections to node `id` must be reopened at the address `to`. `from` is the
+     * address that has stopped answering; NULL if there is another reason. */
     void (*moved)(uint32_t id, const char *from, const char *to, void *data);
     void *data;
 };
 
 /* `config` is borrowed. */
 struct route *route_open(const struct route_config *config, uint32_t id);
-void route_close(struct route *r); /* It is freed once the loop has run. */
+void route_close(struct route *r); /* `r` is freed in a later loop iteration. */
 
-/* Set the node's addresses, at least one, after opening and once a second. A route that
- * `is_watched` notices a dead path without being asked; the others cost nothing. */
+/* Set the addresses (at least one) of a route's node. Call this after opening, and once a second.
+ * If `is_watched`, the route probes its paths periodically; otherwise only on demand. */
 void route_update(struct route *r, const char *configured, const struct node_addresses *all,
                   bool is_watched);
-/* Probe the path in use soon. */
-void route_check(struct route *r);
+void route_schedule_probe(struct route *r);
 /* Get HOST:PORT for a new connection, borrowed until control returns to the loop. */
-const char *route_dial_address(struct route *r, const char *configured);
+const char *route_get_connect_address(struct route *r, const char *configured);
 
 enum path_verdict {
     PATH_UNUSED,  /* There is no such path, or it is not watched. */
-    PATH_UNKNOWN, /* Not probed yet, or the node answers nowhere. */
+    PATH_UNKNOWN, /* Not probed yet, or the node answers on no path. */
     PATH_WORKS,
     PATH_FAILS, /* The node answers only on other paths. */
 };
 /* Get the result of the last probe of `host`; NULL stands for the configured address. */
-enum path_verdict route_verdict(const struct route *r, const char *host);
+enum path_verdict route_get_path_status(const struct route *r, const char *host);
 
 #endif

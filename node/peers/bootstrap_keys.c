@@ -21,7 +21,7 @@ struct initial_member {
     uint32_t id;
     struct rpc_dial *dial;
     struct rpc_conn *conn;
-    char *refusal; /* Why the last try failed although the founder answered; NULL: it did not. */
+    char *refusal; /* Why this member refused or failed the last attempt; or NULL. */
 };
 
 struct bootstrap_keys {
@@ -36,9 +36,9 @@ struct bootstrap_keys {
     bool closing;
 };
 
-static bool lacks_key_of(const struct initial_member *o)
+static bool member_key_is_unknown(const struct initial_member *o)
 {
-    return keyring_awaits_founder(o->bootstrap->config.keyring, o->id);
+    return keyring_awaits_initial_member(o->bootstrap->config.keyring, o->id);
 }
 
 static const struct initial_member *find_initial_member(const struct bootstrap_keys *f, uint32_t id)
@@ -49,18 +49,19 @@ static const struct initial_member *find_initial_member(const struct bootstrap_k
     return NULL;
 }
 
-bool bootstrap_keys_awaits(const struct bootstrap_keys *f, uint32_t id, const char **ret_refusal)
+bool initial_member_key_is_awaited(const struct bootstrap_keys *f, uint32_t id,
+                                   const char **ret_refusal)
 {
     const struct initial_member *o = find_initial_member(f, id);
 
-    if (o == NULL || !lacks_key_of(o))
+    if (o == NULL || !member_key_is_unknown(o))
         return false;
     *ret_refusal = o->refusal;
     return true;
 }
 
-/* Returns NULL, or why `key` cannot be the initial member's. */
-static const char *trust_key(const struct initial_member *o, const struct key_id *key)
+/* Register `key` as the key of the initial member `o`. Returns NULL, or why it is refused. */
+static const char *register_member_key(const struct initial_member *o, const struct key_id *key)
 {
     const struct bootstrap_keys_config *c = &o->bootstrap->config;
     bool is_new = keyring_node_of(c->keyring, key) != o->id;
@@ -97,14 +98,14 @@ uint32_t bootstrap_keys_accept(struct bootstrap_keys *f, uint32_t id, const stru
                       "`join` instead of `peers`, and a token from `holdfast node invite`",
                       c->config->node, id);
     } else if (keyring_node_of(c->keyring, &peer->key) == id) {
-        return 0; /* The answer was lost, or both ends have dialled. */
-    } else if (!lacks_key_of(o)) {
+        return 0; /* Already registered: a reply was lost, or both nodes have called. */
+    } else if (!member_key_is_unknown(o)) {
         code = ERROR_CLUSTER_NODE_NOT_MEMBER;
         f->fault = xasprintf("initial member %s was evicted, or already joined with another key "
                              "and data directory; the cluster secret admits each name once",
                              o->peer->name);
     } else {
-        f->fault = xstrdup(trust_key(o, &peer->key));
+        f->fault = xstrdup(register_member_key(o, &peer->key));
     }
     *ret_fault = f->fault;
     return f->fault != NULL ? code : 0;
@@ -137,16 +138,16 @@ static void on_closed(struct rpc_conn *conn, uint32_t code, void *data)
 
 static const struct rpc_handlers handlers = {.closed = on_closed};
 
-static bool knows_no_other_key(const struct bootstrap_keys *f)
+static bool no_member_key_is_known(const struct bootstrap_keys *f)
 {
     for (unsigned i = 0; i < f->count; i++)
-        if (!lacks_key_of(&f->others[i]))
+        if (!member_key_is_unknown(&f->others[i]))
             return false;
     return true;
 }
 
-static void on_introduced(uint32_t code, const char *message, const struct value *result,
-                          void *data)
+static void on_key_registration_reply(uint32_t code, const char *message,
+                                      const struct value *result, void *data)
 {
     struct initial_member *o = data;
     const struct bootstrap_keys_config *c = &o->bootstrap->config;
@@ -155,19 +156,20 @@ static void on_introduced(uint32_t code, const char *message, const struct value
     if (o->conn == NULL || o->bootstrap->closing)
         return;
     if (code == 0)
-        finish_attempt(o, trust_key(o, &rpc_conn_tls(o->conn)->key));
+        finish_attempt(o, register_member_key(o, &rpc_conn_tls(o->conn)->key));
     else if (code == ERROR_ACCESS_DENIED || code == ERROR_CLUSTER_NODE_NOT_MEMBER)
         finish_attempt(o, message);
     else
         finish_attempt(o, NULL);
-    /* Once this node knows other nodes, only these may make it stop as evicted. Otherwise whoever
-     * has the secret and the address of an initial member that never came could stop all the
-     * others. */
-    if (code == ERROR_CLUSTER_NODE_NOT_MEMBER && knows_no_other_key(o->bootstrap))
+    /* Stop as evicted only if this node knows no other member's key yet. Otherwise anyone with the
+     * cluster secret and the address of an initial member that never came could stop all the other
+     * nodes. */
+    if (code == ERROR_CLUSTER_NODE_NOT_MEMBER && no_member_key_is_known(o->bootstrap))
         c->expelled(message, c->data);
 }
 
-static void on_proved(uint32_t code, const char *message, const struct value *result, void *data)
+static void on_member_proof_reply(uint32_t code, const char *message, const struct value *result,
+                                  void *data)
 {
     struct initial_member *o = data;
     const struct bootstrap_keys_config *c = &o->bootstrap->config;
@@ -180,7 +182,7 @@ static void on_proved(uint32_t code, const char *message, const struct value *re
         return;
     }
     const struct tls_peer *member = rpc_conn_tls(o->conn);
-    const char *fault = proof_refuse_member(c->credential, member, result);
+    const char *fault = proof_check_member_answer(c->credential, member, result);
     if (fault != NULL) {
         finish_attempt(o, fault);
         return;
@@ -191,7 +193,7 @@ static void on_proved(uint32_t code, const char *message, const struct value *re
     sink_kv_uint(s, "founders", c->founders);
     sink_kv_uint(s, "id", c->self);
     sink_kv_uint(s, "to", o->id);
-    message_call(o->conn, "peer.found", &m, CALL_MS, on_introduced, o);
+    message_call(o->conn, "peer.found", &m, CALL_MS, on_key_registration_reply, o);
 }
 
 static void on_dialed(struct rpc_conn *conn, uint32_t code, void *data)
@@ -209,7 +211,7 @@ static void on_dialed(struct rpc_conn *conn, uint32_t code, void *data)
     }
     o->conn = conn;
     proof_write_challenge(o->bootstrap->config.credential, message_begin(&m));
-    message_call(conn, "identity.prove", &m, CALL_MS, on_proved, o);
+    message_call(conn, "identity.prove", &m, CALL_MS, on_member_proof_reply, o);
 }
 
 static void dial_initial_member(struct initial_member *o)
@@ -226,8 +228,8 @@ static void dial_initial_member(struct initial_member *o)
         o->dial = rpc_dial(c->loop, &address, &options, on_dialed);
 }
 
-/* Each node dials the voters, and non-voters learn each other's keys from the state. Non-voters are
- * dialled only later, one at a time: when a node starts very late, the first voters may be gone. */
+/* Connect to the initial voters; non-voters learn each other's keys from the cluster state. Later,
+ * also try non-voters, one at a time: if a node starts very late, the voters may be gone. */
 static void on_timer(uv_timer_t *timer)
 {
     struct bootstrap_keys *f = timer->data;
@@ -236,7 +238,7 @@ static void on_timer(uv_timer_t *timer)
     for (unsigned n = 0, first = f->turn; n < f->count; n++) {
         struct initial_member *o = &f->others[(first + n) % f->count];
 
-        if (!lacks_key_of(o))
+        if (!member_key_is_unknown(o))
             continue;
         awaits = true;
         if (o->peer->role == CONSENSUS_VOTER) {
@@ -265,7 +267,7 @@ struct bootstrap_keys *bootstrap_keys_open(const struct bootstrap_keys_config *c
     f->turn = config->self;
     for (unsigned i = 0; founds && i < config->config->peer_count; i++) {
         const struct config_peer *p = &config->config->peers[i];
-        uint32_t id = peer_ids_claimable(p);
+        uint32_t id = get_claimable_node_id(p);
 
         if (id != 0 && id != config->self)
             f->others[f->count++] = (struct initial_member){.bootstrap = f, .peer = p, .id = id};

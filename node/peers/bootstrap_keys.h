@@ -28,29 +28,30 @@ struct peers;
 
 struct bootstrap_keys_config {
     uv_loop_t *loop;
-    const struct config *config; /* Borrowed, like all here. */
+    const struct config *config; /* Borrowed, like all pointers in this struct. */
     const struct credential *credential;
     struct keyring *keyring;
     struct peers *peers;
     uint32_t self;
-    uint64_t founders; /* consensus/storage/bootstrap_id.h; 0: this node is no initial member. */
-    /* An initial member that has proved itself says that this node's name is taken, or was
-     * evicted. */
+    uint64_t founders; /* Hash of the initial members' names; 0: this node is not one. */
+    /* Called when an authenticated initial member says that this node's name is taken, or that this
+     * node was evicted. */
     void (*expelled)(const char *message, void *data);
     void *data;
 };
 
-/* Dial from the first loop iteration on. */
+/* Start exchanging keys with the other initial members, from the first loop iteration on. */
 struct bootstrap_keys *bootstrap_keys_open(const struct bootstrap_keys_config *config);
 void bootstrap_keys_close(struct bootstrap_keys *f);
 void bootstrap_keys_free(struct bootstrap_keys *f); /* Once the loop has run. */
 
-/* Return whether initial member `id` has yet to prove itself, so that no other connection to it can
- * succeed. *ret_refusal is then why the last try failed although it answered, or NULL; it is
+/* Return whether initial member `id` has yet to authenticate, so that no other connection to it can
+ * succeed. *ret_refusal is then why it refused or failed the last attempt, or NULL; the text is
  * borrowed until control returns to the loop. */
-bool bootstrap_keys_awaits(const struct bootstrap_keys *f, uint32_t id, const char **ret_refusal);
-/* Note the key of a caller that has proved the secret, and says that it is initial member `id`.
- * Returns 0, or a code with *ret_fault, which is borrowed until the next call. */
+bool initial_member_key_is_awaited(const struct bootstrap_keys *f, uint32_t id,
+                                   const char **ret_refusal);
+/* Register the key of a caller that has proved the cluster secret, and claims to be initial member
+ * `id`. Returns 0, or a code with *ret_fault, which is borrowed until the next call. */
 uint32_t bootstrap_keys_accept(struct bootstrap_keys *f, uint32_t id, const struct tls_peer *peer,
                                const char **ret_fault);
 

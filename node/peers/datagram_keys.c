@@ -17,7 +17,7 @@
 
 enum { ASK_AGAIN_MS = 5000, ASK_AFTER_REFUSAL_MS = 500 };
 
-bool contact_is_accepted(const struct contact *c, const struct tls_peer *tls)
+bool udp_peer_is_authorized(const struct contact *c, const struct tls_peer *tls)
 {
     const struct peers_config *config = &c->peer->peers->config;
     uint32_t id = c->peer->id;
@@ -26,15 +26,15 @@ bool contact_is_accepted(const struct contact *c, const struct tls_peer *tls)
            keyring_check_peer(config->keyring, id, tls, NULL) == NULL;
 }
 
-bool contact_accept_packet(const struct contact *c, struct datagram_key *key,
-                           const struct packet *p, const struct udp_arrival *arrival)
+bool udp_peer_verify_packet(const struct contact *c, struct datagram_key *key,
+                            const struct packet *p, const struct udp_arrival *arrival)
 {
     return key->number != 0 && p->key_number == key->number &&
-           packet_accept(&key->keys, arrival->bytes, arrival->len) &&
-           contact_is_accepted(c, key->has_tls ? &key->tls : NULL);
+           packet_verify_and_mark_seen(&key->keys, arrival->bytes, arrival->len) &&
+           udp_peer_is_authorized(c, key->has_tls ? &key->tls : NULL);
 }
 
-static bool random_key_share(uint8_t ret[PACKET_KEY_BYTES])
+static bool generate_key_share(uint8_t ret[PACKET_KEY_BYTES])
 {
     return getrandom(ret, PACKET_KEY_BYTES, 0) == PACKET_KEY_BYTES;
 }
@@ -50,7 +50,7 @@ static bool read_key_share(const struct value *v, uint8_t ret[PACKET_KEY_BYTES])
     return true;
 }
 
-/* Bind `a` to `conn`, and fill in all of `key` but its number. */
+/* Derive a UDP key from `a` and the TLS session of `conn`. Sets all of `key` but its number. */
 static bool derive_key(struct datagram_key *key, struct packet_agreement *a, enum packet_side side,
                        const struct rpc_conn *conn)
 {
@@ -91,12 +91,12 @@ static void on_key_answer(uint32_t code, const char *text, const struct value *r
     c->key = key;
     c->cookie = value_number(result, "cookie");
     c->relist_ms = 0;
-    contact_send(c, DATAGRAM_PROBE, NULL, 0);
+    udp_peer_send_on_all_paths(c, DATAGRAM_PROBE, NULL, 0);
 }
 
-/* The listener keeps only its last offer, and a late call on a former connection may have replaced
- * the right one. Asking again while no path works repairs that. */
-void contact_request_key(struct link *l, bool works)
+/* Request a UDP key again while no path works. The receiving node keeps only the last key that it
+ * has offered, and a late request on a former connection may have replaced the right one. */
+void udp_peer_request_key(struct link *l, bool works)
 {
     const struct contact *c = l->peer->contact;
     struct message m;
@@ -104,7 +104,7 @@ void contact_request_key(struct link *l, bool works)
 
     if (works && l->datagrams.has_key && l->datagrams.ask_ms != UINT64_MAX)
         l->datagrams.ask_ms = now_ms + ASK_AGAIN_MS;
-    if (now_ms < l->datagrams.ask_ms || !random_key_share(l->datagrams.share))
+    if (now_ms < l->datagrams.ask_ms || !generate_key_share(l->datagrams.share))
         return;
     l->datagrams.ask_ms = UINT64_MAX;
     sink_kv_bin(message_begin_map(&m), "share", l->datagrams.share, PACKET_KEY_BYTES);
@@ -126,12 +126,12 @@ void datagrams_serve_key(struct datagrams *d, struct rpc_request *r, uint32_t fr
         rpc_reply_error(r, ERROR_INVALID_PARAMETER, "`share` must have 32 bytes");
         return;
     }
-    if (conn == NULL || !random_key_share(a.shares[PACKET_LISTENER]) ||
+    if (conn == NULL || !generate_key_share(a.shares[PACKET_LISTENER]) ||
         !derive_key(&key, &a, PACKET_LISTENER, conn)) {
         rpc_reply_error(r, ERROR_NOT_READY, "cannot make a key for datagrams");
         return;
     }
-    contact_of(d, from)->offered = key;
+    udp_peer_find_or_create(d, from)->offered = key;
     listeners_open(d);
     struct sink *s = message_begin_map(&m);
     sink_kv_bin(s, "share", a.shares[PACKET_LISTENER], PACKET_KEY_BYTES);

@@ -14,16 +14,16 @@ struct listener {
     struct address address;
     struct udp *socket; /* NULL: it could not be opened. */
     bool has_failed;
-    bool is_further; /* It is for a further network, and is closed when that network is removed. */
+    bool is_further; /* On an extra cluster network; closed when that network is removed. */
     struct listener *next;
 };
 
-/* Check a packet with the node's keys. If it passes, c->used is its key. */
-static bool accept_message(struct contact *c, const struct packet *p,
-                           const struct udp_arrival *arrival)
+/* Authenticate a UDP packet with its sender's keys. On success, c->used is the matching key. */
+static bool authenticate_udp_packet(struct contact *c, const struct packet *p,
+                                    const struct udp_arrival *arrival)
 {
-    if (!contact_accept_packet(c, &c->offered, p, arrival))
-        return contact_accept_packet(c, &c->used, p, arrival);
+    if (!udp_peer_verify_packet(c, &c->offered, p, arrival))
+        return udp_peer_verify_packet(c, &c->used, p, arrival);
     c->used = c->offered;
     c->offered = (struct datagram_key){0};
     return true;
@@ -34,9 +34,9 @@ static bool on_message(const struct udp_arrival *arrival, void *data)
     struct datagrams *d = data;
     struct packet p;
     struct contact *c =
-        packet_parse(arrival->bytes, arrival->len, &p) ? contact_find(d, p.from) : NULL;
+        packet_parse(arrival->bytes, arrival->len, &p) ? udp_peer_find(d, p.from) : NULL;
 
-    if (c == NULL || !accept_message(c, &p, arrival)) {
+    if (c == NULL || !authenticate_udp_packet(c, &p, arrival)) {
         d->counts.rejected++;
         return false;
     }
@@ -49,7 +49,7 @@ static bool on_message(const struct udp_arrival *arrival, void *data)
     p.kind = (uint8_t)answer.kind;
     p.payload = answer.payload;
     p.len = answer.len;
-    udp_answer(arrival, bytes, packet_seal(&c->used.keys, &p, bytes));
+    udp_answer(arrival, bytes, packet_encode_with_mac(&c->used.keys, &p, bytes));
     return true;
 }
 
@@ -77,7 +77,7 @@ void listeners_open(struct datagrams *d)
             listener_open(d, l);
 }
 
-static bool listener_covers(const struct address *bound, const struct address *a)
+static bool bound_address_covers(const struct address *bound, const struct address *a)
 {
     return bound->port == a->port &&
            (strcmp(bound->host, a->host) == 0 || strcmp(bound->host, "::") == 0 ||
@@ -89,7 +89,7 @@ static void listener_add(struct datagrams *d, struct address a, bool is_further)
     struct listener *l;
 
     for (l = d->listeners; l != NULL; l = l->next)
-        if (listener_covers(&l->address, &a))
+        if (bound_address_covers(&l->address, &a))
             return;
     l = xcalloc(1, sizeof *l);
     *l = (struct listener){.address = a, .is_further = is_further, .next = d->listeners};
@@ -125,7 +125,7 @@ void listeners_update(struct datagrams *d)
 {
     if (d->listeners == NULL) /* Wait for datagrams_listen(), which may bind all addresses. */
         return;
-    struct node_addresses own = datagrams_addresses_of(d, d->peers->config.id);
+    struct node_addresses own = datagrams_get_node_addresses(d, d->peers->config.id);
 
     for (struct listener **at = &d->listeners; *at != NULL;) {
         bool stays = !(*at)->is_further;

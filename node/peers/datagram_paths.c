@@ -12,13 +12,13 @@
 #include "node/peers/datagrams_private.h"
 
 enum {
-    /* A path is not relied on once an answer is this late. So a message that its sender repeats
-     * for lack of an answer goes over the connection, too. */
+    /* A UDP path counts as unreliable once an answer is this late. A message that is then repeated
+     * goes over TCP, too. */
     ANSWER_MS = 10,
     RELIST_MS = 1000,
-    /* A new socket gets a new source address and port, and so a new entry in a NAT's table. */
+    /* Reopen a silent UDP socket after this time: a new source port gets a new NAT entry. */
     REOPEN_MS = 3000,
-    BLOCKED_PROBE_MS = 1000, /* Between packets on a silent path that has never worked. */
+    BLOCKED_PROBE_MS = 1000, /* Packet interval on a UDP path that has never worked. */
     STREAK_COUNT = 8,
     STREAK_MS = 3000,
 };
@@ -28,7 +28,7 @@ _Static_assert((int)DATAGRAM_PATHS_MAX == PACKET_PATHS_MAX &&
                    (int)PACKET_BYTES_MAX < UDP_BYTES_MAX,
                "a message fits a packet, and a packet that was cut is too long");
 
-void streak_add(struct streak *s, uint64_t now_ms)
+void failure_streak_add(struct streak *s, uint64_t now_ms)
 {
     if (s->count == 0 || now_ms - s->last_ms > DATAGRAM_MEMORY_MS)
         *s = (struct streak){.first_ms = now_ms};
@@ -36,7 +36,7 @@ void streak_add(struct streak *s, uint64_t now_ms)
     s->last_ms = now_ms;
 }
 
-bool streak_is_long(const struct streak *s, uint64_t now_ms)
+bool failure_streak_is_long(const struct streak *s, uint64_t now_ms)
 {
     return s->count == STREAK_COUNT && s->last_ms - s->first_ms >= STREAK_MS &&
            now_ms - s->last_ms <= DATAGRAM_MEMORY_MS;
@@ -44,7 +44,7 @@ bool streak_is_long(const struct streak *s, uint64_t now_ms)
 
 /* ------------------------------------------------------------------ addresses */
 
-struct node_addresses datagrams_addresses_of(const struct datagrams *d, uint32_t id)
+struct node_addresses datagrams_get_node_addresses(const struct datagrams *d, uint32_t id)
 {
     struct node_addresses known = {0};
 
@@ -66,7 +66,7 @@ static bool is_same_address(const struct address *a, const struct address *b)
     return a->port == b->port && strcmp(a->host, b->host) == 0;
 }
 
-static bool is_listed(const struct address_list *list, const struct address *a)
+static bool address_is_in_list(const struct address_list *list, const struct address *a)
 {
     for (unsigned i = 0; i < list->count; i++)
         if (is_same_address(&list->items[i], a))
@@ -74,12 +74,12 @@ static bool is_listed(const struct address_list *list, const struct address *a)
     return false;
 }
 
-/* A host name is never looked up here. If it is a node's only address, the connection shows which
- * of the name's IP addresses works. */
+/* List a node's IP addresses for UDP, without any DNS look-up. If the node has only a host name,
+ * use the IP address of its TCP connection. */
 static void list_addresses(struct contact *c, struct address_list *ret)
 {
     const struct link *l = c->peer->current;
-    struct node_addresses known = datagrams_addresses_of(c->datagrams, c->peer->id);
+    struct node_addresses known = datagrams_get_node_addresses(c->datagrams, c->peer->id);
     const struct peers_config *config = &c->peer->peers->config;
     struct address a;
 
@@ -126,13 +126,13 @@ static void update_paths(struct contact *c)
 
     list_addresses(c, &list);
     for (unsigned i = 0; i < DATAGRAM_PATHS_MAX; i++)
-        if (c->paths[i] != NULL && !is_listed(&list, &c->paths[i]->address))
+        if (c->paths[i] != NULL && !address_is_in_list(&list, &c->paths[i]->address))
             path_remove(c, i);
     for (unsigned i = 0; i < list.count; i++)
         path_add(c, &list.items[i]);
 }
 
-void contact_close_paths(struct contact *c)
+void udp_peer_close_paths(struct contact *c)
 {
     for (unsigned i = 0; i < DATAGRAM_PATHS_MAX; i++)
         path_remove(c, i);
@@ -148,7 +148,7 @@ static bool on_answer(const struct udp_arrival *arrival, void *data)
     struct packet p;
 
     if (!packet_parse(arrival->bytes, arrival->len, &p) || p.path != path->index ||
-        !contact_accept_packet(c, &c->key, &p, arrival)) {
+        !udp_peer_verify_packet(c, &c->key, &p, arrival)) {
         d->counts.rejected++;
         return false;
     }
@@ -168,7 +168,7 @@ static void path_send(struct path *path, struct packet *p, uint64_t now_ms)
     const struct contact *c = path->contact;
     uint8_t bytes[PACKET_BYTES_MAX];
 
-    if (!path->has_worked && streak_is_long(&path->unanswered, now_ms) &&
+    if (!path->has_worked && failure_streak_is_long(&path->unanswered, now_ms) &&
         now_ms - path->sent_ms < BLOCKED_PROBE_MS)
         return;
     if (path->socket == NULL || now_ms >= path->reopen_ms) {
@@ -183,13 +183,15 @@ static void path_send(struct path *path, struct packet *p, uint64_t now_ms)
         path->awaited_ms = now_ms;
     path->awaited = p->number;
     path->sent_ms = now_ms;
-    streak_add(&path->unanswered, now_ms);
+    failure_streak_add(&path->unanswered, now_ms);
     p->path = path->index;
-    if (path->socket != NULL && !udp_send(path->socket, bytes, packet_seal(&c->key.keys, p, bytes)))
+    if (path->socket != NULL &&
+        !udp_send(path->socket, bytes, packet_encode_with_mac(&c->key.keys, p, bytes)))
         path->reopen_ms = now_ms;
 }
 
-bool contact_send(struct contact *c, enum datagram_kind kind, const void *payload, size_t len)
+bool udp_peer_send_on_all_paths(struct contact *c, enum datagram_kind kind, const void *payload,
+                                size_t len)
 {
     uint64_t now_ms = datagrams_now_ms(c->datagrams);
     bool works = false;
@@ -221,7 +223,7 @@ bool contact_send(struct contact *c, enum datagram_kind kind, const void *payloa
 
 static enum datagram_path_state path_state(const struct path *path, uint64_t now_ms)
 {
-    if (streak_is_long(&path->unanswered, now_ms))
+    if (failure_streak_is_long(&path->unanswered, now_ms))
         return DATAGRAM_PATH_SILENT;
     if (path->has_worked && now_ms - path->answered_ms <= DATAGRAM_MEMORY_MS)
         return DATAGRAM_PATH_WORKS;
@@ -231,7 +233,7 @@ static enum datagram_path_state path_state(const struct path *path, uint64_t now
 unsigned datagrams_paths(const struct datagrams *d, uint32_t id,
                          struct datagram_path ret[DATAGRAM_PATHS_MAX])
 {
-    const struct contact *c = contact_find(d, id);
+    const struct contact *c = udp_peer_find(d, id);
     unsigned count = 0;
 
     for (unsigned i = 0; c != NULL && i < DATAGRAM_PATHS_MAX; i++) {

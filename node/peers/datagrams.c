@@ -9,15 +9,15 @@
 #include "node/peers/datagrams_private.h"
 
 enum {
-    /* Further messages are dropped, so that stale ones do not pile up in a stalled connection. */
+    /* Drop datagrams beyond this many on a TCP connection, so that stale ones do not pile up. */
     UNANSWERED_MAX = 16,
-    /* While UDP has brought an answer this recently, the connection carries one copy at a time:
-     * the node may just be busy, and a call costs it several times as much as a packet. */
+    /* If UDP has brought an answer this recently, send only one datagram at a time over TCP: the
+     * node may just be busy, and an RPC costs it several times as much as a packet. */
     BUSY_MS = 1000,
     BLOCKED_REPORT_MS = 5000,
 };
 
-struct contact *contact_find(const struct datagrams *d, uint32_t id)
+struct contact *udp_peer_find(const struct datagrams *d, uint32_t id)
 {
     for (const struct peer *p = d->peers->list; p != NULL; p = p->next)
         if (p->id == id)
@@ -25,17 +25,17 @@ struct contact *contact_find(const struct datagrams *d, uint32_t id)
     return NULL;
 }
 
-struct contact *contact_of(struct datagrams *d, uint32_t id)
+struct contact *udp_peer_find_or_create(struct datagrams *d, uint32_t id)
 {
     const struct peers_config *config = &d->peers->config;
     struct peer *p = peer_of(d->peers, id);
 
     if (p->contact != NULL)
         return p->contact;
-    /* A new node may have replaced another one, whose sockets are no longer needed. */
+    /* Close the UDP sockets to evicted nodes, which the new node may be replacing. */
     for (const struct peer *old = d->peers->list; old != NULL; old = old->next)
         if (old->contact != NULL && config->has_left(old->id, config->data))
-            contact_close_paths(old->contact);
+            udp_peer_close_paths(old->contact);
     p->contact = xcalloc(1, sizeof *p->contact);
     p->contact->datagrams = d;
     p->contact->peer = p;
@@ -47,8 +47,6 @@ void datagrams_deliver(const struct datagrams *d, uint64_t kind, const struct da
     if (kind < DATAGRAM_KINDS && d->handlers[kind].call != NULL && !d->peers->closing)
         d->handlers[kind].call(message, d->handlers[kind].data);
 }
-
-/* -------------------------------------------------------- over the connection */
 
 static void write_message(struct sink *s, enum datagram_kind kind, const void *payload, size_t len)
 {
@@ -62,7 +60,7 @@ static bool receive_over_tcp(const struct contact *c, const struct rpc_conn *con
 {
     struct datagram message = {.from = c->peer->id, .answer = answer};
 
-    if (conn == NULL || !contact_is_accepted(c, rpc_conn_tls(conn)) ||
+    if (conn == NULL || !udp_peer_is_authorized(c, rpc_conn_tls(conn)) ||
         !value_get_bin(v, "payload", &message.payload, &message.len) ||
         message.len > DATAGRAM_PAYLOAD_BYTES_MAX) {
         c->datagrams->counts.rejected++;
@@ -81,7 +79,7 @@ static void on_tcp_answer(uint32_t code, const char *text, const struct value *r
     (void)text;
     l->datagrams.unanswered -= l->datagrams.unanswered > 0;
     if (code == 0 && l->taken && receive_over_tcp(c, l->conn, result, NULL))
-        streak_add(&c->tcp_only, datagrams_now_ms(c->datagrams));
+        failure_streak_add(&c->tcp_only, datagrams_now_ms(c->datagrams));
 }
 
 static void send_over_tcp(struct link *l, enum datagram_kind kind, const void *payload, size_t len)
@@ -100,7 +98,7 @@ static void send_over_tcp(struct link *l, enum datagram_kind kind, const void *p
 void datagrams_serve_message(struct datagrams *d, struct rpc_request *r, uint32_t from,
                              const struct value *params)
 {
-    struct contact *c = contact_of(d, from);
+    struct contact *c = udp_peer_find_or_create(d, from);
     struct datagram_answer answer = {0};
     struct message m;
 
@@ -117,14 +115,12 @@ void datagrams_serve_message(struct datagrams *d, struct rpc_request *r, uint32_
 
 bool datagrams_are_blocked(const struct datagrams *d, uint32_t id)
 {
-    const struct contact *c = contact_find(d, id);
+    const struct contact *c = udp_peer_find(d, id);
 
     if (id == d->peers->config.id)
         return datagrams_now_ms(d) < d->blocked_until_ms;
-    return c != NULL && streak_is_long(&c->tcp_only, datagrams_now_ms(d));
+    return c != NULL && failure_streak_is_long(&c->tcp_only, datagrams_now_ms(d));
 }
-
-/* ------------------------------------------------------------------ both ways */
 
 void datagrams_send(struct datagrams *d, uint32_t to, enum datagram_kind kind, const void *payload,
                     size_t len)
@@ -132,17 +128,17 @@ void datagrams_send(struct datagrams *d, uint32_t to, enum datagram_kind kind, c
     assert(len <= DATAGRAM_PAYLOAD_BYTES_MAX);
     if (d->peers->closing)
         return;
-    struct contact *c = contact_of(d, to);
+    struct contact *c = udp_peer_find_or_create(d, to);
     struct link *l = peers_get(d->peers, to) != NULL ? c->peer->current : NULL;
 
     if (l != NULL && l->datagrams.unknown)
         return;
-    bool works = contact_send(c, kind, payload, len);
+    bool works = udp_peer_send_on_all_paths(c, kind, payload, len);
     if (l == NULL)
         return;
-    contact_request_key(l, works);
+    udp_peer_request_key(l, works);
     bool is_busy = l->datagrams.unanswered > 0 && datagrams_now_ms(d) - c->answered_ms < BUSY_MS;
-    if ((!works && !is_busy) || !l->datagrams.has_key) /* A new link may lead to a new process. */
+    if ((!works && !is_busy) || !l->datagrams.has_key) /* The peer may have restarted. */
         send_over_tcp(l, kind, payload, len);
 }
 
@@ -158,8 +154,8 @@ void datagram_answer(const struct datagram *message, enum datagram_kind kind, co
         memcpy(message->answer->payload, payload, len);
 }
 
-void datagrams_handle(struct datagrams *d, enum datagram_kind kind, datagram_handler handler,
-                      void *data)
+void datagrams_set_handler(struct datagrams *d, enum datagram_kind kind, datagram_handler handler,
+                           void *data)
 {
     assert(kind != DATAGRAM_PROBE && kind < DATAGRAM_KINDS);
     d->handlers[kind].call = handler;
@@ -192,7 +188,7 @@ struct datagrams *datagrams_open(struct peers *peers)
 
     d->peers = peers;
     if (getrandom(&d->cookie, sizeof d->cookie, 0) < 0)
-        d->cookie = 0; /* The cookie only saves work; it authenticates nothing. */
+        d->cookie = 0; /* The cookie only filters junk; it authenticates nothing. */
     return d;
 }
 
@@ -201,7 +197,7 @@ void datagrams_close(struct datagrams *d)
     listeners_close(d);
     for (const struct peer *p = d->peers->list; p != NULL; p = p->next)
         if (p->contact != NULL)
-            contact_close_paths(p->contact);
+            udp_peer_close_paths(p->contact);
 }
 
 void datagrams_free(struct datagrams *d)

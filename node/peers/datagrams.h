@@ -24,7 +24,7 @@ struct peers;
 
 enum { DATAGRAM_PAYLOAD_BYTES_MAX = 400, DATAGRAM_PATHS_MAX = 8 };
 
-/* The numbers are on the wire. A kind without a handler is acknowledged and dropped. */
+/* These numbers are on the wire. A datagram kind without a handler is acknowledged and dropped. */
 enum datagram_kind {
     DATAGRAM_PROBE = 0, /* Has no payload and no handler. */
     DATAGRAM_RENEWAL = 1,
@@ -43,12 +43,12 @@ struct datagram {
 };
 typedef void (*datagram_handler)(const struct datagram *message, void *data);
 
-/* Get the datagrams of this node. They are opened, closed and freed with `p`. */
+/* Get this node's UDP messaging state, which is opened, closed and freed with `p`. */
 struct datagrams *peers_datagrams(const struct peers *p);
 
-/* Have `handler` called for the messages and answers of `kind`; NULL: no longer. */
-void datagrams_handle(struct datagrams *d, enum datagram_kind kind, datagram_handler handler,
-                      void *data);
+/* Set the handler for datagrams of `kind`, both messages and answers; NULL removes it. */
+void datagrams_set_handler(struct datagrams *d, enum datagram_kind kind, datagram_handler handler,
+                           void *data);
 /* Send a message to another node. Never blocks, and calls no handler before it returns. */
 void datagrams_send(struct datagrams *d, uint32_t to, enum datagram_kind kind, const void *payload,
                     size_t len);
@@ -60,7 +60,7 @@ void datagram_answer(const struct datagram *message, enum datagram_kind kind, co
 /* ---------------------------------------------------------------------- paths */
 
 enum datagram_path_state {
-    DATAGRAM_PATH_UNKNOWN, /* Not tried lately, or not for long enough. */
+    DATAGRAM_PATH_UNKNOWN, /* The path was not tried lately, or not for long enough. */
     DATAGRAM_PATH_WORKS,   /* Datagrams are answered, although some may be lost. */
     DATAGRAM_PATH_SILENT,  /* For seconds, no datagram was answered. */
 };
@@ -69,11 +69,10 @@ struct datagram_path {
     char address[46]; /* The other node's IP address, without a port. */
     uint16_t port;
     enum datagram_path_state state;
-    bool has_worked;      /* At some time since this daemon started. */
+    bool has_worked;      /* The path has worked since this daemon started. */
     uint64_t answered_ms; /* uv_now() of the last answer; 0: none. */
 };
 
-/* The addresses of some node have changed (peers_config.addresses_of). */
 void datagrams_on_addresses(struct datagrams *d);
 /* Get the paths to node `id`, and return their number. A node knows only the paths to the nodes to
  * which it sends; to learn of others, send DATAGRAM_PROBE about once a second. */

@@ -25,7 +25,7 @@ struct datagram_key {
     uint32_t number; /* 0: there is no key. */
     struct packet_keys keys;
     bool has_tls;
-    struct tls_peer tls; /* What the connection had proved. Its texts are static. */
+    struct tls_peer tls; /* The peer's TLS identity when the key was agreed; static texts. */
 };
 
 /* Counts consecutive events of one kind, such as unanswered packets. A zeroed struct has none. */
@@ -39,32 +39,32 @@ struct path {
     struct address address;
     uint8_t index;        /* In contact->paths. */
     struct udp *socket;   /* NULL: none could be opened yet. */
-    uint64_t reopen_ms;   /* The socket is replaced then; UINT64_MAX after an answer. */
-    uint64_t sent_ms;     /* Of the last message. */
-    uint64_t answered_ms; /* Of the last answer. */
-    uint64_t awaited;     /* The number of the last message; 0: it was answered. */
+    uint64_t reopen_ms;   /* When to replace the socket; UINT64_MAX after an answer. */
+    uint64_t sent_ms;     /* When the last message was sent. */
+    uint64_t answered_ms; /* When the last answer came. */
+    uint64_t awaited;     /* Sequence number of the last message; 0: it was answered. */
     uint64_t awaited_ms;  /* Since when `awaited` is not 0. */
     struct streak unanswered;
     bool has_worked;
 };
 
-/* The datagrams between this node and another one. */
+/* The state of the UDP messaging between this node and one peer. */
 struct contact {
     struct datagrams *datagrams;
     struct peer *peer;
 
-    /* For the messages that this node sends. */
+    /* The key and paths for the messages that this node sends. */
     struct datagram_key key;
-    uint64_t cookie;                        /* The other node's. */
-    uint64_t number;                        /* Of the last message. */
+    uint64_t cookie;                        /* The packet filter cookie of the peer's listener. */
+    uint64_t number;                        /* The sequence number of the last message. */
     struct path *paths[DATAGRAM_PATHS_MAX]; /* Owned; NULL: a free entry. */
-    struct address resolved;                /* The last IP address of a node that has only one. */
-    uint64_t relist_ms;                     /* The node's addresses are read again then. */
-    uint64_t answered_ms;                   /* Of the last answer on any path. */
-    struct streak tcp_only; /* Answers over the connection since the last one by UDP. */
+    struct address resolved; /* The peer's last known IP address, if it has only one. */
+    uint64_t relist_ms;      /* When to read the peer's addresses again. */
+    uint64_t answered_ms;    /* When the last UDP answer came, on any path. */
+    struct streak tcp_only;  /* Answers over TCP since the last one by UDP. */
 
-    /* For the messages that the other node sends. The answer that offers a key may be lost with
-     * its connection. So `used` is kept until a packet shows that the node has `offered`. */
+    /* The keys for the peer's messages. The reply that offers a new key may be lost with its
+     * connection. So `used` is kept until a packet shows that the peer has `offered`. */
     struct datagram_key used, offered;
 };
 
@@ -76,8 +76,8 @@ struct datagrams {
     } handlers[DATAGRAM_KINDS];
     struct listener *listeners;
     uint64_t cookie;
-    uint32_t key_number;       /* Of the last key that was offered. */
-    uint64_t blocked_until_ms; /* Another node has reported that UDP does not reach this one. */
+    uint32_t key_number;       /* Serial number of the last UDP key that was offered. */
+    uint64_t blocked_until_ms; /* Until then, a peer's report that UDP is blocked counts. */
     struct datagram_counts counts;
 };
 
@@ -93,34 +93,34 @@ static inline uint64_t datagrams_now_ms(const struct datagrams *d)
 struct datagrams *datagrams_open(struct peers *peers);
 void datagrams_close(struct datagrams *d);
 void datagrams_free(struct datagrams *d); /* Before the peers are freed. */
-/* contact_of() makes the contact if there is none; contact_find() then returns NULL. */
-struct contact *contact_of(struct datagrams *d, uint32_t id);
-struct contact *contact_find(const struct datagrams *d, uint32_t id);
-/* Pass an authentic message or answer to its handler. */
+/* Get the UDP state for node `id`. If there is none, create it, or (_find) return NULL. */
+struct contact *udp_peer_find_or_create(struct datagrams *d, uint32_t id);
+struct contact *udp_peer_find(const struct datagrams *d, uint32_t id);
 void datagrams_deliver(const struct datagrams *d, uint64_t kind, const struct datagram *message);
 
 /* datagram_keys.c */
-/* Ask for a key over `l` if that link is new, or from time to time while no path `works`. */
-void contact_request_key(struct link *l, bool works);
-/* Return whether the node at the other end is accepted now, with what `tls` has proved. */
-bool contact_is_accepted(const struct contact *c, const struct tls_peer *tls);
-/* Return whether `arrival`, which was parsed as `p`, is authentic by `key`, and new. */
-bool contact_accept_packet(const struct contact *c, struct datagram_key *key,
-                           const struct packet *p, const struct udp_arrival *arrival);
+/* Request a UDP key over connection `l` if it is new, or periodically while no path `works`. */
+void udp_peer_request_key(struct link *l, bool works);
+/* Return whether the peer, with the TLS identity `tls`, is still an authorized cluster node. */
+bool udp_peer_is_authorized(const struct contact *c, const struct tls_peer *tls);
+/* Return whether the UDP packet `arrival`, parsed as `p`, is authentic and not a replay. */
+bool udp_peer_verify_packet(const struct contact *c, struct datagram_key *key,
+                            const struct packet *p, const struct udp_arrival *arrival);
 
 /* datagram_paths.c */
-struct node_addresses datagrams_addresses_of(const struct datagrams *d, uint32_t id);
+struct node_addresses datagrams_get_node_addresses(const struct datagrams *d, uint32_t id);
 struct address datagrams_address_at(const struct node_addresses *known, unsigned index);
-/* Send on all paths. Returns whether one of them is known to work. */
-bool contact_send(struct contact *c, enum datagram_kind kind, const void *payload, size_t len);
-void contact_close_paths(struct contact *c);
-void streak_add(struct streak *s, uint64_t now_ms);
-/* Return whether `s` is too long for chance: a lossy network makes only short ones. */
-bool streak_is_long(const struct streak *s, uint64_t now_ms);
+/* Send a UDP packet on all paths to a peer. Returns whether one path is known to work. */
+bool udp_peer_send_on_all_paths(struct contact *c, enum datagram_kind kind, const void *payload,
+                                size_t len);
+void udp_peer_close_paths(struct contact *c);
+void failure_streak_add(struct streak *s, uint64_t now_ms);
+/* Return whether a run of failures is too long to be explained by random packet loss. */
+bool failure_streak_is_long(const struct streak *s, uint64_t now_ms);
 
 /* datagram_listen.c */
 void listeners_open(struct datagrams *d);   /* Opens those that are not open yet. */
-void listeners_update(struct datagrams *d); /* Match this node's further addresses. */
+void listeners_update(struct datagrams *d); /* Listen on this node's extra addresses. */
 void listeners_close(struct datagrams *d);
 
 #endif

@@ -20,8 +20,8 @@ void datagrams_serve_message(struct datagrams *d, struct rpc_request *r, uint32_
 void datagrams_serve_key(struct datagrams *d, struct rpc_request *r, uint32_t from,
                          const struct value *params);
 
-/* Return whether node `id` has for seconds answered over the connection, but on no path. For this
- * node's own id: whether another node says so of this one. */
+/* Return whether node `id` has for seconds answered over TCP, but not by UDP. For this node's own
+ * id: whether another node has reported that about this node. */
 bool datagrams_are_blocked(const struct datagrams *d, uint32_t id);
 
 /* Messages and answers that have arrived since the daemon started. */

@@ -7,8 +7,8 @@
 
 enum { PAUSE_TIMES = 8, PAUSE_MS_PER_NODE = 100, DIAL_MS_MAX = 1000, SPREAD_MS = 500 };
 
-/* Each node begins with the id after its own, so that not all dial the same node at once. */
-static struct peer *next_queued(const struct peers *ps)
+/* Get the next queued node to connect to. Start after this node's id, to spread the load. */
+static struct peer *find_next_queued_peer(const struct peers *ps)
 {
     struct peer *next = NULL;
 
@@ -19,8 +19,8 @@ static struct peer *next_queued(const struct peers *ps)
     return next;
 }
 
-/* Return whether keys are still spreading: others would refuse this node, or nodes are joining. */
-static bool keys_are_spreading(struct peers *ps)
+/* Return whether node keys are still being registered, so that connections might be refused. */
+static bool node_keys_are_still_changing(struct peers *ps)
 {
     struct keyring *k = ps->config.keyring;
     uint64_t seen = ps->queue.key_changes;
@@ -30,31 +30,31 @@ static bool keys_are_spreading(struct peers *ps)
            (seen != ps->queue.key_changes || keyring_node_of(k, tls_key_id(keyring_own(k))) == 0);
 }
 
-static void dial_next(void *data)
+static void connect_next_queued_peer(void *data)
 {
     struct peers *ps = data;
     struct dial_queue *q = &ps->queue;
 
-    if (next_queued(ps) != NULL && keys_are_spreading(ps)) {
+    if (find_next_queued_peer(ps) != NULL && node_keys_are_still_changing(ps)) {
         q->dialling = NULL;
-        loop_timer_start(&q->timer, dial_next, SPREAD_MS, 0);
+        loop_timer_start(&q->timer, connect_next_queued_peer, SPREAD_MS, 0);
         return;
     }
-    while ((q->dialling = next_queued(ps)) != NULL) {
+    while ((q->dialling = find_next_queued_peer(ps)) != NULL) {
         struct peer *p = q->dialling;
 
         p->queued = false;
         (void)peers_get(ps, p->id);
         if (p->coming != NULL) {
             q->began_ms = uv_now(ps->config.loop);
-            loop_timer_start(&q->timer, dial_next, DIAL_MS_MAX, 0);
+            loop_timer_start(&q->timer, connect_next_queued_peer, DIAL_MS_MAX, 0);
             return;
         }
     }
 }
 
-/* Get the pause after a handshake of `took_ms`. The other nodes have queues, too, and with this
- * pause they all together make about one handshake at a time. */
+/* Get the pause before the next connection, after a handshake of `took_ms`. With this pause, all
+ * nodes together make about one handshake at a time. */
 static uint64_t pause_after_dial_ms(const struct peers *ps, uint64_t took_ms)
 {
     uint64_t nodes = 0;
@@ -74,20 +74,21 @@ void dial_queue_on_dialled(const struct peer *p)
     if (q->dialling != p)
         return;
     q->dialling = NULL;
-    loop_timer_start(&q->timer, dial_next, pause_after_dial_ms(p->peers, took_ms), 0);
+    loop_timer_start(&q->timer, connect_next_queued_peer, pause_after_dial_ms(p->peers, took_ms),
+                     0);
 }
 
-struct rpc_conn *peers_get_queued(struct peers *ps, uint32_t id)
+struct rpc_conn *peers_get_or_queue_connection(struct peers *ps, uint32_t id)
 {
     if (ps->closing || peer_of(ps, id)->was_dialled)
         return peers_get(ps, id);
     peer_of(ps, id)->queued = true;
     if (!loop_timer_is_pending(&ps->queue.timer))
-        dial_next(ps);
+        connect_next_queued_peer(ps);
     return NULL;
 }
 
-bool peers_is_queued(struct peers *ps, uint32_t id)
+bool peer_connection_is_queued(struct peers *ps, uint32_t id)
 {
     const struct peer *p = peer_of(ps, id);
 

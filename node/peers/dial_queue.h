@@ -13,10 +13,9 @@
 struct peers;
 struct rpc_conn;
 
-/* As peers_get(), but a node that this process has never dialled is only queued. peers_get() still
- * dials such a node at once. */
-struct rpc_conn *peers_get_queued(struct peers *p, uint32_t id);
-/* Return whether node `id` is still queued to be dialled. */
-bool peers_is_queued(struct peers *p, uint32_t id);
+/* Like peers_get(), but only queue the first connection to a node. peers_get() still connects to
+ * such a node at once. */
+struct rpc_conn *peers_get_or_queue_connection(struct peers *p, uint32_t id);
+bool peer_connection_is_queued(struct peers *p, uint32_t id);
 
 #endif

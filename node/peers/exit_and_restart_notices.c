@@ -138,7 +138,7 @@ static struct client *connect_to(const struct speaker *self, const struct peers_
 
     if (self->keyring == NULL || address_parse(peer->address, 0, &address) != 0)
         return NULL;
-    struct tls_key *key = keyring_key_for(self->keyring, peer->id);
+    struct tls_key *key = keyring_get_key_for_peer(self->keyring, peer->id);
     uint32_t code = key != NULL ? client_open_tls(&address, key, timeout_ms, &c, NULL)
                                 : client_open(&address, timeout_ms, &c, NULL);
     if (code != 0)

@@ -26,35 +26,35 @@ struct inquiry_answer {
 
 struct inquiry_plan {
     unsigned poll_ms;
-    /* Called from the loop at once, and then every `poll_ms` until it returns false. */
+    /* Sends requests to nodes. Called at once, then every `poll_ms` until it returns false. */
     bool (*poll)(void *data);
     void (*answered)(const struct inquiry_answer *answer, void *data);
-    /* Without release(), done() waits for all answers and holds, and may free the inquiry.
+    /* Without release(), done() waits for all answers and references, and may free the inquiry.
      * With release(), done() is called as soon as polling stops, and later answers are dropped.
      * release() follows when none is left to come, and may free the inquiry. */
     void (*done)(void *data);
     void (*release)(void *data);
 };
 
-/* The owner embeds this struct. Its members are private. */
+/* A query to several nodes, in progress. Embed this struct; its members are private. */
 struct inquiry {
     uv_timer_t timer;
     const struct inquiry_plan *plan;
     struct peers *peers;
     void *data;
     uint64_t started_ms;
-    struct inquiry_question *questions; /* Owned; includes those that were answered. */
+    struct inquiry_question *questions; /* The requests sent, even answered ones; owned. */
     unsigned references;
     bool is_polling;
 };
 
-/* `plan` and `peers` are borrowed until the last callback. */
+/* Start a query to other nodes. `plan` and `peers` are borrowed until the last callback. */
 void inquiry_start(struct inquiry *q, const struct inquiry_plan *plan, struct peers *peers,
                    void *data);
 uint64_t inquiry_elapsed_ms(const struct inquiry *q);
-/* From poll(): return whether a question is open, or a hold is not dropped yet. */
+/* From poll(): return whether a node has yet to answer, or the caller still holds a reference. */
 bool inquiry_is_waiting(const struct inquiry *q);
-/* Poll in the next loop iteration, unless polling has stopped. */
+/* Run the poll() callback in the next loop iteration, unless polling has stopped. */
 void inquiry_poll_soon(struct inquiry *q);
 
 /* From poll(): call `method` on another node, as rpc_call() does. Returns false if there is no
@@ -65,8 +65,8 @@ bool inquiry_ask(struct inquiry *q, uint32_t node, const char *method, const str
 bool inquiry_ask_once(struct inquiry *q, uint32_t node, const char *method,
                       const struct bytes *params, unsigned timeout_ms);
 
-/* Keep the inquiry and its owner alive for a callback of work on this node. Allowed while polling.
- * inquiry_drop() may free both. */
+/* Take or drop a reference, which keeps the inquiry and its owner alive during asynchronous local
+ * work. Take it only while polling. Dropping the last reference may free both. */
 void inquiry_hold(struct inquiry *q);
 void inquiry_drop(struct inquiry *q);
 

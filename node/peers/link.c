@@ -15,7 +15,7 @@
 enum {
     RETRY_MS = 100,
     HELLO_TIMEOUT_MS = 2000,
-    RETIRED_MS = 10000, /* For the answers on a connection that was replaced. */
+    RETIRED_MS = 10000, /* How long a replaced connection stays open for pending replies. */
     TEXT_BYTES_MAX = 300,
 };
 
@@ -59,27 +59,27 @@ static void on_closed(struct rpc_conn *c, uint32_t code, void *data)
 
 static const struct rpc_handlers handlers = {.closed = on_closed};
 
-static bool is_in_use(const struct link *l)
+static bool link_is_current_or_opening(const struct link *l)
 {
     return l == l->peer->current || l == l->peer->coming;
 }
 
-static void close_retired(struct peer *p)
+static void close_replaced_links(struct peer *p)
 {
     for (struct link *l = p->links; l < p->links + LINKS_MAX; l++)
-        if (l->conn != NULL && !is_in_use(l))
+        if (l->conn != NULL && !link_is_current_or_opening(l))
             link_close(l);
 }
 
-static void on_retire_timer(uv_timer_t *timer)
+static void on_replaced_links_timer(uv_timer_t *timer)
 {
     const struct peers *ps = timer->data;
 
     for (struct peer *p = ps->list; p != NULL; p = p->next)
-        close_retired(p);
+        close_replaced_links(p);
 }
 
-static void link_refuse(struct link *l, const char *fault)
+static void log_refusal_and_close_link(struct link *l, const char *fault)
 {
     struct peer *p = l->peer;
     const struct peers_config *c = &p->peers->config;
@@ -92,7 +92,7 @@ static void link_refuse(struct link *l, const char *fault)
 
 /* COMPAT(level 2): send the certificate's expiry only over TLS: the other end of a plain connection
  * may be an older program. */
-static uint64_t expiry_to_send(const struct link *l)
+static uint64_t get_cert_expiry_for_hello(const struct link *l)
 {
     const struct peers *ps = l->peer->peers;
 
@@ -107,7 +107,8 @@ void peer_recheck_keys(struct peer *p)
         if (l->taken && keyring_check_peer(k, p->id, rpc_conn_tls(l->conn), NULL) != NULL) {
             link_close(l);
             p->retry_at_ms = 0;
-        } else if (l->taken && is_in_use(l) && l->sent_expiry_ms != expiry_to_send(l)) {
+        } else if (l->taken && link_is_current_or_opening(l) &&
+                   l->sent_expiry_ms != get_cert_expiry_for_hello(l)) {
             link_send_hello(l);
         }
     p->outdated = p->current != NULL &&
@@ -122,8 +123,8 @@ static void peer_set_refusal(struct peer *p, const char *text)
     p->refusal = xstrdup(text);
 }
 
-/* Make the new link the current one. `refusal` is why the other node accepts only the calls of
- * rollback detection, or NULL. */
+/* Make the new connection to a node the one in use. `refusal` is why that node accepts only the
+ * calls of rollback detection, or NULL. */
 static void link_make_current(struct link *l, const char *refusal)
 {
     struct peer *p = l->peer;
@@ -137,8 +138,8 @@ static void link_make_current(struct link *l, const char *refusal)
         p->refusal_logged = true;
     }
     if (p->current != NULL) {
-        close_retired(p);
-        uv_timer_start(&p->peers->retiring, on_retire_timer, RETIRED_MS, 0);
+        close_replaced_links(p);
+        uv_timer_start(&p->peers->retiring, on_replaced_links_timer, RETIRED_MS, 0);
     }
     p->current = l;
     snprintf(p->reached_at, sizeof p->reached_at, "%s", rpc_conn_peer(l->conn));
@@ -149,7 +150,7 @@ static void link_make_current(struct link *l, const char *refusal)
     c->connected(p->id, c->data);
 }
 
-static const char *hello_answer_fault(const struct peer *p, const struct value *result)
+static const char *check_hello_answer(const struct peer *p, const struct value *result)
 {
     const struct peers_config *c = &p->peers->config;
     const char *disk, *fault = NULL;
@@ -165,10 +166,10 @@ static const char *hello_answer_fault(const struct peer *p, const struct value *
     return fault;
 }
 
-/* Return whether this node has changed its key since it dialled `l`. The other node may have
- * dropped the former key by now, and then takes this node for an old copy of its directory. Such a
- * refusal must not stop this node: if it is no member, the next connection is refused, too. */
-static bool uses_former_key(const struct link *l)
+/* Return whether this node has rotated its key since it opened the connection `l`. The peer may
+ * have dropped the former key, and then takes this node for an old copy. Such a refusal must not
+ * stop this node: if it is no member, the next connection is refused, too. */
+static bool link_uses_rotated_key(const struct link *l)
 {
     const struct tls_peer *tls = rpc_conn_tls(l->conn);
 
@@ -187,30 +188,30 @@ static void on_hello_answer(uint32_t code, const char *message, const struct val
     if (!l->taken)
         return;
     if (code == ERROR_CONNECTION_ABORTED) {
-        link_close(l); /* The code may come from the peer's answer while `conn` is open. */
+        link_close(l); /* The peer may have sent this code on an open connection. */
         return;
     }
     const struct tls_peer *tls = rpc_conn_tls(l->conn);
     value_get_str(result, "only_marks", TEXT_BYTES_MAX, &refusal);
     peer_set_refusal(p, code == ERROR_ACCESS_DENIED ? message : refusal);
     const struct reason reason = reason_of_error(code, message);
-    /* This node may have been away while the others announced their keys. */
+    /* Retry with TLS: the cluster may have been secured while this node was away. */
     if (tls == NULL && reason_is(&reason, "key-required"))
-        keyring_try_tls(c->keyring, p->id, true);
-    const char *fault = code != 0 ? message : hello_answer_fault(p, result);
+        keyring_force_tls_to_node(c->keyring, p->id, true);
+    const char *fault = code != 0 ? message : check_hello_answer(p, result);
     if (code == ERROR_CLUSTER_NODE_NOT_MEMBER && !keyring_is_departing(c->keyring, p->id) &&
-        !uses_former_key(l))
+        !link_uses_rotated_key(l))
         c->expelled(message, c->data);
     if (fault != NULL) {
-        link_refuse(l, fault);
+        log_refusal_and_close_link(l, fault);
         return;
     }
     value_get_str(result, "version", VERSION_BYTES_MAX, &version);
     peers_learn_version(p->peers, p->id, version);
     peers_learn_expiry(p->peers, p->id, result);
-    if (l == p->coming) /* Otherwise the hello was a repeated one. */
+    if (l == p->coming) /* A repeated hello changes no connection. */
         link_make_current(l, refusal);
-    keyring_take_list(c->keyring, tls, value_get(result, "keys"));
+    keyring_adopt_list(c->keyring, tls, value_get(result, "keys"));
 }
 
 void link_send_hello(struct link *l)
@@ -220,7 +221,7 @@ void link_send_hello(struct link *l)
     bool claims = rpc_conn_tls(l->conn) != NULL;
     struct message m;
 
-    l->sent_expiry_ms = expiry_to_send(l);
+    l->sent_expiry_ms = get_cert_expiry_for_hello(l);
     struct sink *s = message_begin_map(&m);
     if (l->sent_expiry_ms != 0)
         sink_kv_uint(s, "certificate_until_ms", l->sent_expiry_ms);
@@ -271,7 +272,7 @@ static void on_keys_answer(uint32_t code, const char *message, const struct valu
     }
     const char *fault = check_key_and_send_hello(l, value_get(result, "vouchers"));
     if (fault != NULL)
-        link_refuse(l, fault);
+        log_refusal_and_close_link(l, fault);
 }
 
 static void on_dialed(struct rpc_conn *conn, uint32_t code, void *data)
@@ -282,7 +283,7 @@ static void on_dialed(struct rpc_conn *conn, uint32_t code, void *data)
     dial_queue_on_dialled(p);
     l->dial = NULL;
     if (code != 0) {
-        keyring_try_tls(p->peers->config.keyring, p->id, false);
+        keyring_force_tls_to_node(p->peers->config.keyring, p->id, false);
         peer_set_refusal(p, NULL);
         link_detach(l);
         return;
@@ -314,7 +315,7 @@ void peer_dial(struct peer *p)
         .lookup_timeout_ms = RPC_LOOKUP_PATIENT_MS,
         .handshake_timeout_ms = RPC_HANDSHAKE_PATIENCE * c->connect_timeout_ms,
         .user_timeout_ms = c->user_timeout_ms,
-        .key = keyring_key_for(c->keyring, p->id),
+        .key = keyring_get_key_for_peer(c->keyring, p->id),
     };
     *l = (struct link){.peer = p};
     p->was_dialled = true;

@@ -72,7 +72,7 @@ struct peers_config {
      * former epoch. */
     void (*expelled)(const char *message, void *data);
     /* Return whether the node is not to be dialled yet; *ret_refusal is then what peers_refusal()
-     * gives. See bootstrap_keys_awaits(). May be NULL. */
+     * gives. See initial_member_key_is_awaited(). May be NULL. */
     bool (*withholds)(uint32_t id, const char **ret_refusal, void *data);
     /* A connection became usable. */
     void (*connected)(uint32_t id, void *data);

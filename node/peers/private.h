@@ -9,22 +9,21 @@
 #include "net/rpc/rpc.h"
 #include "node/peers/peers.h"
 
-enum { LINKS_MAX = 3 }; /* The current one, the coming one, and a retired one. */
+enum { LINKS_MAX = 3 }; /* A node's current, next and replaced connection. */
 
 /* One connection to a node. The slot is free if it has neither `dial` nor `conn`. */
 struct link {
     struct peer *peer;
     struct rpc_dial *dial;
     struct rpc_conn *conn;
-    bool taken; /* The keyring has accepted the other end. */
-    uint64_t
-        sent_expiry_ms; /* The expiry of this node's certificate, as the last hello reported it. */
+    bool taken;              /* The peer's key has been authenticated. */
+    uint64_t sent_expiry_ms; /* This node's certificate expiry, as last sent in peer.hello. */
     struct {
         unsigned unanswered; /* Calls of peer.datagram. */
-        bool unknown;        /* The other daemon does not know that call. */
-        bool has_key;        /* A key was agreed over this link. */
-        uint64_t ask_ms;     /* When to ask for a key; UINT64_MAX: a call is under way, */
-        uint8_t share[PACKET_KEY_BYTES]; /* with this share. */
+        bool unknown;        /* The peer's version lacks peer.datagram. */
+        bool has_key;        /* A UDP key was agreed over this connection. */
+        uint64_t ask_ms;     /* When to request a UDP key; UINT64_MAX: request pending. */
+        uint8_t share[PACKET_KEY_BYTES]; /* This node's random part of that key. */
     } datagrams;
 };
 
@@ -32,26 +31,26 @@ struct peer {
     struct peers *peers;
     uint32_t id;
     struct link links[LINKS_MAX];
-    struct link *current; /* The link whose hello was answered; or NULL. */
-    struct link *coming;  /* Being made; or NULL. */
+    struct link *current;     /* The connection in use, after peer.hello; or NULL. */
+    struct link *coming;      /* The connection being opened; or NULL. */
     bool queued, was_dialled; /* See dial_queue.h. */
-    bool outdated;            /* `current` is to be replaced: keyring_connection_is_current(). */
-    char *address;        /* As the node reported it; NULL: not reported. */
+    bool outdated;            /* `current` uses an old key or no TLS, and is to be replaced. */
+    char *address;            /* The address that the node has reported; NULL: none. */
     char reached_at[80];  /* See peers_reached_at(). */
     char version[VERSION_BYTES_MAX + 1];
-    uint64_t certificate_until_ms; /* As the node reported it; 0: none, or not reported. */
+    uint64_t certificate_until_ms; /* The node's reported certificate expiry; 0: none. */
     uint64_t retry_at_ms; /* On the loop's clock. */
     bool refusal_logged;
-    char *refusal; /* Why the node refused this one at the last attempt; NULL: it did not. */
+    char *refusal;           /* Why the peer refused this node's last connection; or NULL. */
     struct contact *contact; /* NULL: no datagram was exchanged. See datagrams_private.h. */
     struct peer *next;
 };
 
 struct dial_queue {
     struct loop_timer timer; /* Dials the next queued node. */
-    struct peer *dialling;   /* The node that is being dialled, or NULL, */
-    uint64_t began_ms;       /* and since when, on the loop's clock. */
-    uint64_t key_changes;    /* Of the keyring, at the last dial. */
+    struct peer *dialling;   /* The node that is being connected to, or NULL. */
+    uint64_t began_ms;       /* When that connection attempt began, by uv_now(). */
+    uint64_t key_changes;    /* The keyring's change count at the last attempt. */
 };
 
 struct peers {
@@ -69,7 +68,7 @@ struct peers {
 struct peer *peer_of(struct peers *ps, uint32_t id);
 /* Start a new connection to `p`, unless its address is not known. */
 void peer_dial(struct peer *p);
-/* Close the links of `p` that the keyring refuses, and note whether the current one is outdated. */
+/* Close the connections to `p` whose keys are now refused, and flag an outdated current one. */
 void peer_recheck_keys(struct peer *p);
 /* Dialling `p` has succeeded or failed. */
 void dial_queue_on_dialled(const struct peer *p);

@@ -5,12 +5,12 @@
 
 #include "base/memory.h"
 
-char *raft_address_unique(uint32_t id, const char *address)
+char *raft_address_add_id_prefix(uint32_t id, const char *address)
 {
     return xasprintf("%" PRIu32 "=%s", id, address);
 }
 
-const char *raft_address_plain(const char *entered)
+const char *raft_address_strip_id_prefix(const char *entered)
 {
     size_t digits = entered != NULL ? strspn(entered, "0123456789") : 0;
 

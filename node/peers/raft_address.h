@@ -3,15 +3,15 @@
  * libraft takes no two servers with one address, and never changes an address. So a node that has
  * moved keeps its first address there, and a node that joins at that address could never be added.
  * Such a node is entered as "ID=ADDRESS". Nodes dial by the configuration only if they know nothing
- * better (daemon_address_of()); older programs then wait for that node's hello. */
+ * better (daemon_get_node_address()); older programs then wait for that node's hello. */
 #ifndef HOLDFAST_NODE_PEERS_RAFT_ADDRESS_H
 #define HOLDFAST_NODE_PEERS_RAFT_ADDRESS_H
 
 #include <stdint.h>
 
 /* Get a form of `address` that no other server has. The caller frees it. */
-char *raft_address_unique(uint32_t id, const char *address);
-/* Get the address to dial from one of the configuration; it points into `entered`. NULL is fine. */
-const char *raft_address_plain(const char *entered);
+char *raft_address_add_id_prefix(uint32_t id, const char *address);
+/* Strip the "ID=" prefix from an address in Raft's configuration, without copying. NULL is fine. */
+const char *raft_address_strip_id_prefix(const char *entered);
 
 #endif

@@ -16,7 +16,7 @@
 enum {
     REPORT_MS = 1000,
     UNREACHABLE_AFTER_MS =
-        10000, /* Besides its lease, within which a dead node is declared down. */
+        10000, /* Added to a lease, so that a dead node is declared down first. */
     TEXT_BYTES_MAX = SELF_REPORT_TEXT_BYTES_MAX,
 };
 
@@ -29,8 +29,8 @@ struct peer_report {
     bool old_monitor;
     uint32_t misses[NODES_MAX]; /* Ids. */
     unsigned miss_count;
-    uint64_t sent_version; /* The version that node `id` was sent over its connection; 0: none. */
-    unsigned failed_polls; /* Polls in a row at which node `id` was up, and not connected. */
+    uint64_t sent_version; /* The version of this node's report last sent to node `id`; 0: none. */
+    unsigned failed_polls; /* Consecutive polls at which node `id` was up but not connected. */
     bool is_unreachable;
 };
 
@@ -38,8 +38,8 @@ struct self_report {
     struct replica *replica;
     struct peers *peers;
     uint32_t self;
-    char *own;        /* NULL: this node has never had anything to say. */
-    bool old_monitor; /* This node's monitor is from before an upgrade. */
+    char *own;        /* Why services would outlive Holdfast here; NULL: nothing to report yet. */
+    bool old_monitor; /* This node's monitor process predates an upgrade. */
     char *troubles[TROUBLE_KINDS]; /* NULL: none. */
     uint64_t version;              /* Changes with any part of this node's report. */
     uint64_t polled_ms;            /* The cluster's time at the last poll for unreachable nodes. */
@@ -47,7 +47,7 @@ struct self_report {
     struct peer_report peer_report[NODES_MAX + 1]; /* In no order. */
 };
 
-/* Get the entry of node `id`. A new node takes a free entry. If none is free, it takes the entry of
+/* Get the table entry for the status report of node `id`. If the table is full, a new node replaces
  * the non-member with the lowest id: ids rise, so that node has been gone the longest. */
 static struct peer_report *find_or_add_report(struct self_report *e, uint32_t id)
 {
@@ -67,7 +67,7 @@ static struct peer_report *find_or_add_report(struct self_report *e, uint32_t id
     return place;
 }
 
-static const char *own_trouble(const struct self_report *e)
+static const char *get_first_local_problem(const struct self_report *e)
 {
     for (unsigned kind = 0; kind < TROUBLE_KINDS; kind++)
         if (e->troubles[kind] != NULL)
@@ -88,7 +88,7 @@ static void write_unreachable_nodes(struct self_report *e, struct sink *s)
 
 static void send_report(struct self_report *e, struct peer_report *s, uint64_t incarnation)
 {
-    struct rpc_conn *conn = peers_get_queued(e->peers, s->id);
+    struct rpc_conn *conn = peers_get_or_queue_connection(e->peers, s->id);
     struct message m;
 
     if (conn == NULL || s->sent_version == e->version + incarnation)
@@ -97,21 +97,22 @@ static void send_report(struct self_report *e, struct peer_report *s, uint64_t i
     sink_kv_uint(out, "incarnation", incarnation);
     sink_kv_str(out, "text", e->own);
     sink_kv_bool(out, "old_monitor", e->old_monitor);
-    sink_kv_str(out, "trouble", own_trouble(e) != NULL ? own_trouble(e) : "");
+    sink_kv_str(out, "trouble",
+                get_first_local_problem(e) != NULL ? get_first_local_problem(e) : "");
     write_unreachable_nodes(e, out);
     message_notify(conn, "peer.exposed", &m);
     s->sent_version = e->version + incarnation;
 }
 
-static void note_change(struct self_report *e)
+static void bump_report_version(struct self_report *e)
 {
     if (e->own == NULL)
         e->own = xstrdup("");
     e->version += UINT64_C(1) << 32;
 }
 
-/* A poll counts only if the state has moved on since the last one: a node that is cut off takes all
- * others for up. */
+/* Count a failed connection only if the cluster's time has advanced since the last poll: a node
+ * that is cut off believes that all others are up. */
 static void find_unreachable_nodes(struct self_report *e)
 {
     const struct cluster *c = replica_cluster(e->replica);
@@ -125,20 +126,19 @@ static void find_unreachable_nodes(struct self_report *e)
         struct peer_report *s = find_or_add_report(e, n->id);
         bool was_unreachable = s->is_unreachable;
 
-        if (n->state == NODE_DOWN || peers_get_queued(e->peers, n->id) != NULL ||
-            peers_is_queued(e->peers, n->id))
+        if (n->state == NODE_DOWN || peers_get_or_queue_connection(e->peers, n->id) != NULL ||
+            peer_connection_is_queued(e->peers, n->id))
             s->failed_polls = 0;
         else if (counts && !was_unreachable)
             s->failed_polls++;
         s->is_unreachable =
             s->failed_polls >= (UNREACHABLE_AFTER_MS + n->life.lease_ms) / REPORT_MS;
         if (s->is_unreachable != was_unreachable)
-            note_change(e);
+            bump_report_version(e);
     }
 }
 
-/* Send this node's report to each node that lacks its current version. */
-static void notify_all(struct self_report *e)
+static void send_report_to_all_nodes(struct self_report *e)
 {
     const struct cluster *c = replica_cluster(e->replica);
     const struct node *self = cluster_node(c, e->self), *n = NULL;
@@ -152,7 +152,7 @@ static void self_report_on_timer(uv_timer_t *timer)
 {
     housekeeping_schedule(timer, self_report_on_timer, REPORT_MS);
     find_unreachable_nodes(timer->data);
-    notify_all(timer->data);
+    send_report_to_all_nodes(timer->data);
 }
 
 struct self_report *self_report_open(uv_loop_t *loop, struct replica *replica, struct peers *peers,
@@ -169,13 +169,13 @@ struct self_report *self_report_open(uv_loop_t *loop, struct replica *replica, s
     return e;
 }
 
-static void notify_all_soon(struct self_report *e)
+static void schedule_report_broadcast(struct self_report *e)
 {
-    note_change(e);
+    bump_report_version(e);
     uv_timer_start(&e->timer, self_report_on_timer, 0, 0);
 }
 
-void self_report_set(struct self_report *e, const char *text, bool old_monitor)
+void self_report_set_monitor_warning(struct self_report *e, const char *text, bool old_monitor)
 {
     if (text == NULL && !old_monitor && e->own == NULL)
         return;
@@ -186,7 +186,7 @@ void self_report_set(struct self_report *e, const char *text, bool old_monitor)
     free(e->own);
     e->own = xstrdup(text);
     e->old_monitor = old_monitor;
-    notify_all_soon(e);
+    schedule_report_broadcast(e);
 }
 
 void self_report_set_trouble(struct self_report *e, enum trouble_kind kind, const char *text)
@@ -197,7 +197,7 @@ void self_report_set_trouble(struct self_report *e, enum trouble_kind kind, cons
         return;
     free(*trouble);
     *trouble = xstrdup(text);
-    notify_all_soon(e);
+    schedule_report_broadcast(e);
 }
 
 void self_report_on_connected(struct self_report *e, uint32_t id)
@@ -275,9 +275,8 @@ void self_report_on_first_hello(struct self_report *e, uint32_t id)
         }
 }
 
-/* Return the entry of `n` if it is of the node's present incarnation; else NULL. */
-static const struct peer_report *current_report_of(const struct self_report *e,
-                                                   const struct node *n)
+static const struct peer_report *find_current_node_report(const struct self_report *e,
+                                                          const struct node *n)
 {
     for (unsigned i = 0; i <= NODES_MAX; i++)
         if (e->peer_report[i].id == n->id && e->peer_report[i].incarnation == n->incarnation)
@@ -288,7 +287,7 @@ static const struct peer_report *current_report_of(const struct self_report *e,
 const char *self_report_exposure_of(const struct self_report *e, const struct node *n)
 {
     const struct peer_report *peer_report =
-        e != NULL && n->id != e->self ? current_report_of(e, n) : NULL;
+        e != NULL && n->id != e->self ? find_current_node_report(e, n) : NULL;
     const char *text = peer_report != NULL ? peer_report->text : NULL;
 
     if (e != NULL && n->id == e->self)
@@ -299,7 +298,7 @@ const char *self_report_exposure_of(const struct self_report *e, const struct no
 bool self_report_has_old_monitor(const struct self_report *e, const struct node *n)
 {
     const struct peer_report *peer_report =
-        e != NULL && n->id != e->self ? current_report_of(e, n) : NULL;
+        e != NULL && n->id != e->self ? find_current_node_report(e, n) : NULL;
 
     if (e != NULL && n->id == e->self)
         return e->old_monitor;
@@ -309,10 +308,10 @@ bool self_report_has_old_monitor(const struct self_report *e, const struct node 
 const char *self_report_trouble_of(const struct self_report *e, const struct node *n)
 {
     const struct peer_report *peer_report =
-        e != NULL && n->id != e->self ? current_report_of(e, n) : NULL;
+        e != NULL && n->id != e->self ? find_current_node_report(e, n) : NULL;
 
     if (e != NULL && n->id == e->self)
-        return own_trouble(e);
+        return get_first_local_problem(e);
     if (peer_report != NULL && peer_report->exit_reason[0] != '\0' && n->state == NODE_DOWN)
         return peer_report->exit_reason;
     return peer_report != NULL && peer_report->trouble[0] != '\0' ? peer_report->trouble : NULL;
@@ -327,7 +326,8 @@ bool self_report_cannot_reach(const struct self_report *e, const struct node *n,
          n->id == e->self && s <= &e->peer_report[NODES_MAX]; s++)
         if (s->id == other->id)
             return s->is_unreachable;
-    const struct peer_report *peer_report = n->id != e->self ? current_report_of(e, n) : NULL;
+    const struct peer_report *peer_report =
+        n->id != e->self ? find_current_node_report(e, n) : NULL;
     for (unsigned i = 0; peer_report != NULL && i < peer_report->miss_count; i++)
         if (peer_report->misses[i] == other->id)
             return true;

@@ -31,12 +31,11 @@ enum { SELF_REPORT_TEXT_BYTES_MAX = 400 }; /* Other nodes ignore a longer text. 
 /* All arguments are borrowed. */
 struct self_report *self_report_open(uv_loop_t *loop, struct replica *replica, struct peers *peers,
                                      uint32_t self);
-/* Set what this node's monitor says: why services would run on if all of Holdfast were killed, and
- * what to do about it; NULL: they would not. */
-void self_report_set(struct self_report *e, const char *text, bool old_monitor);
-/* Set what keeps this node from its work, or soon will, and what to do about it; NULL: nothing of
- * this kind. If there are troubles of several kinds, the other nodes are sent only the first
- * kind. */
+/* Set the monitor process's warning that services would keep running if all Holdfast processes were
+ * killed, with its cause and fix; NULL: they would not. */
+void self_report_set_monitor_warning(struct self_report *e, const char *text, bool old_monitor);
+/* Set a problem that keeps this node from working, or soon will, with its fix; NULL clears the
+ * problem of this kind. Of several kinds, only the first is sent to the other nodes. */
 enum trouble_kind {
     TROUBLE_DISK,
     TROUBLE_MONITOR,
@@ -51,19 +50,18 @@ void self_report_set_trouble(struct self_report *e, enum trouble_kind kind, cons
 void self_report_on_connected(struct self_report *e, uint32_t id);
 /* Node `id` has sent peer.exposed. */
 void self_report_on_peer_report(struct self_report *e, uint32_t id, const struct value *params);
-/* The daemon of node `id` has exited, or was refused, and `text` is the reason. */
+/* Record `text` as the reason why the daemon of node `id` has exited or was refused. */
 void self_report_on_exit_reason(struct self_report *e, uint32_t id, const char *text);
-/* A daemon of node `id` runs: forget why the former one exited. */
+/* Forget why the former daemon of node `id` exited, because a new one has connected. */
 void self_report_on_hello(struct self_report *e, uint32_t id);
 /* Node `id` has made a new connection: forget which nodes it could not reach, and its reported
  * problem. It reports both again, unless it was restarted and has nothing to say. */
 void self_report_on_first_hello(struct self_report *e, uint32_t id);
-/* Get the parts of the report of `n` in its present incarnation; NULL or false: none. Borrowed
- * until the next loop iteration. */
+/* Get the warnings that node `n` has reported about itself since it last came up; NULL or false:
+ * none. The texts are borrowed until the next loop iteration. */
 const char *self_report_exposure_of(const struct self_report *e, const struct node *n);
 bool self_report_has_old_monitor(const struct self_report *e, const struct node *n);
 const char *self_report_trouble_of(const struct self_report *e, const struct node *n);
-/* Return whether `n` and `other` are up, and `n` reports that it cannot reach `other`. */
 bool self_report_cannot_reach(const struct self_report *e, const struct node *n,
                               const struct node *other);
 void self_report_close(struct self_report *e);

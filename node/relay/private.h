@@ -48,7 +48,7 @@ void relay_schedule_retry(struct relay *relay);
 uint64_t relay_clock_ms(struct relay *relay);
 
 /* Get the highest value of cluster_call_ms() that the log is known to have reached. */
-uint64_t relay_reached_ms(const struct relay *relay);
+uint64_t relay_get_known_cluster_time(const struct relay *relay);
 
 static inline bool relay_rests(const struct relay *relay)
 {
@@ -57,7 +57,7 @@ static inline bool relay_rests(const struct relay *relay)
 
 /* As consensus_barrier(), but without an entry if that is possible (quiet_barrier.c). `barrier` may
  * be finished from inside. */
-void quiet_barrier(struct relay *relay, struct proposal *barrier);
+void read_barrier_without_log_write(struct relay *relay, struct proposal *barrier);
 
 /* Changes (relay_changes.c). */
 void changes_send_waiting(struct relay *relay);

@@ -22,7 +22,7 @@ struct term_poll {
     unsigned voters, agreed, pending;
 };
 
-static void count_answer(struct term_poll *poll, bool agrees)
+static void count_term_confirmation(struct term_poll *poll, bool agrees)
 {
     struct proposal *barrier = poll->barrier;
     struct relay *relay = poll->relay;
@@ -49,18 +49,19 @@ static void on_term_answer(uint32_t code, const char *message, const struct valu
     struct term_poll *poll = data;
 
     (void)message;
-    count_answer(poll, code == 0 && value_number(result, "present_term") == poll->term &&
-                           value_number(result, "leader") == poll->relay->self);
+    count_term_confirmation(poll, code == 0 && value_number(result, "present_term") == poll->term &&
+                                      value_number(result, "leader") == poll->relay->self);
 }
 
-static bool is_counted_voter(const struct relay *relay, const struct consensus_server *server)
+static bool server_is_non_witness_voter(const struct relay *relay,
+                                        const struct consensus_server *server)
 {
     const struct node *n = cluster_node(replica_cluster(relay->replica), server->id);
 
     return server->role == CONSENSUS_VOTER && n != NULL && !n->witness;
 }
 
-void quiet_barrier(struct relay *relay, struct proposal *barrier)
+void read_barrier_without_log_write(struct relay *relay, struct proposal *barrier)
 {
     struct bytes params = BYTES_INIT;
     struct consensus_server server;
@@ -77,7 +78,7 @@ void quiet_barrier(struct relay *relay, struct proposal *barrier)
     *poll = (struct term_poll){relay, barrier, end.reached, .pending = 1};
     for (unsigned i = 0; consensus_server_at(relay->consensus, i, &server); i++) {
         poll->voters += server.role == CONSENSUS_VOTER;
-        if (!is_counted_voter(relay, &server))
+        if (!server_is_non_witness_voter(relay, &server))
             continue;
         self_counts |= server.id == relay->self;
         struct rpc_conn *conn =
@@ -87,5 +88,5 @@ void quiet_barrier(struct relay *relay, struct proposal *barrier)
         poll->pending++;
         rpc_call(conn, "peer.log", &params, ANSWER_MS, on_term_answer, poll);
     }
-    count_answer(poll, self_counts);
+    count_term_confirmation(poll, self_counts);
 }

@@ -62,19 +62,19 @@ void relay_set_replica(struct relay *relay, const struct replica *replica)
     relay->replica = replica;
 }
 
-uint64_t relay_reached_ms(const struct relay *relay)
+uint64_t relay_get_known_cluster_time(const struct relay *relay)
 {
     uint64_t now_ms = relay->replica != NULL ? cluster_call_ms(replica_cluster(relay->replica)) : 0;
 
     return now_ms > relay->told_now_ms ? now_ms : relay->told_now_ms;
 }
 
-/* During a rest this is an estimate. A wrong one is safe, since the state machine refuses a call
- * whose `until_ms` is past or too far ahead. The refused call wakes the log, and is repeated. */
+/* While the Raft log is idle, the cluster's time is an estimate. A wrong one is safe: an API call
+ * whose `until_ms` is past or too far ahead is refused, wakes the log, and is repeated. */
 uint64_t relay_now_ms(const struct relay *relay)
 {
     enum { MARGIN_MS = 1000 }; /* For the difference between this node's clock and the leader's. */
-    uint64_t reached_ms = relay_reached_ms(relay);
+    uint64_t reached_ms = relay_get_known_cluster_time(relay);
 
     if (!relay_rests(relay))
         return reached_ms;
@@ -112,7 +112,7 @@ void relay_on_leadership(struct relay *relay)
     reads_start_barrier(relay);
 }
 
-void relay_on_peer(struct relay *relay)
+void relay_on_peer_connected(struct relay *relay)
 {
     relay_on_leadership(relay);
 }

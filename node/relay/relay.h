@@ -80,7 +80,7 @@ void relay_serve_barrier(struct relay *relay, struct rpc_request *request,
 
 /* Events that may let waiting calls go on. */
 void relay_on_leadership(struct relay *relay);
-void relay_on_peer(struct relay *relay);
+void relay_on_peer_connected(struct relay *relay);
 void relay_on_applied(struct relay *relay);
 
 #endif

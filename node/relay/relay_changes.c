@@ -443,7 +443,7 @@ static void answer_forwarded(const struct relay *relay, struct rpc_request *requ
 {
     struct message m;
 
-    write_reply(message_begin_map(&m), reply, relay_reached_ms(relay));
+    write_reply(message_begin_map(&m), reply, relay_get_known_cluster_time(relay));
     message_reply(request, &m);
 }
 
@@ -491,7 +491,7 @@ void relay_serve_propose(struct relay *relay, struct rpc_request *request,
     }
     uint64_t until_ms = 0;
     if (value_get_uint(params, "until_ms", &until_ms) && until_ms != 0 &&
-        until_ms < relay_reached_ms(relay)) {
+        until_ms < relay_get_known_cluster_time(relay)) {
         /* At CALL_UNTIL_LEVEL or above, the state machine gives the same answer. */
         struct reply late = {.code = RPC_S_CALL_FAILED_DNE,
                              .detail = "the request arrived too late, after its deadline"};

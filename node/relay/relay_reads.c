@@ -202,7 +202,7 @@ void reads_start_barrier(struct relay *relay)
         b->proposal.done = own_barrier_done;
         b->relay = relay;
         if (is_quiet)
-            quiet_barrier(relay, &b->proposal);
+            read_barrier_without_log_write(relay, &b->proposal);
         else
             consensus_barrier(relay->consensus, &b->proposal);
     } else {
@@ -341,7 +341,7 @@ void relay_serve_barrier(struct relay *relay, struct rpc_request *request,
     if (b->position != 0 && value_is_true(params, "glance")) {
         served_barrier_done(&b->proposal, 0);
     } else if (value_is_true(params, "quiet")) {
-        quiet_barrier(relay, &b->proposal);
+        read_barrier_without_log_write(relay, &b->proposal);
     } else {
         if (relay_rests(relay))
             b->position = 0; /* The barrier's entry brings the state's time up to date. */

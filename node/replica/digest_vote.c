@@ -2,7 +2,7 @@
 
 #include "base/invariant.h"
 
-static struct ballot *ballot_of(struct digest_vote *c, uint64_t position)
+static struct ballot *find_ballot_at_position(struct digest_vote *c, uint64_t position)
 {
     for (unsigned i = 0; i < BALLOTS_KEPT; i++)
         if (c->ballots[i].position == position && position != 0)
@@ -25,7 +25,7 @@ void digest_vote_begin(struct digest_vote *c, uint64_t position, uint32_t self, 
 {
     struct ballot *b = &c->ballots[c->next++ % BALLOTS_KEPT];
 
-    INVARIANT(position != 0 && ballot_of(c, position) == NULL);
+    INVARIANT(position != 0 && find_ballot_at_position(c, position) == NULL);
     b->position = position;
     b->count = 0;
     ballot_add(b, self, digest);
@@ -33,13 +33,13 @@ void digest_vote_begin(struct digest_vote *c, uint64_t position, uint32_t self, 
 
 void digest_vote_add(struct digest_vote *c, uint32_t node, uint64_t position, uint64_t digest)
 {
-    struct ballot *b = ballot_of(c, position);
+    struct ballot *b = find_ballot_at_position(c, position);
 
     if (b != NULL)
         ballot_add(b, node, digest);
 }
 
-const struct ballot *digest_vote_next(struct digest_vote *c)
+const struct ballot *digest_vote_pick_next_ballot(struct digest_vote *c)
 {
     const struct ballot *best = NULL;
 
@@ -54,10 +54,8 @@ const struct ballot *digest_vote_next(struct digest_vote *c)
     return best;
 }
 
-/* ------------------------------------------------------------------ in the log */
-
-/* Write the ballot as a `check` without a digest: builds that do not know ballots skip such an
- * entry. */
+/* Write the replicas' digests as a `check` entry that has no digest of its own, so that older
+ * versions skip the entry. */
 void ballot_write(const struct ballot *b, struct sink *s)
 {
     sink_map(s, 3);
@@ -86,9 +84,7 @@ bool ballot_read(const struct value *v, struct ballot *ret)
     return true;
 }
 
-/* ---------------------------------------------------------------------- verdict */
-
-static const struct vote *vote_of(const struct ballot *b, uint32_t node)
+static const struct vote *find_digest_of_node(const struct ballot *b, uint32_t node)
 {
     for (unsigned i = 0; i < b->count; i++)
         if (b->votes[i].node == node)
@@ -96,13 +92,13 @@ static const struct vote *vote_of(const struct ballot *b, uint32_t node)
     return NULL;
 }
 
-static bool has_majority(const struct ballot *b, const struct replica_holder *holders,
-                         unsigned count, uint64_t digest)
+static bool digest_has_majority(const struct ballot *b, const struct replica_holder *holders,
+                                unsigned count, uint64_t digest)
 {
     unsigned have = 0, voters = 0, voters_have = 0;
 
     for (unsigned i = 0; i < count; i++) {
-        const struct vote *v = vote_of(b, holders[i].node);
+        const struct vote *v = find_digest_of_node(b, holders[i].node);
         bool has = v != NULL && v->digest == digest;
         have += has;
         voters += holders[i].votes;
@@ -119,13 +115,13 @@ enum digest_vote_verdict ballot_evaluate(const struct ballot *b,
     bool differ = false;
 
     for (unsigned i = 0; i < count; i++) {
-        const struct vote *v = vote_of(b, holders[i].node);
+        const struct vote *v = find_digest_of_node(b, holders[i].node);
         if (v == NULL || (first != NULL && v->digest == first->digest))
             continue;
         differ |= first != NULL;
         if (first == NULL)
             first = v;
-        if (!has_majority(b, holders, count, v->digest))
+        if (!digest_has_majority(b, holders, count, v->digest))
             continue;
         *ret_digest = v->digest;
         return DIGEST_VOTE_DECIDED;

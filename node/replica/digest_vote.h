@@ -39,38 +39,38 @@ struct vote {
 struct ballot {
     uint64_t position; /* 0: no ballot. */
     unsigned count;
-    struct vote votes[NODES_MAX]; /* At most one of each node. */
+    struct vote votes[NODES_MAX]; /* At most one digest for each node. */
 };
 
-/* A node that has a replica, since it gets the log. */
+/* A node that receives the Raft log, and so has a replica of the cluster state. */
 struct replica_holder {
     uint32_t node;
     bool votes; /* The node votes in raft. */
 };
 
-/* The votes that this node has received lately. Begin with all zeros. */
+/* The replica digests that this node has received lately. A zeroed struct is empty. */
 struct digest_vote {
     struct ballot ballots[BALLOTS_KEPT]; /* A ring buffer. */
     unsigned next;
-    uint64_t written; /* Position of the last ballot that was put into the log. */
+    uint64_t written; /* Log position of the last set of digests written to the Raft log. */
 };
 
-/* Begin the ballot of `position` with this node's own digest. */
+/* Start collecting the replica digests for log `position`, beginning with this node's own. */
 void digest_vote_begin(struct digest_vote *c, uint64_t position, uint32_t self, uint64_t digest);
-/* Add another node's vote. It is dropped if this node has no ballot of that position: positions
- * that a broken node invents must not push out real ballots. */
+/* Add another node's replica digest. Drop it if this node collects none for that log position:
+ * positions that a broken node invents must not push out real ones. */
 void digest_vote_add(struct digest_vote *c, uint32_t node, uint64_t position, uint64_t digest);
-/* Return the ballot with the most votes among those that are newer than the last one written, and
- * mark it as written. If several have equally many votes, take the newest. NULL: there is none.
- * Borrowed until the next call. */
-const struct ballot *digest_vote_next(struct digest_vote *c);
+/* Pick the set of replica digests to log next: the largest of those newer than the last one
+ * written, and of equal ones the newest. Marks it as written. NULL: there is none. Borrowed until
+ * the next call. */
+const struct ballot *digest_vote_pick_next_ballot(struct digest_vote *c);
 
 void ballot_write(const struct ballot *b, struct sink *s);
 /* Returns false if `v` is not a ballot. */
 bool ballot_read(const struct value *v, struct ballot *ret);
 
 enum digest_vote_verdict {
-    DIGEST_VOTE_OPEN,    /* No replica differs, but too few nodes have voted. */
+    DIGEST_VOTE_OPEN,    /* No replica differs, but too few nodes have sent a digest. */
     DIGEST_VOTE_DECIDED, /* *ret_digest is the right one. */
     DIGEST_VOTE_SPLIT,   /* Replicas differ, and none has a majority. */
 };

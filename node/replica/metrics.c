@@ -15,13 +15,13 @@
 #define MS(ms) ((uint64_t)(ms)*1000)
 #define PERCENT(percent) ((uint64_t)(percent)*10000)
 
-/* Margins of the profiles `fast` and `default` lie in the narrow steps. [timing] allows leases of
- * up to ten minutes. */
+/* Buckets for the lease time left at renewal. The fine steps cover the timing profiles `fast` and
+ * `default`; [timing] allows leases of up to ten minutes. */
 static const struct histogram_scale margin_scale = {
     {MS(25), MS(50), MS(100), MS(250), MS(400), MS(500), MS(600), MS(750), MS(1000), MS(1250),
      MS(1500), MS(1750), MS(2500), MS(5000), MS(10000), MS(20000), MS(60000), MS(180000),
      MS(600000)}};
-/* The margin as a share of the lease lets one alert rule serve leases of every length. */
+/* Buckets for the fraction of the lease left at renewal: one alert rule fits all lengths. */
 static const struct histogram_scale share_scale = {
     {PERCENT(5), PERCENT(10), PERCENT(25), PERCENT(50), PERCENT(75), PERCENT(90)}};
 
@@ -30,7 +30,7 @@ static const struct histogram_scale away_scale = {{MS(100), MS(500), MS(1000), M
                                                    MS(10000), MS(30000), MS(60000), MS(300000),
                                                    MS(1800000)}};
 
-/* Causes of downtime. Each has a histogram from the start, since queries see only increases. */
+/* Causes of group downtime. All histograms exist from the start: Prometheus sees only increases. */
 enum away { AWAY_OTHER, AWAY_NODE, AWAY_FAILURE, AWAY_MOVE, AWAY_RESTART, AWAY_COUNT };
 static const char *const away_names[AWAY_COUNT] = {"other", "node", "failure", "move", "restart"};
 
@@ -38,7 +38,7 @@ static const char *const away_names[AWAY_COUNT] = {"other", "node", "failure", "
 
 struct group_counts {
     uint64_t id;
-    uint32_t owner; /* As of the group's last event; 0: there was none. */
+    uint32_t owner; /* The group's node at its last event; 0: no event yet. */
     uint64_t failovers;
     struct counters moves; /* By cause. */
     UT_hash_handle hh;
@@ -64,9 +64,9 @@ struct metrics {
     unsigned suspended;
     uint64_t suspensions, suspended_ms, suspended_since_ms;
     enum cause suspension_cause;
-    uint64_t expired_ms; /* When that cause was noted. */
-    uint32_t leader; /* The last one known, */
-    uint64_t term;   /* and its term. */
+    uint64_t expired_ms; /* When the lease last expired. */
+    uint32_t leader;     /* The last known Raft leader. */
+    uint64_t term;       /* That leader's term. */
     uint64_t leader_changes;
     struct group_counts *groups;
     struct resource_counts *resources;
@@ -86,7 +86,7 @@ struct metrics *metrics_new(uint32_t self)
     return m;
 }
 
-/* Free `item` and all that follow it in their table. `handle` is the offset of their `hh`. */
+/* Free `item` and its successors in a uthash table. `handle` is the offset of their `hh`. */
 static void free_items(void *item, size_t handle)
 {
     while (item != NULL) {
@@ -129,7 +129,7 @@ void metrics_on_lease_expiry(struct metrics *m, enum cause cause)
 
 void metrics_on_suspended(struct metrics *m, unsigned count)
 {
-    /* A daemon that was frozen may renew the lease before it reads the monitor's report. */
+    /* A frozen daemon may renew its lease before it learns that resources were suspended. */
     enum { SAME_EXPIRY_MS = 2000 };
 
     if (m->suspended == 0 && count > 0) {
@@ -143,7 +143,7 @@ void metrics_on_suspended(struct metrics *m, unsigned count)
     m->suspended = count;
 }
 
-enum cause metrics_suspension_cause(const struct metrics *m)
+enum cause metrics_get_suspension_cause(const struct metrics *m)
 {
     return m->suspension_cause;
 }
@@ -197,14 +197,14 @@ static struct group_counts *group_find_or_add(struct metrics *m, uint64_t id)
     return g;
 }
 
-static void group_forget(struct metrics *m, struct group_counts *g)
+static void remove_group_counters(struct metrics *m, struct group_counts *g)
 {
     /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it does not follow uthash's links. */
     HASH_DEL(m->groups, g);
     free(g);
 }
 
-static void resource_forget(struct metrics *m, struct resource_counts *r)
+static void remove_resource_counters(struct metrics *m, struct resource_counts *r)
 {
     /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it does not follow uthash's links. */
     HASH_DEL(m->resources, r);
@@ -212,7 +212,7 @@ static void resource_forget(struct metrics *m, struct resource_counts *r)
 }
 
 /* Return whether a move for `cause` follows a failure of the group or the loss of its node. */
-static bool is_failover(enum cause cause)
+static bool move_cause_is_failover(enum cause cause)
 {
     switch (cause) {
     case CAUSE_FAILOVER:
@@ -239,12 +239,12 @@ static void on_group_event(struct metrics *m, const struct cluster *c, const str
     const struct group *now = cluster_group(c, e->id);
 
     if (now == NULL) {
-        group_forget(m, g);
+        remove_group_counters(m, g);
         return;
     }
     if (live && g->owner != 0 && g->owner != e->node) {
         counters_add(&g->moves, e->cause);
-        g->failovers += is_failover(e->cause) && now->persistent_online;
+        g->failovers += move_cause_is_failover(e->cause) && now->persistent_online;
     }
     g->owner = e->node;
 }
@@ -267,7 +267,7 @@ static void on_resource_event(struct metrics *m, const struct event *e, bool liv
     if (r != NULL && restarts)
         r->restarts++;
     else if (r != NULL)
-        resource_forget(m, r);
+        remove_resource_counters(m, r);
 }
 
 void metrics_on_group_back_online(struct metrics *m, enum story_kind kind, uint64_t away_ms)
@@ -307,12 +307,12 @@ void metrics_on_restored(struct metrics *m, const struct cluster *c)
     HASH_ITER(hh, m->groups, g, next_group)
     {
         if (cluster_group(c, g->id) == NULL)
-            group_forget(m, g);
+            remove_group_counters(m, g);
     }
     HASH_ITER(hh, m->resources, r, next_resource)
     {
         if (cluster_resource(c, r->id) == NULL)
-            resource_forget(m, r);
+            remove_resource_counters(m, r);
     }
     for (const struct group *now = NULL; (now = cluster_next_group(c, now)) != NULL;)
         group_find_or_add(m, now->id)->owner = now->owner;
@@ -333,7 +333,7 @@ static void write_code(uint32_t code, struct sink *s)
     sink_str(s, text);
 }
 
-/* Write every cause, also with 0: a query sees the first lease expiry only as a rise from 0. */
+/* Write the lease expiry count of every cause, even 0, so that Prometheus sees the first rise. */
 static void write_lease_expiries(const struct metrics *m, struct sink *s)
 {
     sink_kv_map_begin(s, "lapses");
@@ -372,7 +372,7 @@ void metrics_write_group(const struct metrics *m, uint64_t id, struct sink *s)
 {
     const struct group_counts *g = group_find(m, id);
 
-    assert(g != NULL); /* Each group has had an event, or came with a snapshot. */
+    assert(g != NULL); /* An event or a snapshot has created each group's counters. */
     sink_kv_uint(s, "failovers", g->failovers);
     sink_str(s, "moves");
     counters_write(&g->moves, write_cause, s);

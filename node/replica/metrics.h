@@ -17,37 +17,35 @@
 struct metrics;
 struct rpc_request;
 
-/* Resources whose restarts are counted. A further one is counted once another has been deleted. */
+/* The most resources with a restart counter. Deleting a resource frees its counter. */
 enum { METRICS_RESTARTED_MAX = 2000 };
 
 struct metrics *metrics_new(uint32_t self);
-/* Call it once all requests have been answered. */
+/* Free the metrics. Call this only after all API requests have been answered. */
 void metrics_free(struct metrics *m);
 
-/* A lease of `lease_ms` was renewed when `left_ms` of it were left. */
+/* Record that this node's lease of `lease_ms` was renewed with `left_ms` remaining. */
 void metrics_on_renewal(struct metrics *m, uint64_t left_ms, uint32_t lease_ms);
-/* This node's lease has expired, for a cause of which cause_is_lapse() is true. */
+/* Count an expiry of this node's lease. `cause` must satisfy cause_is_lapse(). */
 void metrics_on_lease_expiry(struct metrics *m, enum cause cause);
-/* `count` resources are suspended on this node now. */
+/* Record that `count` resources are now suspended on this node. */
 void metrics_on_suspended(struct metrics *m, unsigned count);
-/* Get the cause of the last lease expiry since a suspension began; CAUSE_NONE: there was none. */
-enum cause metrics_suspension_cause(const struct metrics *m);
-/* `leader` leads in `term`; 0: no leader is known. */
+/* Get why the lease expired when resources were last suspended; CAUSE_NONE: not known. */
+enum cause metrics_get_suspension_cause(const struct metrics *m);
+/* Count changes of the Raft leader. `leader` is 0 if none is known. */
 void metrics_on_leadership(struct metrics *m, uint32_t leader, uint64_t term);
-/* Count `request` when it is answered. `method` is static. */
+/* Count the API `request` by its result code, once it is answered. `method` is a static string. */
 void metrics_on_request(struct metrics *m, const char *method, struct rpc_request *request);
-/* A group is online again after `away_ms`; it had gone offline in a story of `kind`. */
+/* Record that a group was down for `away_ms`, because of an incident of the given `kind`. */
 void metrics_on_group_back_online(struct metrics *m, enum story_kind kind, uint64_t away_ms);
-/* A command was applied to `c`. Unless `live`, the log is only being read again. */
+/* Count the moves and restarts of the command just applied to `c`, unless replaying (!`live`). */
 void metrics_on_command(struct metrics *m, const struct cluster *c, bool live);
-/* The state was replaced by `c`. */
+/* Update the group and resource counters after a snapshot has replaced the cluster state. */
 void metrics_on_restored(struct metrics *m, const struct cluster *c);
 
-/* Add the counters of the whole node to an open map. */
 void metrics_write_node(const struct metrics *m, struct sink *s);
-/* Add the counters of group `id` to an open map. */
 void metrics_write_group(const struct metrics *m, uint64_t id, struct sink *s);
-/* Write a map from the names of the resources that were restarted to how often. */
+/* Write a map from the name of each restarted resource to its restart count. */
 void metrics_write_restarts(const struct metrics *m, const struct cluster *c, struct sink *s);
 
 #endif

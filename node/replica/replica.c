@@ -152,7 +152,7 @@ static void write_own_digest(const struct mark *m, struct sink *s)
 bool replica_write_check(struct replica *r, struct bytes *out)
 {
     const struct mark *m = newest_mark(r);
-    const struct ballot *b = r->by_majority ? digest_vote_next(&r->copies) : NULL;
+    const struct ballot *b = r->by_majority ? digest_vote_pick_next_ballot(&r->copies) : NULL;
     struct msgpack_sink sink;
 
     if (m == NULL || (r->by_majority && b == NULL))

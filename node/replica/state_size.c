@@ -7,7 +7,7 @@
 enum { NUMBER_BYTES = 4 }; /* On average. */
 
 struct counting_sink {
-    struct sink sink; /* First: it is cast to this. */
+    struct sink sink; /* Must be first: the sink is cast to this struct. */
     size_t left;
     jmp_buf exceeded;
 };
@@ -81,7 +81,7 @@ static const struct sink_ops counting_ops = {
     .map = count_container,
 };
 
-bool state_is_smaller(const struct cluster *c, size_t bytes)
+bool cluster_state_size_is_below(const struct cluster *c, size_t bytes)
 {
     struct counting_sink counting = {.sink.ops = &counting_ops, .left = bytes};
 

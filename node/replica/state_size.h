@@ -1,4 +1,4 @@
-/* Finds out whether a state is small, without reading all of a large one. */
+/* Finds out whether the cluster state is small, without reading all of a large one. */
 #ifndef HOLDFAST_NODE_REPLICA_STATE_SIZE_H
 #define HOLDFAST_NODE_REPLICA_STATE_SIZE_H
 
@@ -8,6 +8,6 @@
 struct cluster;
 
 /* Return whether a snapshot of `c` would have less than about `bytes`. */
-bool state_is_smaller(const struct cluster *c, size_t bytes);
+bool cluster_state_size_is_below(const struct cluster *c, size_t bytes);
 
 #endif

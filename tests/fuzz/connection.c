@@ -109,7 +109,7 @@ static void send_to_connection(enum way way, size_t piece, const uint8_t *data, 
     if (way == TO_DIALLER)
         rpc_tls_begin(c, key, NULL);
     else
-        rpc_tls_offer(c, key);
+        rpc_offer_optional_tls(c, key);
     rpc_call(c, "asks", &wire, 0, on_answer, &answers);
     if (way == FRAMES_IN_TLS || way == RECORDS_IN_TLS)
         shake(&s, &wire);

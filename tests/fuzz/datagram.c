@@ -32,16 +32,16 @@ static void check(struct pair *pair, const uint8_t *bytes, size_t len)
     bool parses = packet_parse(bytes, len, &p);
 
     if (parses) {
-        MUST(packet_seal(&pair->caller, &p, sealed) == len);
+        MUST(packet_encode_with_mac(&pair->caller, &p, sealed) == len);
         MUST(memcmp(sealed, bytes, len - PACKET_MAC_BYTES) == 0);
     }
     if (!parses || memcmp(sealed, bytes, len) != 0) /* A fuzzer learns a MAC from memcmp(). */
-        MUST(!packet_accept(&pair->listener, bytes, len));
+        MUST(!packet_verify_and_mark_seen(&pair->listener, bytes, len));
     MUST(memcmp(&before, &pair->listener, sizeof before) == 0);
     if (!parses)
         return;
-    MUST(!packet_accept(&pair->caller, sealed, len));
-    MUST(packet_accept(&pair->listener, sealed, len) == is_new(pair, &p));
+    MUST(!packet_verify_and_mark_seen(&pair->caller, sealed, len));
+    MUST(packet_verify_and_mark_seen(&pair->listener, sealed, len) == is_new(pair, &p));
     if (is_new(pair, &p))
         pair->accepted[pair->count++] = p;
 }

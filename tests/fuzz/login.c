@@ -12,7 +12,7 @@ static void write_and_read(const struct login *l)
     static struct address_list addresses;
     const struct login *again;
 
-    login_addresses(l, &addresses);
+    login_list_addresses(l, &addresses);
     MUST(login_write(l) == 0);
     again = login_read(l->arena, l->folder);
     MUST(again != NULL && again->index == l->index);

@@ -19,7 +19,7 @@ static void check(const struct value *v)
     if (c.kind == PROOF_NONE && proof_derive("secret", strlen("secret"), &c.keys) != 0)
         abort();
     c.kind = PROOF_TOKEN;
-    if (proof_refuse_member(&c, &peer, v) == NULL)
+    if (proof_check_member_answer(&c, &peer, v) == NULL)
         abort();
     if (proof_read_claim(v, &claim) &&
         proof_verify_client(c.keys.guest_digest, &peer, claim.proof, sizeof claim.proof))

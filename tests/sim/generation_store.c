@@ -55,7 +55,7 @@ void generation_store_set_position(struct generation_store *s, uint32_t id,
         *r = *position;
 }
 
-uint64_t generation_store_origin(const struct generation_store *s)
+uint64_t generation_store_get_cluster_origin(const struct generation_store *s)
 {
     return kept(s)->origin;
 }
@@ -70,17 +70,17 @@ uint32_t generation_store_sync(struct generation_store *s)
     return disk_status((struct disk *)s) == 0 ? 0 : ERROR_OPEN_FAILED;
 }
 
-bool generation_store_is_copy(const struct generation_store *s)
+bool generation_file_was_copied(const struct generation_store *s)
 {
     return kept(s)->copied;
 }
 
-void generation_store_renew(struct generation_store *s)
+void generation_store_recreate_soon(struct generation_store *s)
 {
     (void)s;
 }
 
-void generation_store_clear_copy(struct generation_store *s)
+void generation_store_clear_copied_flag(struct generation_store *s)
 {
     kept(s)->copied = false;
 }

@@ -153,7 +153,7 @@ static void judge_healthy(const struct cluster *c, const struct command *cmd,
     if (leader == NULL || n->fencing.state != FENCING_NONE || since.lapsing[m->id] ||
         since.member[m->id].incarnation != cmd->node_down.incarnation)
         return;
-    from -= pulse_down_after_ms(leader->daemon->pulse, n) * MS;
+    from -= get_node_down_timeout_ms(leader->daemon->pulse, n) * MS;
     uint32_t set = well_before(from);
     if ((set >> m->id & 1) != 0 && (set >> leader->machine->id & 1) != 0 &&
         since.member[m->id].ns < from && since.network_ns < from && oracle_is_majority(set))
@@ -191,7 +191,7 @@ void oracle_judge_death(const struct cluster *c, const struct command *cmd, uint
         since.network_ns > before || !oracle_is_majority(set))
         return;
     uint64_t patience =
-        pulse_down_after_ms(leader->daemon->pulse, cluster_node(c, cmd->node_down.node)) * MS;
+        get_node_down_timeout_ms(leader->daemon->pulse, cluster_node(c, cmd->node_down.node)) * MS;
     uint64_t due = gone + patience;
     /* What it found in its log when it began might have come just then: after a power cut of all,
      * each has a whole lease to be heard of. */

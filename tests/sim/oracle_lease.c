@@ -106,7 +106,7 @@ static uint64_t facts_of(const struct machine *m)
 {
     const struct daemon *d = running_daemon(m), *best = best_informed();
 
-    if (d == NULL || pulse_incarnation_to_renew(d->pulse) == 0 || sim.bad_network ||
+    if (d == NULL || get_incarnation_to_renew(d->pulse) == 0 || sim.bad_network ||
         links_are_cut() || !can_grant(&raft_of(best)->configuration, best, d) ||
         !can_grant(&raft_of(best)->configuration_committed, best, d))
         return 0;
@@ -151,7 +151,7 @@ static void judge_joining(const struct machine *m, struct watched *w)
         return;
     }
     uint64_t most_ms =
-        SETTLE_MS + UNJOINED_LEASES * (uint64_t)pulse_longest_lease_ms(leader->pulse);
+        SETTLE_MS + UNJOINED_LEASES * (uint64_t)get_longest_node_lease_ms(leader->pulse);
 
     if (sim.now_ns - w->joined_ns > most_ms * MS)
         fail("%s keeps its lease, though its daemon cannot join", m->name);

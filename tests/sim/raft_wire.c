@@ -76,7 +76,7 @@ void rpc_detach(struct rpc_conn *c, void (*done)(uv_stream_t *stream, void *data
     abort();
 }
 
-struct wire1_socket wire1_socket_of(uv_stream_t *stream)
+struct wire1_socket wire1_socket_from_stream(uv_stream_t *stream)
 {
     (void)stream;
     abort();

@@ -312,14 +312,14 @@ uint32_t advertise_address_check(const struct config *c, char **ret_why)
     return 0;
 }
 
-uint32_t peer_ids_recall(struct config *config, char **ret_why)
+uint32_t peer_ids_load_from_data_dir(struct config *config, char **ret_why)
 {
     (void)config;
     (void)ret_why;
     return 0;
 }
 
-uint32_t peer_ids_claimable(const struct config_peer *p)
+uint32_t get_claimable_node_id(const struct config_peer *p)
 {
     return p->id;
 }

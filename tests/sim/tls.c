@@ -66,7 +66,7 @@ uint32_t tls_key_save(const struct tls_key *k, const struct tls_files *files, ch
     return small_file_write("", strrchr(files->key, '/') + 1, key_id_text(&k->id).text);
 }
 
-struct tls_key *tls_key_hold(struct tls_key *k)
+struct tls_key *tls_key_ref(struct tls_key *k)
 {
     k->holders++;
     return k;

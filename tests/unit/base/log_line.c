@@ -59,6 +59,6 @@ Test(log_line, a_line_that_the_journal_does_not_take_becomes_text)
 {
     size_t len = make(LOG_FORMAT_JOURNAL, &(struct log_about){.group = "web"}, "it moves");
 
-    line[log_journal_strip(line, len)] = '\0';
+    line[log_strip_journal_fields(line, len)] = '\0';
     cr_assert_str_eq(strchr(line, ' '), " WARN n1 state: it moves\n");
 }

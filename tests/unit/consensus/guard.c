@@ -382,7 +382,7 @@ Test(guard, a_snapshot_that_has_vanished_is_not_sent_but_taken_anew)
     f.io.impl = impl;
     reads.cb(reads.req, unset, 0);
     cr_assert_eq(reads.answered, 1);
-    cr_assert_eq(guard_take_snapshot_fault(f.guard), RAFT_NOTFOUND);
+    cr_assert_eq(guard_pop_snapshot_read_error(f.guard), RAFT_NOTFOUND);
     fake_close(&f);
 }
 

@@ -37,8 +37,8 @@ Test(longest_log_first, a_shorter_log_waits)
 
     for (unsigned i = 0; i < sizeof own / sizeof own[0]; i++) {
         struct raft raft = server_with(own[i].term, own[i].index);
-        cr_expect_eq(log_end_of(&raft).index, own[i].index);
-        cr_expect_eq(longest_log_must_wait(&longest, &raft), own[i].waits, "%u", i);
+        cr_expect_eq(get_raft_log_end(&raft).index, own[i].index);
+        cr_expect_eq(must_defer_to_longer_log(&longest, &raft), own[i].waits, "%u", i);
     }
 }
 

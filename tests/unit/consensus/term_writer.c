@@ -67,12 +67,12 @@ Test(term_writer, a_vote_is_sent_only_once_term_and_vote_are_on_the_disk, .init 
     while (f.guard->metadata_writes == 0)
         guard_poll_term_writer(f.guard);
     cr_assert(f.sent_term == 0 && f.sent_result.term == 0 && f.status == RAFT_CANCELED);
-    cr_assert_eq(guard_saved_term(f.guard), 1);
+    cr_assert_eq(guard_get_saved_term(f.guard), 1);
     cr_assert_not(guard_term_allows_message(f.guard, &ack));
 
     finish_last_write();
     cr_assert(disk_term == 2 && disk_vote == 3 && f.sent_term == 2);
-    cr_assert_eq(guard_saved_term(f.guard), 2);
+    cr_assert_eq(guard_get_saved_term(f.guard), 2);
     cr_assert(guard_term_allows_message(f.guard, &ack));
     fake_close(&f);
 }

@@ -70,12 +70,12 @@ Test(wire1_outbound, raft_uv_keeps_no_message_for_a_stream_that_will_not_come)
     wire1_outbound_open(&loan, (uv_stream_t *)stream);
     cr_assert(wire1_outbound_send(&loan, &m, &req));
     wire1_outbound_disconnect(&loan);
-    cr_assert(wire1_outbound_is_awaited(&loan));
+    cr_assert(wire1_raft_waits_for_stream(&loan));
     cr_assert_eq(answered, 0);
 
     wire1_outbound_fail_request(&loan);
     cr_assert_eq(answered, 1);
-    cr_assert_not(wire1_outbound_is_awaited(&loan));
+    cr_assert_not(wire1_raft_waits_for_stream(&loan));
 
     io.close(&io, NULL);
     uv_run(&loop, UV_RUN_DEFAULT);

@@ -207,8 +207,8 @@ Test(login, the_key_of_the_node_chooses_among_clusters_of_one_name)
     cr_expect_str_eq(call(n2), "bob");
     strcpy(n3->address.host, "localhost"); /* A name that no login knows. */
     cr_expect_str_eq(call(n3), "bob");
-    cr_expect(login_has(login_of("local-2"), LOGIN_REACHED,
-                        arena_printf(&arena, "localhost:%u", n3->address.port)));
+    cr_expect(login_has_value(login_of("local-2"), LOGIN_REACHED,
+                              arena_printf(&arena, "localhost:%u", n3->address.port)));
 }
 
 Test(login, a_new_login_to_the_same_cluster_replaces_the_old)
@@ -230,7 +230,7 @@ Test(login, a_cluster_that_lists_the_key_of_another_replaces_no_login)
 Test(login, a_cluster_with_the_same_key_at_other_addresses_replaces_no_login)
 {
     tls_key_drop(n2->key);
-    n2->key = tls_key_hold(n1->key);
+    n2->key = tls_key_ref(n1->key);
     lists(n1, "prod", 5, n1, NULL);
     lists(n2, "prod", 5, n2, NULL);
     cr_expect_str_eq(log_in(alice, n1), "prod");

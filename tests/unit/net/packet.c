@@ -11,7 +11,7 @@ static size_t seal(uint8_t ret[PACKET_BYTES_MAX])
     struct packet_keys k;
 
     cr_assert(packet_keys_derive(&agreed, PACKET_CALLER, &k));
-    return packet_seal(&k, &p, ret);
+    return packet_encode_with_mac(&k, &p, ret);
 }
 
 Test(packet, only_the_unchanged_packet_is_accepted_and_only_once)
@@ -23,13 +23,13 @@ Test(packet, only_the_unchanged_packet_is_accepted_and_only_once)
     cr_assert(packet_keys_derive(&agreed, PACKET_LISTENER, &k));
     for (size_t bit = 0; bit < 8 * len; bit++) {
         bytes[bit / 8] ^= (uint8_t)(1U << bit % 8);
-        cr_assert_not(packet_accept(&k, bytes, len), "bit %zu", bit);
+        cr_assert_not(packet_verify_and_mark_seen(&k, bytes, len), "bit %zu", bit);
         bytes[bit / 8] ^= (uint8_t)(1U << bit % 8);
     }
     for (size_t other = 0; other <= sizeof bytes; other++)
-        cr_assert(other == len || !packet_accept(&k, bytes, other));
-    cr_assert(packet_accept(&k, bytes, len));
-    cr_assert_not(packet_accept(&k, bytes, len));
+        cr_assert(other == len || !packet_verify_and_mark_seen(&k, bytes, other));
+    cr_assert(packet_verify_and_mark_seen(&k, bytes, len));
+    cr_assert_not(packet_verify_and_mark_seen(&k, bytes, len));
 }
 
 Test(packet, a_key_depends_on_its_direction_and_on_all_that_was_agreed)
@@ -39,12 +39,12 @@ Test(packet, a_key_depends_on_its_direction_and_on_all_that_was_agreed)
     struct packet_keys k;
 
     cr_assert(packet_keys_derive(&agreed, PACKET_CALLER, &k));
-    cr_assert_not(packet_accept(&k, bytes, len));
+    cr_assert_not(packet_verify_and_mark_seen(&k, bytes, len));
     for (size_t i = 0; i < sizeof agreed; i++) {
         struct packet_agreement other = agreed;
 
         ((uint8_t *)&other)[i] ^= 1;
         cr_assert(packet_keys_derive(&other, PACKET_LISTENER, &k));
-        cr_assert_not(packet_accept(&k, bytes, len), "byte %zu", i);
+        cr_assert_not(packet_verify_and_mark_seen(&k, bytes, len), "byte %zu", i);
     }
 }

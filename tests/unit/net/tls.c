@@ -133,7 +133,7 @@ Test(tls, rsa_with_a_huge_exponent_is_not_computed_with)
 
         cr_assert_eq(gnutls_pubkey_init(&k), 0);
         cr_assert_eq(gnutls_pubkey_import_rsa_raw(k, &large, huge ? &large : &usual), 0);
-        cr_assert_eq(tls_public_key_is_cheap(k), !huge);
+        cr_assert_eq(tls_key_is_cheap_to_verify(k), !huge);
         gnutls_pubkey_deinit(k);
     }
 }

@@ -151,8 +151,8 @@ static void start(uint32_t id)
                                                     .connected = on_connected,
                                                     .data = &t.peers[id]});
     t.d[id] = peers_datagrams(t.peers[id]);
-    datagrams_handle(t.d[id], DATAGRAM_RENEWAL, on_datagram, &t.heard);
-    datagrams_handle(t.d[id], DATAGRAM_RENEWED, on_datagram, &t.answered);
+    datagrams_set_handler(t.d[id], DATAGRAM_RENEWAL, on_datagram, &t.heard);
+    datagrams_set_handler(t.d[id], DATAGRAM_RENEWED, on_datagram, &t.answered);
     if (id == 2)
         datagrams_listen(t.d[id], t.server);
 }
@@ -295,7 +295,7 @@ static const struct link *connection(void)
 /* Both paths work, and nothing is on its way. */
 static void settle(void)
 {
-    const struct contact *c = contact_of(t.d[1], 2);
+    const struct contact *c = udp_peer_find_or_create(t.d[1], 2);
 
     SEND_UNTIL(state_of(0) == DATAGRAM_PATH_WORKS && state_of(1) == DATAGRAM_PATH_WORKS &&
                c->paths[0]->awaited == 0 && c->paths[1]->awaited == 0 && connection() != NULL &&
@@ -326,7 +326,7 @@ Test(datagrams, one_working_path_spares_the_connection)
     settle();
     t.taps[0].is_cut = true;
     SEND_UNTIL(state_of(0) == DATAGRAM_PATH_SILENT && connection()->datagrams.unanswered == 0 &&
-               contact_of(t.d[1], 2)->paths[1]->awaited == 0);
+               udp_peer_find_or_create(t.d[1], 2)->paths[1]->awaited == 0);
     send_one();
     cr_assert_eq(connection()->datagrams.unanswered, 0);
     cr_assert_not(datagrams_are_blocked(t.d[1], 2));
@@ -401,8 +401,8 @@ Test(datagrams, a_key_is_valid_only_as_long_as_the_node_key_behind_it)
     expect_answer();
     int len = snprintf(list, sizeof list, "version 1 9\nsecured yes\nretired 0\nmember 1 %s\n",
                        key_id_text(&(struct key_id){{1}}).text);
-    keyring_take_list(t.rings[2].k, &(struct tls_peer){.key = *first},
-                      &(struct value){.type = VALUE_STR, .len = (uint32_t)len, .str = list});
+    keyring_adopt_list(t.rings[2].k, &(struct tls_peer){.key = *first},
+                       &(struct value){.type = VALUE_STR, .len = (uint32_t)len, .str = list});
     expect_rejected(2);
     teardown();
 }
@@ -454,10 +454,10 @@ Test(datagrams, a_restarted_node_gets_a_new_key_and_refuses_packets_for_its_form
     peers_redial(t.peers[1], 2);
     SEND_UNTIL(t.d[2]->counts.udp > 0);
     settle();
-    struct packet_keys fresh = contact_of(t.d[2], 1)->used.keys;
+    struct packet_keys fresh = udp_peer_find_or_create(t.d[2], 1)->used.keys;
     memset(fresh.windows, 0, sizeof fresh.windows);
-    cr_assert_not(packet_accept(&fresh, old.bytes, old.len));
-    cr_assert(packet_accept(&fresh, t.taps[0].message.bytes, t.taps[0].message.len));
+    cr_assert_not(packet_verify_and_mark_seen(&fresh, old.bytes, old.len));
+    cr_assert(packet_verify_and_mark_seen(&fresh, t.taps[0].message.bytes, t.taps[0].message.len));
     teardown();
     peers_free(former);
 }
@@ -467,7 +467,7 @@ Test(datagrams, a_node_that_answers_late_gets_one_copy_at_a_time_over_the_connec
     setup();
     settle();
     RUN_UNTIL(connection()->datagrams.unanswered == 0);
-    struct contact *c = contact_find(t.d[1], 2);
+    struct contact *c = udp_peer_find(t.d[1], 2);
     c->answered_ms = datagrams_now_ms(t.d[1]);
     for (unsigned i = 0; i < DATAGRAM_PATHS_MAX && c->paths[i] != NULL; i++) {
         c->paths[i]->awaited = c->number;

@@ -20,7 +20,7 @@ static struct ballot ballot(const char *votes)
     for (uint32_t i = 1; votes[i] != '\0'; i++)
         if (votes[i] != '-')
             digest_vote_add(&c, i + 1, 3, votes[i] == 'R' ? RIGHT : WRONG);
-    return *digest_vote_next(&c);
+    return *digest_vote_pick_next_ballot(&c);
 }
 
 static enum digest_vote_verdict judged(const char *votes, const char *roles, uint64_t *ret)
@@ -71,18 +71,18 @@ Test(digest_vote, the_fullest_ballot_is_written_and_each_once)
 {
     struct digest_vote c = {0};
 
-    cr_assert_null(digest_vote_next(&c));
+    cr_assert_null(digest_vote_pick_next_ballot(&c));
     digest_vote_begin(&c, 10, 1, RIGHT);
     digest_vote_begin(&c, 11, 1, RIGHT);
     digest_vote_add(&c, 2, 10, RIGHT);
     digest_vote_add(&c, 2, 10, WRONG);
     digest_vote_add(&c, 2, UINT64_MAX, RIGHT); /* A position that this node does not have. */
-    const struct ballot *b = digest_vote_next(&c);
+    const struct ballot *b = digest_vote_pick_next_ballot(&c);
     cr_assert_eq(b->position, 10);
     cr_assert_eq(b->count, 2);
     cr_assert_eq(b->votes[1].digest, RIGHT, "a node has one vote");
-    cr_assert_eq(digest_vote_next(&c)->position, 11);
-    cr_assert_null(digest_vote_next(&c));
+    cr_assert_eq(digest_vote_pick_next_ballot(&c)->position, 11);
+    cr_assert_null(digest_vote_pick_next_ballot(&c));
 }
 
 Test(digest_vote, a_ballot_comes_back_from_the_log_and_a_bad_one_does_not)

@@ -13,10 +13,10 @@ Test(direct, a_message_may_be_longer_than_known_but_not_shorter)
     struct direct_report sent = {0x0102, 7, UINT64_MAX}, got;
     uint8_t payload[sizeof sent + 8] = {0};
 
-    direct_encode(&sent, sizeof sent, payload);
+    lease_datagram_encode(&sent, sizeof sent, payload);
     cr_assert(payload[0] == 2 && payload[1] == 1);
-    cr_assert_not(direct_decode(payload, sizeof sent - 1, &got, sizeof got));
-    cr_assert(direct_decode(payload, sizeof payload, &got, sizeof got));
+    cr_assert_not(lease_datagram_decode(payload, sizeof sent - 1, &got, sizeof got));
+    cr_assert(lease_datagram_decode(payload, sizeof payload, &got, sizeof got));
     cr_assert_arr_eq(&got, &sent, sizeof sent);
 }
 
@@ -26,14 +26,14 @@ Test(direct, a_majority_counts_each_voter_once_and_from_its_oldest_request)
 
     tally_add(&t, 1, 9, 100);
     tally_add(&t, 1, 9, 300);
-    cr_assert_eq(tally_majority(&t, 9, 3), 0);
+    cr_assert_eq(tally_get_majority_value(&t, 9, 3), 0);
     tally_add(&t, 2, 9, 200);
     tally_add(&t, 2, 9, 50); /* Late. */
-    cr_assert_eq(tally_majority(&t, 9, 3), 200);
-    cr_assert_eq(tally_majority(&t, 9, 4), 0, "half is no majority");
+    cr_assert_eq(tally_get_majority_value(&t, 9, 3), 200);
+    cr_assert_eq(tally_get_majority_value(&t, 9, 4), 0, "half is no majority");
     tally_add(&t, 3, 8, 400);
-    cr_assert_eq(tally_majority(&t, 9, 3), 200, "configurations are not mixed");
-    cr_assert_eq(tally_majority(&t, 8, 3), 0);
+    cr_assert_eq(tally_get_majority_value(&t, 9, 3), 200, "configurations are not mixed");
+    cr_assert_eq(tally_get_majority_value(&t, 8, 3), 0);
 }
 
 Test(direct, former_voters_make_way_in_a_full_tally)
@@ -42,7 +42,7 @@ Test(direct, former_voters_make_way_in_a_full_tally)
 
     for (uint32_t id = 1; id <= 3 * NODES_MAX; id++)
         tally_add(&t, id, 0, id);
-    cr_assert_eq(tally_majority(&t, 0, 3), 3 * NODES_MAX - 1);
+    cr_assert_eq(tally_get_majority_value(&t, 0, 3), 3 * NODES_MAX - 1);
 }
 
 /* Configuration 10 has the voters 1 to `from`, and its successor 20 has 1 to `to`. */
@@ -125,10 +125,10 @@ Test(direct, after_a_gap_the_other_nodes_get_time_to_be_heard)
 {
     struct contact c = {0};
 
-    contact_on_majority_reply(&c, 1000, 1001, 500);
-    contact_on_majority_reply(&c, 1250, 1251, 500);
+    record_quorum_contact(&c, 1000, 1001, 500);
+    record_quorum_contact(&c, 1250, 1251, 500);
     cr_assert(c.since_ms == 1001 && c.healed_ms == 0);
-    contact_on_majority_reply(&c, 1500, 6000, 500); /* The answer has waited in a socket. */
+    record_quorum_contact(&c, 1500, 6000, 500); /* The answer has waited in a socket. */
     cr_assert(c.since_ms == 6000 && c.healed_ms == 7500);
 }
 
@@ -185,7 +185,7 @@ static bool grants(struct world *w)
 {
     struct direct_request r = {.incarnation = node(w, 2)->incarnation, .generation = 1};
 
-    return direct_grant(w->pulse, 2, &r).lease_ms != 0;
+    return grant_or_refuse_lease(w->pulse, 2, &r).lease_ms != 0;
 }
 
 static void suspect(struct world *w, uint32_t id)
@@ -212,7 +212,7 @@ Test(direct, the_monitor_is_not_blamed_for_a_standstill_of_the_daemon)
     begin(&w, LEVEL_MAX);
     w.pulse->config.monitor_silent_ms = silent_for_an_hour;
     RUN_UNTIL(&w, monitor_looks >= 2);
-    w.pulse->watched_ms = pulse_lease_ms(w.pulse);
+    w.pulse->watched_ms = get_own_lease_ms(w.pulse);
     RUN_UNTIL(&w, w.pulse->monitor_hangs);
     world_teardown(&w);
 }
@@ -273,7 +273,7 @@ static struct direct_answer answer_to(struct world *w, uint32_t id, bool owes)
     struct direct_request r = {
         .incarnation = node(w, id)->incarnation, .generation = 1, .owes = owes};
 
-    return direct_grant(w->pulse, id, &r);
+    return grant_or_refuse_lease(w->pulse, id, &r);
 }
 
 Test(direct, a_voter_goes_on_granting_while_a_change_waits_for_the_disk)
@@ -379,7 +379,7 @@ Test(direct, a_disk_witness_brings_back_the_longer_lease)
     cr_assert_eq(node(&w, 1)->life.lease_ms, LEASE_MS / 2);
     w.pulse->config.has_disk_witness = yes;
     RUN_UNTIL(&w, node(&w, 1)->life.lease_ms == LEASE_MS);
-    cr_assert_eq(pulse_next_lease_ms(w.pulse), LEASE_MS);
+    cr_assert_eq(get_next_incarnation_lease_ms(w.pulse), LEASE_MS);
     world_teardown(&w);
 }
 
@@ -387,9 +387,9 @@ static unsigned retries_to(const struct pacing *p, uint32_t voter)
 {
     unsigned count = 0;
 
-    cr_assert(pacing_allows(p, voter, 0));
+    cr_assert(voter_is_due_for_retry(p, voter, 0));
     for (unsigned number = 1; number <= RETRIES_PER_PULSE; number++)
-        count += pacing_allows(p, voter, number);
+        count += voter_is_due_for_retry(p, voter, number);
     return count;
 }
 
@@ -397,14 +397,14 @@ Test(direct, a_slow_voter_gets_fewer_retries_until_it_answers_promptly)
 {
     struct pacing p = {0};
 
-    pacing_on_answer(&p, 2, 1000, 50);
+    adapt_retry_rate_to_answer(&p, 2, 1000, 50);
     cr_assert_eq(retries_to(&p, 2), RETRIES_PER_PULSE / 2, "one late answer may be a resent one");
     for (uint64_t sent_ms = 1001; sent_ms < 1020; sent_ms++)
-        pacing_on_answer(&p, 2, sent_ms, 50);
+        adapt_retry_rate_to_answer(&p, 2, sent_ms, 50);
     cr_assert_eq(retries_to(&p, 2), 1);
     cr_assert_eq(retries_to(&p, 3), RETRIES_PER_PULSE);
-    pacing_on_answer(&p, 2, 2000, 0);
-    pacing_on_answer(&p, 2, 2000, 50);
-    pacing_on_answer(&p, 2, 1990, 50);
+    adapt_retry_rate_to_answer(&p, 2, 2000, 0);
+    adapt_retry_rate_to_answer(&p, 2, 2000, 50);
+    adapt_retry_rate_to_answer(&p, 2, 1990, 50);
     cr_assert_eq(retries_to(&p, 2), RETRIES_PER_PULSE);
 }

@@ -252,7 +252,7 @@ Test(fence, a_node_that_answers_is_not_silent_though_it_asks_for_nothing)
     watched(&s);
     world_renew(&s.w, 3, 5);
     for (uint64_t end_ms = clock_boot_ms() + 1500; clock_boot_ms() < end_ms; world_step(&s.w))
-        pulse_on_answer(s.w.pulse, 3);
+        record_node_answer_time(s.w.pulse, 3);
     assert_left_alone(&s);
     teardown(&s);
 }

@@ -79,11 +79,11 @@ Test(fence_agents, a_call_has_the_time_that_the_agent_says_unless_the_device_doe
 
     site_setup(&s, "<parameter name=\"power_timeout\"><content default=\"60\"/></parameter>");
     values[0].value = s.program;
-    cr_assert_eq(fence_agents_call_ms(s.agents, &d, "off", NULL, 0), 0, "it is being asked");
+    cr_assert_eq(fence_agents_get_timeout_ms(s.agents, &d, "off", NULL, 0), 0, "it is being asked");
     uv_run(&s.loop, UV_RUN_DEFAULT);
-    cr_assert_eq(fence_agents_call_ms(s.agents, &d, "off", NULL, 0), 65000);
+    cr_assert_eq(fence_agents_get_timeout_ms(s.agents, &d, "off", NULL, 0), 65000);
     d.value_count = 2;
-    cr_assert_eq(fence_agents_call_ms(s.agents, &d, "off", NULL, 0), 1500);
+    cr_assert_eq(fence_agents_get_timeout_ms(s.agents, &d, "off", NULL, 0), 1500);
     site_teardown(&s);
 }
 

@@ -156,7 +156,7 @@ static void check_restored(const char *command)
     setup(&f);
     put(&f, 3, 5);
     reopen(&f);
-    cr_assert_not(generation_store_is_copy(f.store));
+    cr_assert_not(generation_file_was_copied(f.store));
     generation_store_close(f.store);
     f.store = NULL;
     snprintf(line, sizeof line, "cp -a %s %s.backup", f.dir, f.dir);
@@ -169,13 +169,13 @@ static void check_restored(const char *command)
     cr_assert_eq(system(line), 0, "%s", line);
     reopen(&f);
     cr_expect_eq(count_of(&f, 3), 5);
-    cr_expect(generation_store_is_copy(f.store), "%s", command);
+    cr_expect(generation_file_was_copied(f.store), "%s", command);
     put(&f, 3, 7);
     reopen(&f); /* Until it is settled. */
-    cr_expect(generation_store_is_copy(f.store), "%s", command);
-    generation_store_clear_copy(f.store);
+    cr_expect(generation_file_was_copied(f.store), "%s", command);
+    generation_store_clear_copied_flag(f.store);
     reopen(&f);
-    cr_expect_not(generation_store_is_copy(f.store), "%s", command);
+    cr_expect_not(generation_file_was_copied(f.store), "%s", command);
     snprintf(line, sizeof line, "rm -r %s.backup", f.dir);
     cr_assert_eq(system(line), 0);
     teardown(&f);
@@ -205,7 +205,7 @@ Test(generation_file, a_crash_makes_no_copy)
         snprintf(line, sizeof line, "cp %s %s.new", f.file, f.file);
         cr_assert_eq(system(line), 0);
         reopen(&f);
-        cr_assert_not(generation_store_is_copy(f.store));
+        cr_assert_not(generation_file_was_copied(f.store));
         cr_assert_eq(count_of(&f, 3), i);
     }
     put(&f, 3, 30);

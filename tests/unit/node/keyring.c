@@ -96,7 +96,7 @@ static void admit_third(struct stage *s)
     msgpack_sink_init(&m, &welcome);
     keyring_write_welcome(s->rings[2].k, 3, key_of(&s->rings[3]), &m.sink);
     cr_assert_eq(msgpack_read(welcome.data, welcome.len, &s->arena, &v), 0);
-    cr_assert_eq(keyring_take_welcome(s->rings[3].k, v, &why), 0, "%s", why);
+    cr_assert_eq(keyring_store_keys_from_join(s->rings[3].k, v, &why), 0, "%s", why);
     bytes_release(&welcome);
 }
 
@@ -233,14 +233,14 @@ Test(keyring, a_list_is_taken_only_from_a_node)
 
     setup(&s);
     list.len = (uint32_t)strlen(list.str);
-    keyring_take_list(*s.k, NULL, &list);
-    keyring_take_list(*s.k, &(struct tls_peer){.key = *key_of(&s.rings[3])}, &list);
+    keyring_adopt_list(*s.k, NULL, &list);
+    keyring_adopt_list(*s.k, &(struct tls_peer){.key = *key_of(&s.rings[3])}, &list);
     cr_assert(keyring_is_secured(*s.k));
     list.str = "version 2 99\nsecured no\nretired 0\n";
-    keyring_take_list(*s.k, &(struct tls_peer){.key = *key_of(&s.rings[2])}, &list);
+    keyring_adopt_list(*s.k, &(struct tls_peer){.key = *key_of(&s.rings[2])}, &list);
     cr_assert(keyring_is_secured(*s.k), "a recovery opens no cluster");
     list.str = "version 1 99\nsecured no\nretired 0\n";
-    keyring_take_list(*s.k, &(struct tls_peer){.key = *key_of(&s.rings[2])}, &list);
+    keyring_adopt_list(*s.k, &(struct tls_peer){.key = *key_of(&s.rings[2])}, &list);
     cr_assert_eq(ring_restart(&s.rings[1]), 0);
     cr_assert_not(keyring_is_secured(*s.k));
     teardown(&s);

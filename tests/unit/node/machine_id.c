@@ -72,7 +72,7 @@ static struct life_facts read_it(const char *root)
     char *data = xasprintf("%s/data", root);
     struct life_facts life;
 
-    machine_id_read_below(root, data, &life);
+    machine_id_read_under_root(root, data, &life);
     free(data);
     return life;
 }
@@ -140,7 +140,7 @@ Test(machine_id, what_is_not_told_equals_nothing)
     struct life_facts first = read_it(root), second = read_it(root), lost;
 
     cr_assert_neq(first.boot, second.boot);
-    machine_id_read_below(root, "/nonexistent/data", &lost);
+    machine_id_read_under_root(root, "/nonexistent/data", &lost);
     cr_assert_neq(lost.folder, 0);
     cr_assert_neq(lost.folder, first.folder);
     system_free(root);

@@ -71,7 +71,7 @@ static void expect(const char *name, const char *peers, const char *ids)
     put("conf", text);
     snprintf(path, sizeof path, "%s/conf", dir);
     cr_assert_eq(config_load(path, stderr, &config), 0);
-    cr_assert_eq(peer_ids_recall(&config, &why), 0, "%s", why);
+    cr_assert_eq(peer_ids_load_from_data_dir(&config, &why), 0, "%s", why);
     for (unsigned i = 0; i < config.peer_count; i++)
         if (&config.peers[i] != config_self(&config))
             snprintf(got + strlen(got), sizeof got - strlen(got), "%s%s=%u",

@@ -206,14 +206,14 @@ Test(peers, first_connections_take_turns_unless_they_are_needed)
 
     setup(&w);
     for (uint32_t id = 5; id >= 2; id--)
-        cr_assert_null(peers_get_queued(w.peers, id));
+        cr_assert_null(peers_get_or_queue_connection(w.peers, id));
     cr_assert(peers_is_dialling(w.peers, 5));
-    cr_assert(peers_is_queued(w.peers, 4) && !peers_is_dialling(w.peers, 4));
+    cr_assert(peer_connection_is_queued(w.peers, 4) && !peers_is_dialling(w.peers, 4));
     cr_assert_null(peers_get(w.peers, 4));
-    cr_assert(!peers_is_queued(w.peers, 4) && peers_is_dialling(w.peers, 4));
-    while (w.connected == 0 || peers_is_queued(w.peers, 3))
+    cr_assert(!peer_connection_is_queued(w.peers, 4) && peers_is_dialling(w.peers, 4));
+    while (w.connected == 0 || peer_connection_is_queued(w.peers, 3))
         step(&w);
-    cr_assert_not_null(peers_get_queued(w.peers, 2));
+    cr_assert_not_null(peers_get_or_queue_connection(w.peers, 2));
     teardown(&w);
 }
 
@@ -271,7 +271,7 @@ Test(peers, a_refusal_of_the_former_key_does_not_end_this_node)
     setup(&w);
     ring_setup(&other, 2);
     rpc_server_set_key(w.server, keyring_own(other.k));
-    keyring_try_tls(w.ring.k, 2, true);
+    keyring_force_tls_to_node(w.ring.k, 2, true);
     keyring_start(w.ring.k, &w.loop);
     w.silent = true;
     RUN_UNTIL(&w, w.held != NULL);

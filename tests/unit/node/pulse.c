@@ -185,7 +185,7 @@ Test(pulse, what_a_node_tells_of_its_lease_is_kept_however_many_came_before_it)
     for (uint32_t id = 100; id < 100 + 3 * NODES_MAX; id++)
         pulse_on_hello(w.pulse, id, length_ms);
     pulse_on_hello(w.pulse, 99, length_ms + 1000);
-    cr_expect_eq(pulse_longest_lease_ms(w.pulse), length_ms + 1000);
+    cr_expect_eq(get_longest_node_lease_ms(w.pulse), length_ms + 1000);
     world_teardown(&w);
 }
 
@@ -240,7 +240,8 @@ static uint64_t renews_after_pulse_ms(unsigned came_ms, unsigned sent_ms)
     w.consensus->held = true;
     w.consensus->arrived_ms = clock_boot_ms() - came_ms;
     w.pulse->renewed_ms = clock_boot_ms() - sent_ms;
-    pulse_on_command(w.pulse, &(struct command){.kind = COMMAND_PULSE}, &(struct reply){0});
+    lease_handle_applied_command(w.pulse, &(struct command){.kind = COMMAND_PULSE},
+                                 &(struct reply){0});
     uint64_t ms = uv_timer_get_due_in(&w.pulse->timer);
     world_teardown(&w);
     return ms;
@@ -381,7 +382,8 @@ static void settle(struct world *w)
 /* From now on, whatever waits for the next regular pulse waits until the test times out. */
 static void stop_regular_pulses(struct world *w)
 {
-    w->pulse->period_ms = lease_length_pulse_ms(w->pulse); /* Another pace would start the timer. */
+    w->pulse->period_ms =
+        get_lease_renewal_interval_ms(w->pulse); /* Another pace would start the timer. */
     uv_timer_stop(&w->pulse->timer);
 }
 

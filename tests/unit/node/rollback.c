@@ -15,7 +15,7 @@ static const struct generation_record known = {7, {5, 55}, {3, 40}};
 
 static void expect(struct generation_claim claim, const char *words)
 {
-    char *why = rollback_reason(&known, &claim);
+    char *why = detect_data_dir_rollback(&known, &claim);
 
     if (words == NULL)
         cr_assert_null(why, "%s", why);
@@ -47,16 +47,16 @@ Test(rollback, one_that_has_forgotten_is_told_what_happened)
 Test(rollback, a_majority_comes_up_without_the_others)
 {
     for (unsigned v = 1; v <= 9; v++)
-        cr_assert_eq(rollback_agreements_needed(&(struct rollback_votes){v, true, false}), v / 2);
-    cr_assert_eq(rollback_agreements_needed(&(struct rollback_votes){3, false, false}), 2);
-    cr_assert_eq(rollback_agreements_needed(&(struct rollback_votes){0, false, false}), 0);
+        cr_assert_eq(count_required_confirmations(&(struct rollback_votes){v, true, false}), v / 2);
+    cr_assert_eq(count_required_confirmations(&(struct rollback_votes){3, false, false}), 2);
+    cr_assert_eq(count_required_confirmations(&(struct rollback_votes){0, false, false}), 0);
 }
 
 /* Voters may have gone since it was copied, so any of the others may be the only one who knows. */
 Test(rollback, a_copied_folder_asks_all_others)
 {
     for (unsigned v = 1; v <= 9; v++)
-        cr_assert_eq(rollback_agreements_needed(&(struct rollback_votes){v, true, true}), v - 1);
+        cr_assert_eq(count_required_confirmations(&(struct rollback_votes){v, true, true}), v - 1);
 }
 
 /* Whoever looks the next morning is to see why the node is down. */

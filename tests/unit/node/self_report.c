@@ -190,7 +190,7 @@ Test(self_report, a_node_is_told_again_over_each_new_connection)
     struct stage s;
 
     setup(&s);
-    self_report_set(s.exposure, "they run on", false);
+    self_report_set_monitor_warning(s.exposure, "they run on", false);
     RUN_UNTIL(&s.w, s.told == 1);
     self_report_on_connected(s.exposure, 2);
     RUN_UNTIL(&s.w, s.told == 2);

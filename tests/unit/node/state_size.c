@@ -31,10 +31,10 @@ Test(state_size, is_close_to_that_of_the_snapshot)
     }
     msgpack_sink_init(&m, &snapshot);
     cluster_write(c, &m.sink);
-    cr_expect(state_is_smaller(c, snapshot.len * 3 / 2));
+    cr_expect(cluster_state_size_is_below(c, snapshot.len * 3 / 2));
     /* Under the sanitizer, this also shows that stopping anywhere leaks nothing. */
     for (size_t bytes = 0; bytes < snapshot.len * 3 / 4; bytes += 50)
-        cr_expect_not(state_is_smaller(c, bytes));
+        cr_expect_not(cluster_state_size_is_below(c, bytes));
     bytes_release(&snapshot);
     cluster_free(c);
 }

@@ -33,7 +33,7 @@ static void on_command(const struct command *cmd, const struct reply *reply, voi
     struct world *w = data;
 
     if (w->pulse != NULL)
-        pulse_on_command(w->pulse, cmd, reply);
+        lease_handle_applied_command(w->pulse, cmd, reply);
 }
 
 static void on_applied(void *data)
@@ -44,7 +44,7 @@ static void on_applied(void *data)
         return;
     relay_on_applied(w->relay);
     if (w->pulse != NULL)
-        pulse_on_applied(w->pulse);
+        schedule_next_state_deadline(w->pulse);
 }
 
 static void on_restored(void *data)
@@ -52,7 +52,7 @@ static void on_restored(void *data)
     struct world *w = data;
 
     if (w->pulse != NULL)
-        pulse_on_restored(w->pulse);
+        lease_handle_restored_snapshot(w->pulse);
 }
 
 static void on_diverged(const char *message, void *data) __attribute__((noreturn));
