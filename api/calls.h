@@ -85,8 +85,8 @@ enum { PARAMS_FAULT_BYTES = 400 };
  * A parameter that the call does not have is refused, and the message names it. If it were ignored,
  * a typing error would make the call do something that the client does not want. A parameter that
  * is nil counts as missing. */
-uint32_t method_check(const struct method *m, const struct value *params, const char *beside,
-                      char fault[PARAMS_FAULT_BYTES]);
+uint32_t method_check_params(const struct method *m, const struct value *params, const char *beside,
+                             char fault[PARAMS_FAULT_BYTES]);
 bool param_is_given(const struct value *params, const char *key);
 
 #endif

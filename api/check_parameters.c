@@ -103,8 +103,8 @@ static uint32_t check_param_value(const struct method *m, const struct param *p,
                                                        : ERROR_INVALID_PARAMETER;
 }
 
-uint32_t method_check(const struct method *m, const struct value *params, const char *beside,
-                      char fault[PARAMS_FAULT_BYTES])
+uint32_t method_check_params(const struct method *m, const struct value *params, const char *beside,
+                             char fault[PARAMS_FAULT_BYTES])
 {
     assert(params->type == VALUE_MAP || params->type == VALUE_NIL);
     for (uint32_t i = 0; params->type == VALUE_MAP && i < params->len; i++) {

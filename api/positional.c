@@ -93,8 +93,8 @@ static bool convert_positional_params(const struct method *m, const struct value
     return true;
 }
 
-const struct value *positional_to_map(const struct method *m, const struct value *params,
-                                      struct arena *a)
+const struct value *positional_params_to_map(const struct method *m, const struct value *params,
+                                             struct arena *a)
 {
     if (params->type != VALUE_ARRAY || method_is_internal(m))
         return params;
@@ -107,7 +107,7 @@ const struct value *positional_to_map(const struct method *m, const struct value
     return map;
 }
 
-void positional_explain(const struct method *m, char fault[PARAMS_FAULT_BYTES])
+void positional_format_error(const struct method *m, char fault[PARAMS_FAULT_BYTES])
 {
     const struct param *p;
 

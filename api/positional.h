@@ -15,9 +15,10 @@
 /* Convert the parameter array `params` to a map, allocated in the arena `a` and borrowing from
  * `params`. Returns `params` itself if it is no array, or an array that method `m` does not
  * accept. */
-const struct value *positional_to_map(const struct method *m, const struct value *params,
-                                      struct arena *a);
-/* Write the reason why positional_to_map() could not convert the parameters of method `m`. */
-void positional_explain(const struct method *m, char fault[PARAMS_FAULT_BYTES]);
+const struct value *positional_params_to_map(const struct method *m, const struct value *params,
+                                             struct arena *a);
+/* Write the reason why positional_params_to_map() could not convert the parameters of method `m`.
+ */
+void positional_format_error(const struct method *m, char fault[PARAMS_FAULT_BYTES]);
 
 #endif

@@ -30,7 +30,7 @@ struct key_id_text key_id_text(const struct key_id *k)
     return t;
 }
 
-struct key_id_text key_id_brief(const struct key_id *k)
+struct key_id_text key_id_format_short(const struct key_id *k)
 {
     struct key_id_text t = key_id_text(k);
 

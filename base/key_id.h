@@ -22,7 +22,7 @@ bool key_id_equal(const struct key_id *a, const struct key_id *b);
 /* Format a key fingerprint as "sha256:" and 64 hexadecimal digits. */
 struct key_id_text key_id_text(const struct key_id *k);
 /* Format a key fingerprint as "sha256:" and its first 16 digits, for logs and tables. */
-struct key_id_text key_id_brief(const struct key_id *k);
+struct key_id_text key_id_format_short(const struct key_id *k);
 /* Read what key_id_text() wrote. Returns false for any other text. */
 bool key_id_parse(const char *text, struct key_id *ret);
 

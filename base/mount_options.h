@@ -36,7 +36,7 @@ static inline bool mount_options_are_read_only(const char *list)
 }
 
 /* Return whether a mount of this type and these options can write to shared storage. */
-static inline bool mount_needs_guard(const char *type, const char *options)
+static inline bool mount_needs_disk_fencing(const char *type, const char *options)
 {
     return !mount_options_are_read_only(options) && !mount_options_are_bind(options) &&
            !list_has("tmpfs,ramfs,iso9660,squashfs,erofs", type);

@@ -42,7 +42,7 @@ bool consensus_is_replaying(const struct consensus *c)
     return consensus_is_catching_up(c) || guard_is_behind(c->guard);
 }
 
-uint64_t consensus_first_leader_ms(const struct consensus *c)
+uint64_t consensus_get_first_leader_time(const struct consensus *c)
 {
     return c->first_leader_ms;
 }

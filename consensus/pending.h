@@ -16,6 +16,6 @@ bool consensus_get_pending_voter_change(const struct consensus *c, struct consen
 bool consensus_is_replaying(const struct consensus *c);
 /* Get when this process first knew a leader, by clock_boot_ms(); 0: never. From then on it can
  * expect the entries of its log to be committed. */
-uint64_t consensus_first_leader_ms(const struct consensus *c);
+uint64_t consensus_get_first_leader_time(const struct consensus *c);
 
 #endif

@@ -96,8 +96,8 @@ struct author_text {
  * "anonymous", "web:alice" (an account), "service:web", and the beginning of an unlisted key. */
 struct author_text author_name(const struct cluster *c, const struct author *who);
 /* Get the message that explains to `who` why it lacks the access `needed`, and how to get it. */
-struct author_text author_refusal(const struct cluster *c, const struct author *who,
-                                  enum access needed);
+struct author_text format_access_denied(const struct cluster *c, const struct author *who,
+                                        enum access needed);
 
 /* ------------------------------------------------------------------ entries */
 

@@ -20,7 +20,7 @@ enum fit {
     FIT_NO_PROVIDER,
 };
 
-enum fit resource_fit_on(const struct resource *r, const struct node *n);
+enum fit resource_usability_on(const struct resource *r, const struct node *n);
 bool resource_is_alternative(const struct resource *r);
 /* Return whether `r` is a provider in an "or" dependency that cannot run on node `n`. */
 bool resource_is_unused_on(const struct resource *r, const struct node *n);

@@ -95,7 +95,7 @@ static const char *nodes_fault(const struct cluster *c)
     }
     if (fault == NULL)
         fault = fence_devices_fault(c);
-    MUST(c->level >= LEVEL_MIN && cluster_level_possible(c) >= c->level); /* See level.c. */
+    MUST(c->level >= LEVEL_MIN && highest_common_level(c) >= c->level); /* See level.c. */
     /* Snapshots do not hold these marks: a node that starts from a snapshot would miss the work
      * that they ask for. */
     MUST(c->touched == NULL && !c->room_freed && !c->queue_woken);
@@ -477,7 +477,7 @@ const char *cluster_fault(const struct cluster *c)
     if (fault == NULL)
         fault = verify_type_descriptions(c);
     if (fault == NULL)
-        fault = access_fault(c);
+        fault = verify_access_lists(c);
     if (fault == NULL)
         fault = verify_all_networks(c);
     if (fault == NULL)

@@ -34,10 +34,10 @@ struct claim claim_from_text(const char *type, const char *text);
 /* Compare two claims for sorting; 0: both name the same disk, address, VM or unit. */
 int claim_compare(const struct claim *a, const struct claim *b);
 /* Format the warning that `resource` of `group` uses the same disk, address, VM or unit. */
-const char *claim_warning(struct arena *a, const struct claim *claim, const char *resource,
-                          const char *group);
+const char *format_duplicate_claim_warning(struct arena *a, const struct claim *claim,
+                                           const char *resource, const char *group);
 /* Get why a resource of `type` with these properties must run on one node only, such as "an address
  * can be on one node only"; NULL: it may be part of a group set. */
-const char *reason_against_copies(const char *type, const struct property_list *properties);
+const char *why_resource_cannot_be_cloned(const char *type, const struct property_list *properties);
 
 #endif

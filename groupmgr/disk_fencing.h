@@ -15,17 +15,17 @@ bool resource_has_disk(const struct resource *r);
 /* Get DiskFencing for the next start of `r`; NONE for other types and below DISK_FENCING_LEVEL. */
 enum disk_fencing resource_disk_fencing(const struct resource *r);
 /* Return whether the next start of `r` fails unless it gets a reservation. */
-bool resource_must_reserve(const struct resource *r);
+bool resource_must_reserve_disk(const struct resource *r);
 /* Get the upper 16 bits of the reservation keys of `r`: neither 0 nor 0xFFFF, which is the witness
  * disk's. Returns 0 for other types and below DISK_FENCING_LEVEL. */
-uint16_t resource_disk_tag(const struct resource *r);
+uint16_t resource_reservation_tag(const struct resource *r);
 /* Get the disk protection for the next start of `r`; UNKNOWN if the node will choose it. */
-enum disk_guard resource_next_guard(const struct resource *r);
+enum disk_guard resource_next_disk_guard(const struct resource *r);
 
 /* Return whether the owner may be writing to the disk of `r`. */
 bool resource_uses_disk(const struct resource *r);
 /* Get the disk protection in effect if the owner is lost now; UNKNOWN unless `r` uses its disk. */
-enum disk_guard resource_guard(const struct resource *r);
+enum disk_guard resource_disk_guard(const struct resource *r);
 /* Get the first disk resource that would make `g` wait for fencing if its owner were lost now;
  * NULL: none. After the loss, see group.fencing_resource. */
 const struct resource *group_disk_needing_fencing(const struct group *g);

@@ -23,6 +23,6 @@ bool resource_may_still_run(const struct resource *r);
 uint32_t double_run_check(struct cluster *c, const struct command *cmd, struct reply *ret);
 /* Get a resource that may still run on a lost node, and that could be the same service or disk as
  * the resource that `cmd` creates or configures, although no property shows that. NULL: none. */
-const struct resource *double_run_suspect(const struct cluster *c, const struct command *cmd);
+const struct resource *find_possible_double_run(const struct cluster *c, const struct command *cmd);
 
 #endif

@@ -3,7 +3,7 @@
 #include "groupmgr/commands/groups/possible_owners.h"
 #include "groupmgr/double_run.h"
 
-uint32_t cluster_early_check(struct cluster *c, const struct command *cmd, struct reply *ret)
+uint32_t cluster_precheck_command(struct cluster *c, const struct command *cmd, struct reply *ret)
 {
     uint32_t code = 0;
 

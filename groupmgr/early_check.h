@@ -9,6 +9,6 @@
 
 /* Returns 0, or the code with which the state machine would refuse `cmd` at LEVEL_MAX although it
  * accepts it at the level in force. Changes no state. */
-uint32_t cluster_early_check(struct cluster *c, const struct command *cmd, struct reply *ret);
+uint32_t cluster_precheck_command(struct cluster *c, const struct command *cmd, struct reply *ret);
 
 #endif

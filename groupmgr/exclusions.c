@@ -2,8 +2,8 @@
 
 #include "groupmgr/state/placement/decision.h"
 
-unsigned group_exclusions(const struct cluster *c, const struct group *g,
-                          struct candidate ret[NODES_MAX])
+unsigned group_list_excluded_nodes(const struct cluster *c, const struct group *g,
+                                   struct candidate ret[NODES_MAX])
 {
     const struct group_record *record = group_record(g);
     const struct question q = {.not_this = record->owner};

@@ -6,7 +6,7 @@
 
 /* Get, for each node but the owner of `g`, the first placement rule that excludes the node now;
  * PLACEMENT_CHOSEN if no rule does. Returns the number of nodes. */
-unsigned group_exclusions(const struct cluster *c, const struct group *g,
-                          struct candidate ret[NODES_MAX]);
+unsigned group_list_excluded_nodes(const struct cluster *c, const struct group *g,
+                                   struct candidate ret[NODES_MAX]);
 
 #endif

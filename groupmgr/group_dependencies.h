@@ -37,6 +37,6 @@ const struct group *group_awaited_dependent(const struct group *g);
 /* Get the provider or set that keeps `g` from starting; NULL: none. */
 const struct group *group_awaited_provider(const struct group *g);
 /* Return whether all groups that `g` depends on are Online, or will be without another request. */
-bool group_providers_are_coming(const struct group *g);
+bool group_providers_will_be_online(const struct group *g);
 
 #endif

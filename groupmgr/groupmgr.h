@@ -49,13 +49,13 @@ bool property_is_common(const char *name);
 enum resource_state resource_visible_state(const struct resource *r);
 /* Return whether the node of `r` is down and may still be ending `r` (TerminateBudget). If so, `r`
  * is shown as OfflinePending. */
-bool resource_may_be_ending(const struct resource *r);
+bool resource_may_still_be_stopping(const struct resource *r);
 /* Return whether the start of `r` is decided and only waits for its turn. */
 bool resource_will_start(const struct resource *r);
 
 /* Return whether `r`, which is OfflinePending, may run on if it cannot be stopped: its stop is a
  * wish, not a must. */
-bool resource_may_stay(const struct resource *r);
+bool resource_may_refuse_stop(const struct resource *r);
 
 uint32_t node_status(const struct cluster *c, const struct node *n); /* enum node_status bits. */
 uint32_t group_status(const struct group *g);                        /* enum group_status bits. */
@@ -79,7 +79,7 @@ bool cluster_in_maintenance(const struct cluster *c);
 const struct maintenance *cluster_maintenance(const struct cluster *c);
 /* Get the node that `cause` speaks of, for a change that the command `index` made to `g` or a
  * resource of it: the owner, or the former owner; 0: not known any more. */
-uint32_t group_cause_node(const struct group *g, enum cause cause, uint64_t index);
+uint32_t node_named_by_group_cause(const struct group *g, enum cause cause, uint64_t index);
 /* Return whether `node` is a possible owner of `r`. */
 bool resource_possible_on(const struct resource *r, uint32_t node);
 /* Return whether there is an operation that is not queued. */
@@ -105,8 +105,8 @@ struct cluster *cluster_new(void);
 void cluster_free(struct cluster *c); /* NULL is fine. */
 
 /* Apply one command stamped `stamp_ms`. (A stamp that is slightly earlier than the last one counts
- * as the last one: cluster_setback_ms().) Advances the index by one, and runs all due timers before
- * it applies the command. Always succeeds: a refusal is a reply.
+ * as the last one: clock_setback_threshold_ms().) Advances the index by one, and runs all due
+ * timers before it applies the command. Always succeeds: a refusal is a reply.
  *
  * Exactly once: a command whose (client, seq) was applied before changes nothing and gets the same
  * reply again. A client has one call under way at a time; a lower seq than its last is
@@ -132,19 +132,19 @@ uint64_t cluster_index(const struct cluster *c); /* Commands applied. */
 uint64_t cluster_now_ms(const struct cluster *c); /* Last stamp. */
 /* Get how far a stamp must be behind the last one to set the time back. UINT64_MAX: no stamp sets
  * the time back. */
-uint64_t cluster_setback_ms(const struct cluster *c);
+uint64_t clock_setback_threshold_ms(const struct cluster *c);
 /* Get the present time on the clock that command.until_ms refers to. This clock never goes back. */
 uint64_t cluster_call_ms(const struct cluster *c);
 /* Let `ms` pass without a command, if the cluster's time is still `from_ms`. Unlike a jump of the
  * stamps, this ages sessions. No timer runs. Outside cluster_apply(), use it only on copies. */
-void cluster_pass_rest(struct cluster *c, uint64_t from_ms, uint64_t ms);
+void cluster_advance_idle_time(struct cluster *c, uint64_t from_ms, uint64_t ms);
 /* Get the number of the last renewal of `n` that the log has shown, direct or not. */
 uint64_t node_last_renewal(const struct node *n);
 const char *cluster_name(const struct cluster *c); /* "" before COMMAND_CLUSTER_INIT. */
-/* cluster_level() gets the functional level in force. cluster_level_possible() gets the highest
+/* cluster_level() gets the functional level in force. highest_common_level() gets the highest
  * level that all members' builds know. */
 uint32_t cluster_level(const struct cluster *c);
-uint32_t cluster_level_possible(const struct cluster *c);
+uint32_t highest_common_level(const struct cluster *c);
 /* Check a client's command before it is proposed: refuses a command or property of a later
  * functional level than the one in force. Returns 0 or the code. A replica that is behind may
  * refuse what an up-to-date one accepts. */
@@ -167,7 +167,7 @@ const struct resource *cluster_resource(const struct cluster *c, uint64_t id);
 const struct resource *cluster_resource_by_name(const struct cluster *c, const char *name);
 /* Return whether `r` could run with only some of its providers: `there` says for each of
  * `r->providers` whether it is there. */
-bool resource_has_what_it_needs(const struct resource *r, const bool there[]);
+bool dependencies_are_satisfied(const struct resource *r, const bool there[]);
 /* Walk all nodes by id, or all groups in order of creation. Start with NULL; NULL is the end. */
 const struct node *cluster_next_node(const struct cluster *c, const struct node *after);
 const struct group *cluster_next_group(const struct cluster *c, const struct group *after);
@@ -200,7 +200,7 @@ const char *cluster_next_described_type(const struct cluster *c, const char *aft
 enum { CLOCK_DRIFT_PER_MILLE = 10 };
 /* Get how long a node whose leases last `lease_ms` must be silent before it can be declared down:
  * by then its lease has run out on its own clock. */
-uint64_t lease_patience_ms(uint32_t lease_ms);
+uint64_t lease_with_drift_ms(uint32_t lease_ms);
 /* Return whether a voter may renew the lease of this incarnation without the log. */
 bool node_may_renew_directly(const struct cluster *c, uint32_t id, uint64_t incarnation);
 /* Return whether the last incarnation of `n` may still run on another machine, or with another copy
@@ -221,7 +221,7 @@ bool node_has_budgets(const struct cluster *c, const struct node *n);
 bool cluster_departed(const struct cluster *c, uint32_t id, bool *ret_removed);
 /* Return whether the data folder of node `id` was given up. The node comes back with an empty
  * folder and another id, and then `id` counts as evicted. */
-bool cluster_is_vacant(const struct cluster *c, uint32_t id);
+bool cluster_node_is_vacant(const struct cluster *c, uint32_t id);
 /* Walk the evicted nodes that must still be removed from the raft configuration, by id. Start with
  * `after` 0; the result 0 is the end. */
 uint32_t cluster_next_departing(const struct cluster *c, uint32_t after);

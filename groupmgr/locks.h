@@ -36,13 +36,13 @@ const struct resource *group_stop_locked_by(const struct group *g);
 /* Return whether the drain of `n` is in progress, and waits for locked groups. */
 bool drain_waits_for_locks(const struct node *n);
 /* Return whether the drain of `n` leaves locked groups alone, for now or permanently. */
-bool drain_heeds_locks(const struct node *n);
+bool drain_respects_locks(const struct node *n);
 /* Get a timer resource whose job is running and would stop with `g`; NULL: none. A job cannot
  * continue on another node and is not repeated, so every drain waits for the job, whatever the
  * drain's flags, unless the node is shutting down. */
 const struct resource *group_running_job(const struct group *g);
 /* Get the timer resource whose running job delays the drain of the owner of `g`; NULL: none. */
-const struct resource *drain_awaited_job(const struct group *g);
+const struct resource *timer_job_delaying_drain(const struct group *g);
 /* Return whether `r` is a timer resource that stops for a drain (of its node or of a provider's
  * node), and must let its running job finish first. */
 bool drain_lets_job_finish(const struct resource *r);

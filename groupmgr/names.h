@@ -216,7 +216,8 @@ enum cause {
     CAUSE_DISK_ROOM,        /* The node's disk has room again. */
     CAUSE_DAEMON_RESTARTED, /* The daemon restarted within its lease: its resources kept running. */
     CAUSE_RENAMED,
-    CAUSE_LAPSE_MONITOR_KILLED, /* One more reason for a lost lease: see pulse_on_crash(). */
+    CAUSE_LAPSE_MONITOR_KILLED, /* One more reason for a lost lease: see
+                                   handle_monitor_process_crash(). */
     /* Reports of handlers besides success and failure: see outcome.h. */
     CAUSE_STAYED_ONLINE,  /* A resource could not be stopped, and runs on. */
     CAUSE_MUST_NOT_STAY,  /* A resource could not be stopped, and is terminated. */

@@ -114,15 +114,17 @@ const struct net_interface *cluster_interface_by_name(const struct cluster *c, c
 unsigned cluster_network_count(const struct cluster *c);
 const struct network *cluster_network_at(const struct cluster *c, unsigned position);
 /* Get the narrowest network that contains the address; NULL if none does. */
-const struct network *cluster_network_of(const struct cluster *c, const struct ip_address *a);
+const struct network *network_containing_address(const struct cluster *c,
+                                                 const struct ip_address *a);
 /* Return whether ClusterNetworks lists the network `n`, and its Role allows cluster traffic. */
-bool network_is_chosen(const struct cluster *c, const struct network *n);
+bool network_is_cluster_network(const struct cluster *c, const struct network *n);
 /* Return whether the nodes connect over this interface, or over any interface of this network. */
 bool interface_carries_cluster(const struct cluster *c, const struct net_interface *i);
 bool network_carries_cluster(const struct cluster *c, const struct network *n);
 /* Get the interface of node `n` in the network `in`: the interface with the node's configured
  * address, or else the oldest. NULL: the node has no interface there. */
-const struct net_interface *node_interface_in(const struct node *n, const struct network *in);
+const struct net_interface *node_interface_in_network(const struct node *n,
+                                                      const struct network *in);
 
 /* The resource type of floating IP addresses. */
 #define ADDRESS_TYPE "IP Address"

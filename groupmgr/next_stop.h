@@ -17,7 +17,7 @@ struct stop_instructions {
  * resource gives no instructions to other resources that a failure stops meanwhile. */
 struct stop_instructions resource_stop_instructions(const struct resource *r);
 /* Like resource_stop_instructions(), but a queued offline or move counts, too. */
-struct stop_instructions resource_next_instructions(const struct resource *r);
+struct stop_instructions resource_next_stop_instructions(const struct resource *r);
 /* Return whether the group's running operation stops `r`, now or later. */
 bool resource_stops_for_operation(const struct resource *r);
 /* Return whether the owner must refuse the stop of `r` if it finds `r` locked. It then reports

@@ -316,7 +316,7 @@ struct group {
     /* Id of the resource for whose disk the group waits until its lost owner is known to be off; 0:
      * none. The resource may have been deleted since, at the client's risk. */
     uint64_t fencing_resource;
-    uint16_t disk_tag;      /* For resource_disk_tag(); 0: the group has never had a disk. */
+    uint16_t disk_tag;      /* For resource_reservation_tag(); 0: the group has never had a disk. */
     uint64_t changed_index; /* As in struct settings; its resources count, too. */
     uint64_t wanted_index;  /* Last change of what is wanted online of it: state/settings/changed.h. */
     /* Group sets: sets.h. */

@@ -75,6 +75,6 @@ enum operation_kind outcome_operation_kind(const struct outcome *o);
 
 /* Return whether `r` runs but could not resume its saved state, and no client has acknowledged that
  * yet by an online call. `status_code` and `status_text` have the details. */
-bool resource_has_lost_state(const struct resource *r);
+bool resource_lost_saved_state(const struct resource *r);
 
 #endif

@@ -30,30 +30,30 @@ bool resource_is_promotion(const struct resource *r);
  * demote. */
 bool resource_fences_old_primary(const struct resource *r);
 /* Get the set's resource that `r` promotes; NULL if `r` is no Promotion, or has no `Of` yet. */
-const struct resource *promotion_original(const struct resource *r);
+const struct resource *resource_promoted_by(const struct resource *r);
 /* Get the copy that the Promotion resource `r` promotes on its owner node; NULL: none. */
-const struct resource *promotion_copy(const struct resource *r);
+const struct resource *copy_promoted_by(const struct resource *r);
 /* Get the Promotion resource for a set's resource or for one of its copies; NULL: none. If the
  * Promotion is itself in a set, the result is its definition, not a copy. */
 const struct resource *resource_promotion(const struct resource *r);
 /* Get the Promotion resource for `copy` on the same node, in any state; NULL: none. */
-const struct resource *copy_promotion(const struct resource *copy);
+const struct resource *promotion_of_copy(const struct resource *copy);
 /* Return whether `copy` has been promoted, and not been demoted since. */
 bool copy_is_promoted(const struct resource *copy);
 /* Get a copy that was promoted manually, and so keeps the cluster in maintenance; NULL: none. Its
  * node has answered the probe with REPORT_FOUND_PROMOTED. */
-const struct resource *cluster_manual_primary(const struct cluster *c);
+const struct resource *find_manually_promoted_copy(const struct cluster *c);
 /* Get a node's promotion score for the resource `original`; false if the node has no score. */
 bool promotion_score(const struct resource *original, uint32_t node, int64_t *ret);
 /* Return whether the node's data is marked as outdated, which overrules its promotion score. */
-bool promotion_is_outdated(const struct resource *original, uint32_t node);
+bool node_data_is_outdated(const struct resource *original, uint32_t node);
 /* Return whether the start of `copy` may leave an already promoted instance promoted. The node then
  * reports REPORT_FOUND_PROMOTED before REPORT_ONLINE. Otherwise the start must demote the instance.
  * The answer is fixed once the start may proceed. */
 bool copy_may_stay_promoted(const struct resource *copy);
 /* Return whether the start of `copy` may run it as a primary, to recover it from a crash: no other
  * copy has been promoted since, or will be before that start is over. */
-bool copy_may_recover(const struct resource *copy);
+bool copy_may_recover_as_primary(const struct resource *copy);
 /* Get the last primary, if `g` waits for that copy because the running copies may lack its writes.
  * `*ret_best` then gets the running copy with the highest score. NULL: `g` does not wait. */
 const struct resource *group_awaited_primary(const struct group *g,
@@ -84,7 +84,7 @@ enum step_list {
     STEP_INACTIVE,
     STEP_LIST_COUNT
 };
-const char *step_list_name(enum step_list list); /* "demote", "master" */
+const char *notification_list_name(enum step_list list); /* "demote", "master" */
 
 enum step_phase { STEP_NONE, STEP_PRE, STEP_ACTION, STEP_POST };
 const char *step_phase_name(enum step_phase phase); /* "pre" */
@@ -104,13 +104,13 @@ bool resource_waits_for_step(const struct resource *r);
 bool copy_needs_notification(const struct resource *copy);
 /* Get the copies in one notification list, by node id, for the notification or action that is due
  * now. `r` is as for resource_step(). Returns the number of copies. */
-unsigned step_list_get(const struct resource *r, enum step_list list,
-                       const struct resource *ret[NODES_MAX]);
+unsigned get_notification_list(const struct resource *r, enum step_list list,
+                               const struct resource *ret[NODES_MAX]);
 /* Get a copy or Promotion whose action or notification the copies of `r` wait for; NULL: none. */
-const struct resource *step_awaited_resource(const struct resource *r);
+const struct resource *resource_blocking_clone_step(const struct resource *r);
 
 /* Get the ids of the resources that the last command has allowed to start or stop, or has given a
  * notification; no event reports that. The array is borrowed until the next command. */
-const uint64_t *cluster_step_changes(const struct cluster *c, unsigned *ret_count);
+const uint64_t *resources_changed_by_clone_steps(const struct cluster *c, unsigned *ret_count);
 
 #endif

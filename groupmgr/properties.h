@@ -23,7 +23,7 @@ uint32_t property_level(enum object_kind object, const char *name);
 
 /* Get a numeric parameter of fence devices that the cluster itself uses. All other parameters are
  * for the agent. */
-const struct common_property *fence_property(unsigned position);
+const struct common_property *fence_property_at(unsigned position);
 
 /* The description of a property for users. No rule and no format depends on it: it may change at
  * any time. */
@@ -34,6 +34,6 @@ struct common_meaning {
 };
 /* Get the description of a common property for users; never NULL. */
 const struct common_meaning *common_meaning(enum object_kind object, const char *name);
-const struct common_meaning *fence_meaning(const char *name);
+const struct common_meaning *describe_fence_property(const char *name);
 
 #endif

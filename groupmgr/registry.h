@@ -75,7 +75,7 @@ struct registry_key {
 };
 
 /* Validate the path of a registry key: returns an error text, or NULL if the path is valid. */
-const char *registry_path_fault(const char *path);
+const char *validate_registry_path(const char *path);
 /* Find a registry key or value; NULL if there is none. `key` may be NULL. */
 const struct registry_key *cluster_registry_key(const struct cluster *c, const char *path);
 const struct registry_value *registry_key_value(const struct registry_key *key, const char *name);
@@ -83,7 +83,7 @@ const struct registry_value *registry_key_value(const struct registry_key *key, 
 char *registry_key_path(const struct registry_key *key);
 
 /* Get how many commands have changed the registry. Equal on all nodes. */
-uint64_t cluster_registry_number(const struct cluster *c);
+uint64_t cluster_registry_change_count(const struct cluster *c);
 /* Return whether the last cluster_apply() changed the registry. *ret gets the changes in order,
  * with names as stored: REGISTRY_CREATE_KEY, _DELETE_KEY, _SET and _DELETE. The list is empty if
  * the change was that the registry key of a replaced node got the node's new id. */

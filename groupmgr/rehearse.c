@@ -56,7 +56,7 @@ static void play_apply(struct play *p, const struct command *cmd, struct reply *
             p->how->changed(e, p->now_ms - p->began_ms, p->how->data);
     }
     unsigned count;
-    const uint64_t *ids = cluster_step_changes(p->cluster, &count);
+    const uint64_t *ids = resources_changed_by_clone_steps(p->cluster, &count);
     for (unsigned i = 0; i < count; i++)
         queue_push(p, ids[i]);
 }
@@ -235,7 +235,7 @@ static bool play_job_end(struct play *p)
 
     for (const struct group *g = NULL;
          r == NULL && (g = cluster_next_group(p->cluster, g)) != NULL;)
-        r = drain_awaited_job(g);
+        r = timer_job_delaying_drain(g);
     if (r == NULL)
         return false;
     const struct node *owner = cluster_node(p->cluster, r->group->owner);

@@ -19,6 +19,6 @@ bool member_is_expected_to_run(const struct group *member);
 /* Return whether `g` is a set member whose start is queued, but that is not expected to run. */
 bool member_waits_as_standby(const struct group *g);
 /* Combine the states of a resource's copies: pending if any is, else Online, Failed, Offline. */
-enum resource_state original_combined_state(const struct resource *original);
+enum resource_state combined_state_of_copies(const struct resource *original);
 
 #endif

@@ -10,8 +10,8 @@ enum resource_state resource_visible_state(const struct resource *r)
     enum plan plan = resource_record(r)->plan;
 
     if (group_is_set(r->group))
-        return original_combined_state(r);
-    if (resource_may_be_ending(r) || resource_is_unconfirmed_offline(r))
+        return combined_state_of_copies(r);
+    if (resource_may_still_be_stopping(r) || resource_is_unconfirmed_offline(r))
         return RESOURCE_OFFLINE_PENDING;
     if (r->state == RESOURCE_ONLINE && (plan & PLAN_STOP) != 0)
         return RESOURCE_OFFLINE_PENDING;
@@ -20,7 +20,7 @@ enum resource_state resource_visible_state(const struct resource *r)
     return r->state;
 }
 
-enum resource_state original_combined_state(const struct resource *original)
+enum resource_state combined_state_of_copies(const struct resource *original)
 {
     const struct group *set = original->group;
     enum resource_state sum = RESOURCE_OFFLINE;

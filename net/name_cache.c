@@ -237,7 +237,7 @@ struct addrinfo *name_cache_get(const char *host, uint16_t port)
     return list;
 }
 
-void name_cache_first(const char *host, char *ret, size_t size)
+void name_cache_get_first_address(const char *host, char *ret, size_t size)
 {
     const struct addresses known = get_cached_addresses(host);
 

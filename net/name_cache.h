@@ -28,6 +28,6 @@ bool name_cache_is_pending(const char *host);
 /* Get the cached addresses of a host name or IP address; NULL: none. Use freeaddrinfo(). */
 struct addrinfo *name_cache_get(const char *host, uint16_t port);
 /* Get the first known address of `host` as text; "": none. */
-void name_cache_first(const char *host, char *ret, size_t size);
+void name_cache_get_first_address(const char *host, char *ret, size_t size);
 
 #endif

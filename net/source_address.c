@@ -43,7 +43,7 @@ bool source_address_find(const struct address *other, unsigned timeout_ms, struc
     return found;
 }
 
-bool source_address_is_own_name(const struct address *a, unsigned timeout_ms)
+bool name_resolves_only_to_loopback(const struct address *a, unsigned timeout_ms)
 {
     struct addrinfo *list = NULL;
     struct address one;

@@ -13,7 +13,7 @@ bool source_address_find(const struct address *other, unsigned timeout_ms, struc
 
 /* Return whether `a` is a name that works only on this machine, because it resolves only to
  * loopback addresses, such as 127.0.1.1. False for "localhost" and for addresses. */
-bool source_address_is_own_name(const struct address *a, unsigned timeout_ms);
+bool name_resolves_only_to_loopback(const struct address *a, unsigned timeout_ms);
 
 /* Get the errno with which listening at `a` would fail now: 0 if it would not, EADDRNOTAVAIL if
  * this machine lacks the address, ENOENT if the name cannot be resolved. */

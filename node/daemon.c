@@ -244,7 +244,7 @@ static uint32_t open_api(struct daemon *d, char **ret_why)
         .refuse_peer = daemon_check_peer_identity,
         .recover = on_recover,
         .learn = daemon_learn_address,
-        .majority_ends = daemon_on_quorum_ending,
+        .majority_ends = daemon_stop_before_quorum_loss,
         .data = d};
 
     return api_open(&config, &d->api, ret_why);

@@ -127,7 +127,7 @@ static inline bool daemon_is_disk_witness(const struct daemon *d)
 void daemon_abandon_pending_starts(struct daemon *d);
 /* Stop this node in order, because node `id` is stopping and the remaining nodes are no majority.
  * Node `id` goes on voting until nothing runs on this node any more: see stop.c. */
-void daemon_on_quorum_ending(uint32_t id, void *data);
+void daemon_stop_before_quorum_loss(uint32_t id, void *data);
 
 /* Run until told to stop. Returns an exit status. */
 int daemon_run(struct config *config);

@@ -50,7 +50,7 @@ static void set_trouble(struct daemon *d, enum trouble_kind kind, char *text)
     while (!utf8_is_valid(text, len))
         len--;
     text[len] = '\0';
-    self_report_set_trouble(d->self_report, kind, text);
+    self_report_set_problem(d->self_report, kind, text);
     free(text);
 }
 
@@ -76,7 +76,7 @@ void daemon_report_blocked_stop(struct daemon *d)
     const struct resource *r;
 
     if (obstacle == NULL) {
-        self_report_set_trouble(d->self_report, TROUBLE_ENDING, NULL);
+        self_report_set_problem(d->self_report, TROUBLE_ENDING, NULL);
         return;
     }
     r = cluster_resource(replica_cluster(d->replica), id);
@@ -122,7 +122,7 @@ static void on_monitor_ready(uint64_t incarnation, const struct monitor_resource
     self_report_set_monitor_warning(d->self_report,
                                     supervisor_ends_container() ? "" : monitor_exposed(d->monitor),
                                     monitor_is_old(d->monitor));
-    self_report_set_trouble(d->self_report, TROUBLE_MONITOR, NULL);
+    self_report_set_problem(d->self_report, TROUBLE_MONITOR, NULL);
     type_report_on_monitor(d->type_report, monitor_runs_drivers(d->monitor));
     d->monitor_ready_ms = clock_boot_ms();
     send_lease_to_monitor(d); /* The lease must precede any resource command. */
@@ -133,7 +133,7 @@ static void on_monitor_ready(uint64_t incarnation, const struct monitor_resource
     if (d->incarnation == 0 && d->state != DAEMON_JOINING && d->state != DAEMON_DOWN) {
         daemon_enter(d, DAEMON_JOINING);
         if (monitor_follows_crash(d->monitor))
-            pulse_on_crash(d->pulse);
+            handle_monitor_process_crash(d->pulse);
         pulse_join(d->pulse, incarnation);
     }
     if (d->state == DAEMON_DOWN)
@@ -159,12 +159,12 @@ static void on_monitor_changed(const struct monitor_resource *resource, void *da
 {
     struct daemon *d = data;
 
-    loop_latency_note(&d->loop_latency, "handling monitor messages");
+    loop_latency_begin_task(&d->loop_latency, "handling monitor messages");
     if (resource->state == MONITOR_FAILED && resource->code == ERROR_CLUSTER_NODE_DOWN)
         log_lease_expiry(d);
     unsigned suspended = executor_suspended(d->executor);
 
-    executor_set_lapse(d->executor, metrics_get_suspension_cause(d->metrics));
+    executor_set_lease_expiry_cause(d->executor, metrics_get_suspension_cause(d->metrics));
     executor_on_changed(d->executor, resource);
     report_suspensions(d, suspended);
     rejoin_if_resources_stopped(d);
@@ -221,7 +221,7 @@ static void on_monitor_gone(void *data)
      * file, and a reboot also ends this node's incarnation. */
     save_interrupted_starts(d);
     if (ran && monitor_was_killed(d))
-        pulse_on_crash(d->pulse);
+        handle_monitor_process_crash(d->pulse);
 }
 
 /* The monitor process died while a resource with SelfFencing ran: wait for the watchdog's reset.
@@ -317,14 +317,14 @@ static bool has_disk_witness(void *data)
 {
     const struct daemon *d = data;
 
-    return disk_witness_of(replica_cluster(d->replica)) != NULL;
+    return find_disk_witness_node(replica_cluster(d->replica)) != NULL;
 }
 
 static bool node_has_unreported_results(void *data)
 {
     const struct daemon *d = data;
 
-    return executor_owes_outcome(d->executor) ||
+    return executor_has_unreported_outcome(d->executor) ||
            interface_report_has_unreported_outage(d->interface_report);
 }
 
@@ -347,7 +347,7 @@ static void on_membership_problem(const char *text, void *data)
 {
     const struct daemon *d = data;
 
-    self_report_set_trouble(d->self_report, TROUBLE_MEMBERSHIP, text);
+    self_report_set_problem(d->self_report, TROUBLE_MEMBERSHIP, text);
 }
 
 void daemon_set_pulse_callbacks(struct pulse_config *config)

@@ -57,7 +57,7 @@ static void on_addresses_changed(void *data)
 
     daemon_get_all_node_addresses(d->self, &own, d);
     tcp_listeners_update(d->api, &own);
-    datagrams_on_addresses(peers_datagrams(d->peers));
+    datagrams_on_addresses_changed(peers_get_datagrams(d->peers));
 }
 
 static void on_paths_checked(void *data)

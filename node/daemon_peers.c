@@ -86,7 +86,7 @@ const char *daemon_check_peer_identity(uint32_t id, const char *disk, void *data
         !caller_joined_after_this_node(d, id, disk))
         return "the caller is not one of the members that let this node join the cluster";
     /* For a node that awaits replacement, the cluster state does not name its data directory. */
-    bool known = cluster_is_vacant(replica_cluster(d->replica), id)
+    bool known = cluster_node_is_vacant(replica_cluster(d->replica), id)
                      ? rollback_data_dir_id_matches(d->rollback, id, disk) ||
                            own_id_admits(&d->joined, id, disk)
                      : n == NULL || strcmp(n->disk, disk) == 0;
@@ -107,7 +107,7 @@ const struct bytes *daemon_get_key_endorsements(void *data)
 {
     const struct daemon *d = data;
 
-    return keyring_vouchers(d->keyring);
+    return keyring_get_endorsements(d->keyring);
 }
 
 const char *daemon_check_peer_key(uint32_t id, const struct tls_peer *peer,
@@ -134,7 +134,7 @@ void daemon_learn_address(uint32_t id, const char *address, void *data)
     peers_learn_address(d->peers, id, address);
 }
 
-void daemon_on_quorum_ending(uint32_t id, void *data)
+void daemon_stop_before_quorum_loss(uint32_t id, void *data)
 {
     struct daemon *d = data;
     const struct node *n = cluster_node(replica_cluster(d->replica), id);
@@ -202,7 +202,7 @@ uint64_t daemon_get_cluster_origin(void *data)
 {
     const struct daemon *d = data;
 
-    return rollback_origin(d->rollback);
+    return rollback_get_cluster_origin(d->rollback);
 }
 
 static bool awaits_initial_member(uint32_t id, const char **ret_refusal, void *data)
@@ -225,7 +225,7 @@ static bool node_is_evicted_and_voteless(uint32_t id, void *data)
         ((consensus_role_of(d->consensus, id, &role) && role == CONSENSUS_VOTER) ||
          (consensus_get_pending_voter_change(d->consensus, &change) && change.voter == id)))
         return false;
-    return cluster_departed(c, id, NULL) || cluster_is_vacant(c, id);
+    return cluster_departed(c, id, NULL) || cluster_node_is_vacant(c, id);
 }
 
 void daemon_set_peers_callbacks(struct peers_config *config)

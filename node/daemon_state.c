@@ -22,7 +22,7 @@ static void on_apply(uint64_t position, uint64_t stamp_ms, const uint8_t *comman
 {
     struct daemon *d = data;
 
-    loop_latency_note(&d->loop_latency, "applying commands");
+    loop_latency_begin_task(&d->loop_latency, "applying commands");
     replica_apply(d->replica, position, stamp_ms, command, len, request);
     rollback_record_cluster_origin(d->rollback, replica_origin(d->replica));
 }
@@ -31,7 +31,7 @@ static void on_entry_applied(uint64_t position, void *data)
 {
     struct daemon *d = data;
 
-    loop_latency_note(&d->loop_latency, "acting on applied commands");
+    loop_latency_begin_task(&d->loop_latency, "acting on applied commands");
     replica_applied(d->replica, position);
 }
 
@@ -47,7 +47,7 @@ static void on_snapshot(struct bytes *out, void *data)
 {
     struct daemon *d = data;
 
-    loop_latency_note(&d->loop_latency, "writing a snapshot");
+    loop_latency_begin_task(&d->loop_latency, "writing a snapshot");
     replica_snapshot(d->replica, out);
 }
 
@@ -62,7 +62,7 @@ static void on_snapshot_fork(void *data)
 {
     struct daemon *d = data;
 
-    loop_latency_note(&d->loop_latency, "forking for a snapshot");
+    loop_latency_begin_task(&d->loop_latency, "forking for a snapshot");
 }
 
 static uint32_t on_restore(const uint8_t *bytes, size_t len, void *data)
@@ -112,7 +112,7 @@ static void install_decoded_snapshot(void *read, void *data)
     struct daemon *d = data;
     struct state_to_free *f = xcalloc(1, sizeof *f);
 
-    loop_latency_note(&d->loop_latency, "installing a snapshot");
+    loop_latency_begin_task(&d->loop_latency, "installing a snapshot");
     f->cluster = replica_replace(d->replica, read);
     if (uv_queue_work(&d->loop, &f->work, free_state, on_state_freed) != 0)
         free(f); /* The former state leaks; this process is exiting. */
@@ -139,7 +139,7 @@ static uint64_t get_clock_setback_limit_ms(void *data)
 {
     const struct daemon *d = data;
 
-    return cluster_setback_ms(replica_cluster(d->replica));
+    return clock_setback_threshold_ms(replica_cluster(d->replica));
 }
 
 static void on_leadership(uint32_t leader, uint64_t term, bool is_self, void *data)

@@ -222,12 +222,12 @@ static bool check_tls(const char *path, const struct config *config)
     if (files.key == NULL)
         return true;
     bool good =
-        tls_key_load(&files, &key, &why) == 0 && (why = tls_own_certificate_fault(key)) == NULL;
+        tls_key_load(&files, &key, &why) == 0 && (why = tls_check_own_certificate(key)) == NULL;
     if (good)
         why = tls_key_permission_warning(files.key);
     if (why != NULL)
         fprintf(stderr, "%s: [tls]: %s\n", path, why);
-    tls_key_drop(key);
+    tls_key_unref(key);
     free(why);
     return good;
 }
@@ -277,7 +277,7 @@ static void tell_good(const char *path, const struct config *config)
 static bool check_fitness(const char *path, const struct config *config)
 {
     struct findings l = {0};
-    bool may_join = fitness_check(config, NULL, &l);
+    bool may_join = check_config_fits_machine(config, NULL, &l);
 
     findings_print(&l, path, stderr);
     if (!may_join)
@@ -293,7 +293,7 @@ static int check_file(const char *path, struct config *config, enum role role)
     if (!library_fits() || !check_tls(path, config))
         return EXIT_CONFIG;
     if (role == ROLE_VALIDATOR)
-        return fitness_serve_request(config);
+        return serve_config_check_request(config);
     if (!check_fitness(path, config))
         return EXIT_CONFIG;
     warn_of_secret(path, config);

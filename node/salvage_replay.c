@@ -209,9 +209,9 @@ static const char *format_command(struct arena *a, uint64_t index, uint64_t stam
         return NULL;
     if (gmtime_r(&seconds, &utc) != NULL)
         strftime(time, sizeof time, "%Y-%m-%dT%H:%M:%SZ", &utc);
-    return arena_printf(a, "  entry %" PRIu64 "  %s  %s %s", index, time,
-                        command_kind_name(cmd.kind),
-                        cmd.name != NULL ? text_clean(a, cmd.name, strlen(cmd.name)) : "");
+    return arena_printf(
+        a, "  entry %" PRIu64 "  %s  %s %s", index, time, command_kind_name(cmd.kind),
+        cmd.name != NULL ? sanitize_for_terminal(a, cmd.name, strlen(cmd.name)) : "");
 }
 
 static void print_commands(const struct offline_log *log, uint64_t first, uint64_t last,

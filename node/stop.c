@@ -177,7 +177,7 @@ static bool hand_over_step(struct stop *s)
 
     if (d->incarnation == 0 || is_alone(s))
         return true;
-    if (!witness_host_leave(d->witness_host) && !s->for_majority) {
+    if (!witness_host_prepare_shutdown(d->witness_host) && !s->for_majority) {
         enter(s, STOP_HANDING_OVER, s->patience_ms); /* The groups get their whole time later. */
         return false;
     }

@@ -100,7 +100,7 @@ bool config_text_equal(const char *a, const char *b)
     return equal;
 }
 
-bool config_text_is_peer(const char *line)
+bool config_line_lists_peer(const char *line)
 {
     const char *word = line + strspn(line, WHITESPACE ",");
     size_t name = strcspn(word, WHITESPACE ",=:");

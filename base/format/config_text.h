@@ -20,6 +20,6 @@ char *config_text_value(char *text);
 bool config_text_equal(const char *a, const char *b);
 /* True if the indented `line` begins with NAME=HOST:PORT. Such a line continues the list of peers
  * above it, and is not a new key or section. */
-bool config_text_is_peer(const char *line);
+bool config_line_lists_peer(const char *line);
 
 #endif

@@ -168,7 +168,7 @@ bool reason_is(const struct reason *r, const char *word)
     return strcmp(r->word, word) == 0;
 }
 
-const char *message_without_meaning(uint32_t code, const char *message)
+const char *strip_error_code_text(uint32_t code, const char *message)
 {
     return scan_text(&message, error_text(code)) ? message + strspn(message, ": ") : message;
 }
@@ -233,7 +233,7 @@ struct reason reason_of_event(const char *cause, const char *topic, const char *
     return r;
 }
 
-const char *startup_problem_in(const char *line, struct arena *a)
+const char *extract_startup_problem(const char *line, struct arena *a)
 {
     static const struct sentence waits = {"%s join: " FORMAT_JOIN_WAITS "%s", 2, NULL},
                                  error = {"%s ERROR %s: %s", 3, NULL};

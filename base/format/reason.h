@@ -49,12 +49,12 @@ struct reason reason_read(const struct value *answer, uint32_t code, const char 
 /* Write the two pairs `reason` and `subject`. An empty subject is nil. */
 void reason_write(const struct reason *r, struct sink *s);
 /* Get `message` without the standard text of error `code`, which failed reads begin with. */
-const char *message_without_meaning(uint32_t code, const char *message);
+const char *strip_error_code_text(uint32_t code, const char *message);
 /* Get the reason of an event; `text` may be NULL. `topic` is the kind of its object, or "stop" if
  * the stop of a resource has finished. Without a more specific reason, the word is `cause`. */
 struct reason reason_of_event(const char *cause, const char *topic, const char *text);
 /* Get the message of a daemon log line that is an error, or says why the node cannot join yet.
  * Returns NULL for other lines. A daemon has no socket at that stage, so it cannot be asked. */
-const char *startup_problem_in(const char *line, struct arena *a);
+const char *extract_startup_problem(const char *line, struct arena *a);
 
 #endif

@@ -40,12 +40,12 @@ static const char *copy_sanitized(struct arena *a, const char *s, size_t len, bo
     return copy;
 }
 
-const char *text_utf8(struct arena *a, const char *s, size_t len)
+const char *sanitize_utf8(struct arena *a, const char *s, size_t len)
 {
     return copy_sanitized(a, s, len, false);
 }
 
-const char *text_clean(struct arena *a, const char *s, size_t len)
+const char *sanitize_for_terminal(struct arena *a, const char *s, size_t len)
 {
     return copy_sanitized(a, s, len, true);
 }

@@ -61,7 +61,7 @@ static bool names_differ_in_digits(const char *a, const char *b)
     return *a != *b;
 }
 
-void nearest_consider(const char *candidate, void *nearest)
+void spelling_consider_candidate(const char *candidate, void *nearest)
 {
     struct nearest *n = nearest;
     size_t len = strlen(n->word);
@@ -79,9 +79,9 @@ void nearest_consider(const char *candidate, void *nearest)
     n->typos = typos;
 }
 
-const char *nearest_suggestion(struct arena *a, const struct nearest *n)
+const char *spelling_format_suggestion(struct arena *a, const struct nearest *n)
 {
-    return n->best == NULL
-               ? ""
-               : arena_printf(a, "; did you mean `%s`?", text_clean(a, n->best, strlen(n->best)));
+    return n->best == NULL ? ""
+                           : arena_printf(a, "; did you mean `%s`?",
+                                          sanitize_for_terminal(a, n->best, strlen(n->best)));
 }

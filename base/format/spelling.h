@@ -5,14 +5,14 @@
 #include "base/value.h"
 
 /* The search for the best correction of a mistyped `word`. Pass each candidate to
- * nearest_consider(). */
+ * spelling_consider_candidate(). */
 struct nearest {
     const char *word;
     const char *best; /* NULL: none. Borrowed. */
     unsigned typos;   /* Typing errors between `word` and `best`. */
 };
-void nearest_consider(const char *candidate, void *nearest);
+void spelling_consider_candidate(const char *candidate, void *nearest);
 /* Get "; did you mean ...?" to append to an error message; "" if no candidate is close. */
-const char *nearest_suggestion(struct arena *a, const struct nearest *n);
+const char *spelling_format_suggestion(struct arena *a, const struct nearest *n);
 
 #endif

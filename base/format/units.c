@@ -45,7 +45,7 @@ uint32_t measure_unit_ms(const char *name)
     return scale != NULL ? scale->ms : 0;
 }
 
-const char *measure_word_of(const struct measure *m, uint32_t number)
+const char *measure_get_value_name(const struct measure *m, uint32_t number)
 {
     for (const struct measure_word *w = m->words; w != NULL && w->word != NULL; w++)
         if (w->number == number)
@@ -53,9 +53,10 @@ const char *measure_word_of(const struct measure *m, uint32_t number)
     return NULL;
 }
 
-bool measure_takes_minus_one(const struct measure *m, uint32_t max)
+bool measure_accepts_minus_one(const struct measure *m, uint32_t max)
 {
-    return measure_word_of(m, UINT32_MAX) != NULL || (m->unit == UNIT_NONE && max == UINT32_MAX);
+    return measure_get_value_name(m, UINT32_MAX) != NULL ||
+           (m->unit == UNIT_NONE && max == UINT32_MAX);
 }
 
 static bool parse_named_value(const struct measure *m, const char *text, int64_t *ret)
@@ -109,7 +110,7 @@ static bool parse_name_or_number(const struct measure *m, const char *text, int6
     return parse_named_value(m, text, ret) || parse_number_with_unit(m, text, ret);
 }
 
-bool measure_read(const struct measure *m, const char *text, int64_t *ret)
+bool measure_parse_value(const struct measure *m, const char *text, int64_t *ret)
 {
     const char *bracket = strstr(text, " (");
     size_t len = strlen(text);
@@ -128,7 +129,7 @@ bool measure_read(const struct measure *m, const char *text, int64_t *ret)
     return good;
 }
 
-const char *measure_words(struct arena *a, const struct measure *m, const char *between)
+const char *measure_join_value_names(struct arena *a, const struct measure *m, const char *between)
 {
     const char *text = "";
 
@@ -137,11 +138,11 @@ const char *measure_words(struct arena *a, const struct measure *m, const char *
     return text;
 }
 
-const char *measure_expected_text(struct arena *a, const struct measure *m)
+const char *measure_describe_syntax(struct arena *a, const struct measure *m)
 {
     static const char *const examples[] = {
         [UNIT_MS] = "30s", [UNIT_S] = "5min", [UNIT_MIN] = "2h", [UNIT_H] = "6h"};
-    const char *words = measure_words(a, m, ", ");
+    const char *words = measure_join_value_names(a, m, ", ");
     const char *others = m->unit == UNIT_NONE
                              ? "a number"
                              : arena_printf(a, "a whole number of %s, or a time such as %s",
@@ -165,9 +166,9 @@ static const char *format_in_larger_unit(struct arena *a, const struct measure *
     return arena_printf(a, "%" PRId64 " %s", ms / best->ms, best->name);
 }
 
-const char *measure_text(struct arena *a, const struct measure *m, int64_t number)
+const char *measure_format_value(struct arena *a, const struct measure *m, int64_t number)
 {
-    const char *word = number >= 0 ? measure_word_of(m, (uint32_t)number) : NULL;
+    const char *word = number >= 0 ? measure_get_value_name(m, (uint32_t)number) : NULL;
     const char *larger;
 
     if (word != NULL)

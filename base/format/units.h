@@ -26,23 +26,23 @@ const char *measure_unit_name(enum measure_unit unit);
 /* Get the milliseconds of the unit called `name`, such as "min"; 0 if there is no such unit. */
 uint32_t measure_unit_ms(const char *name);
 /* Get the name of the setting's value `number`, such as "never"; NULL if it has none. */
-const char *measure_word_of(const struct measure *m, uint32_t number);
+const char *measure_get_value_name(const struct measure *m, uint32_t number);
 /* Return whether -1 stands for UINT32_MAX, as on Windows, in a setting of at most `max`. It does if
  * that number has a word such as "never", or is a count that is never reached. */
-bool measure_takes_minus_one(const struct measure *m, uint32_t max);
+bool measure_accepts_minus_one(const struct measure *m, uint32_t max);
 
 /* Read the number that `text` stands for: a word, a time (500ms, 0.5s, 3min, 2h, 1d, also with a
- * minus), a plain number, or what measure_text() writes. False if it is none of these, or no whole
- * number of the unit of `m`. */
-bool measure_read(const struct measure *m, const char *text, int64_t *ret);
-/* Describe what measure_read() accepts: "none, restart, failover, or a number", "a whole
+ * minus), a plain number, or what measure_format_value() writes. False if it is none of these, or
+ * no whole number of the unit of `m`. */
+bool measure_parse_value(const struct measure *m, const char *text, int64_t *ret);
+/* Describe what measure_parse_value() accepts: "none, restart, failover, or a number", "a whole
  * number of ms, or a time such as 30s". */
-const char *measure_expected_text(struct arena *a, const struct measure *m);
+const char *measure_describe_syntax(struct arena *a, const struct measure *m);
 
 /* Get the text for `number`: "2 (failover)", "180000 ms (3 min)", "4". The number comes
  * first, as it is stored. */
-const char *measure_text(struct arena *a, const struct measure *m, int64_t number);
+const char *measure_format_value(struct arena *a, const struct measure *m, int64_t number);
 /* Join the names of a setting's named values with `between`; "" if there are none. */
-const char *measure_words(struct arena *a, const struct measure *m, const char *between);
+const char *measure_join_value_names(struct arena *a, const struct measure *m, const char *between);
 
 #endif

@@ -108,7 +108,7 @@ static bool namespace_has_other_process(const char *init)
     return found;
 }
 
-bool init_marker_is_alive(const char *dir)
+bool init_namespace_has_processes(const char *dir)
 {
     char *path = marker_path(dir), here[BOOT_ID_BYTES], boot[BOOT_ID_BYTES], init[24];
     char text[BOOT_ID_BYTES + 128];

@@ -43,7 +43,7 @@ void path_watch_release(struct path_watch *w)
 }
 
 /* After a file is unlinked, the kernel appends " (deleted)" to its link in /proc/self/fd. */
-bool path_watch_has_vanished(const struct path_watch *w)
+bool watched_file_has_vanished(const struct path_watch *w)
 {
     char name[PATH_MAX];
 

@@ -15,6 +15,6 @@ struct path_watch {
  * link. If there is no such file, `w` is unchanged. May wait for the disk. */
 void path_watch_set(struct path_watch *w, const char *path);
 void path_watch_release(struct path_watch *w);
-bool path_watch_has_vanished(const struct path_watch *w);
+bool watched_file_has_vanished(const struct path_watch *w);
 
 #endif

@@ -160,7 +160,7 @@ static void print_properties(FILE *to, const struct command *c)
     struct property_info info;
     struct arena a = {0};
 
-    if (c->rest != REST_SETTINGS || !property_at(noun, NULL, 0, &info))
+    if (c->rest != REST_SETTINGS || !get_property_by_index(noun, NULL, 0, &info))
         return;
     if (c->noun != noun || (strcmp(c->verb, "set") != 0 && command_find(noun, "set") != NULL)) {
         fprintf(to, "\n`holdfast %s set --help` lists the properties.\n", noun);
@@ -169,7 +169,7 @@ static void print_properties(FILE *to, const struct command *c)
     fputs("\nProperties (TIME is 500ms, 30s, 3min, 2h, 1d, or a number in the unit of the "
           "default):\n",
           to);
-    for (unsigned i = 0; property_at(noun, NULL, i, &info); i++)
+    for (unsigned i = 0; get_property_by_index(noun, NULL, i, &info); i++)
         fprintf(to, "  %s=%s\n        %s%s%s\n", info.name, property_syntax_text(&a, &info),
                 info.description, info.kind == SETTING_DWORD ? "; default " : "",
                 info.kind == SETTING_DWORD ? property_default_text(&a, &info) : "");

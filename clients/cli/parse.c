@@ -66,9 +66,9 @@ static int refuse_option(struct cli *cli, const char *word)
     for (unsigned id = 0; id < OPTION_COUNT; id++) {
         const struct option_spec *o = &option_specs[id];
         if (cli->command == NULL || o->everywhere || options_have(cli->command->options, id))
-            nearest_consider(arena_printf(&cli->arena, "--%s", o->name), &n);
+            spelling_consider_candidate(arena_printf(&cli->arena, "--%s", o->name), &n);
     }
-    return cli_usage(cli, "unknown option %s%s", word, nearest_suggestion(&cli->arena, &n));
+    return cli_usage(cli, "unknown option %s%s", word, spelling_format_suggestion(&cli->arena, &n));
 }
 
 /* Take all words, strictly or leniently. Strict: stop at the first fault and report it. Lenient:
@@ -197,9 +197,9 @@ static const char *suggestion(struct cli *cli, const char *noun, const char *wor
     for (unsigned i = 0; i < command_count; i++) {
         const char *name = noun == NULL ? commands[i].noun : commands[i].verb;
         if (name != NULL && (noun == NULL || strcmp(noun, commands[i].noun) == 0))
-            nearest_consider(name, &n);
+            spelling_consider_candidate(name, &n);
     }
-    return nearest_suggestion(&cli->arena, &n);
+    return spelling_format_suggestion(&cli->arena, &n);
 }
 
 static int check_command(struct cli *cli)

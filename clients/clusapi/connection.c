@@ -150,9 +150,10 @@ uint32_t connection_call(struct connection *c, const struct call *call, unsigned
         if (!error_is_transient(code) && c->client != NULL)
             return code;
         uint64_t now_ms = clock_boot_ms();
-        if (now_ms >= deadline_ms || code == ERROR_ACCESS_DENIED || once_has_expired(&once, code)) {
+        if (now_ms >= deadline_ms || code == ERROR_ACCESS_DENIED ||
+            once_retry_time_has_expired(&once, code)) {
             connection_leave(c);
-            return once_final_code(&once, code);
+            return once_get_final_error(&once, code);
         }
         left_ms = (unsigned)(deadline_ms - now_ms);
         /* If a connection that was open broke, the daemon may only have been restarted: try

@@ -40,7 +40,7 @@ static uint32_t append_all_pages(struct session *s, const char *method, enum lis
 
         if (code != ERROR_SUCCESS)
             return code;
-        after = request_take_page(a, items, page);
+        after = request_append_page(a, items, page);
     } while (after != NULL);
     return ERROR_SUCCESS;
 }

@@ -32,14 +32,16 @@ static uint32_t resolve_target(const char *where, struct arena *a, struct target
     if (where[0] == '\0')
         where = secure_getenv("HOLDFAST_SOCKET");
     if (where == NULL || where[0] == '\0') {
-        if (login_is_default(SOCKET_DEFAULT) && resolve_saved_login(NULL, ret) == ERROR_SUCCESS)
+        if (client_should_default_to_login(SOCKET_DEFAULT) &&
+            resolve_saved_login(NULL, ret) == ERROR_SUCCESS)
             return ERROR_SUCCESS;
         where = SOCKET_DEFAULT;
     }
     if (where[0] == '/')
         where = arena_printf(a, "unix:%s", where);
-    return login_named_in(where) != NULL ? resolve_saved_login(login_named_in(where), ret)
-                                         : address_list_parse(where, PORT_DEFAULT, &ret->addresses);
+    return login_parse_name(where) != NULL
+               ? resolve_saved_login(login_parse_name(where), ret)
+               : address_list_parse(where, PORT_DEFAULT, &ret->addresses);
 }
 
 uint32_t place_open_session(const char *where, struct arena *a, struct session **ret)
@@ -56,7 +58,7 @@ static DWORD unreachable_node_state(const char *socket, struct arena *a)
 {
     const char *log = arena_printf(a, "%s/raft", dirname(arena_printf(a, "%s", socket)));
     bool is_node = strcmp(socket, SOCKET_DEFAULT) == 0
-                       ? !login_is_default(socket)
+                       ? !client_should_default_to_login(socket)
                        : access(socket, F_OK) == 0 || access(log, F_OK) == 0;
 
     return is_node ? ClusterStateNotRunning : ClusterStateNotConfigured;

@@ -59,7 +59,7 @@ const char *text_value(struct arena *a, const struct value *v)
     case VALUE_REAL:
         return arena_printf(a, "%g", v->real);
     case VALUE_STR:
-        return v->len == 0 ? "-" : text_clean(a, v->str, v->len);
+        return v->len == 0 ? "-" : sanitize_for_terminal(a, v->str, v->len);
     case VALUE_BIN:
         return v->len == 0 ? "-" : text_hex(a, v->bin, v->len);
     case VALUE_ARRAY:
@@ -201,7 +201,7 @@ bool group_is_settled(struct arena *a, const struct value *group)
     return !state_is_pending(text_field(a, group, "state"));
 }
 
-const struct value *cluster_mode(const struct value *answer, const char *name)
+const struct value *find_cluster_mode(const struct value *answer, const char *name)
 {
     struct value modes = tree_array_at(answer, "modes");
 
@@ -210,9 +210,9 @@ const struct value *cluster_mode(const struct value *answer, const char *name)
 
 const struct value *cluster_management_mode(const struct value *answer)
 {
-    const struct value *released = cluster_mode(answer, "cluster-released");
+    const struct value *released = find_cluster_mode(answer, "cluster-released");
 
-    return released != NULL ? released : cluster_mode(answer, "adoption-unfinished");
+    return released != NULL ? released : find_cluster_mode(answer, "adoption-unfinished");
 }
 
 unsigned count_at_cluster_start(const struct value *group, const char *word)

@@ -43,7 +43,7 @@ bool state_is_pending(const char *state);
 bool group_is_settled(struct arena *a, const struct value *group);
 
 /* Find the mode `name`, such as "cluster-stopped", among the `modes` of `answer`; or NULL. */
-const struct value *cluster_mode(const struct value *answer, const char *name);
+const struct value *find_cluster_mode(const struct value *answer, const char *name);
 /* Find the cluster mode in which services are unmanaged (released, or being adopted); or NULL. */
 const struct value *cluster_management_mode(const struct value *answer);
 /* Count the group's resources whose field `at_cluster_start` is `word`, such as "starts". */

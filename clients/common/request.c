@@ -85,7 +85,7 @@ uint64_t request_new_client_id(void)
     return id;
 }
 
-const char *request_take_page(struct arena *a, struct value *list, const struct value *page)
+const char *request_append_page(struct arena *a, struct value *list, const struct value *page)
 {
     /* COMPAT(level 2): a node that knows no pages answers with the whole list. */
     struct value items = page->type == VALUE_ARRAY ? *page : tree_array_at(page, "items");

@@ -49,7 +49,7 @@ uint64_t request_new_client_id(void);
 
 /* Append the items of `page`, an answer to group.list or resource.list, to `list` with
  * tree_append(). Returns the parameter `after` for the next page; NULL after the last page. */
-const char *request_take_page(struct arena *a, struct value *list, const struct value *page);
+const char *request_append_page(struct arena *a, struct value *list, const struct value *page);
 
 /* Pause between two attempts or polls. A signal does not shorten the pause. */
 void sleep_ms(uint64_t ms);

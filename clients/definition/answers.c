@@ -15,7 +15,7 @@ static struct remote_call make_read_call(struct remote *r, const char *method, c
     struct remote_call call = {.method = method, .params = TREE_MAP};
 
     if (noun != NULL) {
-        call.about = planned_object(r->arena, noun, name);
+        call.about = make_object_label(r->arena, noun, name);
         tree_put(r->arena, &call.params, "name", tree_text(name));
     }
     if (stale || r->stale)
@@ -66,7 +66,7 @@ static bool read_names(struct remote *r, const char *method, const struct cluste
             tree_put(r->arena, &call.params, "after", tree_text(after));
         if (!call_into(r, &call, &page))
             return false;
-        after = request_take_page(r->arena, ret, &page);
+        after = request_append_page(r->arena, ret, &page);
     } while (after != NULL);
     return true;
 }
@@ -88,7 +88,7 @@ static bool read_group(struct remote *r, const char *name, struct cluster_answer
         return false;
     const char *set = value_text(group, "set");
     if (set[0] != '\0') {
-        r->refuse(r, planned_object(r->arena, "group", name), ERROR_INVALID_PARAMETER,
+        r->refuse(r, make_object_label(r->arena, "group", name), ERROR_INVALID_PARAMETER,
                   "a copy has no definition of its own",
                   arena_printf(r->arena, "name its set, %s", set));
         return false;

@@ -50,7 +50,7 @@ bool remote_backoff(struct remote *r, const char *group, const char *cause, cons
                     long *pause_ms)
 {
     if (r->deadline_ms != 0 && clock_boot_ms() + 2 * (uint64_t)*pause_ms >= r->deadline_ms) {
-        r->refuse(r, planned_object(r->arena, "group", group), ERROR_TIMEOUT, cause, remedy);
+        r->refuse(r, make_object_label(r->arena, "group", group), ERROR_TIMEOUT, cause, remedy);
         return false;
     }
     sleep_ms((uint64_t)*pause_ms);
@@ -122,7 +122,7 @@ static bool execute_step(struct remote *r, struct planned *p, const struct step 
                                .params = TREE_MAP,
                                .changing = true,
                                .tolerates = step_is_creation(step) ? error_is_already_exists : NULL,
-                               .about = planned_object(&a, step->noun, step->name)};
+                               .about = make_object_label(&a, step->noun, step->name)};
     const struct value *answer;
     uint64_t expect = step_expected_index(p, step);
 
@@ -223,7 +223,7 @@ static bool is_unused_provider(const struct value *resource)
 /* Record a mismatch unless the object of a start or stop has the desired state now. */
 static bool check_state_after_step(struct remote *r, const struct step *step, struct mismatches *m)
 {
-    const char *about = planned_object(r->arena, step->noun, step->name);
+    const char *about = make_object_label(r->arena, step->noun, step->name);
     const char *desired = step_is_start(step) ? "Online" : "Offline";
     const struct value *object;
     struct arena a = {0};
@@ -292,7 +292,7 @@ static bool await_goals(struct remote *r, const struct goal goals[], unsigned co
                                                      : "Offline";
 
             add_state_mismatch(
-                r, m, unmet->group, planned_object(&a, "resource", unmet->name), state, desired,
+                r, m, unmet->group, make_object_label(&a, "resource", unmet->name), state, desired,
                 is_left ? advise_on_unmet_goal(&a, unmet) : format_why_command(&a, unmet->name));
         }
         arena_release(&a);
@@ -312,7 +312,7 @@ static struct value collect_groups_to_await(struct arena *a, const struct plan *
     return groups;
 }
 
-bool planned_await(struct remote *r, const struct planned *p)
+bool plan_await_desired_states(struct remote *r, const struct planned *p)
 {
     const struct plan *plan = &p->plan;
     struct value groups = collect_groups_to_await(r->arena, plan);
@@ -353,7 +353,7 @@ struct value plan_list_operation_ids(struct arena *a, const struct planned *p)
     return ids;
 }
 
-bool planned_apply(struct remote *r, struct planned *p)
+bool plan_apply_steps(struct remote *r, struct planned *p)
 {
     const struct plan *plan = &p->plan;
     bool has_started = false;

@@ -77,7 +77,7 @@ bool await_step(struct remote *r, const struct planned *p, unsigned i, struct st
     const struct step *step = &p->plan.steps[i];
     bool extended = r->deadline_ms == 0;
 
-    *ret = (struct step_failure){.about = planned_object(r->arena, step->noun, step->name),
+    *ret = (struct step_failure){.about = make_object_label(r->arena, step->noun, step->name),
                                  .remedy = format_why_command(r->arena, step->name)};
     for (long pause_ms = POLL_MS_MIN;;) {
         enum outcome_stage stage;
@@ -106,7 +106,7 @@ static void check_goal_stopped(struct arena *a, const struct goal *goal, const s
         if (name_equal(value_text(resource, "name"), goal->name) &&
             value_is_true(resource, "may_still_run")) {
             fail_unfenced_stop(a, group, f);
-            f->about = planned_object(a, "resource", goal->name);
+            f->about = make_object_label(a, "resource", goal->name);
         }
     }
 }

@@ -95,10 +95,10 @@ static bool check_object(struct remote *r, const struct planned *p, const char *
     const struct expectation *e = find_expected_version(p, noun, name);
 
     return e == NULL || e->index <= p->approved_index ||
-           report_concurrent_change(
-               r, p, key,
-               arena_printf(r->arena, "%s was changed", planned_object(r->arena, e->noun, e->name)),
-               e->index);
+           report_concurrent_change(r, p, key,
+                                    arena_printf(r->arena, "%s was changed",
+                                                 make_object_label(r->arena, e->noun, e->name)),
+                                    e->index);
 }
 
 static bool check_defined_objects_unchanged(struct remote *r, const struct planned *p)
@@ -208,7 +208,7 @@ bool check_step_precondition(struct remote *r, const struct planned *p, const st
                        find_expected_version(p, "group", step->group)->wanted_index)
         cause = "the group has been started or stopped since the plan was made";
     if (cause != NULL)
-        r->refuse(r, planned_object(&a, noun, name), ERROR_REVISION_MISMATCH, cause,
+        r->refuse(r, make_object_label(&a, noun, name), ERROR_REVISION_MISMATCH, cause,
                   "run `holdfast plan` again, and review the changes");
     arena_release(&a);
     return ok && cause == NULL;

@@ -93,7 +93,7 @@ static const char *locate_step(struct remote *r, const struct planned *p, const 
     if (step == NULL)
         return p->path;
     return arena_printf(r->arena, "%s: %s", format_location(r->arena, p, step->name),
-                        planned_object(r->arena, step->noun, step->name));
+                        make_object_label(r->arena, step->noun, step->name));
 }
 
 /* Find by bisection the step that made the node refuse the whole dry run, and report that step. */

@@ -132,7 +132,7 @@ const struct type *entry_type_find(struct arena *a, const struct cluster_answers
             continue;
         if (!name_equal(value_text(&answer->value, "name"), name))
             return family;
-        struct type *member = (struct type *)type_of_answer(a, &answer->value);
+        struct type *member = (struct type *)parse_type_description(a, &answer->value);
         member->ending_ms_for = family->ending_ms_for;
         return member;
     }

@@ -47,13 +47,13 @@ static const char *normalize_number(struct arena *a, const struct property_info 
         number = (int64_t)v->real;
     else if (v->type == VALUE_BOOL && info->max == 1)
         number = v->boolean;
-    else if (v->type != VALUE_STR || !measure_read(&info->measure, v->str, &number))
+    else if (v->type != VALUE_STR || !measure_parse_value(&info->measure, v->str, &number))
         return arena_printf(a, "%s must be %s", info->name,
-                            measure_expected_text(a, &info->measure));
-    if (number == -1 && measure_takes_minus_one(&info->measure, info->max))
+                            measure_describe_syntax(a, &info->measure));
+    if (number == -1 && measure_accepts_minus_one(&info->measure, info->max))
         number = UINT32_MAX;
     bool has_word = number >= 0 && number <= UINT32_MAX &&
-                    measure_word_of(&info->measure, (uint32_t)number) != NULL;
+                    measure_get_value_name(&info->measure, (uint32_t)number) != NULL;
     if (!has_word && (number < least || number > info->max))
         return arena_printf(a, "%s must be from %" PRId64 " to %" PRIu32 "%s%s", info->name, least,
                             info->max, info->measure.unit != UNIT_NONE ? " " : "",
@@ -156,7 +156,7 @@ void entry_properties_finish(struct entry *e)
 /* Format a number as a keyword, or as a time in the largest unit that divides it, or plainly. */
 static struct value format_measure(struct arena *a, const struct measure *m, struct value v)
 {
-    const char *word = v.type == VALUE_UINT ? measure_word_of(m, (uint32_t)v.uint) : NULL;
+    const char *word = v.type == VALUE_UINT ? measure_get_value_name(m, (uint32_t)v.uint) : NULL;
 
     if (word != NULL)
         return tree_text(word);

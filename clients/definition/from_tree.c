@@ -50,19 +50,20 @@ static bool refuse_property(struct reading *r, const struct entry *e, const stru
         if (entry_key_is_reserved(e->kind, keys[i]) && name_equal(name, keys[i]))
             return REFUSE(r, name, "only property names may contain uppercase letters",
                           "`%s` must be written `%s`", name, keys[i]);
-    for (unsigned i = 0; property_at(entry_nouns[e->kind], e->type, i, &info); i++)
-        nearest_consider(info.name, &n);
+    for (unsigned i = 0; get_property_by_index(entry_nouns[e->kind], e->type, i, &info); i++)
+        spelling_consider_candidate(info.name, &n);
     for (size_t i = 0; i < COUNT(keys); i++)
         if (entry_key_is_reserved(e->kind, keys[i]))
-            nearest_consider(keys[i], &n);
+            spelling_consider_candidate(keys[i], &n);
     for (enum group_link kind = 0; e->kind == ENTRY_GROUP && kind < LINK_KINDS; kind++)
-        nearest_consider(link_words[kind].key, &n);
+        spelling_consider_candidate(link_words[kind].key, &n);
     return REFUSE(r, name,
                   p->value.type == VALUE_MAP && n.best == NULL
                       ? "put a name in quotes if it has a dot, as in [group.\"a.b\"]"
                       : help_command_for(r, e),
                   "%s%s%s has no property `%s`%s", entry_nouns[e->kind],
-                  e->name[0] != '\0' ? " " : "", e->name, name, nearest_suggestion(r->arena, &n));
+                  e->name[0] != '\0' ? " " : "", e->name, name,
+                  spelling_format_suggestion(r->arena, &n));
 }
 
 static bool read_property(struct reading *r, struct entry *e, const struct value *table,
@@ -222,9 +223,9 @@ static bool read_type(struct reading *r, struct entry *e, const struct value *ta
                       "resource %s has no type", e->name);
     e->type = entry_type_find(r->arena, r->answers, name);
     if (e->type == NULL) {
-        property_types(nearest_consider, &n);
+        for_each_type_name(spelling_consider_candidate, &n);
         return REFUSE(r, key, "holdfast type list", "there is no resource type `%s`%s", name,
-                      nearest_suggestion(r->arena, &n));
+                      spelling_format_suggestion(r->arena, &n));
     }
     e->type_name = type_is_member(name) ? name : e->type->name;
     const char *value = type_name_after(e->type->shorthand, name);

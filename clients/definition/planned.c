@@ -13,7 +13,7 @@ const char *format_location(struct arena *a, const struct planned *p, const char
     return line != 0 ? arena_printf(a, "%s:%u", p->path, line) : p->path;
 }
 
-const char *planned_object(struct arena *a, const char *noun, const char *name)
+const char *make_object_label(struct arena *a, const char *noun, const char *name)
 {
     return name[0] != '\0' ? arena_printf(a, "%s %s", noun, name) : noun;
 }
@@ -27,7 +27,7 @@ bool has_name_or_original(const struct value *map, const char *name)
            tree_find_sorted(map, stem).type != VALUE_NIL;
 }
 
-bool planned_read(struct remote *r, struct planned *p, const char *text, size_t len)
+bool plan_parse_toml(struct remote *r, struct planned *p, const char *text, size_t len)
 {
     struct toml_error error;
 
@@ -56,7 +56,7 @@ static bool step_accepts_risk_running_twice(const struct step *step)
     return false;
 }
 
-bool planned_make(struct remote *r, struct planned *p, bool deletes)
+bool plan_compute_and_simulate(struct remote *r, struct planned *p, bool deletes)
 {
     struct cluster_answers answers;
     struct definition_fault fault;
@@ -85,14 +85,14 @@ bool planned_make(struct remote *r, struct planned *p, bool deletes)
     return predict_disk_protection(r, p);
 }
 
-bool planned_defers(const struct planned *p, const struct difference *d)
+bool plan_change_waits_for_start(const struct planned *p, const struct difference *d)
 {
     return d->group != NULL &&
            tree_find_sorted(d->runs ? &p->deferred : &p->unstarted, d->name).type != VALUE_NIL;
 }
 
 /* The parameters of steps are left out: they may hold secrets. */
-struct value planned_document(struct arena *a, const struct planned *p, bool applied)
+struct value plan_build_report(struct arena *a, const struct planned *p, bool applied)
 {
     static const char *const actions[] = {[DIFFERENCE_NEW] = "create",
                                           [DIFFERENCE_CHANGED] = "change",
@@ -110,7 +110,7 @@ struct value planned_document(struct arena *a, const struct planned *p, bool app
         tree_put(a, &map, "name", tree_text(d->name));
         tree_put(a, &map, "group", tree_text(d->group));
         tree_put(a, &map, "settings", d->settings);
-        tree_put(a, &map, "at_next_start", tree_bool(planned_defers(p, d)));
+        tree_put(a, &map, "at_next_start", tree_bool(plan_change_waits_for_start(p, d)));
         tree_append(a, &differences, map);
     }
     for (unsigned i = 0; i < p->plan.step_count; i++) {
@@ -127,7 +127,7 @@ struct value planned_document(struct arena *a, const struct planned *p, bool app
     tree_put(a, &document, "steps", steps);
     tree_put(a, &document, "groups", groups);
     tree_put(a, &document, "resources", p->transitions);
-    tree_put(a, &document, "unmet", planned_unmet(a, p));
+    tree_put(a, &document, "unmet", plan_list_unmet_goals(a, p));
     tree_put(a, &document, "warnings", p->warnings);
     if (p->disk_guards.len > 0)
         tree_put(a, &document, "disk_guards", p->disk_guards);

@@ -59,17 +59,17 @@ static bool object_kind_of_noun(const char *noun, enum object_kind *ret)
     return false;
 }
 
-bool property_at(const char *noun, const struct type *type, unsigned position,
-                 struct property_info *ret)
+bool get_property_by_index(const char *noun, const struct type *type, unsigned position,
+                           struct property_info *ret)
 {
     unsigned own = type != NULL ? type->property_count : 0;
     const struct common_property *p;
     enum object_kind object;
 
     if (strcmp(noun, "fence") == 0) {
-        p = fence_property(position);
+        p = fence_property_at(position);
         if (p != NULL)
-            info_from_common_property(p, fence_meaning(p->name), ret);
+            info_from_common_property(p, describe_fence_property(p->name), ret);
         /* FenceTimeout's `preset` is only a minimum: see node/fencing/agents.h. */
         if (p != NULL && name_equal(p->name, "FenceTimeout"))
             ret->preset_text = "the agent's own timeout, at least 20 s";
@@ -90,13 +90,13 @@ bool property_at(const char *noun, const struct type *type, unsigned position,
 bool property_find(const char *noun, const struct type *type, const char *name,
                    struct property_info *ret)
 {
-    for (unsigned i = 0; property_at(noun, type, i, ret); i++)
+    for (unsigned i = 0; get_property_by_index(noun, type, i, ret); i++)
         if (name_equal(ret->name, name))
             return true;
     return false;
 }
 
-void property_types(void (*take)(const char *name, void *data), void *data)
+void for_each_type_name(void (*take)(const char *name, void *data), void *data)
 {
     for (unsigned i = 0; i < type_count(); i++) {
         take(type_at(i)->name, data);

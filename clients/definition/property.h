@@ -29,15 +29,15 @@ struct property_info {
  * have no properties. For a resource, the properties of `type` come first. If `type` is NULL, only
  * the properties common to all resources count. Returns false if `position` is past the last
  * property. */
-bool property_at(const char *noun, const struct type *type, unsigned position,
-                 struct property_info *ret);
+bool get_property_by_index(const char *noun, const struct type *type, unsigned position,
+                           struct property_info *ret);
 bool property_find(const char *noun, const struct type *type, const char *name,
                    struct property_info *ret);
 
 /* Call `take` with the name and the short name of each type. */
-void property_types(void (*take)(const char *name, void *data), void *data);
+void for_each_type_name(void (*take)(const char *name, void *data), void *data);
 
 /* Build a resource type in the arena from a reply to type.get. Its strings are sanitized. */
-const struct type *type_of_answer(struct arena *a, const struct value *answer);
+const struct type *parse_type_description(struct arena *a, const struct value *answer);
 
 #endif

@@ -46,7 +46,7 @@ struct remote {
     bool stale;           /* Reads may be answered by a node without quorum. */
 };
 
-/* A definition and its plan. The caller sets the first four members; planned_read() may set
+/* A definition and its plan. The caller sets the first four members; plan_parse_toml() may set
  * `toml` for it. */
 struct planned {
     const char *path; /* The definition's name in messages. */
@@ -64,7 +64,7 @@ struct planned {
     struct value deferred; /* A sorted map of the resources whose changes wait for a start. */
     struct value stopped; /* A sorted map from the resources that the steps stop to their groups. */
     struct value unstarted; /* A sorted map of the resources that apply will not start. */
-    struct value warnings;  /* An array of texts; planned_apply() may add more. */
+    struct value warnings;  /* An array of texts; plan_apply_steps() may add more. */
     struct value predicted_warnings; /* Private to warnings.c. */
     struct value disk_guards;        /* An array of the predicted disk protection of new disks. */
     struct value predicted;   /* Private to disk_guards.c. */
@@ -83,14 +83,14 @@ bool remote_export(struct remote *r, const char *const names[], unsigned count, 
 /* Export the definition of the node `name`, and its log index. */
 bool remote_export_node(struct remote *r, const char *name, struct value *ret, uint64_t *ret_index);
 
-bool planned_read(struct remote *r, struct planned *p, const char *text, size_t len);
+bool plan_parse_toml(struct remote *r, struct planned *p, const char *text, size_t len);
 /* Make the plan, and check it in a dry run. Fails if the definition is invalid, or the cluster
  * would refuse a step. Nothing is to be deleted unless `deletes`. */
-bool planned_make(struct remote *r, struct planned *p, bool deletes);
+bool plan_compute_and_simulate(struct remote *r, struct planned *p, bool deletes);
 /* Execute the plan's steps. Returns when the last operations have begun. A step is refused if
  * another client has changed its object since the plan was made; a start or stop also if another
  * client has started or stopped its group. No step follows a stop that has not succeeded. */
-bool planned_apply(struct remote *r, struct planned *p);
+bool plan_apply_steps(struct remote *r, struct planned *p);
 /* Get the operation IDs of the plan's starts, and of the stops that the apply has not awaited. */
 struct value plan_list_operation_ids(struct arena *a, const struct planned *p);
 /* Record that the caller itself changed the object of `about`, and so its group, at the log index
@@ -100,17 +100,17 @@ bool step_sets_desired_state(const struct step *step);
 /* Wait until the plan's operations have finished. Fails unless all resources are then online or
  * offline as the definition says, whether or not a step was about them. The failure names each
  * group that is not. */
-bool planned_await(struct remote *r, const struct planned *p);
+bool plan_await_desired_states(struct remote *r, const struct planned *p);
 
 /* Get {index, differences, steps, groups, resources, unmet, warnings, rehearsed, applied} of
  * docs/reference/definition-files.md. */
-struct value planned_document(struct arena *a, const struct planned *p, bool applied);
+struct value plan_build_report(struct arena *a, const struct planned *p, bool applied);
 /* Get an array of {kind, name, group, state, text}: the resources that still differ from the
  * definition after the steps. `text` is a sentence with the command that fixes that. */
-struct value planned_unmet(struct arena *a, const struct planned *p);
+struct value plan_list_unmet_goals(struct arena *a, const struct planned *p);
 /* Return whether the change `d` takes effect only at the resource's next start. */
-bool planned_defers(const struct planned *p, const struct difference *d);
+bool plan_change_waits_for_start(const struct planned *p, const struct difference *d);
 /* Format an object's label for messages, such as "resource db" or "cluster". */
-const char *planned_object(struct arena *a, const char *noun, const char *name);
+const char *make_object_label(struct arena *a, const char *noun, const char *name);
 
 #endif

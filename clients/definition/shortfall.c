@@ -81,7 +81,7 @@ static const char *describe_unmet_goal(struct arena *a, const struct goal *goal)
                         format_remedy_command(a, goal), get_reapply_hint(goal));
 }
 
-struct value planned_unmet(struct arena *a, const struct planned *p)
+struct value plan_list_unmet_goals(struct arena *a, const struct planned *p)
 {
     static const char *const kinds[] = {[SHORTFALL_NOT_STARTED] = "not-started",
                                         [SHORTFALL_NOT_STOPPED] = "not-stopped",

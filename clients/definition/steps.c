@@ -195,7 +195,7 @@ bool definition_plan(struct arena *a, const struct value *tree,
         return false;
     p.networks = &desired.of[ENTRY_NETWORK];
     p.groups = &desired.of[ENTRY_GROUP];
-    if (cluster_mode(&answers->cluster, "cluster-stopped") != NULL)
+    if (find_cluster_mode(&answers->cluster, "cluster-stopped") != NULL)
         for (unsigned i = 0; i < p.groups->count; i++)
             planner_defer_starts(&p, &p.groups->items[i]);
     plan_temporary_network_renames(&p);

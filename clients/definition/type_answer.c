@@ -8,7 +8,7 @@
 
 static const char *clean_string(struct arena *a, const struct value *text, const char *otherwise)
 {
-    return text != NULL && text->type == VALUE_STR ? text_clean(a, text->str, text->len)
+    return text != NULL && text->type == VALUE_STR ? sanitize_for_terminal(a, text->str, text->len)
                                                    : otherwise;
 }
 
@@ -59,7 +59,7 @@ static struct type_property read_property(struct arena *a, const struct value *v
     return p;
 }
 
-const struct type *type_of_answer(struct arena *a, const struct value *answer)
+const struct type *parse_type_description(struct arena *a, const struct value *answer)
 {
     const struct value *list = value_get_array(answer, "properties");
     const struct value *instruction = value_get_map(answer, "instruction");

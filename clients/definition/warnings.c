@@ -16,7 +16,7 @@ static void add_warning(struct arena *a, struct planned *p, const char *about, c
 
 void add_step_warning(struct arena *a, struct planned *p, const struct step *step, const char *text)
 {
-    const char *about = planned_object(a, step->noun, step->name);
+    const char *about = make_object_label(a, step->noun, step->name);
     const char *line = arena_printf(a, "%s: %s", about, text);
 
     /* Each part of a split dry run repeats the steps that concern no group; warn only once. */
@@ -47,7 +47,7 @@ void warn_of_failing_starts(struct arena *a, struct planned *p, const struct val
             value_number(e, "code") != ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR ||
             tree_find_sorted(&p->effects, value_text(e, "group")).type == VALUE_NIL)
             continue;
-        const char *about = planned_object(a, "resource", value_text(e, "name"));
+        const char *about = make_object_label(a, "resource", value_text(e, "name"));
         if (!has_warning(p, first, about, value_text(e, "text")))
             add_warning(
                 a, p, about,
@@ -92,7 +92,7 @@ void warn_of_implied_stops(struct arena *a, struct planned *p)
         if (!has_name_or_original(&meant, name) &&
             !value_is_str(value_get(&effect, "state"), "Offline"))
             add_warning(
-                a, p, planned_object(a, "resource", name),
+                a, p, make_object_label(a, "resource", name),
                 "the running resource will be stopped, because it depends on a resource that is "
                 "declared offline");
     }
@@ -137,7 +137,8 @@ void warn_of_claim_conflicts(struct arena *a, struct planned *p, const unsigned 
         /* The dry run itself has warned of conflicts between steps that it simulated together. */
         if (first->part != c->part)
             add_step_warning(a, p, c->step,
-                             claim_warning(a, &c->claim, first->step->name, first->step->group));
+                             format_duplicate_claim_warning(a, &c->claim, first->step->name,
+                                                            first->step->group));
     }
 }
 
@@ -160,7 +161,7 @@ bool warn_of_missing_agents(struct remote *r, struct planned *p)
         if (agents == NULL && !r->call(r, &call, r->arena, &agents))
             return false;
         if (agents->len > 0 && tree_find_named(agents, agent.str) == NULL)
-            add_warning(r->arena, p, planned_object(r->arena, s->noun, s->name),
+            add_warning(r->arena, p, make_object_label(r->arena, s->noun, s->name),
                         arena_printf(r->arena,
                                      "this node has no fence agent \"%s\": apply is refused unless "
                                      "another node has it",

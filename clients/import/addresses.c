@@ -76,7 +76,7 @@ static bool subnet_has_host(struct import *im, const struct value *address_table
     struct given_address address = {0};
     uint8_t bytes[16];
 
-    if (given_address_read(type_find("address"), address_table, im->arena, &address) != NULL ||
+    if (given_parse_address(type_find("address"), address_table, im->arena, &address) != NULL ||
         address.prefix_len == 0 || inet_pton(address.family, host, bytes) != 1)
         return false;
     for (unsigned bit = 0; bit < address.prefix_len; bit++)

@@ -40,8 +40,8 @@ static const char *choose_agent(struct import *im, struct service *s)
     if (!is_plain_word(r->provider) || !is_plain_word(r->type))
         return TEXT(im, "ocf:%s:%s is not the name of an agent", r->provider, r->type);
     const char *type = TEXT(im, "ocf:%s:%s", r->provider, r->type);
-    if (given_agent_obstacle(type) != NULL)
-        return given_agent_obstacle(type);
+    if (given_why_agent_unsupported(type) != NULL)
+        return given_why_agent_unsupported(type);
     if (word_in(r->type, "drbd"))
         report_todo(im, "before you stop Pacemaker, give DRBD `fencing resource-and-stonith` and "
                         "Holdfast's fence-peer handler, or a stale disk can be promoted "
@@ -59,7 +59,7 @@ static const char *choose_unit(struct import *im, struct service *s)
         return "it has no class, or its template is missing";
     if (!word_in(r->class, "systemd service lsb upstart"))
         return TEXT(im, "Holdfast cannot run the class %s", r->class);
-    if (given_unit_fault(unit, im->arena) != NULL)
+    if (given_check_unit_name(unit, im->arena) != NULL)
         return TEXT(im, "%s is not the name of a systemd service or timer", unit);
     if (r->promotions.count > 0)
         return "only OCF agents can be promoted";
@@ -98,9 +98,9 @@ static const char *why_not_clonable(struct import *im, struct service *s,
                                         .type = PROPERTY_SZ,
                                         .text = (char *)p->value,
                                         .text_len = strlen(p->value)};
-    const char *why =
-        reason_against_copies(value_text(&s->table, "type"),
-                              &(struct property_list){.items = items, .count = parameters->count});
+    const char *why = why_resource_cannot_be_cloned(
+        value_text(&s->table, "type"),
+        &(struct property_list){.items = items, .count = parameters->count});
     return why != NULL ? TEXT(im, "it cannot have copies: %s", why) : NULL;
 }
 

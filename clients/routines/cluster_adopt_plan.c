@@ -493,7 +493,7 @@ static bool check_adoption_without_cib(struct plan *p)
     VALUE_EACH (item, &all)
         if (attribute_is_permanent(item) && !value_has_str(&names, value_text(item, "name")))
             tree_append(p->a, &names, tree_text(value_text(item, "name")));
-    if (names.len > 0 && cluster_mode(p->s->status, "cluster-released") != NULL)
+    if (names.len > 0 && find_cluster_mode(p->s->status, "cluster-released") != NULL)
         check_outdated_attributes(p, text_value(p->a, &names));
     return true;
 }
@@ -561,7 +561,7 @@ bool cluster_adopt_plan(struct hand_over *h)
     p.running = sorted_map(p.a, value_get_map(h->expected, "running"));
     p.desired = sorted_map(p.a, value_get_map(h->expected, "wanted"));
     p.of = arena_alloc(p.a, (s->group_count + 1) * sizeof *p.of);
-    if (h->expected == NULL && cluster_mode(s->status, "cluster-stopped") != NULL)
+    if (h->expected == NULL && find_cluster_mode(s->status, "cluster-stopped") != NULL)
         hand_over_block(h, "The cluster is stopped: run `holdfast cluster start`, or first "
                            "`holdfast cluster release` if another manager runs the services.");
     for (unsigned i = 0; i < s->group_count; i++)

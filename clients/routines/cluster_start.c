@@ -153,7 +153,7 @@ static void warn_of_kept_offline(struct schedule *s, const struct scheduled_grou
     }
 }
 
-bool cluster_start_announce(struct schedule *s)
+bool cluster_start_print_plan(struct schedule *s)
 {
     schedule_print_groups(s, "start");
     for (const struct scheduled_group *g = s->groups; g < s->groups + s->group_count; g++)

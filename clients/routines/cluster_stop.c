@@ -165,12 +165,12 @@ const char *cluster_stop_find_lock(struct arena *a, const struct value *status)
     return NULL;
 }
 
-void cluster_stop_announce(struct schedule *s)
+void cluster_stop_print_plan(struct schedule *s)
 {
     struct arena *a = s->routine.arena;
 
     schedule_print_groups(s, "stop");
-    if (cluster_mode(s->status, "roll-running") != NULL)
+    if (find_cluster_mode(s->status, "roll-running") != NULL)
         routine_print(&s->routine, "! a roll is running, and goes on");
     if (tree_array_at(s->status, "maintenance").len > 0)
         routine_print(&s->routine, "! the stop ends the maintenance of %s",

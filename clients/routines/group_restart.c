@@ -69,7 +69,7 @@ static void find_dependents(struct restart *s, const struct value *group)
     }
 }
 
-void group_restart_announce(struct restart *s)
+void group_restart_print_plan(struct restart *s)
 {
     VALUE_EACH (resource, &s->resources)
         routine_print(&s->routine, "resource %s stops and starts again on %s",

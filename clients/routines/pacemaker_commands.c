@@ -98,7 +98,7 @@ struct value pacemaker_commands_show(struct hand_over *h)
     VALUE_EACH (item, &commands) {
         const char *line = arena_printf(r->arena, "    %s", item->str);
         bool is_exact = strlen(line) < ROUTINE_LINE_BYTES &&
-                        strcmp(text_clean(r->arena, line, strlen(line)), line) == 0;
+                        strcmp(sanitize_for_terminal(r->arena, line, strlen(line)), line) == 0;
 
         routine_print(r, "%s", is_exact ? line : "! only --json can show one of the commands");
     }

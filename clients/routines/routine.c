@@ -64,7 +64,7 @@ const struct value *routine_call(struct routine *r, struct call *call, struct ar
     const struct value *answer = r->program->call(r, call, a);
     if (answer != NULL)
         return answer;
-    const char *detail = message_without_meaning(o->code, o->message);
+    const char *detail = strip_error_code_text(o->code, o->message);
     const char *text =
         o->code == ERROR_CLUSTER_RESOURCE_LOCKED_STATUS && strcmp(detail, o->reason.subject) != 0
             ? detail

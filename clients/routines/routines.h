@@ -10,7 +10,7 @@ enum { LOCK_POLL_MS = 500 };
 bool cluster_stop_plan(struct schedule *s);
 /* Report an error if a group is locked, unless the stop ignores locks or waits for them. */
 bool cluster_stop_check_locks(struct schedule *s);
-void cluster_stop_announce(struct schedule *s);
+void cluster_stop_print_plan(struct schedule *s);
 /* Describe a lock in `status`, an answer to cluster.status; NULL: no group is locked. */
 const char *cluster_stop_find_lock(struct arena *a, const struct value *status);
 struct routine_result cluster_stop_run(struct schedule *s);
@@ -21,7 +21,7 @@ bool cluster_stop_take_offline(struct schedule *s, const char *done);
 /* Plan `cluster start`. The caller first waits for the nodes to boot (boot_wait.h). */
 bool cluster_start_plan(struct schedule *s);
 /* Print the groups to start. Returns whether a node is down, for which the user might wait. */
-bool cluster_start_announce(struct schedule *s);
+bool cluster_start_print_plan(struct schedule *s);
 struct routine_result cluster_start_run(struct schedule *s);
 
 /* The state of a `group restart`. All members but `routine` are private. */
@@ -38,7 +38,7 @@ struct restart {
 /* Plan the restart of `group`, an answer to group.get. */
 bool group_restart_plan(struct restart *s, const struct value *group);
 /* Print what a restart would do. Only for a dry run: group_restart_run() must not follow. */
-void group_restart_announce(struct restart *s);
+void group_restart_print_plan(struct restart *s);
 struct routine_result group_restart_run(struct restart *s);
 
 /* Restart the copies of `resource`, an answer to resource.get, one at a time. Needs no planning. */

@@ -2,7 +2,7 @@
 
 #include <stddef.h>
 
-const char *bootstrap_id_refusal(uint64_t theirs, uint64_t ours)
+const char *check_same_initial_members(uint64_t theirs, uint64_t ours)
 {
     if (theirs == 0 || ours == 0 || theirs == ours)
         return NULL;
@@ -11,7 +11,7 @@ const char *bootstrap_id_refusal(uint64_t theirs, uint64_t ours)
            "and start it again. To add a node to a running cluster: `holdfast node join`";
 }
 
-const char *origin_refusal(uint64_t theirs, uint64_t ours)
+const char *check_same_first_command(uint64_t theirs, uint64_t ours)
 {
     if (theirs == 0 || ours == 0 || theirs == ours)
         return NULL;

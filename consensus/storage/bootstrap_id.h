@@ -12,9 +12,9 @@
 
 /* Return why a peer is refused, or NULL. `theirs` and `ours` are hashes of the initial members'
  * names, as the peer and this node know them; 0: unknown. */
-const char *bootstrap_id_refusal(uint64_t theirs, uint64_t ours);
+const char *check_same_initial_members(uint64_t theirs, uint64_t ours);
 
-/* Like bootstrap_id_refusal(), for digests of the cluster's first command.
+/* Like check_same_initial_members(), for digests of the cluster's first command.
  *
  * The same nodes may bootstrap a second cluster. That can happen if the nodes that know the first
  * cluster are off, and a node whose data directory was emptied starts together with a node that has
@@ -24,6 +24,6 @@ const char *bootstrap_id_refusal(uint64_t theirs, uint64_t ours);
  *
  * *Invariant:* two nodes with different origins never speak to each other. A node that got the
  * state only by a snapshot knows no origin (0) and is not checked. */
-const char *origin_refusal(uint64_t theirs, uint64_t ours);
+const char *check_same_first_command(uint64_t theirs, uint64_t ours);
 
 #endif

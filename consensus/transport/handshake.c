@@ -68,7 +68,7 @@ static const char *check_peer_generation(const struct transport_config *c, uint3
 static const char *check_same_cluster_origin(const struct transport_config *c,
                                              const struct value *handshake)
 {
-    return origin_refusal(value_number(handshake, "origin"), get_own_cluster_origin(c));
+    return check_same_first_command(value_number(handshake, "origin"), get_own_cluster_origin(c));
 }
 
 const char *handshake_check_peer_key(const struct transport_config *c, uint32_t id,
@@ -132,7 +132,8 @@ uint32_t handshake_check_call(const struct transport_config *c, const struct tls
                               const char **ret_fault)
 {
     const char *cluster = NULL, *disk = NULL;
-    const char *founders = bootstrap_id_refusal(value_number(params, "founders"), c->founders);
+    const char *founders =
+        check_same_initial_members(value_number(params, "founders"), c->founders);
     uint32_t to = 0, epoch = EPOCH_FIRST;
 
     value_get_u32(params, "epoch", &epoch);

@@ -47,7 +47,7 @@ uint32_t check_caller_permission(const struct cluster *c, const struct command *
     if (service_locks_own_resource(cmd) && !author_is_denied(c, by))
         needed = ACCESS_NONE;
     if (cluster_access(c, by) < needed)
-        return refuse(reply, ERROR_ACCESS_DENIED, "%s", author_refusal(c, by, needed).text);
+        return refuse(reply, ERROR_ACCESS_DENIED, "%s", format_access_denied(c, by, needed).text);
     if (c->access.secured && departed_node_find(c, by->node) != NULL &&
         !access_allows_evicted_nodes(c))
         return refuse(reply, ERROR_ACCESS_DENIED, "node %u was evicted: call a member", by->node);
@@ -216,8 +216,8 @@ uint32_t key_check(const struct cluster *c, const struct author *by, const struc
         return refuse(reply, ERROR_ACCESS_DENIED, "a guest may bring only the key that it shows");
     if ((has_user != NULL && has_user != user) || (has_node != 0 && has_node != node))
         return refuse(reply, ERROR_ALREADY_EXISTS,
-                      "the key %s belongs to another %s: make a new one", key_id_brief(key).text,
-                      has_user != NULL ? "user" : "node");
+                      "the key %s belongs to another %s: make a new one",
+                      key_id_format_short(key).text, has_user != NULL ? "user" : "node");
     return 0;
 }
 
@@ -274,8 +274,8 @@ void node_keys_register(struct cluster *c, const struct node_keys *keys)
     node_keys_set(c, keys);
     snprintf(number, sizeof number, "node %u", keys->node);
     access_add_event(c, CAUSE_KEYS_CHANGED, "%s has %s%s%s", n != NULL ? n->name : number,
-                     key_id_brief(&keys->keys[0]).text, two ? " and " : "",
-                     two ? key_id_brief(&keys->keys[1]).text : "");
+                     key_id_format_short(&keys->keys[0]).text, two ? " and " : "",
+                     two ? key_id_format_short(&keys->keys[1]).text : "");
     access_record_change(c);
 }
 

@@ -46,8 +46,8 @@ uint32_t apply_cluster_init(struct cluster *c, const struct command *cmd, struct
         return cluster_rename(c, cmd->name, reply);
     event_name_free(&c->events, c->name);
     c->name = xstrdup(cmd->name);
-    if (c->node_count > 0 && cluster_level_possible(c) < level)
-        level = cluster_level_possible(c); /* Nodes may support only lower levels. */
+    if (c->node_count > 0 && highest_common_level(c) < level)
+        level = highest_common_level(c); /* Nodes may support only lower levels. */
     if (level > c->level)
         enter_functional_level(c, level);
     if (cmd->cluster.secured && c->level >= ACCESS_LEVEL) {
@@ -67,7 +67,7 @@ static const struct network *find_last_network_to_be_lost(const struct cluster *
 {
     const struct network *lost = NULL;
     struct ip_address own;
-    bool some_fail = ip_parse_host(n->address, &own) && cluster_network_of(c, &own) != NULL;
+    bool some_fail = ip_parse_host(n->address, &own) && network_containing_address(c, &own) != NULL;
 
     for (unsigned k = 0; k < n->interface_count; k++) {
         const struct net_interface *i = n->interfaces[k];

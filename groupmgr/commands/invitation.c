@@ -225,8 +225,8 @@ uint32_t apply_user_join(struct cluster *c, const struct command *cmd, struct re
     entry_set_grantor(e, i->by_name);
     invitation_use(c, i, key);
     access_add_event(c, CAUSE_ACCESS_CHANGED, "%s has logged in with %s%s%s, and %s", e->name,
-                     key_id_brief(key).text, replaces ? " in the place of " : "",
-                     replaces ? key_id_brief(&former).text : "",
+                     key_id_format_short(key).text, replaces ? " in the place of " : "",
+                     replaces ? key_id_format_short(&former).text : "",
                      e->granted == ACCESS_FULL ? "has full access" : "may read");
     access_record_change(c);
     return 0;

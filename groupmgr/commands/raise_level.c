@@ -58,7 +58,7 @@ void enter_functional_level(struct cluster *c, uint32_t level)
     bool gains_backoff = c->level < BACKOFF_LEVEL && level >= BACKOFF_LEVEL;
     struct group_record *g;
 
-    INVARIANT(c->node_count == 0 || level <= cluster_level_possible(c));
+    INVARIANT(c->node_count == 0 || level <= highest_common_level(c));
     INVARIANT(level > c->level);
     if (c->level < CALL_UNTIL_LEVEL && level >= CALL_UNTIL_LEVEL)
         sessions_refresh(c);
@@ -107,7 +107,7 @@ void enter_functional_level(struct cluster *c, uint32_t level)
 uint32_t apply_cluster_level(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
     struct event e = {.object = OBJECT_CLUSTER, .name = c->name, .cause = CAUSE_LEVEL_RAISED};
-    uint32_t possible = cluster_level_possible(c);
+    uint32_t possible = highest_common_level(c);
     uint32_t level = cmd->cluster.level != 0 ? cmd->cluster.level : possible;
     char text[64];
 

@@ -180,7 +180,7 @@ static bool condition_holds(const struct registry_step *s, const struct key_reco
 static uint32_t step_check(struct transaction *w)
 {
     const struct registry_step *s = &w->step;
-    const char *fault = registry_path_fault(s->key);
+    const char *fault = validate_registry_path(s->key);
 
     if (s->verb < REGISTRY_CREATE_KEY || s->verb >= REGISTRY_VERB_END)
         return refuse_step(w, ERROR_INVALID_PARAMETER, "no step has the number %u",

@@ -9,7 +9,7 @@
 
 enum { SETBACK_MS_MIN = 1000 };
 
-uint64_t cluster_setback_ms(const struct cluster *c)
+uint64_t clock_setback_threshold_ms(const struct cluster *c)
 {
     return c->level >= CLOCK_BACK_LEVEL ? SETBACK_MS_MIN : UINT64_MAX;
 }
@@ -93,7 +93,7 @@ static void set_cluster_time_back(struct cluster *c, uint64_t back_ms)
     failbacks_replan(c);
 }
 
-void cluster_pass_rest(struct cluster *c, uint64_t from_ms, uint64_t ms)
+void cluster_advance_idle_time(struct cluster *c, uint64_t from_ms, uint64_t ms)
 {
     if (c->level >= REST_LEVEL && c->now_ms == from_ms && ms <= UINT64_MAX - cluster_call_ms(c))
         c->now_ms += ms;
@@ -106,7 +106,7 @@ void time_advance_to_stamp(struct cluster *c, uint64_t stamp_ms)
     if (stamp_ms > c->now_ms) {
         sessions_skip_time_jump(c, stamp_ms - c->now_ms);
         c->now_ms = stamp_ms;
-    } else if (c->now_ms - stamp_ms > cluster_setback_ms(c)) {
+    } else if (c->now_ms - stamp_ms > clock_setback_threshold_ms(c)) {
         set_cluster_time_back(c, c->now_ms - stamp_ms);
     }
 }

@@ -53,7 +53,7 @@ static void ask_for_probe(struct resource *r)
         return;
     r->maintenance = r->with_cluster = false;
     /* Do not probe a copy while its Promotion resource is separately in maintenance. */
-    const struct resource *p = r->original != NULL ? copy_promotion(r) : NULL;
+    const struct resource *p = r->original != NULL ? promotion_of_copy(r) : NULL;
     r->owes_probe = p == NULL || !p->maintenance || p->with_cluster || role_has(r, ROLE_MANUAL);
 }
 

@@ -203,7 +203,7 @@ static void start(struct cluster *c, struct resource_record *r)
                 : "not started: a node was lost while the disk was being tested or released. Wait "
                   "until it is back, or run `holdfast fence confirm` once it is off");
     else if (c->level >= PROMOTION_LEVEL && resource_is_promotion(res) &&
-             promotion_original(res) == NULL)
+             resource_promoted_by(res) == NULL)
         resource_fails(c, r, CAUSE_CANNOT_ONLINE_ANYWHERE,
                        ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
                        "not started: set Of to the resource whose copy is to be promoted");

@@ -228,7 +228,7 @@ static void recheck_members_on_former_owner(struct cluster *c, const struct grou
     const struct group *d;
 
     for (unsigned i = 0; (d = group_dependent_at(&g->group, i)) != NULL; i++)
-        if (group_is_set(d) && group_member_on(d, node) != NULL)
+        if (group_is_set(d) && set_member_on_node(d, node) != NULL)
             dependent_recheck(c, group_or_member_on_node(d, node));
 }
 

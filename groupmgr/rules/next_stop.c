@@ -47,7 +47,7 @@ static bool operation_is_queued_stop(const struct operation *op)
     return op->queued && (op->kind == OPERATION_OFFLINE || op->kind == OPERATION_MOVE);
 }
 
-struct stop_instructions resource_next_instructions(const struct resource *r)
+struct stop_instructions resource_next_stop_instructions(const struct resource *r)
 {
     const struct group *g = r->group;
     struct stop_instructions planned = resource_stop_instructions(r);
@@ -61,7 +61,7 @@ struct stop_instructions resource_next_instructions(const struct resource *r)
 
 bool resource_stop_heeds_locks(const struct resource *r)
 {
-    return resource_may_stay(r) && stop_heeds_locks(resource_record(r));
+    return resource_may_refuse_stop(r) && stop_heeds_locks(resource_record(r));
 }
 
 bool resource_stop_ignores_locks(const struct resource *r)
@@ -70,7 +70,7 @@ bool resource_stop_ignores_locks(const struct resource *r)
     bool is_known = record->plan_cause != CAUSE_PROVIDER_STOPS ||
                     group_record(r->group)->cluster->level >= PROVED_STOPS_LEVEL;
 
-    return !resource_may_stay(r) || (is_known && !stop_heeds_locks(record));
+    return !resource_may_refuse_stop(r) || (is_known && !stop_heeds_locks(record));
 }
 
 bool resource_is_forced_offline(const struct resource *r)

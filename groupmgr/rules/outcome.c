@@ -116,7 +116,7 @@ static bool all_providers_can_stay_online(const struct group_record *g)
     return can;
 }
 
-bool resource_may_stay(const struct resource *r)
+bool resource_may_refuse_stop(const struct resource *r)
 {
     const struct group_record *g = group_record(r->group);
 
@@ -222,7 +222,7 @@ static void operation_undo(struct cluster *c, struct group_record *g, uint32_t c
      * respects locks is blocked by the lock itself, and may continue when the lock ends. */
     if (op->cause == CAUSE_DRAIN && g->owner->node.drain != DRAIN_NOT_INITIATED &&
         !(stop_was_refused_by_lock(c, code) &&
-          (drain_heeds_locks(&g->owner->node) || drain_awaited_job(&g->group) != NULL)))
+          (drain_respects_locks(&g->owner->node) || timer_job_delaying_drain(&g->group) != NULL)))
         g->group.drain_failed = true;
     if (op->cause == CAUSE_FAILBACK)
         failback_forget(c, g);
@@ -296,7 +296,7 @@ void resource_on_stop_refused(struct cluster *c, struct resource_record *r, uint
 
     INVARIANT(c->level >= OUTCOMES_LEVEL && r->resource.state == RESOURCE_OFFLINE_PENDING);
     mark_resources_without_providers(c, g);
-    if (!resource_may_stay(&r->resource) ||
+    if (!resource_may_refuse_stop(&r->resource) ||
         !resource_dependencies_hold(r, undone ? resource_supports_dependents
                                               : provider_is_usable_after_undo)) {
         if (r->resource.terminate)

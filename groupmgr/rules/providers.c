@@ -153,7 +153,7 @@ struct announcement summarize_group_for_dependents(const struct group_record *g)
 {
     if (!group_has_dependency_links(g))
         return (struct announcement){0};
-    bool coming = group_waits_for_providers(g) ? group_providers_are_coming(&g->group)
+    bool coming = group_waits_for_providers(g) ? group_providers_will_be_online(&g->group)
                                                : provider_is_starting(g);
     uint32_t service = provider_is_usable(g) ? ANNOUNCED_SERVES | ANNOUNCED_HAS_SERVED
                                              : g->announced.flags & ANNOUNCED_HAS_SERVED;
@@ -268,7 +268,7 @@ static bool providers_will_be_online_on(const struct group_record *g, uint32_t n
     return true;
 }
 
-bool group_providers_are_coming(const struct group *g)
+bool group_providers_will_be_online(const struct group *g)
 {
     return providers_will_be_online_on(group_record(g), member_node_id(g));
 }

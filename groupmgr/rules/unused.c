@@ -59,7 +59,7 @@ void unused_alternatives_update(struct cluster *c, struct group_record *g)
 
         if (!r->is_unused && (!may_mark || resource_runs(r) || r->resource.maintenance))
             continue;
-        enum fit fit = resource_fit_on(&r->resource, owner);
+        enum fit fit = resource_usability_on(&r->resource, owner);
 
         if (fit > FIT_USABLE) {
             mark_alternative_unused(c, r);

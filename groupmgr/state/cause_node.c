@@ -36,7 +36,7 @@ static bool cause_applies_to_owner(const struct group *g, enum cause cause, uint
     }
 }
 
-uint32_t group_cause_node(const struct group *g, enum cause cause, uint64_t index)
+uint32_t node_named_by_group_cause(const struct group *g, enum cause cause, uint64_t index)
 {
     const struct operation *op = &g->operation;
     const struct placement *p = &g->placement;
@@ -45,7 +45,7 @@ uint32_t group_cause_node(const struct group *g, enum cause cause, uint64_t inde
 
     for (unsigned i = 0; i < g->member_count; i++) /* A set takes its cause from a member. */
         if (g->members[i]->why.index == index && g->members[i]->why.cause == cause)
-            return group_cause_node(g->members[i], cause, index);
+            return node_named_by_group_cause(g->members[i], cause, index);
     if (operation_runs(op) && op->cause == cause && op->source != g->owner && op->id <= index)
         return op->source;
     if (led_here && p->from != 0 && p->why.index == index)

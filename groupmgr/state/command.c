@@ -280,8 +280,8 @@ static bool names_read(struct field_reader *r, const char *key, struct arena *a,
 }
 
 /* Read a field into its member; false if an item of a list is malformed. */
-static bool member_read(struct field_reader *r, const struct field *f, struct arena *a,
-                        void *member)
+static bool parse_family_member_type(struct field_reader *r, const struct field *f, struct arena *a,
+                                     void *member)
 {
     struct instructions *bytes = member;
     struct blob *blob = member;
@@ -360,7 +360,7 @@ static bool foreign_read(struct field_reader *r, enum command_kind kind, struct 
             continue;
         if (value_get(r->map, f->key) != &pair->value) /* The key is repeated. */
             return false;
-        if (!member_read(r, f, a, (char *)&dropped + f->offset))
+        if (!parse_family_member_type(r, f, a, (char *)&dropped + f->offset))
             return false;
     }
     return true;
@@ -387,7 +387,7 @@ uint32_t command_read(const struct value *v, struct arena *a, struct command *re
     author_read(&r, a, &cmd.by);
     cmd.name = read_str(&r, "name");
     for (const struct field *f = fields_first(cmd.kind); f->key != NULL; f++)
-        if (!member_read(&r, f, a, (char *)&cmd + f->offset))
+        if (!parse_family_member_type(&r, f, a, (char *)&cmd + f->offset))
             return ERROR_INVALID_DATA;
     if (!r.bad && r.seen < r.map->len && !foreign_read(&r, cmd.kind, a))
         return ERROR_INVALID_DATA;

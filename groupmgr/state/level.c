@@ -156,7 +156,7 @@ uint32_t node_level_max(const struct node_record *n)
     return level_or_minimum(n->node.level_max);
 }
 
-uint32_t cluster_level_possible(const struct cluster *c)
+uint32_t highest_common_level(const struct cluster *c)
 {
     uint32_t level = UINT32_MAX;
 

@@ -37,7 +37,7 @@ enum operation_kind outcome_operation_kind(const struct outcome *o)
     return o->call == COMMAND_RESOURCE_RESTART ? OPERATION_RESTART : OPERATION_MOVE;
 }
 
-bool resource_has_lost_state(const struct resource *r)
+bool resource_lost_saved_state(const struct resource *r)
 {
     return r->state == RESOURCE_ONLINE && r->why.cause == CAUSE_REPORTED && r->status_code != 0;
 }

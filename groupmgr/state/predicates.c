@@ -18,7 +18,7 @@ bool drain_waits_for_locks(const struct node *n)
     return n->drain == DRAIN_IN_PROGRESS && (n->drain_flags & NODE_PAUSE_WAIT_FOR_LOCKS) != 0;
 }
 
-bool drain_heeds_locks(const struct node *n)
+bool drain_respects_locks(const struct node *n)
 {
     return (n->drain_flags &
             (NODE_PAUSE_REMAIN_ON_PAUSED_NODE_ON_MOVE_ERROR | NODE_PAUSE_WAIT_FOR_LOCKS)) != 0;
@@ -103,7 +103,7 @@ bool group_has_resource_to_start(const struct group_record *g)
     return false;
 }
 
-bool resource_may_be_ending(const struct resource *r)
+bool resource_may_still_be_stopping(const struct resource *r)
 {
     const struct group_record *g = group_record(r->group);
 
@@ -122,7 +122,7 @@ bool resource_may_still_run(const struct resource *r)
 
     if (!group_may_still_run(g))
         return false;
-    if (resource_may_be_ending(r))
+    if (resource_may_still_be_stopping(r))
         return true;
     /* A resource that was lost with an earlier owner is known to have stopped. */
     if (r->why.cause != CAUSE_NODE_LEASE_EXPIRED || r->why.index < owner->why.index)

@@ -87,7 +87,7 @@ void node_rename(struct cluster *c, struct node_record *n, const char *name)
     n->node.name = xstrdup(name);
     networks_on_node_renamed(c, n);
     for (struct group_record *set = c->sets; set != NULL; set = set->next) {
-        struct group *member = group_member_on(&set->group, n->node.id);
+        struct group *member = set_member_on_node(&set->group, n->node.id);
 
         if (member != NULL)
             member_update_names(c, group_record(member));

@@ -253,7 +253,7 @@ struct networks {
 /* The cluster registry: registry_store.h. */
 struct registry {
     struct key_record *root;
-    uint64_t number; /* cluster_registry_number(). */
+    uint64_t number; /* cluster_registry_change_count(). */
     /* The last command's changes. Not a part of the state. */
     struct registry_step *changes;
     unsigned change_count, change_size;

@@ -129,7 +129,7 @@ static uint32_t event_about(const struct group_record *g, enum cause cause)
     const struct cluster *c = g->cluster;
 
     return c->level >= CAUSE_NODE_LEVEL && cause_has_node(cause)
-               ? group_cause_node(&g->group, cause, c->index)
+               ? node_named_by_group_cause(&g->group, cause, c->index)
                : 0;
 }
 
@@ -331,7 +331,7 @@ void resource_enter_reported(struct cluster *c, struct resource_record *r, enum 
 
 void resource_acknowledge(struct cluster *c, struct resource_record *r)
 {
-    if (!resource_has_lost_state(&r->resource))
+    if (!resource_lost_saved_state(&r->resource))
         return;
     r->resource.status_code = 0;
     resource_note(c, r, CAUSE_REQUESTED_ONLINE);

@@ -15,7 +15,7 @@ void resource_enter(struct cluster *c, struct resource_record *r, enum resource_
  * and may be NULL. `code` is 0 if the start or stop went as it was instructed. */
 void resource_enter_reported(struct cluster *c, struct resource_record *r, enum resource_state next,
                              uint32_t code, const char *text);
-/* Clear resource_has_lost_state(), because a client has asked for `r` to be online. */
+/* Clear resource_lost_saved_state(), because a client has asked for `r` to be online. */
 void resource_acknowledge(struct cluster *c, struct resource_record *r);
 /* Reset the restart backoff of `r` to its shortest delay. The caller calls digest_touch(). */
 void resource_forget_failures(struct resource_record *r);

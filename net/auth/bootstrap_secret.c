@@ -37,7 +37,7 @@ static uint32_t derive_keys_from_secret_text(const char *path, const char *text,
                       path, PROOF_SECRET_CHARS_MIN, FILE_BYTES_MAX);
         return ERROR_INVALID_DATA;
     }
-    uint32_t code = proof_derive(text, len, ret);
+    uint32_t code = proof_derive_keys(text, len, ret);
     if (code != 0)
         *ret_why =
             xasprintf("cannot use the secret in %s: this machine's GnuTLS forbids Ed25519", path);

@@ -63,7 +63,7 @@ char *token_format(const struct token *t)
     return (char *)bytes_detach(&text, &len);
 }
 
-bool token_looks_like_one(const char *text)
+bool text_looks_like_join_token(const char *text)
 {
     text += strspn(text, IGNORED);
     /* An address has no @. A host name may begin with hf1-, but is shorter than a token. */

@@ -26,7 +26,7 @@ uint32_t token_make(struct token *ret);
 /* Format a join token as text, which the caller frees. */
 char *token_format(const struct token *t);
 /* Return whether `text` looks like a join token, even a damaged one, and not like an address. */
-bool token_looks_like_one(const char *text);
+bool text_looks_like_join_token(const char *text);
 /* Parse a join token, ignoring whitespace, quotation marks and the secret's letter case. Returns
  * NULL, or an error message that never quotes the secret `text`. */
 const char *token_parse(const char *text, struct token *ret);

@@ -24,7 +24,7 @@ static struct proof_context build_proof_context(const struct tls_peer *peer,
     return l;
 }
 
-bool proof_equal(const void *a, const void *b, size_t len)
+bool proof_equal_constant_time(const void *a, const void *b, size_t len)
 {
     return gnutls_memcmp(a, b, len) == 0;
 }
@@ -62,7 +62,7 @@ static gnutls_privkey_t derive_client_signing_key(const uint8_t seed[PROOF_KEY_B
     return good ? key : NULL;
 }
 
-uint32_t proof_derive(const void *secret, size_t len, struct proof_keys *ret)
+uint32_t proof_derive_keys(const void *secret, size_t len, struct proof_keys *ret)
 {
     static const char id[] = "holdfast id", member[] = "holdfast member",
                       client[] = "holdfast guest";
@@ -101,7 +101,7 @@ bool proof_verify_member(const struct proof_keys *keys, const struct tls_peer *m
 
     return len == sizeof expected &&
            hmac(keys->member_key, PROOF_KEY_BYTES, &l, sizeof l, expected) &&
-           proof_equal(proof, expected, sizeof expected);
+           proof_equal_constant_time(proof, expected, sizeof expected);
 }
 
 void proof_make_for_client(const struct proof_keys *keys, const struct tls_peer *member,
@@ -133,7 +133,8 @@ bool proof_verify_client(const uint8_t guest_digest[PROOF_KEY_BYTES], const stru
         return false;
     memcpy(copy, proof, sizeof copy);
     if (gnutls_hash_fast(GNUTLS_DIG_SHA256, copy, PUBLIC_BYTES, digest) != 0 ||
-        !proof_equal(digest, guest_digest, sizeof digest) || gnutls_pubkey_init(&key) != 0)
+        !proof_equal_constant_time(digest, guest_digest, sizeof digest) ||
+        gnutls_pubkey_init(&key) != 0)
         return false;
     bool good = gnutls_pubkey_import_ecc_raw(key, GNUTLS_ECC_CURVE_ED25519,
                                              &(gnutls_datum_t){copy, PUBLIC_BYTES}, NULL) == 0 &&

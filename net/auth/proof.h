@@ -41,13 +41,13 @@ struct proof_keys {
 };
 
 /* Derive the keys from `secret`. Returns 0, or ERROR_NOT_SUPPORTED if GnuTLS forbids it. */
-uint32_t proof_derive(const void *secret, size_t len, struct proof_keys *ret);
+uint32_t proof_derive_keys(const void *secret, size_t len, struct proof_keys *ret);
 /* Read the bootstrap secret from a file; blocks. Blanks and line breaks at its ends do not count.
  * Returns 0, or a code with *ret_why (to free), which names the file. With 0, *ret_why is NULL, or
  * a warning (to free) that other users may read the file. */
 uint32_t proof_read_secret(const char *path, struct proof_keys *ret, char **ret_why);
 /* Compare two buffers in constant time, against timing attacks. */
-bool proof_equal(const void *a, const void *b, size_t len);
+bool proof_equal_constant_time(const void *a, const void *b, size_t len);
 
 /* A cluster member proves itself to `client`, and verifies the client's untrusted `proof`. */
 void proof_make_for_member(const uint8_t member_key[PROOF_KEY_BYTES], const struct tls_peer *client,

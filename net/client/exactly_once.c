@@ -57,14 +57,14 @@ void once_note_result(struct once *o, uint32_t code)
     o->uncertain |= call_outcome_is_unknown(o, code);
 }
 
-bool once_has_expired(const struct once *o, uint32_t code)
+bool once_retry_time_has_expired(const struct once *o, uint32_t code)
 {
     /* RPC_S_CALL_FAILED_DNE means that this retry missed the API call's deadline; an earlier
      * attempt may still have taken effect. */
     return o->uncertain && (code == RPC_S_CALL_FAILED_DNE || clock_boot_ms() >= o->give_up_ms);
 }
 
-uint32_t once_final_code(const struct once *o, uint32_t code)
+uint32_t once_get_final_error(const struct once *o, uint32_t code)
 {
     assert(code != 0);
     return o->uncertain ? ERROR_TIMEOUT : code;

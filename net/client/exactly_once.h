@@ -9,7 +9,7 @@
  *
  * For each attempt, call once_request_deadline(), send the call with `client`, `seq` and
  * `until_ms`, and pass the result to once_note_result(). Before repeating the call, check
- * once_has_expired(). To give up, return the code of once_final_code().
+ * once_retry_time_has_expired(). To give up, return the code of once_get_final_error().
  *
  * Used by libclusapi and the command. */
 #ifndef HOLDFAST_NET_CLIENT_EXACTLY_ONCE_H
@@ -40,11 +40,11 @@ void once_note_result(struct once *o, uint32_t code);
 
 /* Return whether the API call's deadline has passed while the outcome of its earlier attempts is
  * unknown. `code` is the result of the last attempt. */
-bool once_has_expired(const struct once *o, uint32_t code);
+bool once_retry_time_has_expired(const struct once *o, uint32_t code);
 
 /* Get the code to return for a call that ends without an answer: `code` if it was not applied, or
  * ERROR_TIMEOUT if it may have been. */
-uint32_t once_final_code(const struct once *o, uint32_t code);
+uint32_t once_get_final_error(const struct once *o, uint32_t code);
 
 /* Returns whether a node refuses a call with `code` only because of its present state: it starts or
  * stops, or has no quorum. */

@@ -48,7 +48,7 @@ static unsigned get_remaining_ms(const struct attempt *v)
 static uint32_t connect_with_key(const struct login *l, const struct address *address,
                                  unsigned timeout_ms, struct client **ret, char **ret_why)
 {
-    struct tls_files files = login_key_files(l);
+    struct tls_files files = login_get_key_paths(l);
     struct tls_key *key = NULL;
     char *why = NULL;
     uint32_t code = tls_key_load(&files, &key, &why);
@@ -59,7 +59,7 @@ static uint32_t connect_with_key(const struct login *l, const struct address *ad
         return ERROR_ACCESS_DENIED;
     }
     code = client_open_tls(address, key, timeout_ms, ret, ret_why);
-    tls_key_drop(key);
+    tls_key_unref(key);
     return code;
 }
 
@@ -212,7 +212,7 @@ static uint32_t find_login(struct attempt *v)
             code = try_login(v, l);
     }
     for (l = v->logins; l != NULL && code == UNKNOWN_NODE; l = l->next) {
-        bool has_ca = l->has_authority && access(login_key_files(l).key, R_OK) == 0;
+        bool has_ca = l->has_authority && access(login_get_key_paths(l).key, R_OK) == 0;
 
         code = request_identity(v);
         if (code == 0)
@@ -257,7 +257,7 @@ static char *describe_refusal(const struct attempt *v, uint32_t code)
             v->where, v->distrust);
     return xasprintf("%s presents the key %s, which the login in %s does not trust; if the cluster "
                      "was recreated, remove that directory and log in again",
-                     v->where, key_id_brief(&v->seen).text, dir_path);
+                     v->where, key_id_format_short(&v->seen).text, dir_path);
 }
 
 static uint32_t connect_with_any_login(struct attempt *v)

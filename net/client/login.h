@@ -38,7 +38,7 @@ uint32_t login_connect_with(struct login_choice *choice, const struct address *a
                             unsigned timeout_ms, struct client **ret, char **ret_why);
 
 /* Get NAME if `where` is `login:NAME`, and not a host of that name with its port; else NULL. */
-const char *login_named_in(const char *where);
+const char *login_parse_name(const char *where);
 /* Choose the login `name`, which is a directory's name or path, and get the addresses of its nodes.
  * NULL chooses the user's only login. Returns 0, or a code with *ret_why (to free):
  * ERROR_FILE_NOT_FOUND if there is no such login, ERROR_INVALID_PARAMETER if there are several,
@@ -47,7 +47,7 @@ uint32_t login_choose(const char *name, struct login_choice *ret_choice,
                       struct address_list *ret_addresses, char **ret_why);
 /* Returns whether a caller that names no cluster means the user's login: this machine has neither
  * a node's default `socket` nor its configuration. A node whose daemon is down is still a node. */
-bool login_is_default(const char *socket);
+bool client_should_default_to_login(const char *socket);
 
 /* Keep `key` as a login, in `dir_path` or (NULL) in the user's usual place. There it replaces a
  * login of the same user to the same cluster, and no other. `answer` is that of identity.get, from

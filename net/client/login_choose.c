@@ -17,7 +17,7 @@
 
 enum { DIR_NAME_MAX = 64, NAMESAKES_MAX = 1000 };
 
-const char *login_named_in(const char *where)
+const char *login_parse_name(const char *where)
 {
     size_t len = strlen(LOGIN_PREFIX);
     struct address_list hosts;
@@ -91,7 +91,7 @@ static uint32_t find_login(struct arena *a, const char *name, const struct login
     return 0;
 }
 
-bool login_is_default(const char *socket)
+bool client_should_default_to_login(const char *socket)
 {
     return access(socket, F_OK) != 0 && errno == ENOENT && access(CONFIG_DEFAULT, F_OK) != 0;
 }
@@ -257,7 +257,7 @@ static int choose_login_dir(struct login *l, const char *home, const struct issu
 static uint32_t save_login(struct login *l, const struct tls_key *key, const struct issuer *issuer,
                            char **ret_text)
 {
-    const char *home = logins_home(l->arena);
+    const char *home = logins_get_user_directory(l->arena);
     struct tls_files files;
     uint32_t code;
     int rc;
@@ -271,7 +271,7 @@ static uint32_t save_login(struct login *l, const struct tls_key *key, const str
     rc = l->folder[0] != '\0' ? make_dirs(l->arena, l->folder, 0755)
                               : choose_login_dir(l, home, issuer);
     if (rc == 0) {
-        files = login_key_files(l);
+        files = login_get_key_paths(l);
         code = tls_key_save(key, &files, ret_text);
         if (code != 0)
             return code;

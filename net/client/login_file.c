@@ -47,7 +47,7 @@ struct login *login_new(struct arena *a, const char *dir_path)
     return l;
 }
 
-struct tls_files login_key_files(const struct login *l)
+struct tls_files login_get_key_paths(const struct login *l)
 {
     return (struct tls_files){.key = login_file_path(l, "key.pem"),
                               .certificate = login_file_path(l, "cert.pem"),
@@ -204,7 +204,7 @@ static const char *getenv_nonempty(const char *name)
     return value != NULL && value[0] != '\0' ? value : NULL;
 }
 
-const char *logins_home(struct arena *a)
+const char *logins_get_user_directory(struct arena *a)
 {
     const char *config = getenv_nonempty("XDG_CONFIG_HOME"), *home = getenv_nonempty("HOME");
 
@@ -234,7 +234,7 @@ static struct login **append_logins_in(struct arena *a, const char *place, struc
 
 struct login *logins_find(struct arena *a)
 {
-    struct login *first = NULL, **end = append_logins_in(a, logins_home(a), &first);
+    struct login *first = NULL, **end = append_logins_in(a, logins_get_user_directory(a), &first);
 
     if (getenv_nonempty("HOLDFAST_LOGINS") == NULL)
         append_logins_in(a, LOGINS_OF_MACHINE, end);

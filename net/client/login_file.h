@@ -56,9 +56,9 @@ struct login *logins_find(struct arena *a);
 /* Find a directory of the machine's logins that this user may not read; NULL: there is none. */
 const char *logins_find_unreadable(struct arena *a);
 /* Get the directory in which the user's new logins are made; NULL: the user has no home. */
-const char *logins_home(struct arena *a);
+const char *logins_get_user_directory(struct arena *a);
 /* Get the paths of the login's key. */
-struct tls_files login_key_files(const struct login *l);
+struct tls_files login_get_key_paths(const struct login *l);
 
 bool login_has_value(const struct login *l, enum login_fact fact, const char *word);
 bool login_has_key(const struct login *l, const struct key_id *key);

@@ -240,7 +240,7 @@ static void exempt_node_from_quotas(struct rpc_conn *c)
     c->limits.in_flight_max = PEER_REQUESTS_MAX;
 }
 
-bool rpc_gate_rank(struct rpc_conn *c, enum rpc_rank rank, const char *share)
+bool rpc_set_connection_class(struct rpc_conn *c, enum rpc_rank rank, const char *share)
 {
     struct rpc_slot *slot = &c->slot;
     bool is_client = rank == RPC_RANK_CLIENT || rank == RPC_RANK_LOCAL;

@@ -57,8 +57,8 @@ struct rpc_gate_config {
      * peer gets a share of its own, so that its handshake does not wait behind those of clients. If
      * a peer has come from the same host before, that share is also served before all others. */
     const char *const *peer_methods;
-    /* Authorizes a connection by calling rpc_gate_rank(). Called once the credentials of `c` are
-     * known, and again around each of its messages. */
+    /* Authorizes a connection by calling rpc_set_connection_class(). Called once the credentials of
+     * `c` are known, and again around each of its messages. */
     void (*judge)(struct rpc_conn *c, void *data);
     /* Called, instead of logging, when `c` is closed for a fault or a limit. `topic` is one of a
      * few literals, for counting. */
@@ -77,7 +77,7 @@ void rpc_server_set_gate(struct rpc_server *s, struct rpc_gate *g);
 
 /* Set the priority class of connection `c`. `share` names a client's quota group; an unauthorized
  * client uses its host's. A peer stays a peer. Returns false if no client slot is free. */
-bool rpc_gate_rank(struct rpc_conn *c, enum rpc_rank rank, const char *share);
+bool rpc_set_connection_class(struct rpc_conn *c, enum rpc_rank rank, const char *share);
 /* Mark `c` as an event subscriber, which has no idle timeout. Returns false, and changes nothing,
  * if its identity already has `share_max` subscribers. */
 bool rpc_gate_add_subscriber(struct rpc_conn *c, unsigned share_max);
@@ -85,6 +85,6 @@ bool rpc_gate_add_subscriber(struct rpc_conn *c, unsigned share_max);
 /* Call `work` once, within the CPU quota of the client that sent `r`. Use this for a delayed reply:
  * otherwise all such replies would be built in one loop iteration. `work` runs at once if the
  * connection has no quota. It also runs if the connection closes meanwhile. */
-void rpc_gate_defer(struct rpc_request *r, void (*work)(void *data), void *data);
+void rpc_defer_work_within_quota(struct rpc_request *r, void (*work)(void *data), void *data);
 
 #endif

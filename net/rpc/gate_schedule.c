@@ -99,7 +99,7 @@ void rpc_queue_readable_connection(struct rpc_conn *c)
 
 /* ----------------------------------------------------------- deferred work */
 
-void rpc_gate_defer(struct rpc_request *r, void (*work)(void *data), void *data)
+void rpc_defer_work_within_quota(struct rpc_request *r, void (*work)(void *data), void *data)
 {
     struct rpc_conn *c = r->conn;
     struct rpc_work *w;

@@ -373,7 +373,7 @@ void rpc_conn_hand_over(struct rpc_conn *c, const struct rpc_handlers *handlers,
 {
     c->handlers = handlers;
     c->data = data;
-    rpc_gate_rank(c, RPC_RANK_PEER, NULL);
+    rpc_set_connection_class(c, RPC_RANK_PEER, NULL);
 }
 
 void *rpc_conn_user(const struct rpc_conn *c)

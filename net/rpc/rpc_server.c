@@ -155,7 +155,7 @@ static void on_file_check(uv_timer_t *timer)
     struct rpc_listening again;
 
     housekeeping_schedule(timer, on_file_check, FILE_CHECK_MS);
-    if (!path_watch_has_vanished(&s->file))
+    if (!watched_file_has_vanished(&s->file))
         return;
     snprintf(address.host, sizeof address.host, "%s", s->listening.path);
     uint32_t code = rpc_listen(&address, s->file_mode, &again);

@@ -18,7 +18,7 @@ static struct tls_chain borrow_certificate_chain(const struct tls_key *k)
     return chain;
 }
 
-char *tls_own_subject(const struct tls_key *k)
+char *tls_get_own_subject(const struct tls_key *k)
 {
     struct tls_chain chain = borrow_certificate_chain(k);
     char *subject = NULL, *distrust = NULL;
@@ -29,7 +29,7 @@ char *tls_own_subject(const struct tls_key *k)
     return subject;
 }
 
-char *tls_own_certificate_fault(const struct tls_key *k)
+char *tls_check_own_certificate(const struct tls_key *k)
 {
     static const enum tls_side sides[] = {TLS_SERVER, TLS_CLIENT};
     struct tls_chain chain = borrow_certificate_chain(k);

@@ -139,7 +139,7 @@ uint32_t tls_key_load(const struct tls_files *files, struct tls_key **ret, char 
     if (code == ERROR_SUCCESS)
         *ret = k;
     else
-        tls_key_drop(k);
+        tls_key_unref(k);
     return code;
 }
 

@@ -37,7 +37,7 @@ struct tls_key *tls_key_ref(struct tls_key *k)
     return k;
 }
 
-void tls_key_drop(struct tls_key *k)
+void tls_key_unref(struct tls_key *k)
 {
     if (k == NULL || atomic_fetch_sub(&k->holders, 1) > 1)
         return;
@@ -227,7 +227,7 @@ uint32_t tls_key_make(const char *name, const char *cluster, struct tls_key **re
     if (rc >= 0)
         rc = tls_key_finish_setup(k);
     if (rc < 0) {
-        tls_key_drop(k);
+        tls_key_unref(k);
         return ERROR_INTERNAL_ERROR;
     }
     *ret = k;

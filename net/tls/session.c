@@ -125,7 +125,7 @@ static struct tls_session *session_open(struct tls_key *k, enum tls_side side)
 static void session_close(struct tls_session *s)
 {
     gnutls_deinit(s->gnutls);
-    tls_key_drop(s->key);
+    tls_key_unref(s->key);
     tls_chain_release(&s->chain);
     bytes_release(&s->fed);
     free(s->subject);
@@ -251,7 +251,7 @@ static const char *get_session_error(const struct tls_session *s)
 
 const struct tls_engine tls_gnutls_engine = {
     .key_hold = tls_key_ref,
-    .key_drop = tls_key_drop,
+    .key_drop = tls_key_unref,
     .open = session_open,
     .close = session_close,
     .feed = buffer_received_bytes,

@@ -35,7 +35,7 @@ uint32_t tls_key_load(const struct tls_files *files, struct tls_key **ret, char 
  * last, so a crash leaves both or no key. Returns 0, or a code with *ret_why (to free). */
 uint32_t tls_key_save(const struct tls_key *k, const struct tls_files *files, char **ret_why);
 struct tls_key *tls_key_ref(struct tls_key *k);  /* Returns `k`. */
-void tls_key_drop(struct tls_key *k);            /* NULL is fine. */
+void tls_key_unref(struct tls_key *k);           /* NULL is fine. */
 const struct key_id *tls_key_id(const struct tls_key *k);
 
 /* Append to `signature` the public key and its signature of `data`. Returns 0 or a code. */

@@ -157,7 +157,7 @@ static void write_resource_copy(const struct cluster *c, const struct resource *
                                 struct arena *a, struct sink *s)
 {
     const struct node *n = cluster_node(c, copy->group->owner);
-    const struct resource *p = copy_promotion(copy);
+    const struct resource *p = promotion_of_copy(copy);
 
     sink_map(s, 6);
     sink_kv_str(s, "node", n->name);

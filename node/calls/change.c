@@ -303,7 +303,7 @@ static uint32_t check_safety(struct building *b)
     struct cluster *c = replica_cluster(b->api->config.replica);
     struct reply why = {0};
 
-    if (startable_check(c, &b->cmd, &why) != 0 || cluster_early_check(c, &b->cmd, &why) != 0) {
+    if (startable_check(c, &b->cmd, &why) != 0 || cluster_precheck_command(c, &b->cmd, &why) != 0) {
         snprintf(b->fault, sizeof b->fault, "%s", why.detail);
         return why.code;
     }

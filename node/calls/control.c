@@ -255,6 +255,6 @@ void serve_resource_control(const struct request *r)
     snprintf(c->node, sizeof c->node, "%s", a->config.file->node);
     /* A retried call may have first run on this node, before the group moved away. */
     caller = make_control_caller(r->params, answer_client, c);
-    if (!executor_repeat_control(a->config.executor, &caller))
+    if (!executor_handle_control_retry(a->config.executor, &caller))
         relay_read(a->config.relay, READ_MS, route_after_read_barrier, c);
 }

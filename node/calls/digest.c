@@ -138,7 +138,7 @@ static void digest_without_fork(struct digest_query *q, struct replica *replica)
  * the state but the secrets, and could use the digest to guess the secrets offline. */
 static void refuse_unauthorized_callers(struct digest_query *q, const struct cluster *c)
 {
-    bool has_secrets = secrets_are_in(c);
+    bool has_secrets = cluster_has_inline_secrets(c);
     struct deferred *h = q->calls;
 
     q->calls = NULL;
@@ -185,7 +185,7 @@ static void fork_digest_process(uv_work_t *work, int status)
     }
     struct view v = api_view(a, c);
     const struct node *self = cluster_node(c, v.self);
-    loop_latency_note(a->config.gap, "forking for a state digest");
+    loop_latency_begin_task(a->config.gap, "forking for a state digest");
     snprintf(q->node, sizeof q->node, "%s", self != NULL ? self->name : "");
     q->position = consensus_position(v.consensus);
     q->index = cluster_index(c);

@@ -37,7 +37,7 @@ static const char *copy_text(struct enrollee *g, const struct value *params, con
 
 static void enroll_finish(struct enrollee *g, enum audit_log_kind kind, const char *outcome)
 {
-    struct key_id_text key = key_id_brief(&g->tls.key);
+    struct key_id_text key = key_id_format_short(&g->tls.key);
     const char *who = key_id_is_none(&g->tls.key) ? "anonymous" : key.text;
 
     audit_log_add(g->api->audit_log,
@@ -137,7 +137,7 @@ static const char *explain_credential_mismatch(struct enrollee *g)
                             "only one of %s and the caller has a `[cluster] secret`: give all "
                             "initial members the same file",
                             node);
-    if (!proof_equal(g->claim.id, own->keys.id, sizeof g->claim.id))
+    if (!proof_equal_constant_time(g->claim.id, own->keys.id, sizeof g->claim.id))
         return arena_printf(&g->arena,
                             "%s and the caller have different secrets: copy one file of `[cluster] "
                             "secret` to all initial members, and restart those that got a new one",
@@ -164,7 +164,7 @@ static const char *explain_unusable_invitation(struct enrollee *g, const struct 
             ? key_id_equal(&i->used_by, &g->tls.key) && client_key_is_in_access_list(g)
             : n != NULL && g->disk != NULL && g->disk[0] != '\0' && strcmp(n->disk, g->disk) == 0;
 
-    if (is_used ? is_repeated : relay_now_ms(g->api->config.relay) <= i->until_ms)
+    if (is_used ? is_repeated : relay_estimate_cluster_time(g->api->config.relay) <= i->until_ms)
         return NULL;
     if (is_used) /* A new token for the same name would replace the token's first user. */
         return arena_printf(&g->arena,

@@ -33,7 +33,7 @@ void serve_bootstrap_key(const struct request *r)
     value_get_u32(r->params, "to", &to);
     const char *fault = api_other_cluster(a, cluster);
     if (fault == NULL)
-        fault = bootstrap_id_refusal(value_number(r->params, "founders"), a->config.founders);
+        fault = check_same_initial_members(value_number(r->params, "founders"), a->config.founders);
     if (fault == NULL && g->claim.kind != PROOF_SECRET)
         fault = "peer.found (forming a new cluster) needs the cluster secret";
     if (fault == NULL && to != a->config.self)

@@ -76,13 +76,13 @@ void serve_events_follow(const struct request *r)
 
     if (limits_refuse_follower(r))
         return;
-    loop_latency_note(r->api->config.gap, r->method->name);
+    loop_latency_begin_task(r->api->config.gap, r->method->name);
     if (value_get_uint(r->params, "after", &after))
         since = 0;
     value_get_uint(r->params, "since", &since);
     c->with_candidates = value_is_true(r->params, "candidates");
     c->with_registry = value_is_true(r->params, "registry");
-    c->last_change = cluster_registry_number(cluster);
+    c->last_change = cluster_registry_change_count(cluster);
     struct sink *s = message_begin_map(&result);
     sink_kv_uint(s, "number", newest);
     sink_kv_uint(s, "epoch", cluster_epoch(cluster));
@@ -142,7 +142,7 @@ encode_changes_once(uint64_t number, const struct registry_steps *changes, struc
 
 static void send_registry_changes(struct api *a, const struct registry_steps *changes)
 {
-    uint64_t number = cluster_registry_number(replica_cluster(a->config.replica));
+    uint64_t number = cluster_registry_change_count(replica_cluster(a->config.replica));
     struct bytes whole = BYTES_INIT, missed = BYTES_INIT; /* Encoded once for all followers. */
 
     for (struct connection *c = a->followers, *next; c != NULL; c = next) {

@@ -64,7 +64,7 @@ void serve_identity(const struct request *r)
 {
     const struct api *a = r->api;
     const struct cluster *c = replica_cluster(a->config.replica);
-    const struct bytes *vouchers = keyring_vouchers(a->config.keyring);
+    const struct bytes *vouchers = keyring_get_endorsements(a->config.keyring);
     const struct author *who = &r->caller->author;
     char fault[PARAMS_FAULT_BYTES];
     uint32_t code = permission_check_access(a, who, ACCESS_READ, fault);

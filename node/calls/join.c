@@ -73,7 +73,7 @@ static void joining_known(uint32_t code, void *data)
     sink_members(g->api, self, s);
     if (has_key) {
         sink_str(s, "welcome");
-        keyring_write_welcome(g->api->config.keyring, self->id, &g->tls.key, s);
+        keyring_write_keys_for_new_node(g->api->config.keyring, self->id, &g->tls.key, s);
     }
     enroll_answer(g, &result, arena_printf(&g->arena, "has joined as node %s", self->name));
 }

@@ -225,7 +225,7 @@ static void on_list_batch_timer(uv_timer_t *timer)
     struct view v = api_view(a, replica_cluster(a->config.replica));
     bool ends = true;
 
-    loop_latency_note(a->config.gap, "building part of a list");
+    loop_latency_begin_task(a->config.gap, "building part of a list");
     if (refuse_if_not_permitted(a, l->request, l->wish.method))
         listing_free(l);
     else if (write_batch(l, &v))

@@ -81,7 +81,7 @@ static void write_health_warning_counts(const struct view *v, bool current, stru
 
 static void write_datagram_counts(const struct peers *peers, struct sink *s)
 {
-    struct datagram_counts counts = datagrams_counts(peers_datagrams(peers));
+    struct datagram_counts counts = datagrams_get_counters(peers_get_datagrams(peers));
 
     sink_kv_map(s, "datagrams", 3);
     sink_kv_uint(s, "udp", counts.udp);
@@ -246,7 +246,7 @@ void serve_metrics(const struct request *r)
     bool current = quorum && replica_is_live(v.replica);
     struct message result;
 
-    loop_latency_note(a->config.gap, "node.metrics");
+    loop_latency_begin_task(a->config.gap, "node.metrics");
     struct sink *s = message_begin_map(&result);
     sink_kv_bool(s, "quorum", quorum);
     sink_kv_bool(s, "current", current);

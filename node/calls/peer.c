@@ -35,7 +35,7 @@ static bool is_replaced(const struct api *a, uint32_t id)
 {
     enum consensus_role role;
 
-    return cluster_is_vacant(replica_cluster(a->config.replica), id) && a->consensus != NULL &&
+    return cluster_node_is_vacant(replica_cluster(a->config.replica), id) && a->consensus != NULL &&
            !consensus_is_changing(a->consensus) && !consensus_role_of(a->consensus, id, &role);
 }
 
@@ -61,7 +61,7 @@ static uint32_t membership_fault(const struct api *a, uint32_t id, uint32_t epoc
 static uint32_t disk_fault(const struct api *a, uint32_t id, const char *disk,
                            const char **ret_fault)
 {
-    const char *fault = rollback_refuse_disk(a->config.marks, id, disk);
+    const char *fault = rollback_check_peer_data_dir(a->config.marks, id, disk);
 
     if (fault == NULL)
         return 0;
@@ -95,7 +95,7 @@ static const char *stranger_fault(struct api *a, const struct value *params)
         return "malformed peer.hello";
     value_get_uint(params, "founders", &founders);
     fault = api_other_cluster(a, cluster);
-    return fault != NULL ? fault : bootstrap_id_refusal(founders, a->config.founders);
+    return fault != NULL ? fault : check_same_initial_members(founders, a->config.founders);
 }
 
 /* Get why a node of this cluster is refused. Returns 0 if it is not. A node that was evicted has no
@@ -135,7 +135,7 @@ static uint32_t hello_fault(const struct request *r, const char **ret_fault, boo
 
     *ret_fault = a->config.refuse_peer(id, disk, a->config.data);
     if (*ret_fault == NULL)
-        *ret_fault = origin_refusal(origin, rollback_origin(a->config.marks));
+        *ret_fault = check_same_first_command(origin, rollback_get_cluster_origin(a->config.marks));
     return *ret_fault != NULL ? ERROR_ACCESS_DENIED : 0;
 }
 
@@ -213,9 +213,9 @@ static void hear_hello(const struct request *r)
     if (value_get_str(r->params, "address", TEXT_BYTES_MAX, &address))
         a->config.learn(c->node_id, address, a->config.data);
     if (value_get_u32(r->params, "lease_ms", &c->lease_ms))
-        pulse_on_hello(a->config.pulse, c->node_id, c->lease_ms);
+        record_peer_lease_length(a->config.pulse, c->node_id, c->lease_ms);
     if (value_get_u32(r->params, "election_ms", &election_ms))
-        pulse_on_election_ms(a->config.pulse, c->node_id, election_ms);
+        record_peer_election_timeout(a->config.pulse, c->node_id, election_ms);
     if (value_is_true(r->params, "restarting"))
         pulse_on_restart(a->config.pulse, c->node_id);
 }
@@ -227,7 +227,8 @@ static bool has_key_of_its_id(const struct request *r)
     uint32_t id = 0;
 
     value_get_u32(r->params, "id", &id);
-    return peer != NULL && id != 0 && keyring_node_of(r->api->config.keyring, &peer->key) == id;
+    return peer != NULL && id != 0 &&
+           keyring_find_node_by_key(r->api->config.keyring, &peer->key) == id;
 }
 
 /* Return whether the caller's list of keys is as new as this node's. */
@@ -300,7 +301,7 @@ void serve_log_end(const struct request *r)
     consensus_log_end(r->api->consensus, &end);
     struct sink *s = message_begin_map(&result);
     sink_kv_uint(s, "present_term", end.reached);
-    sink_kv_bool(s, "waiting", rollback_is_waiting(r->api->config.marks));
+    sink_kv_bool(s, "waiting", rollback_check_is_pending(r->api->config.marks));
     sink_kv_uint(s, "term", end.term);
     sink_kv_uint(s, "index", end.index);
     sink_kv_uint(s, "leader", consensus_leader(r->api->consensus));
@@ -353,19 +354,19 @@ void serve_trouble(const struct request *r)
 
 void serve_mark(const struct request *r)
 {
-    rollback_serve(r->api->config.marks, r->rpc, r->caller->node_id, r->params);
+    rollback_handle_peer_request(r->api->config.marks, r->rpc, r->caller->node_id, r->params);
 }
 
 void serve_datagram(const struct request *r)
 {
-    datagrams_serve_message(peers_datagrams(r->api->config.peers), r->rpc, r->caller->node_id,
-                            r->params);
+    datagrams_handle_tcp_fallback(peers_get_datagrams(r->api->config.peers), r->rpc,
+                                  r->caller->node_id, r->params);
 }
 
 void serve_datagram_key(const struct request *r)
 {
-    datagrams_serve_key(peers_datagrams(r->api->config.peers), r->rpc, r->caller->node_id,
-                        r->params);
+    datagrams_answer_key_request(peers_get_datagrams(r->api->config.peers), r->rpc,
+                                 r->caller->node_id, r->params);
 }
 
 void serve_connections(const struct request *r)
@@ -416,7 +417,7 @@ void hear_digest(const struct request *r)
 
 void hear_lacks(const struct request *r)
 {
-    standby_on_lacks(r->api->config.standby, r->caller->node_id, r->params);
+    standby_on_peer_results(r->api->config.standby, r->caller->node_id, r->params);
 }
 
 void hear_exposed(const struct request *r)

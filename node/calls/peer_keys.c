@@ -28,7 +28,7 @@ uint32_t check_peer_key(const struct request *r, uint32_t id, const char **ret_f
     *ret_fault = keyring_check_peer(k, id, r->caller->tls, value_get(r->params, "vouchers"));
     if (*ret_fault == NULL)
         return 0;
-    if (!keyring_is_superseded(k, id, r->caller->tls, r->params))
+    if (!keyring_peer_uses_replaced_key(k, id, r->caller->tls, r->params))
         return ERROR_ACCESS_DENIED;
     *ret_fault = "the cluster knows this node by another key: its data directory was emptied, or "
                  "is older than `holdfast node rekey`";

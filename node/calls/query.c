@@ -55,7 +55,8 @@ uint32_t answer_overview(const struct query *q, const struct view *v, struct sin
  * replica must be new enough to show whether the cluster has CALL_UNTIL_LEVEL: see serve_time(). */
 uint32_t answer_time(const struct query *q, const struct view *v, struct sink *s)
 {
-    uint64_t now_ms = relay_now_ms(q->api->config.relay), own_ms = replica_now_ms(v->replica);
+    uint64_t now_ms = relay_estimate_cluster_time(q->api->config.relay),
+             own_ms = replica_now_ms(v->replica);
     uint64_t turned_ms = cluster_call_ms(v->cluster) - cluster_now_ms(v->cluster);
     bool known = cluster_level(v->cluster) >= CALL_UNTIL_LEVEL;
 
@@ -270,7 +271,7 @@ static void query_finish(uint32_t code, void *data)
     struct msgpack_sink m;
     char message[READ_FAILURE_BYTES];
 
-    loop_latency_note(q->api->config.gap, q->method->name);
+    loop_latency_begin_task(q->api->config.gap, q->method->name);
     code = api_read_failure(q->api, code, message, sizeof message);
     if (code == 0 && answer == NULL && view == NULL) { /* list.h answers. */
         code = query_list(q, v.cluster);

@@ -118,8 +118,9 @@ static void survey(struct recovering *c)
                                    .self = a->config.self,
                                    .epoch = a->config.epoch,
                                    .self_witness = a->config.witness,
-                                   .self_waiting = rollback_is_waiting(a->config.marks),
-                                   .challenges = witness_host_challenges(a->config.witness_host),
+                                   .self_waiting = rollback_check_is_pending(a->config.marks),
+                                   .challenges =
+                                       witness_host_is_challenging(a->config.witness_host),
                                    .closing = &a->closing};
 
     survey_begin(&config, surveyed, c);

@@ -69,7 +69,7 @@ static const char *parse_registry_operation(const struct value *item, struct reg
  * nodes would stop that witness, even if quorum depends on it. */
 static bool write_changes_witness_setting(const struct cluster *c, const struct registry_step *step)
 {
-    if (disk_witness_of(c) == NULL)
+    if (find_disk_witness_node(c) == NULL)
         return false;
     bool is_own_key = name_equal(step->key, WITNESS_KEY);
 
@@ -165,8 +165,8 @@ static uint32_t write_registry_get_result(const struct cluster *c, const struct 
     const struct registry_key *key = cluster_registry_key(c, path);
     bool with_data = true;
 
-    if (registry_path_fault(path) != NULL)
-        return fault_with(fault, ERROR_INVALID_NAME, "%s", registry_path_fault(path));
+    if (validate_registry_path(path) != NULL)
+        return fault_with(fault, ERROR_INVALID_NAME, "%s", validate_registry_path(path));
     if (key == NULL)
         return fault_with(fault, ERROR_FILE_NOT_FOUND, "the registry has no such key");
     value_get_bool(params, "data", &with_data);
@@ -233,7 +233,7 @@ static void reply_to_read(const struct request *r, answer_fn *answer, uint32_t c
     struct reply why = {0};
     char message[READ_FAILURE_BYTES];
 
-    loop_latency_note(r->api->config.gap, r->method->name);
+    loop_latency_begin_task(r->api->config.gap, r->method->name);
     msgpack_sink_init(&m, &result);
     code = api_read_failure(r->api, code, message, sizeof message);
     if (code == 0) {

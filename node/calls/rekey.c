@@ -36,7 +36,7 @@ static void on_rekeyed(uint32_t code, const char *why, void *data)
     struct rekeying *r = data;
 
     if (code == 0)
-        reply_key(r->request, key_id_text(tls_key_id(keyring_own(r->keyring))).text);
+        reply_key(r->request, key_id_text(tls_key_id(keyring_get_own_key(r->keyring))).text);
     else
         rpc_reply_error(r->request, code, why);
     free(r);
@@ -45,7 +45,7 @@ static void on_rekeyed(uint32_t code, const char *why, void *data)
 void serve_own_rekey(const struct request *r)
 {
     struct keyring *k = r->api->config.keyring;
-    const struct key_id *own = tls_key_id(keyring_own(k));
+    const struct key_id *own = tls_key_id(keyring_get_own_key(k));
     struct key_id replaces = *own;
     const char *text;
 

@@ -163,8 +163,8 @@ static void read_log_in_thread(uv_work_t *work)
         secrets_read(&source->present, s->name, s->bytes);
     if (dir != NULL)
         source->credentials = secret_files_dir(dir, source->id, &source->present.arena);
-    r->code = r->query.follows ? log_text_after(source, r->query.after, &r->text, &r->next)
-                               : log_text_tail(source, r->query.lines, &r->text, &r->next);
+    r->code = r->query.follows ? log_read_lines_after(source, r->query.after, &r->text, &r->next)
+                               : log_read_last_lines(source, r->query.lines, &r->text, &r->next);
     log_text_clean(&r->text);
     secrets_release(&source->present);
     free(dir);

@@ -67,9 +67,9 @@ static void answer_calls_and_schedule_forecasts(struct risk *r);
  * much has just changed that hashing would block the event loop. */
 static uint64_t hash_forecast_inputs(const struct api *a, struct cluster *c)
 {
-    return cluster_digest_is_near(c)
-               ? cluster_objects_digest(c) + standby_lacks(a->config.standby)->digest
-               : 0;
+    return cluster_digest_is_near(c) ? cluster_objects_digest(c) +
+                                           standby_missing_prerequisites(a->config.standby)->digest
+                                     : 0;
 }
 
 /* ---------------------------------------------------------------- callers */
@@ -233,11 +233,11 @@ static void copy_state_and_start_forecasts(uv_work_t *work, int status)
         queue_forecast_work(round, release_forecast_inputs, on_all_forecasts_finished);
         return;
     }
-    loop_latency_note(a->config.gap, "forking for failover forecasts");
+    loop_latency_begin_task(a->config.gap, "forking for failover forecasts");
     round->risk->needs_round = false;
     round->taken = true;
     round->digest = hash_forecast_inputs(a, c);
-    lacks_add_all(&round->lacks, standby_lacks(a->config.standby));
+    lacks_add_all(&round->lacks, standby_missing_prerequisites(a->config.standby));
     round->made.index = cluster_index(c);
     round->made.stamp_ms = cluster_now_ms(c);
     state_copy_take(&round->state, a->config.replica);

@@ -27,7 +27,7 @@ static const struct node *find_voter_being_replaced(const struct api *a)
     const struct cluster *c = replica_cluster(a->config.replica);
 
     for (const struct node *n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
-        if (!cluster_is_secured(c) && cluster_is_vacant(c, n->id) &&
+        if (!cluster_is_secured(c) && cluster_node_is_vacant(c, n->id) &&
             consensus_address(a->consensus, n->id) != NULL)
             return n;
     return NULL;
@@ -158,7 +158,7 @@ static void write_callers(const struct ask_all_answer *answers, unsigned count, 
 
 static bool node_lacks_tls_key(const struct cluster *c, const struct node *n)
 {
-    return cluster_node_keys(c, n->id) == NULL && !cluster_is_vacant(c, n->id);
+    return cluster_node_keys(c, n->id) == NULL && !cluster_node_is_vacant(c, n->id);
 }
 
 static void write_absent_initial_members(const struct api *a, const struct cluster *c,

@@ -60,7 +60,8 @@ static void on_type_found_for_get(const struct type_found *found, void *data)
 {
     struct deferred *h = data;
     const struct type *t =
-        found->name != NULL ? member_read(found->name, found->description, &h->arena) : NULL;
+        found->name != NULL ? parse_family_member_type(found->name, found->description, &h->arena)
+                            : NULL;
 
     if (t != NULL)
         reply_type(&h->request, t);

@@ -66,7 +66,7 @@ static void record_type_metadata(struct searched_node *n, struct blob descriptio
     struct arena a = {0};
 
     n->state = EXCLUDED;
-    if (why == NULL && member_read(s->name, description, &a) != NULL)
+    if (why == NULL && parse_family_member_type(s->name, description, &a) != NULL)
         bytes_append(&s->description, description.data, description.len);
     else
         snprintf(s->why, sizeof s->why, "on %s, %.300s", node != NULL ? node->name : "this node",
@@ -85,7 +85,7 @@ static void on_local_type_scan_done(void *data)
     struct searched_node *n = data;
 
     record_scan_result(n, installed_type_name(n->search->api, n->search->name));
-    inquiry_drop(&n->search->inquiry);
+    inquiry_unref(&n->search->inquiry);
 }
 
 static void on_local_type_metadata(const struct bytes *output, const char *why, void *data)
@@ -94,7 +94,7 @@ static void on_local_type_metadata(const struct bytes *output, const char *why, 
 
     record_type_metadata(
         n, why == NULL ? (struct blob){output->data, output->len} : (struct blob){0}, why);
-    inquiry_drop(&n->search->inquiry);
+    inquiry_unref(&n->search->inquiry);
 }
 
 static void on_peer_answer(const struct inquiry_answer *answer, void *data)
@@ -141,7 +141,7 @@ static bool ask_node_about_type(struct searched_node *n, bool describe)
     n->state = describe ? DESCRIBING : SCANNING;
     if (n->id != config->self)
         return true;
-    inquiry_hold(&s->inquiry);
+    inquiry_ref(&s->inquiry);
     if (describe)
         installed_describe(type_report_installed(config->catalog), s->name, on_local_type_metadata,
                            n);

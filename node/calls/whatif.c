@@ -139,7 +139,8 @@ static uint32_t build_step(struct whatif *w, const struct value *step, char **re
                          .found = get_type_metadata_for_step(&w->types, step),
                          .is_dry_run = true};
     const struct method *m = step_method(step, b.fault);
-    uint32_t code = m == NULL ? ERROR_INVALID_PARAMETER : method_check(m, step, "method", b.fault);
+    uint32_t code =
+        m == NULL ? ERROR_INVALID_PARAMETER : method_check_params(m, step, "method", b.fault);
 
     if (code == 0)
         code = build_command(&b, m, handlers_of(m)->build);
@@ -234,7 +235,7 @@ static void whatif_begin(uv_work_t *work, int status)
         whatif_refuse(w);
         return;
     }
-    loop_latency_note(a->config.gap, "forking for a dry run");
+    loop_latency_begin_task(a->config.gap, "forking for a dry run");
     const struct view v = api_view(a, replica_cluster(a->config.replica));
     /* The state machine knows nothing of majorities. With no node taken down, the majority that has
      * just answered counts, even if the state does not have all its nodes as up yet. */
@@ -243,7 +244,7 @@ static void whatif_begin(uv_work_t *work, int status)
     w->outdated = !quorum_is_present(&v);
     /* Other steps may change the very property for which a node lacks something. */
     if (w->down != 0)
-        lacks_add_all(&w->lacks, standby_lacks(a->config.standby));
+        lacks_add_all(&w->lacks, standby_missing_prerequisites(a->config.standby));
     state_copy_take(&w->state, a->config.replica);
     if (uv_queue_work(a->config.loop, work, whatif_simulate, played) != 0)
         abort(); /* Fails only if it is given no function. */

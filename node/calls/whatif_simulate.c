@@ -52,7 +52,7 @@ static uint32_t validate_simulated_command(struct cluster *c, const struct comma
 {
     uint32_t code = startable_check(c, cmd, ret);
 
-    return code != 0 ? code : cluster_early_check(c, cmd, ret);
+    return code != 0 ? code : cluster_precheck_command(c, cmd, ret);
 }
 
 /* Record which groups of node `n` need fencing, before the simulated fencing clears that need. */
@@ -160,7 +160,7 @@ static const char *explain_why_drain_left_group(const struct whatif *w, const st
     const struct cluster *c = w->view.cluster;
     const char *blocker = move_blocker_after_drain(c, g, a);
 
-    if (blocker == NULL || g->drain_failed || !drain_heeds_locks(cluster_node(c, g->owner)))
+    if (blocker == NULL || g->drain_failed || !drain_respects_locks(cluster_node(c, g->owner)))
         return blocker;
     for (const struct recorded_lock *l = w->locks; l != NULL; l = l->next) {
         const struct resource *r = cluster_resource_by_name(c, l->resource);

@@ -13,12 +13,12 @@ void serve_witness_poll(const struct request *r)
 {
     const struct view v = api_view(r->api, replica_cluster(r->api->config.replica));
 
-    witness_host_poll(r->api->config.witness_host, r->rpc, r->params, quorum_is_present(&v));
+    witness_host_serve_poll(r->api->config.witness_host, r->rpc, r->params, quorum_is_present(&v));
 }
 
 void serve_own_witness_step(const struct request *r)
 {
-    witness_host_step(r->api->config.witness_host, r->rpc, r->params);
+    witness_host_serve_step(r->api->config.witness_host, r->rpc, r->params);
 }
 
 static void forward_witness_step(const struct request *r, const struct node *n)

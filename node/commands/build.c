@@ -101,7 +101,7 @@ static bool is_minus_one_with_meaning(const struct building *b, const struct com
                                       const char *name, const struct value *v)
 {
     return p != NULL && ((v->type == VALUE_INT && v->integer == -1) || value_is_str(v, "-1")) &&
-           measure_takes_minus_one(&common_meaning(b->object, name)->measure, p->max);
+           measure_accepts_minus_one(&common_meaning(b->object, name)->measure, p->max);
 }
 
 static uint32_t take_property(struct building *b, const struct value_pair *pair, struct property *p)

@@ -15,7 +15,7 @@ struct type_found;
  * caller sets the first four members, and zeroes the others. */
 struct building {
     struct api *api;
-    const struct value *params; /* Checked by method_check(). */
+    const struct value *params;     /* Checked by method_check_params(). */
     const struct type_found *found; /* Result of the search for the type; NULL: no search. */
     bool is_dry_run;                /* The command is for a what-if. */
     struct arena arena;         /* The caller releases it. */

@@ -55,7 +55,7 @@ uint32_t build_check_address(struct building *b, const struct resource *r)
     if (!ip_parse(get_property_after_change(b, r, "Address"), &a))
         return 0;
     if (n == NULL)
-        n = cluster_network_of(c, &a);
+        n = network_containing_address(c, &a);
     if (n != NULL)
         return check_address_in_network(b, n, &a);
     if (get_property_after_change(b, r, "Interface")[0] == '\0')

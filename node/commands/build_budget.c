@@ -58,7 +58,8 @@ static void warn_of_short_terminate_budget(struct building *b, const struct type
         a,
         "%s may take %s to stop, but its TerminateBudget is %s: if its node loses the lease, %s; "
         "%s",
-        b->cmd.name, measure_text(a, &in_ms, stop_time_ms), measure_text(a, &in_ms, budget_ms),
+        b->cmd.name, measure_format_value(a, &in_ms, stop_time_ms),
+        measure_format_value(a, &in_ms, budget_ms),
         type_is_member(type->name)
             ? "the resource may still run on that node when its group starts elsewhere"
             : "the resource may be killed before its stop has finished",
@@ -94,7 +95,7 @@ static void warn_of_long_terminate_budget(struct building *b, const struct type 
     build_warn(b, arena_printf(a,
                                "before a failover, the group waits %s for %s to stop on the lost "
                                "node (TerminateBudget). To shorten that, add a fence device, or %s",
-                               measure_text(a, &in_ms, budget_ms), b->cmd.name, shorter));
+                               measure_format_value(a, &in_ms, budget_ms), b->cmd.name, shorter));
 }
 
 /* Warn if only the resource's agent or script can stop it, so that it needs fencing. */

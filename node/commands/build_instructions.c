@@ -42,7 +42,7 @@ static const struct group *find_group_stopped_by_command(const struct cluster *c
 /* Get the type whose stop instruction `r` accepts. A demotion may shut down the whole instance. */
 static const struct type *get_type_for_stop_instruction(const struct resource *r)
 {
-    const struct resource *original = promotion_original(r);
+    const struct resource *original = resource_promoted_by(r);
 
     return type_find(resource_fences_old_primary(original) ? original->type : r->type);
 }

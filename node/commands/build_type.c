@@ -148,7 +148,7 @@ static const struct type *adopt_newest_type_metadata(struct building *b, const c
                                                      const struct type *kept)
 {
     const struct type *found =
-        b->found != NULL ? member_read(name, b->found->description, &b->arena) : NULL;
+        b->found != NULL ? parse_family_member_type(name, b->found->description, &b->arena) : NULL;
     size_t len;
     const uint8_t *data = cluster_type_description(get_cluster_state(b), name, &len);
 

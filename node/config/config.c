@@ -105,7 +105,7 @@ static char *read_line(char *str, int num, void *stream)
     if (strncmp(line, BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)) == 0)
         line += strlen(BYTE_ORDER_MARK);
     const char *at = line + strspn(line, " \t\v\f");
-    bool goes_on = at > line && l->in_peers && config_text_is_peer(at);
+    bool goes_on = at > line && l->in_peers && config_line_lists_peer(at);
     str[0] = '\0';
     if (strlen(line) > LINE_BYTES_MAX)
         config_complain(l, l->line, "the line is longer than %d characters", LINE_BYTES_MAX);

@@ -50,7 +50,8 @@ void disk_job_fail(struct disk_job *j, uint32_t code, const char *format, ...)
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
     j->code = code;
-    j->error = text[0] != '\0' ? text_clean(j->arena, text, strlen(text)) : error_text(code);
+    j->error =
+        text[0] != '\0' ? sanitize_for_terminal(j->arena, text, strlen(text)) : error_text(code);
 }
 
 /* A disk operation gets half of the call's timeout, leaving time to report which node hangs. */
@@ -69,7 +70,7 @@ static void add_disk_resource(struct disk_job *j, const struct resource *r,
     const char *device =
         r->disk.reserved != NULL ? r->disk.reserved : resource_private_text(r, "Device");
 
-    if (r->disk.reserved == NULL && resource_next_guard(r) == DISK_GUARD_UNNEEDED)
+    if (r->disk.reserved == NULL && resource_next_disk_guard(r) == DISK_GUARD_UNNEEDED)
         return;
     struct disk_user *u = &j->users[j->user_count++];
     *u = (struct disk_user){.id = r->id, .device = arena_printf(j->arena, "%s", device)};
@@ -144,7 +145,7 @@ void disk_job_set_resource(struct disk_job *j, const struct resource *r)
         return;
     }
     j->device = j->named->device;
-    j->tag = resource_disk_tag(r);
+    j->tag = resource_reservation_tag(r);
     j->named->place = DISK_PLACE_HERE;
     disk_job_require_idle(j, j->named);
 }
@@ -221,7 +222,8 @@ static void lock_or_unlock_next_resource(struct disk_job *j)
     if (j->device != NULL)
         log_info("access", "request: %s: %s, for the disk %s: %s",
                  author_name(disk_job_cluster(j), &j->call->caller.author).text,
-                 j->call->request.method->name, text_clean(j->arena, j->device, strlen(j->device)),
+                 j->call->request.method->name,
+                 sanitize_for_terminal(j->arena, j->device, strlen(j->device)),
                  j->code == 0 ? "done" : j->error);
     j->report(j);
     disk_job_free(j);

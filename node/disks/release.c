@@ -70,7 +70,7 @@ static void refuse_foreign_or_witness_keys(struct disk_job *j)
 {
     struct witness_setting witness;
 
-    if (witness_setting_of(disk_job_cluster(j), &witness) &&
+    if (witness_setting_read_from_state(disk_job_cluster(j), &witness) &&
         strcmp(witness.disk, value_text(j->answer, "id")) == 0)
         disk_job_fail(j, ERROR_BUSY,
                       "%s is this cluster's witness disk. Run `holdfast cluster witness --remove` "
@@ -257,7 +257,7 @@ struct disk_job *disk_deletion_new(const struct request *r, const struct command
         return NULL;
     struct disk_job *j = disk_job_new(r, report_release_after_deletion);
     j->device = arena_printf(j->arena, "%s", deleted->disk.reserved);
-    j->tag = resource_disk_tag(deleted);
+    j->tag = resource_reservation_tag(deleted);
     j->deletion.has_disk_below = resource_depends_on_disk(deleted);
     add_live_possible_owners(j, deleted);
     /* An unforced deletion itself proves that no lost node uses the disk. */

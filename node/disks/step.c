@@ -40,7 +40,7 @@ static void step_free(void *data)
 static void finish_local_step(struct step *s)
 {
     s->is_over = true;
-    inquiry_drop(&s->inquiry);
+    inquiry_unref(&s->inquiry);
 }
 
 static void fail_step(struct step *s, const char *why)
@@ -129,7 +129,7 @@ static bool send_or_start_disk_step(void *data)
         inquiry_ask_once(&s->inquiry, s->node, "peer.disk_step", &s->order, s->limit_ms);
     } else if (!s->has_begun_here) {
         s->has_begun_here = true;
-        inquiry_hold(&s->inquiry);
+        inquiry_ref(&s->inquiry);
         relay_read(s->api->config.relay, s->limit_ms, start_driver_after_read_barrier, s);
     }
     return true;

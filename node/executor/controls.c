@@ -37,7 +37,7 @@ static struct control_answer check_control_admission(const struct executor *x, u
     return (struct control_answer){0};
 }
 
-bool executor_repeat_control(struct executor *x, const struct control_caller *caller)
+bool executor_handle_control_retry(struct executor *x, const struct control_caller *caller)
 {
     return caller->client != 0 && control_dedup_handle_retry(&x->controls, caller, clock_boot_ms());
 }
@@ -49,7 +49,7 @@ void executor_control(struct executor *x, uint64_t resource, const struct contro
     struct control_record *record = NULL;
     struct running_control *r;
 
-    if (executor_repeat_control(x, caller))
+    if (executor_handle_control_retry(x, caller))
         return;
     if (refusal.code != 0) {
         caller->done(&refusal, caller->data);

@@ -22,7 +22,7 @@ static void append_notify_list(const struct executor *x, const struct resource *
                                enum step_list list, const char *name, struct bytes *out)
 {
     const struct resource *copies[NODES_MAX];
-    unsigned count = step_list_get(r, list, copies);
+    unsigned count = get_notification_list(r, list, copies);
     struct arena a = {0};
 
     append_text(out, arena_printf(&a, "notify_%s_uname=%s", name, count == 0 ? " " : ""));
@@ -38,14 +38,15 @@ static void append_notify_list(const struct executor *x, const struct resource *
     arena_release(&a);
 }
 
-const char *executor_lists(const struct executor *x, const struct resource *r, struct arena *a)
+const char *executor_format_notify_lists(const struct executor *x, const struct resource *r,
+                                         struct arena *a)
 {
     struct bytes out = BYTES_INIT;
 
     if (resource_step(r).phase == STEP_NONE)
         return NULL;
     for (enum step_list list = 0; list < STEP_LIST_COUNT; list++)
-        append_notify_list(x, r, list, step_list_name(list), &out);
+        append_notify_list(x, r, list, notification_list_name(list), &out);
     append_notify_list(x, r, STEP_MASTER, "promoted", &out);
     append_notify_list(x, r, STEP_SLAVE, "unpromoted", &out);
     const char *lists = arena_strndup(a, (const char *)out.data, out.len);
@@ -53,26 +54,26 @@ const char *executor_lists(const struct executor *x, const struct resource *r, s
     return lists;
 }
 
-void executor_add_copy(const struct executor *x, const struct resource *r, struct arena *a,
-                       struct monitor_order *order)
+void executor_add_copy_settings(const struct executor *x, const struct resource *r, struct arena *a,
+                                struct monitor_order *order)
 {
-    const struct resource *copy = promotion_copy(r);
+    const struct resource *copy = copy_promoted_by(r);
 
     if (!monitor_runs_copies(x->monitor))
         return;
-    order->copy.lists = executor_lists(x, r, a);
+    order->copy.lists = executor_format_notify_lists(x, r, a);
     if (resource_is_promotion(r)) {
         order->promotes = copy != NULL ? copy->id : 0;
     } else if (r->original != NULL) {
         order->copy.instance = r->original->name;
         order->copy.meta = arena_printf(a, "%s%s", copy_meta_text(copy_meta(r), a),
-                                        copy_may_recover(r) ? COPY_META_RECOVERS : "");
+                                        copy_may_recover_as_primary(r) ? COPY_META_RECOVERS : "");
         order->copy.promotable = resource_promotion(r) != NULL || resource_fences_old_primary(r);
         order->copy.keeps_role = copy_may_stay_promoted(r);
     }
 }
 
-bool executor_needs_copy_terms(const struct resource *r)
+bool executor_needs_copy_support(const struct resource *r)
 {
     return resource_is_promotion(r) ||
            (r->original != NULL && (resource_promotion(r) != NULL || type_is_member(r->type)));
@@ -95,8 +96,9 @@ void executor_notify(struct executor *x, struct local *l, const struct resource 
         l->notifying = step.number;
         monitor_notify(x->monitor, l->id, step.number,
                        arena_printf(&a, "notify_type=%s\nnotify_operation=%s\n%s",
-                                    step_phase_name(step.phase), step_list_name(step.action),
-                                    executor_lists(x, copy, &a)));
+                                    step_phase_name(step.phase),
+                                    notification_list_name(step.action),
+                                    executor_format_notify_lists(x, copy, &a)));
     }
     arena_release(&a);
 }
@@ -105,14 +107,14 @@ bool executor_is_stray_primary(const struct local *l, const struct resource *r)
 {
     if (!l->promoted || copy_is_promoted(r))
         return false;
-    const struct resource *p = copy_promotion(r);
+    const struct resource *p = promotion_of_copy(r);
 
     return p == NULL || p->state == RESOURCE_OFFLINE || p->state == RESOURCE_FAILED;
 }
 
-void executor_follow_maintenance(const struct executor *x, const struct resource *r)
+void executor_sync_maintenance_mode(const struct executor *x, const struct resource *r)
 {
-    const struct resource *p = r->original != NULL ? copy_promotion(r) : NULL;
+    const struct resource *p = r->original != NULL ? promotion_of_copy(r) : NULL;
     const struct local *l = executor_local(x, r->id);
     /* In cluster-wide maintenance, a failed promotion does not stop the checks of its copy. */
     bool unwatched = r->maintenance || (p != NULL && p->maintenance && !p->with_cluster);
@@ -126,7 +128,7 @@ void executor_follow_maintenance(const struct executor *x, const struct resource
 static const struct local *find_local_promoted_copy(const struct executor *x,
                                                     const struct resource *r)
 {
-    const struct resource *copy = r != NULL ? promotion_copy(r) : NULL;
+    const struct resource *copy = r != NULL ? copy_promoted_by(r) : NULL;
 
     return copy != NULL ? executor_local(x, copy->id) : NULL;
 }
@@ -135,7 +137,7 @@ bool executor_copy_is_ending(const struct executor *x, const struct resource *r)
 {
     const struct local *copy = find_local_promoted_copy(x, r);
 
-    if (copy == NULL || promotion_copy(r)->state != RESOURCE_ONLINE)
+    if (copy == NULL || copy_promoted_by(r)->state != RESOURCE_ONLINE)
         return false;
     /* A copy whose stop hangs must not prevent a promotion on another node. */
     return copy->state == MONITOR_TERMINATING ? copy->obstacle == NULL : !local_runs(copy);
@@ -156,12 +158,12 @@ bool executor_awaits_copy(const struct executor *x, uint64_t id)
     return copy->state == MONITOR_TERMINATING && copy->obstacle == NULL;
 }
 
-void executor_follow_partner(struct executor *x, const struct resource *r)
+void executor_reconcile_copy_or_promotion(struct executor *x, const struct resource *r)
 {
-    const struct resource *copy = promotion_copy(r);
+    const struct resource *copy = copy_promoted_by(r);
 
     if (copy != NULL)
-        executor_follow_maintenance(x, copy);
-    else if (r->original != NULL && !resource_is_promotion(r) && copy_promotion(r) != NULL)
-        executor_reconcile(x, copy_promotion(r)->id);
+        executor_sync_maintenance_mode(x, copy);
+    else if (r->original != NULL && !resource_is_promotion(r) && promotion_of_copy(r) != NULL)
+        executor_reconcile(x, promotion_of_copy(r)->id);
 }

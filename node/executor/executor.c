@@ -60,7 +60,7 @@ void executor_on_changed(struct executor *x, const struct monitor_resource *reso
     /* The orphans that need a copy must end with it. */
     if (x->ailing < ailing_before || (continued && resource->state != MONITOR_ONLINE))
         look_at_group_of(x, resource->id);
-    executor_act_later(x);
+    executor_schedule_pending_work(x);
 }
 
 /* The monitor is gone, and so is everything that it ran. A resource without a local does not run.

@@ -89,7 +89,7 @@ enum { EXECUTOR_CONTROLS_MAX = 32 }; /* Controls that the monitor has not answer
 void executor_control(struct executor *x, uint64_t resource, const struct control *control,
                       uint64_t until_ms, const struct control_caller *caller);
 /* Answer a control as executor_control() does, and return true, only if it was sent here before. */
-bool executor_repeat_control(struct executor *x, const struct control_caller *caller);
+bool executor_handle_control_retry(struct executor *x, const struct control_caller *caller);
 
 /* Get what the end of some resource here waits for, and that resource's id; NULL: no end waits.
  * Borrowed until the monitor next reports. */
@@ -99,16 +99,16 @@ const char *executor_obstacle(const struct executor *x, uint64_t *ret_resource);
 const struct resource *executor_doubled(const struct executor *x, unsigned *ret_count);
 
 /* Return whether the leader has yet to accept the report of a start, a stop or a failure. */
-bool executor_owes_outcome(const struct executor *x);
+bool executor_has_unreported_outcome(const struct executor *x);
 
 /* Count the resources that need no lease to run here. */
-unsigned executor_continuing(const struct executor *x);
+unsigned executor_count_running_without_lease(const struct executor *x);
 /* Count the resources that are suspended here. */
 unsigned executor_suspended(const struct executor *x);
-uint64_t executor_resumptions(const struct executor *x); /* How many suspensions have ended. */
+uint64_t executor_resumption_count(const struct executor *x); /* How many suspensions have ended. */
 bool executor_is_suspended(const struct executor *x, uint64_t resource);
 /* Set why this node last lost its lease, for the events of resources that resume. */
-void executor_set_lapse(struct executor *x, enum cause cause);
+void executor_set_lease_expiry_cause(struct executor *x, enum cause cause);
 
 /* Show `text` after the notices of a resource that runs here. It is static; NULL drops it. */
 void executor_set_notice(struct executor *x, uint64_t resource, const char *text);

@@ -44,7 +44,8 @@ struct local {
     uint64_t ailed;                 /* The life that was ailing when it was last Online. */
     uint64_t refused;               /* The last life that was refused for an ailing provider. */
     bool startable_told;            /* The repair of its provider was reported. */
-    uint64_t walk, ailing_provider; /* The last result of executor_ailing_provider(). */
+    uint64_t walk,
+        ailing_provider; /* The last result of executor_provider_failed_in_maintenance(). */
     bool ended;                     /* The resource has stopped without a request. */
     char *obstacle;                 /* Reason why the resource cannot end yet; NULL: none. */
     char *notice;                   /* As in struct monitor_resource. */
@@ -127,9 +128,9 @@ struct executor {
     unsigned owing;                 /* Number of locals that owe an outcome. */
     unsigned ailing;                /* Number of locals that have failed in maintenance. */
     unsigned suspended;             /* Number of locals that are suspended. */
-    uint64_t resumptions;           /* See executor_resumptions(). */
-    enum cause lapse;               /* See executor_set_lapse(). */
-    uint64_t walk;                  /* Counts the calls of executor_ailing_provider(). */
+    uint64_t resumptions;           /* See executor_resumption_count(). */
+    enum cause lapse;               /* See executor_set_lease_expiry_cause(). */
+    uint64_t walk; /* Counts the calls of executor_provider_failed_in_maintenance(). */
     unsigned obstacles;             /* Number of locals whose end waits for something. */
     uint64_t running;               /* A resource that ran at the last executor_is_idle(); 0:
                                      * none. */
@@ -170,14 +171,15 @@ struct local *executor_local(const struct executor *x, uint64_t id); /* NULL if 
 struct local *local_get(struct executor *x, uint64_t id); /* Creates it if there is none. */
 void local_free(struct executor *x, struct local *l);
 void local_set(struct executor *x, const struct monitor_resource *m);
-void local_set_held(struct executor *x, struct local *l, bool held);
-void local_set_owes_outcome(struct executor *x, struct local *l, bool owes);
+void local_set_start_deferred(struct executor *x, struct local *l, bool held);
+void local_set_outcome_unreported(struct executor *x, struct local *l, bool owes);
 void executor_free_locals(struct executor *x);
 /* Forget what the monitor had, but remember which lives ended because their monitor died. */
 void executor_forget_states(struct executor *x, bool lost);
 
 /* Get a resource that `r` needs, directly or not, and that has failed in maintenance; else NULL. */
-const struct resource *executor_ailing_provider(struct executor *x, const struct resource *r);
+const struct resource *executor_provider_failed_in_maintenance(struct executor *x,
+                                                               const struct resource *r);
 /* Find an Online resource of a group on this node that `g` cannot do without. */
 const struct resource *executor_find_in_providers(const struct executor *x, const struct group *g,
                                                   bool (*holds)(const struct local *));
@@ -186,57 +188,58 @@ bool executor_runs_dependent_group(const struct executor *x, const struct group 
 /* Fail all that runs on this node of the groups that need `g`, directly or not. */
 void executor_fail_dependent_groups(struct executor *x, const struct group *g, const char *why);
 /* If `disk`, which is Online in the state, is a failed disk that waits for its users: fail them. */
-void executor_free_failed_disk(struct executor *x, const struct local *l,
-                               const struct resource *disk);
+void executor_fail_disk_dependents(struct executor *x, const struct local *l,
+                                   const struct resource *disk);
 
 void executor_send_reports(struct executor *x);
 bool report_is_failure(enum report_event event);
 /* Return whether the cluster has answered the last report, and this copy has not applied it. */
-bool local_awaits_own_report(const struct executor *x, const struct local *l);
+bool local_has_unapplied_report(const struct executor *x, const struct local *l);
 /* Queue a report. Returns false if it must wait for an earlier report; the resource is looked at
  * again after that. */
 bool local_report(struct executor *x, struct local *l, enum report_event event, uint32_t code,
                   const char *text, uint64_t operation);
 
 /* Fill in what an order to start `r` says about a copy or promotion. Texts are in `a`. */
-void executor_add_copy(const struct executor *x, const struct resource *r, struct arena *a,
-                       struct monitor_order *order);
+void executor_add_copy_settings(const struct executor *x, const struct resource *r, struct arena *a,
+                                struct monitor_order *order);
 /* Return whether `r` must not start without that part of the order. */
-bool executor_needs_copy_terms(const struct resource *r);
+bool executor_needs_copy_support(const struct resource *r);
 /* Get the `lists` of struct copy_terms for an action of `r`, in `a`; NULL outside a step. */
-const char *executor_lists(const struct executor *x, const struct resource *r, struct arena *a);
+const char *executor_format_notify_lists(const struct executor *x, const struct resource *r,
+                                         struct arena *a);
 /* Order or report the notification that `copy` owes. */
 void executor_notify(struct executor *x, struct local *l, const struct resource *copy);
 /* Return whether a check has found `r` promoted, although no promotion runs here. */
 bool executor_is_stray_primary(const struct local *l, const struct resource *r);
 /* Pause or resume the checks of `r`. Those of a copy are also its promotion's. */
-void executor_follow_maintenance(const struct executor *x, const struct resource *r);
+void executor_sync_maintenance_mode(const struct executor *x, const struct resource *r);
 /* Return whether `r` is a promotion whose copy is stopping, and the state does not know that. */
 bool executor_copy_is_ending(const struct executor *x, const struct resource *r);
 /* Return whether `id` is a promotion whose stop or failure must not be reported yet. */
 bool executor_awaits_copy(const struct executor *x, uint64_t id);
 /* Pass a change of `r` on to its copy, or to its promotion. */
-void executor_follow_partner(struct executor *x, const struct resource *r);
+void executor_reconcile_copy_or_promotion(struct executor *x, const struct resource *r);
 
 /* Fill in what an order to start `r` says about suspension. */
 void executor_add_suspension(const struct executor *x, struct local *l, const struct resource *r,
                              struct monitor_order *order);
 /* Store what the monitor says about suspension; with NULL, forget it. */
-void executor_note_suspension(struct executor *x, struct local *l,
-                              const struct monitor_resource *m);
+void executor_record_suspension_state(struct executor *x, struct local *l,
+                                      const struct monitor_resource *m);
 /* Keep monitor and state up to date about the suspension of `r`, which may be running. */
-void executor_follow_suspension(struct executor *x, struct local *l, const struct resource *r);
+void executor_reconcile_suspension(struct executor *x, struct local *l, const struct resource *r);
 
 /* Keep an orphan for the start of `r`, or else stop it. Both may be NULL. Returns whether that is
  * all that is to be done for the resource now. */
-bool executor_follow_orphan(struct executor *x, struct local *l, const struct resource *r);
+bool executor_reconcile_orphan(struct executor *x, struct local *l, const struct resource *r);
 
 /* Compare resource `id` with what the state wants, and do or report what is missing. */
 void executor_reconcile(struct executor *x, uint64_t id);
 /* This copy has applied a command: look at resources whose reports waited for that. */
 void executor_on_reports_applied(struct executor *x);
 /* Send what is queued, and go on looking, at the end of this turn of the loop. */
-void executor_act_later(struct executor *x);
+void executor_schedule_pending_work(struct executor *x);
 
 bool executor_has_queued_passes(const struct executor *x);
 void executor_run_queued_passes(struct executor *x);

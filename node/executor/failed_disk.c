@@ -28,11 +28,11 @@ static bool needs_lost_provider(const struct resource *r, const struct resource 
         any |= is_lost;
         available[i] = !is_lost && l != NULL && l->state == MONITOR_ONLINE;
     }
-    return any && !resource_has_what_it_needs(r, available);
+    return any && !dependencies_are_satisfied(r, available);
 }
 
-void executor_free_failed_disk(struct executor *x, const struct local *l,
-                               const struct resource *disk)
+void executor_fail_disk_dependents(struct executor *x, const struct local *l,
+                                   const struct resource *disk)
 {
     if (l->state != MONITOR_TERMINATING || l->obstacle == NULL ||
         (strcmp(disk->type, "Physical Disk") != 0 && !resource_is_promotion(disk)))

@@ -48,7 +48,7 @@ void local_free(struct executor *x, struct local *l)
     HASH_DEL(x->locals, l);
     x->in_slot[l->id % LOCAL_SLOTS]--;
     local_set_stop_blocker(x, l, NULL);
-    executor_note_suspension(x, l, NULL);
+    executor_record_suspension_state(x, l, NULL);
     free(l->lock);
     free(l->notice);
     free(l->guard_why);
@@ -96,7 +96,7 @@ void local_set(struct executor *x, const struct monitor_resource *m)
     if (!m->listens) /* The monitor process drops notifications for such a copy. */
         l->notifying = 0;
     local_set_stop_blocker(x, l, m->obstacle);
-    executor_note_suspension(x, l, m);
+    executor_record_suspension_state(x, l, m);
     free(l->text);
     l->text = xstrdup(m->text);
     free(l->notice);
@@ -108,21 +108,21 @@ void local_set(struct executor *x, const struct monitor_resource *m)
     l->guard_why = m->disk.guard != DISK_GUARD_UNKNOWN ? xstrdup(m->disk.why) : NULL;
 }
 
-void local_set_held(struct executor *x, struct local *l, bool held)
+void local_set_start_deferred(struct executor *x, struct local *l, bool held)
 {
     x->held += held;
     x->held -= l->held;
     l->held = held;
 }
 
-void local_set_owes_outcome(struct executor *x, struct local *l, bool owes)
+void local_set_outcome_unreported(struct executor *x, struct local *l, bool owes)
 {
     x->owing += owes;
     x->owing -= l->owes_outcome;
     l->owes_outcome = owes;
 }
 
-bool executor_owes_outcome(const struct executor *x)
+bool executor_has_unreported_outcome(const struct executor *x)
 {
     return x->owing > 0;
 }
@@ -152,10 +152,10 @@ void executor_forget_states(struct executor *x, bool lost)
             continue;
         }
         x->ailing -= l->ailing;
-        local_set_held(x, l, false);
-        local_set_owes_outcome(x, l, false);
+        local_set_start_deferred(x, l, false);
+        local_set_outcome_unreported(x, l, false);
         local_set_stop_blocker(x, l, NULL);
-        executor_note_suspension(x, l, NULL);
+        executor_record_suspension_state(x, l, NULL);
         free(l->lock);
         free(l->notice);
         free(l->guard_why);

@@ -22,7 +22,7 @@ static uint64_t find_failed_provider(struct executor *x, const struct resource *
         available[i] = l->ailing_provider == 0;
         found = available[i] ? found : l->ailing_provider;
     }
-    return found != 0 && !resource_has_what_it_needs(r, available) ? found : 0;
+    return found != 0 && !dependencies_are_satisfied(r, available) ? found : 0;
 }
 
 static bool has_failed_in_maintenance(const struct local *l)
@@ -30,7 +30,8 @@ static bool has_failed_in_maintenance(const struct local *l)
     return l->ailing;
 }
 
-const struct resource *executor_ailing_provider(struct executor *x, const struct resource *r)
+const struct resource *executor_provider_failed_in_maintenance(struct executor *x,
+                                                               const struct resource *r)
 {
     x->walk++;
     if (x->ailing == 0)

@@ -52,7 +52,7 @@ static bool note_stop_timeout(struct local *l, const struct resource *r)
 {
     const struct type *t = type_find(r->type);
     bool has_timeout = t != NULL && type_find_property(t, "StopTimeout") != NULL;
-    uint32_t ms = has_timeout ? timeout_of(t, r, "StopTimeout") : 0;
+    uint32_t ms = has_timeout ? resource_timeout_property_ms(t, r, "StopTimeout") : 0;
     bool known =
         l->stop_timeout_told && l->stop_timeout_ms == ms && l->configured == r->changed_index;
 
@@ -78,7 +78,7 @@ void executor_tell_instructions(struct executor *x, struct local *l, const struc
 {
     if (r->budget_ms == 0)
         return;
-    struct stop_instructions next = resource_next_instructions(r);
+    struct stop_instructions next = resource_next_stop_instructions(r);
 
     if (l->instructions_told && l->instructions_of == next.call)
         return;
@@ -135,7 +135,7 @@ void executor_order_online(struct executor *x, struct local *l, const struct res
         order.watchdog_budget_ms = r->disk.watchdog_ms;
     }
     executor_add_suspension(x, l, r, &order);
-    executor_add_copy(x, r, &a, &order);
+    executor_add_copy_settings(x, r, &a, &order);
     l->ordered = r->operation;
     l->ordered_online = true;
     l->idle = false;
@@ -190,7 +190,7 @@ void executor_order_offline(struct executor *x, struct local *l, const struct re
     const struct stop_instructions given = resource_stop_instructions(r);
     const struct node *to = destination_of(x, r->group);
     struct monitor_stop stop = {.next = r->operation,
-                                .may_stay = resource_may_stay(r),
+                                .may_stay = resource_may_refuse_stop(r),
                                 .heeds_locks = resource_stop_heeds_locks(r),
                                 .ignores_locks = resource_stop_ignores_locks(r),
                                 .instructions = given.data,
@@ -214,7 +214,7 @@ void executor_order_offline(struct executor *x, struct local *l, const struct re
     l->ordered_online = false;
     executor_tell_instructions(x, l, r);
     l->instructions_told = false; /* To be withdrawn if the resource stays online. */
-    stop.lists = executor_lists(x, r, &a);
+    stop.lists = executor_format_notify_lists(x, r, &a);
     order_stop(x, l, r, stop);
     arena_release(&a);
 }
@@ -248,7 +248,7 @@ static bool has_running_dependent(const struct executor *x, const struct resourc
  * handed to another node. */
 static void order_last_stop(struct executor *x, struct local *l, const struct resource *r)
 {
-    const struct stop_instructions given = resource_next_instructions(r);
+    const struct stop_instructions given = resource_next_stop_instructions(r);
     struct monitor_stop stop = {.next = l->operation | WIND_DOWN_LIFE,
                                 .instructions = given.data,
                                 .instructions_len = given.len};

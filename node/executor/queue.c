@@ -73,7 +73,7 @@ void executor_run_queued_passes(struct executor *x)
     }
     if (!executor_has_queued_passes(x))
         l->next = l->count = 0;
-    executor_act_later(x);
+    executor_schedule_pending_work(x);
 }
 
 static void queue_own_groups(struct executor *x)
@@ -123,9 +123,9 @@ static void queue_group_of_refused_stop(struct executor *x, const struct resourc
 static void queue_members_running_without_lease(struct executor *x)
 {
     for (const struct group *s = NULL; (s = cluster_next_set(executor_state(x), s)) != NULL;) {
-        const struct group *member = group_member_on(s, x->self);
+        const struct group *member = set_member_on_node(s, x->self);
 
-        if (member != NULL && member_continuing_copy(member) != NULL)
+        if (member != NULL && find_copy_running_without_lease(member) != NULL)
             queue_reconcile_pass(x, member->id, LOOK_GROUP);
     }
 }
@@ -133,7 +133,7 @@ static void queue_members_running_without_lease(struct executor *x)
 static void queue_copies_with_changed_step(struct executor *x)
 {
     unsigned count;
-    const uint64_t *ids = cluster_step_changes(executor_state(x), &count);
+    const uint64_t *ids = resources_changed_by_clone_steps(executor_state(x), &count);
 
     for (unsigned i = 0; i < count; i++)
         queue_reconcile_pass(x, ids[i], LOOK_RESOURCE);
@@ -178,7 +178,7 @@ void executor_on_command(struct executor *x)
     queue_copies_with_changed_step(x);
     executor_on_reports_applied(x);
     if (behind)
-        executor_act_later(x);
+        executor_schedule_pending_work(x);
     else
         executor_run_queued_passes(x);
 }

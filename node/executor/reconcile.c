@@ -58,7 +58,7 @@ static bool needs_stopping_provider(const struct executor *x, const struct resou
         any |= ends;
         there[i] = p->state == RESOURCE_ONLINE && !ends;
     }
-    return (any && !resource_has_what_it_needs(r, there)) ||
+    return (any && !dependencies_are_satisfied(r, there)) ||
            executor_find_in_providers(x, r->group, is_stopping_or_stopped) != NULL;
 }
 
@@ -87,7 +87,7 @@ static void report_provider_repaired(struct executor *x, const struct resource *
         return;
     struct local *l = local_get(x, r->id);
 
-    if (!l->startable_told && executor_ailing_provider(x, r) == NULL)
+    if (!l->startable_told && executor_provider_failed_in_maintenance(x, r) == NULL)
         l->startable_told = local_report(x, l, REPORT_STARTABLE, 0, NULL, r->operation);
 }
 
@@ -105,21 +105,22 @@ static void on_stuck_copy_timer(void *data)
     for (const struct local *l = x->locals; l != NULL; l = l->hh.next)
         if (l->held)
             executor_reconcile(x, l->id);
-    executor_act_later(x);
+    executor_schedule_pending_work(x);
 }
 
 /* Return whether promotion `r` has a copy whose stop hangs. The promotion must then fail over. But
  * standbys may lag, so the agent first gets its DemoteTimeout to recover in place. */
 static bool copy_is_stuck(struct executor *x, const struct resource *r)
 {
-    const struct resource *copy = promotion_copy(r);
+    const struct resource *copy = copy_promoted_by(r);
     const struct local *l = copy != NULL ? executor_local(x, copy->id) : NULL;
 
     if (l == NULL || l->obstacle == NULL)
         return false;
     struct arena a = {0};
     const struct type *agent = family_member_from_state(executor_state(x), copy->type, &a);
-    uint32_t limit_ms = agent != NULL ? timeout_of(agent, copy, "DemoteTimeout") : 0;
+    uint32_t limit_ms =
+        agent != NULL ? resource_timeout_property_ms(agent, copy, "DemoteTimeout") : 0;
     bool waits = clock_boot_ms() - l->since_ms < limit_ms;
 
     arena_release(&a);
@@ -130,7 +131,7 @@ static bool copy_is_stuck(struct executor *x, const struct resource *r)
 
 static void order_or_defer_start(struct executor *x, struct local *l, const struct resource *r)
 {
-    const struct resource *ailing = executor_ailing_provider(x, r);
+    const struct resource *ailing = executor_provider_failed_in_maintenance(x, r);
 
     /* Never start after a refusal: that report, maybe in flight, says that nothing runs. */
     if (l->refused == r->operation || (ailing != NULL && ailing->maintenance)) {
@@ -138,7 +139,8 @@ static void order_or_defer_start(struct executor *x, struct local *l, const stru
         return;
     }
     /* Once its maintenance has ended, a failed provider soon becomes healthy or Failed. */
-    local_set_held(x, l, ailing != NULL || (needs_stopping_provider(x, r) && !copy_is_stuck(x, r)));
+    local_set_start_deferred(
+        x, l, ailing != NULL || (needs_stopping_provider(x, r) && !copy_is_stuck(x, r)));
     if (l->held || resource_waits_for_step(r) || executor_copy_is_ending(x, r))
         l->idle = !local_may_run(l);
     else
@@ -176,7 +178,7 @@ void executor_set_notice(struct executor *x, uint64_t resource, const char *text
         return;
     l->own_notice = text;
     executor_reconcile(x, resource);
-    executor_act_later(x);
+    executor_schedule_pending_work(x);
 }
 
 #define OLD_MONITOR(feature)                                                     \
@@ -204,7 +206,7 @@ static const char *why_monitor_is_too_old(const struct executor *x, const struct
     if ((r->disk.presumed == DISK_GUARD_RESERVATION || r->disk.presumed == DISK_GUARD_WATCHDOG) &&
         !monitor_guards_disks(x->monitor))
         return OLD_MONITOR("DiskFencing");
-    if (!monitor_runs_copies(x->monitor) && executor_needs_copy_terms(r))
+    if (!monitor_runs_copies(x->monitor) && executor_needs_copy_support(r))
         return OLD_MONITOR("copies");
     if (!monitor_heeds_locks(x->monitor) && has_level_5_property(r))
         return OLD_MONITOR("the properties of level 5");
@@ -237,8 +239,8 @@ static void reconcile_online_pending(struct executor *x, struct local *l, const 
 {
     /* Report a start that lost its saved state, even if the resource has stopped since: a restart
      * would hide the loss. The report of the stop follows, as after a delayed report. */
-    bool is_told =
-        local_awaits_own_report(x, l) && (l->told == REPORT_ONLINE || report_is_failure(l->told));
+    bool is_told = local_has_unapplied_report(x, l) &&
+                   (l->told == REPORT_ONLINE || report_is_failure(l->told));
 
     if (l->state_lost == r->operation && !is_told &&
         (l->operation != r->operation || l->state != MONITOR_ONLINE)) {
@@ -302,7 +304,7 @@ static void handle_refused_stop(struct executor *x, struct local *l, const struc
     bool overrides_lock = l->code == ERROR_CLUSTER_RESOURCE_LOCKED_STATUS &&
                           monitor_heeds_locks(x->monitor) && !resource_stop_heeds_locks(r);
 
-    if (overrides_lock || (!resource_may_stay(r) && monitor_takes_insistence(x->monitor)))
+    if (overrides_lock || (!resource_may_refuse_stop(r) && monitor_takes_insistence(x->monitor)))
         executor_order_offline(x, l, r);
     else
         local_report(x, l, REPORT_STAYS_ONLINE, l->code, l->text, r->operation);
@@ -413,15 +415,15 @@ static void reconcile_online(struct executor *x, struct local *l, const struct r
                      ours ? l->text : "its monitor exited", r->operation);
         return;
     }
-    executor_free_failed_disk(x, l, r);
-    executor_follow_maintenance(x, r);
+    executor_fail_disk_dependents(x, l, r);
+    executor_sync_maintenance_mode(x, r);
     bool is_stray = executor_is_stray_primary(l, r);
     if (is_stray && !r->maintenance && !r->owes_probe)
         monitor_demote(x->monitor, r->id);
     /* A timer resource starts no job until its lock is committed, and its last unlock applied. */
     if (resource_is_timer(r))
-        local_set_owes_outcome(
-            x, l, lock_differs(x, l, r) && (l->lock == NULL || !local_awaits_own_report(x, l)));
+        local_set_outcome_unreported(
+            x, l, lock_differs(x, l, r) && (l->lock == NULL || !local_has_unapplied_report(x, l)));
     if (r->fail_requested)
         monitor_fail(x->monitor, r->id, r->operation);
     else if (lock_differs(x, l, r))
@@ -486,7 +488,7 @@ static void sync_suspension_settings(struct executor *x, const struct resource *
     struct local *l = executor_local(x, r->id);
 
     if (l != NULL && local_may_run(l) && !old_run_awaits_adoption(l, r))
-        executor_follow_suspension(x, l, r);
+        executor_reconcile_suspension(x, l, r);
 }
 
 static void sync_stop_instructions(struct executor *x, const struct resource *r)
@@ -522,7 +524,7 @@ void executor_reconcile(struct executor *x, uint64_t id)
     if (x->monitor == NULL || x->incarnation == 0 || x->winding_down)
         return;
     if (clear_interrupted_shutdown_stop(x, id, !mine || r->terminate || r->fail_requested) ||
-        executor_follow_orphan(x, executor_local(x, id), r))
+        executor_reconcile_orphan(x, executor_local(x, id), r))
         return;
     if (mine) {
         sync_stop_timeout(x, r);
@@ -547,6 +549,6 @@ void executor_reconcile(struct executor *x, uint64_t id)
         sync_suspension_settings(x, r);
         if (copy_needs_notification(r))
             executor_notify(x, local_get(x, id), r);
-        executor_follow_partner(x, r);
+        executor_reconcile_copy_or_promotion(x, r);
     }
 }

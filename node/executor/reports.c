@@ -16,7 +16,7 @@ static void retry_deferred_starts_in_group(struct executor *x, const struct grou
 
         if (l == NULL || !l->held)
             continue;
-        local_set_held(x, l, false);
+        local_set_start_deferred(x, l, false);
         executor_reconcile(x, l->id);
     }
 }
@@ -35,7 +35,7 @@ static void reconcile_reported_resources(struct executor *x, const struct sent_r
         executor_reconcile(x, s->ids[i]);
         retry_deferred_starts(x, cluster_resource(executor_state(x), s->ids[i]));
     }
-    executor_act_later(x);
+    executor_schedule_pending_work(x);
 }
 
 /* Reports were applied, refused or lost: reconcile their resources. A forwarded report is answered
@@ -53,7 +53,7 @@ static void on_reports_answered(uint32_t code, const struct reply *reply, void *
             continue;
         if (l->reporting > 0)
             l->reporting--;
-        local_set_owes_outcome(x, l, false);
+        local_set_outcome_unreported(x, l, false);
         l->reported = code == 0 ? reply->index : 0;
         if (code != 0)
             l->embedded_told = TOLD_NOTHING;
@@ -122,7 +122,7 @@ enum { NEXT_TURN_MS = 1 };
 /* Send reports and run queued reconcile passes at the end of this loop iteration. The monitor
  * process reports each resource separately, but a whole group within one iteration. One command
  * with all these reports costs the nodes little more than a command with a single report. */
-void executor_act_later(struct executor *x)
+void executor_schedule_pending_work(struct executor *x)
 {
     if (x->closing || loop_timer_is_pending(&x->later))
         return;
@@ -150,7 +150,7 @@ bool report_is_failure(enum report_event event)
            event != REPORT_STAYS_ONLINE;
 }
 
-bool local_awaits_own_report(const struct executor *x, const struct local *l)
+bool local_has_unapplied_report(const struct executor *x, const struct local *l)
 {
     return l->reported > cluster_index(executor_state(x));
 }
@@ -172,14 +172,14 @@ bool local_report(struct executor *x, struct local *l, enum report_event event, 
     /* A node whose disk hangs never applies its last report, but must still report a failure. */
     bool is_urgent = report_is_failure(event) && event != l->told;
 
-    if (x->incarnation == 0 || (local_awaits_own_report(x, l) && !is_urgent))
+    if (x->incarnation == 0 || (local_has_unapplied_report(x, l) && !is_urgent))
         return false;
     bool says_it_runs = event == REPORT_ONLINE || event == REPORT_STAYS_ONLINE;
 
     if (is_outcome_event(event) && !says_it_runs && executor_awaits_copy(x, l->id))
         return false;
     if (is_outcome_event(event))
-        local_set_owes_outcome(x, l, true);
+        local_set_outcome_unreported(x, l, true);
     if (l->reporting > 0)
         return false;
     l->told = event;

@@ -39,7 +39,8 @@ struct value properties_map(const struct property_list *changes, const struct re
     return (struct value){.type = VALUE_MAP, .pairs = pairs, .len = count};
 }
 
-uint32_t timeout_of(const struct type *t, const struct resource *r, const char *name)
+uint32_t resource_timeout_property_ms(const struct type *t, const struct resource *r,
+                                      const char *name)
 {
     struct arena a = {0};
     struct value map = properties_map(NULL, r, &a);
@@ -55,7 +56,7 @@ static uint64_t driver_stop_limit_ms(const struct type *t, const struct resource
 {
     struct arena a = {0};
     struct value map = properties_map(NULL, r, &a);
-    uint32_t stop_ms = timeout_of(t, r, "StopTimeout");
+    uint32_t stop_ms = resource_timeout_property_ms(t, r, "StopTimeout");
     uint32_t ending_ms = type_ending_ms(t, &map);
 
     arena_release(&a);
@@ -72,7 +73,7 @@ static uint64_t stop_limit_ms(const struct resource *r)
 {
     const struct type *t = type_find(r->type);
     bool own = t != NULL && type_find_property(t, "StopTimeout") != NULL;
-    uint32_t ms = own ? timeout_of(t, r, "StopTimeout") : r->pending_timeout_ms;
+    uint32_t ms = own ? resource_timeout_property_ms(t, r, "StopTimeout") : r->pending_timeout_ms;
     unsigned times = 1;
 
     if (t != NULL && t->driver != NULL)

@@ -23,6 +23,7 @@ struct value properties_map(const struct property_list *changes, const struct re
                             struct arena *a);
 
 /* Get the property `name` of `r`, or its default in `t`; 0 if that type has no such property. */
-uint32_t timeout_of(const struct type *t, const struct resource *r, const char *name);
+uint32_t resource_timeout_property_ms(const struct type *t, const struct resource *r,
+                                      const char *name);
 
 #endif

@@ -18,7 +18,7 @@ static bool needs_provider_only_for_fenced_promotions(const struct group *g,
                                                       const struct group_dependency *d)
 {
     for (unsigned i = 0; i < g->resource_count; i++) {
-        const struct resource *original = promotion_original(g->resources[i]);
+        const struct resource *original = resource_promoted_by(g->resources[i]);
 
         if (original != NULL && !resource_fences_old_primary(original))
             return false;
@@ -59,8 +59,8 @@ const char *why_settings_forbid_suspension(const struct cluster *c, const struct
             return "its group depends on another group on the same node";
     const struct value properties = properties_map(NULL, r, &a);
     const char *why =
-        type_suspension_obstacle(type_find(r->type), &properties, r->terminate_budget_ms,
-                                 r->lease_loss_action == LEASE_LOSS_SUSPEND);
+        why_type_forbids_suspension(type_find(r->type), &properties, r->terminate_budget_ms,
+                                    r->lease_loss_action == LEASE_LOSS_SUSPEND);
     arena_release(&a);
     return why;
 }
@@ -70,8 +70,8 @@ static bool is_active(const struct resource *r)
     return r->state != RESOURCE_OFFLINE && r->state != RESOURCE_FAILED;
 }
 
-const char *suspension_group_obstacle(const struct cluster *c, const struct group *g,
-                                      const struct resource **ret)
+const char *why_group_cannot_suspend(const struct cluster *c, const struct group *g,
+                                     const struct resource **ret)
 {
     const char *why = NULL;
     bool any_runs = false;
@@ -137,7 +137,8 @@ static void send_changed_suspension_settings(const struct executor *x, struct lo
 
 /* ---------------------------------------------------------- from the monitor */
 
-void executor_note_suspension(struct executor *x, struct local *l, const struct monitor_resource *m)
+void executor_record_suspension_state(struct executor *x, struct local *l,
+                                      const struct monitor_resource *m)
 {
     struct local_suspension *s = &l->suspension;
 
@@ -167,7 +168,7 @@ static void report_resumption(struct executor *x, struct local *l, const struct 
     free(text);
 }
 
-void executor_follow_suspension(struct executor *x, struct local *l, const struct resource *r)
+void executor_reconcile_suspension(struct executor *x, struct local *l, const struct resource *r)
 {
     const char *why = l->suspension.obstacle;
 
@@ -193,7 +194,7 @@ static bool resource_awaits_start(const struct local *l, const struct resource *
         return l->operation < r->operation;
     return r->state == RESOURCE_OFFLINE &&
            (resource_will_start(r) || g->start_at_ms != 0 ||
-            (g->operation.wait == CAUSE_WAITS_FOR_PROVIDER && group_providers_are_coming(g)));
+            (g->operation.wait == CAUSE_WAITS_FOR_PROVIDER && group_providers_will_be_online(g)));
 }
 
 /* A provider that died while there was no quorum starts again, so its dependents must restart. */
@@ -208,7 +209,7 @@ static bool providers_are_online(const struct executor *x, const struct resource
     return true;
 }
 
-bool executor_follow_orphan(struct executor *x, struct local *l, const struct resource *r)
+bool executor_reconcile_orphan(struct executor *x, struct local *l, const struct resource *r)
 {
     if (l == NULL || !l->suspension.is_orphan)
         return false;
@@ -222,7 +223,7 @@ bool executor_follow_orphan(struct executor *x, struct local *l, const struct re
     return l->suspension.is_orphan;
 }
 
-unsigned executor_continuing(const struct executor *x)
+unsigned executor_count_running_without_lease(const struct executor *x)
 {
     unsigned count = 0;
 
@@ -236,7 +237,7 @@ unsigned executor_suspended(const struct executor *x)
     return x->suspended;
 }
 
-uint64_t executor_resumptions(const struct executor *x)
+uint64_t executor_resumption_count(const struct executor *x)
 {
     return x->resumptions;
 }
@@ -248,7 +249,7 @@ bool executor_is_suspended(const struct executor *x, uint64_t resource)
     return l != NULL && l->suspension.lasts;
 }
 
-void executor_set_lapse(struct executor *x, enum cause cause)
+void executor_set_lease_expiry_cause(struct executor *x, enum cause cause)
 {
     x->lapse = cause;
 }

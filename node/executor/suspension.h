@@ -11,7 +11,7 @@ bool group_runs_without_lease(const struct group *g);
 const char *why_settings_forbid_suspension(const struct cluster *c, const struct resource *r);
 /* Get the first reason why `g` cannot be suspended, including those that its owner has reported,
  * and the resource concerned. While any resource of `g` runs, only running resources count. */
-const char *suspension_group_obstacle(const struct cluster *c, const struct group *g,
-                                      const struct resource **ret);
+const char *why_group_cannot_suspend(const struct cluster *c, const struct group *g,
+                                     const struct resource **ret);
 
 #endif

@@ -102,13 +102,13 @@ struct member_facts {
     uint32_t id;
     const char *name;
     bool votes;
-    bool udp_blocked;              /* datagrams_are_blocked(). */
+    bool udp_blocked;              /* udp_to_node_is_blocked(). */
     bool deviant;                  /* The node's replica differed. */
     const char *refuses;           /* Why the member refuses this node. */
     const char *refused; /* Why the member's daemon was refused with its data directory. */
     const char *trouble, *exposed; /* Problems that the member self-reports: self_report.h. */
     const char *misses;            /* The first node that is up and that the member cannot reach. */
-    const char *aio;               /* aio_limit_warning(). */
+    const char *aio;               /* aio_limit_get_warning(). */
     uint64_t certificate_until_ms; /* 0: none, or not known. */
     const char *version;           /* peers_version(). */
     uint32_t clock_against;        /* See struct standby_clock. */

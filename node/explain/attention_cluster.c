@@ -130,10 +130,10 @@ static void warn_if_no_spare_voter(const struct finder *f)
 /* A disk witness that is a member, but down, is reported like any other node. */
 static void warn_of_unused_witness_disk(const struct finder *f)
 {
-    bool is_member = disk_witness_of(f->facts->cluster) != NULL;
+    bool is_member = find_disk_witness_node(f->facts->cluster) != NULL;
     struct witness_setting setting;
 
-    if (!witness_setting_of(f->facts->cluster, &setting) ||
+    if (!witness_setting_read_from_state(f->facts->cluster, &setting) ||
         (is_member && count_votes(f->facts).nodes == 3))
         return;
     struct attention_item *item = attention_add(f, ATTENTION_WITNESS_UNUSED, NULL);
@@ -148,7 +148,7 @@ static void warn_of_unused_witness_disk(const struct finder *f)
 static void check_functional_level(const struct finder *f)
 {
     uint32_t level = cluster_level(f->facts->cluster);
-    uint32_t possible = cluster_level_possible(f->facts->cluster);
+    uint32_t possible = highest_common_level(f->facts->cluster);
 
     if (possible <= level)
         return;
@@ -160,7 +160,7 @@ static void check_functional_level(const struct finder *f)
 static void explain_manually_promoted_instance(const struct finder *f, const struct resource *copy,
                                                struct attention_item *item)
 {
-    const struct resource *here = copy_promotion(copy);
+    const struct resource *here = promotion_of_copy(copy);
     const struct group *g = (here != NULL ? here : resource_promotion(copy))->group;
     const char *node = cluster_node_name(f->facts->cluster, copy->group->owner);
     const char *keep =
@@ -192,7 +192,7 @@ static void check_maintenance(const struct finder *f)
             ? ", but a lost node is still fenced"
             : "");
     item->text = arena_printf(f->a, "%s%s", item->text, format_maintenance_notices(f));
-    const struct resource *primary = cluster_manual_primary(f->facts->cluster);
+    const struct resource *primary = find_manually_promoted_copy(f->facts->cluster);
     if (m->on && primary != NULL)
         explain_manually_promoted_instance(f, primary, item);
     else if (m->on)

@@ -26,22 +26,22 @@ static struct member_facts gather_facts_about_node(const struct view *v, uint32_
         .votes = consensus_role_of(v->consensus, id, &role) && role == CONSENSUS_VOTER};
 
     if (v->peers != NULL) {
-        m.udp_blocked = datagrams_are_blocked(peers_datagrams(v->peers), id);
+        m.udp_blocked = udp_to_node_is_blocked(peers_get_datagrams(v->peers), id);
         m.version = peers_version(v->peers, id);
         m.refuses = peers_refusal(v->peers, id);
         m.certificate_until_ms = peers_expiry(v->peers, id);
     }
     if (id == v->self && v->aio_room != NULL)
-        m.aio = aio_limit_warning(v->aio_room);
+        m.aio = aio_limit_get_warning(v->aio_room);
     if (n != NULL) {
         m.clock_against = standby_clock_of(v->standby, id).against;
         m.clock_apart_ms = standby_clock_of(v->standby, id).apart_ms;
         m.deviant = replica_is_deviant(v->replica, id);
         m.refused = view_node_refused(v, n);
-        m.trouble = self_report_trouble_of(v->exposure, n);
-        m.exposed = self_report_exposure_of(v->exposure, n);
+        m.trouble = get_node_reported_problem(v->exposure, n);
+        m.exposed = get_node_orphan_service_warning(v->exposure, n);
         for (const struct node *o = NULL; (o = cluster_next_node(v->cluster, o)) != NULL;)
-            if (m.misses == NULL && self_report_cannot_reach(v->exposure, n, o))
+            if (m.misses == NULL && node_reports_peer_unreachable(v->exposure, n, o))
                 m.misses = o->name;
     }
     return m;
@@ -102,9 +102,9 @@ static struct attention_facts gather_current_facts(const struct view *v, uint64_
         .suspended = v->executor != NULL ? executor_suspended(v->executor) : 0,
         .read_only =
             space_is_lacking(v->cluster, v->consensus, no_space, TEXT_BYTES) ? no_space : NULL,
-        .lacks = standby_lacks(v->standby),
-        .predictions = standby_predictions(v->standby),
-        .hashes = standby_hashes(v->standby),
+        .lacks = standby_missing_prerequisites(v->standby),
+        .predictions = standby_disk_predictions(v->standby),
+        .hashes = standby_file_hashes(v->standby),
         .copies_differ = replica_split(v->replica),
         .open_at = view_open_at(v, arena_alloc(a, TEXT_BYTES), TEXT_BYTES)};
 

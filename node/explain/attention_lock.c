@@ -66,7 +66,7 @@ void attention_check_drain(const struct finder *f, const struct node *n)
     const struct resource *r =
         n->drain == DRAIN_IN_PROGRESS ? find_resource_blocking_drain(f->facts->cluster, n) : NULL;
 
-    if (r == NULL || (!drain_waits_for_locks(n) && drain_awaited_job(r->group) == NULL))
+    if (r == NULL || (!drain_waits_for_locks(n) && timer_job_delaying_drain(r->group) == NULL))
         return;
     struct attention_item *item =
         attention_add_for_object(f, ATTENTION_DRAIN_WAITS, n->id, n->name);

@@ -31,7 +31,7 @@ static bool interface_has_lost_network(const struct cluster *c, const struct net
         return cluster_settings(c)->networks.len > 0;
     return (i->state == INTERFACE_FAILED || i->facts.hearing == HEARING_NOTHING ||
             interface_is_dead_port(i)) &&
-           !cluster_node(c, i->node)->witness && interface_serves_clients(c, i);
+           !cluster_node(c, i->node)->witness && interface_may_carry_floating_ip(c, i);
 }
 
 static void check_network_lost(const struct finder *f, const struct network *n)
@@ -41,7 +41,7 @@ static void check_network_lost(const struct finder *f, const struct network *n)
     struct attention_names names = {0};
 
     for (const struct node *node = NULL; (node = cluster_next_node(c, node)) != NULL;) {
-        const struct net_interface *i = node_interface_in(node, n);
+        const struct net_interface *i = node_interface_in_network(node, n);
 
         if (!interface_has_lost_network(c, i))
             continue;
@@ -122,7 +122,7 @@ void attention_check_networks(const struct finder *f)
         const struct network *n = cluster_network_at(c, i);
 
         check_network_lost(f, n);
-        if (chosen->len > 0 && network_carries_cluster(c, n) && !network_is_chosen(c, n))
+        if (chosen->len > 0 && network_carries_cluster(c, n) && !network_is_cluster_network(c, n))
             warn_of_nodes_missing_from_subnet(f, &n->subnet, false);
     }
 }

@@ -105,7 +105,7 @@ static void check_udp_blocked(const struct finder *f)
         const struct node *n = cluster_node(f->facts->cluster, m->id);
 
         if (!m->udp_blocked || n == NULL || n->state == NODE_DOWN ||
-            n == disk_witness_of(f->facts->cluster))
+            n == find_disk_witness_node(f->facts->cluster))
             continue;
         const char *colon = strrchr(n->address, ':'), *own = colon != NULL ? colon + 1 : "";
         port = port == NULL || strcmp(port, own) == 0 ? own : "";
@@ -208,7 +208,7 @@ static void report_node_down(const struct finder *f, const struct member_facts *
         item->advice =
             arena_printf(f->a, "%s; if the node is permanently lost, `holdfast node evict %s`",
                          item->advice, shell_operand(n->name).text);
-    if (n == disk_witness_of(f->facts->cluster))
+    if (n == find_disk_witness_node(f->facts->cluster))
         item->advice = WITNESS_ADVICE;
 }
 
@@ -267,7 +267,7 @@ static void check_raft_log_disk(const struct finder *f, const struct member_fact
                                  "then the disk of the node's data directory";
     if (!n->disk_low)
         item->title = arena_printf(f->a, "The Raft log of %s is stalled", m->name);
-    if (n == disk_witness_of(f->facts->cluster))
+    if (n == find_disk_witness_node(f->facts->cluster))
         item->advice = WITNESS_ADVICE;
 }
 
@@ -290,7 +290,7 @@ static void check_node_health(const struct finder *f, const struct member_facts 
         check_raft_log_disk(f, m, n);
     else if (!is_down || is_vacant || is_planned)
         add_node_warning(f, ATTENTION_NODE_TROUBLE, m, arena_printf(f->a, ": %s", m->trouble))
-            ->advice = n == disk_witness_of(f->facts->cluster) ? WITNESS_ADVICE : NULL;
+            ->advice = n == find_disk_witness_node(f->facts->cluster) ? WITNESS_ADVICE : NULL;
     if (m->aio != NULL)
         add_node_warning(f, ATTENTION_NODE_AIO, m, arena_printf(f->a, ": %s", m->aio));
 }

@@ -142,7 +142,8 @@ static void classify_group_outcome(const struct cluster *c, const struct watched
             add_group_to_outcome_list(&f->fates[FATE_PREEMPTED], a, fated);
         else if (s->interrupted)
             add_group_to_outcome_list(
-                &f->fates[moves || group_providers_are_coming(g) ? FATE_INTERRUPTED : FATE_FAILS],
+                &f->fates[moves || group_providers_will_be_online(g) ? FATE_INTERRUPTED
+                                                                     : FATE_FAILS],
                 a, fated);
         return;
     }

@@ -21,7 +21,7 @@ struct command prediction_node_down_command(const struct node *n)
                                         .cause = CAUSE_NODE_LEASE_EXPIRED}};
 
     if (n->life.lease_ms != 0) /* As long as a leader would wait for a lease renewal. */
-        cmd.node_down.silent_ms = (uint32_t)lease_patience_ms(n->life.lease_ms) + 1;
+        cmd.node_down.silent_ms = (uint32_t)lease_with_drift_ms(n->life.lease_ms) + 1;
     return cmd;
 }
 

@@ -116,7 +116,7 @@ static void gather_disk_risks(const struct view *v, const struct group *g, struc
         if (!resource_needs_disk_protection(g->resources[i]))
             continue;
         if (!has_hosts)
-            disk_find_possible_owners(v->cluster, standby_predictions(v->standby), g, &hosts);
+            disk_find_possible_owners(v->cluster, standby_disk_predictions(v->standby), g, &hosts);
         has_hosts = true;
         for (unsigned k = 0; k < hosts.count; k++) {
             const struct disk_verdict d =

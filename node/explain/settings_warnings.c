@@ -71,7 +71,7 @@ static const char *warn_of_object_used_by_other_group(const struct cluster *c,
              i++)
             if (resource_uses_same_object(g->resources[i], &claim) &&
                 !link_local_address_is_on_other_link(c, cmd, &claim, g->resources[i]))
-                return claim_warning(a, &claim, g->resources[i]->name, g->name);
+                return format_duplicate_claim_warning(a, &claim, g->resources[i]->name, g->name);
     return NULL;
 }
 
@@ -163,7 +163,7 @@ const char *get_warning_for_resource_settings(const struct cluster *c, const str
 
     if (!is_new && r == NULL)
         return NULL;
-    const struct resource *lost = double_run_suspect(c, cmd);
+    const struct resource *lost = find_possible_double_run(c, cmd);
     if (lost != NULL)
         return arena_printf(
             a,
@@ -223,7 +223,7 @@ const char *get_warning_for_resource_deletion(const struct resource *r, struct a
         const struct property *p = &r->properties[i];
 
         if (!name_equal(p->name, "ServiceName") || p->type != PROPERTY_SZ || p->text_len == 0 ||
-            given_unit_fault(p->text, a) != NULL)
+            given_check_unit_name(p->text, a) != NULL)
             continue;
         const char *unit = given_unit_name(p->text, a);
         const char *path = arena_printf(a, "/run/systemd/system/%s.d/zz-holdfast.conf", unit);

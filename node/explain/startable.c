@@ -124,7 +124,7 @@ static bool is_loopback_demo_address(const struct cluster *c, const struct comma
 
     return strcmp(type, ADDRESS_TYPE) == 0 && p != NULL && p->text_len > 0 &&
            strncmp(p->text, "127.", 4) == 0 && ip_parse(p->text, &address) &&
-           cluster_network_of(c, &address) != NULL;
+           network_containing_address(c, &address) != NULL;
 }
 
 static uint32_t set_refusal(struct reply *reply, uint32_t code, const char *fault)
@@ -154,7 +154,7 @@ uint32_t startable_check(const struct cluster *c, const struct command *cmd, str
     const struct type *t = member != NULL ? member : type_find(name);
     const char *fault =
         t != NULL ? find_new_settings_error(t, r, &cmd->settings.properties, &a) : NULL;
-    const char *obstacle = r == NULL ? given_agent_obstacle(name) : NULL;
+    const char *obstacle = r == NULL ? given_why_agent_unsupported(name) : NULL;
     uint32_t code = 0;
 
     if (obstacle != NULL)

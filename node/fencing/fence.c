@@ -231,7 +231,7 @@ static bool is_wanted(const struct job *j, const struct node *n)
 
 static uint64_t silence_ms(const struct fence *f, const struct node *n)
 {
-    uint64_t ms = pulse_silence_ms(f->pulse, n->id), listened_ms = pulse_listen(f->pulse);
+    uint64_t ms = get_node_silence_ms(f->pulse, n->id), listened_ms = pulse_listen(f->pulse);
 
     return ms < listened_ms ? ms : listened_ms;
 }

@@ -56,7 +56,7 @@ void aio_limit_close(struct aio_limit *r)
     uv_close((uv_handle_t *)&r->timer, NULL);
 }
 
-const char *aio_limit_warning(const struct aio_limit *r)
+const char *aio_limit_get_warning(const struct aio_limit *r)
 {
     return r->text[0] != '\0' ? r->text : NULL;
 }

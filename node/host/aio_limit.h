@@ -17,7 +17,7 @@ struct aio_limit {
 void aio_limit_open(struct aio_limit *r, uv_loop_t *loop);
 void aio_limit_close(struct aio_limit *r);
 /* Return the warning that fs.aio-max-nr is nearly used up; NULL if it is not. */
-const char *aio_limit_warning(const struct aio_limit *r);
+const char *aio_limit_get_warning(const struct aio_limit *r);
 
 /* Read `aio-nr` and `aio-max-nr` in `dir`. Log when the warning begins, and when it ends. */
 void aio_limit_check(struct aio_limit *r, const char *dir);

@@ -35,7 +35,7 @@ static void finish_timing_current_task(struct loop_latency *g, uint64_t now)
     g->work = NULL;
 }
 
-void loop_latency_note(struct loop_latency *g, const char *work)
+void loop_latency_begin_task(struct loop_latency *g, const char *work)
 {
     if (work == g->work)
         return; /* The same work goes on. */
@@ -120,12 +120,12 @@ void loop_latency_close(struct loop_latency *g)
     g->schedstat = -1;
 }
 
-struct gap loop_latency_longest(const struct loop_latency *g)
+struct gap loop_latency_get_maximum(const struct loop_latency *g)
 {
     return g->longest;
 }
 
-struct gap loop_latency_recent(const struct loop_latency *g)
+struct gap loop_latency_get_recent_maximum(const struct loop_latency *g)
 {
     uint64_t now = uv_hrtime() / slot_ns;
     struct gap longest = {0};

@@ -45,11 +45,11 @@ void loop_latency_open(struct loop_latency *g, uv_loop_t *loop);
 void loop_latency_close(struct loop_latency *g);
 
 /* Name the task that the event loop begins; it lasts until the next task or the next poll. */
-void loop_latency_note(struct loop_latency *g, const char *work);
+void loop_latency_begin_task(struct loop_latency *g, const char *work);
 
 /* Get the event loop's longest busy period: since the daemon started, or within about the last
  * minute. */
-struct gap loop_latency_longest(const struct loop_latency *g);
-struct gap loop_latency_recent(const struct loop_latency *g);
+struct gap loop_latency_get_maximum(const struct loop_latency *g);
+struct gap loop_latency_get_recent_maximum(const struct loop_latency *g);
 
 #endif

@@ -83,7 +83,7 @@ uint32_t advertise_address_find(struct config *c, char **ret_why)
     struct search s = {.config = c};
 
     c->reached = (struct address){.is_unix = false};
-    if (!source_address_is_own_name(&c->listen, LOOK_UP_MS))
+    if (!name_resolves_only_to_loopback(&c->listen, LOOK_UP_MS))
         return 0;
     if (find_source_via_config_peers(&s) || find_source_via_known_members(&s) ||
         find_source_via_join_addresses(&s)) {

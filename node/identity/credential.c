@@ -40,7 +40,7 @@ struct credential credential_choose(const struct config *config, const struct cr
      * this node would join without TLS, and trust whoever answers. */
     if (token_parse(text, &token) != NULL)
         (void)token_make(&token);
-    (void)proof_derive(token.secret, sizeof token.secret, &c.keys);
+    (void)proof_derive_keys(token.secret, sizeof token.secret, &c.keys);
     free(text);
     return c;
 }

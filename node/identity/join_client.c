@@ -41,7 +41,7 @@ struct join_attempt {
 static char *describe_certificate_problem(const struct join_attempt *k,
                                           const struct tls_peer *member)
 {
-    char *own = tls_own_certificate_fault(keyring_own(k->keyring)), *text = NULL;
+    char *own = tls_check_own_certificate(keyring_get_own_key(k->keyring)), *text = NULL;
 
     if (own != NULL)
         text = xasprintf("this node's CA does not validate the node's own certificate: %s", own);
@@ -130,9 +130,9 @@ static uint32_t request_join_from_member(struct join_attempt *k, const char *see
 
     if (address_parse(seed, 0, &address) != 0)
         return ERROR_INVALID_PARAMETER;
-    uint32_t code =
-        enrolls ? enroll_connect(&address, keyring_own(k->keyring), &k->credential, &client, &text)
-                : client_open(&address, CONNECT_MS, &client, &text);
+    uint32_t code = enrolls ? enroll_connect(&address, keyring_get_own_key(k->keyring),
+                                             &k->credential, &client, &text)
+                            : client_open(&address, CONNECT_MS, &client, &text);
     if (code == 0) {
         struct message m;
 

@@ -38,7 +38,7 @@ const struct key_entry *key_list_find(const struct key_list *l, uint32_t node)
     return NULL;
 }
 
-uint32_t key_list_node_of(const struct key_list *l, const struct key_id *key)
+uint32_t key_list_find_node_by_key(const struct key_list *l, const struct key_id *key)
 {
     for (unsigned i = 0; i < l->count; i++)
         if (l->entries[i].standing != KEY_DEPARTING && key_entry_has(&l->entries[i], key))
@@ -74,7 +74,7 @@ void key_list_remove_node_permanently(struct key_list *l, uint32_t node)
 
 bool node_is_evicted_or_vacant(const struct cluster *c, uint32_t node)
 {
-    return cluster_departed(c, node, NULL) || cluster_is_vacant(c, node);
+    return cluster_departed(c, node, NULL) || cluster_node_is_vacant(c, node);
 }
 
 void key_list_copy_initial_members(struct key_list *l, const struct key_list *old)

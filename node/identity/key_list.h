@@ -53,7 +53,7 @@ bool key_version_is_newer(struct key_version a, struct key_version than);
 bool key_entry_has(const struct key_entry *e, const struct key_id *key);
 const struct key_entry *key_list_find(const struct key_list *l, uint32_t node); /* NULL if none. */
 /* Get the id of the node that has `key`, unless that node is being evicted; 0: none. */
-uint32_t key_list_node_of(const struct key_list *l, const struct key_id *key);
+uint32_t key_list_find_node_by_key(const struct key_list *l, const struct key_id *key);
 /* Return whether an initial member may still register a key for the id `node`: that id has no key,
  * and was never evicted. */
 bool node_id_is_unclaimed(const struct key_list *l, uint32_t node);

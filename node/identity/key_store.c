@@ -28,7 +28,7 @@ void key_record_copy(struct key_record *to, const struct key_record *from)
 
 void key_record_release(struct key_record *r)
 {
-    tls_key_drop(r->own);
+    tls_key_unref(r->own);
     r->own = NULL;
     bytes_release(&r->vouchers);
 }
@@ -80,7 +80,7 @@ static char *read_own_key(struct key_store *s, struct tls_key **ret, uint32_t *r
             return NULL;
         }
         why = xasprintf("%s/keys/key.pem is not the key of this node", s->data_dir);
-        tls_key_drop(key);
+        tls_key_unref(key);
         key = NULL;
     }
     if (key_load(s, "next-", &key, &ignored) == 0 && key_id_equal(tls_key_id(key), &s->named)) {
@@ -88,7 +88,7 @@ static char *read_own_key(struct key_store *s, struct tls_key **ret, uint32_t *r
         free(why);
         return NULL;
     }
-    tls_key_drop(key);
+    tls_key_unref(key);
     free(ignored);
     return why;
 }
@@ -238,7 +238,7 @@ static uint32_t finish_key_install(struct key_store *s, const char *dir, char **
     if (!key_id_equal(&s->saved, &s->named) && key_load(s, "next-", &key, &ignored) == 0 &&
         key_id_equal(tls_key_id(key), &s->named))
         code = install_key(s, dir, key, ret_why);
-    tls_key_drop(key);
+    tls_key_unref(key);
     free(ignored);
     return code;
 }

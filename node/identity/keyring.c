@@ -188,7 +188,7 @@ static struct key_list *parse_received_list(const struct value *text)
 
 void keyring_write_list(const struct keyring *k, const struct tls_peer *peer, struct sink *s)
 {
-    if (peer != NULL && keyring_node_of(k, &peer->key) != 0)
+    if (peer != NULL && keyring_find_node_by_key(k, &peer->key) != 0)
         write_list_text(k, s);
     else
         sink_nil(s);
@@ -196,8 +196,9 @@ void keyring_write_list(const struct keyring *k, const struct tls_peer *peer, st
 
 void keyring_adopt_list(struct keyring *k, const struct tls_peer *peer, const struct value *list)
 {
-    struct key_list *received =
-        peer != NULL && keyring_node_of(k, &peer->key) != 0 ? parse_received_list(list) : NULL;
+    struct key_list *received = peer != NULL && keyring_find_node_by_key(k, &peer->key) != 0
+                                    ? parse_received_list(list)
+                                    : NULL;
 
     if (received != NULL && key_list_may_replace_local(k, received->version, received->secured)) {
         key_list_copy_initial_members(received, &k->now.list);
@@ -212,8 +213,9 @@ void keyring_on_leader_list(struct keyring *k, const struct tls_peer *peer,
     const struct key_list *l = &k->now.list;
 
     keyring_adopt_list(k, peer, list);
-    struct key_list *received =
-        peer != NULL && keyring_node_of(k, &peer->key) != 0 ? parse_received_list(list) : NULL;
+    struct key_list *received = peer != NULL && keyring_find_node_by_key(k, &peer->key) != 0
+                                    ? parse_received_list(list)
+                                    : NULL;
     if (received == NULL || key_version_is_newer(l->version, received->version)) {
         free(received);
         return;
@@ -230,7 +232,7 @@ bool keyring_is_secured(const struct keyring *k)
     return k->now.list.secured;
 }
 
-bool keyring_is_ahead(const struct keyring *k, const struct cluster *c)
+bool keyring_is_newer_than_state(const struct keyring *k, const struct cluster *c)
 {
     return key_version_is_newer(k->now.list.version, get_cluster_key_list_version(c)) ||
            (k->now.list.secured && !cluster_is_secured(c));
@@ -258,7 +260,7 @@ bool keyring_awaits_initial_member(const struct keyring *k, uint32_t id)
 const char *keyring_add_founder(struct keyring *k, uint32_t id, const struct key_id *key)
 {
     const struct key_entry *e = key_list_find(&k->now.list, id);
-    uint32_t holder = keyring_node_of(k, key);
+    uint32_t holder = keyring_find_node_by_key(k, key);
 
     if (holder == id && id != 0)
         return NULL;
@@ -274,14 +276,14 @@ const char *keyring_add_founder(struct keyring *k, uint32_t id, const struct key
     return NULL;
 }
 
-void keyring_write_welcome(const struct keyring *k, uint32_t id, const struct key_id *key,
-                           struct sink *s)
+void keyring_write_keys_for_new_node(const struct keyring *k, uint32_t id, const struct key_id *key,
+                                     struct sink *s)
 {
     struct voucher v = {.key = *key, .node = id, .index = k->now.list.version.index};
     struct bytes chain = BYTES_INIT;
 
     bytes_append(&chain, k->now.vouchers.data, k->now.vouchers.len);
-    if (keyring_node_of(k, key) != id || voucher_append(&chain, &v, k->now.own) != 0)
+    if (keyring_find_node_by_key(k, key) != id || voucher_append(&chain, &v, k->now.own) != 0)
         bytes_clear(&chain);
     sink_map(s, 2);
     sink_str(s, "list");

@@ -44,13 +44,13 @@ void keyring_set_change_callback(struct keyring *k, void (*changed)(void *data),
 /* Copy the node keys from the cluster state `c`, if they are newer than the local key list. */
 void keyring_update_from_state(struct keyring *k, const struct cluster *c);
 
-struct tls_key *keyring_own(const struct keyring *k); /* Borrowed until the next change. */
+struct tls_key *keyring_get_own_key(const struct keyring *k); /* Borrowed until the next change. */
 bool keyring_is_secured(const struct keyring *k);
 /* Return whether the local key list is newer than the cluster state `c`. If so, permissions that
  * `c` shows may have been revoked since. */
-bool keyring_is_ahead(const struct keyring *k, const struct cluster *c);
+bool keyring_is_newer_than_state(const struct keyring *k, const struct cluster *c);
 /* Get the node that has `key`; 0: none. */
-uint32_t keyring_node_of(const struct keyring *k, const struct key_id *key);
+uint32_t keyring_find_node_by_key(const struct keyring *k, const struct key_id *key);
 
 /* ------------------------------------------------ connections between nodes */
 
@@ -58,7 +58,7 @@ uint32_t keyring_node_of(const struct keyring *k, const struct key_id *key);
 struct tls_key *keyring_get_key_for_peer(const struct keyring *k, uint32_t id);
 /* Get the encoded chain of signed endorsements of this node's key, which handshakes between nodes
  * carry. Borrowed until the keyring changes. */
-const struct bytes *keyring_vouchers(const struct keyring *k);
+const struct bytes *keyring_get_endorsements(const struct keyring *k);
 /* Authenticate the other end of a connection as node `id`. Returns NULL, or an error message that
  * is borrowed until the next call. `peer` is NULL without TLS. `vouchers` are the key endorsements
  * that the peer sent, or NULL. Accepted connections are checked again, without endorsements, after
@@ -71,7 +71,7 @@ bool keyring_connection_is_current(const struct keyring *k, uint32_t id,
                                    const struct tls_peer *peer);
 /* Return whether the cluster is secured and node `id` was evicted, but may still be needed for a
  * majority. Such a node is accepted only for the Raft log and for rollback detection. */
-bool keyring_is_departing(const struct keyring *k, uint32_t id);
+bool keyring_node_is_being_evicted(const struct keyring *k, uint32_t id);
 /* Set whether to connect to node `id` with TLS although the local key list lacks a key. Used when
  * that node has reported that the cluster is secured. */
 void keyring_force_tls_to_node(struct keyring *k, uint32_t id, bool on);
@@ -81,8 +81,8 @@ void keyring_force_tls_to_node(struct keyring *k, uint32_t id, bool on);
 void keyring_write_identity(const struct keyring *k, struct sink *s);
 /* Return whether a caller that keyring_check_peer() has refused, with the handshake `claim`, uses
  * an old key of node `id`. If so, the caller's data directory predates a key rotation. */
-bool keyring_is_superseded(const struct keyring *k, uint32_t id, const struct tls_peer *peer,
-                           const struct value *claim);
+bool keyring_peer_uses_replaced_key(const struct keyring *k, uint32_t id,
+                                    const struct tls_peer *peer, const struct value *claim);
 /* Write the local list of node keys as text if `peer` has a node's key; otherwise write nil. */
 void keyring_write_list(const struct keyring *k, const struct tls_peer *peer, struct sink *s);
 /* Adopt the node key `list` (may be NULL) if it is newer, and `peer` has a node's key. */
@@ -111,8 +111,8 @@ bool keyring_awaits_initial_member(const struct keyring *k, uint32_t id);
  * an error message if that id has another key or was evicted. */
 const char *keyring_add_founder(struct keyring *k, uint32_t id, const struct key_id *key);
 /* Write what the newly joined node `id` needs: all nodes' keys, and endorsements of its `key`. */
-void keyring_write_welcome(const struct keyring *k, uint32_t id, const struct key_id *key,
-                           struct sink *s);
+void keyring_write_keys_for_new_node(const struct keyring *k, uint32_t id, const struct key_id *key,
+                                     struct sink *s);
 /* Store the node keys and endorsements from the member that has admitted this node; blocks until
  * they are durable. Returns 0, or a code with *ret_why (to free). */
 uint32_t keyring_store_keys_from_join(struct keyring *k, const struct value *welcome,

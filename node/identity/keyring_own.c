@@ -25,12 +25,12 @@ struct rekey {
     void *data;
 };
 
-struct tls_key *keyring_own(const struct keyring *k)
+struct tls_key *keyring_get_own_key(const struct keyring *k)
 {
     return k->now.own;
 }
 
-const struct bytes *keyring_vouchers(const struct keyring *k)
+const struct bytes *keyring_get_endorsements(const struct keyring *k)
 {
     return &k->now.vouchers;
 }
@@ -60,7 +60,7 @@ static void warn_of_key_permissions(const struct config *c)
  * asked why it has no peers. */
 void keyring_warn_of_certificate(const struct keyring *k)
 {
-    char *fault = tls_own_certificate_fault(k->now.own);
+    char *fault = tls_check_own_certificate(k->now.own);
 
     if (fault != NULL)
         log_error("keys",
@@ -105,10 +105,10 @@ uint32_t keyring_choose_own_key(struct keyring *k, char **ret_why)
         code = sign_next_key(k, key, member.id, &k->now.vouchers, ret_why);
     }
     if (code != 0) {
-        tls_key_drop(key);
+        tls_key_unref(key);
         return code == ERROR_FILE_CORRUPT ? ERROR_INVALID_DATA : code; /* The data is intact. */
     }
-    tls_key_drop(k->now.own);
+    tls_key_unref(k->now.own);
     k->now.own = key;
     return 0;
 }
@@ -122,15 +122,15 @@ void rekey_finish(struct keyring *k, uint32_t code, const char *why)
     k->rekey = NULL;
     if (code == 0) {
         log_info("keys", "this node now authenticates with key %s",
-                 key_id_brief(tls_key_id(r->key)).text);
-        tls_key_drop(k->now.own);
+                 key_id_format_short(tls_key_id(r->key)).text);
+        tls_key_unref(k->now.own);
         k->now.own = tls_key_ref(r->key);
         bytes_clear(&k->now.vouchers);
         bytes_append(&k->now.vouchers, r->vouchers.data, r->vouchers.len);
         keyring_save_and_notify(k);
     }
     r->done(code, why, r->data);
-    tls_key_drop(r->key);
+    tls_key_unref(r->key);
     bytes_release(&r->vouchers);
     free(r->why);
     free(r);
@@ -142,7 +142,7 @@ bool rekey_prepare(const struct keyring *k, struct key_record *record)
 
     if (r == NULL || !r->ready)
         return false;
-    tls_key_drop(record->own);
+    tls_key_unref(record->own);
     record->own = tls_key_ref(r->key);
     bytes_clear(&record->vouchers);
     bytes_append(&record->vouchers, r->vouchers.data, r->vouchers.len);
@@ -155,7 +155,7 @@ static void obtain_key_in_thread(uv_work_t *work)
 
     r->code = load_or_make_key(r->keyring->config, &r->key, &r->why);
     /* Check the new certificate first: if the other nodes refuse it, this node loses its lease. */
-    char *fault = r->code == 0 ? tls_own_certificate_fault(r->key) : NULL;
+    char *fault = r->code == 0 ? tls_check_own_certificate(r->key) : NULL;
     if (fault != NULL) {
         r->code = ERROR_INVALID_DATA;
         r->why =

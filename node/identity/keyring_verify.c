@@ -13,7 +13,7 @@
 
 static bool key_belongs_to_listed_node(const struct key_id *key, void *data)
 {
-    return key_list_node_of(data, key) != 0;
+    return key_list_find_node_by_key(data, key) != 0;
 }
 
 static bool key_belongs_to_entry(const struct key_id *key, void *data)
@@ -54,7 +54,7 @@ void keyring_recheck_endorsed(struct keyring *k)
         struct voucher again;
 
         if (v->voucher.node != 0 &&
-            (key_list_node_of(&k->now.list, &v->voucher.key) == v->voucher.node ||
+            (key_list_find_node_by_key(&k->now.list, &v->voucher.key) == v->voucher.node ||
              !endorsements_prove_node_key(k, v->chain.data, v->chain.len, v->voucher.node,
                                           &v->voucher.key, &again)))
             v->voucher.node = 0;
@@ -72,7 +72,8 @@ static bool remember_key_if_endorsed(struct keyring *k, uint32_t id, const struc
         return false;
     for (struct endorsed *old = k->endorsed; old < k->endorsed + NODES_MAX; old++)
         if (key_id_equal(&old->voucher.key, key) ||
-            (old->voucher.node == id && keyring_is_departing(k, id))) /* One place is enough. */
+            (old->voucher.node == id &&
+             keyring_node_is_being_evicted(k, id))) /* One place is enough. */
             old->voucher.node = 0;
     while (place < k->endorsed + NODES_MAX - 1 && place->voucher.node != 0)
         place++;
@@ -84,11 +85,13 @@ static bool remember_key_if_endorsed(struct keyring *k, uint32_t id, const struc
 
 /* An endorsed key takes precedence over the key list, being newer: a replaced node gets a new id,
  * but may keep the key in [tls]. */
-uint32_t keyring_node_of(const struct keyring *k, const struct key_id *key)
+uint32_t keyring_find_node_by_key(const struct keyring *k, const struct key_id *key)
 {
     uint32_t id = find_node_by_endorsed_key(k, key);
 
-    return id != 0 && !keyring_is_departing(k, id) ? id : key_list_node_of(&k->now.list, key);
+    return id != 0 && !keyring_node_is_being_evicted(k, id)
+               ? id
+               : key_list_find_node_by_key(&k->now.list, key);
 }
 
 void keyring_write_identity(const struct keyring *k, struct sink *s)
@@ -102,8 +105,8 @@ void keyring_write_identity(const struct keyring *k, struct sink *s)
 
 /* A node's key is always in, or endorsed from, that node's own key list. So if a newer list has
  * only other keys for the node, the node has rotated its key since. */
-bool keyring_is_superseded(const struct keyring *k, uint32_t id, const struct tls_peer *peer,
-                           const struct value *claim)
+bool keyring_peer_uses_replaced_key(const struct keyring *k, uint32_t id,
+                                    const struct tls_peer *peer, const struct value *claim)
 {
     const struct key_entry *e = key_list_find(&k->now.list, id);
     struct key_version theirs = {0};
@@ -132,7 +135,7 @@ struct tls_key *keyring_get_key_for_peer(const struct keyring *k, uint32_t id)
 {
     const struct key_list *l = &k->now.list;
     bool tls = l->secured || (k->now.own != NULL && key_list_find(l, id) != NULL &&
-                              key_list_node_of(l, tls_key_id(k->now.own)) != 0);
+                              key_list_find_node_by_key(l, tls_key_id(k->now.own)) != 0);
 
     for (unsigned i = 0; !tls && i < NODES_MAX; i++)
         tls = k->tls_tried[i] == id;
@@ -152,7 +155,7 @@ bool keyring_connection_is_current(const struct keyring *k, uint32_t id,
 
 /* ------------------------------------------------------------------- checking */
 
-bool keyring_is_departing(const struct keyring *k, uint32_t id)
+bool keyring_node_is_being_evicted(const struct keyring *k, uint32_t id)
 {
     const struct key_entry *e = key_list_find(&k->now.list, id);
 
@@ -205,7 +208,7 @@ const char *keyring_check_peer(struct keyring *k, uint32_t id, const struct tls_
             "the CA in [tls] does not validate the certificate of node %u: %.300s. Fix the "
             "files in [tls] there, and restart its holdfastd",
             id, peer->distrust);
-    uint32_t holder = keyring_node_of(k, &peer->key);
+    uint32_t holder = keyring_find_node_by_key(k, &peer->key);
     if ((e != NULL && key_entry_has(e, &peer->key)) ||
         (id != 0 && find_node_by_endorsed_key(k, &peer->key) == id) ||
         remember_key_if_endorsed(k, id, &peer->key, vouchers))
@@ -213,7 +216,7 @@ const char *keyring_check_peer(struct keyring *k, uint32_t id, const struct tls_
     if (holder != 0)
         return format_refusal(
             k, "the key %s belongs to node %u, not node %u: check the node addresses",
-            key_id_brief(&peer->key).text, holder, id);
+            key_id_format_short(&peer->key).text, holder, id);
     if (admit_initial_member(k, id, peer))
         return NULL;
     if (k->config->secret != NULL && keyring_awaits_initial_member(k, id))
@@ -227,5 +230,5 @@ const char *keyring_check_peer(struct keyring *k, uint32_t id, const struct tls_
         k,
         "the key %s is not registered for node %u. If that node was evicted or has lost its "
         "data directory, it needs a token from `holdfast node invite`",
-        key_id_brief(&peer->key).text, id);
+        key_id_format_short(&peer->key).text, id);
 }

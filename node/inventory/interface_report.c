@@ -98,7 +98,7 @@ static void report_interfaces_if_due(struct interface_report *r)
         bool is_probed = cluster_settings(state)->networks.len > 0 ||
                          neighbour_watch_is_probing_peers(r->neighbours, facts);
 
-        reachability_fill_facts(&r->reach, self, is_probed, facts);
+        reachability_fill_interface_report(&r->reach, self, is_probed, facts);
         neighbour_watch_fill_facts(r->neighbours, facts);
     }
     r->reach_has_changed = false;
@@ -127,7 +127,8 @@ static void on_adapter_scan_done(void *data)
 static enum path_verdict path_state_to_interface(const struct net_interface *to, const void *data)
 {
     const struct interface_report *r = data;
-    enum path_verdict verdict = r->paths != NULL ? paths_verdict(r->paths, to) : PATH_UNUSED;
+    enum path_verdict verdict =
+        r->paths != NULL ? paths_get_interface_status(r->paths, to) : PATH_UNUSED;
 
     return verdict != PATH_UNUSED ? verdict : neighbour_watch_path_state(r->neighbours, to);
 }
@@ -162,7 +163,7 @@ bool interface_report_has_unreported_outage(const struct interface_report *r)
         struct interface_facts facts = own->facts;
         bool is_known = facts.hearing == HEARING_NOTHING;
 
-        reachability_fill_facts(&r->reach, self, true, &facts);
+        reachability_fill_interface_report(&r->reach, self, true, &facts);
         neighbour_watch_fill_facts(r->neighbours, &facts);
         if (!facts.is_isolated || facts.hearing != HEARING_NOTHING || is_known)
             continue;

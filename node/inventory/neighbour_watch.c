@@ -262,7 +262,7 @@ static void on_probe_round_timer(uv_timer_t *timer)
         const struct net_interface *own = find_own_interface(h, &e->facts);
         e->has_address = own != NULL &&
                          (is_witness_contested(h) || interface_needs_probes(h, own)) &&
-                         interface_serves_clients(replica_cluster(h->config.replica), own);
+                         interface_may_carry_floating_ip(replica_cluster(h->config.replica), own);
         any_address |= e->has_address;
     }
     h->lacks_interface =

@@ -228,7 +228,7 @@ static void update_disk_prediction(struct checked_resource *j, const struct reso
     bool needed = node_may_have_to_start(s, r);
 
     if (needed != j->needed || is_running_here(s, r) ||
-        resource_must_reserve(r) != j->disk.must_reserve)
+        resource_must_reserve_disk(r) != j->disk.must_reserve)
         j->checked_ms = 0;
     if (!needed && j->lack != NULL) {
         free(j->lack);
@@ -296,7 +296,7 @@ static void start_check(struct checked_resource *j, const struct cluster *c)
 
     j->checked_ms = uv_now(s->config.loop);
     j->has_blocked_start |= standby_blocks_manual_start(r, s->config.self);
-    j->disk = disk_next_order(c, r);
+    j->disk = disk_settings_for_next_start(c, r);
     struct arena a = {0};
     const char *lack = standby_check_settings(&s->config, r, &a);
     if (lack == NULL) {
@@ -391,8 +391,8 @@ static void on_requested_check_done(const char *lack, const struct disk_report *
             q->data);
 }
 
-void standby_predict(struct standby *s, const struct value *question, standby_predicted done,
-                     void *data)
+void standby_predict_disk_protection(struct standby *s, const struct value *question,
+                                     standby_predicted done, void *data)
 {
     for (unsigned i = 0; s != NULL && !s->closing && question != NULL && i < REQUESTS_MAX; i++) {
         struct requested *q = &s->requested[i];

@@ -37,13 +37,14 @@ void standby_free(struct standby *s); /* Call after the event loop has exited. *
 
 /* Get the missing prerequisites of all nodes; an empty list if `s` is NULL. The list may name nodes
  * and resources that are gone. Borrowed until the next loop iteration. */
-const struct lacks *standby_lacks(const struct standby *s);
-/* Like standby_lacks(), for the predicted protection of disks; NULL if `s` is NULL. */
-const struct lacks *standby_predictions(const struct standby *s);
-/* Like standby_lacks(), for the hashes of same_files.h. */
-const struct lacks *standby_hashes(const struct standby *s);
+const struct lacks *standby_missing_prerequisites(const struct standby *s);
+/* Like standby_missing_prerequisites(), for the predicted protection of disks; NULL if `s` is NULL.
+ */
+const struct lacks *standby_disk_predictions(const struct standby *s);
+/* Like standby_missing_prerequisites(), for the hashes of same_files.h. */
+const struct lacks *standby_file_hashes(const struct standby *s);
 /* Store the check results that node `id` has sent in peer.lacks. `s` may be NULL. */
-void standby_on_lacks(struct standby *s, uint32_t id, const struct value *params);
+void standby_on_peer_results(struct standby *s, uint32_t id, const struct value *params);
 
 /* Repeat the periodic check of `resource` soon, if its last result disagrees with `lacks`: whether
  * another check has found a prerequisite missing on this node. */
@@ -58,13 +59,13 @@ struct standby_clock standby_clock_of(const struct standby *s, uint32_t node);
 void standby_compare_clock_soon(struct standby *s); /* Compare within a second. */
 
 /* Write the node-independent input for a standby check of `r`, which need not exist yet. */
-void standby_write_question(const struct cluster *c, const struct resource *r, struct sink *s);
+void standby_write_check_input(const struct cluster *c, const struct resource *r, struct sink *s);
 /* Predict the disk protection for the input `question` now. `done` is called once: at once if too
  * many such checks run. It gets an item as in a list of predictions, without the setting. */
 typedef void (*standby_predicted)(const struct guard_prediction *guard, const char *text,
                                   void *data);
-void standby_predict(struct standby *s, const struct value *question, standby_predicted done,
-                     void *data);
+void standby_predict_disk_protection(struct standby *s, const struct value *question,
+                                     standby_predicted done, void *data);
 void standby_write_prediction(uint64_t resource, const struct guard_prediction *guard,
                               const char *text, struct sink *s);
 /* Parse a disk protection prediction from `item` (untrusted, or NULL); *ret_text borrows. */

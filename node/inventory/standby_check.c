@@ -182,7 +182,7 @@ static void write_thorough_fields(const struct resource *r, uint32_t self, struc
 static void write_check_input(const struct cluster *c, const struct resource *r,
                               enum standby_depth depth, uint32_t self, struct sink *s)
 {
-    const struct disk_order disk = disk_next_order(c, r);
+    const struct disk_order disk = disk_settings_for_next_start(c, r);
     bool is_thorough = depth == STANDBY_THOROUGH || depth == STANDBY_PROBE;
     struct arena a = {0};
 
@@ -208,7 +208,7 @@ static void write_check_input(const struct cluster *c, const struct resource *r,
     arena_release(&a);
 }
 
-void standby_write_question(const struct cluster *c, const struct resource *r, struct sink *s)
+void standby_write_check_input(const struct cluster *c, const struct resource *r, struct sink *s)
 {
     write_check_input(c, r, STANDBY_REGULAR, 0, s);
 }

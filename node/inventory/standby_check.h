@@ -32,7 +32,7 @@ enum standby_depth {
 struct standby_check *standby_check_start(const struct standby_config *config,
                                           const struct resource *r, enum standby_depth depth,
                                           standby_check_done done, void *data);
-/* Like standby_check_start(), for a map that standby_write_question() has written. */
+/* Like standby_check_start(), for a map that standby_write_check_input() has written. */
 struct standby_check *standby_check_start_with_input(const struct standby_config *config,
                                                      const struct value *question,
                                                      standby_check_done done, void *data);

@@ -8,19 +8,19 @@
 
 enum { REPEAT_MS = 5000, FORGET_MS = 30000 };
 
-const struct lacks *standby_lacks(const struct standby *s)
+const struct lacks *standby_missing_prerequisites(const struct standby *s)
 {
     static const struct lacks none;
 
     return s != NULL ? &s->lacks : &none;
 }
 
-const struct lacks *standby_predictions(const struct standby *s)
+const struct lacks *standby_disk_predictions(const struct standby *s)
 {
     return s != NULL ? &s->predictions : NULL;
 }
 
-const struct lacks *standby_hashes(const struct standby *s)
+const struct lacks *standby_file_hashes(const struct standby *s)
 {
     return s != NULL ? &s->hashes : NULL;
 }
@@ -139,7 +139,7 @@ static struct received *find_peer_entry(struct standby *s, uint32_t id)
     return oldest;
 }
 
-void standby_on_lacks(struct standby *s, uint32_t id, const struct value *params)
+void standby_on_peer_results(struct standby *s, uint32_t id, const struct value *params)
 {
     const struct value *list = value_get_array(params, "lacks");
     const char *text;

@@ -26,7 +26,7 @@ struct standby {
     struct lacks lacks, predictions, hashes;
     struct same_files_run *hashing; /* NULL: none runs. */
     uint64_t hash_at_ms;
-    struct requested {               /* Checks of standby_predict(). */
+    struct requested {               /* Checks of standby_predict_disk_protection(). */
         struct standby_check *check; /* NULL: this entry is free. */
         standby_predicted done;
         void *data;

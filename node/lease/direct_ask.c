@@ -137,7 +137,7 @@ static void send_lease_request_to_node(struct pulse *p, uint32_t id, const struc
         (r->sent_ms != d->round_ms && tally_of(&d->replies, id) >= d->round_ms))
         return;
     lease_datagram_encode(r, sizeof *r, payload);
-    datagrams_send(peers_datagrams(p->peers), id, DATAGRAM_RENEWAL, payload, sizeof payload);
+    datagrams_send(peers_get_datagrams(p->peers), id, DATAGRAM_RENEWAL, payload, sizeof payload);
 }
 
 /* Send a lease request to each voter that has not replied in this round. During a membership
@@ -224,7 +224,7 @@ void register_lease_datagram_handlers(struct pulse *p)
 {
     if (p->peers == NULL)
         return;
-    struct datagrams *datagrams = peers_datagrams(p->peers);
+    struct datagrams *datagrams = peers_get_datagrams(p->peers);
 
     datagrams_set_handler(datagrams, DATAGRAM_RENEWAL, on_lease_request_datagram, p);
     datagrams_set_handler(datagrams, DATAGRAM_RENEWED, on_lease_answer, p);

@@ -113,7 +113,8 @@ static void request_last_grant_times(struct pulse *p, const struct node *n, stru
         if (s.role != CONSENSUS_VOTER || tally_of(&q->reports, s.id) != 0)
             continue;
         if (s.id != p->self)
-            datagrams_send(peers_datagrams(p->peers), s.id, DATAGRAM_INQUIRY, payload, sizeof r);
+            datagrams_send(peers_get_datagrams(p->peers), s.id, DATAGRAM_INQUIRY, payload,
+                           sizeof r);
         else if (direct_report(p, &r))
             record_last_grant_time(q, s.id, r.silent_ms);
     }

@@ -54,7 +54,7 @@ static unsigned find_or_reuse_peer_lease(const struct pulse *p, uint32_t node)
     return place;
 }
 
-void pulse_on_hello(struct pulse *p, uint32_t node, uint32_t lease_ms)
+void record_peer_lease_length(struct pulse *p, uint32_t node, uint32_t lease_ms)
 {
     unsigned place = find_or_reuse_peer_lease(p, node);
 
@@ -77,7 +77,7 @@ void pulse_on_hello(struct pulse *p, uint32_t node, uint32_t lease_ms)
         t->most_ms = lease_ms;
 }
 
-void pulse_on_election_ms(struct pulse *p, uint32_t node, uint32_t election_ms)
+void record_peer_election_timeout(struct pulse *p, uint32_t node, uint32_t election_ms)
 {
     unsigned place = find_peer_lease(p, node), lease_ms = p->config.config->timing.lease_ms;
 
@@ -134,7 +134,7 @@ static uint32_t get_max_lease_ms_of_node(const struct pulse *p, const struct nod
 
 uint64_t get_node_down_timeout_ms(const struct pulse *p, const struct node *n)
 {
-    return lease_patience_ms(get_max_lease_ms_of_node(p, n));
+    return lease_with_drift_ms(get_max_lease_ms_of_node(p, n));
 }
 
 uint32_t get_longest_node_lease_ms(const struct pulse *p)
@@ -156,8 +156,8 @@ uint32_t get_longest_node_lease_ms(const struct pulse *p)
 
 /* The shorter lease for UDP renewals need not outlast an election. With a disk witness it must: the
  * witness grants no leases by UDP, so a node that has lost its partner renews through Raft. */
-uint32_t lease_length_next_ms(const struct config_timing *t, const struct cluster *c,
-                              bool has_disk_witness)
+uint32_t choose_configured_lease_ms(const struct config_timing *t, const struct cluster *c,
+                                    bool has_disk_witness)
 {
     bool is_direct = cluster_level(c) >= DIRECT_LEASE_LEVEL && !has_disk_witness;
 
@@ -166,8 +166,8 @@ uint32_t lease_length_next_ms(const struct config_timing *t, const struct cluste
 
 uint32_t get_next_incarnation_lease_ms(const struct pulse *p)
 {
-    return lease_length_next_ms(&p->config.config->timing, pulse_state(p),
-                                pulse_has_disk_witness(p));
+    return choose_configured_lease_ms(&p->config.config->timing, pulse_state(p),
+                                      pulse_has_disk_witness(p));
 }
 
 struct life_facts build_own_incarnation_info(const struct pulse *p, uint32_t lease_ms)

@@ -97,7 +97,7 @@ static void note_unreported_outcome(struct pulse *p, uint64_t now)
 void pulse_renew(struct pulse *p, uint64_t now)
 {
     note_unreported_outcome(p, now);
-    INVARIANT(p->phase != PULSE_MEMBER || !p->crashed); /* See pulse_on_crash(). */
+    INVARIANT(p->phase != PULSE_MEMBER || !p->crashed); /* See handle_monitor_process_crash(). */
     request_lease_from_voters(p, get_incarnation_to_renew(p), now);
     if (lease_needs_raft_renewal(p, now))
         renew_through_log(p, now);

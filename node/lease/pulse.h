@@ -100,7 +100,7 @@ void pulse_join(struct pulse *p, uint64_t incarnation);
  * Invariant: such a service starts elsewhere only after its budget, as if this node had been lost.
  * Until the state says that the budgets are over, this node reports nothing, renews no lease, and
  * does not come up. Coming up would end the wait. After a reboot nothing is left to wait for. */
-void pulse_on_crash(struct pulse *p);
+void handle_monitor_process_crash(struct pulse *p);
 uint64_t pulse_incarnation(const struct pulse *p); /* 0: not a member now. */
 /* The member `node` has answered this leader. */
 void record_node_answer_time(struct pulse *p, uint32_t node);
@@ -108,7 +108,7 @@ void record_node_answer_time(struct pulse *p, uint32_t node);
  * renew its lease, and no renewal of it was applied here. A node with a slow disk does not count as
  * silent. Returns 0 if the time is not known, or if healthy nodes may be silent for that long,
  * too. */
-uint64_t pulse_silence_ms(struct pulse *p, uint32_t node);
+uint64_t get_node_silence_ms(struct pulse *p, uint32_t node);
 /* Get for how long this node has led, and could hear the others without a gap. Only silence in that
  * time counts. While the cluster has a fence device, call it every PULSE_LISTEN_MS. */
 enum { PULSE_LISTEN_MS = 100 };
@@ -119,8 +119,8 @@ uint64_t get_unhandled_vm_pause_ms(struct pulse *p);
 /* As leader: propose NODE_SUSPECT for the silent node `n`, unless that is under way. */
 void propose_node_suspect(struct pulse *p, const struct node *n);
 /* Get the lease length of an incarnation that a node with this timing would begin now. */
-uint32_t lease_length_next_ms(const struct config_timing *t, const struct cluster *c,
-                              bool has_disk_witness);
+uint32_t choose_configured_lease_ms(const struct config_timing *t, const struct cluster *c,
+                                    bool has_disk_witness);
 /* Get the longest lease that a node of the cluster may have. */
 uint32_t get_longest_node_lease_ms(const struct pulse *p);
 const struct config_timing *pulse_timing(const struct pulse *p); /* Of this node's file. */
@@ -129,9 +129,9 @@ void pulse_stop(struct pulse *p);
 
 /* Another node has said in peer.hello that its file sets leases of `lease_ms`. Call this even if
  * that node is refused. */
-void pulse_on_hello(struct pulse *p, uint32_t node, uint32_t lease_ms);
+void record_peer_lease_length(struct pulse *p, uint32_t node, uint32_t lease_ms);
 /* Another node has said in peer.hello which election_ms its file has. */
-void pulse_on_election_ms(struct pulse *p, uint32_t node, uint32_t election_ms);
+void record_peer_election_timeout(struct pulse *p, uint32_t node, uint32_t election_ms);
 /* Another node has said in peer.hello that its daemon is restarting while its monitor runs. */
 void pulse_on_restart(struct pulse *p, uint32_t node);
 /* Another node has sent peer.renew. */

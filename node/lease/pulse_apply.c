@@ -25,7 +25,7 @@ void record_node_answer_time(struct pulse *p, uint32_t node)
         m->answered_ms = clock_boot_ms();
 }
 
-uint64_t pulse_silence_ms(struct pulse *p, uint32_t node)
+uint64_t get_node_silence_ms(struct pulse *p, uint32_t node)
 {
     enum { HEARTBEATS = 4 };
     const struct member *m = find_member_by_node_id(p, node);

@@ -152,7 +152,7 @@ static bool node_ran_terminate_budget_services(const struct pulse *p)
            node_has_budgets(pulse_state(p), n);
 }
 
-void pulse_on_crash(struct pulse *p)
+void handle_monitor_process_crash(struct pulse *p)
 {
     if (p->phase == PULSE_MEMBER && !node_ran_terminate_budget_services(p))
         return;

@@ -87,7 +87,8 @@ struct pulse {
     uint64_t join_client, join_seq; /* Identify the NODE_UP that was sent then. */
     bool join_under_way; /* A read or a NODE_UP is unanswered; it may outlast the phase. */
     bool stopped;        /* pulse_stop() was called, in any phase. */
-    bool crashed;        /* pulse_on_crash() was called, and this node has not come up since. */
+    bool crashed; /* handle_monitor_process_crash() was called, and this node has not come up since.
+                   */
     uint64_t crashed_ms; /* When that call ended an incarnation of this daemon; 0: it did not. */
     bool monitor_hangs;  /* See check_monitor_process_responds(). */
     uint64_t watched_ms; /* The part of the monitor's silence in which this process ran. */
@@ -226,7 +227,8 @@ void record_lease_expiry_cause(struct pulse *p);
 
 /* Get how long each lease lasts, in this node's present life or in one that it would begin now. */
 uint32_t get_own_lease_ms(const struct pulse *p);
-uint32_t get_next_incarnation_lease_ms(const struct pulse *p); /* See lease_length_next_ms(). */
+uint32_t
+get_next_incarnation_lease_ms(const struct pulse *p); /* See choose_configured_lease_ms(). */
 /* Get for how long this node, as leader, must hear nothing of `n` before it declares `n` down. */
 uint64_t get_node_down_timeout_ms(const struct pulse *p, const struct node *n);
 /* Get the facts with which this node begins a life; all 0 below LIFE_FACTS_LEVEL. */

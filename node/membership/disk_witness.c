@@ -18,7 +18,7 @@ bool witness_setting_parse(const char *text, struct witness_setting *ret)
     return true;
 }
 
-bool witness_setting_of(const struct cluster *c, struct witness_setting *ret)
+bool witness_setting_read_from_state(const struct cluster *c, struct witness_setting *ret)
 {
     const struct registry_value *v =
         registry_key_value(cluster_registry_key(c, WITNESS_KEY), WITNESS_VALUE);
@@ -30,17 +30,19 @@ bool witness_setting_of(const struct cluster *c, struct witness_setting *ret)
     return utf8_is_valid(text, v->len) && witness_setting_parse(text, ret);
 }
 
-const struct node *disk_witness_of(const struct cluster *c)
+const struct node *find_disk_witness_node(const struct cluster *c)
 {
     const struct node *n = cluster_node_by_name(c, WITNESS_NAME);
     struct witness_setting s;
 
-    return n != NULL && witness_setting_of(c, &s) && strcmp(n->disk, s.uuid) == 0 ? n : NULL;
+    return n != NULL && witness_setting_read_from_state(c, &s) && strcmp(n->disk, s.uuid) == 0
+               ? n
+               : NULL;
 }
 
-const struct node *disk_witness_host(const struct cluster *c, const struct node *n)
+const struct node *find_disk_witness_host(const struct cluster *c, const struct node *n)
 {
-    if (n == NULL || !n->witness || n->state == NODE_DOWN || n != disk_witness_of(c))
+    if (n == NULL || !n->witness || n->state == NODE_DOWN || n != find_disk_witness_node(c))
         return NULL;
     return cluster_node(c, (uint32_t)n->life.machine);
 }

@@ -19,12 +19,12 @@ struct witness_setting {
 
 /* Parse the disk witness setting, from text or the cluster state; false if missing or invalid. */
 bool witness_setting_parse(const char *text, struct witness_setting *ret);
-bool witness_setting_of(const struct cluster *c, struct witness_setting *ret);
+bool witness_setting_read_from_state(const struct cluster *c, struct witness_setting *ret);
 
-const struct node *disk_witness_of(const struct cluster *c);
+const struct node *find_disk_witness_node(const struct cluster *c);
 /* Get the node that hosts the disk witness `n` (may be NULL). Returns NULL unless `n` is the disk
  * witness and is up. */
-const struct node *disk_witness_host(const struct cluster *c, const struct node *n);
+const struct node *find_disk_witness_host(const struct cluster *c, const struct node *n);
 /* Get the machine ids that the disk witness reports on node `host`. Boot id and directory id are
  * the same on all hosts: a witness runs no services, so it need not wait for its former host's
  * lease or fencing. */

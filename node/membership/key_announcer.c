@@ -77,7 +77,7 @@ static void propose_keys(struct key_announcer *a, uint32_t node, const struct ke
 static void announce_own_key(struct key_announcer *a, const struct cluster *c, uint64_t now)
 {
     const struct node_keys *listed = cluster_node_keys(c, a->self);
-    const struct key_id *own = tls_key_id(keyring_own(a->keyring));
+    const struct key_id *own = tls_key_id(keyring_get_own_key(a->keyring));
     bool is_first = listed != NULL && key_id_equal(&listed->keys[0], own);
 
     if (!is_first || key_id_is_none(&listed->keys[1]))
@@ -154,8 +154,8 @@ static void reconcile_keys_with_state(uint32_t code, void *data)
     if (code != 0 || a->closing)
         return;
     const struct cluster *c = replica_cluster(a->replica);
-    if (!keyring_is_ahead(a->keyring, c) || key_version_is_newer(l->version, a->read_version) ||
-        cluster_name(c)[0] == '\0')
+    if (!keyring_is_newer_than_state(a->keyring, c) ||
+        key_version_is_newer(l->version, a->read_version) || cluster_name(c)[0] == '\0')
         return;
     if (l->secured && l->version.index != 0 && !cluster_is_secured(c) &&
         (l->version.epoch != cluster_epoch(c) || !cluster_was_opened(c))) {
@@ -171,7 +171,7 @@ static void reconcile_keys_with_state(uint32_t code, void *data)
 static void check_keys_newer_than_state(struct key_announcer *a, const struct cluster *c,
                                         uint64_t now)
 {
-    if (!keyring_is_ahead(a->keyring, c))
+    if (!keyring_is_newer_than_state(a->keyring, c))
         a->ahead_ms = 0;
     else if (a->ahead_ms == 0)
         a->ahead_ms = now;

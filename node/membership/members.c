@@ -125,14 +125,14 @@ static bool is_departing(const struct members *m, uint32_t id)
 {
     const struct cluster *c = replica_cluster(m->replica);
 
-    return cluster_departed(c, id, NULL) || cluster_is_vacant(c, id) || is_displaced(m, id);
+    return cluster_departed(c, id, NULL) || cluster_node_is_vacant(c, id) || is_displaced(m, id);
 }
 
 /* Return whether a voter that stops keeps its vote. Two nodes and their disk witness do: a sole
  * voter would be needed for the next start, for which any two of the three must suffice. */
 static bool keeps_votes(const struct members *m)
 {
-    const struct node *witness = disk_witness_of(replica_cluster(m->replica));
+    const struct node *witness = find_disk_witness_node(replica_cluster(m->replica));
     struct consensus_server fourth;
     enum consensus_role role;
 
@@ -178,7 +178,7 @@ static unsigned gather(const struct members *m, struct voter_member servers[SERV
         servers[count++] = member_of(m, s.id, role_of(s.role));
     for (const struct node *n = cluster_next_node(c, NULL); n != NULL && count < SERVERS_MAX;
          n = cluster_next_node(c, n))
-        if (!cluster_is_vacant(c, n->id) && !consensus_role_of(m->consensus, n->id, &role))
+        if (!cluster_node_is_vacant(c, n->id) && !consensus_role_of(m->consensus, n->id, &role))
             servers[count++] = member_of(m, n->id, VOTER_ABSENT);
     return count;
 }
@@ -396,7 +396,7 @@ bool members_can_spare(const struct members *m)
         const struct node *n = cluster_node(c, s.id);
 
         voters += s.role == CONSENSUS_VOTER;
-        if (self != NULL && disk_witness_host(c, n) == self)
+        if (self != NULL && find_disk_witness_host(c, n) == self)
             continue; /* The witness stops with this node. */
         stay += s.role == CONSENSUS_VOTER && s.id != m->self && n != NULL &&
                 n->state != NODE_DOWN && n->log == LOG_CURRENT && (has_ended || !n->leaving);
@@ -441,12 +441,13 @@ void members_set_reports(struct members *m, const struct self_report *reports)
 static uint32_t witness_lost_with(const struct members *m, uint32_t id)
 {
     const struct cluster *c = replica_cluster(m->replica);
-    const struct node *witness = disk_witness_of(c), *host = disk_witness_host(c, witness);
+    const struct node *witness = find_disk_witness_node(c),
+                      *host = find_disk_witness_host(c, witness);
 
     if (host == NULL || host->id != id)
         return 0;
     for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)
-        if (n != host && !n->witness && self_report_trouble_of(m->reports, n) == NULL)
+        if (n != host && !n->witness && get_node_reported_problem(m->reports, n) == NULL)
             return 0;
     return witness->id;
 }

@@ -173,7 +173,7 @@ uint32_t recovery_open(const char *data_dir, struct data_dir *folder, unsigned l
              ret->epoch);
     if (ret->lease_ms > lease_ms)
         lease_ms = ret->lease_ms;
-    wait_ms((unsigned)lease_patience_ms(lease_ms) + 1);
+    wait_ms((unsigned)lease_with_drift_ms(lease_ms) + 1);
     return 0;
 }
 

@@ -486,7 +486,7 @@ static bool salvaged_node_awaits_recovery(const struct rollback *m)
     return m->config.salvaged && !m->config.recovers;
 }
 
-bool rollback_is_waiting(const struct rollback *m)
+bool rollback_check_is_pending(const struct rollback *m)
 {
     return salvaged_node_awaits_recovery(m) ||
            (m->wait_is_logged && (m->phase < PHASE_RELEASED || node_waits_for_longer_log(m)));
@@ -601,7 +601,7 @@ static void advance_phase(struct rollback *m)
 
 /* ----------------------------------------------------------------- connections */
 
-uint64_t rollback_origin(const struct rollback *m)
+uint64_t rollback_get_cluster_origin(const struct rollback *m)
 {
     return generation_store_get_cluster_origin(m->config.store);
 }
@@ -610,7 +610,7 @@ uint64_t rollback_origin(const struct rollback *m)
  * log again after each start, but the recorded one takes precedence. */
 void rollback_record_cluster_origin(struct rollback *m, uint64_t origin)
 {
-    if (origin != 0 && rollback_origin(m) == 0)
+    if (origin != 0 && rollback_get_cluster_origin(m) == 0)
         generation_store_set_origin(m->config.store, origin);
 }
 

@@ -120,13 +120,13 @@ void rollback_on_hello(struct rollback *m, uint32_t id);
 void rollback_on_log_position(struct rollback *m, uint32_t id, const struct log_position *position);
 
 /* Serve peer.mark and peer.reached of node `id`. */
-void rollback_serve(struct rollback *m, struct rpc_request *r, uint32_t id,
-                    const struct value *params);
+void rollback_handle_peer_request(struct rollback *m, struct rpc_request *r, uint32_t id,
+                                  const struct value *params);
 void rollback_on_reached(struct rollback *m, uint32_t id, const struct value *params);
 
 /* Get the hash of the cluster's first command, as this data directory has recorded it
  * (consensus/storage/bootstrap_id.h); 0: not known. */
-uint64_t rollback_origin(const struct rollback *m);
+uint64_t rollback_get_cluster_origin(const struct rollback *m);
 void rollback_record_cluster_origin(struct rollback *m, uint64_t origin);
 
 /* For consensus_callbacks.mark and .refuse_mark. */
@@ -134,17 +134,17 @@ const char *rollback_get_generation_text(const struct rollback *m);
 const char *rollback_check_peer_generation(struct rollback *m, uint32_t id, const char *generation);
 /* Get the reason for refusing node `id` if a data directory other than `disk` is known under this
  * id. Otherwise return NULL. */
-const char *rollback_refuse_disk(struct rollback *m, uint32_t id, const char *disk);
+const char *rollback_check_peer_data_dir(struct rollback *m, uint32_t id, const char *disk);
 bool rollback_data_dir_id_matches(const struct rollback *m, uint32_t id, const char *disk);
 
 /* Return whether this starting node waits for the others to accept its data directory, or for a
  * longer Raft log, and has logged that. While it waits, it elects no leader. */
-bool rollback_is_waiting(const struct rollback *m);
+bool rollback_check_is_pending(const struct rollback *m);
 
 /* Get why this node last refused the data directory of node `id` (borrowed); NULL if it did not, or
  * if the refusal has expired. A refusal lasts ten minutes, or `down_ms` if that is longer.
  * `down_ms` is how long node `id` has been down; 0 if it is up. */
-const char *rollback_refusal(const struct rollback *m, uint32_t id, uint64_t down_ms);
+const char *rollback_get_last_refusal(const struct rollback *m, uint32_t id, uint64_t down_ms);
 
 /* ---------------------------------------------------------------- the decision */
 

@@ -41,7 +41,7 @@ static struct refusal *find_refusal_for_node(const struct rollback *m, uint32_t 
     return NULL;
 }
 
-const char *rollback_refusal(const struct rollback *m, uint32_t id, uint64_t down_ms)
+const char *rollback_get_last_refusal(const struct rollback *m, uint32_t id, uint64_t down_ms)
 {
     const struct refusal *r = find_refusal_for_node(m, id);
     uint64_t most_ms = down_ms > REFUSAL_MS ? down_ms : REFUSAL_MS;
@@ -273,8 +273,8 @@ static void reply_with_process_id(const struct rollback *m, struct rpc_request *
     message_reply(r, &result);
 }
 
-void rollback_serve(struct rollback *m, struct rpc_request *r, uint32_t id,
-                    const struct value *params)
+void rollback_handle_peer_request(struct rollback *m, struct rpc_request *r, uint32_t id,
+                                  const struct value *params)
 {
     const struct value *stage = value_get(params, "stage");
     bool asks = value_is_str(stage, "ask");
@@ -333,12 +333,12 @@ const char *rollback_check_peer_generation(struct rollback *m, uint32_t id, cons
             forget_refusal(r);
         return NULL;
     }
-    if (rollback_refusal(m, id, 0) == NULL) /* Keep an earlier, more detailed reason. */
+    if (rollback_get_last_refusal(m, id, 0) == NULL) /* Keep an earlier, more detailed reason. */
         remember_refusal(m, id, old_copy);
     return old_copy;
 }
 
-const char *rollback_refuse_disk(struct rollback *m, uint32_t id, const char *disk)
+const char *rollback_check_peer_data_dir(struct rollback *m, uint32_t id, const char *disk)
 {
     struct generation_claim claim = {.disk = digest_bytes(disk, strlen(disk))};
     struct generation_record known;
@@ -348,7 +348,7 @@ const char *rollback_refuse_disk(struct rollback *m, uint32_t id, const char *di
     char *why = detect_data_dir_rollback(&known, &claim);
     remember_refusal(m, id, why);
     free(why);
-    return rollback_refusal(m, id, 0);
+    return rollback_get_last_refusal(m, id, 0);
 }
 
 bool rollback_data_dir_id_matches(const struct rollback *m, uint32_t id, const char *disk)

@@ -24,7 +24,7 @@ struct survey_member {
     bool is_server; /* In raft's configuration, with this role: */
     enum consensus_role role;
     bool reached;
-    bool waiting;             /* rollback_is_waiting() on that member: it elects no leader. */
+    bool waiting;             /* rollback_check_is_pending() on that member: it elects no leader. */
     struct consensus_end end; /* End of its log, if reached. */
     uint32_t leader;          /* The leader that it follows; 0: none. */
 };
@@ -95,7 +95,7 @@ static bool ask(struct survey *s)
             continue;
         inquiry_ask_once(&s->inquiry, m->id, "peer.log", NULL, ANSWER_MS);
         if (!m->reached)
-            datagrams_send(peers_datagrams(s->config.peers), m->id, DATAGRAM_PROBE, NULL, 0);
+            datagrams_send(peers_get_datagrams(s->config.peers), m->id, DATAGRAM_PROBE, NULL, 0);
         all &= m->reached;
     }
     return all;
@@ -123,7 +123,7 @@ static void on_work_done(uv_work_t *work, int status)
 
     if (status != 0)
         s->code = ERROR_OPERATION_ABORTED;
-    inquiry_drop(&s->inquiry);
+    inquiry_unref(&s->inquiry);
 }
 
 void survey_begin(const struct survey_config *config, survey_done done, void *data)
@@ -147,7 +147,7 @@ void survey_begin(const struct survey_config *config, survey_done done, void *da
     s->until_ms = uv_now(config->loop) + PATIENCE_MS;
     inquiry_start(&s->inquiry, &plan, config->peers, s);
     if (uv_queue_work(config->loop, &s->work, on_work, on_work_done) == 0)
-        inquiry_hold(&s->inquiry);
+        inquiry_ref(&s->inquiry);
     else
         s->code = ERROR_NOT_ENOUGH_MEMORY;
 }
@@ -202,7 +202,7 @@ static bool is_voter(const struct survey_member *m)
 static bool answers_only_udp(const struct survey *s, const struct survey_member *m)
 {
     struct datagram_path paths[DATAGRAM_PATHS_MAX];
-    unsigned count = datagrams_paths(peers_datagrams(s->config.peers), m->id, paths);
+    unsigned count = datagrams_list_path_states(peers_get_datagrams(s->config.peers), m->id, paths);
 
     for (unsigned i = 0; i < count && !m->reached; i++)
         if (paths[i].answered_ms > s->until_ms - PATIENCE_MS + STEP_MS)

@@ -123,7 +123,8 @@ static void add_node_addresses(const struct cluster *c, const struct node *self,
 
     for (unsigned k = 0; k < machine->interface_count; k++) {
         const struct net_interface *i = machine->interfaces[k];
-        const struct net_interface *own = node_interface_in(find_host_of_node(c, self), i->network);
+        const struct net_interface *own =
+            node_interface_in_network(find_host_of_node(c, self), i->network);
 
         if (own == NULL || i->facts.carries_cluster || !interface_carries_cluster(c, i))
             continue;
@@ -206,7 +207,7 @@ void address_book_get(const struct address_book *b, uint32_t id, const char *con
     if (configured == NULL || address_parse(configured, 0, &first) != 0)
         return;
     ret->port = first.port;
-    name_cache_first(first.host, ret->hosts[ret->count++], sizeof ret->hosts[0]);
+    name_cache_get_first_address(first.host, ret->hosts[ret->count++], sizeof ret->hosts[0]);
     for (size_t i = 0; ret->count < NODE_ADDRESSES_MAX && (e = entry_at(b, i)) != NULL; i++)
         if (e->id == id && strcmp(e->host, ret->hosts[0]) != 0)
             memcpy(ret->hosts[ret->count++], e->host, sizeof ret->hosts[0]);

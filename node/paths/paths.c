@@ -136,7 +136,7 @@ const char *paths_get_connect_address(struct paths *p, uint32_t id)
                                            : configured;
 }
 
-enum path_verdict paths_verdict(const struct paths *p, const struct net_interface *to)
+enum path_verdict paths_get_interface_status(const struct paths *p, const struct net_interface *to)
 {
     const struct destination *d = find_destination_by_node(p, to->node);
     const struct ip_text host = ip_format(&to->facts.address);

@@ -5,7 +5,7 @@
 static bool traffic_leaves_via_interface(const struct node *self, const struct net_interface *own,
                                          const struct net_interface *to)
 {
-    const struct net_interface *direct = node_interface_in(self, to->network);
+    const struct net_interface *direct = node_interface_in_network(self, to->network);
 
     return direct != NULL ? direct == own : own->facts.carries_cluster && to->facts.carries_cluster;
 }
@@ -62,8 +62,8 @@ void reachability_update(struct reach_findings *r, const struct cluster *c, cons
     }
 }
 
-void reachability_fill_facts(const struct reach_findings *r, const struct node *self,
-                             bool is_probed, struct interface_facts *facts)
+void reachability_fill_interface_report(const struct reach_findings *r, const struct node *self,
+                                        bool is_probed, struct interface_facts *facts)
 {
     facts->unreached = 0;
     facts->is_isolated = false;

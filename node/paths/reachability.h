@@ -30,7 +30,7 @@ void reachability_update(struct reach_findings *r, const struct cluster *c, cons
                          uint64_t now_ms, reach_verdict_of verdict_of, const void *data);
 /* Fill in an interface's reachability for the report of `self`: from a probe result that has been
  * stable, or else from the cluster state. Without `is_probed`, nothing is Unreachable. */
-void reachability_fill_facts(const struct reach_findings *r, const struct node *self,
-                             bool is_probed, struct interface_facts *facts);
+void reachability_fill_interface_report(const struct reach_findings *r, const struct node *self,
+                                        bool is_probed, struct interface_facts *facts);
 
 #endif

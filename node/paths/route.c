@@ -146,9 +146,9 @@ static uint64_t get_next_probe_time(const struct route *r, const struct route_pa
  * quiet: that is cheaper than a TCP probe. Returns the time of the next poll. */
 static uint64_t poll_datagram_answers(struct route *r, uint64_t now_ms)
 {
-    struct datagrams *datagrams = peers_datagrams(r->config->peers);
+    struct datagrams *datagrams = peers_get_datagrams(r->config->peers);
     struct datagram_path heard[DATAGRAM_PATHS_MAX];
-    unsigned count = datagrams_paths(datagrams, r->id, heard);
+    unsigned count = datagrams_list_path_states(datagrams, r->id, heard);
 
     for (unsigned i = 0; i < count; i++)
         for (unsigned k = 0; k < r->count; k++)

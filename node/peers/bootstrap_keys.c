@@ -64,13 +64,13 @@ bool initial_member_key_is_awaited(const struct bootstrap_keys *f, uint32_t id,
 static const char *register_member_key(const struct initial_member *o, const struct key_id *key)
 {
     const struct bootstrap_keys_config *c = &o->bootstrap->config;
-    bool is_new = keyring_node_of(c->keyring, key) != o->id;
+    bool is_new = keyring_find_node_by_key(c->keyring, key) != o->id;
     const char *fault = keyring_add_founder(c->keyring, o->id, key);
 
     if (fault != NULL || !is_new)
         return fault;
     log_info("founding", "initial member %s authenticated; its key is %s", o->peer->name,
-             key_id_brief(key).text);
+             key_id_format_short(key).text);
     peers_hurry(c->peers, o->id);
     (void)peers_get(c->peers, o->id);
     return NULL;
@@ -97,7 +97,7 @@ uint32_t bootstrap_keys_accept(struct bootstrap_keys *f, uint32_t id, const stru
             xasprintf("%s knows no other initial member with id %u: a node added later needs "
                       "`join` instead of `peers`, and a token from `holdfast node invite`",
                       c->config->node, id);
-    } else if (keyring_node_of(c->keyring, &peer->key) == id) {
+    } else if (keyring_find_node_by_key(c->keyring, &peer->key) == id) {
         return 0; /* Already registered: a reply was lost, or both nodes have called. */
     } else if (!member_key_is_unknown(o)) {
         code = ERROR_CLUSTER_NODE_NOT_MEMBER;
@@ -221,7 +221,7 @@ static void dial_initial_member(struct initial_member *o)
                                        .data = o,
                                        .lookup_timeout_ms = RPC_LOOKUP_PATIENT_MS,
                                        .handshake_timeout_ms = RPC_HANDSHAKE_PATIENCE * CALL_MS,
-                                       .key = keyring_own(c->keyring)};
+                                       .key = keyring_get_own_key(c->keyring)};
     struct address address;
 
     if (o->dial == NULL && o->conn == NULL && address_parse(o->peer->address, 0, &address) == 0)

@@ -113,8 +113,8 @@ void udp_peer_request_key(struct link *l, bool works)
 
 /* ------------------------------------------------------------------- listener */
 
-void datagrams_serve_key(struct datagrams *d, struct rpc_request *r, uint32_t from,
-                         const struct value *params)
+void datagrams_answer_key_request(struct datagrams *d, struct rpc_request *r, uint32_t from,
+                                  const struct value *params)
 {
     const struct peers_config *config = &d->peers->config;
     const struct rpc_conn *conn = rpc_request_conn(r);

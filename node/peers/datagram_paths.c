@@ -230,8 +230,8 @@ static enum datagram_path_state path_state(const struct path *path, uint64_t now
     return DATAGRAM_PATH_UNKNOWN;
 }
 
-unsigned datagrams_paths(const struct datagrams *d, uint32_t id,
-                         struct datagram_path ret[DATAGRAM_PATHS_MAX])
+unsigned datagrams_list_path_states(const struct datagrams *d, uint32_t id,
+                                    struct datagram_path ret[DATAGRAM_PATHS_MAX])
 {
     const struct contact *c = udp_peer_find(d, id);
     unsigned count = 0;

@@ -91,12 +91,12 @@ static void send_over_tcp(struct link *l, enum datagram_kind kind, const void *p
     l->datagrams.unanswered++;
     struct sink *s = message_begin_map(&m);
     write_message(s, kind, payload, len);
-    sink_kv_bool(s, "blocked", datagrams_are_blocked(l->peer->peers->datagrams, l->peer->id));
+    sink_kv_bool(s, "blocked", udp_to_node_is_blocked(l->peer->peers->datagrams, l->peer->id));
     message_call(l->conn, "peer.datagram", &m, 0, on_tcp_answer, l);
 }
 
-void datagrams_serve_message(struct datagrams *d, struct rpc_request *r, uint32_t from,
-                             const struct value *params)
+void datagrams_handle_tcp_fallback(struct datagrams *d, struct rpc_request *r, uint32_t from,
+                                   const struct value *params)
 {
     struct contact *c = udp_peer_find_or_create(d, from);
     struct datagram_answer answer = {0};
@@ -113,7 +113,7 @@ void datagrams_serve_message(struct datagrams *d, struct rpc_request *r, uint32_
     message_reply(r, &m);
 }
 
-bool datagrams_are_blocked(const struct datagrams *d, uint32_t id)
+bool udp_to_node_is_blocked(const struct datagrams *d, uint32_t id)
 {
     const struct contact *c = udp_peer_find(d, id);
 
@@ -162,7 +162,7 @@ void datagrams_set_handler(struct datagrams *d, enum datagram_kind kind, datagra
     d->handlers[kind].data = data;
 }
 
-void datagrams_on_addresses(struct datagrams *d)
+void datagrams_on_addresses_changed(struct datagrams *d)
 {
     if (d->peers->closing)
         return;
@@ -172,12 +172,12 @@ void datagrams_on_addresses(struct datagrams *d)
             p->contact->relist_ms = 0;
 }
 
-struct datagram_counts datagrams_counts(const struct datagrams *d)
+struct datagram_counts datagrams_get_counters(const struct datagrams *d)
 {
     return d->counts;
 }
 
-struct datagrams *peers_datagrams(const struct peers *p)
+struct datagrams *peers_get_datagrams(const struct peers *p)
 {
     return p->datagrams;
 }

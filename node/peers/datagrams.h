@@ -44,7 +44,7 @@ struct datagram {
 typedef void (*datagram_handler)(const struct datagram *message, void *data);
 
 /* Get this node's UDP messaging state, which is opened, closed and freed with `p`. */
-struct datagrams *peers_datagrams(const struct peers *p);
+struct datagrams *peers_get_datagrams(const struct peers *p);
 
 /* Set the handler for datagrams of `kind`, both messages and answers; NULL removes it. */
 void datagrams_set_handler(struct datagrams *d, enum datagram_kind kind, datagram_handler handler,
@@ -73,10 +73,10 @@ struct datagram_path {
     uint64_t answered_ms; /* uv_now() of the last answer; 0: none. */
 };
 
-void datagrams_on_addresses(struct datagrams *d);
+void datagrams_on_addresses_changed(struct datagrams *d);
 /* Get the paths to node `id`, and return their number. A node knows only the paths to the nodes to
  * which it sends; to learn of others, send DATAGRAM_PROBE about once a second. */
-unsigned datagrams_paths(const struct datagrams *d, uint32_t id,
-                         struct datagram_path ret[DATAGRAM_PATHS_MAX]);
+unsigned datagrams_list_path_states(const struct datagrams *d, uint32_t id,
+                                    struct datagram_path ret[DATAGRAM_PATHS_MAX]);
 
 #endif

@@ -15,20 +15,20 @@ void datagrams_listen(struct datagrams *d, const struct rpc_server *server);
 /* Like datagrams_listen(), for a numeric address that this machine does not have yet. */
 void datagrams_listen_early(struct datagrams *d, const struct address *address);
 
-void datagrams_serve_message(struct datagrams *d, struct rpc_request *r, uint32_t from,
-                             const struct value *params);
-void datagrams_serve_key(struct datagrams *d, struct rpc_request *r, uint32_t from,
-                         const struct value *params);
+void datagrams_handle_tcp_fallback(struct datagrams *d, struct rpc_request *r, uint32_t from,
+                                   const struct value *params);
+void datagrams_answer_key_request(struct datagrams *d, struct rpc_request *r, uint32_t from,
+                                  const struct value *params);
 
 /* Return whether node `id` has for seconds answered over TCP, but not by UDP. For this node's own
  * id: whether another node has reported that about this node. */
-bool datagrams_are_blocked(const struct datagrams *d, uint32_t id);
+bool udp_to_node_is_blocked(const struct datagrams *d, uint32_t id);
 
 /* Messages and answers that have arrived since the daemon started. */
 struct datagram_counts {
     uint64_t udp, tcp;
     uint64_t rejected; /* Malformed, forged, repeated, or of an unknown or refused key. */
 };
-struct datagram_counts datagrams_counts(const struct datagrams *d);
+struct datagram_counts datagrams_get_counters(const struct datagrams *d);
 
 #endif

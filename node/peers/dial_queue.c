@@ -27,7 +27,8 @@ static bool node_keys_are_still_changing(struct peers *ps)
 
     ps->queue.key_changes = keyring_status(k).changes;
     return keyring_is_secured(k) &&
-           (seen != ps->queue.key_changes || keyring_node_of(k, tls_key_id(keyring_own(k))) == 0);
+           (seen != ps->queue.key_changes ||
+            keyring_find_node_by_key(k, tls_key_id(keyring_get_own_key(k))) == 0);
 }
 
 static void connect_next_queued_peer(void *data)

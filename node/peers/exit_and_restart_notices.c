@@ -110,7 +110,7 @@ static bool wait_until_nothing_runs(const struct config *config)
 {
     uint64_t until_ms = clock_boot_ms() + config->timing.lease_ms + ENDING_MS_MAX;
 
-    while (!is_free(config, "monitor.lock") || init_marker_is_alive(config->data_dir)) {
+    while (!is_free(config, "monitor.lock") || init_namespace_has_processes(config->data_dir)) {
         if (clock_boot_ms() >= until_ms)
             return false;
         usleep(POLL_US);

@@ -13,13 +13,13 @@ struct inquiry_question {
     struct inquiry_question *next;
 };
 
-void inquiry_hold(struct inquiry *q)
+void inquiry_ref(struct inquiry *q)
 {
     assert(q->is_polling);
     q->references++;
 }
 
-void inquiry_drop(struct inquiry *q)
+void inquiry_unref(struct inquiry *q)
 {
     if (--q->references > 0)
         return;
@@ -42,7 +42,7 @@ static void on_answer(uint32_t code, const char *message, const struct value *re
 
     if (q->is_polling || q->plan->release == NULL)
         q->plan->answered(&answer, q->data);
-    inquiry_drop(q);
+    inquiry_unref(q);
 }
 
 bool inquiry_ask(struct inquiry *q, uint32_t node, const char *method, const struct bytes *params,
@@ -55,7 +55,7 @@ bool inquiry_ask(struct inquiry *q, uint32_t node, const char *method, const str
     struct inquiry_question *question = xmalloc(sizeof *question);
     *question = (struct inquiry_question){q, node, q->questions};
     q->questions = question;
-    inquiry_hold(q);
+    inquiry_ref(q);
     rpc_call(conn, method, params, timeout_ms, on_answer, question);
     return true;
 }
@@ -71,7 +71,7 @@ bool inquiry_ask_once(struct inquiry *q, uint32_t node, const char *method,
 
 static void on_timer_closed(uv_handle_t *timer)
 {
-    inquiry_drop(timer->data);
+    inquiry_unref(timer->data);
 }
 
 static void on_timer(uv_timer_t *timer)

@@ -6,7 +6,7 @@
  * Invariant: done() runs exactly once, never inside inquiry_start(), and neither poll() nor
  * answered() runs after it. A late answer, a lost connection and a shutdown are harmless.
  *
- * Why: the timer, each open question and each inquiry_hold() count as a reference, and only the
+ * Why: the timer, each open question and each inquiry_ref() count as a reference, and only the
  * callback that drops the last one lets the owner free the inquiry. Only the timer stops polling,
  * once, and it keeps its reference until libuv has closed it. rpc_call() answers each question
  * exactly once: with an error if it times out or loses its connection. peers_close() closes all
@@ -67,7 +67,7 @@ bool inquiry_ask_once(struct inquiry *q, uint32_t node, const char *method,
 
 /* Take or drop a reference, which keeps the inquiry and its owner alive during asynchronous local
  * work. Take it only while polling. Dropping the last reference may free both. */
-void inquiry_hold(struct inquiry *q);
-void inquiry_drop(struct inquiry *q);
+void inquiry_ref(struct inquiry *q);
+void inquiry_unref(struct inquiry *q);
 
 #endif

@@ -174,7 +174,8 @@ static bool link_uses_rotated_key(const struct link *l)
     const struct tls_peer *tls = rpc_conn_tls(l->conn);
 
     return tls != NULL &&
-           !key_id_equal(&tls->own, tls_key_id(keyring_own(l->peer->peers->config.keyring)));
+           !key_id_equal(&tls->own,
+                         tls_key_id(keyring_get_own_key(l->peer->peers->config.keyring)));
 }
 
 static void on_hello_answer(uint32_t code, const char *message, const struct value *result,
@@ -199,8 +200,8 @@ static void on_hello_answer(uint32_t code, const char *message, const struct val
     if (tls == NULL && reason_is(&reason, "key-required"))
         keyring_force_tls_to_node(c->keyring, p->id, true);
     const char *fault = code != 0 ? message : check_hello_answer(p, result);
-    if (code == ERROR_CLUSTER_NODE_NOT_MEMBER && !keyring_is_departing(c->keyring, p->id) &&
-        !link_uses_rotated_key(l))
+    if (code == ERROR_CLUSTER_NODE_NOT_MEMBER &&
+        !keyring_node_is_being_evicted(c->keyring, p->id) && !link_uses_rotated_key(l))
         c->expelled(message, c->data);
     if (fault != NULL) {
         log_refusal_and_close_link(l, fault);

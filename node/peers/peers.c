@@ -118,7 +118,7 @@ void peers_learn_expiry(struct peers *ps, uint32_t id, const struct value *said)
 uint64_t peers_expiry(const struct peers *ps, uint32_t id)
 {
     if (id == ps->config.id)
-        return tls_own_expiry_ms(keyring_own(ps->config.keyring));
+        return tls_own_expiry_ms(keyring_get_own_key(ps->config.keyring));
     for (const struct peer *p = ps->list; p != NULL; p = p->next)
         if (p->id == id)
             return p->certificate_until_ms;

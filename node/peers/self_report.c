@@ -189,7 +189,7 @@ void self_report_set_monitor_warning(struct self_report *e, const char *text, bo
     schedule_report_broadcast(e);
 }
 
-void self_report_set_trouble(struct self_report *e, enum trouble_kind kind, const char *text)
+void self_report_set_problem(struct self_report *e, enum trouble_kind kind, const char *text)
 {
     char **trouble = &e->troubles[kind];
 
@@ -284,7 +284,7 @@ static const struct peer_report *find_current_node_report(const struct self_repo
     return NULL;
 }
 
-const char *self_report_exposure_of(const struct self_report *e, const struct node *n)
+const char *get_node_orphan_service_warning(const struct self_report *e, const struct node *n)
 {
     const struct peer_report *peer_report =
         e != NULL && n->id != e->self ? find_current_node_report(e, n) : NULL;
@@ -305,7 +305,7 @@ bool self_report_has_old_monitor(const struct self_report *e, const struct node 
     return peer_report != NULL && peer_report->old_monitor;
 }
 
-const char *self_report_trouble_of(const struct self_report *e, const struct node *n)
+const char *get_node_reported_problem(const struct self_report *e, const struct node *n)
 {
     const struct peer_report *peer_report =
         e != NULL && n->id != e->self ? find_current_node_report(e, n) : NULL;
@@ -317,8 +317,8 @@ const char *self_report_trouble_of(const struct self_report *e, const struct nod
     return peer_report != NULL && peer_report->trouble[0] != '\0' ? peer_report->trouble : NULL;
 }
 
-bool self_report_cannot_reach(const struct self_report *e, const struct node *n,
-                              const struct node *other)
+bool node_reports_peer_unreachable(const struct self_report *e, const struct node *n,
+                                   const struct node *other)
 {
     if (e == NULL || n->state == NODE_DOWN || other->state == NODE_DOWN)
         return false;

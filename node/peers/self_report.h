@@ -44,7 +44,7 @@ enum trouble_kind {
     TROUBLE_WITNESS,
     TROUBLE_KINDS
 };
-void self_report_set_trouble(struct self_report *e, enum trouble_kind kind, const char *text);
+void self_report_set_problem(struct self_report *e, enum trouble_kind kind, const char *text);
 /* Send this node's report to node `id` again, because there is a new connection to it. That node
  * may have restarted and lost it. */
 void self_report_on_connected(struct self_report *e, uint32_t id);
@@ -59,11 +59,11 @@ void self_report_on_hello(struct self_report *e, uint32_t id);
 void self_report_on_first_hello(struct self_report *e, uint32_t id);
 /* Get the warnings that node `n` has reported about itself since it last came up; NULL or false:
  * none. The texts are borrowed until the next loop iteration. */
-const char *self_report_exposure_of(const struct self_report *e, const struct node *n);
+const char *get_node_orphan_service_warning(const struct self_report *e, const struct node *n);
 bool self_report_has_old_monitor(const struct self_report *e, const struct node *n);
-const char *self_report_trouble_of(const struct self_report *e, const struct node *n);
-bool self_report_cannot_reach(const struct self_report *e, const struct node *n,
-                              const struct node *other);
+const char *get_node_reported_problem(const struct self_report *e, const struct node *n);
+bool node_reports_peer_unreachable(const struct self_report *e, const struct node *n,
+                                   const struct node *other);
 void self_report_close(struct self_report *e);
 void self_report_free(struct self_report *e); /* Call it once the loop has run. */
 

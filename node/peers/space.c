@@ -66,7 +66,7 @@ static void tell_others(const struct space *s)
     else if (s->full)
         text = xasprintf(
             "the node's disk is full: free some space in %s before its Raft log stalls", dir);
-    self_report_set_trouble(s->exposure, TROUBLE_DISK, text);
+    self_report_set_problem(s->exposure, TROUBLE_DISK, text);
     free(text);
 }
 

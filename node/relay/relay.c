@@ -71,7 +71,7 @@ uint64_t relay_get_known_cluster_time(const struct relay *relay)
 
 /* While the Raft log is idle, the cluster's time is an estimate. A wrong one is safe: an API call
  * whose `until_ms` is past or too far ahead is refused, wakes the log, and is repeated. */
-uint64_t relay_now_ms(const struct relay *relay)
+uint64_t relay_estimate_cluster_time(const struct relay *relay)
 {
     enum { MARGIN_MS = 1000 }; /* For the difference between this node's clock and the leader's. */
     uint64_t reached_ms = relay_get_known_cluster_time(relay);

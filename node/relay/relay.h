@@ -42,7 +42,7 @@ void relay_set_space(struct relay *relay, struct space *space);
 void relay_set_replica(struct relay *relay, const struct replica *replica);
 /* Get the highest value of cluster_call_ms() that this node knows the cluster has reached, or
  * will have reached with the next entry if the log rests. */
-uint64_t relay_now_ms(const struct relay *relay);
+uint64_t relay_estimate_cluster_time(const struct relay *relay);
 
 /* Have `cmd` (copied) applied within `timeout_ms`. Returns false if `cmd` is too large; `done` is
  * then not called. Otherwise `done` is called exactly once, later. If `code` is 0, `done` gets the

@@ -274,7 +274,7 @@ static bool change_date(struct change *ch, struct command *cmd, uint64_t clock_m
     if (waited_ms >= CALL_MS_MAX)
         return false; /* changes_expire() fails the change. */
     ch->dated_ms -= waited_ms;
-    ch->until_ms = relay_now_ms(relay) + CALL_MS_MAX - waited_ms;
+    ch->until_ms = relay_estimate_cluster_time(relay) + CALL_MS_MAX - waited_ms;
     cmd->until_ms = known ? ch->until_ms : 0;
     cmd->again = known && ch->again;
     return true;

@@ -83,7 +83,7 @@ static bool look_on(struct past *p, uint64_t stamp_ms)
     if (p->seen == p->limit || p->seen == p->at.index)
         return false;
     p->seen++;
-    if (stamp_ms > p->seen_ms || p->seen_ms - stamp_ms > cluster_setback_ms(p->cluster))
+    if (stamp_ms > p->seen_ms || p->seen_ms - stamp_ms > clock_setback_threshold_ms(p->cluster))
         p->seen_ms = stamp_ms;
     if (p->seen_ms <= p->at.stamp_ms)
         p->later = p->seen;
@@ -208,7 +208,8 @@ static uint32_t read_into(struct past *p, const char *dir, char **ret_why)
 void past_pass_rest(struct cluster *past, struct past_moment at, uint64_t from_ms, uint64_t ms)
 {
     if (at.stamp_ms != UINT64_MAX && at.stamp_ms > from_ms && cluster_index(past) != at.index)
-        cluster_pass_rest(past, from_ms, at.stamp_ms - from_ms < ms ? at.stamp_ms - from_ms : ms);
+        cluster_advance_idle_time(past, from_ms,
+                                  at.stamp_ms - from_ms < ms ? at.stamp_ms - from_ms : ms);
 }
 
 uint32_t past_read(const char *dir, struct past_moment at, uint64_t limit, struct cluster **ret,

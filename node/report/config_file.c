@@ -21,7 +21,7 @@ static const char web_keys[] = " listen hosts url certificate plain anonymous re
 static void parse_peers(struct collector *c, const char *list)
 {
     for (const char *at = list; *at != '\0'; at += strspn(at, " \t,")) {
-        if (config_text_is_peer(at))
+        if (config_line_lists_peer(at))
             collector_add(c, &c->peers, arena_strndup(&c->arena, at, strcspn(at, "=")), NULL);
         at += strcspn(at, " \t,");
     }
@@ -74,7 +74,7 @@ static void add_redacted_line(struct collector *c, char *line, const char **sect
         *section = arena_strndup(&c->arena, at + 1, len);
         bytes_printf(&c->config, "[%s]", *section);
     } else if (at > line && c->peers != NULL && strcmp(*section, "cluster") == 0 &&
-               config_text_is_peer(at)) {
+               config_line_lists_peer(at)) {
         const char *value = config_text_value(at);
 
         parse_peers(c, value);

@@ -46,8 +46,8 @@ static bool name_is_numeric_property(const char *name)
         if (p != NULL && p->kind == TYPE_DWORD)
             return true;
     }
-    for (unsigned i = 0; fence_property(i) != NULL; i++)
-        if (name_equal(fence_property(i)->name, name))
+    for (unsigned i = 0; fence_property_at(i) != NULL; i++)
+        if (name_equal(fence_property_at(i)->name, name))
             return true;
     return false;
 }

@@ -72,7 +72,7 @@ int redactor_add_fingerprints(struct redactor *r, const char *path)
 
 static void find_plain_secrets(const struct redactor *r, struct secret_marks *m)
 {
-    log_secrets_mark_all(r->sets, r->set_count, m);
+    log_secrets_find_in_text(r->sets, r->set_count, m);
     patterns_find_secrets(m);
 }
 

@@ -61,7 +61,7 @@ struct resets {
     uv_work_t sampling;
     struct sample *samples;      /* NULL unless a worker thread is sampling. */
     uint64_t cpu_ms, sampled_ms; /* CPU time and end time of the last sampling. */
-    uint64_t resumptions;        /* executor_resumptions() at the last sample. */
+    uint64_t resumptions;        /* executor_resumption_count() at the last sample. */
 
     uv_work_t storing;
     bool is_unstored, is_storing;

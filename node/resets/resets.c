@@ -41,7 +41,7 @@ static bool get_address_to_track(const struct resource *r, struct in6_addr *ret)
         return false;
     if (text == NULL || text->type != PROPERTY_SZ || !ip_parse(text->text, &address))
         return false;
-    *ret = tcp_address(address.bytes, address.len);
+    *ret = ipv6_mapped_address(address.bytes, address.len);
     return true;
 }
 
@@ -137,7 +137,7 @@ static void on_connections_sampled(uv_work_t *work, int status)
 {
     struct resets *s = work->data;
     uint64_t now_ms = uv_now(s->config.loop);
-    uint64_t resumptions = executor_resumptions(s->config.executor);
+    uint64_t resumptions = executor_resumption_count(s->config.executor);
 
     (void)status;
     s->samples = NULL;

@@ -43,7 +43,7 @@ static bool has_address(const struct ifaddrs *one, const struct in6_addr *sought
     if (v4 == NULL || (v4->sin_family != AF_INET && v4->sin_family != AF_INET6))
         return false;
     const struct in6_addr address =
-        v4->sin_family == AF_INET ? tcp_address(&v4->sin_addr, 4) : v6->sin6_addr;
+        v4->sin_family == AF_INET ? ipv6_mapped_address(&v4->sin_addr, 4) : v6->sin6_addr;
     return IN6_ARE_ADDR_EQUAL(&address, sought);
 }
 

@@ -20,7 +20,7 @@ struct search {
 static void classify_socket(const struct tcp_socket *s, void *data)
 {
     struct search *search = data;
-    const struct in6_addr any_v4 = tcp_address(&(uint32_t){0}, 4);
+    const struct in6_addr any_v4 = ipv6_mapped_address(&(uint32_t){0}, 4);
     bool is_of_address = IN6_ARE_ADDR_EQUAL(&s->local, search->address);
 
     if (s->is_listener && (is_of_address || IN6_IS_ADDR_UNSPECIFIED(&s->local) ||

@@ -84,7 +84,7 @@ struct api_config {
     uint32_t (*recover)(uint32_t epoch, uint32_t lease_ms, void *data);
     /* Called when a node was accepted, with the address at which it can be dialled. */
     void (*learn)(uint32_t id, const char *address, void *data);
-    void (*majority_ends)(uint32_t id, void *data); /* See daemon_on_quorum_ending(). */
+    void (*majority_ends)(uint32_t id, void *data); /* See daemon_stop_before_quorum_loss(). */
     void *data;
 };
 

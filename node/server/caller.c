@@ -71,7 +71,7 @@ static void audit_login(struct api *a, const struct author *who)
     if (author_is_web_user(who))
         audit_caller(a, who, AUDIT_LOG_LOGIN, level, "through holdfast-web");
     else if (!key_id_is_none(&who->key))
-        audit_caller(a, who, AUDIT_LOG_LOGIN, level, key_id_brief(&who->key).text);
+        audit_caller(a, who, AUDIT_LOG_LOGIN, level, key_id_format_short(&who->key).text);
     else if (api_is_secured(a))
         audit_caller(a, who, AUDIT_LOG_LOGIN, level, "by uid and groups");
 }

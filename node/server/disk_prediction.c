@@ -69,7 +69,7 @@ static void on_local_prediction(const struct guard_prediction *guard, const char
     struct prediction *p = data;
 
     add_node_prediction(p, p->self, guard, text);
-    inquiry_drop(&p->inquiry);
+    inquiry_unref(&p->inquiry);
 }
 
 static void on_peer_answer(const struct inquiry_answer *answer, void *data)
@@ -86,10 +86,10 @@ static void start_local_prediction(struct prediction *p)
     struct arena a = {0};
 
     p->has_asked_self = true;
-    inquiry_hold(&p->inquiry);
+    inquiry_ref(&p->inquiry);
     msgpack_read(p->params.data, p->params.len, &a, &params);
-    standby_predict(p->request->api->config.standby, value_get_map(params, "question"),
-                    on_local_prediction, p);
+    standby_predict_disk_protection(p->request->api->config.standby,
+                                    value_get_map(params, "question"), on_local_prediction, p);
     arena_release(&a);
 }
 
@@ -133,11 +133,11 @@ static void prepare_prediction_requests(struct prediction *p, const struct clust
     struct msgpack_sink m;
 
     p->resource = r->id;
-    p->setting = disk_next_order(c, r).fencing;
+    p->setting = disk_settings_for_next_start(c, r).fencing;
     msgpack_sink_init(&m, &p->params);
     sink_map(&m.sink, 1);
     sink_str(&m.sink, "question");
-    standby_write_question(c, r, &m.sink);
+    standby_write_check_input(c, r, &m.sink);
     disk_find_possible_owners(c, NULL, r->group, &hosts);
     for (unsigned i = 0; i < hosts.count; i++)
         if (hosts.nodes[i]->state != NODE_DOWN)
@@ -197,6 +197,6 @@ static void reply_to_peer(const struct guard_prediction *guard, const char *text
 
 void disk_prediction_serve(const struct request *r)
 {
-    standby_predict(r->api->config.standby, value_get_map(r->params, "question"), reply_to_peer,
-                    r->rpc);
+    standby_predict_disk_protection(r->api->config.standby, value_get_map(r->params, "question"),
+                                    reply_to_peer, r->rpc);
 }

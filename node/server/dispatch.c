@@ -24,8 +24,8 @@ static bool method_is_for_clients(const struct method *m)
 static uint32_t check_params(const struct request *r, char fault[PARAMS_FAULT_BYTES])
 {
     if (r->params->type == VALUE_MAP || r->params->type == VALUE_NIL)
-        return method_check(r->method, r->params, NULL, fault);
-    positional_explain(r->method, fault);
+        return method_check_params(r->method, r->params, NULL, fault);
+    positional_format_error(r->method, fault);
     return ERROR_INVALID_PARAMETER;
 }
 
@@ -116,7 +116,7 @@ void dispatch_request(struct rpc_conn *conn, struct rpc_request *rpc, const char
     }
     /* Positional parameters that cannot be converted to a map stay an array. check_params() refuses
      * them, after the caller's permission has been checked. */
-    r.params = positional_to_map(r.method, params, &arena);
+    r.params = positional_params_to_map(r.method, params, &arena);
     if (!service_caller_verify(&r))
         authorize_and_serve_call(c, &r, true);
     arena_release(&arena);

@@ -95,7 +95,7 @@ static struct author_text get_client_quota_name(const struct connection *c)
 void limits_update_rank(struct connection *c)
 {
     c->rank = compute_connection_priority(c);
-    c->is_over_limit = !rpc_gate_rank(c->rpc, c->rank, get_client_quota_name(c).text);
+    c->is_over_limit = !rpc_set_connection_class(c->rpc, c->rank, get_client_quota_name(c).text);
 }
 
 static void recheck_connection_priority(struct rpc_conn *conn, void *data)
@@ -163,7 +163,7 @@ bool limits_refuse_follower(const struct request *r)
 
 void limits_defer(struct rpc_request *r, void (*work)(void *data), void *data)
 {
-    rpc_gate_defer(r, work, data);
+    rpc_defer_work_within_quota(r, work, data);
 }
 
 /* Return memory after a flood of calls. free() returns only the end of the heap, not its holes. */
@@ -171,7 +171,7 @@ static void trim_heap(void *data)
 {
     const struct api *a = data;
 
-    loop_latency_note(a->config.gap, "releasing free memory");
+    loop_latency_begin_task(a->config.gap, "releasing free memory");
     malloc_trim(0);
 }
 

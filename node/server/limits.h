@@ -26,7 +26,8 @@ bool limits_refuse_call(const struct request *r);
  * subscriber until its connection closes. */
 bool limits_refuse_follower(const struct request *r);
 
-/* Call `work`, which answers `r`, in the time slice of its caller: see rpc_gate_defer(). */
+/* Call `work`, which answers `r`, in the time slice of its caller: see
+ * rpc_defer_work_within_quota(). */
 void limits_defer(struct rpc_request *r, void (*work)(void *data), void *data);
 
 /* Update the priority and quota of `c`. Also needed if only the caller's name has changed. */

@@ -21,7 +21,7 @@ bool api_is_secured(const struct api *a)
 {
     return keyring_is_secured(a->config.keyring) ||
            (cluster_is_secured(get_cluster_state(a)) &&
-            !keyring_is_ahead(a->config.keyring, get_cluster_state(a)));
+            !keyring_is_newer_than_state(a->config.keyring, get_cluster_state(a)));
 }
 
 /* Return whether the permissions in this replica may be out of date by more than the usual lag. In
@@ -31,7 +31,7 @@ static bool permissions_may_be_far_behind(const struct api *a)
     if (!api_is_secured(a))
         return cluster_is_secured(get_cluster_state(a));
     return !cluster_is_secured(get_cluster_state(a)) || !relay_has_caught_up(a->config.relay) ||
-           keyring_is_ahead(a->config.keyring, get_cluster_state(a));
+           keyring_is_newer_than_state(a->config.keyring, get_cluster_state(a));
 }
 
 /* Return whether an entry of the access list could match `who`. */
@@ -67,11 +67,13 @@ uint32_t permission_check_access(const struct api *a, const struct author *who, 
         if (cluster_access(get_cluster_state(a), who) >= needed)
             return 0;
         return set_refusal_reason(ERROR_ACCESS_DENIED,
-                                  author_refusal(get_cluster_state(a), who, needed).text, fault);
+                                  format_access_denied(get_cluster_state(a), who, needed).text,
+                                  fault);
     }
     if (!caller_has_identity(who) && api_is_secured(a))
         return set_refusal_reason(ERROR_ACCESS_DENIED,
-                                  author_refusal(get_cluster_state(a), who, needed).text, fault);
+                                  format_access_denied(get_cluster_state(a), who, needed).text,
+                                  fault);
     return set_refusal_reason(
         ERROR_NOT_READY,
         "this node has not caught up with the cluster, so it cannot check permissions: "
@@ -95,7 +97,7 @@ struct author request_author(const struct request *r)
     const struct api *a = r->api;
     /* A keyring newer than the replica proves that the cluster has reached ACCESS_LEVEL. */
     bool has_authors = cluster_level(get_cluster_state(a)) >= ACCESS_LEVEL || api_is_secured(a) ||
-                       keyring_is_ahead(a->config.keyring, get_cluster_state(a));
+                       keyring_is_newer_than_state(a->config.keyring, get_cluster_state(a));
     struct author who = has_authors ? r->caller->author : (struct author){0};
 
     who.operates = author_is_web_user(&who) && r->method->right == RIGHT_OPERATE;
@@ -127,7 +129,7 @@ static uint32_t check_write_access(const struct request *r, char fault[PARAMS_FA
                  r->method->does == CHANGES ? "changing the cluster" : r->method->name);
     else if (code == ERROR_ACCESS_DENIED && r->method->does != CHANGES && !author_is_web_user(who))
         snprintf(fault, PARAMS_FAULT_BYTES, "%s needs full access: %s", r->method->name,
-                 author_refusal(get_cluster_state(r->api), who, ACCESS_FULL).text);
+                 format_access_denied(get_cluster_state(r->api), who, ACCESS_FULL).text);
     return code;
 }
 
@@ -261,7 +263,7 @@ const char *peer_incompatibility(const struct api *a, const struct caller *calle
 {
     const struct cluster *c = replica_cluster(a->config.replica);
 
-    if (keyring_is_departing(a->config.keyring, caller->node_id))
+    if (keyring_node_is_being_evicted(a->config.keyring, caller->node_id))
         return "it was evicted: only its vote is accepted, while quorum depends on it";
     /* The level is 0 if a node calls only to report how its daemon exited
      * (exit_and_restart_notices.h). It is also 0 for builds that are older than functional levels;

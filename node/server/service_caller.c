@@ -108,7 +108,7 @@ bool service_caller_verify(const struct request *r)
     struct api *a = r->api;
 
     if (target == NULL || target->id == r->caller->service_of ||
-        method_check(r->method, r->params, NULL, fault) != 0)
+        method_check_params(r->method, r->params, NULL, fault) != 0)
         return false;
     if (refuse_if_process_unverifiable(r, target))
         return true;

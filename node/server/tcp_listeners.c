@@ -56,10 +56,10 @@ static uint32_t listener_open(struct api *a, struct tcp_listener *l)
 
     if (code != 0)
         return code;
-    if (l->is_configured) /* For the others see datagrams_on_addresses(). */
-        datagrams_listen(peers_datagrams(a->config.peers), l->server);
+    if (l->is_configured) /* For the others see datagrams_on_addresses_changed(). */
+        datagrams_listen(peers_get_datagrams(a->config.peers), l->server);
     rpc_server_set_gate(l->server, a->gate);
-    rpc_server_set_key(l->server, keyring_own(a->config.keyring));
+    rpc_server_set_key(l->server, keyring_get_own_key(a->config.keyring));
     address_format(&l->address, text, sizeof text);
     if (keyring_is_secured(a->config.keyring))
         log_info("api", "listening on %s, authentication required", text);
@@ -142,11 +142,11 @@ static uint32_t open_configured_listener(struct api *a, const struct address *ad
     l->is_configured = true;
     uint32_t code = listener_open(a, l);
     /* Retries run on the event loop, which must not block on DNS: keep the resolved address. */
-    name_cache_first(address->host, l->address.host, sizeof l->address.host);
+    name_cache_get_first_address(address->host, l->address.host, sizeof l->address.host);
     if (code == 0)
         return 0;
     if (code == ERROR_INCORRECT_ADDRESS && a->config.has_other_addresses) {
-        datagrams_listen_early(peers_datagrams(a->config.peers), &l->address);
+        datagrams_listen_early(peers_get_datagrams(a->config.peers), &l->address);
         return 0;
     }
     *ret_why = xasprintf("cannot listen on %s: %s", address_format(address, text, sizeof text),
@@ -171,7 +171,7 @@ void tcp_listeners_on_keys(struct api *a)
 {
     for (const struct tcp_listener *l = a->listeners->list; l != NULL; l = l->next)
         if (l->server != NULL)
-            rpc_server_set_key(l->server, keyring_own(a->config.keyring));
+            rpc_server_set_key(l->server, keyring_get_own_key(a->config.keyring));
 }
 
 static void free_listeners_after_close(uv_handle_t *timer)

@@ -49,13 +49,13 @@ static const char *property_text(const struct resource *r, const char *name, boo
     return resource_private_text(r, name);
 }
 
-bool disk_is_written(const struct resource *r, bool in_force)
+bool resource_writes_shared_storage(const struct resource *r, bool in_force)
 {
     const struct storage_type *t = storage_type(r->type);
 
     return t != NULL && (t->device == NULL || property_text(r, t->device, in_force)[0] != '\0') &&
-           mount_needs_guard(property_text(r, t->kind, in_force),
-                             property_text(r, t->options, in_force));
+           mount_needs_disk_fencing(property_text(r, t->kind, in_force),
+                                    property_text(r, t->options, in_force));
 }
 
 static bool has_matching_provider(const struct resource *r,
@@ -85,12 +85,12 @@ bool resource_depends_on_disk(const struct resource *r)
 
 static bool promotes_drbd(const struct resource *r)
 {
-    const struct resource *original = r->id != 0 ? promotion_original(r) : NULL;
+    const struct resource *original = r->id != 0 ? resource_promoted_by(r) : NULL;
 
     return original != NULL && strcmp(original->type, "ocf:linbit:drbd") == 0;
 }
 
-bool disk_is_left_to_drbd(const struct resource *r)
+bool resource_relies_on_drbd_fencing(const struct resource *r)
 {
     enum disk_fencing fencing = DISK_FENCING_AUTO;
 
@@ -102,23 +102,23 @@ bool disk_is_left_to_drbd(const struct resource *r)
            has_matching_provider(r, promotes_drbd);
 }
 
-struct disk_order disk_next_order(const struct cluster *c, const struct resource *r)
+struct disk_order disk_settings_for_next_start(const struct cluster *c, const struct resource *r)
 {
     enum disk_fencing fencing = DISK_FENCING_AUTO;
 
     if (!resource_has_disk(r) || cluster_level(c) < DISK_FENCING_LEVEL)
         return (struct disk_order){0};
     if (r->id != 0)
-        return (struct disk_order){resource_disk_fencing(r), resource_must_reserve(r),
-                                   resource_disk_tag(r)};
+        return (struct disk_order){resource_disk_fencing(r), resource_must_reserve_disk(r),
+                                   resource_reservation_tag(r)};
     disk_fencing_parse(resource_private_text(r, "DiskFencing"), &fencing);
     return (struct disk_order){fencing, fencing == DISK_FENCING_RESERVATION, r->group->disk_tag};
 }
 
 bool disk_needs_prediction(const struct cluster *c, const struct resource *r)
 {
-    enum disk_fencing fencing = disk_next_order(c, r).fencing;
+    enum disk_fencing fencing = disk_settings_for_next_start(c, r).fencing;
 
     return fencing != DISK_FENCING_NONE && fencing != DISK_FENCING_WAIT &&
-           disk_is_written(r, false);
+           resource_writes_shared_storage(r, false);
 }

@@ -156,7 +156,7 @@ static bool secret_is_file_reference(const struct secret_place *place, void *dat
     return secret_path(place->value) != NULL;
 }
 
-bool secrets_are_in(const struct cluster *c)
+bool cluster_has_inline_secrets(const struct cluster *c)
 {
     return !secrets_visit(c, secret_is_file_reference, NULL);
 }

@@ -39,6 +39,6 @@ bool secrets_visit_resource(const struct cluster *c, const struct resource *r, s
                             void *data);
 bool secrets_visit(const struct cluster *c, secret_visitor visit, void *data);
 /* Return whether the replicated state contains a secret's value, not just its file name. */
-bool secrets_are_in(const struct cluster *c);
+bool cluster_has_inline_secrets(const struct cluster *c);
 
 #endif

@@ -58,7 +58,8 @@ static bool inherit_from_family(struct type *t, const struct type *family, struc
     return true;
 }
 
-const struct type *member_read(const char *name, struct blob description, struct arena *a)
+const struct type *parse_family_member_type(const char *name, struct blob description,
+                                            struct arena *a)
 {
     const struct type *family = type_find(name);
     struct type *t = arena_alloc(a, sizeof *t);
@@ -77,5 +78,5 @@ const struct type *family_member_from_state(const struct cluster *c, const char 
     struct blob kept;
 
     kept.data = cluster_type_description(c, name, &kept.len);
-    return kept.data != NULL ? member_read(name, kept, a) : NULL;
+    return kept.data != NULL ? parse_family_member_type(name, kept, a) : NULL;
 }

@@ -19,8 +19,9 @@ const char *type_spelling_in(const struct type_set *set, const char *name);
 const char *type_spelling(const struct cluster *c, const char *name);
 /* Parse the description of agent type `name` into the arena. The type has at least its family's
  * properties, and accepts only listed properties. NULL if `description` is invalid. */
-const struct type *member_read(const char *name, struct blob description, struct arena *a);
-/* Like member_read(), for the description that the state keeps. */
+const struct type *parse_family_member_type(const char *name, struct blob description,
+                                            struct arena *a);
+/* Like parse_family_member_type(), for the description that the state keeps. */
 const struct type *family_member_from_state(const struct cluster *c, const char *name,
                                             struct arena *a);
 

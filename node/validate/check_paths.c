@@ -58,14 +58,14 @@ static void add_paths_to_node(struct paths_check *k, const struct cluster *c, co
     const struct node *self = cluster_node(c, k->in->config->self);
     struct address to;
 
-    if (n == disk_witness_of(c) || address_parse(n->address, 0, &to) != 0)
+    if (n == find_disk_witness_node(c) || address_parse(n->address, 0, &to) != 0)
         return;
     start_probing_address(k, n, &to);
     for (unsigned i = 0; self != NULL && n != self && i < n->interface_count; i++) {
         const struct net_interface *face = n->interfaces[i];
 
         if (face->facts.carries_cluster || !interface_carries_cluster(c, face) ||
-            node_interface_in(self, face->network) == NULL)
+            node_interface_in_network(self, face->network) == NULL)
             continue;
         snprintf(to.host, sizeof to.host, "%s", ip_format(&face->facts.address).text);
         start_probing_address(k, n, &to);
@@ -87,7 +87,8 @@ static void *paths_check_start(struct inspection *in)
 static bool udp_has_answered(const struct paths_check *k, const struct path *p)
 {
     struct datagram_path known[DATAGRAM_PATHS_MAX];
-    unsigned count = datagrams_paths(peers_datagrams(k->in->config->peers), p->id, known);
+    unsigned count =
+        datagrams_list_path_states(peers_get_datagrams(k->in->config->peers), p->id, known);
     bool any = false;
 
     for (unsigned i = 0; i < count; i++) {
@@ -112,7 +113,8 @@ static bool paths_check_poll(void *state, uint64_t elapsed_ms)
         if (p->awaits_udp && is_probed && (p->probe->fault[0] != '\0' || udp_has_answered(k, p)))
             p->awaits_udp = false;
         if (p->awaits_udp && sends)
-            datagrams_send(peers_datagrams(k->in->config->peers), p->id, DATAGRAM_PROBE, NULL, 0);
+            datagrams_send(peers_get_datagrams(k->in->config->peers), p->id, DATAGRAM_PROBE, NULL,
+                           0);
         is_done &= is_probed && (!p->awaits_udp || elapsed_ms >= CONNECT_MS);
     }
     return is_done || elapsed_ms >= WAIT_MS_MAX;

@@ -302,7 +302,7 @@ static const char *find_other_certificate_owner(const struct fitness *f,
                                                 const struct tls_peer *shown)
 {
     for (unsigned i = 0; i < f->other_count; i++)
-        if (key_list_node_of(keys, &shown->key) == f->others[i].id ||
+        if (key_list_find_node_by_key(keys, &shown->key) == f->others[i].id ||
             proof_has_certified_name(shown, f->others[i].name))
             return f->others[i].name;
     return NULL;
@@ -321,7 +321,7 @@ static bool check_certificate(const struct fitness *f, const struct key_list *ke
         free(why); /* The caller has already reported the load error. */
         return true;
     }
-    char *subject = tls_own_subject(key);
+    char *subject = tls_get_own_subject(key);
     const struct tls_peer shown = {.key = *tls_key_id(key), .subject = subject};
     const char *holder = find_other_certificate_owner(f, keys, &shown);
     bool is_misnamed = subject != NULL && !proof_has_certified_name(&shown, c->node);
@@ -336,7 +336,7 @@ static bool check_certificate(const struct fitness *f, const struct key_list *ke
         findings_add(f->l, finding, "[tls] certificate is for %s, but this node is %s.", subject,
                      c->node);
     free(subject);
-    tls_key_drop(key);
+    tls_key_unref(key);
     return !is_misnamed || data_dir_has_file(f, "member") || c->secret != NULL ||
            c->peer_count == 1;
 }
@@ -369,8 +369,8 @@ static void load_known_members(struct fitness *f)
     }
 }
 
-bool fitness_check(const struct config *file, const struct running_config *running,
-                   struct findings *l)
+bool check_config_fits_machine(const struct config *file, const struct running_config *running,
+                               struct findings *l)
 {
     struct fitness f = {.file = file,
                         .running = running,
@@ -416,7 +416,7 @@ void write_config_check_request(const struct config *running, const struct clust
     free(members.own);
 }
 
-int fitness_serve_request(const struct config *file)
+int serve_config_check_request(const struct config *file)
 {
     struct bytes bytes = BYTES_INIT;
     struct running_config running;
@@ -434,7 +434,7 @@ int fitness_serve_request(const struct config *file)
                    address_parse(listen, 0, &running.listen) == 0;
 
     if (is_good) {
-        fitness_check(file, &running, &l);
+        check_config_fits_machine(file, &running, &l);
         bytes_clear(&bytes);
         msgpack_sink_init(&m, &bytes);
         sink_map_begin(&m.sink);

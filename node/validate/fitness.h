@@ -17,14 +17,14 @@ struct running_config {
 
 /* Add a finding to `l` for each setting that does not fit this machine. `running` is NULL if the
  * caller is not the node's daemon. Returns false if the node certainly cannot become a member. */
-bool fitness_check(const struct config *file, const struct running_config *running,
-                   struct findings *l);
+bool check_config_fits_machine(const struct config *file, const struct running_config *running,
+                               struct findings *l);
 
 /* Write the input of `holdfastd --validate`, from the daemon's settings and the cluster state. */
 void write_config_check_request(const struct config *running, const struct cluster *c,
                                 struct bytes *out);
 /* Run `holdfastd --validate`: read the daemon's settings from stdin, check the file, and print the
  * fields of findings_write() and write_settings_to_compare(). Returns the exit status. */
-int fitness_serve_request(const struct config *file);
+int serve_config_check_request(const struct config *file);
 
 #endif

@@ -80,7 +80,7 @@ static struct ports list_resource_ports(const struct resource *r, const struct t
         return l;
     const struct value properties = properties_map(NULL, r, a);
     for (const char **item = type_get_strings(t, &properties, "Ports", a); *item != NULL; item++)
-        for (unsigned i = 0, count = given_ports_read(*item, a, &p) == NULL ? p.count : 0;
+        for (unsigned i = 0, count = given_parse_ports(*item, a, &p) == NULL ? p.count : 0;
              i < count; i++)
             add_port(&l, (struct port){"Ports", p.address[0] != '\0' ? p.address : "0.0.0.0",
                                        (uint16_t)(p.outside + i), strcmp(p.protocol, "udp") == 0});

@@ -67,7 +67,7 @@ void probe_watchdog(struct probe *p)
 
 void check_machine_may_suspend(struct probe *p)
 {
-    if (watchdog_may_sleep(""))
+    if (machine_may_sleep(""))
         snprintf(p->fault, sizeof p->fault, "sleep.target is not masked");
 }
 

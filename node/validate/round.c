@@ -256,7 +256,7 @@ static bool node_tests_fence_devices(const struct api *a, const struct cluster *
         votes |= other == n && is_voter;
         voters += is_voter;
     }
-    return has_target && (votes || voters == 1) && n != disk_witness_of(c);
+    return has_target && (votes || voters == 1) && n != find_disk_witness_node(c);
 }
 
 static void add_node_to_validation(struct round *r, const struct cluster *c, const struct node *n)

@@ -20,8 +20,9 @@ struct node_result {
 
 struct validation {
     struct findings findings;
-    struct lacks guards; /* Predicted disk protection, as standby_predictions() but unsorted. */
-    struct lacks hashes; /* As standby_hashes(). */
+    struct lacks
+        guards; /* Predicted disk protection, as standby_disk_predictions() but unsorted. */
+    struct lacks hashes; /* As standby_file_hashes(). */
     struct lacks probes; /* For cluster.probe: each service's state on each node. */
     struct node_result nodes[NODES_MAX];
     unsigned count;

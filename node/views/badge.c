@@ -84,7 +84,7 @@ static struct badge get_unstarted_group_status(const struct view *v, const struc
         return (struct badge){SIGN_CRITICAL, "waits for fencing"};
     const struct group *provider = g->operation.queued ? group_awaited_provider(g) : NULL;
     if (provider != NULL)
-        return (struct badge){group_providers_are_coming(g) ? SIGN_BUSY : SIGN_CRITICAL,
+        return (struct badge){group_providers_will_be_online(g) ? SIGN_BUSY : SIGN_CRITICAL,
                               arena_printf(a, "waits for %s", provider->name)};
     if (g->operation.queued)
         return (struct badge){SIGN_CRITICAL, get_wait_reason_label(g->operation.wait)};
@@ -107,7 +107,7 @@ const struct resource *find_unhealthy_resource(const struct group *g)
 const struct resource *find_resource_with_lost_state(const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
-        if (resource_has_lost_state(g->resources[i]))
+        if (resource_lost_saved_state(g->resources[i]))
             return g->resources[i];
     return NULL;
 }

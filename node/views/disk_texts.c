@@ -91,7 +91,7 @@ static void choose_disk_protection_remedy(const struct cluster *c, const struct 
         shell_operand(r->name).text);
     bool own_wait = d->loss == LOSS_WAITS && d->guard == DISK_GUARD_WAIT && !d->required;
 
-    if (d->setting != disk_next_order(c, r).fencing && r->state == RESOURCE_ONLINE)
+    if (d->setting != disk_settings_for_next_start(c, r).fencing && r->state == RESOURCE_ONLINE)
         set_remedy(w, a, "to put the new DiskFencing into force, run",
                    arena_printf(a, "holdfast resource restart %s", shell_operand(r->name).text),
                    "");

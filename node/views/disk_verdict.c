@@ -12,8 +12,9 @@ enum { SIBLINGS_MAX = 32 };
 bool resource_needs_disk_protection(const struct resource *r)
 {
     return disk_type_uses_storage(r->type) &&
-           (disk_is_written(r, false) || disk_is_written(r, true)) &&
-           (resource_has_disk(r) || !resource_depends_on_disk(r)) && !disk_is_left_to_drbd(r);
+           (resource_writes_shared_storage(r, false) || resource_writes_shared_storage(r, true)) &&
+           (resource_has_disk(r) || !resource_depends_on_disk(r)) &&
+           !resource_relies_on_drbd_fencing(r);
 }
 
 /* `text` is the disk's WWID if a reservation protects it, else the reason for the protection. */
@@ -47,9 +48,9 @@ static bool find_current_disk_protection(struct disk_verdict *d)
     if (r->state == RESOURCE_ONLINE_PENDING && !is_reported && r->disk.fencing != DISK_FENCING_NONE)
         return false;
     d->setting = r->disk.fencing;
-    d->guard = is_lost ? DISK_GUARD_WAIT : resource_guard(r);
+    d->guard = is_lost ? DISK_GUARD_WAIT : resource_disk_guard(r);
     if (!is_lost && d->setting == DISK_FENCING_NONE)
-        d->guard = disk_is_written(r, true) ? DISK_GUARD_NONE : DISK_GUARD_UNNEEDED;
+        d->guard = resource_writes_shared_storage(r, true) ? DISK_GUARD_NONE : DISK_GUARD_UNNEEDED;
     apply_driver_protection_report(d, r->disk.guard, r->disk.flags, r->disk.reason);
     if (d->guard == DISK_GUARD_WAIT && d->setting != DISK_FENCING_WAIT &&
         r->disk.guard != DISK_GUARD_WAIT)
@@ -65,13 +66,13 @@ static void predict_next_disk_protection(const struct disk_hosts *hosts, struct 
         [DISK_FENCING_WATCHDOG] = DISK_GUARD_WATCHDOG,
         [DISK_FENCING_WAIT] = DISK_GUARD_WAIT,
     };
-    const struct disk_order order = disk_next_order(hosts->cluster, d->resource);
+    const struct disk_order order = disk_settings_for_next_start(hosts->cluster, d->resource);
     const struct lack *said = lacks_get(hosts->predictions, d->node->id, d->resource->id);
 
     d->predicted = true;
     d->setting = order.fencing;
     d->guard = order.must_reserve ? DISK_GUARD_RESERVATION : guards[order.fencing];
-    if (!disk_is_written(d->resource, false))
+    if (!resource_writes_shared_storage(d->resource, false))
         d->guard = DISK_GUARD_UNNEEDED;
     if (said == NULL || said->prediction.setting != order.fencing ||
         d->guard == DISK_GUARD_UNNEEDED)

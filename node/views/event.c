@@ -17,7 +17,7 @@ void view_authorship(const struct view *v, const char *key, const struct authors
         return;
     }
     memcpy(id.bytes, by->key, sizeof by->key);
-    struct key_id_text brief = key_id_brief(&id);
+    struct key_id_text brief = key_id_format_short(&id);
     sink_map(s, 8);
     sink_kv_str(s, "name", by->name);
     sink_kv_str(s, "kind", author_kind_name(by->kind));

@@ -80,7 +80,7 @@ const char *view_wait_text(const struct group *g, const struct operation *op, st
         return phrase_fill("the choice of a primary waits until all copies of # have started", NULL,
                            provider->name, ret);
     snprintf(ret->text, sizeof ret->text, "it depends on %s, which is %s", provider->name,
-             group_providers_are_coming(g)                        ? "not online yet"
+             group_providers_will_be_online(g)                    ? "not online yet"
              : g->set != NULL && provider->state != GROUP_OFFLINE ? "not online on this node"
                                                                   : "not online");
     return ret->text;

@@ -66,13 +66,13 @@ const char *refusal_lock_text(const struct cluster *c, const struct reply *reply
 
 const struct resource *find_resource_blocking_drain(const struct cluster *c, const struct node *n)
 {
-    if (n->drain == DRAIN_COMPLETED || (n->drain != DRAIN_IN_PROGRESS && !drain_heeds_locks(n)))
+    if (n->drain == DRAIN_COMPLETED || (n->drain != DRAIN_IN_PROGRESS && !drain_respects_locks(n)))
         return NULL;
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;) {
         if (g->owner != n->id)
             continue;
         const struct resource *locked =
-            drain_heeds_locks(n) ? group_stop_locked_by(g) : drain_awaited_job(g);
+            drain_respects_locks(n) ? group_stop_locked_by(g) : timer_job_delaying_drain(g);
 
         if (locked != NULL)
             return locked;

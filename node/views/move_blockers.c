@@ -69,7 +69,7 @@ const char *move_blocker_reason(const struct cluster *c, const struct group *g, 
     if (pinned != NULL)
         return arena_printf(a, "%s may run only on %s", pinned->name,
                             cluster_node_name(c, g->owner));
-    unsigned count = group_exclusions(c, g, others);
+    unsigned count = group_list_excluded_nodes(c, g, others);
     for (unsigned i = 0; i < count; i++)
         if (others[i].rule == PLACEMENT_CHOSEN)
             return NULL;
@@ -105,12 +105,12 @@ const char *move_blocker_after_drain(const struct cluster *c, const struct group
 {
     const struct node *owner = cluster_node(c, g->owner);
 
-    if (drain_awaited_job(g) != NULL)
-        return resource_lock_text(drain_awaited_job(g), a);
+    if (timer_job_delaying_drain(g) != NULL)
+        return resource_lock_text(timer_job_delaying_drain(g), a);
     if (owner == NULL || g->spare != CAUSE_NONE ||
         (owner->drain != DRAIN_FAILED && !drain_waits_for_locks(owner)))
         return NULL;
-    const struct resource *locked = drain_heeds_locks(owner) ? group_stop_locked_by(g) : NULL;
+    const struct resource *locked = drain_respects_locks(owner) ? group_stop_locked_by(g) : NULL;
 
     if (g->drain_failed)
         return g->why.cause == CAUSE_STAYED_ONLINE

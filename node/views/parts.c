@@ -262,13 +262,13 @@ const char *view_group_cause(const struct view *v, const struct group *g, const 
      * still the failure. */
     bool failed_itself = why->cause == CAUSE_PROVIDER_FAILED && r != NULL &&
                          (r->state == RESOURCE_FAILED || r->verdict.index == why->index);
-    const struct said said = {.object = OBJECT_GROUP,
-                              .state = state,
-                              .cause = failed_itself ? CAUSE_FAILED : why->cause,
-                              .command = why->command,
-                              .node =
-                                  view_node_name(v, group_cause_node(g, why->cause, why->index)),
-                              .resource = r != NULL ? r->name : NULL};
+    const struct said said = {
+        .object = OBJECT_GROUP,
+        .state = state,
+        .cause = failed_itself ? CAUSE_FAILED : why->cause,
+        .command = why->command,
+        .node = view_node_name(v, node_named_by_group_cause(g, why->cause, why->index)),
+        .resource = r != NULL ? r->name : NULL};
     const struct operation *op = &g->operation;
     const char *past = past_cause_text(said.cause);
 
@@ -293,7 +293,7 @@ void view_why_resource_is(const struct view *v, const char *key, const struct re
         .state = state,
         .cause = why->cause,
         .command = why->command,
-        .node = view_node_name(v, group_cause_node(r->group, why->cause, why->index)),
+        .node = view_node_name(v, node_named_by_group_cause(r->group, why->cause, why->index)),
         .resource = r->name};
     struct phrase phrase;
 

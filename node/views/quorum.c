@@ -19,7 +19,7 @@ bool quorum_is_stalled(const struct view *v)
     if (end.index <= end.committed)
         return false;
     if (progress_ms == 0)
-        progress_ms = consensus_first_leader_ms(v->consensus);
+        progress_ms = consensus_get_first_leader_time(v->consensus);
     /* A restarted daemon that has applied nothing may have an empty state, without any lease. */
     if (cluster_next_node(v->cluster, NULL) == NULL)
         return v->config != NULL && now_ms - progress_ms > v->config->timing.lease_ms;
@@ -72,8 +72,8 @@ static bool voter_majority_remains(const struct view *v, uint64_t down, const st
         unsigned votes = 0;
 
         for (unsigned k = 0; k < count; k++)
-            votes += !self_report_cannot_reach(v->exposure, left[i], left[k]) &&
-                     !self_report_cannot_reach(v->exposure, left[k], left[i]);
+            votes += !node_reports_peer_unreachable(v->exposure, left[i], left[k]) &&
+                     !node_reports_peer_unreachable(v->exposure, left[k], left[i]);
         if (votes > half)
             return true;
     }
@@ -82,7 +82,7 @@ static bool voter_majority_remains(const struct view *v, uint64_t down, const st
 
 static const struct node *find_witness_changing_host(const struct view *v)
 {
-    const struct node *n = disk_witness_of(v->cluster);
+    const struct node *n = find_disk_witness_node(v->cluster);
 
     return n != NULL && n->state == NODE_DOWN && n->why.cause == CAUSE_NODE_STOPPED &&
                    v->replica != NULL && replica_now_ms(v->replica) - n->since_ms < WITNESS_MOVE_MS
@@ -95,8 +95,8 @@ static const struct node *find_witness_changing_host(const struct view *v)
 static uint64_t add_witness_to_lost_nodes(const struct view *v, uint64_t down,
                                           bool *ret_has_successor)
 {
-    const struct node *witness = disk_witness_of(v->cluster);
-    const struct node *host = disk_witness_host(v->cluster, witness);
+    const struct node *witness = find_disk_witness_node(v->cluster);
+    const struct node *host = find_disk_witness_host(v->cluster, witness);
     bool can_move = host != NULL || find_witness_changing_host(v) != NULL;
     uint64_t bit = 1, witness_bit = 0, host_bit = 0;
 
@@ -105,7 +105,8 @@ static uint64_t add_witness_to_lost_nodes(const struct view *v, uint64_t down,
         witness_bit |= n == witness ? bit : 0;
         host_bit |= n == host ? bit : 0;
         *ret_has_successor |= can_move && !n->witness && n->state != NODE_DOWN &&
-                              (down & bit) == 0 && self_report_trouble_of(v->exposure, n) == NULL;
+                              (down & bit) == 0 &&
+                              get_node_reported_problem(v->exposure, n) == NULL;
     }
     return (down & host_bit) != 0 || (host != NULL && witness->log != LOG_CURRENT)
                ? down | witness_bit
@@ -117,7 +118,7 @@ bool quorum_needs_witness_takeover(const struct view *v, uint64_t down)
     bool has_successor;
 
     return !voter_majority_remains(v, add_witness_to_lost_nodes(v, down, &has_successor), NULL) &&
-           has_successor && disk_witness_of(v->cluster)->log == LOG_CURRENT &&
+           has_successor && find_disk_witness_node(v->cluster)->log == LOG_CURRENT &&
            voter_majority_remains(v, down, find_witness_changing_host(v));
 }
 
@@ -131,13 +132,13 @@ bool quorum_survives_loss(const struct view *v, uint64_t down)
 
 void quorum_view_witness(const struct view *v, struct sink *s)
 {
-    const struct node *witness = disk_witness_of(v->cluster);
-    const struct node *host = disk_witness_host(v->cluster, witness);
+    const struct node *witness = find_disk_witness_node(v->cluster);
+    const struct node *host = find_disk_witness_host(v->cluster, witness);
     struct witness_setting setting;
     enum consensus_role role;
 
     sink_str(s, "witness");
-    if (!witness_setting_of(v->cluster, &setting)) {
+    if (!witness_setting_read_from_state(v->cluster, &setting)) {
         sink_nil(s);
         return;
     }

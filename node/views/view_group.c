@@ -188,7 +188,7 @@ uint64_t view_cold_start_at_ms(const struct view *v, const struct group *g)
 static void view_unsuspendable(const struct view *v, const struct group *g, struct sink *s)
 {
     const struct resource *r;
-    const char *why = suspension_group_obstacle(v->cluster, g, &r);
+    const char *why = why_group_cannot_suspend(v->cluster, g, &r);
 
     sink_str(s, "unsuspendable");
     if (why == NULL) {

@@ -83,7 +83,7 @@ bool view_group_recovers(const struct view *v, const struct group *g)
     for (unsigned i = 0; i < g->resource_count; i++)
         if (recovery_step(g->resources[i]) != NULL)
             return true;
-    if (g->operation.wait == CAUSE_WAITS_FOR_PROVIDER && group_providers_are_coming(g))
+    if (g->operation.wait == CAUSE_WAITS_FOR_PROVIDER && group_providers_will_be_online(g))
         return true;
     return g->start_at_ms != 0 || g->rescue_at_ms != 0 || g->ending_ms != 0 ||
            view_cold_start_at_ms(v, g) != 0;
@@ -96,7 +96,7 @@ const char *view_unused_text(const struct resource *r, const struct node *n, str
         [FIT_NO_SUBNET] = "not used on @, which is not in its subnet",
         [FIT_NO_PROVIDER] = "not used on @, where its dependencies cannot come online",
     };
-    const char *text = n != NULL ? texts[resource_fit_on(r, n)] : NULL;
+    const char *text = n != NULL ? texts[resource_usability_on(r, n)] : NULL;
 
     return text != NULL ? phrase_fill(text, n->name, NULL, ret) : NULL;
 }
@@ -252,7 +252,7 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
     /* The state shown is pending, but the resource still waits for its turn. */
     sink_kv_bool(s, "waits_turn", run == r && shown != r->state && !resource_may_still_run(r));
     sink_kv_uint(s, "ending_at_ms",
-                 resource_may_be_ending(r) ? r->group->ending_since_ms + r->budget_ms : 0);
+                 resource_may_still_be_stopping(r) ? r->group->ending_since_ms + r->budget_ms : 0);
     sink_kv_bool(s, "may_still_run", resource_may_still_run(run) || view_resource_may_continue(r));
     sink_kv_str(s, "obstacle", r->obstacle);
     sink_kv_bool(s, "suspended", v->executor != NULL && executor_is_suspended(v->executor, r->id));
@@ -276,7 +276,7 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
         view_nodes_without(v, "type_missing_on", r->type, s);
         sink_str(s, "disk_guard");
         if (resource_needs_disk_protection(r))
-            view_disk_guard(v->cluster, standby_predictions(v->standby), r, NULL, s);
+            view_disk_guard(v->cluster, standby_disk_predictions(v->standby), r, NULL, s);
         else
             sink_nil(s);
     }

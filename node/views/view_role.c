@@ -87,7 +87,7 @@ bool copy_can_take_over(const struct resource *r)
 {
     int64_t score;
 
-    return copy_is_standby(r) && !promotion_is_outdated(r->original, r->group->owner) &&
+    return copy_is_standby(r) && !node_data_is_outdated(r->original, r->group->owner) &&
            promotion_score(r->original, r->group->owner, &score) && score >= 0;
 }
 
@@ -108,7 +108,7 @@ const struct resource *find_primary_with_waiting_commits(const struct cluster *c
                                                          const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++) {
-        const struct resource *copy = promotion_copy(g->resources[i]);
+        const struct resource *copy = copy_promoted_by(g->resources[i]);
 
         if (copy != NULL && copy_is_promoted(copy) && copy_report_number(c, copy, "waiting"))
             return copy;
@@ -128,7 +128,7 @@ static const char *format_promotion_score(const struct resource *original, uint3
 {
     int64_t score;
 
-    if (promotion_is_outdated(original, node))
+    if (node_data_is_outdated(original, node))
         return "outdated";
     return promotion_score(original, node, &score) ? arena_printf(a, "%" PRId64, score) : "none";
 }
@@ -151,16 +151,16 @@ static const char *format_all_promotion_scores(const struct cluster *c,
 
 static const char *describe_awaited_clone_action(const struct resource *r, struct arena *a)
 {
-    const struct resource *awaited = step_awaited_resource(r);
+    const struct resource *awaited = resource_blocking_clone_step(r);
     struct copy_step step = resource_step(r);
 
     if (awaited == NULL)
         return "waits until the promoted copy is demoted";
     if (step.phase == STEP_ACTION)
-        return arena_printf(a, "waits for the %s action of %s", step_list_name(step.action),
+        return arena_printf(a, "waits for the %s action of %s", notification_list_name(step.action),
                             awaited->name);
     return arena_printf(a, "waits for %s to handle the notification `%s %s`", awaited->name,
-                        step_phase_name(step.phase), step_list_name(step.action));
+                        step_phase_name(step.phase), notification_list_name(step.action));
 }
 
 static const char *describe_promotion_role(const struct cluster *c, const struct resource *r,
@@ -173,8 +173,8 @@ static const char *describe_promotion_role(const struct cluster *c, const struct
         return arena_printf(a, "%s, score %s%s%s", get_promotion_role_name(r),
                             format_promotion_score(r->original, r->group->owner, a),
                             more != NULL ? "; " : "", more != NULL ? more : "");
-    return format_all_promotion_scores(c, promotion_original(r) != NULL ? promotion_original(r) : r,
-                                       a);
+    return format_all_promotion_scores(
+        c, resource_promoted_by(r) != NULL ? resource_promoted_by(r) : r, a);
 }
 
 static void write_instance_role_fields(const struct cluster *c, const struct resource *r,
@@ -213,7 +213,7 @@ void view_roles(const struct view *v, const struct group *set, struct sink *s)
 
 void view_role(const struct view *v, const struct resource *r, struct sink *s)
 {
-    const struct resource *original = resource_promotion(r) != NULL ? r : promotion_original(r);
+    const struct resource *original = resource_promotion(r) != NULL ? r : resource_promoted_by(r);
     struct arena a = {0};
 
     if (resource_is_promotable_instance(r))

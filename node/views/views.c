@@ -102,10 +102,11 @@ static void view_node_policy(const struct view *v, const struct node *n, struct 
  * node's configuration file, which only the node itself has read. nil: not known. */
 static void view_lease(const struct view *v, const struct node *n, struct sink *s)
 {
-    const uint32_t next_ms = n->id == v->self && v->config != NULL
-                                 ? lease_length_next_ms(&v->config->timing, v->cluster,
-                                                        disk_witness_of(v->cluster) != NULL)
-                                 : 0;
+    const uint32_t next_ms =
+        n->id == v->self && v->config != NULL
+            ? choose_configured_lease_ms(&v->config->timing, v->cluster,
+                                         find_disk_witness_node(v->cluster) != NULL)
+            : 0;
     const struct {
         const char *key;
         uint32_t ms;
@@ -139,8 +140,8 @@ static void view_loop(const struct view *v, const struct node *n, struct sink *s
         return;
     }
     sink_map(s, 2);
-    view_gap("longest", loop_latency_longest(v->gap), s);
-    view_gap("last_minute", loop_latency_recent(v->gap), s);
+    view_gap("longest", loop_latency_get_maximum(v->gap), s);
+    view_gap("last_minute", loop_latency_get_recent_maximum(v->gap), s);
 }
 
 const char *view_node_refused(const struct view *v, const struct node *n)
@@ -148,9 +149,9 @@ const char *view_node_refused(const struct view *v, const struct node *n)
     uint64_t now_ms = view_now_ms(v);
     uint64_t down_ms = n->state == NODE_DOWN && n->since_ms < now_ms ? now_ms - n->since_ms : 0;
 
-    if (disk_witness_host(v->cluster, n) != NULL)
+    if (find_disk_witness_host(v->cluster, n) != NULL)
         return NULL; /* Its process on the former host was refused, as it should be. */
-    return v->marks != NULL ? rollback_refusal(v->marks, n->id, down_ms) : NULL;
+    return v->marks != NULL ? rollback_get_last_refusal(v->marks, n->id, down_ms) : NULL;
 }
 
 static void view_expiry(uint64_t until_ms, struct sink *s)
@@ -208,12 +209,13 @@ void view_node(const struct view *v, const struct node *n, struct sink *s)
     sink_kv_str(s, "log", log_state_name(n->log));
     sink_kv_bool(s, "disk_low", n->disk_low);
     sink_kv_bool(s, "deviant", v->replica != NULL && replica_is_deviant(v->replica, n->id));
-    sink_kv_str(s, "exposed", self_report_exposure_of(v->exposure, n));
+    sink_kv_str(s, "exposed", get_node_orphan_service_warning(v->exposure, n));
     sink_kv_bool(s, "old_monitor", self_report_has_old_monitor(v->exposure, n));
-    sink_kv_str(s, "trouble", self_report_trouble_of(v->exposure, n));
+    sink_kv_str(s, "trouble", get_node_reported_problem(v->exposure, n));
     view_loop(v, n, s);
     sink_kv_str(s, "aio_wanting",
-                v->aio_room != NULL && n->id == v->self ? aio_limit_warning(v->aio_room) : NULL);
+                v->aio_room != NULL && n->id == v->self ? aio_limit_get_warning(v->aio_room)
+                                                        : NULL);
     sink_kv_str(s, "version", v->peers != NULL ? peers_version(v->peers, n->id) : NULL);
     view_keys(v, n, s);
     sink_kv_uint(s, "level_min", n->level_min);
@@ -245,7 +247,7 @@ void view_nodes(const struct view *v, struct sink *s)
 static void view_level(const struct view *v, struct sink *s)
 {
     sink_kv_uint(s, "level", cluster_level(v->cluster));
-    sink_kv_uint(s, "level_possible", cluster_level_possible(v->cluster));
+    sink_kv_uint(s, "level_possible", highest_common_level(v->cluster));
 }
 
 /* Write the names of the resources in maintenance. Their failures have no consequences, and
@@ -310,7 +312,7 @@ const char *view_open_at(const struct view *v, char *text, size_t size)
 
 static void view_security(const struct view *v, struct sink *s)
 {
-    uint64_t until_ms = v->keyring != NULL ? tls_own_expiry_ms(keyring_own(v->keyring)) : 0;
+    uint64_t until_ms = v->keyring != NULL ? tls_own_expiry_ms(keyring_get_own_key(v->keyring)) : 0;
     char text[300];
 
     sink_kv_bool(s, "secured", is_secured(v));
@@ -422,7 +424,7 @@ static void view_former(const struct view *v, const struct group *g, struct sink
     sink_map(s, 4);
     sink_kv_str(s, "name", n->name);
     sink_kv_str(s, "state", node_state_name(n->state));
-    sink_kv_str(s, "trouble", self_report_trouble_of(v->exposure, n));
+    sink_kv_str(s, "trouble", get_node_reported_problem(v->exposure, n));
     view_lapse(n, s);
 }
 

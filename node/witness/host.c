@@ -49,14 +49,15 @@ static const struct node *find_other_witness_candidate(const struct witness_host
 {
     for (const struct node *n = NULL; (n = cluster_next_node(host_cluster_state(h), n)) != NULL;)
         if (n->id != h->config.self && !n->witness && is_working_voter(h, n) &&
-            self_report_trouble_of(h->config.reports, n) == NULL)
+            get_node_reported_problem(h->config.reports, n) == NULL)
             return n;
     return NULL;
 }
 
 static const struct node *find_witness_host(const struct witness_host *h)
 {
-    return disk_witness_host(host_cluster_state(h), disk_witness_of(host_cluster_state(h)));
+    return find_disk_witness_host(host_cluster_state(h),
+                                  find_disk_witness_node(host_cluster_state(h)));
 }
 
 static bool node_runs_groups(const struct cluster *c, const struct node *n)
@@ -99,9 +100,9 @@ static bool decide_witness_hand_over(struct witness_host *h)
     return true;
 }
 
-bool witness_host_leave(struct witness_host *h)
+bool witness_host_prepare_shutdown(struct witness_host *h)
 {
-    const struct node *witness = disk_witness_of(host_cluster_state(h)),
+    const struct node *witness = find_disk_witness_node(host_cluster_state(h)),
                       *host = find_witness_host(h);
     uint64_t limit_ms = WITNESS_MOVE_MS + UINT64_C(10) * h->config.config->timing.election_ms;
     uint64_t now = clock_boot_ms();
@@ -132,8 +133,8 @@ static void pass_leadership(struct witness_host *h, uint64_t now)
     for (const struct node *n = NULL; (n = cluster_next_node(host_cluster_state(h), n)) != NULL;) {
         if ((n->state != NODE_DOWN && n->leaving) || n->fencing.state == FENCING_UNDER_WAY)
             return;
-        has_successor |=
-            !n->witness && is_working_voter(h, n) && pulse_silence_ms(h->config.pulse, n->id) == 0;
+        has_successor |= !n->witness && is_working_voter(h, n) &&
+                         get_node_silence_ms(h->config.pulse, n->id) == 0;
     }
     if (!has_successor)
         return;
@@ -151,7 +152,7 @@ static const char *format_witness_setting(const struct witness_host *h,
 
     if (!replica_is_live(h->config.replica))
         return NULL;
-    if (!witness_setting_of(host_cluster_state(h), &s))
+    if (!witness_setting_read_from_state(host_cluster_state(h), &s))
         return "";
     snprintf(text, WITNESS_TEXT_BYTES, WITNESS_FORMAT, s.disk, s.port, s.uuid);
     return text;
@@ -166,7 +167,7 @@ static bool host_should_keep_disk(const struct witness_host *h)
            !cluster_departed(host_cluster_state(h), c->witness_host, NULL);
 }
 
-bool witness_host_challenges(const struct witness_host *h)
+bool witness_host_is_challenging(const struct witness_host *h)
 {
     return h->challenges && h->has_file && clock_boot_ms() - h->polled_ms < SILENT_MS;
 }
@@ -176,10 +177,10 @@ bool witness_host_may_yield(const struct witness_host *h)
     return h->may_yield && clock_boot_ms() - h->polled_ms < STALE_MS;
 }
 
-void witness_host_poll(struct witness_host *h, struct rpc_request *r, const struct value *params,
-                       bool quorum)
+void witness_host_serve_poll(struct witness_host *h, struct rpc_request *r,
+                             const struct value *params, bool quorum)
 {
-    const struct node *witness = disk_witness_of(host_cluster_state(h));
+    const struct node *witness = find_disk_witness_node(host_cluster_state(h));
     char text[WITNESS_TEXT_BYTES], version[VERSION_BYTES_MAX + 1];
     const char *trouble = NULL, *uuid = "", *setting = format_witness_setting(h, text);
     bool is_sure = quorum && setting != NULL;
@@ -188,7 +189,7 @@ void witness_host_poll(struct witness_host *h, struct rpc_request *r, const stru
 
     value_get_str(params, "trouble", SELF_REPORT_TEXT_BYTES_MAX, &trouble);
     value_get_str(params, "uuid", WITNESS_UUID_DIGITS, &uuid);
-    self_report_set_trouble(h->config.reports, TROUBLE_WITNESS, trouble);
+    self_report_set_problem(h->config.reports, TROUBLE_WITNESS, trouble);
     snprintf(h->uuid, sizeof h->uuid, "%s", uuid);
     h->polled_ms = clock_boot_ms();
     h->challenges = value_is_true(params, "challenges");
@@ -268,13 +269,13 @@ static void supervise_arbiter(struct witness_host *h, uint64_t now)
     bool is_removed = setting != NULL && setting[0] == '\0';
 
     if (is_removed && h->spawned_ms != 0)
-        self_report_set_trouble(h->config.reports, TROUBLE_WITNESS, NULL);
+        self_report_set_problem(h->config.reports, TROUBLE_WITNESS, NULL);
     if (!h->has_file && (setting == NULL || is_removed)) {
         h->polled_ms = now;
         return;
     }
     if (now - h->polled_ms >= SILENT_MS && !is_removed)
-        self_report_set_trouble(h->config.reports, TROUBLE_WITNESS,
+        self_report_set_problem(h->config.reports, TROUBLE_WITNESS,
                                 "the node cannot run the disk witness: its arbiter process hangs "
                                 "or cannot start. Check its connection to the witness disk, and "
                                 "run `holdfastd --check` there");

@@ -39,11 +39,11 @@ void witness_host_free(struct witness_host *h); /* Call after the event loop has
 
 /* Announce that this node is stopping. Returns false while the stop must wait, for a limited time,
  * until the witness daemon has moved to the other node. */
-bool witness_host_leave(struct witness_host *h);
+bool witness_host_prepare_shutdown(struct witness_host *h);
 
 /* Return whether this node is trying to take the witness disk from the other node. That lasts for
  * more than a few seconds only if the other node is alive, and defends the disk. */
-bool witness_host_challenges(const struct witness_host *h);
+bool witness_host_is_challenging(const struct witness_host *h);
 
 /* Return whether this node may be about to lose the witness disk to the other node. A leader
  * declares no node down meanwhile: the winner would read that from the witness's log, kill its
@@ -51,9 +51,10 @@ bool witness_host_challenges(const struct witness_host *h);
 bool witness_host_may_yield(const struct witness_host *h);
 
 /* Answer witness.poll. */
-void witness_host_poll(struct witness_host *h, struct rpc_request *r, const struct value *params,
-                       bool quorum);
+void witness_host_serve_poll(struct witness_host *h, struct rpc_request *r,
+                             const struct value *params, bool quorum);
 /* Answer witness.step for this node: steps.h. */
-void witness_host_step(struct witness_host *h, struct rpc_request *r, const struct value *params);
+void witness_host_serve_step(struct witness_host *h, struct rpc_request *r,
+                             const struct value *params);
 
 #endif

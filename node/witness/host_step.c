@@ -36,7 +36,7 @@ static void write_uuid_prefixes(const struct cluster *c, struct sink *s)
     for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)
         if (!n->witness && strlen(n->disk) == WITNESS_UUID_DIGITS)
             identities[count++] = n->disk;
-    if (witness_setting_of(c, &setting))
+    if (witness_setting_read_from_state(c, &setting))
         identities[count++] = setting.uuid;
     sink_kv_array(s, "prefixes", count);
     for (uint32_t i = 0; i < count; i++)
@@ -56,7 +56,8 @@ static void write_setup_step_input(struct witness_host *h, const struct value *p
     sink_kv_uint(&m.sink, "node", h->config.self);
     sink_kv_uint(&m.sink, "level", cluster_level(c));
     write_uuid_prefixes(c, &m.sink);
-    sink_kv_str(&m.sink, "in_use", witness_setting_of(c, &setting) ? setting.disk : "");
+    sink_kv_str(&m.sink, "in_use",
+                witness_setting_read_from_state(c, &setting) ? setting.disk : "");
     write_resource_devices(c, &m.sink);
     sink_end(&m.sink);
 }
@@ -101,7 +102,8 @@ static void reply_witness_status(const struct witness_host *h, struct rpc_reques
     message_reply(r, &m);
 }
 
-void witness_host_step(struct witness_host *h, struct rpc_request *r, const struct value *params)
+void witness_host_serve_step(struct witness_host *h, struct rpc_request *r,
+                             const struct value *params)
 {
     char *args[] = {OWN_PROGRAM, "--witness-step", "--config", h->config.config->path, NULL};
     const struct subprocess_plan plan = {.args = args,

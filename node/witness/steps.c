@@ -89,8 +89,9 @@ static bool device_is_on_witness_disk(struct step *s, const char *device)
     if (strncmp(device, "/dev/", 5) != 0 || stat(device, &named) != 0 || !S_ISBLK(named.st_mode) ||
         fstat(s->volume.fd, &own) != 0)
         return false;
-    for (const char **d = block_disks(block_directory(named.st_rdev, a), a); *d != NULL; d++)
-        if (block_number(*d, a) == own.st_rdev)
+    for (const char **d = block_underlying_disks(block_directory(named.st_rdev, a), a); *d != NULL;
+         d++)
+        if (block_device_number(*d, a) == own.st_rdev)
             return true;
     return false;
 }
@@ -134,14 +135,14 @@ static bool check_witness_certificate(struct step *s)
 
     if (files.key == NULL)
         return true;
-    if (tls_key_load(&files, &key, &why) == 0 && (why = tls_own_certificate_fault(key)) == NULL)
+    if (tls_key_load(&files, &key, &why) == 0 && (why = tls_check_own_certificate(key)) == NULL)
         s->key = arena_printf(&s->arena, "%s", key_id_text(tls_key_id(key)).text);
     else
         volume_fail(&s->volume,
                     "with [tls], the witness needs its own " WITNESS_NAME ".key and " WITNESS_NAME
                     ".crt beside each node's key: %s",
                     why);
-    tls_key_drop(key);
+    tls_key_unref(key);
     free(why);
     return s->key != NULL;
 }

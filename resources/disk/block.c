@@ -61,7 +61,7 @@ const char **block_logical_volumes(dev_t device, struct arena *a)
 
     for (size_t i = 0, count = 1; i < count; i++) {
         if (block_is_mapping(stacked[i], "LVM-", a)) {
-            *next++ = block_directory(block_number(stacked[i], a), a);
+            *next++ = block_directory(block_device_number(stacked[i], a), a);
             continue;
         }
         /* Below other drivers, such as DRBD, a logical volume belongs to this node alone. */
@@ -85,7 +85,7 @@ bool block_is_on_lvm_raid(const char *directory, struct arena *a)
     return strstr(name, "_rimage_") != NULL || strstr(name, "_mimage_") != NULL;
 }
 
-dev_t block_number(const char *directory, struct arena *a)
+dev_t block_device_number(const char *directory, struct arena *a)
 {
     unsigned high, low;
 
@@ -108,12 +108,12 @@ static bool is_device_node_of(const char *path, dev_t device)
     return stat(path, &s) == 0 && S_ISBLK(s.st_mode) && s.st_rdev == device;
 }
 
-const char *block_node(const char *directory, struct arena *a)
+const char *block_device_path(const char *directory, struct arena *a)
 {
     const char *mapped =
         arena_printf(a, "/dev/mapper/%s", block_attribute(directory, "dm/name", a));
     const char *usual = arena_printf(a, "/dev%s", strrchr(canonical_path(directory, a), '/'));
-    dev_t device = block_number(directory, a);
+    dev_t device = block_device_number(directory, a);
 
     if (is_device_node_of(mapped, device))
         return mapped;
@@ -182,7 +182,7 @@ static void add_underlying_disks(const char ***disks, const char *directory, str
             add_underlying_disks(disks, *below, a);
 }
 
-const char **block_disks(const char *directory, struct arena *a)
+const char **block_underlying_disks(const char *directory, struct arena *a)
 {
     const char **disks = NULL;
 
@@ -192,7 +192,7 @@ const char **block_disks(const char *directory, struct arena *a)
 
 bool block_fills_disk(const char *directory, struct arena *a)
 {
-    const char *disk = *block_disks(directory, a);
+    const char *disk = *block_underlying_disks(directory, a);
 
     if (strcmp(disk, canonical_path(directory, a)) == 0)
         return true;
@@ -207,7 +207,7 @@ bool block_fills_disk(const char *directory, struct arena *a)
 /* A diskless DRBD device has nothing below it on this node. */
 bool block_is_stacked(const char *directory, struct arena *a)
 {
-    return major(block_number(directory, a)) == DRBD_MAJOR ||
+    return major(block_device_number(directory, a)) == DRBD_MAJOR ||
            (*block_list(directory, "slaves", a) != NULL &&
             !block_is_mapping(directory, "mpath-", a));
 }

@@ -22,15 +22,15 @@ const char **block_logical_volumes(dev_t device, struct arena *a);
 /* Return whether the device is a RAID or mirror volume of LVM, or lies on one. */
 bool block_is_on_lvm_raid(const char *directory, struct arena *a);
 
-dev_t block_number(const char *directory, struct arena *a); /* 0: the device is gone. */
+dev_t block_device_number(const char *directory, struct arena *a); /* 0: the device is gone. */
 /* Get the device's path in /dev. If it has none, the result does not exist. */
-const char *block_node(const char *directory, struct arena *a);
+const char *block_device_path(const char *directory, struct arena *a);
 bool block_is_partition(const char *directory, struct arena *a);
 /* List the device, and then all partitions and volumes that lie on it; NULL after the last. */
 const char **block_list_above(const char *directory, struct arena *a);
 /* List the whole disks below partitions, mappings and md arrays: at least one, and NULL after the
  * last. A multipath map is a disk. So is DRBD, whose other copy lies below another node. */
-const char **block_disks(const char *directory, struct arena *a);
+const char **block_underlying_disks(const char *directory, struct arena *a);
 /* Return whether the device is a whole disk, or the only partition of one. */
 bool block_fills_disk(const char *directory, struct arena *a);
 /* Return whether the device keeps its data on other devices. A multipath map does not count. */

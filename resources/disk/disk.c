@@ -60,7 +60,7 @@ static unsigned find_paths(struct disk *d)
     arena_release(&v->arena);
     v->paths = multipath_working_paths(block_directory(v->number, &v->arena), &v->arena);
     for (; v->paths[count] != NULL; count++)
-        v->paths[count] = block_node(v->paths[count], &v->arena);
+        v->paths[count] = block_device_path(v->paths[count], &v->arena);
     return count;
 }
 
@@ -99,13 +99,13 @@ static bool is_nvme(const char *directory, struct arena *a)
  * disk, and the reservation would lock out the users of the disk's other parts. */
 static enum disk_result find_whole_disk(struct disk *d, dev_t *number, struct arena *a)
 {
-    const char *named = block_directory(*number, a), *whole = *block_disks(named, a);
+    const char *named = block_directory(*number, a), *whole = *block_underlying_disks(named, a);
 
     for (const char **above = block_list(whole, "holders", a); *above != NULL; above++)
         if (multipath_is_map(*above, a))
             return disk_fail(d, DISK_INVALID,
                              "%s uses only one path of the multipath map %s. Use the map instead",
-                             d->path, block_node(*above, a));
+                             d->path, block_device_path(*above, a));
     /* bcache would pass the commands to one of its devices. A DRBD secondary cannot be opened. */
     if (block_is_stacked(whole, a))
         return disk_fail(d, DISK_UNSUPPORTED, "%s takes no reservations", d->path);
@@ -113,7 +113,7 @@ static enum disk_result find_whole_disk(struct disk *d, dev_t *number, struct ar
         return disk_fail(d, DISK_UNSUPPORTED,
                          "%s is neither a whole disk nor its only partition, and a reservation "
                          "would cover all of %s",
-                         d->path, block_node(whole, a));
+                         d->path, block_device_path(whole, a));
     d->multipath = multipath_is_map(whole, a);
     if (d->multipath && is_nvme(*block_list(whole, "slaves", a), a))
         return disk_fail(d, DISK_UNSUPPORTED,
@@ -125,8 +125,8 @@ static enum disk_result find_whole_disk(struct disk *d, dev_t *number, struct ar
         snprintf(d->id, sizeof d->id, "%s", block_attribute(whole, "wwid", a));
     d->by_partition = block_is_partition(named, a);
     if (d->by_partition) {
-        *number = block_number(whole, a);
-        snprintf(d->path, sizeof d->path, "%s", block_node(whole, a));
+        *number = block_device_number(whole, a);
+        snprintf(d->path, sizeof d->path, "%s", block_device_path(whole, a));
         if (access(d->path, F_OK) != 0)
             return disk_fail(d, DISK_UNSUPPORTED,
                              "a reservation needs the whole disk %s, which is missing from /dev",
@@ -162,7 +162,7 @@ enum disk_result disk_open(struct disk *d, const char *path)
     *v = (struct device){.number = s.st_rdev, .fd = -1};
     if (strlen(path) >= sizeof d->path)
         snprintf(d->path, sizeof d->path, "%s",
-                 block_node(block_directory(v->number, &v->arena), &v->arena));
+                 block_device_path(block_directory(v->number, &v->arena), &v->arena));
     enum disk_result result = find_whole_disk(d, &v->number, &v->arena);
     if (result == DISK_OK) {
         v->fd = open(d->path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
@@ -182,8 +182,9 @@ enum disk_result disk_open_id(struct disk *d, const char *id, unsigned skip)
     *d = (struct disk){0};
     for (const char **one = block_list("/sys", "block", &a); *one != NULL && *id != '\0' && !found;
          one++) {
-        found = block_may_have_id(*one, id, &a) && disk_open(d, block_node(*one, &a)) == DISK_OK &&
-                strcmp(d->id, id) == 0 && skip-- == 0;
+        found = block_may_have_id(*one, id, &a) &&
+                disk_open(d, block_device_path(*one, &a)) == DISK_OK && strcmp(d->id, id) == 0 &&
+                skip-- == 0;
         if (!found)
             disk_close(d);
     }

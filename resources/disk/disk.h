@@ -52,7 +52,8 @@ static inline bool disk_is_of_lio(const struct disk *d)
 
 /* Open a whole disk or a multipath map, or its only partition, and find out whether it takes
  * reservations. Changes nothing on the disk. Files, volumes and other partitions are
- * DISK_UNSUPPORTED: block_disks() finds the disks below them. One path of a map is DISK_INVALID. */
+ * DISK_UNSUPPORTED: block_underlying_disks() finds the disks below them. One path of a map is
+ * DISK_INVALID. */
 enum disk_result disk_open(struct disk *d, const char *path);
 /* Open a disk that has this WWID, after passing over `skip` such disks: the LUNs of two servers may
  * have the same. DISK_UNAVAILABLE: this node sees no more. */

@@ -29,7 +29,7 @@ static const char *map_status(const char *directory, struct arena *a)
     *io = (struct dm_ioctl){.version = {DM_VERSION_MAJOR},
                             .data_size = STATUS_BYTES,
                             .data_start = sizeof *io,
-                            .dev = block_number(directory, a)};
+                            .dev = block_device_number(directory, a)};
     bool known = ioctl(fd, DM_TABLE_STATUS, io) == 0 && io->target_count == 1;
     close(fd);
     return known ? (char *)io + io->data_start + sizeof(struct dm_target_spec) : "";

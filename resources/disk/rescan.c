@@ -33,7 +33,7 @@ static enum path_result rescan_path(const char *path, struct arena *a)
 
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     closefrom(STDIN_FILENO); /* A hung child must not keep the caller's file locks. */
-    int fd = open(block_node(path, a), O_RDONLY | O_NONBLOCK);
+    int fd = open(block_device_path(path, a), O_RDONLY | O_NONBLOCK);
     if (fd >= 0 ? scsi_send(&unread, fd, &question) == DISK_UNAVAILABLE : errno == ENXIO)
         return PATH_SILENT;
     return file_write_setting(arena_printf(a, "%s/device/rescan", path), "1") ? PATH_RESCANNED
@@ -122,7 +122,8 @@ static void resize_map(const char *map, uint64_t sectors, struct rescan *r, stru
 struct rescan rescan_disk(const char *directory, struct arena *a)
 {
     bool is_map = multipath_is_map(directory, a);
-    const char *single[] = {directory, NULL}, *fresh = directory, *node = block_node(directory, a);
+    const char *single[] = {directory, NULL}, *fresh = directory,
+               *node = block_device_path(directory, a);
     const char **paths = is_map ? multipath_working_paths(directory, a) : single;
     struct rescan r = {0};
 

@@ -220,7 +220,7 @@ static enum disk_result check_holder(struct disk *d, uint64_t key, struct disk_h
     return result == DISK_CONFLICT ? DISK_OK : result;
 }
 
-enum disk_result disk_check(struct disk *d, uint64_t key)
+enum disk_result disk_check_reservation(struct disk *d, uint64_t key)
 {
     struct disk_holder holder;
 

@@ -10,7 +10,7 @@
  *   the type is "registrants only", the registration alone would let those writes through.
  *
  * multipathd breaks the last rule if it is paused between finding its key and registering a path
- * that has returned. The holder's next disk_check() removes that registration.
+ * that has returned. The holder's next disk_check_reservation() removes that registration.
  *
  * tests/model/disk.pml has the model. */
 #ifndef HOLDFAST_RESOURCES_DISK_RESERVATION_H
@@ -44,8 +44,8 @@ enum disk_result disk_may_take(struct disk *d, uint64_t key);
 enum disk_result disk_take(struct disk *d, uint64_t key, uint64_t *ret_former);
 /* Check that `key` holds the disk: the quick check. DISK_CONFLICT, DISK_SUPERSEDED and DISK_FOREIGN
  * mean that the disk is lost; other failures do not. Never registers. */
-enum disk_result disk_check(struct disk *d, uint64_t key);
-/* Like disk_check(), and prove that this node's working paths are registered. */
+enum disk_result disk_check_reservation(struct disk *d, uint64_t key);
+/* Like disk_check_reservation(), and prove that this node's working paths are registered. */
 enum disk_result disk_verify_registration(struct disk *d, uint64_t key);
 /* Remove the reservation and all keys, whoever owns them, provided that `holder` (0: no key) still
  * holds the disk. DISK_CONFLICT: a node has taken the disk since the caller read `holder`. */

@@ -22,7 +22,7 @@ static off_t lock_offset(const char *name)
 
 static int open_claims(void)
 {
-    char *dir = holds_dir(), *path;
+    char *dir = ensure_holds_directory(), *path;
     int fd;
 
     if (dir == NULL)

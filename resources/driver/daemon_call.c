@@ -131,7 +131,7 @@ const struct value *daemon_read(const char *method, const char *key, const char 
     return result;
 }
 
-int socket_listener(const char *path, struct ucred *ret)
+int get_socket_listener_credentials(const char *path, struct ucred *ret)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     socklen_t len = sizeof *ret;

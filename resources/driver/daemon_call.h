@@ -31,6 +31,6 @@ const struct value *daemon_read(const char *method, const char *key, const char 
 struct ucred;
 /* Get the credentials of the process that listens at the Unix socket `path`, such as the daemon or
  * a container engine. Returns 0 or an errno. */
-int socket_listener(const char *path, struct ucred *ret);
+int get_socket_listener_credentials(const char *path, struct ucred *ret);
 
 #endif

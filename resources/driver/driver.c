@@ -79,7 +79,7 @@ enum driver_outcome driver_set_answer(enum driver_outcome outcome, uint32_t code
     return outcome;
 }
 
-enum driver_outcome driver_no_recheck(bool thorough)
+enum driver_outcome driver_fail_without_recheck(bool thorough)
 {
     answer.code = ERROR_RESOURCE_FAILED; /* The code of every failed check. */
     return thorough ? DRIVER_BROKEN : DRIVER_FAILED;
@@ -116,7 +116,7 @@ void driver_report_pid(pid_t pid)
     send_to_monitor(DRIVER_PID, (uint32_t)pid, 0, "");
 }
 
-void driver_report_embedded(bool failed, const char *text)
+void driver_report_embedded_failure(bool failed, const char *text)
 {
     char *redacted = driver_secrets_redact(text, false);
 
@@ -144,12 +144,12 @@ void driver_report_locked(const char *reason)
     send_report_if_changed(&last, DRIVER_LOCKED, reason != NULL, reason);
 }
 
-void driver_report_listening(void)
+void driver_request_notifications(void)
 {
     send_to_monitor(DRIVER_LISTENS, 0, 0, "");
 }
 
-void driver_report_unproved(void)
+void driver_report_readiness_unknown(void)
 {
     send_to_monitor(DRIVER_UNPROVED, 0, 0, "");
 }
@@ -173,7 +173,8 @@ void driver_drop_notice(unsigned topic)
     driver_report_notice(topic, NOTICE_INFO, "%s", "");
 }
 
-void driver_report_guard(struct driver *d, enum disk_guard guard, uint32_t flags, const char *why)
+void driver_report_disk_protection(struct driver *d, enum disk_guard guard, uint32_t flags,
+                                   const char *why)
 {
     char *redacted = driver_secrets_redact(why, false);
 
@@ -206,7 +207,7 @@ bool process_file_has(pid_t pid, const char *name, const char *text)
     return has;
 }
 
-struct suspendability shared_storage_rate(pid_t pid, struct arena *a)
+struct suspendability rate_suspension_by_file_systems(pid_t pid, struct arena *a)
 {
     const char *point = mount_table_find_shared_storage(pid, a);
 
@@ -320,7 +321,7 @@ static int ms_until_wake(void)
 
 /* ------------------------------------------------------------------- undoing */
 
-uint32_t driver_undo_ms(const struct driver *d, uint32_t stop_ms)
+uint32_t driver_cleanup_stop_ms(const struct driver *d, uint32_t stop_ms)
 {
     struct hold hold = {0};
 
@@ -328,7 +329,7 @@ uint32_t driver_undo_ms(const struct driver *d, uint32_t stop_ms)
     return hold.undo.stop_ms > stop_ms ? hold.undo.stop_ms : stop_ms;
 }
 
-void driver_undo_timed_out(const struct driver *d, uint32_t stop_ms)
+void driver_extend_cleanup_timeout(const struct driver *d, uint32_t stop_ms)
 {
     struct hold old, longer;
 
@@ -393,7 +394,7 @@ uint32_t driver_time_left_ms(const struct driver *d)
 {
     uint64_t end_ms = holds_lease_expiry_ms(d->holds),
              from_ms = clock_boot_ms() + budget_reserved_for_kill_ms(d);
-    uint32_t share_ms = holds_stop_share_ms(d->budget_ms), after_ms = d->kill_after_ms;
+    uint32_t share_ms = stop_share_of_budget_ms(d->budget_ms), after_ms = d->kill_after_ms;
 
     if (end_ms == 0)
         return UINT32_MAX;
@@ -402,7 +403,7 @@ uint32_t driver_time_left_ms(const struct driver *d)
     return end_ms + after_ms > from_ms ? (uint32_t)(end_ms + after_ms - from_ms) : 0;
 }
 
-bool driver_is_overdue(const struct driver *d)
+bool driver_stop_is_overdue(const struct driver *d)
 {
     return holds_lease_expiry_ms(d->holds) != 0 && driver_budget_deadline_ms(d) == 0;
 }
@@ -640,9 +641,9 @@ static uint32_t number_from_environment(const char *name)
     return text != NULL ? (uint32_t)strtoul(text, NULL, 10) : 0;
 }
 
-bool driver_may_be_provided(const struct driver *d, const char *path)
+bool driver_provider_may_create(const struct driver *d, const char *path)
 {
-    return standby_may_be_provided(d->question, path);
+    return standby_provider_may_create(d->question, path);
 }
 
 static const struct driver_ops *select_ops(struct driver *d, const struct driver_ops *ops)
@@ -688,14 +689,14 @@ static int run_could_start_command(struct driver *d, const struct driver_ops *op
         return 2;
     d->holds = -1;
     program_share_group();
-    d->question = standby_read_question(&d->arena);
+    d->question = standby_read_check_input(&d->arena);
     if (d->question == NULL || !apply_monitor_request(d, d->question, true))
         return 2;
     ops = select_ops(d, ops);
     if (value_is_true(d->question, "probe"))
         return run_probe_command(d, ops);
     bool has_failed = ops->could_start != NULL && ops->could_start(d) != DRIVER_DONE;
-    const char *lack = standby_lacks_secret(d->question, &d->call); /* Outranks a warning. */
+    const char *lack = standby_check_secret_files(d->question, &d->call); /* Outranks a warning. */
     if (lack == NULL && has_failed)
         lack = answer.text;
     lack = standby_add_check_problems(d->question, lack, &d->call);

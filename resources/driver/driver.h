@@ -60,7 +60,7 @@ struct driver {
     /* In offline(): the node that the group moves to, and its host; NULL if it does not move. */
     const char *destination, *destination_host;
     const struct value *state_paths; /* Texts, as in struct handler_context; NULL: none. */
-    const struct value *question;    /* In could_start(); use driver_may_be_provided(). */
+    const struct value *question;    /* In could_start(); use driver_provider_may_create(). */
     int holds;          /* The file of holds. */
     struct arena arena; /* Lives as long as the process. */
     struct arena call;  /* Emptied after each call. */
@@ -89,7 +89,8 @@ struct driver_ops {
     /* Stop gracefully, and drop the holds. The resource may be in any state. */
     enum driver_outcome (*offline)(struct driver *d);
     /* Check the resource. If the cheap check fails, the thorough one follows, and decides. If
-     * the type has CheckFailures, it is repeated unless it returns driver_no_recheck(). */
+     * the type has CheckFailures, it is repeated unless it returns driver_fail_without_recheck().
+     */
     enum driver_outcome (*check)(struct driver *d, bool thorough);
     /* Promote, demote or notify a copy. The monitor has taken a HOLD_ROLE for a promote; the driver
      * drops it once it knows that the copy is not promoted. DRIVER_FAILED fails only the action;
@@ -148,7 +149,7 @@ enum driver_outcome driver_set_answer(enum driver_outcome outcome, uint32_t code
 #define driver_deviate(code, ...) driver_set_answer(DRIVER_DONE, code, __VA_ARGS__)
 /* Finish check() after driver_fail(), if the failure is permanent: the service has exited, or the
  * disk is another node's. */
-enum driver_outcome driver_no_recheck(bool thorough);
+enum driver_outcome driver_fail_without_recheck(bool thorough);
 /* Log the reply's message in the resource's log even on success; failures are always logged. */
 void driver_log_answer(void);
 void driver_append_answer(const char *format, ...) __attribute__((format(printf, 1, 2)));
@@ -160,18 +161,18 @@ void driver_progress(uint32_t wait_ms, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 void driver_report_pid(pid_t pid); /* The process to show to users; 0: none. */
 /* Report that something within the resource has failed, or has recovered. */
-void driver_report_embedded(bool failed, const char *text);
+void driver_report_embedded_failure(bool failed, const char *text);
 /* Lock the resource, so that calls without the flag do not stop it. `reason` is a clause such as
  * "libvirt is running a backup of the guest"; NULL unlocks. The lock outlasts the driver, so a new
  * one must report it again, or its removal. The lock does not outlast the run. Repeats cost
  * nothing. */
 void driver_report_locked(const char *reason);
 /* In online() of a copy: ask for the notify actions about other copies. */
-void driver_report_listening(void);
+void driver_request_notifications(void);
 /* In online(): the service has been started, but may not work, so a caller that waits watches it a
  * little longer; a promotable copy skips its readiness check instead. In check(): the service is
  * restarting or paused, so CheckTcp and the like are skipped. */
-void driver_report_unproved(void);
+void driver_report_readiness_unknown(void);
 /* Show operators a fact about the running resource, such as "the guest is paused". A warning needs
  * attention; no notice fails the resource. Each type numbers its topics, below DRIVER_TOPICS. A
  * notice lasts until it is replaced or dropped, or the resource stops. Repeats cost nothing, but
@@ -182,7 +183,8 @@ void driver_drop_notice(unsigned topic);
 /* Report the resource's disk protection; in could_start(), the one that a start would get. Report
  * it only once it is in force: other nodes rely on it. `why` says why no better one applies, or is
  * "". DISK_FLAG_VIRTUAL is added for the caller, as is DISK_FLAG_SOFTDOG in a run. */
-void driver_report_guard(struct driver *d, enum disk_guard guard, uint32_t flags, const char *why);
+void driver_report_disk_protection(struct driver *d, enum disk_guard guard, uint32_t flags,
+                                   const char *why);
 /* In online(), before anything writes to the disk: have the monitor process arm the node's watchdog
  * until this run ends. In could_start(): only predict whether it would. DISK_FENCING_AUTO requires
  * a physical machine. Returns NULL on success, else a clause such as "n1 is a virtual machine",
@@ -194,7 +196,7 @@ const char *driver_hold_watchdog(struct driver *d);
  * NULL. */
 void driver_report_suspendable(enum suspend_rating rating, const char *why);
 /* Decide whether a service may be suspended, by the shared file systems that it can write to. */
-struct suspendability shared_storage_rate(pid_t pid, struct arena *a);
+struct suspendability rate_suspension_by_file_systems(pid_t pid, struct arena *a);
 /* Write a line, with the time, to the resource's log. */
 void driver_log(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
@@ -204,11 +206,11 @@ void driver_unwatch(int fd);
 /* Have the driver's wake() called once, in `ms`. Replaces an earlier timer. */
 void driver_wake_in(uint32_t ms);
 
-/* Get the stop timeout for clean_up(): `stop_ms`, or more after driver_undo_timed_out(). A
+/* Get the stop timeout for clean_up(): `stop_ms`, or more after driver_extend_cleanup_timeout(). A
  * StopTimeout that is far too short cannot be corrected while the resource is stopping, and would
  * keep it stopping forever. Both functions need a HOLD_UNDO. */
-uint32_t driver_undo_ms(const struct driver *d, uint32_t stop_ms);
-void driver_undo_timed_out(const struct driver *d, uint32_t stop_ms);
+uint32_t driver_cleanup_stop_ms(const struct driver *d, uint32_t stop_ms);
+void driver_extend_cleanup_timeout(const struct driver *d, uint32_t stop_ms);
 
 /* In offline(): return whether the stop is unavoidable, so that DRIVER_STAYS_ONLINE would get the
  * resource killed. That is so when the node stops, the group fails over, or the lease has expired.
@@ -240,7 +242,7 @@ void driver_wake_for_maintenance(void);
 
 /* In could_start(): return whether another resource of the group may provide the file or device
  * `path` before this one starts. NULL stands for something without a path, such as a link. */
-bool driver_may_be_provided(const struct driver *d, const char *path);
+bool driver_provider_may_create(const struct driver *d, const char *path);
 
 /* Get when the TerminateBudget is used up, by clock_boot_ms(). 0: the lease has not expired, there
  * is no budget, or it is too late to keep it. */
@@ -253,7 +255,7 @@ uint32_t driver_stop_ms(const struct driver *d, uint32_t stop_ms);
  * killed at that time, or a slow stop would never succeed. The time is not 0: the agent Filesystem
  * does not even try to unmount in less than 2 s. */
 enum { DRIVER_HURRY_MS = 2000 };
-bool driver_is_overdue(const struct driver *d);
+bool driver_stop_is_overdue(const struct driver *d);
 /* Return whether the lease has expired, and the TerminateBudget ends before boot time `at_ms`. */
 bool driver_budget_ends_before(const struct driver *d, uint64_t at_ms);
 

@@ -68,7 +68,7 @@ enum driver_news {
     DRIVER_WATCHDOG,    /* Asks the monitor process to arm the watchdog. DRIVER_REPLY follows. */
     DRIVER_SUSPENDABLE, /* value, text: the members of struct suspendability */
     DRIVER_LISTENS,     /* The copy takes notifications. */
-    DRIVER_UNPROVED,    /* See driver_report_unproved(). */
+    DRIVER_UNPROVED,    /* See driver_report_readiness_unknown(). */
 };
 
 enum notice_level { NOTICE_INFO, NOTICE_WARNING };

@@ -42,7 +42,7 @@ static const char *check_user_may_execute(struct command_check *q, const char *p
 {
     const char *user = q->type->is_container ? "" : property_text(q, "User");
 
-    return standby_lacks_permission(q->question, path, user, property_text(q, "Group"), q->a);
+    return standby_check_exec_permission(q->question, path, user, property_text(q, "Group"), q->a);
 }
 
 static const char *check_program_is_in_path(struct command_check *q, const char *name)
@@ -58,7 +58,7 @@ static const char *check_program_is_in_path(struct command_check *q, const char 
         const char *directory = strsep(&rest, ":");
         const char *file = arena_printf(q->a, "%s/%s", directory, name);
 
-        if (directory[0] == '/' && standby_lacks_file(q->question, "", file, q->a) != NULL)
+        if (directory[0] == '/' && standby_check_file_exists(q->question, "", file, q->a) != NULL)
             continue;
         denied = check_user_may_execute(q, file); /* The shell goes on to the next directory. */
         if (denied == NULL)
@@ -82,12 +82,12 @@ static const char *check_command_line(struct command_check *q, const char *line)
         return check_program_is_in_path(q, word);
     if (word[0] != '/')
         word = arena_printf(q->a, "%s/%s", property_text(q, "CurrentDirectory"), word);
-    const char *lack = standby_lacks_program(q->question, word, q->a);
+    const char *lack = standby_check_program(q->question, word, q->a);
     return lack != NULL ? lack : check_user_may_execute(q, word);
 }
 
-const char *standby_lacks_command(const struct value *question, const char *property,
-                                  struct arena *a)
+const char *standby_check_shell_command(const struct value *question, const char *property,
+                                        struct arena *a)
 {
     struct command_check q = {question, value_get_map(question, "properties"),
                               type_find(value_get(question, "type")->str), a};
@@ -98,14 +98,15 @@ const char *standby_lacks_command(const struct value *question, const char *prop
 const char *standby_add_check_problems(const struct value *question, const char *lack,
                                        struct arena *a)
 {
-    const char *of_ready = standby_lacks_command(question, "ReadyCommand", a);
+    const char *of_ready = standby_check_shell_command(question, "ReadyCommand", a);
     bool is_doubt = lack != NULL && lack[strcspn(lack, " =")] == '=';
 
     if (lack != NULL && !is_doubt)
         return lack;
     if (of_ready != NULL)
         return arena_printf(a, "ReadyCommand cannot run: %s", of_ready);
-    const char *of_check =
-        standby_is_thorough(question) ? standby_lacks_command(question, "CheckCommand", a) : NULL;
+    const char *of_check = standby_is_thorough(question)
+                               ? standby_check_shell_command(question, "CheckCommand", a)
+                               : NULL;
     return of_check != NULL ? arena_printf(a, STANDBY_UNWATCHED "%s", of_check) : lack;
 }

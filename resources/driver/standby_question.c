@@ -22,7 +22,7 @@
 
 enum { LINKS_MAX = 40 };
 
-const struct value *standby_read_question(struct arena *a)
+const struct value *standby_read_check_input(struct arena *a)
 {
     struct bytes encoded = BYTES_INIT;
     const struct value *question;
@@ -72,7 +72,7 @@ bool standby_is_system_program(const char *path)
     return false;
 }
 
-bool standby_may_be_provided(const struct value *question, const char *path)
+bool standby_provider_may_create(const struct value *question, const char *path)
 {
     bool provided = value_is_true(question, "has_maker");
     struct arena a = {0};
@@ -88,24 +88,24 @@ bool standby_may_be_provided(const struct value *question, const char *path)
     return provided;
 }
 
-const char *standby_lacks_file(const struct value *question, const char *what, const char *path,
-                               struct arena *a)
+const char *standby_check_file_exists(const struct value *question, const char *what,
+                                      const char *path, struct arena *a)
 {
     /* Other errors prove nothing: an NFS server may deny root what it allows the service's user. */
     if (path[0] != '/' || access(path, F_OK) == 0 || (errno != ENOENT && errno != ENOTDIR) ||
-        standby_may_be_provided(question, path))
+        standby_provider_may_create(question, path))
         return NULL;
     return arena_printf(a, "%s %s does not exist", what, path);
 }
 
-const char *standby_lacks_program(const struct value *question, const char *path, struct arena *a)
+const char *standby_check_program(const struct value *question, const char *path, struct arena *a)
 {
     struct stat file;
 
-    if (path[0] != '/' || standby_may_be_provided(question, path))
+    if (path[0] != '/' || standby_provider_may_create(question, path))
         return NULL;
     if (stat(path, &file) != 0)
-        return standby_lacks_file(question, "the program", path, a);
+        return standby_check_file_exists(question, "the program", path, a);
     bool is_executable =
         S_ISREG(file.st_mode) && (file.st_mode & (S_IXUSR | S_IXGRP | S_IXOTH)) != 0;
     const char *flaw = is_executable ? script_flaw(path) : "is not executable";
@@ -113,15 +113,15 @@ const char *standby_lacks_program(const struct value *question, const char *path
 }
 
 /* A child becomes the user, so that the kernel applies ACLs, directories and mount options. */
-const char *standby_lacks_permission(const struct value *question, const char *path,
-                                     const char *user, const char *group, struct arena *a)
+const char *standby_check_exec_permission(const struct value *question, const char *path,
+                                          const char *user, const char *group, struct arena *a)
 {
     const struct passwd *account = user[0] != '\0' ? getpwnam(user) : NULL;
     const struct group *named = group[0] != '\0' ? getgrnam(group) : NULL;
     char head[3] = "";
     int status = 0;
 
-    if (account == NULL || path[0] != '/' || standby_may_be_provided(question, path))
+    if (account == NULL || path[0] != '/' || standby_provider_may_create(question, path))
         return NULL;
     uid_t uid = account->pw_uid;
     gid_t gid = named != NULL ? named->gr_gid : account->pw_gid;
@@ -136,17 +136,17 @@ const char *standby_lacks_permission(const struct value *question, const char *p
     return arena_printf(a, "the user %s may not execute the program %s", user, path);
 }
 
-const char *standby_lacks_secret(const struct value *question, struct arena *a)
+const char *standby_check_secret_files(const struct value *question, struct arena *a)
 {
     const char *lack = NULL;
 
     VALUE_EACH (file, value_get(question, "secret_files"))
         if (lack == NULL && file->type == VALUE_STR)
-            lack = standby_lacks_file(question, "the secret file", file->str, a);
+            lack = standby_check_file_exists(question, "the secret file", file->str, a);
     return lack;
 }
 
-const char *standby_lacks_user(const char *user, struct arena *a)
+const char *standby_check_user_exists(const char *user, struct arena *a)
 {
     if (user[0] == '\0' || getpwnam(user) != NULL)
         return NULL;

@@ -37,26 +37,26 @@
 #define STANDBY_CAVEAT "caveat=" /* Like a risk, but it may not apply. */
 
 /* Read the standby check's input from standard input into the arena; NULL if it is malformed. */
-const struct value *standby_read_question(struct arena *a);
+const struct value *standby_read_check_input(struct arena *a);
 /* Return whether `path` is in a system directory for programs, such as /usr/bin. */
 bool standby_is_system_program(const char *path);
 /* Return whether another resource may provide `path`, or the target of a symbolic link in it. NULL
  * stands for something without a path. */
-bool standby_may_be_provided(const struct value *question, const char *path);
+bool standby_provider_may_create(const struct value *question, const char *path);
 
 /* These functions describe a prerequisite that this node is missing, in the arena; NULL if none is,
  * or only a start can show it. `what` labels the path. An empty or relative path passes. */
-const char *standby_lacks_file(const struct value *question, const char *what, const char *path,
-                               struct arena *a);
-const char *standby_lacks_program(const struct value *question, const char *path, struct arena *a);
+const char *standby_check_file_exists(const struct value *question, const char *what,
+                                      const char *path, struct arena *a);
+const char *standby_check_program(const struct value *question, const char *path, struct arena *a);
 /* Check that `user` may run an existing program. An empty `user` or `group` means the default. */
-const char *standby_lacks_permission(const struct value *question, const char *path,
-                                     const char *user, const char *group, struct arena *a);
-const char *standby_lacks_secret(const struct value *question, struct arena *a);
-const char *standby_lacks_user(const char *user, struct arena *a);
+const char *standby_check_exec_permission(const struct value *question, const char *path,
+                                          const char *user, const char *group, struct arena *a);
+const char *standby_check_secret_files(const struct value *question, struct arena *a);
+const char *standby_check_user_exists(const char *user, struct arena *a);
 /* Check the program of the shell command in `property`. The resource type must be known. */
-const char *standby_lacks_command(const struct value *question, const char *property,
-                                  struct arena *a);
+const char *standby_check_shell_command(const struct value *question, const char *property,
+                                        struct arena *a);
 /* Check the programs of ReadyCommand and CheckCommand. Returns the more serious of that problem and
  * `lack`, the earlier result, which may be a mere warning or NULL. */
 const char *standby_add_check_problems(const struct value *question, const char *lack,

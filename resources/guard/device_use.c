@@ -30,7 +30,7 @@ const char *device_use_find_array(const char *directory, struct arena *a)
 {
     for (const char **one = block_list_above(directory, a) + 1; *one != NULL; one++)
         if (is_raid_or_pool_layer(*one, a))
-            return arena_printf(a, "%s is active%s", block_node(*one, a),
+            return arena_printf(a, "%s is active%s", block_device_path(*one, a),
                                 block_is_mapping(*one, "LVM-", a)
                                     ? " (`vgchange --setautoactivation n` keeps the boot from that)"
                                     : "");
@@ -44,7 +44,8 @@ static const char *find_device_in_stack(const char *path, const char **stack, st
 
     if (statx(AT_FDCWD, path, AT_STATX_DONT_SYNC, STATX_TYPE, &x) != 0 || !S_ISBLK(x.stx_mode))
         return NULL;
-    while (*stack != NULL && block_number(*stack, a) != makedev(x.stx_rdev_major, x.stx_rdev_minor))
+    while (*stack != NULL &&
+           block_device_number(*stack, a) != makedev(x.stx_rdev_major, x.stx_rdev_minor))
         stack++;
     return *stack;
 }
@@ -59,7 +60,8 @@ static const char *find_writing_process(const char **stack, struct arena *a)
         if ((device = find_device_in_stack(*link, stack, a)) != NULL && lstat(*link, &s) == 0 &&
             (s.st_mode & S_IWUSR) != 0)
             return arena_printf(a, "process %ld has %s open for writing",
-                                strtol(*link + strlen("/proc/"), NULL, 10), block_node(device, a));
+                                strtol(*link + strlen("/proc/"), NULL, 10),
+                                block_device_path(device, a));
     return NULL;
 }
 
@@ -69,7 +71,7 @@ static const char *find_loop_device(const char **stack, struct arena *a)
         const char *file = block_attribute(*one, "loop/backing_file", a);
 
         if (strncmp(file, "/dev/", 5) == 0 && find_device_in_stack(file, stack, a) != NULL)
-            return arena_printf(a, "%s is attached to %s", block_node(*one, a), file);
+            return arena_printf(a, "%s is attached to %s", block_device_path(*one, a), file);
     }
     return NULL;
 }
@@ -82,7 +84,7 @@ static bool is_opened_exclusively(const char *directory, struct arena *a)
             return false;
     if (block_is_partition(directory, a) && *block_list(directory, "../holders", a) != NULL)
         return false;
-    int fd = open(block_node(directory, a), O_RDONLY | O_EXCL | O_NONBLOCK | O_CLOEXEC);
+    int fd = open(block_device_path(directory, a), O_RDONLY | O_EXCL | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0)
         return errno == EBUSY || errno == EMFILE || errno == ENFILE || errno == ENOMEM;
     close(fd);
@@ -96,8 +98,8 @@ const char *device_use_find(const char *directory, struct arena *a)
 
     for (const char **one = stack; use == NULL && *one != NULL; one++)
         if (is_opened_exclusively(*one, a))
-            use =
-                arena_printf(a, "%s is mounted, or in another exclusive use", block_node(*one, a));
+            use = arena_printf(a, "%s is mounted, or in another exclusive use",
+                               block_device_path(*one, a));
     if (use == NULL)
         use = find_loop_device(stack, a);
     return use != NULL ? use : find_writing_process(stack, a);
@@ -122,7 +124,7 @@ int device_drop_caches(const char *directory, struct arena *a)
     int first = 0;
 
     for (const char **one = block_list_above(directory, a); *one != NULL; one++) {
-        int error = device_drop_cache(block_node(*one, a));
+        int error = device_drop_cache(block_device_path(*one, a));
 
         /* A device without a node in /dev cannot be open, and so has no cache. */
         if (first == 0 && error != ENOENT)

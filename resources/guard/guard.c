@@ -65,7 +65,7 @@ static bool is_dependency_disk(struct driver *d, const char *directory)
             one->type == VALUE_STR ? machine_resolve_device(one->str, &d->call) : NULL;
 
         if (path != NULL && stat(path, &s) == 0 && S_ISBLK(s.st_mode) &&
-            disk_claim_device(s.st_rdev, &d->call) == block_number(directory, &d->call))
+            disk_claim_device(s.st_rdev, &d->call) == block_device_number(directory, &d->call))
             return true;
     }
     return false;
@@ -85,7 +85,7 @@ static bool is_held_by_disk_resource(struct driver *d, const char *directory,
 static enum disk_result open_and_read_holder(struct driver *d, const char *directory,
                                              struct disk *disk, struct disk_holder *holder)
 {
-    const char *node = block_node(directory, &d->call);
+    const char *node = block_device_path(directory, &d->call);
     struct stat s;
 
     disk_close(disk);
@@ -125,7 +125,7 @@ static enum disk_result plan_reservation(struct driver *d, struct guard *g)
     const char *directory = block_directory(g->device, &d->call), *unheld = NULL;
     struct disk_holder holder = {0};
 
-    for (const char **one = block_disks(directory, &d->call); *one != NULL; one++) {
+    for (const char **one = block_underlying_disks(directory, &d->call); *one != NULL; one++) {
         enum disk_result result = open_and_read_holder(d, *one, &g->disk, &holder);
 
         if (result != DISK_OK)
@@ -156,7 +156,7 @@ static enum driver_outcome check_unreserved(struct driver *d, struct guard *g)
 {
     struct disk_holder holder = {0};
 
-    for (const char **one = block_disks(block_directory(g->device, &d->call), &d->call);
+    for (const char **one = block_underlying_disks(block_directory(g->device, &d->call), &d->call);
          *one != NULL; one++) {
         if (open_and_read_holder(d, *one, &g->disk, &holder) != DISK_OK || holder.type == 0 ||
             is_held_by_disk_resource(d, *one, holder))
@@ -174,7 +174,7 @@ static enum driver_outcome check_unreserved(struct driver *d, struct guard *g)
     return DRIVER_DONE;
 }
 
-enum driver_outcome guard_plan(struct driver *d, struct guard *g)
+enum driver_outcome guard_choose_protection(struct driver *d, struct guard *g)
 {
     enum disk_result result = DISK_OK;
 
@@ -228,7 +228,7 @@ static enum driver_outcome apply_reservation(struct driver *d, struct guard *g)
     /* A reservation needs no reason, so the text carries the WWID, by which the nodes' disks are
      * compared. The disks below a logical volume have resources of their own. */
     bool is_whole = block_fills_disk(block_directory(g->device, &d->call), &d->call);
-    driver_report_guard(d, DISK_GUARD_RESERVATION, g->flags, is_whole ? g->disk.id : "");
+    driver_report_disk_protection(d, DISK_GUARD_RESERVATION, g->flags, is_whole ? g->disk.id : "");
     if (g->takes_disk && is_standby_check(d) && value_is_true(d->question, "runs_elsewhere") &&
         shares_initiator_with_holder(&g->disk))
         return driver_fail(ERROR_NOT_SUPPORTED,
@@ -239,25 +239,25 @@ static enum driver_outcome apply_reservation(struct driver *d, struct guard *g)
     return DRIVER_DONE;
 }
 
-enum driver_outcome guard_apply(struct driver *d, struct guard *g)
+enum driver_outcome guard_apply_protection(struct driver *d, struct guard *g)
 {
     enum disk_fencing fencing = d->disk.fencing;
 
     if (g->why == NULL)
         return apply_reservation(d, g);
     if (fencing == DISK_FENCING_NONE || fencing == DISK_FENCING_WAIT) {
-        driver_report_guard(d, fencing == DISK_FENCING_NONE ? DISK_GUARD_NONE : DISK_GUARD_WAIT, 0,
-                            "");
+        driver_report_disk_protection(
+            d, fencing == DISK_FENCING_NONE ? DISK_GUARD_NONE : DISK_GUARD_WAIT, 0, "");
         return DRIVER_DONE;
     }
     const char *why_not = driver_hold_watchdog(d);
     if (why_not == NULL)
-        driver_report_guard(d, DISK_GUARD_WATCHDOG,
-                            watchdog_is_tested("", d->dir) ? 0 : DISK_FLAG_UNTESTED,
-                            fencing == DISK_FENCING_AUTO ? g->why : "");
+        driver_report_disk_protection(d, DISK_GUARD_WATCHDOG,
+                                      watchdog_is_tested("", d->dir) ? 0 : DISK_FLAG_UNTESTED,
+                                      fencing == DISK_FENCING_AUTO ? g->why : "");
     else if (fencing == DISK_FENCING_AUTO && d->guard != DISK_GUARD_WATCHDOG)
-        driver_report_guard(d, DISK_GUARD_WAIT, 0,
-                            arena_printf(&d->call, "%s, and %s", why_not, g->why));
+        driver_report_disk_protection(d, DISK_GUARD_WAIT, 0,
+                                      arena_printf(&d->call, "%s, and %s", why_not, g->why));
     else
         return driver_set_answer(DRIVER_NOT_HERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
                                  "%s needs a watchdog, but %s. Give the node a watchdog, or set "

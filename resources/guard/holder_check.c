@@ -46,7 +46,7 @@ static enum disk_result check_disk_reservation(struct driver *d, const char *dir
     uint64_t key = disk_key(d->disk.key_tag, d->token);
     struct disk_holder holder;
 
-    if (disk_open(disk, block_node(directory, &d->call)) != DISK_OK)
+    if (disk_open(disk, block_device_path(directory, &d->call)) != DISK_OK)
         return DISK_UNAVAILABLE;
     if (d->guard != DISK_GUARD_RESERVATION)
         return below_volume ? DISK_OK : disk_probe_write(disk, thorough);
@@ -58,7 +58,8 @@ static enum disk_result check_disk_reservation(struct driver *d, const char *dir
     /* A logical volume can grow onto a new disk while in use. No other node starts it without
      * reserving that disk, and each reserved disk has a "Physical Disk" that notices a loss. */
     if (below_volume && holder.type == 0) {
-        snprintf(found.free_disk, sizeof found.free_disk, "%s", block_node(directory, &d->call));
+        snprintf(found.free_disk, sizeof found.free_disk, "%s",
+                 block_device_path(directory, &d->call));
         return DISK_OK;
     }
     /* The "Physical Disk" provider may have an older key. Its claim is absent while its driver
@@ -67,7 +68,7 @@ static enum disk_result check_disk_reservation(struct driver *d, const char *dir
         wait_for_disk_resource_claim(d, directory, holder.key))
         key = holder.key;
     if (!thorough && (disk->multipath || disk->nvme))
-        return disk_check(disk, key);
+        return disk_check_reservation(disk, key);
     /* After a new login, the key may belong to the old session. On one SCSI path the proof is a
      * repeated RESERVE, which changes nothing, and which LIO and tgt answer from memory. */
     enum disk_result result = disk_verify_registration(disk, key);
@@ -86,7 +87,7 @@ static _Noreturn void check_disks_and_exit(struct driver *d, dev_t device, bool 
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     dup2(output, STDOUT_FILENO);
     closefrom(STDERR_FILENO + 1); /* A hung child must not keep the driver's file locks. */
-    for (const char **one = block_disks(top, &d->call); *one != NULL; one++) {
+    for (const char **one = block_underlying_disks(top, &d->call); *one != NULL; one++) {
         enum disk_result result = check_disk_reservation(d, *one, thorough, is_volume, &disk);
 
         disk_close(&disk);
@@ -132,7 +133,7 @@ static bool needs_reservation_check(const struct driver *d, bool thorough)
            (thorough && d->disk.fencing != DISK_FENCING_NONE && d->type == type_find("disk"));
 }
 
-enum driver_outcome holder_check(struct driver *d, dev_t device, bool thorough)
+enum driver_outcome check_reservation_is_held(struct driver *d, dev_t device, bool thorough)
 {
     read_check_result(0);
     warnings_drop_resolved();
@@ -151,7 +152,7 @@ enum driver_outcome holder_check(struct driver *d, dev_t device, bool thorough)
     return found.loss[0] == '\0' ? DRIVER_DONE : driver_fail(ERROR_IO_DEVICE, "%s", found.loss);
 }
 
-enum driver_outcome holder_confirm(struct driver *d, dev_t device)
+enum driver_outcome await_reservation_confirmed(struct driver *d, dev_t device)
 {
     uint64_t end_ms = clock_boot_ms() + CONFIRM_MS;
 
@@ -166,7 +167,7 @@ enum driver_outcome holder_confirm(struct driver *d, dev_t device)
                                "connection to the storage",
                                driver_text(d, "Device"));
         poll(NULL, 0, AGAIN_MS);
-        if (holder_check(d, device, true) != DRIVER_DONE)
+        if (check_reservation_is_held(d, device, true) != DRIVER_DONE)
             return DRIVER_FAILED;
     }
     return DRIVER_DONE;

@@ -11,10 +11,10 @@
 
 /* Check that this node still holds the reservation. Blocks for a second at most. A loss is final
  * for this process, so the thorough check confirms what the quick one has found. */
-enum driver_outcome holder_check(struct driver *d, dev_t device, bool thorough);
+enum driver_outcome check_reservation_is_held(struct driver *d, dev_t device, bool thorough);
 /* For resume(): wait until each disk confirms that this node holds it. The storage may have been
  * unreachable for the same reason that the lease expired. Does nothing without a reservation. */
-enum driver_outcome holder_confirm(struct driver *d, dev_t device);
+enum driver_outcome await_reservation_confirmed(struct driver *d, dev_t device);
 /* Report whether the resource may be suspended. The kernel then goes on writing its cache, so each
  * disk must refuse this node once a successor has started. */
 void holder_report_suspendable(const struct driver *d);

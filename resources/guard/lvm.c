@@ -59,7 +59,7 @@ bool lvm_is_physical_volume(const char *directory, struct arena *a)
 
     if (block_is_mapping(directory, "LVM-", a))
         return false;
-    blkid_probe probe = blkid_new_probe_from_filename(block_node(directory, a));
+    blkid_probe probe = blkid_new_probe_from_filename(block_device_path(directory, a));
     if (probe == NULL)
         return false;
     posix_fadvise(blkid_probe_get_fd(probe), 0, 0, POSIX_FADV_DONTNEED);

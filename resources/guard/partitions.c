@@ -63,7 +63,7 @@ static enum driver_outcome remove_outdated_partitions(struct table *t)
                 DRIVER_NOT_HERE, ERROR_BUSY,
                 "another node has moved or deleted the partition %s, but this node "
                 "has it open: close what lies on it, and run `partprobe %s`",
-                block_node(*one, a), shell_path(block_node(t->disk, a)).text);
+                block_device_path(*one, a), shell_path(block_device_path(t->disk, a)).text);
     }
     return DRIVER_DONE;
 }
@@ -87,7 +87,8 @@ static void add_or_resize_partitions(struct table *t)
 
 static void wait_for_udev(struct driver *d, const char *disk)
 {
-    driver_progress(TOOL_MS, "udev to name the partitions of %s", block_node(disk, &d->call));
+    driver_progress(TOOL_MS, "udev to name the partitions of %s",
+                    block_device_path(disk, &d->call));
     TOOL_RUN(&d->call, "udevadm", "settle", "--timeout=30");
 }
 
@@ -117,7 +118,7 @@ static enum driver_outcome refresh_multipath_partitions(struct driver *d, const 
         return DRIVER_DONE;
     const char *rest = strncmp(part, name, strlen(name)) == 0 ? part + strlen(name) : "-part";
     const char *delimiter = arena_strndup(a, rest, strcspn(rest, "0123456789"));
-    const char *const argv[] = {"kpartx", "-un", "-p", delimiter, block_node(map, a), NULL};
+    const char *const argv[] = {"kpartx", "-un", "-p", delimiter, block_device_path(map, a), NULL};
 
     driver_progress(2 * TOOL_MS, "kpartx to read the partitions of %s", name);
     struct tool_output r = tool_capture(argv, TOOL_MS, a);
@@ -143,7 +144,7 @@ enum driver_outcome partitions_refresh(struct driver *d, const char *disk)
     if (attribute_number(&t, disk, "ext_range") <= 1 ||
         strcmp(block_attribute(disk, "loop/partscan", &d->call), "0") == 0)
         return DRIVER_DONE; /* The kernel tracks no partitions of this disk. */
-    blkid_probe probe = blkid_new_probe_from_filename(block_node(disk, &d->call));
+    blkid_probe probe = blkid_new_probe_from_filename(block_device_path(disk, &d->call));
     if (probe == NULL)
         return DRIVER_DONE;
     t.fd = blkid_probe_get_fd(probe);

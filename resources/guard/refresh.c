@@ -13,10 +13,10 @@ enum driver_outcome refresh_disks(struct driver *d, const char *directory)
 {
     struct arena *a = &d->call;
 
-    for (const char **disk = block_disks(directory, a); *disk != NULL; disk++) {
+    for (const char **disk = block_underlying_disks(directory, a); *disk != NULL; disk++) {
         if (!rescan_applies(*disk, a))
             continue;
-        driver_progress(INT32_MAX, "the rescan of %s", block_node(*disk, a));
+        driver_progress(INT32_MAX, "the rescan of %s", block_device_path(*disk, a));
         struct rescan r = rescan_disk(*disk, a);
         if (r.fault != NULL)
             return driver_fail(ERROR_IO_DEVICE, "%s", r.fault);
@@ -35,7 +35,7 @@ static void reload_mapping(struct driver *d, const char *directory)
     static const char script[] = "dmsetup table --showkeys \"$0\" | dmsetup load \"$0\" && "
                                  "dmsetup resume --noflush --nolockfs \"$0\"";
     struct arena *a = &d->call;
-    const char *node = block_node(directory, a);
+    const char *node = block_device_path(directory, a);
 
     driver_progress(TOOL_MS, "the reload of %s", node);
     struct tool_output r =
@@ -76,7 +76,7 @@ static void reenable_cache_flushes(struct driver *d, const char *directory)
 static bool is_refreshed_by_disk_resource(struct driver *d, const char *disk,
                                           enum refresh_scope scope)
 {
-    return scope == REFRESH_BELOW && disk_claim_covers(block_node(disk, &d->call), &d->call);
+    return scope == REFRESH_BELOW && disk_claim_covers(block_device_path(disk, &d->call), &d->call);
 }
 
 /* The disk resources of a volume group may start concurrently. Each rescans its disk before it
@@ -87,7 +87,7 @@ enum driver_outcome refresh_storage(struct driver *d, dev_t device, enum refresh
     const char *directory = block_directory(device, &d->call);
     enum driver_outcome outcome;
 
-    for (const char **disk = block_disks(directory, &d->call); *disk != NULL; disk++)
+    for (const char **disk = block_underlying_disks(directory, &d->call); *disk != NULL; disk++)
         if (!is_refreshed_by_disk_resource(d, *disk, scope) &&
             ((outcome = refresh_disks(d, *disk)) != DRIVER_DONE ||
              (outcome = partitions_refresh(d, *disk)) != DRIVER_DONE))
@@ -101,16 +101,17 @@ enum driver_outcome refresh_storage(struct driver *d, dev_t device, enum refresh
     return DRIVER_DONE;
 }
 
-enum driver_outcome refresh_predict(struct driver *d, dev_t device, enum refresh_scope scope)
+enum driver_outcome predict_storage_refresh(struct driver *d, dev_t device,
+                                            enum refresh_scope scope)
 {
-    for (const char **disk = block_disks(block_directory(device, &d->call), &d->call);
+    for (const char **disk = block_underlying_disks(block_directory(device, &d->call), &d->call);
          *disk != NULL; disk++)
         if (partitions_refresh(d, *disk) != DRIVER_DONE)
             return DRIVER_NOT_HERE;
     return volumes_predict_refresh(d, device, scope);
 }
 
-bool refresh_updates_size(dev_t device, struct arena *a)
+bool can_refresh_device_size(dev_t device, struct arena *a)
 {
     const char *directory = block_directory(device, a);
 

@@ -16,10 +16,11 @@ enum refresh_scope {
 
 enum driver_outcome refresh_storage(struct driver *d, dev_t device, enum refresh_scope scope);
 /* For could_start(): fail if a refresh would fail, or would deactivate a volume that exists. */
-enum driver_outcome refresh_predict(struct driver *d, dev_t device, enum refresh_scope scope);
+enum driver_outcome predict_storage_refresh(struct driver *d, dev_t device,
+                                            enum refresh_scope scope);
 /* Rescan the disks below a device, which is named as in resources/disk/block.h. */
 enum driver_outcome refresh_disks(struct driver *d, const char *directory);
 /* Return whether a refresh gives the device the size that it has on other nodes. */
-bool refresh_updates_size(dev_t device, struct arena *a);
+bool can_refresh_device_size(dev_t device, struct arena *a);
 
 #endif

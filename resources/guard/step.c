@@ -44,15 +44,16 @@ static enum disk_result open_disk(struct step *s)
                          device);
     if (!S_ISBLK(file.st_mode))
         return disk_fail(&s->disk, DISK_INVALID, "%s is not a block device", device);
-    const char *named = block_directory(file.st_rdev, a), **disks = block_disks(named, a);
+    const char *named = block_directory(file.st_rdev, a),
+               **disks = block_underlying_disks(named, a);
     s->directory = disks[0];
     if (block_fills_disk(named, a))
         return disk_open(&s->disk, path);
     if (s->action == DISK_STEP_INSPECT && disks[1] == NULL)
-        return disk_open(&s->disk, block_node(disks[0], a));
+        return disk_open(&s->disk, block_device_path(disks[0], a));
     return disk_fail(&s->disk, DISK_INVALID,
                      "%s is not a whole disk. Name a resource of type `disk` for %s%s instead",
-                     device, block_node(disks[0], a),
+                     device, block_device_path(disks[0], a),
                      disks[1] != NULL ? ", and then for each other disk below it," : "");
 }
 
@@ -84,7 +85,7 @@ static enum disk_result open_devices_exclusively(struct step *s)
     if (s->use != NULL)
         return disk_fail(d, DISK_INVALID, "%s. Stop that use first", s->use);
     for (const char **one = block_list_above(s->directory, &s->arena); *one != NULL; one++)
-        (void)open(block_node(*one, &s->arena), O_RDONLY | O_EXCL | O_NONBLOCK | O_CLOEXEC);
+        (void)open(block_device_path(*one, &s->arena), O_RDONLY | O_EXCL | O_NONBLOCK | O_CLOEXEC);
     /* Flush an earlier run's dirty pages now, while the disk still refuses this node's writes. */
     device_drop_caches(s->directory, &s->arena);
     enum disk_result result = read_holder_and_keys(s);
@@ -174,8 +175,9 @@ static enum disk_place locate_device(struct step *s, const struct value *device)
 
     if (s->directory == NULL || path == NULL || stat(path, &file) != 0 || !S_ISBLK(file.st_mode))
         return DISK_PLACE_UNKNOWN;
-    for (const char **one = block_disks(block_directory(file.st_rdev, a), a); *one != NULL; one++)
-        if (block_number(*one, a) == block_number(s->directory, a))
+    for (const char **one = block_underlying_disks(block_directory(file.st_rdev, a), a);
+         *one != NULL; one++)
+        if (block_device_number(*one, a) == block_device_number(s->directory, a))
             return DISK_PLACE_HERE;
     return DISK_PLACE_ELSEWHERE;
 }
@@ -210,7 +212,7 @@ int disk_step_main(int argc, char **argv)
     struct step s = {0};
 
     if (argc != 2 || strcmp(argv[1], "step") != 0 ||
-        (s.order = standby_read_question(&s.arena)) == NULL) {
+        (s.order = standby_read_check_input(&s.arena)) == NULL) {
         fprintf(stderr, "%s: only holdfast-monitor runs this program\n", argv[0]);
         arena_release(&s.arena);
         return 2;

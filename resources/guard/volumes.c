@@ -77,7 +77,7 @@ static void add_volume(struct volumes *all, const char *directory, bool is_neede
 
     if (all->count < all->capacity && is_unlisted_volume(all, directory))
         all->items[all->count++] =
-            (struct volume){block_directory(block_number(directory, a), a),
+            (struct volume){block_directory(block_device_number(directory, a), a),
                             block_attribute(directory, "dm/uuid", a),
                             device_mapper_path(directory, a), .is_needed = is_needed};
 }
@@ -88,7 +88,7 @@ static bool add_volume_group(struct volumes *all, const char *physical)
 {
     struct driver *d = all->driver;
     const char **one = block_list("/sys", "block", &d->call);
-    const char *node = block_node(physical, &d->call);
+    const char *node = block_device_path(physical, &d->call);
 
     while (*one != NULL && !is_unlisted_volume(all, *one))
         one++;

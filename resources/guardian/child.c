@@ -200,7 +200,7 @@ static bool enforce_lease(struct child *w)
     } else if (child_deadline_has_passed(w)) {
         w->killing = true;
         w->at_once |= !w->plan->one_shot;
-        child_kill_known(w); /* Kill first: a notified monitor may take the CPU. */
+        child_kill_known_process_groups(w); /* Kill first: a notified monitor may take the CPU. */
         child_send_event(w, GUARDIAN_EXPIRED, w->stopping, 0);
     } else {
         child_record_lease_expiry(w);
@@ -385,7 +385,7 @@ _Noreturn void guardian_live(const struct guardian_plan *plan, const struct guar
     w.at_once |= child_is_suspended(&w) && child_lease_has_expired(&w);
     w.suspension = (struct child_suspension){.successor = w.suspension.successor};
     if (plan->driver != NULL)
-        child_clean_up_driven(&w);
+        child_clean_up_after_driver(&w);
     else
         undo(&w);
     if (plan->driver == NULL || holds_are_empty(plan->driver->holds_fd))

@@ -120,9 +120,9 @@ void child_kill_side_command(const struct child *w, enum guardian_command comman
 bool child_wait_for_child(int timeout_ms);
 /* Kill the process groups that this guardian has started, and the cgroup, each with one call.
  * Nearly always, these are all processes of the service. */
-void child_kill_known(const struct child *w);
-/* Kill all descendants. The walk over /proc, which costs far more, finds what child_kill_known()
- * does not. */
+void child_kill_known_process_groups(const struct child *w);
+/* Kill all descendants. The walk over /proc, which costs far more, finds what
+ * child_kill_known_process_groups() does not. */
 void child_kill_everything(struct child *w);
 /* Kill only the driver and its checks, and leave the service's processes running. */
 void child_release(struct child *w);
@@ -161,7 +161,7 @@ void child_advance_suspension(struct child *w);
 /* child_holds.c */
 
 /* Release the holds of a driver whose processes are gone, and run the driver's clean-up. */
-void child_clean_up_driven(struct child *w);
+void child_clean_up_after_driver(struct child *w);
 
 /* child_abuse.c: each may send GUARDIAN_EXCEEDED and set `killing`. */
 

@@ -25,7 +25,7 @@ static void kill_service_over_limit(struct child *w, struct guardian_message *m)
 {
     m->news = GUARDIAN_EXCEEDED;
     w->killing = true;
-    child_kill_known(w);
+    child_kill_known_process_groups(w);
     child_send(w, m);
 }
 

@@ -21,7 +21,7 @@ static void release_holds(const struct child *w)
 
     for (int wait_ms = 1; !holds_release_all(fd, true);) {
         if (wait_ms >= KILL_ROUND_MS && holds_find(fd, HOLD_MOUNT, &mount))
-            hold_mount_evict(&mount);
+            hold_mount_kill_users_and_unmount(&mount);
         poll(NULL, 0, wait_ms);
         wait_ms += wait_ms < KILL_ROUND_MS_MAX ? 1 + wait_ms / 4 : 0;
     }
@@ -35,7 +35,7 @@ static void release_overdue_mount(const struct child *w)
     uint64_t end_ms = holds_lease_expiry_ms(fd);
 
     if (end_ms != 0 && w->plan->budget_ms != 0 &&
-        clock_boot_ms() >= end_ms + holds_stop_share_ms(w->plan->budget_ms) &&
+        clock_boot_ms() >= end_ms + stop_share_of_budget_ms(w->plan->budget_ms) &&
         holds_find(fd, HOLD_MOUNT, NULL))
         holds_release_all(fd, false);
 }
@@ -79,7 +79,7 @@ static void run_clean_up(struct child *w, uint32_t limit_ms)
         run_clean_up(w, limit_ms);
 }
 
-void child_clean_up_driven(struct child *w)
+void child_clean_up_after_driver(struct child *w)
 {
     const struct guardian_driver *driver = w->plan->driver;
     bool has_run = w->main_group != 0 || w->plan->only_undo;
@@ -91,5 +91,5 @@ void child_clean_up_driven(struct child *w)
     else if ((has_run && !w->at_once) || !holds_are_empty(driver->holds_fd))
         run_clean_up(w, CLEAN_UP_MS);
     if (holds_are_empty(driver->holds_fd))
-        unlink(driver->holds_path);
+        unlink(driver->build_holds_file_path);
 }

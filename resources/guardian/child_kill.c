@@ -170,7 +170,7 @@ bool child_wait_for_child(int timeout_ms)
     return sigtimedwait(&set, NULL, &limit) > 0;
 }
 
-void child_kill_known(const struct child *w)
+void child_kill_known_process_groups(const struct child *w)
 {
     if (w->main != 0) {
         kill(-w->main_group, SIGKILL);
@@ -192,11 +192,11 @@ void child_kill_everything(struct child *w)
     struct tree tree = {0};
     unsigned blind = 0;
     int wait_ms = KILL_ROUND_MS;
-    /* If the main process was reaped, child_kill_known() spares its group, whose number may belong
-     * to another group now. So look for processes at once. */
+    /* If the main process was reaped, child_kill_known_process_groups() spares its group, whose
+     * number may belong to another group now. So look for processes at once. */
     bool must_scan = w->main == 0;
 
-    child_kill_known(w);
+    child_kill_known_process_groups(w);
     while (child_reap(w)) {
         if (!must_scan && child_wait_for_child(wait_ms) && ++blind < KILL_ROUNDS_BLIND)
             continue;

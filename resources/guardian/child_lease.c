@@ -46,7 +46,7 @@ static uint32_t monitor_grace_ms(const struct child *w)
     /* Keep a part of the TerminateBudget for the clean-up. After a stop that hangs, the clean-up
      * would otherwise come when the group runs elsewhere. */
     if (driver != NULL && holds_find(driver->holds_fd, HOLD_UNDO, NULL))
-        return holds_stop_share_ms(budget_ms);
+        return stop_share_of_budget_ms(budget_ms);
     return budget_ms;
 }
 
@@ -83,10 +83,10 @@ int child_watch_lease(struct child *w)
     if (w->timer < 0)
         return -1;
     /* Read in this order: a shared timer that has not fired covers the expiry that is read next. */
-    rings = lease_end_rings(w->deadline);
+    rings = lease_end_timer_has_fired(w->deadline);
     end_ms = atomic_load(&w->deadline->at_ms);
     if (!rings && !w->rests && end_ms != 0 && clock_boot_ms() + RING_MS >= end_ms) {
-        lease_end_ring(w->deadline);
+        lease_end_fire_timer(w->deadline);
         rings = true;
     }
     if (rings)

@@ -37,7 +37,7 @@ void child_kill_suspended(struct child *w, const char *why)
     struct guardian_message m = {.news = GUARDIAN_ABANDONED};
 
     w->killing = w->at_once = true;
-    child_kill_known(w);
+    child_kill_known_process_groups(w);
     snprintf(m.text, sizeof m.text, "%s", why);
     child_send(w, &m);
 }

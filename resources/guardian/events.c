@@ -46,7 +46,7 @@ static void on_suspension_message(struct guardian *g, const struct guardian_mess
                                                               : SUSPENSION_ABANDONED;
 
     if (news == SUSPENSION_ABANDONED)
-        guardian_clear_lease_duty(g);
+        guardian_unassign_lease_timer(g);
     else if ((uint32_t)m->detail != g->suspension_number)
         return;
     if (g->events->suspension != NULL)
@@ -97,7 +97,7 @@ static void dispatch_message(struct guardian *g, const struct guardian_message *
         log_error("guardian",
                   "guardian process %d killed its service: the lease expired, and the monitor %s",
                   (int)g->pid, m->value != 0 ? "had not stopped it in time" : "did not react");
-        guardian_clear_lease_duty(g);
+        guardian_unassign_lease_timer(g);
         if (g->events->expired != NULL)
             g->events->expired(g->data);
         return;

@@ -259,7 +259,7 @@ void guardian_resume(struct guardian *g)
 static void order_kill(struct guardian *g, enum guardian_order order)
 {
     guardian_send_order(g, order, 0);
-    guardian_clear_lease_duty(g);
+    guardian_unassign_lease_timer(g);
     /* Holds are outside the namespace and the cgroup: if the guardian was stopped by a signal,
      * nothing else would release them. */
     if (g->plan.driver != NULL && g->pid != 0 && !g->lost && !g->ended)

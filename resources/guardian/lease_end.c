@@ -79,14 +79,14 @@ void lease_end_set(struct lease_end *d, uint64_t at_ms)
         arm_shared_timers(d, at_ms);
 }
 
-void lease_end_ring(const struct lease_end *d)
+void lease_end_fire_timer(const struct lease_end *d)
 {
     static const struct itimerspec long_ago = {.it_value.tv_nsec = 1};
 
     timerfd_settime(d->alarm, TFD_TIMER_ABSTIME, &long_ago, NULL);
 }
 
-bool lease_end_rings(const struct lease_end *d)
+bool lease_end_timer_has_fired(const struct lease_end *d)
 {
     struct pollfd alarm = {.fd = d->alarm, .events = POLLIN};
 

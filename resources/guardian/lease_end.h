@@ -49,8 +49,8 @@ void lease_end_free(struct lease_end *d);
 /* Move the end and the alarm. For the monitor only. */
 void lease_end_set(struct lease_end *d, uint64_t at_ms);
 /* Ring the alarm now. It rings until the next lease_end_set(). */
-void lease_end_ring(const struct lease_end *d);
-bool lease_end_rings(const struct lease_end *d);
+void lease_end_fire_timer(const struct lease_end *d);
+bool lease_end_timer_has_fired(const struct lease_end *d);
 /* Set a timerfd of CLOCK_BOOTTIME to fire by `at_ms`, perhaps earlier (clock_timer_ms()); 0:
  * never. */
 void lease_end_arm(int timer, uint64_t at_ms);

@@ -86,7 +86,7 @@ void guardian_send_order(struct guardian *g, enum guardian_order order, int comm
  * guardians have a timer of their own. */
 void guardian_assign_lease_timer(struct guardian *g);
 /* Stop relying on the lease timer of a guardian that is stopping its service, or is dead. */
-void guardian_clear_lease_duty(struct guardian *g);
+void guardian_unassign_lease_timer(struct guardian *g);
 
 /* abuse_checks.c */
 

@@ -117,7 +117,7 @@ static void on_guardian_exited(struct guardian *g, int status)
     while (guardian_receive_message(g))
         continue;
     pace_end(&g->all->pace, &g->turn);
-    guardian_clear_lease_duty(g);
+    guardian_unassign_lease_timer(g);
     if (g->said_gone) {
         guardian_report_gone(g);
         return;

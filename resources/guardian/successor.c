@@ -15,7 +15,7 @@ enum { WAIT_MS = 2000 }; /* The predecessor's guardian may be frozen, too. */
 
 static bool make_successor_socket_address(uint64_t identity, struct sockaddr_un *ret)
 {
-    char *dir = identity != 0 ? holds_dir() : NULL;
+    char *dir = identity != 0 ? ensure_holds_directory() : NULL;
 
     if (dir == NULL)
         return false;

@@ -204,14 +204,14 @@ static struct handler *driven_open(const struct handler_context *context)
 /* Create the holds file with the start order in it, and the driver's socket. False with errno. */
 static bool create_holds_file_and_socket(struct handler *h, const uint8_t *instructions, size_t len)
 {
-    char *path = holds_path(h->context->dir, h->context->id);
+    char *path = build_holds_file_path(h->context->dir, h->context->id);
     int link[2];
 
     if (path == NULL)
         return false;
-    h->driver.holds_path = arena_strndup(&h->arena, path, strlen(path));
+    h->driver.build_holds_file_path = arena_strndup(&h->arena, path, strlen(path));
     free(path);
-    h->driver.holds_fd = holds_create(h->driver.holds_path);
+    h->driver.holds_fd = holds_create(h->driver.build_holds_file_path);
     if (h->driver.holds_fd < 0)
         return false;
     h->order = HOLDS_FIRST_ORDER;
@@ -361,7 +361,7 @@ static void driven_close(struct handler *h)
     assert(h->guardian == NULL);
     credentials_remove(h->plan.secrets_dir);
     if (h->driver.holds_fd >= 0) {
-        unlink(h->driver.holds_path);
+        unlink(h->driver.build_holds_file_path);
         close(h->driver.holds_fd);
     }
     if (h->link >= 0)

@@ -46,7 +46,7 @@ static void leftover_init(struct leftover *l, const char *path, const char *dir,
     const char *program = NULL;
 
     l->driver = (struct guardian_driver){
-        .link_fd = -1, .holds_fd = open(path, O_RDWR | O_CLOEXEC), .holds_path = path};
+        .link_fd = -1, .holds_fd = open(path, O_RDWR | O_CLOEXEC), .build_holds_file_path = path};
     if (l->driver.holds_fd < 0 && errno != ENOENT) {
         log_error("monitor",
                   "cannot check for resources left running by a previous monitor process: %s: %s",

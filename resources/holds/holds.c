@@ -39,7 +39,7 @@ static char *holds_directory_path(void)
                           : xasprintf("/dev/shm/holdfast-holds-%u", (unsigned)geteuid());
 }
 
-char *holds_dir(void)
+char *ensure_holds_directory(void)
 {
     char *dir = holds_directory_path();
 
@@ -63,9 +63,9 @@ static char *holds_file_prefix(const char *dir)
     return xasprintf("%016" PRIx64 "-", digest);
 }
 
-char *holds_path(const char *dir, uint64_t id)
+char *build_holds_file_path(const char *dir, uint64_t id)
 {
-    char *top = holds_dir(), *prefix, *path;
+    char *top = ensure_holds_directory(), *prefix, *path;
 
     if (top == NULL)
         return NULL;

@@ -64,7 +64,7 @@ struct hold {
         struct {
             uint32_t limit_ms; /* The longest time that one run of clean_up() may take. */
             uint32_t note;     /* For the driver's own use. */
-            uint32_t stop_ms;  /* See driver_undo_ms(). */
+            uint32_t stop_ms;  /* See driver_cleanup_stop_ms(). */
         } undo;
         struct {
             uint32_t note; /* For the driver's own use. */
@@ -83,10 +83,10 @@ struct hold {
 
 /* Get the directory of the holds files, and create it if it is missing. The caller frees it. NULL
  * with errno if it cannot be created or belongs to another user. */
-char *holds_dir(void);
+char *ensure_holds_directory(void);
 /* Build the path of the holds file for resource `id` of the monitor process with directory `dir`.
- * The caller frees it; NULL with errno, as holds_dir(). */
-char *holds_path(const char *dir, uint64_t id);
+ * The caller frees it; NULL with errno, as ensure_holds_directory(). */
+char *build_holds_file_path(const char *dir, uint64_t id);
 /* Create a holds file with an empty table. Returns its descriptor, or -1 with errno. */
 int holds_create(const char *path);
 /* List the holds files that earlier monitor processes of `dir` have left in this boot, NULL after
@@ -142,7 +142,7 @@ uint64_t holds_lease_expiry_ms(int fd); /* 0: the lease has not expired. */
 void holds_record_timely_stop(int fd, bool runs);
 bool holds_has_timely_stop(int fd);
 /* Get the part of the TerminateBudget that a stop may use if a clean-up (HOLD_UNDO) must follow. */
-static inline uint32_t holds_stop_share_ms(uint32_t budget_ms)
+static inline uint32_t stop_share_of_budget_ms(uint32_t budget_ms)
 {
     return budget_ms - budget_ms / 4;
 }

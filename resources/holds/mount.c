@@ -84,19 +84,19 @@ bool hold_mount_init(struct hold *ret, const char *point, const char *node, uint
     return true;
 }
 
-const char *hold_mount_node(const struct hold *hold)
+const char *hold_mount_device_path(const struct hold *hold)
 {
     return hold->mount.device != 0 ? hold->path + strlen(hold->path) + 1 : "";
 }
 
-bool hold_mount_is_claimed(const struct hold *hold)
+bool hold_mount_device_is_busy(const struct hold *hold)
 {
     struct stat s;
 
     /* A device that was removed from the machine cannot be written any more. */
-    if (stat(hold_mount_node(hold), &s) != 0 || s.st_rdev != hold->mount.device)
+    if (stat(hold_mount_device_path(hold), &s) != 0 || s.st_rdev != hold->mount.device)
         return false;
-    int fd = open(hold_mount_node(hold), O_RDONLY | O_EXCL | O_NONBLOCK | O_CLOEXEC);
+    int fd = open(hold_mount_device_path(hold), O_RDONLY | O_EXCL | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0)
         return errno == EBUSY || errno == EMFILE || errno == ENFILE || errno == ENOMEM;
     close(fd);
@@ -107,7 +107,7 @@ static bool is_detached_loop(const struct hold *hold)
 {
     if ((hold->mount.flags & HOLD_MOUNT_LOOP) == 0)
         return false;
-    uint64_t sequence = disk_sequence(hold_mount_node(hold));
+    uint64_t sequence = disk_sequence(hold_mount_device_path(hold));
     return sequence != 0 && sequence != hold->mount.disk_sequence;
 }
 
@@ -199,7 +199,7 @@ static struct mount_users signal_users(const struct mount_scan *s, int signal)
     const struct mount_table covered = {(void *)s->covered.data,
                                         s->covered.len / sizeof(struct mount_entry)};
 
-    if (covered.count == 0 && !hold_mount_is_claimed(s->hold))
+    if (covered.count == 0 && !hold_mount_device_is_busy(s->hold))
         return (struct mount_users){0};
     return mount_users_signal(&covered, s->hold->mount.device, signal);
 }
@@ -328,9 +328,9 @@ static bool unmount_all(struct mount_scan *s, int held_flags)
     for (size_t i = 0; namespace_at(s, i) != NULL; i++)
         if (namespace_has_held_mount(s, namespace_at(s, i)))
             all &= unmount_in_namespace(s, namespace_at(s, i));
-    for (size_t i = 0; all && namespace_at(s, i) != NULL && hold_mount_is_claimed(s->hold); i++)
+    for (size_t i = 0; all && namespace_at(s, i) != NULL && hold_mount_device_is_busy(s->hold); i++)
         unmount_in_namespace(s, namespace_at(s, i));
-    return all && !hold_mount_is_claimed(s->hold);
+    return all && !hold_mount_device_is_busy(s->hold);
 }
 
 /* Shut the file system down; returns a descriptor of it, or -1. Compare the device of the open
@@ -432,7 +432,7 @@ static struct mount_users kill_users_again(const struct hold *hold)
     return hold_mount_signal_users(hold, SIGKILL);
 }
 
-bool hold_mount_evict(const struct hold *hold)
+bool hold_mount_kill_users_and_unmount(const struct hold *hold)
 {
     const struct mount_users first = hold_mount_signal_users(hold, SIGKILL);
     struct mount_scan s;

@@ -31,9 +31,9 @@ enum {
 /* Fill in a hold on `point`. `node` is the path of the block device, or NULL. False with errno. */
 bool hold_mount_init(struct hold *ret, const char *point, const char *node, uint32_t flags);
 /* Get the path of the block device; "" if there is none. Borrowed from `hold`. */
-const char *hold_mount_node(const struct hold *hold);
+const char *hold_mount_device_path(const struct hold *hold);
 /* Return whether the block device is mounted, or in another exclusive use such as fsck. */
-bool hold_mount_is_claimed(const struct hold *hold);
+bool hold_mount_device_is_busy(const struct hold *hold);
 
 /* Send `signal` (0: none) to the processes that use the held file system. */
 struct mount_users hold_mount_signal_users(const struct hold *hold, int signal);
@@ -46,7 +46,7 @@ bool hold_mount_unmount(const struct hold *hold);
 /* Try once to unmount although killed users are replaced at once, as by a supervisor. The mount
  * point of a device looks empty while they are killed. Does nothing if there are no users. Returns
  * whether it has unmounted all. Blocks. */
-bool hold_mount_evict(const struct hold *hold);
+bool hold_mount_kill_users_and_unmount(const struct hold *hold);
 /* Try once to release the file system by force: shut it down without writing anything, if it has
  * HOLD_MOUNT_SHUTS_DOWN, and thaw it then; kill its users; unmount it once they are gone. Returns
  * whether all is gone. May block, but not before the shutdown has taken effect. */

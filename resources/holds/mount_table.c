@@ -118,7 +118,7 @@ static bool is_btrfs(const struct mount_entry *m)
     return strcmp(m->type, "btrfs") == 0 && path_is_within(m->source, "/dev");
 }
 
-bool mount_is_of(const struct mount_entry *m, dev_t device)
+bool mount_is_of_device(const struct mount_entry *m, dev_t device)
 {
     struct stat s;
 
@@ -164,7 +164,7 @@ const struct mount_entry *mount_table_find(const struct mount_table *t, const st
 static bool is_covered_by_hold(const struct mount_entry *m, const struct hold *hold,
                                const struct mount_entry *made)
 {
-    if (mount_is_of(m, hold->mount.device))
+    if (mount_is_of_device(m, hold->mount.device))
         return true;
     if (made == NULL || m->device != made->device)
         return false;

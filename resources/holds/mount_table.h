@@ -41,7 +41,7 @@ size_t mount_table_mark_held_mounts(struct mount_table *t, const struct hold *ho
                                     const struct mount_entry *made);
 
 /* Return whether `m` is a mount of the block device `device`, which may be 0: none. */
-bool mount_is_of(const struct mount_entry *m, dev_t device);
+bool mount_is_of_device(const struct mount_entry *m, dev_t device);
 /* Get the id of the mount that `path` (below `at`) leads to, without asking its file system; -1 if
  * the path leads nowhere. */
 int mount_id_at(int at, const char *path);

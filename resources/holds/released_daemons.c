@@ -12,7 +12,7 @@
 /* Get the path of the process's marker file, to free; NULL if the process is gone. */
 static char *marker_file_path(pid_t pid)
 {
-    char *dir = holds_dir(), *path = NULL;
+    char *dir = ensure_holds_directory(), *path = NULL;
     struct hold hold;
 
     if (dir != NULL && hold_process_init(&hold, pid))

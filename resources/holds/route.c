@@ -15,8 +15,8 @@ bool route_address_is_set(const uint8_t bytes[16])
     return memcmp(bytes, &in6addr_any, sizeof in6addr_any) != 0;
 }
 
-void route_request(const struct route *r, uint16_t type, uint16_t flags,
-                   struct netlink_request *ret)
+void begin_route_request(const struct route *r, uint16_t type, uint16_t flags,
+                         struct netlink_request *ret)
 {
     size_t len = r->fixed.rtm_family == AF_INET ? 4 : 16;
 
@@ -38,7 +38,7 @@ void route_delete(const struct route *r)
 {
     struct netlink_request request;
 
-    route_request(r, RTM_DELROUTE, 0, &request);
+    begin_route_request(r, RTM_DELROUTE, 0, &request);
     (void)netlink_transact(&request, NULL, NULL); /* The route may be gone already. */
 }
 
@@ -46,7 +46,7 @@ void route_delete(const struct route *r)
  * index only if the hold lacks the interface's name: otherwise the index may change. */
 static char *route_file_path(const struct hold *hold)
 {
-    char *dir = holds_dir(), *path, text[INET6_ADDRSTRLEN] = "";
+    char *dir = ensure_holds_directory(), *path, text[INET6_ADDRSTRLEN] = "";
     struct stat network = {0};
 
     if (dir == NULL)

@@ -28,8 +28,8 @@ struct route_list {
 
 bool route_address_is_set(const uint8_t bytes[16]);
 /* Begin a netlink request of `type`, such as RTM_NEWROUTE. One more numeric attribute fits. */
-void route_request(const struct route *r, uint16_t type, uint16_t flags,
-                   struct netlink_request *ret);
+void begin_route_request(const struct route *r, uint16_t type, uint16_t flags,
+                         struct netlink_request *ret);
 void route_delete(const struct route *r);
 
 /* Read the list of routes of a held address; it is empty if there is no file. */

@@ -67,7 +67,7 @@ bool monitor_files_lock(struct monitor_files *f, const char *dir)
             usleep(LOCK_RETRY_US);
         error = locked ? 0 : make_lock_file(f, path);
         locked = error == 0;
-        if (locked && init_marker_is_alive(dir))
+        if (locked && init_namespace_has_processes(dir))
             error = EWOULDBLOCK;
     }
     if (error == 0)
@@ -104,7 +104,7 @@ static int make_init_marker(const struct monitor_files *f, const char *path)
 static int recreate_file_if_missing(struct monitor_files *f, struct path_watch *w, const char *name,
                                     int (*make)(const struct monitor_files *f, const char *path))
 {
-    if (!path_watch_has_vanished(w))
+    if (!watched_file_has_vanished(w))
         return 0;
     char *path = xasprintf("%s/%s", f->dir, name);
     int error = make(f, path);

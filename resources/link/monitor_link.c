@@ -281,7 +281,7 @@ static void monitor_on_notification(struct rpc_conn *c, const char *method,
 
 /* Return whether the monitor and everything that it ran are gone. Guardians hold the monitor's
  * lock, too, so it is free only when all of them have exited. If all were killed at once, the
- * kernel may still be killing the services; init_marker_is_alive() checks for that.
+ * kernel may still be killing the services; init_namespace_has_processes() checks for that.
  *
  * This function and spawn() open files on the loop, which blocks while a disk hangs. That is
  * harmless: while no monitor answers, this node can start nothing, and a renewal of its lease would
@@ -297,7 +297,7 @@ static bool monitor_is_dead(const struct monitor *m, uint32_t *ret_code)
         *ret_code = error_from_errno(errno);
         return false;
     }
-    dead = flock(fd, LOCK_EX | LOCK_NB) == 0 && !init_marker_is_alive(m->dir);
+    dead = flock(fd, LOCK_EX | LOCK_NB) == 0 && !init_namespace_has_processes(m->dir);
     close(fd);
     *ret_code = 0;
     return dead;

@@ -71,7 +71,7 @@ static uint32_t mask_block(const struct log_masked *f, uint64_t block, struct by
                              .len = text.len,
                              .marked = xcalloc(text.len + 1, sizeof(bool))};
 
-    log_secrets_mark_all(f->secrets, 1, &m);
+    log_secrets_find_in_text(f->secrets, 1, &m);
     for (size_t i = 0;
          f->begins_cut && block == 0 && i < MIN(m.len, BROKEN_BYTES_MAX) && text.data[i] >= ' ';
          i++)

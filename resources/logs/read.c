@@ -127,7 +127,8 @@ static void keep_last_lines(struct bytes *text, unsigned lines)
     bytes_consume(text, begin);
 }
 
-uint32_t log_text_tail(struct log_source *s, unsigned lines, struct bytes *ret, uint64_t *ret_end)
+uint32_t log_read_last_lines(struct log_source *s, unsigned lines, struct bytes *ret,
+                             uint64_t *ret_end)
 {
     struct log log;
     uint32_t code = open_log(s, &log);
@@ -168,7 +169,8 @@ static void drop_incomplete_line(struct bytes *text)
     }
 }
 
-uint32_t log_text_after(struct log_source *s, uint64_t from, struct bytes *ret, uint64_t *ret_end)
+uint32_t log_read_lines_after(struct log_source *s, uint64_t from, struct bytes *ret,
+                              uint64_t *ret_end)
 {
     struct log log;
     uint32_t code = open_log(s, &log);

@@ -183,7 +183,7 @@ static void flag_secret_pieces_of_length(const struct holder *const *holders, si
     }
 }
 
-void log_secrets_mark_all(const struct log_secrets *sets, size_t count, struct secret_marks *m)
+void log_secrets_find_in_text(const struct log_secrets *sets, size_t count, struct secret_marks *m)
 {
     const struct holder **by_len[SECRET_PIECE_BYTES_MAX + 1] = {0};
     struct arena a = {0};

@@ -31,6 +31,6 @@ void log_secrets_add(struct log_secrets *set, const struct secrets *s);
 void log_secrets_release(struct log_secrets *set);
 /* Flag the bytes of the text in `m` that match a secret's fingerprint in any of `count` sets. It
  * takes one pass for each length of a piece, however many sets there are. */
-void log_secrets_mark_all(const struct log_secrets *sets, size_t count, struct secret_marks *m);
+void log_secrets_find_in_text(const struct log_secrets *sets, size_t count, struct secret_marks *m);
 
 #endif

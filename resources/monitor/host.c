@@ -231,7 +231,7 @@ static uint32_t order_suspension(struct host *h, const struct value *params)
     u = find_unit(h, id);
     if (u == NULL)
         return 0;
-    bool continued = unit_continues(u);
+    bool continued = unit_runs_without_lease(u);
     unit_set_suspension(u, &terms);
     if (continued && !terms.continues && lease_is_over(h->lease)) {
         unit_expire(u, lease_now_ms(h->lease), ERROR_CLUSTER_NODE_DOWN, "lease expired");

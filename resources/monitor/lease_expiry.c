@@ -155,7 +155,7 @@ void host_on_lease_expired(void *data)
     suspension_begin(h);
     guardians_kill(h->guardians);
     HASH_ITER(hh, h->entries, e, next)
-    if (!unit_stays_suspended(e->unit) && !unit_continues(e->unit))
+    if (!unit_stays_suspended(e->unit) && !unit_runs_without_lease(e->unit))
         unit_expire(e->unit, lease_end_ms(h->lease), ERROR_CLUSTER_NODE_DOWN, "lease expired");
     host_follow_deadlines(h);
 }

@@ -243,7 +243,7 @@ void life_set_suspension(struct life *l, const struct monitor_suspension *terms)
     l->suspension = *terms;
     if (l->code == 0)
         l->unsuspendable =
-            type_suspension_obstacle(c->type, c->properties, c->budget_ms, terms->requested);
+            why_type_forbids_suspension(c->type, c->properties, c->budget_ms, terms->requested);
 }
 
 void life_free(struct life *l)

@@ -133,7 +133,7 @@ static void send_request(struct mark_writer *w, bool set)
     }
 }
 
-uint32_t mark_writer_put(struct mark_writer *w, bool set)
+uint32_t mark_writer_set_or_clear(struct mark_writer *w, bool set)
 {
     const int request = set ? ASKED_SET : ASKED_CLEAR;
 

@@ -140,7 +140,7 @@ static uint32_t refuse(const struct self_fencing *v, unsigned seconds, uint32_t 
 
 static uint32_t mark(struct self_fencing *v, char *message, size_t size)
 {
-    uint32_t rc = mark_writer_put(v->marks, true);
+    uint32_t rc = mark_writer_set_or_clear(v->marks, true);
     const char *dir = mark_writer_dir(v->marks);
 
     v->marked = true;
@@ -161,7 +161,7 @@ static uint32_t mark(struct self_fencing *v, char *message, size_t size)
  * Does not wait for a disk that hangs. */
 static void unmark(struct self_fencing *v)
 {
-    uint32_t rc = v->marked ? mark_writer_put(v->marks, false) : 0;
+    uint32_t rc = v->marked ? mark_writer_set_or_clear(v->marks, false) : 0;
 
     if (rc != 0 && rc != ERROR_IO_PENDING)
         log_warn("fence", "%s/monitor.reset cannot be removed: %s", mark_writer_dir(v->marks),

@@ -115,9 +115,9 @@ static void add_to_group(struct host *h, struct entry *e, uint64_t id)
 
 void suspension_update_resource(struct host *h, struct entry *e)
 {
-    uint64_t id = unit_suspension_terms(e->unit).group;
+    uint64_t id = unit_suspension_settings(e->unit).group;
 
-    if (e->group == NULL || unit_continues(e->unit))
+    if (e->group == NULL || unit_runs_without_lease(e->unit))
         e->incarnation = lease_incarnation(h->lease);
     if (e->group != NULL && e->group->id != id) {
         DL_DELETE(e->group->members, e);
@@ -156,7 +156,7 @@ uint64_t suspension_kill_time_ms(const struct host *h, const struct entry *e)
 {
     if (!unit_is_suspended(e->unit) || !lease_is_over(h->lease))
         return 0;
-    return lease_end_ms(h->lease) + unit_suspension_terms(e->unit).limit_ms;
+    return lease_end_ms(h->lease) + unit_suspension_settings(e->unit).limit_ms;
 }
 
 void suspension_init(struct host *h)

@@ -333,10 +333,10 @@ static const struct handler_events unit_events = {
     .controlled = unit_on_control_done,
     .acted = unit_on_action_done,
     .pid = unit_on_pid,
-    .note = unit_on_stop_obstacle,
+    .note = unit_on_stop_blocked,
     .notice = unit_on_notice,
-    .guard = unit_on_guard,
-    .hold_watchdog = unit_on_hold_watchdog,
+    .guard = unit_on_disk_protection,
+    .hold_watchdog = unit_on_watchdog_request,
     .suspension = unit_on_suspension,
 };
 
@@ -389,7 +389,7 @@ void unit_online(struct unit *u, const struct monitor_order *order)
         unit_start(u, life);
         return;
     }
-    if (unit_adopt(u, life)) {
+    if (unit_adopt_surviving_run(u, life)) {
         life_free(life);
         return;
     }
@@ -438,7 +438,7 @@ void unit_offline(struct unit *u, const struct monitor_stop *stop)
 {
     bool has_ended_itself = u->ended;
 
-    if (is_outdated(u, stop) || unit_refuses_stop(u, stop))
+    if (is_outdated(u, stop) || unit_refuse_stop_if_forbidden(u, stop))
         return;
     life_free(u->waiting);
     u->waiting = NULL;
@@ -604,9 +604,9 @@ void unit_describe(const struct unit *u, struct monitor_resource *ret)
         .notice_warns = u->notice.warns,
         .disk = {u->guard, u->guard_flags, u->guard_why},
         .suspended = unit_is_suspended(u),
-        .continues = unit_continues(u),
+        .continues = unit_runs_without_lease(u),
         .suspended_ms = u->suspension.lasted_ms,
-        .unsuspendable = unit_suspension_obstacle(u),
+        .unsuspendable = unit_why_not_suspendable(u),
         .promoted = u->copy.promoted,
         .listens = unit_takes_notifications(u),
         .notified = u->copy.notified,

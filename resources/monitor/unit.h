@@ -97,9 +97,9 @@ void unit_control(struct unit *u, const struct control *control, control_done do
 /* For suspension.h. A suspended resource keeps its state. It takes an order to go offline, but
  * stops only once it has resumed. */
 void unit_set_suspension(struct unit *u, const struct monitor_suspension *terms);
-struct monitor_suspension unit_suspension_terms(const struct unit *u); /* All 0 unless live. */
+struct monitor_suspension unit_suspension_settings(const struct unit *u); /* All 0 unless live. */
 bool unit_can_suspend(const struct unit *u);
-bool unit_continues(const struct unit *u); /* Lease expiry does not concern this run. */
+bool unit_runs_without_lease(const struct unit *u); /* Lease expiry does not concern this run. */
 /* Pass on whether the whole group of this live resource can be suspended. */
 void unit_allow_suspension(struct unit *u, bool allowed);
 /* Suspend the resource, `late_ms` after lease expiry. unit_report_suspension() must follow. */

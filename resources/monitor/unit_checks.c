@@ -46,7 +46,7 @@ void unit_begin_check(struct unit *u, enum unit_check check)
     if (check == CHECK_IS_ALIVE && ops->is_alive == NULL)
         check = CHECK_PROBE;
     u->check = check;
-    u->check_waits = unit_runs_control(u) || u->copy.running != COPY_IDLE;
+    u->check_waits = unit_is_running_control(u) || u->copy.running != COPY_IDLE;
     if (u->check_waits)
         return;
     unit_arm_timeout(u);
@@ -149,7 +149,7 @@ void unit_change_checks(struct unit *u, uint32_t looks_alive_ms, uint32_t is_ali
     if (is_new) {
         unit_reset_checks(u);
         unit_drop_notice(u, HANDLER_TOPIC_UNCHECKED);
-        unit_await_health(u, u->probe.is_awaited && probe_is_set(&l->health));
+        unit_set_awaiting_health_check(u, u->probe.is_awaited && probe_is_set(&l->health));
         u->probe.has_passed = false;
         u->probing &= has_is_alive(u) || l->ops->looks_alive != NULL;
         loop_timer_stop(&u->is_alive);
@@ -162,7 +162,7 @@ void unit_change_checks(struct unit *u, uint32_t looks_alive_ms, uint32_t is_ali
         if ((is_new || old.is_alive_ms != l->is_alive_ms) && has_is_alive(u))
             loop_timer_start(&u->is_alive, unit_on_is_alive, 0, 0);
         unit_plan_checks(u);
-        unit_next_control(u);
+        unit_start_next_control(u);
     }
     if (is_new)
         u->env->changed(u, u->env->data);
@@ -173,13 +173,13 @@ void unit_change_checks(struct unit *u, uint32_t looks_alive_ms, uint32_t is_ali
 void unit_pause_checks(struct unit *u)
 {
     u->unwatched = u->life->context.unwatched = true;
-    unit_await_health(u, false);
+    unit_set_awaiting_health_check(u, false);
     unit_reset_checks(u);
     loop_timer_stop(&u->looks_alive);
     loop_timer_stop(&u->is_alive);
     if (u->check != CHECK_NONE)
         uv_timer_stop(&u->limit);
-    unit_next_control(u);
+    unit_start_next_control(u);
 }
 
 void unit_resume_checks(struct unit *u)
@@ -207,7 +207,7 @@ static void on_passed(struct unit *u, enum unit_check answered)
     unit_reset_checks(u);
     u->probing &= !is_proof;
     unit_plan_checks(u);
-    unit_next_control(u);
+    unit_start_next_control(u);
     if (is_news)
         u->env->changed(u, u->env->data);
 }
@@ -223,7 +223,7 @@ static void check_again(struct unit *u, const char *text)
     /* A failing cheap check would shorten the pause, and a passing one proves nothing. */
     loop_timer_stop(&u->looks_alive);
     loop_timer_start(&u->is_alive, unit_on_is_alive, MIN(l->recheck_ms, l->is_alive_ms), 0);
-    unit_next_control(u);
+    unit_start_next_control(u);
     if (has_warned(u))
         warn_of_check(u);
 }
@@ -264,7 +264,7 @@ void unit_on_alive(bool alive, const char *text, void *data)
     uv_timer_stop(&u->limit);
     unit_update_role(u);
     if (alive && answered == CHECK_IS_ALIVE && probe_is_set(&l->health)) {
-        unit_next_action(u);
+        unit_start_next_copy_action(u);
         unit_begin_check(u, CHECK_PROBE);
     } else if (alive || u->unwatched) {
         on_passed(u, answered);

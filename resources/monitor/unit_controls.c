@@ -50,14 +50,14 @@ static void time_out_control(struct unit_control *c)
                           : "the control code was not run: it timed out in the queue");
 }
 
-bool unit_runs_control(const struct unit *u)
+bool unit_is_running_control(const struct unit *u)
 {
     return u->controls != NULL && u->controls->runs;
 }
 
-void unit_next_control(struct unit *u)
+void unit_start_next_control(struct unit *u)
 {
-    unit_next_action(u);
+    unit_start_next_copy_action(u);
     while (u->controls != NULL && !u->controls->runs && u->check == CHECK_NONE &&
            u->copy.running == COPY_IDLE) {
         struct unit_control *c = u->controls;
@@ -73,12 +73,12 @@ void unit_next_control(struct unit *u)
 }
 
 /* Run a due health check before queued controls, or a stream of controls would hide a failure. */
-void unit_dispatch_waiting(struct unit *u)
+void unit_start_queued_work(struct unit *u)
 {
-    unit_next_action(u);
+    unit_start_next_copy_action(u);
     if (u->check != CHECK_NONE && u->check_waits)
         unit_begin_check(u, u->check);
-    unit_next_control(u);
+    unit_start_next_control(u);
 }
 
 static void on_control_timeout(uv_timer_t *timer)
@@ -86,21 +86,21 @@ static void on_control_timeout(uv_timer_t *timer)
     struct unit_control *c = timer->data;
 
     time_out_control(c);
-    unit_dispatch_waiting(c->unit);
+    unit_start_queued_work(c->unit);
 }
 
 void unit_on_control_done(const struct control_answer *answer, void *data)
 {
     struct unit *u = data;
 
-    assert(unit_runs_control(u));
+    assert(unit_is_running_control(u));
     finish_control(u->controls, answer);
-    unit_dispatch_waiting(u);
+    unit_start_queued_work(u);
 }
 
 void unit_abort_controls(struct unit *u)
 {
-    if (unit_runs_control(u))
+    if (unit_is_running_control(u))
         abort_control(u->controls, ERROR_OPERATION_ABORTED,
                       "the control command was killed, since the resource is no longer online");
     while (u->controls != NULL)
@@ -146,5 +146,5 @@ void unit_control(struct unit *u, const struct control *control, control_done do
     uv_update_time(u->env->loop);
     uv_timer_start(&c->limit, on_control_timeout,
                    control->until_ms > now_ms ? control->until_ms - now_ms : 0, 0);
-    unit_next_control(u);
+    unit_start_next_control(u);
 }

@@ -30,14 +30,14 @@ void unit_update_role(struct unit *u)
     if (u->copy.promoted == unit_is_promoted(u))
         return;
     u->copy.promoted = !u->copy.promoted;
-    promotion_wake(u->copy.promotion);
+    promotion_schedule_reconcile(u->copy.promotion);
     u->env->changed(u, u->env->data);
 }
 
 static bool can_start_copy_action(const struct unit *u)
 {
     return u->state == MONITOR_ONLINE && u->copy.running == COPY_IDLE && !unit_is_suspended(u) &&
-           !unit_runs_control(u) &&
+           !unit_is_running_control(u) &&
            (u->check == CHECK_NONE || u->check == CHECK_PROBE || u->check_waits);
 }
 
@@ -69,7 +69,7 @@ static void promote_or_demote_copy(struct unit *u)
     unit_update_role(u);
 }
 
-void unit_next_action(struct unit *u)
+void unit_start_next_copy_action(struct unit *u)
 {
     struct unit_copy *c = &u->copy;
 
@@ -97,7 +97,7 @@ void unit_request_action(struct unit *u, enum copy_action action)
     u->copy.wanted = action;
     if (action == COPY_DEMOTE) /* A stop never waits for a control. */
         unit_abort_controls(u);
-    unit_next_action(u);
+    unit_start_next_copy_action(u);
 }
 
 void unit_on_action_done(uint32_t code, const char *text, void *data)
@@ -122,10 +122,10 @@ void unit_on_action_done(uint32_t code, const char *text, void *data)
     }
     u->env->changed(u, u->env->data); /* After an action, the copy can be suspended again. */
     unit_update_role(u);
-    promotion_wake(c->promotion);
+    promotion_schedule_reconcile(c->promotion);
     if (action != COPY_NOTIFY)
         unit_check_within(u, CHECK_SOON_MS);
-    unit_dispatch_waiting(u);
+    unit_start_queued_work(u);
 }
 
 void unit_notify(struct unit *u, uint64_t number, const char *lists)
@@ -137,7 +137,7 @@ void unit_notify(struct unit *u, uint64_t number, const char *lists)
     c->notification = number;
     free(c->lists);
     c->lists = xstrdup(lists);
-    unit_next_action(u);
+    unit_start_next_copy_action(u);
 }
 
 void unit_demote(struct unit *u)

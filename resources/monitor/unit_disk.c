@@ -11,7 +11,7 @@
 #include "base/memory.h"
 #include "resources/monitor/unit_private.h"
 
-uint32_t unit_on_hold_watchdog(char *message, size_t size, void *data)
+uint32_t unit_on_watchdog_request(char *message, size_t size, void *data)
 {
     struct unit *u = data;
     struct life *l = u->life;
@@ -32,7 +32,7 @@ uint32_t unit_on_hold_watchdog(char *message, size_t size, void *data)
     return 0;
 }
 
-void unit_on_guard(const struct disk_report *report, void *data)
+void unit_on_disk_protection(const struct disk_report *report, void *data)
 {
     struct unit *u = data;
     struct disk_report r = *report;

@@ -36,7 +36,7 @@ static const char *lock_reason(const struct unit *u)
     return holder != NULL ? holder->lock : NULL;
 }
 
-bool unit_refuses_stop(struct unit *u, const struct monitor_stop *stop)
+bool unit_refuse_stop_if_forbidden(struct unit *u, const struct monitor_stop *stop)
 {
     if (!stop->may_stay || u->state != MONITOR_ONLINE)
         return false;

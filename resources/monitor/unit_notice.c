@@ -67,7 +67,7 @@ void unit_drop_notice(struct unit *u, unsigned topic)
     join_notice_texts(u);
 }
 
-void unit_await_health(struct unit *u, bool awaits)
+void unit_set_awaiting_health_check(struct unit *u, bool awaits)
 {
     u->probe.is_awaited = awaits;
     join_notice_texts(u);

@@ -11,7 +11,7 @@
 /* A termination this slow is reported with a generic reason, unless the handler has given one. */
 enum { SLOW_STOP_MS = 5000 };
 
-void unit_on_stop_obstacle(const char *text, void *data)
+void unit_on_stop_blocked(const char *text, void *data)
 {
     struct unit *u = data;
     bool failed = u->state == MONITOR_TERMINATING && u->code != 0 && u->text[0] != '\0';
@@ -38,9 +38,9 @@ static void unit_on_slow_stop(uv_timer_t *timer)
 
     if (u->obstacle != NULL)
         return;
-    unit_on_stop_obstacle(u->life->promotes != 0 ? "waiting until its copy is known to be demoted"
-                                                 : "waiting for the resource's processes to exit",
-                          u);
+    unit_on_stop_blocked(u->life->promotes != 0 ? "waiting until its copy is known to be demoted"
+                                                : "waiting for the resource's processes to exit",
+                         u);
 }
 
 void unit_arm_slow_stop_timer(struct unit *u)

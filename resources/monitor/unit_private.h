@@ -14,7 +14,8 @@ enum unit_check { CHECK_NONE, CHECK_LOOKS_ALIVE, CHECK_IS_ALIVE, CHECK_PROBE };
 struct unit_probe {
     bool runs;
     bool has_passed; /* The health check has passed in this run. */
-    bool is_awaited; /* A copy's first health check is pending; set by unit_await_health(). */
+    bool is_awaited; /* A copy's first health check is pending; set by
+                        unit_set_awaiting_health_check(). */
     uint64_t began_ms, took_ms; /* Of the wait for readiness, by the loop's clock. */
     /* The handler's answer to online(), until the readiness check passes; NULL: none waits. */
     char *online_text;
@@ -116,7 +117,7 @@ void unit_come_online(struct unit *u, uint32_t code, const char *text);
 void unit_request_stop(struct unit *u);
 
 /* Note what the end of the resource waits for. Logs and reports only a new text. */
-void unit_on_stop_obstacle(const char *text, void *data);
+void unit_on_stop_blocked(const char *text, void *data);
 /* Note that the termination which begins now takes long, if it does. */
 void unit_arm_slow_stop_timer(struct unit *u);
 
@@ -126,25 +127,25 @@ void unit_drop_notices(struct unit *u);
 /* Drop one notice without a report: the caller must send one. */
 void unit_drop_notice(struct unit *u, unsigned topic);
 /* Begin or end the notice PROBE_AWAITED_NOTICE, likewise without a report. */
-void unit_await_health(struct unit *u, bool awaits);
+void unit_set_awaiting_health_check(struct unit *u, bool awaits);
 
 /* Called with the handler's lock. Logs and reports only a change. */
 void unit_on_locked(const char *reason, void *data);
 /* Refuse a stop that heeds the resource's lock, or an impossible release. Returns whether it was
  * refused. */
-bool unit_refuses_stop(struct unit *u, const struct monitor_stop *stop);
+bool unit_refuse_stop_if_forbidden(struct unit *u, const struct monitor_stop *stop);
 
 /* Callbacks guard() and hold_watchdog() of struct handler_events. */
-void unit_on_guard(const struct disk_report *report, void *data);
-uint32_t unit_on_hold_watchdog(char *message, size_t size, void *data);
+void unit_on_disk_protection(const struct disk_report *report, void *data);
+uint32_t unit_on_watchdog_request(char *message, size_t size, void *data);
 
 void unit_on_suspension(enum suspension_news news, const char *text, void *data);
 /* Answer the order `life` with the present run, if that continues and is what the order asks for.
  */
-bool unit_adopt(struct unit *u, const struct life *life);
+bool unit_adopt_surviving_run(struct unit *u, const struct life *life);
 /* Fail a suspended resource. That counts as a loss of the lease, not against the resource. */
 void unit_fail_suspended(struct unit *u, const char *why);
-const char *unit_suspension_obstacle(const struct unit *u); /* As in struct monitor_resource. */
+const char *unit_why_not_suspendable(const struct unit *u); /* As in struct monitor_resource. */
 
 /* Stop the limit and the checks, and forget the check that is under way. */
 void unit_stop_timers(struct unit *u);
@@ -191,11 +192,11 @@ void unit_kill_probe(struct unit *u);
 /* Describe the check that the resource waits for, in `a`; NULL: it waits for its handler. */
 const char *unit_describe_pending_probe(const struct unit *u, struct arena *a);
 
-bool unit_runs_control(const struct unit *u);
+bool unit_is_running_control(const struct unit *u);
 /* Give the handler the action, check or control that has waited for it. */
-void unit_dispatch_waiting(struct unit *u);
+void unit_start_queued_work(struct unit *u);
 /* Give the handler the next action or control, unless it is busy. */
-void unit_next_control(struct unit *u);
+void unit_start_next_control(struct unit *u);
 /* Kill the control that runs, and refuse those that wait. */
 void unit_abort_controls(struct unit *u);
 /* Called with the handler's answer to a control. */
@@ -209,14 +210,14 @@ bool unit_is_promoted(const struct unit *u);
 void unit_update_role(struct unit *u);
 /* Have an online copy promoted or demoted when its turn comes. */
 void unit_request_action(struct unit *u, enum copy_action action);
-void unit_next_action(struct unit *u);
+void unit_start_next_copy_action(struct unit *u);
 void unit_on_action_done(uint32_t code, const char *text, void *data);
 /* Forget all actions, and notify the promotion. Call this after each change of state. */
 void unit_clear_actions(struct unit *u);
 
 /* unit_promotion.c: a copy calls these for its promotion, which acts later, from the loop. */
 
-void promotion_wake(struct unit *promotion); /* NULL is fine. */
+void promotion_schedule_reconcile(struct unit *promotion); /* NULL is fine. */
 void promotion_on_promoted(struct unit *promotion, uint32_t code, const char *text);
 void promotion_on_copy_state(struct unit *promotion);
 

@@ -84,8 +84,9 @@ static void finish_readiness_wait(struct unit *u)
         code = ERROR_IO_PENDING;
     u->probe.online_text = NULL;
     u->probe.took_ms = uv_now(u->env->loop) - u->probe.began_ms;
-    unit_await_health(u, l->context.copy.instance != NULL && probe_is_set(&l->health) &&
-                             probe_differs(&l->ready, &l->health));
+    unit_set_awaiting_health_check(u, l->context.copy.instance != NULL &&
+                                          probe_is_set(&l->health) &&
+                                          probe_differs(&l->ready, &l->health));
     unit_come_online(u, code, text);
     if (u->state == MONITOR_ONLINE && u->probe.is_awaited)
         unit_spare(u, l->is_alive_ms);
@@ -108,7 +109,7 @@ static void clear_health_notice(struct unit *u)
 {
     if (!u->probe.is_awaited)
         return;
-    unit_await_health(u, false);
+    unit_set_awaiting_health_check(u, false);
     u->env->changed(u, u->env->data);
 }
 

@@ -127,7 +127,7 @@ static void reconcile_promotion(void *data)
 
 /* ------------------------------------------------------------ from the copy */
 
-void promotion_wake(struct unit *promotion)
+void promotion_schedule_reconcile(struct unit *promotion)
 {
     if (promotion != NULL)
         loop_timer_start(&promotion->handler->timer, reconcile_promotion, 0, 0);
@@ -153,7 +153,7 @@ void promotion_on_copy_state(struct unit *promotion)
                              xasprintf("%s is not online", copy->name));
     if (!unit_is_live(copy))
         detach_from_copy(h);
-    promotion_wake(promotion);
+    promotion_schedule_reconcile(promotion);
 }
 
 /* ------------------------------------------------------------ from its unit */
@@ -190,7 +190,7 @@ static void promotion_online(struct handler *h, const uint8_t *instructions, siz
         if (copy->state != MONITOR_ONLINE)
             promotion_on_copy_state(h->unit);
     }
-    promotion_wake(h->unit);
+    promotion_schedule_reconcile(h->unit);
 }
 
 static void promotion_offline(struct handler *h, const uint8_t *instructions, size_t len)
@@ -202,7 +202,7 @@ static void promotion_offline(struct handler *h, const uint8_t *instructions, si
         detach_from_copy(h);
     if (h->copy != NULL)
         h->copy->copy.wanted = COPY_IDLE;
-    promotion_wake(h->unit);
+    promotion_schedule_reconcile(h->unit);
 }
 
 static void promotion_terminate(struct handler *h)
@@ -214,7 +214,7 @@ static void promotion_terminate(struct handler *h)
 static void promotion_kill_again(struct handler *h)
 {
     h->has_killed = false;
-    promotion_wake(h->unit);
+    promotion_schedule_reconcile(h->unit);
 }
 
 /* A promotion has nothing to freeze: its copy is suspended with the copy's own group. */
@@ -226,7 +226,7 @@ static void promotion_suspend(struct handler *h)
 static void promotion_resume(struct handler *h)
 {
     h->resumes = true;
-    promotion_wake(h->unit);
+    promotion_schedule_reconcile(h->unit);
 }
 
 static const char *promotion_describe_wait(const struct handler *h, struct arena *a)

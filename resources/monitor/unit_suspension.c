@@ -9,7 +9,7 @@
 #include "base/memory.h"
 #include "resources/monitor/unit_private.h"
 
-struct monitor_suspension unit_suspension_terms(const struct unit *u)
+struct monitor_suspension unit_suspension_settings(const struct unit *u)
 {
     return unit_is_live(u) ? u->life->suspension : (struct monitor_suspension){0};
 }
@@ -24,7 +24,7 @@ void unit_set_suspension(struct unit *u, const struct monitor_suspension *terms)
     u->env->changed(u, u->env->data);
 }
 
-const char *unit_suspension_obstacle(const struct unit *u)
+const char *unit_why_not_suspendable(const struct unit *u)
 {
     const struct life *l = u->life;
 
@@ -55,11 +55,11 @@ bool unit_stays_suspended(const struct unit *u)
 /* A resource with pending stop instructions is not suspended: the caller expects that stop. */
 bool unit_can_suspend(const struct unit *u)
 {
-    if (unit_suspension_terms(u).limit_ms == 0)
+    if (unit_suspension_settings(u).limit_ms == 0)
         return false;
     return unit_is_suspended(u) ||
            (u->state == MONITOR_ONLINE && !u->life->is_instructed && u->copy.running == COPY_IDLE &&
-            unit_suspension_obstacle(u) == NULL);
+            unit_why_not_suspendable(u) == NULL);
 }
 
 bool unit_resumes_first(const struct unit *u)
@@ -67,7 +67,7 @@ bool unit_resumes_first(const struct unit *u)
     return u->suspension.phase != PHASE_RUNNING && u->life->context.type->resumes_first;
 }
 
-bool unit_continues(const struct unit *u)
+bool unit_runs_without_lease(const struct unit *u)
 {
     return u->suspension.allowed_ms == GUARDIAN_CONTINUES && u->life->suspension.continues;
 }
@@ -75,8 +75,9 @@ bool unit_continues(const struct unit *u)
 /* A resource may run without a lease to its very end, so that it can stop gracefully, too. */
 static bool may_run_without_lease(const struct unit *u)
 {
-    return unit_continues(u) || (u->life->suspension.continues && u->state == MONITOR_ONLINE &&
-                                 u->suspension.phase == PHASE_RUNNING && !u->life->self_fencing);
+    return unit_runs_without_lease(u) ||
+           (u->life->suspension.continues && u->state == MONITOR_ONLINE &&
+            u->suspension.phase == PHASE_RUNNING && !u->life->self_fencing);
 }
 
 void unit_allow_suspension(struct unit *u, bool allowed)
@@ -94,9 +95,9 @@ void unit_allow_suspension(struct unit *u, bool allowed)
         u->env->changed(u, u->env->data);
 }
 
-bool unit_adopt(struct unit *u, const struct life *life)
+bool unit_adopt_surviving_run(struct unit *u, const struct life *life)
 {
-    if (u->state != MONITOR_ONLINE || !unit_continues(u) || !life_is_like(life, u->life))
+    if (u->state != MONITOR_ONLINE || !unit_runs_without_lease(u) || !life_is_like(life, u->life))
         return false;
     log_info("resource", "%s: has run on without a lease, and is adopted", u->name);
     u->operation = u->life->operation = life->operation;
@@ -162,7 +163,7 @@ static void on_resumed(struct unit *u)
     log_and_report(u, LOG_INFO_, "resumed after", s->lasted_ms);
     if (u->state == MONITOR_ONLINE) {
         unit_plan_checks(u);
-        unit_next_action(u);
+        unit_start_next_copy_action(u);
         return;
     }
     unit_arm_timeout(u);

@@ -73,7 +73,7 @@ const char *watchdog_flaw(const struct watchdog *w)
     struct watchdog_info info = {0};
 
     w->control(w->fd, WDIOC_GETSUPPORT, &info);
-    return watchdog_options_flaw(info.options);
+    return why_watchdog_options_unfit(info.options);
 }
 
 /* O_NONBLOCK: a path that is a pipe without a reader must not stop the monitor. */

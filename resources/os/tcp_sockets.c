@@ -23,7 +23,7 @@ struct walk {
     void *data;
 };
 
-struct in6_addr tcp_address(const void *bytes, size_t len)
+struct in6_addr ipv6_mapped_address(const void *bytes, size_t len)
 {
     struct in6_addr address = {.s6_addr = {[10] = 0xff, 0xff}};
 
@@ -63,8 +63,8 @@ static void on_socket_message(const struct nlmsghdr *m, void *data)
         return;
     memcpy(&s.kernel, m + 1, sizeof s.kernel);
     size_t len = s.kernel.idiag_family == AF_INET ? 4 : 16;
-    s.local = tcp_address(s.kernel.id.idiag_src, len);
-    s.peer = tcp_address(s.kernel.id.idiag_dst, len);
+    s.local = ipv6_mapped_address(s.kernel.id.idiag_src, len);
+    s.peer = ipv6_mapped_address(s.kernel.id.idiag_dst, len);
     s.is_closing = (1 << s.kernel.idiag_state & CLOSING_STATES) != 0;
     if (w->in_detail)
         parse_tcp_info(m, &s);

@@ -10,7 +10,7 @@
 #include <linux/inet_diag.h>
 
 struct tcp_socket {
-    struct in6_addr local, peer; /* See tcp_address(). */
+    struct in6_addr local, peer; /* See ipv6_mapped_address(). */
     bool is_closing; /* This side has closed the connection; the FIN is not acknowledged. */
     struct inet_diag_msg kernel;
 
@@ -23,7 +23,7 @@ struct tcp_socket {
 };
 
 /* Convert an IP address of 4 or 16 bytes to IPv6: a socket of either family may use IPv4. */
-struct in6_addr tcp_address(const void *bytes, size_t len);
+struct in6_addr ipv6_mapped_address(const void *bytes, size_t len);
 /* Call `visit` for each connection whose peer may be waiting for this side. Handshakes and
  * connections whose peer has got the FIN are left out, and so are listeners unless `in_detail`. */
 int tcp_sockets_walk(bool in_detail, void (*visit)(const struct tcp_socket *s, void *data),

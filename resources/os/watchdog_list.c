@@ -35,7 +35,7 @@ bool self_fence_parse(const char *name, enum self_fence *ret)
     return false;
 }
 
-const char *watchdog_options_flaw(unsigned long options)
+const char *why_watchdog_options_unfit(unsigned long options)
 {
     if ((options & WDIOF_ALARMONLY) != 0)
         return "only raises an alarm";
@@ -67,7 +67,7 @@ static const char *find_watchdog_flaw(struct sysfs *s, const char *path, bool is
         return "is used by another program, such as systemd or sbd";
     if (strcmp(read_attribute(s, "nowayout"), "1") == 0)
         return "cannot be disarmed (nowayout)";
-    return watchdog_options_flaw(strtoul(read_attribute(s, "options"), NULL, 0));
+    return why_watchdog_options_unfit(strtoul(read_attribute(s, "options"), NULL, 0));
 }
 
 static void add_watchdog_if_usable(struct watchdog_list *l, struct sysfs *s, const char *path,
@@ -189,7 +189,7 @@ bool watchdog_is_tested(const char *root, const char *dir)
 }
 
 /* systemd needs sleep.target for every kind of sleep, so masking it prevents them all. */
-bool watchdog_may_sleep(const char *root)
+bool machine_may_sleep(const char *root)
 {
     char path[PATH_MAX], text[PATH_MAX] = "";
 

@@ -29,13 +29,13 @@ void watchdog_list(const char *root, enum self_fence how, const char *device, bo
                    struct watchdog_list *ret);
 /* Get why a watchdog with these WDIOF_* options cannot protect a disk; NULL if it can, or if they
  * are 0, which means unknown. */
-const char *watchdog_options_flaw(unsigned long options);
+const char *why_watchdog_options_unfit(unsigned long options);
 
 /* Record in the data directory `dir` whether the watchdog has passed its test, and look that up. A
  * pass counts until the hardware watchdogs change. Both block. Recording fails with errno. */
 bool watchdog_record_test(const char *root, const char *dir, bool passed);
 bool watchdog_is_tested(const char *root, const char *dir);
 /* Return whether systemd may put this physical machine to sleep, which stops its watchdog. */
-bool watchdog_may_sleep(const char *root);
+bool machine_may_sleep(const char *root);
 
 #endif

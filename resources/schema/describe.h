@@ -44,13 +44,13 @@
         TEXT("CheckHttp", "", "healthy while this http:// URL answers with 200 to 399",            \
              .level = probe_level_, .fault = validate_http_probe, __VA_ARGS__),                    \
         TEXT("CheckCommand", "", "healthy while this command exits with 0",                        \
-             .level = command_level_, .fault = given_shell_command_fault, __VA_ARGS__),            \
+             .level = command_level_, .fault = given_check_shell_command, __VA_ARGS__),            \
         TEXT("ReadyTcp", "", "online once this TCP port accepts connections: PORT or HOST:PORT",   \
              .level = probe_level_, .fault = validate_tcp_probe, __VA_ARGS__),                     \
         TEXT("ReadyHttp", "", "online once this http:// URL answers with 200 to 399",              \
              .level = probe_level_, .fault = validate_http_probe, __VA_ARGS__),                    \
         TEXT("ReadyCommand", "", "online once this command exits with 0", .level = command_level_, \
-             .fault = given_shell_command_fault, __VA_ARGS__),                                     \
+             .fault = given_check_shell_command, __VA_ARGS__),                                     \
         NUMBER("ReadyInterval", 200, 3600000, "pause after a failed readiness check", MS,          \
                .min = 10, .level = command_level_, __VA_ARGS__),                                   \
         NUMBER("ProbeTimeout", 5000, UINT32_MAX, "timeout of each TCP or HTTP probe", MS,          \

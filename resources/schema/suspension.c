@@ -28,8 +28,8 @@ const char *why_rating_forbids_suspension(struct suspendability s, bool requeste
     return s.why != NULL ? s.why : "its type cannot be suspended";
 }
 
-const char *type_suspension_obstacle(const struct type *t, const struct value *properties,
-                                     uint32_t budget_ms, bool requested)
+const char *why_type_forbids_suspension(const struct type *t, const struct value *properties,
+                                        uint32_t budget_ms, bool requested)
 {
     struct suspendability s = {SUSPEND_NEVER, NULL};
 

@@ -33,7 +33,7 @@ struct suspendability type_suspends_without_budget(const struct type *t,
  * has LeaseLossAction=suspend. */
 const char *why_rating_forbids_suspension(struct suspendability s, bool requested);
 /* Like why_rating_forbids_suspension(), for the rating of type `t` (may be NULL). Static text. */
-const char *type_suspension_obstacle(const struct type *t, const struct value *properties,
-                                     uint32_t budget_ms, bool requested);
+const char *why_type_forbids_suspension(const struct type *t, const struct value *properties,
+                                        uint32_t budget_ms, bool requested);
 
 #endif

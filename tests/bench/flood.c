@@ -286,7 +286,7 @@ int main(int argc, char **argv)
     printf("{\"connected\": %llu, \"open_max\": %u, \"answered\": %llu, \"closed_by_node\": %llu, "
            "\"sent_bytes\": %llu}\n",
            f->connected, f->open_max, f->answered, f->closed_by_node, f->sent_bytes);
-    tls_key_drop(f->key);
+    tls_key_unref(f->key);
     close(f->epoll);
     free(f->links);
     free(f);

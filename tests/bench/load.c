@@ -299,7 +299,7 @@ int main(int argc, char **argv)
     for (unsigned i = 0; i < l->client_count; i++)
         client_close(&l->clients[i]);
     free(l->clients);
-    tls_key_drop(l->key);
+    tls_key_unref(l->key);
     close(l->epoll);
     free(l);
     return 0;

@@ -122,7 +122,7 @@ static void read_snapshot(const char *dir)
 
 static void read_monitor_marks(const char *dir)
 {
-    init_marker_is_alive(dir);
+    init_namespace_has_processes(dir);
     reset_mark_is_set(dir);
 }
 
@@ -132,9 +132,9 @@ static void read_log(const char *dir)
     struct log_source source = {.folder = dir, .service = "r", .id = 1};
     uint64_t end;
 
-    log_text_tail(&source, 2, &tail, &end);
+    log_read_last_lines(&source, 2, &tail, &end);
     log_text_clean(&tail);
-    log_text_after(&source, 1, &more, &end);
+    log_read_lines_after(&source, 1, &more, &end);
     log_index_release(&source.index);
     log_index_release(&source.rotated_index);
     bytes_release(&tail);

@@ -25,7 +25,7 @@ static void try_key(struct tls_files files)
     char *why = NULL;
 
     if (tls_key_load(&files, &key, &why) == 0)
-        tls_key_drop(key);
+        tls_key_unref(key);
     else
         MUST(why != NULL);
     free(why);
@@ -35,7 +35,7 @@ static void try_key(struct tls_files files)
 static void try_key_files(const struct login *l, const char *path)
 {
     static struct tls_key *good;
-    const struct tls_files files = login_key_files(l);
+    const struct tls_files files = login_get_key_paths(l);
     char *why = NULL;
 
     MUST(good != NULL || tls_key_make("ops", "fuzz", &good) == 0);

@@ -21,7 +21,7 @@ static void try_ocf(const char *xml, size_t len, struct arena *a)
     t = metadata_to_type(m, &agent, a);
     msgpack_sink_init(&sink, &description);
     type_write(&t, &sink.sink);
-    read = member_read(t.name, (struct blob){description.data, description.len}, a);
+    read = parse_family_member_type(t.name, (struct blob){description.data, description.len}, a);
     MUST(read != NULL || description.len > TYPE_DESCRIPTION_BYTES_MAX);
     for (unsigned i = 0; read != NULL && i < t.property_count; i++)
         MUST(type_find_property(read, t.properties[i].name)->secret == t.properties[i].secret);

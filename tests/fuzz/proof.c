@@ -16,7 +16,7 @@ static void check(const struct value *v)
     static struct credential c;
     struct proof_claim claim;
 
-    if (c.kind == PROOF_NONE && proof_derive("secret", strlen("secret"), &c.keys) != 0)
+    if (c.kind == PROOF_NONE && proof_derive_keys("secret", strlen("secret"), &c.keys) != 0)
         abort();
     c.kind = PROOF_TOKEN;
     if (proof_check_member_answer(&c, &peer, v) == NULL)

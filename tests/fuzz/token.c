@@ -13,12 +13,12 @@ static void check(const char *text)
 {
     struct token t, again;
 
-    (void)token_looks_like_one(text);
+    (void)text_looks_like_join_token(text);
     if (token_parse(text, &t) != NULL)
         return;
     char *told = token_format(&t);
-    if (!token_looks_like_one(text) || t.members.count == 0 || token_parse(told, &again) != NULL ||
-        memcmp(t.secret, again.secret, sizeof t.secret) != 0 ||
+    if (!text_looks_like_join_token(text) || t.members.count == 0 ||
+        token_parse(told, &again) != NULL || memcmp(t.secret, again.secret, sizeof t.secret) != 0 ||
         t.members.count != again.members.count)
         abort();
     for (unsigned i = 0; i < t.members.count; i++)

@@ -29,12 +29,12 @@ static void use(const struct type *t, struct arena *a)
     char message[256];
 
     type_check_required(t, NULL, message, sizeof message);
-    measure_expected_text(a, &t->instruction);
+    measure_describe_syntax(a, &t->instruction);
     for (const struct type_property *p = t->properties; p < t->properties + t->property_count;
          p++) {
         type_check_property(t, p->name, &seven, message, sizeof message);
         if (p->kind == TYPE_DWORD)
-            measure_text(a, &p->measure, type_get_dword(t, NULL, p->name));
+            measure_format_value(a, &p->measure, type_get_dword(t, NULL, p->name));
         else if (p->kind == TYPE_SZ)
             MUST(type_get_text(t, NULL, p->name, a) != NULL);
         else

@@ -13,7 +13,7 @@ static enum disk_result act(struct disk *d, const char *verb, uint64_t key)
     static const struct {
         const char *verb;
         enum disk_result (*call)(struct disk *d, uint64_t key);
-    } calls[] = {{"check", disk_check},
+    } calls[] = {{"check", disk_check_reservation},
                  {"verify", disk_verify_registration},
                  {"release", disk_release},
                  {"register", disk_register},

@@ -115,12 +115,13 @@ void tell_notification(struct stage *s, const struct resource *copy)
     if (s->quiet || s->notified_step == step.number)
         return;
     s->notified_step = step.number;
-    bytes_printf(&s->notified, "%s %s", step_phase_name(step.phase), step_list_name(step.action));
+    bytes_printf(&s->notified, "%s %s", step_phase_name(step.phase),
+                 notification_list_name(step.action));
     for (enum step_list list = 0; list <= STEP_SLAVE; list++) {
-        unsigned count = step_list_get(copy, list, copies);
+        unsigned count = get_notification_list(copy, list, copies);
 
         if (count > 0)
-            bytes_printf(&s->notified, "; %s", step_list_name(list));
+            bytes_printf(&s->notified, "; %s", notification_list_name(list));
         for (unsigned i = 0; i < count; i++)
             bytes_printf(&s->notified, " %s", node_name(s, copies[i]->group->owner));
     }

@@ -311,7 +311,7 @@ static uint64_t until_ms_of(struct process *process)
     struct process *outer = sim.current;
 
     sim.current = process; /* For its clocks. */
-    uint64_t now_ms = relay_now_ms(d->relay);
+    uint64_t now_ms = relay_estimate_cluster_time(d->relay);
     sim.current = outer;
     return now_ms + CALL_MS_MAX;
 }

@@ -56,5 +56,5 @@ bool dependencies_explain_wait(const struct group *g)
         if (p->state != GROUP_ONLINE &&
             group_dependency_kind(w.dependency) != GROUP_DEPENDENCY_START_ONLY)
             return true;
-    return group_awaited_provider(g) != NULL && !group_providers_are_coming(g);
+    return group_awaited_provider(g) != NULL && !group_providers_will_be_online(g);
 }

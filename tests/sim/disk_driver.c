@@ -1,4 +1,5 @@
-/* A model of the drivers `disk` and `filesystem` around the product's disk_take() and disk_check().
+/* A model of the drivers `disk` and `filesystem` around the product's disk_take() and
+ * disk_check_reservation().
  *
  * A machine can be paused before each command of a take. disk_take() blocks, so each step runs it
  * from its beginning: earlier commands get their recorded answers, one command goes to the disk,
@@ -124,7 +125,7 @@ static void step(struct mount *m)
     } else if (m->is_mounted) { /* The kernel writes on after a failure, too. */
         bool refused = !shared_disk_write(&m->user);
 
-        if (reserves && (disk_check(disk_of(m), m->key) != DISK_OK || refused))
+        if (reserves && (disk_check_reservation(disk_of(m), m->key) != DISK_OK || refused))
             m->state = MOUNT_FAILED;
     }
 }

@@ -357,7 +357,7 @@ static void judge_group(const struct group *g, bool strictly)
         const struct resource *r = g->resources[i];
         bool wanted = r->persistent < 0 ? g->persistent_online : r->persistent == 1;
         bool runs = truth_runs(r->id, g->owner);
-        if (promotion_original(r) != NULL)
+        if (resource_promoted_by(r) != NULL)
             oracle_judge_resting_promotion(r);
         else if ((r->state == RESOURCE_ONLINE) != runs)
             fail("at rest %s is %s, and on n%u it %s", r->name, resource_state_name(r->state),

@@ -208,7 +208,7 @@ static void judge_promise(const struct resource *r, const struct event *e)
 /* The monitor has refused a stop, because the handler had locked the resource or its copy. */
 static void judge_late_lock(const struct resource *r, const struct event *e)
 {
-    const struct resource *holder = resource_is_promotion(r) ? promotion_copy(r) : r;
+    const struct resource *holder = resource_is_promotion(r) ? copy_promoted_by(r) : r;
 
     if (!truth_has_locked(holder->id, e->node))
         fail("[%" PRIu64 "] %s stays for a lock that its handler has not taken", e->index, r->name);
@@ -631,7 +631,8 @@ static void watch(struct annals *a, struct cluster *c, uint64_t stamp_ms, const 
     uint64_t index = cluster_index(c) + 1;
     uint64_t stamp = stamp_ms > cluster_now_ms(c) ? stamp_ms : cluster_now_ms(c);
     const char *other = command_other(cmd);
-    bool turns = stamp - stamp_ms > cluster_setback_ms(c); /* That is no doing of the command's. */
+    bool turns =
+        stamp - stamp_ms > clock_setback_threshold_ms(c); /* That is no doing of the command's. */
     bool is_due = cluster_next_deadline(c) <= stamp || turns;
 
     if (a->inherits)

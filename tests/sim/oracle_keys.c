@@ -63,7 +63,7 @@ static void judge(const char *what, bool votes)
 
     /* A state that is being read again may be from before the cluster was opened. */
     if (serving == NULL || serving->owner != sim.current || serving->is_local ||
-        !cluster_is_secured(c) || keyring_is_ahead(d->keyring, c))
+        !cluster_is_secured(c) || keyring_is_newer_than_state(d->keyring, c))
         return;
     if (rpc_conn_tls(serving) == NULL) {
         fail("[%" PRIu64 "] %s is secured, and serves %s without TLS", cluster_index(c), name,
@@ -96,7 +96,8 @@ const char *oracle_keys_unrest(const struct cluster *c)
         if (p == NULL || !p->started)
             return "a daemon does not run";
         const struct node_keys *n = cluster_node_keys(c, p->daemon->self);
-        if (n == NULL || !key_id_equal(&n->keys[0], tls_key_id(keyring_own(p->daemon->keyring))) ||
+        if (n == NULL ||
+            !key_id_equal(&n->keys[0], tls_key_id(keyring_get_own_key(p->daemon->keyring))) ||
             !key_id_is_none(&n->keys[1]))
             return "the state does not list just the key that a node shows";
         if (keyring_is_secured(p->daemon->keyring) != cluster_is_secured(c))

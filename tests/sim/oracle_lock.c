@@ -169,8 +169,8 @@ static void mark_forbidden_stops(const struct cluster *c)
         if (r == NULL || !s->heeds_locks)
             continue;
         if (resource_is_promotion(r) && r->state != RESOURCE_ONLINE_PENDING &&
-            forbids(c, s, promotion_copy(r)))
-            s->locked_resource = promotion_copy(r)->id;
+            forbids(c, s, copy_promoted_by(r)))
+            s->locked_resource = copy_promoted_by(r)->id;
         else if (forbids(c, s, r))
             s->locked_resource = r->id;
     }

@@ -132,7 +132,7 @@ static bool is_or_was_just_online(const struct cluster *c, const struct resource
 
 static bool was_promoted(const struct resource *promotion, uint32_t node)
 {
-    const struct resource *copy = resource_copy_on(promotion_original(promotion), node);
+    const struct resource *copy = resource_copy_on(resource_promoted_by(promotion), node);
 
     for (const struct run *r = runs_newest(); copy != NULL && r != NULL; r = r->earlier)
         if (r->resource == copy->id && r->was_promoted)

@@ -29,8 +29,8 @@ void oracle_judge_registry(const struct cluster *c, const struct command *cmd,
         fail("[%" PRIu64 "] a compare-and-set is answered with %u at the count %u",
              cluster_index(c), reply->code, before);
     if (oracle_counter(c) != expected || counter_in(c, "Copy\\Of") != expected ||
-        cluster_registry_number(c) != expected)
+        cluster_registry_change_count(c) != expected)
         fail("[%" PRIu64 "] the registry counts %u, its copy %u, its number %" PRIu64 ", not %u",
              cluster_index(c), oracle_counter(c), counter_in(c, "Copy\\Of"),
-             cluster_registry_number(c), expected);
+             cluster_registry_change_count(c), expected);
 }

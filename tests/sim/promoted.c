@@ -226,7 +226,7 @@ static bool has_score(const struct cluster *c, const struct resource *copy)
 static bool has_just_been_released(const struct cluster *c, const struct resource *r)
 {
     unsigned count;
-    const uint64_t *ids = cluster_step_changes(c, &count);
+    const uint64_t *ids = resources_changed_by_clone_steps(c, &count);
 
     for (unsigned i = 0; i < count; i++)
         if (ids[i] == r->id)
@@ -243,7 +243,7 @@ static bool may_take_over(const struct resource *p)
 
 static void judge_copy(const struct cluster *c, const struct resource *copy, bool due)
 {
-    const struct resource *p = copy_promotion(copy);
+    const struct resource *p = promotion_of_copy(copy);
 
     if (p != NULL && p->state == RESOURCE_ONLINE_PENDING && !copy_is_promoted(copy) &&
         (resource_waits_for_step(p) || (!due && has_just_been_released(c, p))) &&
@@ -276,12 +276,12 @@ void oracle_judge_promotions(const struct cluster *c, bool due)
 
 void oracle_judge_resting_promotion(const struct resource *p)
 {
-    const struct resource *original = promotion_original(p);
+    const struct resource *original = resource_promoted_by(p);
 
     for (unsigned i = 0; i < original->group->member_count; i++) {
         const struct resource *copy = resource_copy_in(original, original->group->members[i]);
 
-        if (truth_is_promoted(copy->id) != runs(copy_promotion(copy)))
+        if (truth_is_promoted(copy->id) != runs(promotion_of_copy(copy)))
             fail("at rest %s is %s, unlike its promotion", copy->name,
                  truth_is_promoted(copy->id) ? "promoted" : "not promoted");
     }

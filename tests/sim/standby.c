@@ -20,15 +20,15 @@ void standby_free(struct standby *s)
     (void)s;
 }
 
-void standby_predict(struct standby *s, const struct value *question, standby_predicted done,
-                     void *data)
+void standby_predict_disk_protection(struct standby *s, const struct value *question,
+                                     standby_predicted done, void *data)
 {
     (void)s;
     (void)question;
     done(&(struct guard_prediction){0}, "", data);
 }
 
-void standby_write_question(const struct cluster *c, const struct resource *r, struct sink *s)
+void standby_write_check_input(const struct cluster *c, const struct resource *r, struct sink *s)
 {
     (void)c;
     (void)r;

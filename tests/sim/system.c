@@ -373,7 +373,7 @@ void aio_limit_close(struct aio_limit *r)
     (void)r;
 }
 
-const char *aio_limit_warning(const struct aio_limit *r)
+const char *aio_limit_get_warning(const struct aio_limit *r)
 {
     (void)r;
     return NULL;
@@ -390,17 +390,17 @@ void loop_latency_close(struct loop_latency *g)
     (void)g;
 }
 
-void loop_latency_note(struct loop_latency *g, const char *work)
+void loop_latency_begin_task(struct loop_latency *g, const char *work)
 {
     g->work = work;
 }
 
-struct gap loop_latency_longest(const struct loop_latency *g)
+struct gap loop_latency_get_maximum(const struct loop_latency *g)
 {
     return g->longest;
 }
 
-struct gap loop_latency_recent(const struct loop_latency *g)
+struct gap loop_latency_get_recent_maximum(const struct loop_latency *g)
 {
     return g->longest;
 }
@@ -495,7 +495,7 @@ bool guardians_use_pid_namespace(struct guardians *gs, const char *dir, char *wh
     return true;
 }
 
-bool init_marker_is_alive(const char *dir)
+bool init_namespace_has_processes(const char *dir)
 {
     (void)dir;
     return false;

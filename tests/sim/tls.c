@@ -72,7 +72,7 @@ struct tls_key *tls_key_ref(struct tls_key *k)
     return k;
 }
 
-void tls_key_drop(struct tls_key *k)
+void tls_key_unref(struct tls_key *k)
 {
     if (k != NULL && --k->holders == 0)
         free(k);
@@ -106,7 +106,7 @@ bool tls_verify(const void *data, size_t len, const void *signature, size_t sign
 uint32_t proof_read_secret(const char *path, struct proof_keys *ret, char **ret_why)
 {
     *ret_why = NULL;
-    return proof_derive(path, strlen(path), ret);
+    return proof_derive_keys(path, strlen(path), ret);
 }
 
 /* ---------------------------------------------------------------- connections */
@@ -133,7 +133,7 @@ void tls_shake_hands(struct rpc_conn *dialled, const struct key_id *key, struct 
 }
 
 /* Simulated keys have no authority. */
-char *tls_own_certificate_fault(const struct tls_key *k)
+char *tls_check_own_certificate(const struct tls_key *k)
 {
     (void)k;
     return NULL;

@@ -118,7 +118,7 @@ void watchdog_list(const char *root, enum self_fence how, const char *device, bo
     *ret = (struct watchdog_list){.count = how == SELF_FENCE_WATCHDOG};
 }
 
-const char *watchdog_options_flaw(unsigned long options)
+const char *why_watchdog_options_unfit(unsigned long options)
 {
     (void)options;
     return NULL;
@@ -146,7 +146,7 @@ struct mark_writer *mark_writer_open(const char *dir, int lock_fd)
     return (struct mark_writer *)&sim; /* Any pointer but NULL. */
 }
 
-uint32_t mark_writer_put(struct mark_writer *w, bool set)
+uint32_t mark_writer_set_or_clear(struct mark_writer *w, bool set)
 {
     (void)w;
     return set ? reset_mark_set("") : reset_mark_clear("");

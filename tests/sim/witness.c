@@ -26,13 +26,13 @@ void witness_host_free(struct witness_host *h)
     (void)h;
 }
 
-bool witness_host_leave(struct witness_host *h)
+bool witness_host_prepare_shutdown(struct witness_host *h)
 {
     (void)h;
     return true;
 }
 
-bool witness_host_challenges(const struct witness_host *h)
+bool witness_host_is_challenging(const struct witness_host *h)
 {
     (void)h;
     return false;
@@ -44,14 +44,15 @@ bool witness_host_may_yield(const struct witness_host *h)
     return false;
 }
 
-void witness_host_poll(struct witness_host *h, struct rpc_request *r, const struct value *params,
-                       bool quorum)
+void witness_host_serve_poll(struct witness_host *h, struct rpc_request *r,
+                             const struct value *params, bool quorum)
 {
     (void)quorum;
-    witness_host_step(h, r, params);
+    witness_host_serve_step(h, r, params);
 }
 
-void witness_host_step(struct witness_host *h, struct rpc_request *r, const struct value *params)
+void witness_host_serve_step(struct witness_host *h, struct rpc_request *r,
+                             const struct value *params)
 {
     (void)h;
     (void)params;

@@ -59,7 +59,7 @@ static bool attempt(struct cli *cli, const struct call *call, struct once *once,
             return first;
     }
     outcome->code = request_attempt(cli->client, &request, a, ret, &message);
-    outcome->message = message == NULL ? "" : text_clean(a, message, strlen(message));
+    outcome->message = message == NULL ? "" : sanitize_for_terminal(a, message, strlen(message));
     outcome->reason = client_reason(cli->client, outcome->code);
     /* RPC_S_CALL_FAILED (1726) from a node means that the node lost its own connection to the
      * leader: try again, as if our connection had broken. If ERROR_TIMEOUT comes before our own
@@ -164,7 +164,7 @@ static struct call_outcome call_until(struct cli *cli, struct call *call, uint64
                 cli->where);
             break;
         }
-        if (time_left(deadline_ms) <= pause_ms || once_has_expired(&once, outcome.code))
+        if (time_left(deadline_ms) <= pause_ms || once_retry_time_has_expired(&once, outcome.code))
             break;
         sleep_ms(pause_ms);
         pause_ms = 2 * pause_ms < PAUSE_MS_MAX ? 2 * pause_ms : PAUSE_MS_MAX;

@@ -34,7 +34,7 @@ static int read_all_pages(struct cli *cli, const struct list_call *l, bool sets,
 
         if (status != CLI_DONE)
             return status;
-        after = request_take_page(&cli->arena, list, page);
+        after = request_append_page(&cli->arena, list, page);
     } while (after != NULL);
     *ret = list;
     return CLI_DONE;

@@ -178,7 +178,7 @@ static void offer_builtin_properties(const struct candidates *c)
 {
     struct property_info info;
 
-    for (unsigned i = 0; property_at(properties_object_kind(c->cli), NULL, i, &info); i++)
+    for (unsigned i = 0; get_property_by_index(properties_object_kind(c->cli), NULL, i, &info); i++)
         c->take(info.name, c->data);
 }
 

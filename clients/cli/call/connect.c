@@ -49,7 +49,7 @@ static bool use_saved_login(struct cli *cli, const char *name)
     if (code == 0)
         cli_reset_address_order(cli);
     else if (name != NULL || code != ERROR_FILE_NOT_FOUND)
-        cli->no_login = text_clean(&cli->arena, why, strlen(why));
+        cli->no_login = sanitize_for_terminal(&cli->arena, why, strlen(why));
     free(why);
     return code == 0;
 }
@@ -62,14 +62,15 @@ int connect_choose_addresses(struct cli *cli)
 
     if (path != NULL && connect != NULL)
         return cli_usage(cli, "--socket and --connect cannot be used together");
-    if (named != NULL && login_named_in(named) != NULL)
-        return use_saved_login(cli, login_named_in(named))
+    if (named != NULL && login_parse_name(named) != NULL)
+        return use_saved_login(cli, login_parse_name(named))
                    ? CLI_DONE
                    : cli_usage(cli, "%s: %s", named, cli->no_login);
     if (path == NULL && connect == NULL) {
         bool is_named = named != NULL && named[0] != '\0';
 
-        if (!is_named && login_is_default(SOCKET_DEFAULT) && use_saved_login(cli, NULL))
+        if (!is_named && client_should_default_to_login(SOCKET_DEFAULT) &&
+            use_saved_login(cli, NULL))
             return CLI_DONE;
         path = is_named ? named : SOCKET_DEFAULT;
     }
@@ -145,7 +146,7 @@ static uint32_t connect_to_address(struct cli *cli, unsigned timeout_ms, struct 
     cli->silent |= 1U << cli->asked;
     if (why != NULL)
         *ret_why = arena_printf(a, "%s%s%s", *ret_why, **ret_why != '\0' ? "; " : "",
-                                text_clean(a, why, strlen(why)));
+                                sanitize_for_terminal(a, why, strlen(why)));
     free(why);
     return code;
 }

@@ -25,7 +25,7 @@ static const char *format_error(struct arena *a, const char *about, const struct
 {
     const char *text = error_text(o->code);
     const char *name = about == NULL || strchr(about, ' ') == NULL ? "" : strchr(about, ' ') + 1;
-    const char *detail = message_without_meaning(o->code, o->message);
+    const char *detail = strip_error_code_text(o->code, o->message);
 
     if (o->code == ERROR_CLUSTER_RESOURCE_LOCKED_STATUS && o->reason.subject[0] != '\0')
         return strcmp(o->message, o->reason.subject) != 0

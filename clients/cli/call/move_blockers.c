@@ -209,7 +209,7 @@ bool explain_no_target_node(struct cli *cli, const struct reason *reason, const 
     const char *said = arena_printf(&cli->arena,
                                     is_drain ? "no other node can take the groups of %s"
                                              : "no other node can take %s",
-                                    text_clean(&cli->arena, name, strlen(name)));
+                                    sanitize_for_terminal(&cli->arena, name, strlen(name)));
     *ret_text = said;
     if (is_drain ? find_blockers(cli, NULL, name, &all) : find_group_blockers(cli, name, &all)) {
         *ret_text = arena_printf(&cli->arena, "%s: %s", said, join_blockers(&cli->arena, &all));

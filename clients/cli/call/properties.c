@@ -69,14 +69,14 @@ static bool has_only_named_values(const struct property_info *info)
 {
     uint64_t number = info->min;
 
-    while (number <= info->max && measure_word_of(&info->measure, (uint32_t)number) != NULL)
+    while (number <= info->max && measure_get_value_name(&info->measure, (uint32_t)number) != NULL)
         number++;
     return number > info->max;
 }
 
 const char *property_syntax_text(struct arena *a, const struct property_info *info)
 {
-    const char *words = measure_words(a, &info->measure, "|");
+    const char *words = measure_join_value_names(a, &info->measure, "|");
 
     if (info->kind == SETTING_SZ)
         return "TEXT";
@@ -92,7 +92,8 @@ const char *property_default_text(struct arena *a, const struct property_info *i
 {
     if (info->preset_text[0] != '\0')
         return info->preset_text;
-    return info->kind == SETTING_DWORD ? measure_text(a, &info->measure, info->preset) : "-";
+    return info->kind == SETTING_DWORD ? measure_format_value(a, &info->measure, info->preset)
+                                       : "-";
 }
 
 /* -------------------------------------------------------- the command line */
@@ -126,5 +127,5 @@ const struct type *type_of_resource(struct cli *cli, const struct value *resourc
     if (!type_is_member(name))
         return type_find(name);
     const struct value *answer = cli_read_stale_quietly(cli, "type.get", name);
-    return answer != NULL ? type_of_answer(&cli->arena, answer) : type_find(name);
+    return answer != NULL ? parse_type_description(&cli->arena, answer) : type_find(name);
 }

@@ -135,9 +135,9 @@ static bool take_measure(struct cli *cli, struct setting *s, const struct measur
 {
     int64_t number;
 
-    if (!measure_read(m, s->text, &number)) {
+    if (!measure_parse_value(m, s->text, &number)) {
         cli_usage(cli, "`%s=%s`: must be %s", s->name, s->text,
-                  measure_expected_text(&cli->arena, m));
+                  measure_describe_syntax(&cli->arena, m));
         return false;
     }
     if (number < 0) { /* Write a negative number as it would have been typed. */
@@ -342,11 +342,11 @@ static void warn_unknown_type(struct cli *cli, const char *type)
 
     if (instruction_named_values(type) != NULL)
         return;
-    property_types(nearest_consider, &n);
-    if (nearest_suggestion(&cli->arena, &n)[0] == '\0')
+    for_each_type_name(spelling_consider_candidate, &n);
+    if (spelling_format_suggestion(&cli->arena, &n)[0] == '\0')
         return;
     fprintf(cli->io->err, "! --set %s: unknown resource type%s\n", type,
-            nearest_suggestion(&cli->arena, &n));
+            spelling_format_suggestion(&cli->arena, &n));
 }
 
 int cli_add_instructions(struct cli *cli, struct call *call, uint32_t flags)

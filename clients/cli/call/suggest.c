@@ -65,7 +65,7 @@ static void consider_type_as_suggestion(const char *candidate, void *nearest)
     if (colon != NULL && n->word[0] != '\0' && name_equal(colon + 1, n->word))
         *n = (struct nearest){.word = n->word, .best = candidate};
     else
-        nearest_consider(candidate, n);
+        spelling_consider_candidate(candidate, n);
 }
 
 static void collect_candidates(const struct candidates *c, uint32_t code, const struct reason *r)
@@ -128,13 +128,14 @@ static const char *get_unknown_property_hint(struct cli *cli, const char *word)
 static const char *get_wrong_kind_hint(struct cli *cli, uint32_t code, const char *word)
 {
     struct nearest n = {.word = word};
-    const struct candidates c = {.cli = cli, .prefix = "", .take = nearest_consider, .data = &n};
+    const struct candidates c = {
+        .cli = cli, .prefix = "", .take = spelling_consider_candidate, .data = &n};
     bool is_group = code == ERROR_RESOURCE_NOT_FOUND;
 
     if (!is_group && code != ERROR_GROUP_NOT_FOUND)
         return "";
     candidates_offer_names(&c, is_group ? WORD_GROUP : WORD_RESOURCE);
-    if (n.word[0] != '\0') /* nearest_consider() empties n.word on an exact match. */
+    if (n.word[0] != '\0') /* spelling_consider_candidate() empties n.word on an exact match. */
         return "";
     return arena_printf(&cli->arena, "; %s is a %s", word, is_group ? "group" : "resource");
 }
@@ -146,7 +147,8 @@ const char *suggest_correction_for_error(struct cli *cli, const char *about, uin
     bool is_type = code == ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND;
     const struct candidates c = {.cli = cli,
                                  .prefix = "",
-                                 .take = is_type ? consider_type_as_suggestion : nearest_consider,
+                                 .take = is_type ? consider_type_as_suggestion
+                                                 : spelling_consider_candidate,
                                  .data = &n};
     const char *alias = is_type ? get_agent_class_hint(&cli->arena, n.word) : "";
     uint64_t deadline_ms = cli->deadline_ms;
@@ -168,5 +170,5 @@ const char *suggest_correction_for_error(struct cli *cli, const char *about, uin
     cli->quiet = false;
     cli->deadline_ms = deadline_ms;
     cli->timeout_ms = timeout_ms;
-    return other_kind[0] != '\0' ? other_kind : nearest_suggestion(&cli->arena, &n);
+    return other_kind[0] != '\0' ? other_kind : spelling_format_suggestion(&cli->arena, &n);
 }

@@ -53,7 +53,7 @@ const char *account_name(const struct cli *cli, struct arena *a, const char *nam
         found = user->pw_name;
     if (name[0] == 'g' && (group = getgrgid(id)) != NULL)
         found = group->gr_name;
-    return found != NULL ? text_clean(a, found, strlen(found)) : NULL;
+    return found != NULL ? sanitize_for_terminal(a, found, strlen(found)) : NULL;
 }
 
 const char *account_text(const struct cli *cli, struct arena *a, const char *name)

@@ -20,14 +20,15 @@ static struct value normalize(struct arena *a, const struct value *v)
     void *seen = NULL;
 
     if (v->type == VALUE_STR)
-        return tree_text(text_utf8(a, v->str, v->len));
+        return tree_text(sanitize_utf8(a, v->str, v->len));
     if (v->type != VALUE_ARRAY && v->type != VALUE_MAP)
         return *v;
     for (uint32_t i = 0; v->type == VALUE_ARRAY && i < v->len; i++)
         tree_append(a, &copy, normalize(a, &v->items[i]));
     for (uint32_t i = 0; v->type == VALUE_MAP && i < v->len; i++) {
         const struct value *k = &v->pairs[i].key;
-        const char *key = k->type == VALUE_STR ? text_utf8(a, k->str, k->len) : text_value(a, k);
+        const char *key =
+            k->type == VALUE_STR ? sanitize_utf8(a, k->str, k->len) : text_value(a, k);
 
         if (tfind(key, &seen, compare_keys) == NULL)
             tree_put(a, &copy, key, normalize(a, &v->pairs[i].value));

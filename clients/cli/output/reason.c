@@ -113,7 +113,7 @@ const char *text_refused(struct arena *a, const struct value *node)
 
     return value_get_str(node, "refused", REFUSED_BYTES_MAX, &refused)
                ? arena_printf(a, "holdfastd refused to start on the node's data directory: %s",
-                              text_clean(a, refused, strlen(refused)))
+                              sanitize_for_terminal(a, refused, strlen(refused)))
                : NULL;
 }
 

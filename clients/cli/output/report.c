@@ -53,14 +53,14 @@ static void report(struct cli *cli, const char *about, const char *outcome, uint
         return;
     if (advice == NULL)
         advice = error_advice(code);
-    message = text_clean(&cli->arena, message, strlen(message));
+    message = sanitize_for_terminal(&cli->arena, message, strlen(message));
     if (cli_has(cli, OPTION_JSON)) {
         report_json(cli, about, outcome, code, reason, message, advice);
         return;
     }
     fputs("holdfast: ", err);
     if (about != NULL && !names_locked_object(about, code, message))
-        fprintf(err, "%s: ", text_clean(&cli->arena, about, strlen(about)));
+        fprintf(err, "%s: ", sanitize_for_terminal(&cli->arena, about, strlen(about)));
     if (strcmp(name, "unknown") == 0)
         fprintf(err, "%s (%u)\n", message, code);
     else if (ends_with_code(message, code))
@@ -110,8 +110,8 @@ int cli_usage(struct cli *cli, const char *format, ...)
     if (cli_has(cli, OPTION_JSON)) {
         report_json(cli, NULL, NULL, ERROR_INVALID_PARAMETER, NULL, words, help);
     } else {
-        fprintf(cli->io->err, "holdfast: %s\n  try: %s\n", text_clean(a, words, strlen(words)),
-                help);
+        fprintf(cli->io->err, "holdfast: %s\n  try: %s\n",
+                sanitize_for_terminal(a, words, strlen(words)), help);
     }
     return CLI_USAGE;
 }

@@ -28,7 +28,7 @@ void roll_print(struct roll *r, const char *event, const struct roll_blocker *bl
         json_print(out, JSON_STYLE_SPACED, &line);
     } else {
         text = arena_printf(a, "%s: %s", node[0] != '\0' ? node : "roll", text);
-        fprintf(out, "%s\n", text_clean(a, text, strlen(text)));
+        fprintf(out, "%s\n", sanitize_for_terminal(a, text, strlen(text)));
     }
     fflush(out);
 }
@@ -42,6 +42,7 @@ int roll_report_error(struct roll *r, int status)
 
     snprintf(o.reason.word, sizeof o.reason.word, "%s", f->reason);
     snprintf(o.reason.subject, sizeof o.reason.subject, "%s", f->subject != NULL ? f->subject : "");
-    cli_report_refusal(r->cli, "roll", &o, f->text, text_clean(&r->poll, advice, strlen(advice)));
+    cli_report_refusal(r->cli, "roll", &o, f->text,
+                       sanitize_for_terminal(&r->poll, advice, strlen(advice)));
     return status;
 }

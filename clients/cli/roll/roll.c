@@ -248,7 +248,7 @@ static int run_requested_action(struct roll *r)
         !check_all_pending_nodes(r))
         return roll_report_error(r, CLI_FAILED);
     find_local_node_to_reboot(r);
-    if (cluster_mode(r->status, "cluster-stopped") != NULL)
+    if (find_cluster_mode(r->status, "cluster-stopped") != NULL)
         roll_print(r, "cluster-stopped", NULL,
                    "the cluster is stopped and stays so until `holdfast cluster start`. The roll "
                    "cannot check that its services still work");

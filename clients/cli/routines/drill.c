@@ -89,10 +89,10 @@ static int check_node_can_be_drilled(const struct drill *d, const struct value *
     if (cluster_management_mode(status) != NULL)
         return refuse_drill(d, ERROR_INVALID_STATE, "the cluster does not manage its services",
                             "holdfast cluster adopt");
-    if (cluster_mode(status, "cluster-stopped") != NULL)
+    if (find_cluster_mode(status, "cluster-stopped") != NULL)
         return refuse_drill(d, ERROR_INVALID_STATE, "the cluster is stopped",
                             "holdfast cluster start");
-    if (cluster_mode(status, "roll-running") != NULL)
+    if (find_cluster_mode(status, "roll-running") != NULL)
         return refuse_drill(d, ERROR_INVALID_STATE, "a roll is running", "holdfast cluster roll");
     if (value_get_map(status, "cluster_maintenance") != NULL)
         return refuse_drill(d, ERROR_INVALID_STATE, "the cluster is in maintenance",

@@ -100,7 +100,7 @@ static int call_lock_or_report(struct held_lock *h, uint64_t for_ms, const struc
 static void print_warning(const struct held_lock *h, struct arena *a, const char *text)
 {
     text = arena_printf(a, "%s: %s", h->about, text);
-    fprintf(h->cli->io->err, "! %s\n", text_clean(a, text, strlen(text)));
+    fprintf(h->cli->io->err, "! %s\n", sanitize_for_terminal(a, text, strlen(text)));
     fflush(h->cli->io->err);
 }
 
@@ -348,7 +348,8 @@ static int print_lock_result(const struct held_lock *h, const struct value *answ
     if (cli_has(h->cli, OPTION_JSON))
         return json_print_value(
             h->cli, tree_merge(a, answer, TREE_OF(TREE_PAIR("name", tree_text(h->name)))));
-    fprintf(h->cli->io->out, "%s: %s\n", text_clean(a, h->about, strlen(h->about)), text);
+    fprintf(h->cli->io->out, "%s: %s\n", sanitize_for_terminal(a, h->about, strlen(h->about)),
+            text);
     return CLI_DONE;
 }
 

@@ -134,6 +134,6 @@ void progress_print(struct cli *cli, const char *format, ...)
     va_start(args, format);
     vsnprintf(line, sizeof line, format, args);
     va_end(args);
-    fprintf(cli->io->out, "%s\n", text_clean(&cli->arena, line, strlen(line)));
+    fprintf(cli->io->out, "%s\n", sanitize_for_terminal(&cli->arena, line, strlen(line)));
     fflush(cli->io->out);
 }

@@ -55,7 +55,7 @@ int run_cluster_stop(struct cli *cli)
     if (!cluster_stop_plan(&s) || !cluster_stop_check_locks(&s))
         return routine_exit_status(r);
     if (s.call_count > 0) {
-        cluster_stop_announce(&s);
+        cluster_stop_print_plan(&s);
         int status = cli_confirm(cli, "Stop all services of the cluster?");
 
         if (status == CLI_DONE && r->waits_for_locks)
@@ -78,7 +78,7 @@ int run_cluster_start(struct cli *cli)
     routine_init(r, cli);
     if (!boot_wait(r) || !cluster_start_plan(&s))
         return routine_exit_status(r);
-    if (cluster_start_announce(&s) && !cli_has(cli, OPTION_YES)) {
+    if (cluster_start_print_plan(&s) && !cli_has(cli, OPTION_YES)) {
         int status = cli_confirm(cli, "Start without waiting for all nodes?");
 
         if (status != CLI_DONE)

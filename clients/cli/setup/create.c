@@ -105,7 +105,7 @@ static void choose_listen_address(struct join *j, const struct address *given,
 {
     char text[300];
 
-    if (c->count == 0 || !source_address_is_own_name(given, LOOK_UP_MS))
+    if (c->count == 0 || !name_resolves_only_to_loopback(given, LOOK_UP_MS))
         return;
     struct address own = c->all[0].address;
     own.port = given->port;

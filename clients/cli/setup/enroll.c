@@ -21,7 +21,7 @@ bool cli_has_token(const struct cli *cli)
     bool has = cli_has(cli, OPTION_TOKEN_FILE);
 
     for (unsigned i = 0; i < cli->rest_count; i++)
-        has |= strcmp(cli->rest[i], "-") == 0 || token_looks_like_one(cli->rest[i]);
+        has |= strcmp(cli->rest[i], "-") == 0 || text_looks_like_join_token(cli->rest[i]);
     return has;
 }
 
@@ -62,7 +62,7 @@ int enrollment_read_token(struct enrollment *v, struct token *ret)
             int error = errno;
             cli_report(cli, v->about, error_from_errno(error),
                        arena_printf(&cli->arena, "cannot read %s: %s",
-                                    token_looks_like_one(path) ? "the --token-file" : path,
+                                    text_looks_like_join_token(path) ? "the --token-file" : path,
                                     strerror(error)),
                        "--token-file takes a file that holds the token");
             return CLI_FAILED;
@@ -81,7 +81,7 @@ int enrollment_read_token(struct enrollment *v, struct token *ret)
 
 int enrollment_use_token(struct enrollment *v, const struct token *token)
 {
-    uint32_t code = proof_derive(token->secret, sizeof token->secret, &v->credential.keys);
+    uint32_t code = proof_derive_keys(token->secret, sizeof token->secret, &v->credential.keys);
 
     if (code != 0) {
         cli_report(v->cli, v->about, code,
@@ -140,7 +140,7 @@ static int report_enroll_error(const struct enrollment *v, uint32_t code, const 
 {
     struct arena *a = &v->cli->arena;
 
-    why = text_clean(a, why, strlen(why));
+    why = sanitize_for_terminal(a, why, strlen(why));
     if (code != RPC_S_SERVER_UNAVAILABLE) {
         cli_report(v->cli, v->about, code, why,
                    code == ERROR_ACCESS_DENIED ? "on a member: holdfast access list --invitations"
@@ -203,7 +203,7 @@ int enrollment_call(struct enrollment *v, struct call *call, struct arena *a,
 void enrollment_release(struct enrollment *v)
 {
     client_close(v->client);
-    tls_key_drop(v->key);
+    tls_key_unref(v->key);
     v->client = NULL;
     v->key = NULL;
 }

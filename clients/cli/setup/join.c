@@ -146,7 +146,7 @@ static int show(struct join *j, const char *what)
                             TREE_PAIR("set_aside", tree_text(j->set_aside))));
     if (j->set_aside != NULL)
         fprintf(out, "%s: the old data was moved to %s\n", j->about, j->set_aside);
-    fprintf(out, "%s: %s\n", j->about, text_clean(a, what, strlen(what)));
+    fprintf(out, "%s: %s\n", j->about, sanitize_for_terminal(a, what, strlen(what)));
     return CLI_DONE;
 }
 

@@ -495,7 +495,7 @@ static void write_changed(struct join *j, FILE *from, FILE *to)
         enum line_kind kind = LINE_OTHER;
         char first = line[strspn(line, " \t\r\n")];
         bool indented = line[0] == ' ' || line[0] == '\t';
-        if (in_peers && indented && config_text_is_peer(line))
+        if (in_peers && indented && config_line_lists_peer(line))
             kind = LINE_PEERS;
         else if (first != '\0' && first != '#' && first != ';')
             in_peers = (kind = line_kind(line, section)) == LINE_PEERS;

@@ -140,7 +140,8 @@ static int take_lock(struct join *j, const char *name, uint64_t until_ms, int *r
 
     if (fd < 0)
         return cannot(j, "open", path);
-    while (flock(fd, LOCK_EX | LOCK_NB) != 0 || (of_monitor && init_marker_is_alive(j->data))) {
+    while (flock(fd, LOCK_EX | LOCK_NB) != 0 ||
+           (of_monitor && init_namespace_has_processes(j->data))) {
         if (clock_boot_ms() >= until_ms) {
             close(fd);
             cli_report(j->cli, j->about, ERROR_BUSY,

@@ -103,7 +103,7 @@ const char *join_last_words(struct join *j)
         output = "";
     while (*output != '\0') {
         size_t len = strcspn(output, "\n");
-        const char *reason = startup_problem_in(arena_strndup(&a, output, len), &a);
+        const char *reason = extract_startup_problem(arena_strndup(&a, output, len), &a);
 
         words = reason != NULL ? reason : words;
         output += len + (output[len] == '\n');
@@ -232,7 +232,7 @@ static void tell_why_not(struct join *j)
     words = join_last_words(j);
     if (words[0] != '\0' && (j->told == NULL || strcmp(words, j->told) != 0))
         fprintf(j->cli->io->err, "%s: not up yet: %s\n", j->about,
-                text_clean(&j->cli->arena, words, strlen(words)));
+                sanitize_for_terminal(&j->cli->arena, words, strlen(words)));
     j->told = words;
 }
 

@@ -14,7 +14,7 @@ static const char *text_short_key_fingerprint(struct arena *a, const struct valu
     const char *text = text_field(a, v, "key");
     struct key_id key;
 
-    return key_id_parse(text, &key) ? arena_printf(a, "%s", key_id_brief(&key).text) : text;
+    return key_id_parse(text, &key) ? arena_printf(a, "%s", key_id_format_short(&key).text) : text;
 }
 
 const char *text_last_seen(struct arena *a, const struct value *seen)
@@ -194,7 +194,7 @@ static void warn_of_access_granted_by(struct cli *cli, const struct value *list,
     }
     if (names[0] != '\0')
         fprintf(cli->io->err, "! these accounts keep the access that %s gave them: %s\n",
-                text_clean(a, name, strlen(name)), names);
+                sanitize_for_terminal(a, name, strlen(name)), names);
 }
 
 int run_access_remove(struct cli *cli)

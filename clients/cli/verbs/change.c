@@ -30,13 +30,14 @@ static int say(struct cli *cli, const struct change *change, const struct value 
                            : change->done;
     FILE *out = cli->io->out;
 
-    fprintf(out, "%s %s: ", change->kind, text_clean(a, change->name, strlen(change->name)));
+    fprintf(out, "%s %s: ", change->kind,
+            sanitize_for_terminal(a, change->name, strlen(change->name)));
     if (code == ERROR_IO_PENDING)
         fprintf(out, "%s (operation %s)", change->doing, text_field(a, answer, "index"));
     else if (code == ERROR_CLUSTER_GROUP_QUEUED)
         fprintf(out, "queued (operation %s)", text_field(a, answer, "index"));
     else
-        fputs(text_clean(a, done, strlen(done)), out);
+        fputs(sanitize_for_terminal(a, done, strlen(done)), out);
     if (code == ERROR_RESOURCE_PROPERTIES_STORED)
         fputs(", takes effect when it is next brought online", out);
     if (strcmp(detail, "-") != 0)

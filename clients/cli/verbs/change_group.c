@@ -30,7 +30,7 @@ int run_group_delete(struct cli *cli)
         cli_report_refusal(
             cli, arena_printf(a, "group %s", cli->operand), &call.outcome,
             arena_printf(a, "%s: %s", error_text(ERROR_DIR_NOT_EMPTY),
-                         message_without_meaning(ERROR_DIR_NOT_EMPTY, call.outcome.message)),
+                         strip_error_code_text(ERROR_DIR_NOT_EMPTY, call.outcome.message)),
             arena_printf(a, "holdfast group delete --with-resources %s",
                          shell_operand(cli->operand).text));
     return status;

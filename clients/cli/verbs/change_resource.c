@@ -39,7 +39,7 @@ static int tell_unknown_user(struct cli *cli, int status)
             fprintf(
                 cli->io->err,
                 "! this machine has no user %s: the service starts only on nodes that have it\n",
-                text_clean(&cli->arena, s.text, strlen(s.text)));
+                sanitize_for_terminal(&cli->arena, s.text, strlen(s.text)));
     }
     return status;
 }

@@ -31,7 +31,7 @@ static const char *text_toml_value(struct arena *a, const struct value *v)
     if (v->type == VALUE_NIL)
         return "(none)";
     toml_write_value(v, &text);
-    clean = text_clean(a, (const char *)text.data, text.len);
+    clean = sanitize_for_terminal(a, (const char *)text.data, text.len);
     bytes_release(&text);
     return clean;
 }
@@ -42,7 +42,7 @@ static const char *get_difference_suffix(const struct planned *p, const struct d
         return ": kept; --delete would delete it";
     if (d->kind == DIFFERENCE_DELETED && d->runs)
         return ": running, will be stopped first";
-    return planned_defers(p, d) ? ": takes effect at the next start" : "";
+    return plan_change_waits_for_start(p, d) ? ": takes effect at the next start" : "";
 }
 
 static void print_difference(struct cli *cli, const struct planned *p, const struct difference *d)
@@ -50,11 +50,12 @@ static void print_difference(struct cli *cli, const struct planned *p, const str
     struct arena a = {0};
     const char *name = d->group != NULL ? arena_printf(&a, "%s/%s", d->group, d->name) : d->name;
     const char *head =
-        arena_printf(&a, "%s %s", kinds[d->kind].sign, planned_object(&a, d->noun, name));
+        arena_printf(&a, "%s %s", kinds[d->kind].sign, make_object_label(&a, d->noun, name));
 
-    fprintf(cli->io->out, "%s%s\n",
-            style_text(cli, &a, kinds[d->kind].style, text_clean(&a, head, strlen(head))),
-            get_difference_suffix(p, d));
+    fprintf(
+        cli->io->out, "%s%s\n",
+        style_text(cli, &a, kinds[d->kind].style, sanitize_for_terminal(&a, head, strlen(head))),
+        get_difference_suffix(p, d));
     VALUE_EACH (setting, &d->settings) {
         fprintf(cli->io->out, "    %s = ", text_field(&a, setting, "name"));
         if (d->kind != DIFFERENCE_NEW)
@@ -123,11 +124,12 @@ static void print_transitions(struct cli *cli, const struct value *transitions)
  * restart, start or stop. */
 static void plan_print_warnings(struct cli *cli, const struct planned *p)
 {
-    struct value unmet = planned_unmet(&cli->arena, p);
+    struct value unmet = plan_list_unmet_goals(&cli->arena, p);
 
     fflush(cli->io->out);
     VALUE_EACH (warning, &p->warnings)
-        fprintf(cli->io->err, "! %s\n", text_clean(&cli->arena, warning->str, warning->len));
+        fprintf(cli->io->err, "! %s\n",
+                sanitize_for_terminal(&cli->arena, warning->str, warning->len));
     VALUE_EACH (guard, &p->disk_guards)
         disk_guard_print(&cli->arena, guard, cli->io->err);
     VALUE_EACH (item, &unmet)
@@ -191,7 +193,8 @@ static void on_definition_error(struct remote *r, const char *about, uint32_t co
     struct connection *c = r->data;
 
     cli_report_outcome(c->cli, about, r->outcome, code, cause,
-                       remedy != NULL ? text_clean(r->arena, remedy, strlen(remedy)) : NULL);
+                       remedy != NULL ? sanitize_for_terminal(r->arena, remedy, strlen(remedy))
+                                      : NULL);
     c->status = code == ERROR_TIMEOUT && r->outcome == NULL ? CLI_TIMED_OUT : CLI_FAILED;
 }
 
@@ -199,7 +202,7 @@ static void on_definition_warning(struct remote *r, const char *line)
 {
     const struct connection *c = r->data;
 
-    fprintf(c->cli->io->err, "! %s\n", text_clean(r->arena, line, strlen(line)));
+    fprintf(c->cli->io->err, "! %s\n", sanitize_for_terminal(r->arena, line, strlen(line)));
 }
 
 static void connection_init(struct connection *c, struct cli *cli)
@@ -241,8 +244,9 @@ static int make_plan(struct connection *c, struct planned *ret)
         ret->approved_index = strtoull(cli->options[OPTION_INDEX], NULL, 10);
     ret->risk_running_twice = cli_has(cli, OPTION_RISK_TWICE);
     int status = input_read(cli, FILE_BYTES_MAX, "holdfast export", &text);
-    if (status == CLI_DONE && (!planned_read(&c->remote, ret, (const char *)text.data, text.len) ||
-                               !planned_make(&c->remote, ret, cli_has(cli, OPTION_DELETE))))
+    if (status == CLI_DONE &&
+        (!plan_parse_toml(&c->remote, ret, (const char *)text.data, text.len) ||
+         !plan_compute_and_simulate(&c->remote, ret, cli_has(cli, OPTION_DELETE))))
         status = c->status;
     bytes_release(&text);
     return status;
@@ -250,7 +254,7 @@ static int make_plan(struct connection *c, struct planned *ret)
 
 static int print_plan_json(struct cli *cli, const struct planned *p, bool applied)
 {
-    struct value document = planned_document(&cli->arena, p, applied);
+    struct value document = plan_build_report(&cli->arena, p, applied);
 
     return json_print_value(cli, &document);
 }
@@ -274,7 +278,7 @@ int run_plan(struct cli *cli)
                 p.index);
     if (!cli_has(cli, OPTION_JSON))
         plan_print_warnings(cli, &p);
-    if (cli_has(cli, OPTION_STRICT) && planned_unmet(&cli->arena, &p).len > 0)
+    if (cli_has(cli, OPTION_STRICT) && plan_list_unmet_goals(&cli->arena, &p).len > 0)
         return CLI_DIFFERS;
     return p.plan.difference_count > 0 ? CLI_DIFFERS : CLI_DONE;
 }
@@ -296,8 +300,9 @@ static int apply_plan(struct connection *c, struct planned *p)
     struct cli *cli = c->cli;
 
     c->remote.deadline_ms = cli->deadline_ms;
-    if (planned_apply(&c->remote, p))
-        return !cli_has(cli, OPTION_WAIT) || planned_await(&c->remote, p) ? CLI_DONE : c->status;
+    if (plan_apply_steps(&c->remote, p))
+        return !cli_has(cli, OPTION_WAIT) || plan_await_desired_states(&c->remote, p) ? CLI_DONE
+                                                                                      : c->status;
     if (!cli_has(cli, OPTION_JSON))
         fprintf(cli->io->err, "! %u of %u steps are done: run %s again to continue\n",
                 p->steps_done, p->plan.step_count,
@@ -334,15 +339,15 @@ static int plan_deletion(struct connection *c, struct planned *p)
     struct cli *cli = c->cli;
     struct arena *a = &cli->arena;
     const struct value *group;
-    int status =
-        cli_read(cli, "group.get", cli->operand, planned_object(a, "group", cli->operand), &group);
+    int status = cli_read(cli, "group.get", cli->operand,
+                          make_object_label(a, "group", cli->operand), &group);
 
     if (status != CLI_DONE)
         return status;
     struct value absent = tree_map_of(a, "state", tree_text("absent"));
     p->toml.root = tree_map_of(a, "group", tree_map_of(a, value_text(group, "name"), absent));
     p->risk_running_twice = cli_has(cli, OPTION_RISK_TWICE);
-    return planned_make(&c->remote, p, true) ? CLI_DONE : c->status;
+    return plan_compute_and_simulate(&c->remote, p, true) ? CLI_DONE : c->status;
 }
 
 int run_group_delete_with_resources(struct cli *cli)
@@ -367,6 +372,6 @@ int run_group_delete_with_resources(struct cli *cli)
     if (json)
         return print_plan_json(cli, &p, true);
     fprintf(cli->io->out, "group %s: deleted\n",
-            text_clean(&cli->arena, cli->operand, strlen(cli->operand)));
+            sanitize_for_terminal(&cli->arena, cli->operand, strlen(cli->operand)));
     return CLI_DONE;
 }

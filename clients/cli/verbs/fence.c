@@ -18,10 +18,10 @@ static const char *take_value(struct cli *cli, const char *name, const char *tex
 
     if (!property_find("fence", NULL, name, &info) || text[strspn(text, "0123456789")] == '\0')
         return text;
-    if (measure_read(&info.measure, text, &number))
+    if (measure_parse_value(&info.measure, text, &number))
         return arena_printf(&cli->arena, "%lld", (long long)number);
     cli_usage(cli, "`%s=%s`: must be %s", name, text,
-              measure_expected_text(&cli->arena, &info.measure));
+              measure_describe_syntax(&cli->arena, &info.measure));
     return NULL;
 }
 
@@ -68,7 +68,7 @@ static void tell_missing_agent(struct cli *cli)
     fprintf(cli->io->err,
             "! the node that was asked has no %s: install it on every node that may run fencing "
             "(Debian: apt install fence-agents)\n",
-            text_clean(&cli->arena, agent, strlen(agent)));
+            sanitize_for_terminal(&cli->arena, agent, strlen(agent)));
 }
 
 /* Warn of a parameter that Pacemaker reads itself: the agent gets it here, and ignores it. */

@@ -152,7 +152,7 @@ static void print_result_text(struct cli *cli, const struct watchdog_test *t, bo
 
 int run_fence_test_watchdog(struct cli *cli)
 {
-    const char *name = text_clean(&cli->arena, cli->operand, strlen(cli->operand));
+    const char *name = sanitize_for_terminal(&cli->arena, cli->operand, strlen(cli->operand));
     struct watchdog_test t = {.about = arena_printf(&cli->arena, "node %s", name)};
     int status = begin_watchdog_test(cli, &t);
     bool in_time;

@@ -74,9 +74,9 @@ static int refuse_property(struct cli *cli, const char *kind, const struct prope
     const char *hint = format_misplaced_property_hint(a, kind, "get", wrong);
 
     for (unsigned i = 0; i < count; i++)
-        nearest_consider(text_value(a, &all[i].pair->key), &nearest);
+        spelling_consider_candidate(text_value(a, &all[i].pair->key), &nearest);
     if (hint[0] == '\0')
-        hint = nearest_suggestion(a, &nearest);
+        hint = spelling_format_suggestion(a, &nearest);
     cli_report(cli, arena_printf(a, "%s%s%s", kind, blank, name), ERROR_FILE_NOT_FOUND,
                arena_printf(a, "there is no property %s%s", wrong, hint),
                cli->operand == NULL

@@ -12,7 +12,7 @@
 
 static const char *sanitize_text(struct cli *cli, const char *text)
 {
-    return text_clean(&cli->arena, text, strlen(text));
+    return sanitize_for_terminal(&cli->arena, text, strlen(text));
 }
 
 /* Build the `cluster adopt` command line to suggest; NULL if no takeover is possible. A CIB from a

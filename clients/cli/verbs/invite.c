@@ -103,7 +103,7 @@ static bool has_open_invitation(const struct invite *v)
 static void warn_of_replaced_access(const struct invite *v)
 {
     struct arena *a = &v->cli->arena;
-    const char *name = text_clean(a, v->name, strlen(v->name));
+    const char *name = sanitize_for_terminal(a, v->name, strlen(v->name));
 
     if (v->ends_open)
         fprintf(v->cli->io->err, "! the earlier token for %s is no longer valid\n", name);
@@ -134,7 +134,7 @@ static int print_invitation(const struct invite *v, const char *token)
     struct arena *a = &v->cli->arena;
     const char *quote = strchr(token, '[') != NULL ? "'" : ""; /* Shells take [::1] as a pattern. */
     const char *token_word = arena_printf(a, "%s%s%s", quote, token, quote);
-    const char *name = text_clean(a, v->name, strlen(v->name));
+    const char *name = sanitize_for_terminal(a, v->name, strlen(v->name));
     const char *next = !invites_node(v) ? arena_printf(a, "holdfast login %s", token_word)
                                         : arena_printf(a, "holdfast node join %s%s --wait",
                                                        token_word, v->replaces ? " --replace" : "");
@@ -163,7 +163,7 @@ static int make_token(struct invite *v)
 {
     uint32_t code = token_make(&v->token);
     if (code == 0)
-        code = proof_derive(v->token.secret, sizeof v->token.secret, &v->keys);
+        code = proof_derive_keys(v->token.secret, sizeof v->token.secret, &v->keys);
     if (code != 0) {
         cli_report(v->cli, v->about, code, "cannot generate a token", NULL);
         return CLI_FAILED;

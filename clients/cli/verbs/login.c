@@ -19,7 +19,8 @@
 static int check_login_writable(struct cli *cli)
 {
     struct arena *a = &cli->arena;
-    const char *folder = cli_has(cli, OPTION_FOLDER) ? cli->options[OPTION_FOLDER] : logins_home(a);
+    const char *folder =
+        cli_has(cli, OPTION_FOLDER) ? cli->options[OPTION_FOLDER] : logins_get_user_directory(a);
     int error = ENOENT;
 
     for (char *path = folder != NULL ? arena_printf(a, "%s", folder) : NULL;
@@ -43,7 +44,7 @@ static int check_login_writable(struct cli *cli)
 static int check_nothing_overwritten(struct cli *cli)
 {
     struct arena *a = &cli->arena;
-    const struct tls_files key = login_key_files(login_new(a, cli->options[OPTION_FOLDER]));
+    const struct tls_files key = login_get_key_paths(login_new(a, cli->options[OPTION_FOLDER]));
     const char *const paths[] = {key.key, key.certificate};
     struct stat st;
 
@@ -107,7 +108,8 @@ static int print_login(struct cli *cli, const struct value *identity, const char
             "cluster %s: logged in as %s, who may %s; the key is in %s\nNext:\n  %s\n",
             text_field(a, identity, "cluster"), text_field(a, you, "name"),
             value_is_str(value_get(you, "access"), "full") ? "do everything" : "read",
-            text_clean(a, folder, strlen(folder)), text_clean(a, next, strlen(next)));
+            sanitize_for_terminal(a, folder, strlen(folder)),
+            sanitize_for_terminal(a, next, strlen(next)));
     return CLI_DONE;
 }
 
@@ -151,7 +153,7 @@ int run_login(struct cli *cli)
 static int remove_login(struct cli *cli, const struct login *l)
 {
     struct arena *a = &cli->arena;
-    const struct tls_files key = login_key_files(l);
+    const struct tls_files key = login_get_key_paths(l);
     const char *const paths[] = {arena_printf(a, "%s/nodes", l->folder), key.key, key.certificate};
 
     for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
@@ -170,7 +172,7 @@ static int remove_login(struct cli *cli, const struct login *l)
     fprintf(cli->io->out,
             "cluster %s: logged out; the user keeps its access entry until `holdfast access remove "
             "NAME`\n",
-            text_clean(a, l->cluster, strlen(l->cluster)));
+            sanitize_for_terminal(a, l->cluster, strlen(l->cluster)));
     return CLI_DONE;
 }
 

@@ -46,7 +46,7 @@ static void print_log_text(const struct cli *cli, struct arena *a, const char *t
     }
     for (size_t len; *text != '\0'; text += len + (text[len] == '\n')) {
         len = strcspn(text, "\n");
-        fprintf(out, "%s\n", text_clean(a, text, len));
+        fprintf(out, "%s\n", sanitize_for_terminal(a, text, len));
     }
 }
 
@@ -77,7 +77,7 @@ static void suggest_failed_nodes_log(const struct cli *cli, struct arena *a, con
     fprintf(cli->io->err,
             "! this log is from %s; the resource failed on %s %s: `holdfast resource logs %s`\n",
             text_field(a, logs, "node"), node, text_ago(a, clock_wall_ms(), stamp_ms),
-            shell_operand_with(text_clean(a, name, strlen(name)), "--node", node).text);
+            shell_operand_with(sanitize_for_terminal(a, name, strlen(name)), "--node", node).text);
 }
 
 /* Read the resource, but wait only briefly for the answer, and report no error. */

@@ -103,7 +103,7 @@ static int ask(struct cli *cli, const char *name)
     cli_report(cli, "the cluster", ERROR_CANCELLED,
                "that is not the cluster's name: nothing was done",
                arena_printf(&cli->arena, "type %s; in a script, give --yes",
-                            text_clean(&cli->arena, name, strlen(name))));
+                            sanitize_for_terminal(&cli->arena, name, strlen(name))));
     return CLI_FAILED;
 }
 
@@ -198,7 +198,7 @@ static int tell(struct cli *cli, const struct value *survey, const char *name, u
     fprintf(cli->io->out,
             "the cluster %s: continues with this node, as epoch %llu; to bring another node back, "
             "run `holdfast node join --replace` there\n",
-            text_clean(&cli->arena, name, strlen(name)), (unsigned long long)epoch);
+            sanitize_for_terminal(&cli->arena, name, strlen(name)), (unsigned long long)epoch);
     return CLI_DONE;
 }
 

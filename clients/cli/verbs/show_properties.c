@@ -45,9 +45,9 @@ static void describe_property(struct arena *a, const struct property_info *info,
     if (p->missing && info->required)
         p->origin = "needed";
     if (info->kind == SETTING_DWORD && v->type == VALUE_UINT && v->uint <= UINT32_MAX)
-        p->value = measure_text(a, &info->measure, (int64_t)v->uint);
+        p->value = measure_format_value(a, &info->measure, (int64_t)v->uint);
     else if (info->kind == SETTING_DWORD && v->type == VALUE_INT && v->integer >= INT32_MIN)
-        p->value = measure_text(a, &info->measure, v->integer);
+        p->value = measure_format_value(a, &info->measure, v->integer);
     else if (info->kind == SETTING_MULTI_SZ && v->type == VALUE_ARRAY && !info->assignments)
         p->value = text_list(a, v);
 }
@@ -95,7 +95,7 @@ static void add_unset_properties(struct arena *a, const char *noun, const struct
 {
     struct property_info info;
 
-    for (unsigned i = 0; property_at(noun, type, i, &info) && info.own; i++) {
+    for (unsigned i = 0; get_property_by_index(noun, type, i, &info) && info.own; i++) {
         if (find_property(list, *count, info.name) != NULL)
             continue;
         add_property(a, list, count, make_default_property_pair(a, &info));
@@ -125,7 +125,7 @@ unsigned properties_collect(struct cli *cli, const char *noun, const struct valu
 
     for (unsigned i = 0; fields != NULL && fields[i].name != NULL; i++)
         most++;
-    for (unsigned i = 0; property_at(noun, type, i, &info) && info.own; i++)
+    for (unsigned i = 0; get_property_by_index(noun, type, i, &info) && info.own; i++)
         most++;
     *ret = arena_alloc(a, (most + 1) * sizeof **ret);
     for (uint32_t i = 0; properties != NULL && i < properties->len; i++) {
@@ -164,7 +164,7 @@ static void print_multiline_property(const struct cli *cli, struct arena *a, con
     fprintf(cli->io->out, "%s%s:\n", indent, text_value(a, &p->pair->key));
     for (size_t len; *text != '\0'; text += len + (text[len] == '\n')) {
         len = strcspn(text, "\n");
-        fprintf(cli->io->out, "%s  | %s\n", indent, text_clean(a, text, len));
+        fprintf(cli->io->out, "%s  | %s\n", indent, sanitize_for_terminal(a, text, len));
     }
 }
 

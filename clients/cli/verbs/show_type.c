@@ -137,7 +137,7 @@ static void show_properties(const struct cli *cli, struct arena *a, const struct
         return;
     }
     properties_table(&t, a);
-    for (unsigned i = 0; property_at("resource", type, i, &info) && info.own; i++)
+    for (unsigned i = 0; get_property_by_index("resource", type, i, &info) && info.own; i++)
         add_property(&t, a,
                      known != NULL && property_find("resource", known, info.name, &better) ? &better
                                                                                            : &info);
@@ -205,7 +205,7 @@ static void show_facts(const struct cli *cli, struct arena *a, const struct type
                   ? "before the node's lease expires"
                   : arena_printf(a,
                                  "%s after the node's lease expires: the default TerminateBudget",
-                                 measure_text(a, &ms, type->ending_ms)));
+                                 measure_format_value(a, &ms, type->ending_ms)));
     table_print(&t, cli);
 }
 
@@ -221,7 +221,7 @@ int run_type_show(struct cli *cli)
         return status;
     if (cli_has(cli, OPTION_JSON))
         return json_print_value(cli, answer);
-    type = type_of_answer(a, answer);
+    type = parse_type_description(a, answer);
     fprintf(cli->io->out, "type %s", type->name);
     if (type->alias[0] != '\0' && strcmp(type->alias, type->name) != 0)
         fprintf(cli->io->out, " (alias %s)", type->alias);

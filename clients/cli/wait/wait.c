@@ -159,9 +159,10 @@ static void live_show(struct wait *w, struct arena *a, const struct value *objec
     const struct cli_io *io = w->cli->io;
     unsigned width = io->columns > 1 ? io->columns - 1 : 79;
     const struct value *resources = value_get_array(object, "resources");
-    const char *line = arena_printf(a, "%c %s  %s  %s", spinner[w->turns % 4],
-                                    text_clean(a, w->change->name, strlen(w->change->name)),
-                                    text_state(a, object, "state"), wait_elapsed(w, a));
+    const char *line =
+        arena_printf(a, "%c %s  %s  %s", spinner[w->turns % 4],
+                     sanitize_for_terminal(a, w->change->name, strlen(w->change->name)),
+                     text_state(a, object, "state"), wait_elapsed(w, a));
 
     if (!io->err_is_terminal || cli_has(w->cli, OPTION_JSON))
         return;
@@ -216,8 +217,9 @@ static int end_well(const struct wait *w, struct arena *a, const struct value *o
                     TREE_PAIR("elapsed_ms", tree_uint(end_elapsed_ms(w))));
         return json_print_value(cli, tree_merge(a, object, result));
     }
-    fprintf(cli->io->out, "%s: %s on %s after %s\n", text_clean(a, w->about, strlen(w->about)),
-            text_state(a, object, "state"), text_owner(a, object), wait_duration(w, a));
+    fprintf(cli->io->out, "%s: %s on %s after %s\n",
+            sanitize_for_terminal(a, w->about, strlen(w->about)), text_state(a, object, "state"),
+            text_owner(a, object), wait_duration(w, a));
     print_notices(cli, a, object);
     fflush(cli->io->out);
     if (!value_is_str(value_get(object, "state"), "Offline"))

@@ -23,7 +23,7 @@ static const char *ascii_replacement(uint32_t c)
 /* Strip control characters from `text`, and convert it to ASCII if the terminal needs that. */
 static const char *make_printable(const struct sheet *s, const char *text)
 {
-    const char *clean = text_clean(s->arena, text, strlen(text));
+    const char *clean = sanitize_for_terminal(s->arena, text, strlen(text));
     size_t len = strlen(clean);
 
     if (!s->ascii)

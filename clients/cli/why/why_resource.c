@@ -156,7 +156,7 @@ static void print_recent_output(struct why_run *s, const struct value *r)
             shell_operand(text_field(s->a, r, "name")).text);
     for (size_t len; *text != '\0'; text += len + (text[len] == '\n')) {
         len = strcspn(text, "\n");
-        fprintf(s->out, "      %s\n", text_clean(s->a, text, len));
+        fprintf(s->out, "      %s\n", sanitize_for_terminal(s->a, text, len));
     }
 }
 

@@ -3,7 +3,7 @@
 #include "clients/clusapi/answer.h"
 #include "clients/clusapi/notify/emitter.h"
 
-/* Combine the copies' states as original_combined_state() of groupmgr/set_state.h does. */
+/* Combine the copies' states as combined_state_of_copies() of groupmgr/set_state.h does. */
 static int combined_copy_state(const struct mirrored *original)
 {
     int sum = ClusterResourceOffline;

@@ -81,8 +81,8 @@ static HRESULT print_to_target_buffer(const struct target *t, const void *format
     return len < 0 ? STRSAFE_E_INVALID_PARAMETER : result;
 }
 
-static HRESULT measure_text(enum width w, size_t scale, const void *text, size_t size,
-                            size_t *length)
+static HRESULT measure_format_value(enum width w, size_t scale, const void *text, size_t size,
+                                    size_t *length)
 {
     size_t capacity = text == NULL || size / scale > STRSAFE_MAX_CCH ? 0 : size / scale;
     size_t len = units_len(w, text, capacity);
@@ -132,7 +132,7 @@ static HRESULT measure_text(enum width w, size_t scale, const void *text, size_t
         return result;                                                                            \
     }                                                                                             \
     HRESULT String##count##Length##suffix(CSTR text, size_t size, size_t *length)                 \
-    { return measure_text(w, scale, text, size, length); }
+    { return measure_format_value(w, scale, text, size, length); }
 /* NOLINTEND(bugprone-macro-parentheses) */
 /* clang-format on */
 

@@ -169,7 +169,8 @@ void rest_invite_user(struct rest *r)
 
     if (!read_invitation(r))
         return;
-    if (token_make(&token) != 0 || proof_derive(token.secret, sizeof token.secret, keys) != 0) {
+    if (token_make(&token) != 0 ||
+        proof_derive_keys(token.secret, sizeof token.secret, keys) != 0) {
         http_problem(r->x, 500, ERROR_INTERNAL_ERROR, "cannot generate a token");
         return;
     }

@@ -46,7 +46,7 @@ static const char *build_problem_detail(const struct rest *r, uint32_t code, con
 
     /* A read's error message adds the object's name, which is irrelevant to a loss of quorum. */
     if (message == NULL || message[0] == '\0' ||
-        (error_is_transient(code) && message_without_meaning(code, message) != message))
+        (error_is_transient(code) && strip_error_code_text(code, message) != message))
         return meaning;
     if (code == ERROR_HOST_NODE_NOT_RESOURCE_OWNER && is_bare_object_name(message, &reason, params))
         return arena_printf(a, "%s is not a possible owner", message);

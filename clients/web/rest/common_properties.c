@@ -33,7 +33,7 @@ static void answer_properties(struct rest *r, const char *noun)
     struct value list = TREE_ARRAY;
     struct property_info info;
 
-    for (unsigned i = 0; property_at(noun, NULL, i, &info); i++)
+    for (unsigned i = 0; get_property_by_index(noun, NULL, i, &info); i++)
         if (strcmp(info.name, "DefaultOwner") != 0) /* Only the cluster sets DefaultOwner. */
             tree_append(r->arena, &list, describe_property(r->arena, &info));
     if (rest_add_index_header(r))

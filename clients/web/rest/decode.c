@@ -38,8 +38,8 @@ static const char *add_instruction(struct arena *a, struct proplist_builder *lis
     int64_t number;
 
     if (v.type == VALUE_STR && type != NULL && type->instruction.words != NULL) {
-        if (!measure_read(&type->instruction, v.str, &number))
-            return measure_expected_text(a, &type->instruction);
+        if (!measure_parse_value(&type->instruction, v.str, &number))
+            return measure_describe_syntax(a, &type->instruction);
         v = tree_number(number);
     }
     if (v.type == VALUE_UINT && v.uint <= UINT32_MAX &&

@@ -89,7 +89,7 @@ static bool read_toml(struct rest *r, struct remote *remote, struct planned *ret
     for (const char *at = r->x->body; (at = strpbrk(at, "[=.,")) != NULL; at++)
         separators++;
     return rest_claim_memory(r, separators * BYTES_PER_TOML_VALUE) &&
-           planned_read(remote, ret, r->x->body, r->x->body_len);
+           plan_parse_toml(remote, ret, r->x->body, r->x->body_len);
 }
 
 static bool make_plan_from_body(struct rest *r, struct remote *remote, struct planned *ret)
@@ -100,12 +100,12 @@ static bool make_plan_from_body(struct rest *r, struct remote *remote, struct pl
         return REST_REFUSE(r, "a definition may contain no null, and no NUL in a string");
     return (!rest_body_is_toml(r) || read_toml(r, remote, ret)) &&
            rest_reserve_plan_memory(r, &ret->toml.root) &&
-           planned_make(remote, ret, value_is_true(&r->options, "delete"));
+           plan_compute_and_simulate(remote, ret, value_is_true(&r->options, "delete"));
 }
 
 void rest_answer_with_plan(struct rest *r, const struct planned *p, bool applied, unsigned status)
 {
-    struct value document = planned_document(r->arena, p, applied);
+    struct value document = plan_build_report(r->arena, p, applied);
 
     if (!rest_add_index_header(r))
         return;
@@ -123,6 +123,6 @@ void rest_plan_or_apply(struct rest *r)
     struct remote remote = rest_make_remote(r);
     struct planned p;
 
-    if (make_plan_from_body(r, &remote, &p) && (!applies || planned_apply(&remote, &p)))
+    if (make_plan_from_body(r, &remote, &p) && (!applies || plan_apply_steps(&remote, &p)))
         rest_answer_with_plan(r, &p, applies, 200);
 }

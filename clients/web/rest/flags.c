@@ -68,7 +68,7 @@ const struct named_flag *flag_find(const char *call, const char *name)
 
 const char *join_keywords(struct arena *a, const struct named_flag *f, const char *between)
 {
-    return measure_words(a, &(struct measure){.words = f->words}, between);
+    return measure_join_value_names(a, &(struct measure){.words = f->words}, between);
 }
 
 bool parse_named_flag(const struct named_flag *f, const struct value *given, uint64_t *flags)

@@ -187,7 +187,7 @@ static bool parse_wait_option(struct rest *r, int64_t *ret_ms)
 
     *ret_ms = 0;
     if (param_is_given(&r->options, "wait") &&
-        (!measure_read(&(struct measure){.unit = UNIT_MS}, text, ret_ms) || *ret_ms < 0 ||
+        (!measure_parse_value(&(struct measure){.unit = UNIT_MS}, text, ret_ms) || *ret_ms < 0 ||
          *ret_ms > WAIT_MS_MAX || (*ret_ms != 0 && strpbrk(text, "sn") == NULL)))
         return REST_REFUSE(r, "`wait` must be a time such as 30s, and at most 60s");
     return true;

@@ -182,7 +182,7 @@ bool rest_read_request(struct rest *r, const struct value *in_path)
         return true;
     if (!rest_decode(r, r->method, &r->params))
         return false;
-    uint32_t code = method_check(r->method, &r->params, NULL, fault);
+    uint32_t code = method_check_params(r->method, &r->params, NULL, fault);
     if (code != 0)
         http_answer_error(r->x, code, fault);
     return code == 0;

@@ -27,7 +27,7 @@ static const struct type *resource_type_of(struct rest *r, const struct value *p
         return type_find(name);
     named = rest_build_name_params(r->arena, name);
     return rest_try_call(r, "type.get", &named, r->arena, &answer) == 0
-               ? type_of_answer(r->arena, answer)
+               ? parse_type_description(r->arena, answer)
                : NULL;
 }
 
@@ -61,9 +61,9 @@ static bool decode_number(struct rest *r, const struct property_info *info, stru
         *v = tree_number(v->boolean);
     if (v->type != VALUE_STR || v->len == 0 || value_is_str(v, SECRET_MASK))
         return true;
-    if (!measure_read(&info->measure, v->str, &number))
+    if (!measure_parse_value(&info->measure, v->str, &number))
         return REST_REFUSE(r, "%s must be %s", info->name,
-                           measure_expected_text(r->arena, &info->measure));
+                           measure_describe_syntax(r->arena, &info->measure));
     /* The daemon takes a negative number as a string. */
     *v = number < 0 ? tree_text(arena_printf(r->arena, "%" PRId64, number)) : tree_number(number);
     return true;
@@ -80,10 +80,10 @@ static bool check_misspelling(struct rest *r, const char *noun, const struct typ
     if (strcmp(noun, "fence") == 0 ||
         (strcmp(noun, "resource") == 0 && (type == NULL || type_is_member(type->name))))
         return true;
-    for (unsigned i = 0; property_at(noun, type, i, &info); i++)
-        nearest_consider(info.name, &n);
+    for (unsigned i = 0; get_property_by_index(noun, type, i, &info); i++)
+        spelling_consider_candidate(info.name, &n);
     return n.best == NULL || REST_REFUSE(r, "the %s has no property `%.80s`%s", noun, name,
-                                         nearest_suggestion(r->arena, &n));
+                                         spelling_format_suggestion(r->arena, &n));
 }
 
 bool rest_decode_properties(struct rest *r, const struct method *m, const struct value *params,

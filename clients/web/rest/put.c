@@ -50,7 +50,8 @@ static bool plan_group_changes(struct remote *remote, const char *group, struct 
     *ret = (struct planned){.path = "the body",
                             .risk_running_twice = value_is_true(&r->options, "risk_running_twice")};
     ret->toml.root = tree_map_of(remote->arena, "group", tree_map_of(remote->arena, group, table));
-    return rest_reserve_plan_memory(r, &ret->toml.root) && planned_make(remote, ret, deletes);
+    return rest_reserve_plan_memory(r, &ret->toml.root) &&
+           plan_compute_and_simulate(remote, ret, deletes);
 }
 
 /* Let the cluster check If-Match, by an API call that sets nothing but counts as a change. Of two
@@ -107,7 +108,7 @@ static void apply_plan(struct rest *r, struct remote *remote, struct planned *p,
     if (!check_no_newer_start_or_stop(r, &p->plan, t))
         return;
     if (applies && changes &&
-        ((r->expect != 0 && !enforce_if_match(r, p, t)) || !planned_apply(remote, p)))
+        ((r->expect != 0 && !enforce_if_match(r, p, t)) || !plan_apply_steps(remote, p)))
         return;
     rest_answer_with_plan(r, p, applies, applies && plan_creates_target(&p->plan, t) ? 201 : 200);
 }

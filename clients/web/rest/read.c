@@ -85,7 +85,8 @@ static bool read_at_option(struct rest *r, const char *at)
 
     if (param_is_given(&r->params, "time_ms"))
         return REST_REFUSE(r, "give `at` or `time_ms`, not both");
-    if (at[0] == '-' && measure_read(&(struct measure){.unit = UNIT_MS}, at + 1, &before_ms) &&
+    if (at[0] == '-' &&
+        measure_parse_value(&(struct measure){.unit = UNIT_MS}, at + 1, &before_ms) &&
         before_ms >= 0) {
         const struct value *time = rest_call(r, "cluster.time", NULL);
 

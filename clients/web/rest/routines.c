@@ -179,7 +179,7 @@ void rest_stop_cluster(struct rest *r)
         !cluster_stop_check_locks(&s) ||
         (s.routine.waits_for_locks && !run.is_dry && !wait_for_resource_locks(&s)))
         return;
-    cluster_stop_announce(&s);
+    cluster_stop_print_plan(&s);
     run.has_begun = true;
     send_run_result(&s.routine, run.is_dry ? dry_run_result(r->arena) : cluster_stop_run(&s));
 }
@@ -193,7 +193,7 @@ void rest_start_cluster(struct rest *r)
     if (!init_routine(&run, r, options, &s.routine) || (!run.is_dry && !boot_wait(&s.routine)) ||
         !cluster_start_plan(&s))
         return;
-    if (cluster_start_announce(&s) && !run.is_dry && !value_is_true(r->body, "with_nodes_down")) {
+    if (cluster_start_print_plan(&s) && !run.is_dry && !value_is_true(r->body, "with_nodes_down")) {
         send_error(&s.routine, NULL, ERROR_CLUSTER_NODE_DOWN,
                    "nothing was started, because a node is down. Start the node, or choose to "
                    "start with nodes down",
@@ -240,7 +240,7 @@ void rest_restart_group(struct rest *r)
     if (group == NULL || !group_restart_plan(&s, group))
         return;
     if (run.is_dry)
-        group_restart_announce(&s);
+        group_restart_print_plan(&s);
     /* A stop or start can be repeated without harm, but a restart cannot. */
     run.client = rest_derive_idempotency_id(r, r->endpoint->id);
     run.has_begun = true;

@@ -53,7 +53,7 @@ static uint32_t disk_lock_check(const struct resource *r, const struct command *
 {
     if ((cmd->disk_lock.flags & ~(uint32_t)DISK_LOCK_FLAGS_ALL) != 0)
         return refuse(reply, ERROR_INVALID_PARAMETER, "flags 0x%x", cmd->disk_lock.flags);
-    if (resource_disk_tag(r) == 0)
+    if (resource_reservation_tag(r) == 0)
         return refuse(reply, ERROR_INVALID_PARAMETER, "%s has no DiskFencing", r->name);
     if (cmd->disk_lock.token == 0 && resource_disk_is_locked(r))
         return refuse(reply, ERROR_INVALID_STATE,
@@ -98,7 +98,7 @@ uint32_t apply_disk_lock(struct cluster *c, const struct command *cmd, struct re
     uint32_t code = disk_lock_check(&r->resource, cmd, reply);
     if (code != 0)
         return code;
-    r->resource.disk.tag = resource_disk_tag(&r->resource);
+    r->resource.disk.tag = resource_reservation_tag(&r->resource);
     r->resource.disk.lock = index_in_epoch(c->index, c->epoch);
     r->resource.disk.locked_ms = ends ? 0 : c->now_ms;
     digest_touch(c, &r->tracked);

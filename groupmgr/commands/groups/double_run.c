@@ -36,7 +36,7 @@ static bool may_run_on_lost_node(const struct resource *r)
 static bool group_may_run_on_lost_node(const struct group_record *g)
 {
     return group_may_still_run(g) ||
-           (g->group.set != NULL && member_continuing_copy(&g->group) != NULL);
+           (g->group.set != NULL && find_copy_running_without_lease(&g->group) != NULL);
 }
 
 static void record_conflict(struct inquiry *q, const struct resource *r)
@@ -396,7 +396,7 @@ uint32_t double_run_check(struct cluster *c, const struct command *cmd, struct r
         q.claim.len > 0 ? " with " : "", truncated_name_len(claim, q.claim.len), claim, option);
 }
 
-const struct resource *double_run_suspect(const struct cluster *c, const struct command *cmd)
+const struct resource *find_possible_double_run(const struct cluster *c, const struct command *cmd)
 {
     struct inquiry q = {0};
     const struct resource_record *r =

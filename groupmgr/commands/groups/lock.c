@@ -78,9 +78,9 @@ static uint32_t lockable_check(const struct resource_record *r, enum lock_holder
                       resource_state_name(res->state));
     if (stop_is_planned(res))
         return refuse(reply, ERROR_INVALID_STATE, "%s is being stopped", res->name);
-    if (res->original != NULL && stop_is_planned(copy_promotion(res)))
+    if (res->original != NULL && stop_is_planned(promotion_of_copy(res)))
         return refuse(reply, ERROR_INVALID_STATE, "%s is being demoted", res->name);
-    if (owner->leaving || (owner->drain == DRAIN_IN_PROGRESS && !drain_heeds_locks(owner)))
+    if (owner->leaving || (owner->drain == DRAIN_IN_PROGRESS && !drain_respects_locks(owner)))
         return refuse(reply, ERROR_INVALID_STATE, "%s is about to leave %s, which %s", res->name,
                       owner->name, owner->leaving ? "is shutting down" : "is being drained");
     if (locks_count(res, holder) == LOCKS_PER_HOLDER_MAX)

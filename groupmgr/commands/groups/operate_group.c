@@ -119,7 +119,7 @@ static bool awaits_subnet(const struct cluster *c, const struct group_record *g)
             return false;
         for (unsigned k = 0; k < g->group.resource_count; k++)
             lacks_subnet |=
-                resource_fit_on(g->group.resources[k], &c->nodes[i]->node) == FIT_NO_SUBNET;
+                resource_usability_on(g->group.resources[k], &c->nodes[i]->node) == FIT_NO_SUBNET;
     }
     return lacks_subnet && !group_runs(g);
 }

@@ -57,11 +57,11 @@ static bool promotion_is_in_use(const struct resource *p)
 /* Check that the Promotion resource `p` has no copy that is promoted, or may be. */
 static uint32_t promotion_unused_check(const struct resource *p, struct reply *reply)
 {
-    const struct resource *original = promotion_original(p), *copy;
+    const struct resource *original = resource_promoted_by(p), *copy;
 
     for (unsigned i = 0; original != NULL && (copy = copy_at(original, i)) != NULL; i++)
         if (role_has(copy, ROLE_PROMOTED | ROLE_MAY_STAY) ||
-            (copy_promotion(copy) != NULL && promotion_is_in_use(copy_promotion(copy))))
+            (promotion_of_copy(copy) != NULL && promotion_is_in_use(promotion_of_copy(copy))))
             return refuse(reply, ERROR_RESOURCE_ONLINE, "%s may be promoted: take %s offline first",
                           copy->name, p->name);
     return 0;
@@ -76,7 +76,7 @@ static uint32_t check_promotion_target_property(const struct command *cmd,
 {
     uint32_t code = resource_properties_check(g->cluster, r, &cmd->settings.properties, reply);
     const char *of = code == 0 ? promotion_original_name(&cmd->settings.properties) : NULL;
-    const struct resource *old = r != NULL ? promotion_original(&r->resource) : NULL;
+    const struct resource *old = r != NULL ? resource_promoted_by(&r->resource) : NULL;
 
     if (of == NULL || g->group.set != NULL)
         return code;
@@ -94,7 +94,7 @@ static uint32_t promotion_start_check(const struct resource *p, struct reply *re
 {
     struct phrase why;
 
-    if (promotion_original(p) == NULL || resource_runs(resource_record(p)) ||
+    if (resource_promoted_by(p) == NULL || resource_runs(resource_record(p)) ||
         !group_runs(group_record(p->group)) || rule_blocking_promotion(p) == PLACEMENT_CHOSEN)
         return 0;
     return refuse(reply, ERROR_NODE_CANT_HOST_RESOURCE, "%s cannot start: %s %s", p->name,
@@ -185,7 +185,7 @@ uint32_t promotions_check(const struct cluster *c, const struct command *cmd, st
 uint32_t promotion_move_check(const struct resource_record *r, const struct group_record *to,
                               struct reply *reply)
 {
-    const struct resource *original = promotion_original(&r->resource);
+    const struct resource *original = resource_promoted_by(&r->resource);
 
     return original == NULL ? 0
                             : group_depend_check(to->cluster, to, group_record(original->group),
@@ -201,7 +201,7 @@ static void update_implied_dependency(struct cluster *c, struct group *g,
     bool implied = false;
 
     for (unsigned i = 0; i < g->resource_count; i++) {
-        const struct resource *promoted = promotion_original(g->resources[i]);
+        const struct resource *promoted = resource_promoted_by(g->resources[i]);
 
         implied |= promoted != NULL && promoted->group == original->group;
     }
@@ -210,9 +210,9 @@ static void update_implied_dependency(struct cluster *c, struct group *g,
 
 void promotion_attach(struct cluster *c, struct resource_record *r)
 {
-    if (promotion_original(&r->resource) != NULL || !link_promotion_to_target(c, r))
+    if (resource_promoted_by(&r->resource) != NULL || !link_promotion_to_target(c, r))
         return;
-    const struct resource *original = promotion_original(&r->resource);
+    const struct resource *original = resource_promoted_by(&r->resource);
 
     if (original == NULL)
         return;
@@ -222,7 +222,7 @@ void promotion_attach(struct cluster *c, struct resource_record *r)
 
 void promotion_detach(struct cluster *c, struct resource_record *r)
 {
-    const struct resource *original = promotion_original(&r->resource);
+    const struct resource *original = resource_promoted_by(&r->resource);
 
     if (original == NULL || r->resource.original != NULL)
         return;
@@ -234,7 +234,7 @@ void promotion_detach(struct cluster *c, struct resource_record *r)
 void promotion_on_group_change(struct cluster *c, const struct resource_record *r,
                                struct group_record *from)
 {
-    const struct resource *original = promotion_original(&r->resource);
+    const struct resource *original = resource_promoted_by(&r->resource);
 
     if (original == NULL)
         return;

@@ -140,7 +140,8 @@ static uint32_t exclusive_resource_check(const struct set_call *call)
         items[count++] = given->items[i];
     for (unsigned i = 0; i < kept; i++)
         items[count++] = r->properties[i];
-    const char *obstacle = reason_against_copies(type, &(struct property_list){items, count});
+    const char *obstacle =
+        why_resource_cannot_be_cloned(type, &(struct property_list){items, count});
     free(items);
     if (obstacle == NULL)
         return 0;

@@ -10,7 +10,7 @@
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/transition.h"
 
-uint64_t lease_patience_ms(uint32_t lease_ms)
+uint64_t lease_with_drift_ms(uint32_t lease_ms)
 {
     uint64_t ms = lease_ms;
 
@@ -59,7 +59,7 @@ uint32_t incarnation_check_lease_expired(const struct cluster *c, const struct n
                                          const struct command *cmd, struct reply *reply)
 {
     if (c->level < LIFE_FACTS_LEVEL || n->node.life.lease_ms == 0 ||
-        cmd->node_down.silent_ms > lease_patience_ms(n->node.life.lease_ms))
+        cmd->node_down.silent_ms > lease_with_drift_ms(n->node.life.lease_ms))
         return 0;
     return refuse(reply, ERROR_INVALID_STATE, "leases of %s last %u ms, it was waited for %u ms",
                   n->node.name, n->node.life.lease_ms, cmd->node_down.silent_ms);

@@ -17,7 +17,7 @@ bool call_waits_for_group(const struct outcome *o, const struct group_record *g)
     if (!group_is_quiescent(g))
         return true;
     if (is_drain(o) && group_is_queued_for_provider(g))
-        return group_providers_are_coming(&g->group);
+        return group_providers_will_be_online(&g->group);
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         const struct resource *r = g->group.resources[i];
 

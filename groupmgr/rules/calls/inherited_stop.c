@@ -29,7 +29,7 @@ static bool call_heeds_locks(const struct resource_record *r)
     if (r->plan_cause == CAUSE_PROVIDER_STOPS)
         return g->inherited.heeds_locks;
     if (op->cause == CAUSE_DRAIN)
-        return drain_heeds_locks(&g->owner->node);
+        return drain_respects_locks(&g->owner->node);
     return (op->flags & GROUP_OFFLINE_IGNORE_RESOURCE_STATUS) == 0;
 }
 

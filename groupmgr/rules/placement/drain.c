@@ -206,7 +206,8 @@ static bool drain_may_get_back(const struct cluster *c, const struct node_record
 bool drain_is_moving(const struct cluster *c, const struct node_record *n)
 {
     for (unsigned i = 0; i < n->group_count; i++)
-        if (!group_is_quiescent(n->groups[i]) || drain_awaited_job(&n->groups[i]->group) != NULL ||
+        if (!group_is_quiescent(n->groups[i]) ||
+            timer_job_delaying_drain(&n->groups[i]->group) != NULL ||
             (drain_waits_for_locks(&n->node) && group_is_locked(n->groups[i])))
             return true;
     return (n->group_count > 0 || drain_may_get_back(c, n)) && drain_moves(n) > 0;
@@ -253,7 +254,7 @@ static bool drain_move_group(struct cluster *c, struct node_record *n, struct gr
         return true; /* Moving already, or still pending. */
     if (g->group.drain_failed)
         return false;
-    if (drain_heeds_locks(&n->node) && group_is_locked(g))
+    if (drain_respects_locks(&n->node) && group_is_locked(g))
         return drain_waits_for_locks(&n->node);
     if (group_same_node_provider(g) != NULL && group_same_node_provider(g)->owner == n->node.id)
         return false; /* The provider goes first. */
@@ -285,7 +286,8 @@ static enum cause remain_cause(const struct node_record *n, const struct group_r
         return CAUSE_STAYED_ONLINE;
     if (g->group.drain_failed)
         return CAUSE_RETURNED;
-    return drain_heeds_locks(&n->node) && group_is_locked(g) ? CAUSE_LOCKED : CAUSE_NO_OTHER_NODE;
+    return drain_respects_locks(&n->node) && group_is_locked(g) ? CAUSE_LOCKED
+                                                                : CAUSE_NO_OTHER_NODE;
 }
 
 /* Record the reason for each group that stays on `n`. */
@@ -323,14 +325,14 @@ static bool drain_members(struct cluster *c, struct node_record *n)
     bool waits = false;
 
     for (const struct group_record *set = c->sets; set != NULL; set = set->next) {
-        struct group_record *m = group_record(group_member_on(&set->group, n->node.id));
+        struct group_record *m = group_record(set_member_on_node(&set->group, n->node.id));
 
         if (m == NULL)
             continue;
         if (m->group.spare == CAUSE_NONE && !member_is_needed(m) && !member_serves_a_stop(m)) {
-            if (drain_awaited_job(&m->group) != NULL)
+            if (timer_job_delaying_drain(&m->group) != NULL)
                 waits = true;
-            else if (drain_heeds_locks(&n->node) && group_is_locked(m))
+            else if (drain_respects_locks(&n->node) && group_is_locked(m))
                 waits |= drain_waits_for_locks(&n->node);
             else
                 member_withdraw_slot(c, m);

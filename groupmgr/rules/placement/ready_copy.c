@@ -71,7 +71,7 @@ static bool any_needed_copy_matches(const struct group_record *g, uint32_t node,
 {
     for (unsigned i = 0; i < g->group.provider_count; i++) {
         const struct group_dependency *d = &g->group.providers[i];
-        const struct group *member = group_member_on(d->group, node);
+        const struct group *member = set_member_on_node(d->group, node);
 
         if (member == NULL || group_dependency_kind(d) != GROUP_DEPENDENCY_SAME_NODE)
             continue;

@@ -52,7 +52,7 @@ const struct resource *group_running_job(const struct group *g)
     return job;
 }
 
-const struct resource *drain_awaited_job(const struct group *g)
+const struct resource *timer_job_delaying_drain(const struct group *g)
 {
     const struct node_record *n = group_record(g)->owner;
     bool waits = n != NULL && n->node.drain == DRAIN_IN_PROGRESS && !n->node.leaving;
@@ -92,7 +92,7 @@ const struct resource *timer_blocking_job(const struct resource *r)
     const struct resource *job = NULL;
 
     for (; g != NULL && job == NULL; g = g->next)
-        if (drain_awaited_job(&g->group) != NULL)
+        if (timer_job_delaying_drain(&g->group) != NULL)
             job = find_job_started_after(&g->group, r, g->owner->node.drain_why.stamp_ms);
         else if (g->group.operation.queued && g->group.operation.wait == CAUSE_WAITS_FOR_LOCK)
             job = find_job_started_after(&g->group, r, g->group.operation.since_ms);

@@ -384,7 +384,7 @@ static enum cause recovery_choose(struct cluster *c, struct resource_record *r, 
     bool lapsed = ended_with_lease(c, res);
     /* A failed promote is not repeated in place. */
     bool may_restart = cause != CAUSE_CANNOT_ONLINE_HERE && !early && !owner_is_unfit(c, r) &&
-                       !(r->start_failed && promotion_original(res) != NULL);
+                       !(r->start_failed && resource_promoted_by(res) != NULL);
     bool is_excused = may_restart && failure_may_be_from_suspended_run(c, r);
 
     if (res->restart_action == 0 && !lapsed)

@@ -49,7 +49,7 @@ void disks_on_owner_lost(struct cluster *c, struct group_record *g)
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         struct resource_record *r = resource_record(g->group.resources[i]);
 
-        if (resource_guard(&r->resource) != DISK_GUARD_RESERVATION)
+        if (resource_disk_guard(&r->resource) != DISK_GUARD_RESERVATION)
             continue;
         disk_set_reserved(c, r); /* The node may be lost during the first start. */
         lost_writer_add(c, r, g->group.owner);

@@ -183,7 +183,7 @@ void on_promotion_report(struct cluster *c, struct resource_record *copy, enum r
 
 static bool promotion_is_adopting_copy(const struct resource *copy)
 {
-    const struct resource *p = copy_promotion(copy);
+    const struct resource *p = promotion_of_copy(copy);
 
     if (p == NULL)
         return false;

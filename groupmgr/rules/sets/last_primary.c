@@ -25,7 +25,7 @@ static void record_manual_primary(const struct resource *copy)
 
     if (copy == last || copy_is_primary_now(last) ||
         (role_has(last, ROLE_MANUAL) && last->state == RESOURCE_ONLINE) ||
-        promotion_is_outdated(copy->original, copy->group->owner))
+        node_data_is_outdated(copy->original, copy->group->owner))
         return;
     record_new_primary(copy);
     for (unsigned i = 0; (other = copy_at(copy->original, i)) != NULL; i++)
@@ -82,7 +82,7 @@ void last_primary_on_copy_start(const struct resource *copy)
 
     for (unsigned i = 0; (other = copy_at(copy->original, i)) != NULL; i++)
         had_primary |= role_has(other, ROLE_HISTORY);
-    if (role_has(copy, ROLE_NEWEST) && !promotion_is_outdated(copy->original, copy->group->owner))
+    if (role_has(copy, ROLE_NEWEST) && !node_data_is_outdated(copy->original, copy->group->owner))
         role_change_flags(copy, 0, ROLE_RECOVERS);
     if (had_primary && !role_has(copy, ROLE_LAST | ROLE_CURRENT))
         delete_agent_score(copy);
@@ -113,7 +113,7 @@ static bool last_primary_is_unfit(const struct resource *last)
 {
     int64_t score;
 
-    if (promotion_is_outdated(last->original, last->group->owner))
+    if (node_data_is_outdated(last->original, last->group->owner))
         return true;
     if (last->state == RESOURCE_ONLINE)
         return !promotion_score(last->original, last->group->owner, &score) || score < 0;

@@ -17,7 +17,7 @@ static const struct resource *next_promotion(const struct group_record *g, unsig
     while (group_definition(&g->group)->provider_count > 0 && *at < g->group.resource_count) {
         const struct resource *r = g->group.resources[(*at)++];
 
-        if (promotion_original(r) != NULL &&
+        if (resource_promoted_by(r) != NULL &&
             (r->persistent != 0 || resource_runs(resource_record(r)) || resource_will_start(r)))
             return r;
     }
@@ -44,7 +44,7 @@ static uint64_t nodes_with_possible_primary(const struct resource *original, uin
 
     for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++)
         if ((role_has(copy, flags) && resource_may_be_running(copy)) ||
-            resource_may_be_running(copy_promotion(copy)))
+            resource_may_be_running(promotion_of_copy(copy)))
             nodes |= node_bit(group_record(copy->group)->owner);
     return nodes;
 }
@@ -79,14 +79,14 @@ bool group_adopts_promoted_copy(const struct group_record *g)
     const struct resource *p;
 
     for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL;)
-        if (role_has(promotion_copy(p), ROLE_FOUND | ROLE_MAY_STAY))
+        if (role_has(copy_promoted_by(p), ROLE_FOUND | ROLE_MAY_STAY))
             return true;
     return false;
 }
 
 bool promotion_could_adopt_copy(const struct resource *copy)
 {
-    const struct resource *p = copy_promotion(copy);
+    const struct resource *p = promotion_of_copy(copy);
 
     if (p == NULL || !(p->persistent < 0 ? p->group->persistent_online : p->persistent == 1))
         return false;
@@ -94,7 +94,7 @@ bool promotion_could_adopt_copy(const struct resource *copy)
 
     return !operation_is_leaving(g) && p->state != RESOURCE_FAILED && g->group.held == CAUSE_NONE &&
            node_may_own_group(g, g->owner) &&
-           !promotion_is_outdated(copy->original, g->group.owner) &&
+           !node_data_is_outdated(copy->original, g->group.owner) &&
            !promotion_limit_reached(
                copy->original,
                nodes_with_possible_primary(copy->original, ROLE_FOUND | ROLE_MAY_STAY));
@@ -145,8 +145,8 @@ const struct group *group_awaited_copies(const struct group *group)
     const struct resource *p;
 
     for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL && !group_runs(g);)
-        if (scores_are_incomplete(promotion_original(p)))
-            return promotion_original(p)->group;
+        if (scores_are_incomplete(resource_promoted_by(p)))
+            return resource_promoted_by(p)->group;
     return NULL;
 }
 
@@ -157,7 +157,7 @@ static enum placement_rule check_promotion_attributes(const struct resource *ori
 {
     int64_t score;
 
-    if (promotion_is_outdated(original, node))
+    if (node_data_is_outdated(original, node))
         return PLACEMENT_OUTDATED;
     if (copy_yields_to_last_primary(resource_copy_on(original, node)))
         return PLACEMENT_NOT_LAST_PRIMARY;
@@ -175,7 +175,7 @@ struct electorate gather_promotion_limits(const struct group_record *g, const st
 
     for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL;) {
         e.votes = true;
-        e.barred |= nodes_barred_from_promotion(promotion_original(p));
+        e.barred |= nodes_barred_from_promotion(resource_promoted_by(p));
     }
     e.waits = e.votes && q->target == NULL && !q->next && group_awaited_copies(&g->group) != NULL;
     return e;
@@ -189,7 +189,7 @@ enum placement_rule score_exclusion_rule(const struct group_record *g, const str
     if (e->waits)
         return PLACEMENT_COPIES_STARTING;
     for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL;) {
-        enum placement_rule rule = check_promotion_attributes(promotion_original(p), n->node.id);
+        enum placement_rule rule = check_promotion_attributes(resource_promoted_by(p), n->node.id);
 
         if (rule != PLACEMENT_CHOSEN)
             return rule;
@@ -210,7 +210,7 @@ uint32_t group_promotion_score(const struct group_record *g, const struct node_r
     const struct resource *p;
 
     for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL;) {
-        if (!promotion_score(promotion_original(p), n->node.id, &score) || score < 0)
+        if (!promotion_score(resource_promoted_by(p), n->node.id, &score) || score < 0)
             return 0;
         lowest = lowest < 0 || score < lowest ? score : lowest;
     }
@@ -226,7 +226,7 @@ static const struct resource *best_possibly_stale_copy(const struct group_record
     const struct resource *copy, *best = NULL;
 
     for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++) {
-        if (copy->state != RESOURCE_ONLINE || promotion_is_outdated(original, copy->group->owner))
+        if (copy->state != RESOURCE_ONLINE || node_data_is_outdated(original, copy->group->owner))
             continue;
         if (role_has(copy, ROLE_LAST) && !node_may_own_group(g, group_record(copy->group)->owner))
             continue;
@@ -247,8 +247,8 @@ const struct resource *group_awaited_primary(const struct group *group,
     const struct resource *p, *last;
 
     for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL && !group_runs(g);)
-        if ((last = last_primary(promotion_original(p))) != NULL &&
-            (*ret_best = best_possibly_stale_copy(g, promotion_original(p))) != NULL)
+        if ((last = last_primary(resource_promoted_by(p))) != NULL &&
+            (*ret_best = best_possibly_stale_copy(g, resource_promoted_by(p))) != NULL)
             return last;
     return NULL;
 }
@@ -260,9 +260,9 @@ enum placement_rule rule_blocking_promotion(const struct resource *p)
     const struct node_record *owner = group_record(p->group)->owner;
 
     if (p->state != RESOURCE_ONLINE &&
-        (nodes_barred_from_promotion(promotion_original(p)) & node_bit(owner)) != 0)
+        (nodes_barred_from_promotion(resource_promoted_by(p)) & node_bit(owner)) != 0)
         return PLACEMENT_PROMOTED_ELSEWHERE;
-    return check_promotion_attributes(promotion_original(p), owner->node.id);
+    return check_promotion_attributes(resource_promoted_by(p), owner->node.id);
 }
 
 /* Agents change scores while they promote, so a promote that has begun is left to finish. */
@@ -272,7 +272,7 @@ static bool promotion_needs_score(const struct resource *p)
 
     if (p->state == RESOURCE_ONLINE && plan == PLAN_NONE)
         return !p->maintenance && !cluster_in_maintenance(group_record(p->group)->cluster) &&
-               (promotion_copy(p) == NULL || !promotion_copy(p)->maintenance);
+               (copy_promoted_by(p) == NULL || !copy_promoted_by(p)->maintenance);
     if (p->state == RESOURCE_ONLINE_PENDING && (plan & PLAN_STOP) == 0)
         return role_has(p, ROLE_HELD);
     return (plan & PLAN_START) != 0 || p->restart_at_ms != 0;

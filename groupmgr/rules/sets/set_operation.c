@@ -49,7 +49,8 @@ bool member_start_is_awaited(const struct group_record *member)
     if (!group_possible_on(member, member->owner))
         return false;
     return set->copies != COPIES_ALL || member_is_expected_to_run(&member->group) ||
-           (group_is_queued_for_provider(member) && group_providers_are_coming(&member->group)) ||
+           (group_is_queued_for_provider(member) &&
+            group_providers_will_be_online(&member->group)) ||
            set_state_summary(set).state == GROUP_OFFLINE;
 }
 

@@ -47,7 +47,8 @@ static bool is_idle_spare(const struct group_record *m)
 static bool member_counts_as_running(const struct group_record *m)
 {
     return has_slot(m) || (!is_idle_spare(m) && group_runs(m)) || group_has_unconfirmed_stop(m) ||
-           (m->group.set->copies == COPIES_ALL && member_continuing_copy(&m->group) != NULL);
+           (m->group.set->copies == COPIES_ALL &&
+            find_copy_running_without_lease(&m->group) != NULL);
 }
 
 static unsigned count_members(const struct group_record *set,

@@ -43,7 +43,7 @@ static void gather_copies(const struct resource *original, struct copy_roster *r
         resource_should_run(resource_record(p)))
         ret->next_owner = p->group->operation.target;
     while ((copy = copy_at(original, ret->count)) != NULL) {
-        const struct resource *here = p != NULL ? copy_promotion(copy) : NULL;
+        const struct resource *here = p != NULL ? promotion_of_copy(copy) : NULL;
 
         ret->items[ret->count++] = (struct copy_entry){copy, here};
         ret->listen |= role_has(copy, ROLE_LISTENS);
@@ -295,7 +295,7 @@ static bool advance_step_phase(const struct copy_roster *all)
     struct copy_step step = resource_step(all->original);
     enum step_list action;
 
-    if (step_awaited_resource(all->original) != NULL) {
+    if (resource_blocking_clone_step(all->original) != NULL) {
         /* Without notifications, copies need not wait for each other. */
         if (all->listen || !find_first_action(all, copy_is_ready_for_action, &action))
             return false;
@@ -368,7 +368,7 @@ static const char *verify_steps_of_copies(const struct resource *original)
     struct copy_roster all;
 
     gather_copies(original, &all);
-    MUST((step.phase != STEP_NONE) == (step_awaited_resource(original) != NULL));
+    MUST((step.phase != STEP_NONE) == (resource_blocking_clone_step(original) != NULL));
     MUST(step.phase != STEP_NONE || !find_first_action(&all, copy_is_ready_for_action, &action));
     MUST(step.phase != STEP_NONE || !find_first_action(&all, post_notification_is_due, &action));
     for (unsigned i = 0; step.phase == STEP_PRE && step.action == STEP_PROMOTE && i < all.count;
@@ -394,7 +394,7 @@ static const char *verify_role_flags(const struct resource *r)
     MUST(!role_has(r, ROLE_STARTED | ROLE_PROMOTED | ROLE_NOTIFY_DUE) ||
          (r->original == original && resource_runs(resource_record(r))));
     if (role_has(r, ROLE_PROMOTED) && !role_has(r, ROLE_FOUND))
-        MUST(copy_promotion(r) != NULL && resource_runs(resource_record(copy_promotion(r))));
+        MUST(promotion_of_copy(r) != NULL && resource_runs(resource_record(promotion_of_copy(r))));
     return r == original ? verify_steps_of_copies(r) : NULL;
 }
 

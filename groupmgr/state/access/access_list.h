@@ -2,7 +2,7 @@
  * here store what they are given; commands/access.c and commands/invitation.c check it first.
  * Private to groupmgr.
  *
- * Invariants (access_fault() checks them):
+ * Invariants (verify_access_lists() checks them):
  * - no key is listed twice;
  * - no evicted or vacant node has a key;
  * - the creator of each unused invitation has full access, and called a node that is still a
@@ -66,6 +66,6 @@ void access_write(const struct cluster *c, struct field_writer *w);
 bool access_read(struct cluster *c, struct field_reader *r);
 uint64_t access_digest(struct cluster *c);
 /* Check the consistency of the access lists: returns the violated condition, or NULL. */
-const char *access_fault(const struct cluster *c);
+const char *verify_access_lists(const struct cluster *c);
 
 #endif

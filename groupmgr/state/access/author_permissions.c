@@ -171,7 +171,7 @@ static struct author_text format_key_holder_name(const struct cluster *c, const 
         snprintf(t.text, sizeof t.text, "node:%.250s", n->name);
     else if (!format_subject_name(who, &t))
         snprintf(t.text, sizeof t.text, "%s",
-                 key_id_is_none(&who->key) ? "anonymous" : key_id_brief(&who->key).text);
+                 key_id_is_none(&who->key) ? "anonymous" : key_id_format_short(&who->key).text);
     return trim_partial_utf8(t);
 }
 
@@ -227,8 +227,8 @@ static void format_web_access_denied(const struct cluster *c, const struct autho
         snprintf(ret->text, size, "holdfast-web itself may only read, and write the registry");
 }
 
-struct author_text author_refusal(const struct cluster *c, const struct author *who,
-                                  enum access needed)
+struct author_text format_access_denied(const struct cluster *c, const struct author *who,
+                                        enum access needed)
 {
     static const char LOGIN[] =
         "`holdfast user invite NAME` on a node prints the command to log in";

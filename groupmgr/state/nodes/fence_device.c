@@ -10,7 +10,7 @@ static const struct common_property *ours_find(const char *name)
 {
     const struct common_property *p;
 
-    for (unsigned i = 0; (p = fence_property(i)) != NULL; i++)
+    for (unsigned i = 0; (p = fence_property_at(i)) != NULL; i++)
         if (name_equal(p->name, name))
             return p;
     return NULL;

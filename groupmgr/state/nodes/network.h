@@ -60,7 +60,7 @@ struct net_interface *find_interface(const struct cluster *c, uint64_t id);
  * none, or `r` is no IP address or is unused on that node. */
 const struct net_interface *resource_interface(const struct resource *r, const struct node *n);
 /* Return whether a floating IP is on the interface `i`, or may move there. */
-bool interface_serves_clients(const struct cluster *c, const struct net_interface *i);
+bool interface_may_carry_floating_ip(const struct cluster *c, const struct net_interface *i);
 /* Return whether `n` has an interface with a link that reaches no other node. */
 bool node_is_isolated(const struct node *n);
 /* Return whether the interface `i` (may be NULL) has a link but reaches no other node, while

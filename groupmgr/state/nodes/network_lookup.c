@@ -45,7 +45,8 @@ const struct network *cluster_network_by_name(const struct cluster *c, const cha
     return NULL;
 }
 
-const struct network *cluster_network_of(const struct cluster *c, const struct ip_address *a)
+const struct network *network_containing_address(const struct cluster *c,
+                                                 const struct ip_address *a)
 {
     const struct network *best = NULL;
 
@@ -96,12 +97,13 @@ bool network_is_listed(const struct strings *subnets, const struct network *n)
     return false;
 }
 
-bool network_is_chosen(const struct cluster *c, const struct network *n)
+bool network_is_cluster_network(const struct cluster *c, const struct network *n)
 {
     return n->role != NETWORK_ROLE_NONE && network_is_listed(&c->settings.networks, n);
 }
 
-const struct net_interface *node_interface_in(const struct node *n, const struct network *in)
+const struct net_interface *node_interface_in_network(const struct node *n,
+                                                      const struct network *in)
 {
     const struct net_interface *found = NULL;
 
@@ -115,8 +117,8 @@ const struct net_interface *node_interface_in(const struct node *n, const struct
 bool interface_carries_cluster(const struct cluster *c, const struct net_interface *i)
 {
     return i->facts.carries_cluster ||
-           (network_is_chosen(c, i->network) &&
-            node_interface_in(cluster_node(c, i->node), i->network) == i);
+           (network_is_cluster_network(c, i->network) &&
+            node_interface_in_network(cluster_node(c, i->node), i->network) == i);
 }
 
 bool network_carries_cluster(const struct cluster *c, const struct network *n)
@@ -124,7 +126,7 @@ bool network_carries_cluster(const struct cluster *c, const struct network *n)
     for (unsigned i = 0; i < n->interface_count; i++)
         if (n->interfaces[i]->facts.carries_cluster)
             return true;
-    return network_is_chosen(c, n);
+    return network_is_cluster_network(c, n);
 }
 
 bool network_name_is_allowed(const struct network *n, const char *name)
@@ -177,7 +179,7 @@ const struct net_interface *resource_interface(const struct resource *r, const s
     return is_used ? interface_for_address(r, n) : NULL;
 }
 
-bool interface_serves_clients(const struct cluster *c, const struct net_interface *i)
+bool interface_may_carry_floating_ip(const struct cluster *c, const struct net_interface *i)
 {
     const struct node *n = cluster_node(c, i->node);
 

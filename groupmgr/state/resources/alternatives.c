@@ -32,7 +32,7 @@ static bool can_run_without_provider(const struct resource *dependent,
         return false;
     for (unsigned i = 0; i < dependent->provider_count; i++)
         there[i] = dependent->providers[i] != provider;
-    return resource_has_what_it_needs(dependent, there);
+    return dependencies_are_satisfied(dependent, there);
 }
 
 static bool is_alternative(const struct resource *r)
@@ -65,7 +65,7 @@ static bool node_lacks_address_subnet(const struct resource *r, const struct nod
             return false;
     /* With the property Interface, an address outside all networks is routed: no subnet needed. */
     return resource_private_text(r, "Interface")[0] == '\0' ||
-           cluster_network_of(cluster_of(r), &a) != NULL;
+           network_containing_address(cluster_of(r), &a) != NULL;
 }
 
 /* With `as_desired`, an "or" provider whose desired state is Offline is usable on no node. */
@@ -79,7 +79,7 @@ static bool providers_usable_on_node(const struct resource *r, const struct node
 
     for (unsigned i = 0; i < r->provider_count; i++)
         there[i] = compute_usability_on_node(r->providers[i], n, as_desired) <= FIT_USABLE;
-    return resource_has_what_it_needs(r, there);
+    return dependencies_are_satisfied(r, there);
 }
 
 static enum fit compute_usability_on_node(const struct resource *r, const struct node *n,
@@ -110,14 +110,14 @@ bool resource_is_alternative(const struct resource *r)
     return is_alternative(r);
 }
 
-enum fit resource_fit_on(const struct resource *r, const struct node *n)
+enum fit resource_usability_on(const struct resource *r, const struct node *n)
 {
     return resource_is_alternative(r) ? compute_usability_on_node(r, n, false) : FIT_REQUIRED;
 }
 
 bool resource_is_unused_on(const struct resource *r, const struct node *n)
 {
-    return resource_fit_on(r, n) > FIT_USABLE;
+    return resource_usability_on(r, n) > FIT_USABLE;
 }
 
 bool resource_is_unused(const struct resource *r)

@@ -161,7 +161,7 @@ static bool disk_is_shareable(const char *type, const struct property_list *prop
            claim_from_text(type, property_text_by_name(properties, claim_property(type))).len == 0;
 }
 
-const char *reason_against_copies(const char *type, const struct property_list *properties)
+const char *why_resource_cannot_be_cloned(const char *type, const struct property_list *properties)
 {
     const struct claim_source *n = claim_source_of_type(type);
 
@@ -183,8 +183,8 @@ const char *reason_against_copies(const char *type, const struct property_list *
     return NULL;
 }
 
-const char *claim_warning(struct arena *a, const struct claim *claim, const char *resource,
-                          const char *group)
+const char *format_duplicate_claim_warning(struct arena *a, const struct claim *claim,
+                                           const char *resource, const char *group)
 {
     return arena_printf(
         a, "resource %s of group %s has %.*s, too: the two may run on two nodes at once", resource,

@@ -35,7 +35,7 @@ void update_continue_flag(struct cluster *c, struct resource_record *r, enum res
     }
 }
 
-const struct resource *member_continuing_copy(const struct group *m)
+const struct resource *find_copy_running_without_lease(const struct group *m)
 {
     for (unsigned i = 0; i < m->resource_count; i++)
         if (m->resources[i]->continues)
@@ -57,7 +57,7 @@ uint32_t continuation_check_set(const struct group *set, const char *change, str
                 "%s has LeaseLossAction=continue, which rules out %s: set it to auto first",
                 set->resources[i]->name, change);
     for (unsigned i = 0; i < set->member_count; i++) {
-        const struct resource *copy = member_continuing_copy(set->members[i]);
+        const struct resource *copy = find_copy_running_without_lease(set->members[i]);
 
         if (copy != NULL)
             return refuse(

@@ -21,7 +21,7 @@ void clear_node_runs_without_lease(struct cluster *c, const struct node_record *
 /* Return whether `r` may still run on its lost node because of LeaseLossAction=continue. */
 bool copy_continues_on_lost_node(const struct resource *r);
 /* Get a resource of the set member `m` that would keep running without a lease; NULL: none. */
-const struct resource *member_continuing_copy(const struct group *m);
+const struct resource *find_copy_running_without_lease(const struct group *m);
 /* Refuse a change of `set` if a resource has LeaseLossAction=continue, or a copy may still run with
  * that setting. `change` names the change in the error message. */
 uint32_t continuation_check_set(const struct group *set, const char *change, struct reply *reply);

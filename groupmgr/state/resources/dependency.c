@@ -18,7 +18,7 @@ bool resource_dependencies_hold(const struct resource_record *r,
     return expression_holds(res->expression, res->expression_len, held, res->provider_count);
 }
 
-bool resource_has_what_it_needs(const struct resource *r, const bool there[])
+bool dependencies_are_satisfied(const struct resource *r, const bool there[])
 {
     return expression_holds(r->expression, r->expression_len, there, r->provider_count);
 }

@@ -20,8 +20,8 @@ bool resource_has_disk(const struct resource *r)
 
 static bool disk_needs_protection(const struct resource *r)
 {
-    return resource_has_disk(r) &&
-           mount_needs_guard(resource_private_text(r, "Type"), resource_private_text(r, "Options"));
+    return resource_has_disk(r) && mount_needs_disk_fencing(resource_private_text(r, "Type"),
+                                                            resource_private_text(r, "Options"));
 }
 
 /* While a lost node may still write, any Device counts as reserved: it may name the same disk. */
@@ -42,20 +42,20 @@ enum disk_fencing resource_disk_fencing(const struct resource *r)
                                                                    : fencing;
 }
 
-bool resource_must_reserve(const struct resource *r)
+bool resource_must_reserve_disk(const struct resource *r)
 {
     return disk_needs_protection(r) &&
            (disk_may_be_reserved(r) || resource_disk_fencing(r) == DISK_FENCING_RESERVATION);
 }
 
-uint16_t resource_disk_tag(const struct resource *r)
+uint16_t resource_reservation_tag(const struct resource *r)
 {
     if (!resource_has_disk(r))
         return 0;
     return r->disk.reserved != NULL ? r->disk.tag : r->group->disk_tag;
 }
 
-enum disk_guard resource_next_guard(const struct resource *r)
+enum disk_guard resource_next_disk_guard(const struct resource *r)
 {
     static const enum disk_guard guards[DISK_FENCING_COUNT] = {
         [DISK_FENCING_NONE] = DISK_GUARD_NONE,
@@ -65,7 +65,8 @@ enum disk_guard resource_next_guard(const struct resource *r)
 
     if (!disk_needs_protection(r))
         return DISK_GUARD_UNNEEDED;
-    return resource_must_reserve(r) ? DISK_GUARD_RESERVATION : guards[resource_disk_fencing(r)];
+    return resource_must_reserve_disk(r) ? DISK_GUARD_RESERVATION
+                                         : guards[resource_disk_fencing(r)];
 }
 
 bool resource_disk_is_locked(const struct resource *r)
@@ -89,7 +90,7 @@ bool resource_uses_disk(const struct resource *r)
     return used && resource_has_disk(r);
 }
 
-enum disk_guard resource_guard(const struct resource *r)
+enum disk_guard resource_disk_guard(const struct resource *r)
 {
     enum disk_guard guard = r->disk.guard != DISK_GUARD_UNKNOWN ? r->disk.guard : r->disk.presumed;
 
@@ -108,7 +109,7 @@ enum disk_guard resource_guard(const struct resource *r)
 const struct resource *group_disk_needing_fencing(const struct group *g)
 {
     for (unsigned i = 0; g->disk_tag != 0 && i < g->resource_count; i++)
-        if (resource_guard(g->resources[i]) == DISK_GUARD_WAIT)
+        if (resource_disk_guard(g->resources[i]) == DISK_GUARD_WAIT)
             return g->resources[i];
     return NULL;
 }

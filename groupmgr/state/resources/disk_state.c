@@ -136,7 +136,7 @@ static uint16_t choose_reservation_tag(struct cluster *c, const struct resource 
 {
     c->visit++;
     uint16_t tag = r->disk.reserved == NULL ? reserved_provider_tag(c, r) : 0;
-    return tag != 0 ? tag : resource_disk_tag(r);
+    return tag != 0 ? tag : resource_reservation_tag(r);
 }
 
 /* A "Physical Disk" stops after its dependents, so the watchdog must allow for their stop time. */
@@ -163,7 +163,7 @@ void record_disk_fencing_for_start(struct cluster *c, struct resource_record *r)
         group_take_token(c, group_record(res->group));
     d->lock = d->locked_ms = 0;
     d->fencing = resource_disk_fencing(res);
-    d->presumed = resource_next_guard(res);
+    d->presumed = resource_next_disk_guard(res);
     if (d->presumed == DISK_GUARD_UNKNOWN)
         d->presumed = DISK_GUARD_WAIT;
     INVARIANT(d->lost_count == 0 || d->presumed == DISK_GUARD_RESERVATION ||

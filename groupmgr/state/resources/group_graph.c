@@ -21,7 +21,7 @@ struct group_record *group_or_member_at(const struct group *g, unsigned i)
 
 struct group_record *group_or_member_on_node(const struct group *g, uint32_t node)
 {
-    return group_record(g->copies != 0 ? group_member_on(g, node) : g);
+    return group_record(g->copies != 0 ? set_member_on_node(g, node) : g);
 }
 
 struct group_dependency *group_dependency_on(const struct group *g, const struct group *provider)

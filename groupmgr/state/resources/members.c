@@ -31,7 +31,7 @@ struct group_record *next_set_or_group(const struct cluster *c, const struct gro
     return next == NULL && (after == NULL || group_is_set(&after->group)) ? c->groups : next;
 }
 
-struct group *group_member_on(const struct group *set, uint32_t node)
+struct group *set_member_on_node(const struct group *set, uint32_t node)
 {
     /* Fast path: most sets have a member on each node, and node ids usually have no gaps. */
     if (node - 1 < set->member_count && set->members[node - 1]->owner == node)
@@ -52,7 +52,7 @@ struct resource *resource_copy_in(const struct resource *original, const struct 
 
 struct resource *resource_copy_on(const struct resource *original, uint32_t node)
 {
-    const struct group *member = group_member_on(original->group, node);
+    const struct group *member = set_member_on_node(original->group, node);
 
     return member != NULL ? resource_copy_in(original, member) : NULL;
 }
@@ -181,7 +181,7 @@ static void copy_dependencies_from_original(struct resource *copy)
 
 static void link_member_to_set(struct group_record *member, struct group *set)
 {
-    INVARIANT(group_member_on(set, member->group.owner) == NULL);
+    INVARIANT(set_member_on_node(set, member->group.owner) == NULL);
     member->group.set = set;
     set->members[set->member_count++] = &member->group;
     member->owner->member_count++;
@@ -257,7 +257,7 @@ void read_set_membership(struct cluster *c, struct group_record *g, struct field
 
     g->group.spare = (enum cause)read_uint(r, "spare", CAUSE_COUNT - 1);
     if (set == NULL || !group_is_set(&set->group) || g->owner == NULL ||
-        group_member_on(&set->group, g->group.owner) != NULL)
+        set_member_on_node(&set->group, g->group.owner) != NULL)
         r->bad = true;
     else
         link_member_to_set(g, &set->group);

@@ -19,7 +19,7 @@ static const struct resource *promotion_counterpart(const struct resource *r)
     return role != NULL && role->link != NULL ? &role->link->resource : NULL;
 }
 
-const struct resource *promotion_original(const struct resource *r)
+const struct resource *resource_promoted_by(const struct resource *r)
 {
     return promotion_counterpart(r) != NULL && resource_is_promotion(resource_definition(r))
                ? promotion_counterpart(r)
@@ -28,17 +28,17 @@ const struct resource *promotion_original(const struct resource *r)
 
 const struct resource *resource_promotion(const struct resource *r)
 {
-    return promotion_original(r) == NULL ? promotion_counterpart(r) : NULL;
+    return resource_promoted_by(r) == NULL ? promotion_counterpart(r) : NULL;
 }
 
-const struct resource *promotion_copy(const struct resource *r)
+const struct resource *copy_promoted_by(const struct resource *r)
 {
-    const struct resource *original = promotion_original(r);
+    const struct resource *original = resource_promoted_by(r);
 
     return original != NULL ? resource_copy_on(original, r->group->owner) : NULL;
 }
 
-const struct resource *copy_promotion(const struct resource *copy)
+const struct resource *promotion_of_copy(const struct resource *copy)
 {
     const struct resource *p = resource_promotion(copy);
 
@@ -52,7 +52,7 @@ bool copy_is_promoted(const struct resource *copy)
     return role_has(copy, ROLE_PROMOTED);
 }
 
-const struct resource *cluster_manual_primary(const struct cluster *c)
+const struct resource *find_manually_promoted_copy(const struct cluster *c)
 {
     for (const struct group_record *g = c->groups; g != NULL; g = g->next) {
         for (unsigned i = 0; i < g->group.resource_count; i++) {
@@ -82,7 +82,7 @@ bool promotion_score(const struct resource *original, uint32_t node, int64_t *re
     return text != NULL && attribute_number(text, ret);
 }
 
-bool promotion_is_outdated(const struct resource *original, uint32_t node)
+bool node_data_is_outdated(const struct resource *original, uint32_t node)
 {
     return get_promotion_attribute(OUTDATED_PREFIX, original, node) != NULL;
 }
@@ -92,7 +92,7 @@ bool copy_may_stay_promoted(const struct resource *copy)
     return role_has(copy, ROLE_MAY_STAY);
 }
 
-bool copy_may_recover(const struct resource *copy)
+bool copy_may_recover_as_primary(const struct resource *copy)
 {
     return role_has(copy, ROLE_RECOVERS);
 }
@@ -121,7 +121,7 @@ struct copy_meta copy_meta(const struct resource *copy)
 
 /* ------------------------------------------------------------------- steps */
 
-const char *step_list_name(enum step_list list)
+const char *notification_list_name(enum step_list list)
 {
     static const char *const names[STEP_LIST_COUNT] = {"demote", "stop",  "start",  "promote",
                                                        "master", "slave", "active", "inactive"};
@@ -165,8 +165,8 @@ static bool copy_is_in_notification_list(const struct resource *copy, enum step_
            (list == STEP_ACTIVE);
 }
 
-unsigned step_list_get(const struct resource *r, enum step_list list,
-                       const struct resource *ret[NODES_MAX])
+unsigned get_notification_list(const struct resource *r, enum step_list list,
+                               const struct resource *ret[NODES_MAX])
 {
     const struct resource *original = clone_definition_of(r), *copy;
     const struct cluster *c = group_record(r->group)->cluster;
@@ -179,7 +179,7 @@ unsigned step_list_get(const struct resource *r, enum step_list list,
     return count;
 }
 
-const struct resource *step_awaited_resource(const struct resource *r)
+const struct resource *resource_blocking_clone_step(const struct resource *r)
 {
     const struct resource *original = clone_definition_of(r), *copy;
     enum step_phase phase = resource_step(r).phase;
@@ -187,13 +187,13 @@ const struct resource *step_awaited_resource(const struct resource *r)
     for (unsigned i = 0; phase != STEP_NONE && (copy = copy_at(original, i)) != NULL; i++) {
         if (role_has(copy, phase == STEP_ACTION ? ROLE_ACTS : ROLE_NOTIFY_DUE))
             return copy;
-        if (phase == STEP_ACTION && role_has(copy_promotion(copy), ROLE_ACTS))
-            return copy_promotion(copy);
+        if (phase == STEP_ACTION && role_has(promotion_of_copy(copy), ROLE_ACTS))
+            return promotion_of_copy(copy);
     }
     return NULL;
 }
 
-const uint64_t *cluster_step_changes(const struct cluster *c, unsigned *ret_count)
+const uint64_t *resources_changed_by_clone_steps(const struct cluster *c, unsigned *ret_count)
 {
     bool any = c->roles != NULL && c->roles->changes_index == c->index;
 

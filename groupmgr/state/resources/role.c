@@ -56,7 +56,7 @@ const struct resource *clone_definition_of(const struct resource *r)
 {
     if (cluster_of(r)->sets == NULL)
         return NULL;
-    const struct resource *original = promotion_original(r);
+    const struct resource *original = resource_promoted_by(r);
 
     if (original != NULL)
         return original;
@@ -224,7 +224,7 @@ static void copy_update_role(const struct resource *copy, enum resource_state fr
 
 static void promotion_update_roles(const struct resource *p)
 {
-    const struct resource *copy = promotion_copy(p);
+    const struct resource *copy = copy_promoted_by(p);
 
     if (p->state == RESOURCE_ONLINE_PENDING)
         role_change_flags(p, ROLE_RESCORED, 0);

@@ -39,7 +39,7 @@ enum {
     ROLE_CURRENT = 0x10000000,    /* The copy ran for as long as the last primary did. */
     ROLE_FOLLOWED = 0x40000000,   /* The copy has been a standby since its own last promote. */
     ROLE_HISTORY = ROLE_LAST | ROLE_NEWEST | ROLE_HANDED_OVER | ROLE_CURRENT | ROLE_FOLLOWED,
-    ROLE_RECOVERS = 0x20000000, /* copy_may_recover(), during the start. */
+    ROLE_RECOVERS = 0x20000000, /* copy_may_recover_as_primary(), during the start. */
     ROLE_FLAGS_ALL = 0x7FFFFFFF,
 };
 
@@ -63,7 +63,7 @@ struct role_ids {
 /* Promotion work scheduled during the current command; part of the cluster. */
 struct roles {
     struct role_ids woken[2]; /* Originals, by enum role_work. */
-    struct role_ids changes;  /* cluster_step_changes() */
+    struct role_ids changes;  /* resources_changed_by_clone_steps() */
     uint64_t changes_index;
 };
 
@@ -112,7 +112,7 @@ void schedule_group_role_updates(const struct group_record *g);
 /* Call `work` for each set resource scheduled since the last call. False if there was none. */
 bool run_scheduled_role_updates(struct cluster *c, enum role_work kind,
                                 void (*work)(struct cluster *, const struct resource *original));
-/* Add `r` to cluster_step_changes(). */
+/* Add `r` to resources_changed_by_clone_steps(). */
 void record_role_change(const struct resource *r);
 void roles_free(struct roles *roles);
 

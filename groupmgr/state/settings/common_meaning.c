@@ -172,7 +172,7 @@ const struct common_meaning *common_meaning(enum object_kind object, const char 
     return NULL;
 }
 
-const struct common_meaning *fence_meaning(const char *name)
+const struct common_meaning *describe_fence_property(const char *name)
 {
     return FIND(fence_meanings, name);
 }

@@ -274,7 +274,7 @@ const struct common_property *common_property_by_name(enum object_kind object, c
     return p;
 }
 
-const struct common_property *fence_property(unsigned position)
+const struct common_property *fence_property_at(unsigned position)
 {
     static const struct common_property numbers[] = {
         {.name = "FenceTimeout",

@@ -58,7 +58,8 @@ struct key_record *registry_find(const struct cluster *c, const char *path)
 
 const struct registry_key *cluster_registry_key(const struct cluster *c, const char *path)
 {
-    const struct key_record *k = registry_path_fault(path) == NULL ? registry_find(c, path) : NULL;
+    const struct key_record *k =
+        validate_registry_path(path) == NULL ? registry_find(c, path) : NULL;
 
     return k != NULL ? &k->key : NULL;
 }
@@ -118,7 +119,7 @@ void registry_end_command(struct cluster *c)
     c->registry.number += registry_has_changed(&c->registry);
 }
 
-uint64_t cluster_registry_number(const struct cluster *c)
+uint64_t cluster_registry_change_count(const struct cluster *c)
 {
     return c->registry.number;
 }

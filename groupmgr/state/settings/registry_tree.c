@@ -28,7 +28,7 @@ const char *split_first_path_component(const char *path, char ret[NAME_BYTES_MAX
     return path + len + (path[len] != '\0');
 }
 
-const char *registry_path_fault(const char *path)
+const char *validate_registry_path(const char *path)
 {
     size_t len = strlen(path);
     char name[NAME_BYTES_MAX + 1];

@@ -206,7 +206,7 @@ static const char *verify_invitation(const struct cluster *c, const struct invit
     return NULL;
 }
 
-const char *access_fault(const struct cluster *c)
+const char *verify_access_lists(const struct cluster *c)
 {
     const struct access_lists *a = &c->access;
     const char *fault = NULL;

@@ -566,7 +566,7 @@ static enum driver_outcome address_could_start(struct driver *d)
 {
     enum driver_outcome outcome;
 
-    if (driver_may_be_provided(d, NULL))
+    if (driver_provider_may_create(d, NULL))
         return DRIVER_DONE;
     if ((outcome = place_choose_interface(d, &hold)) != DRIVER_DONE)
         return outcome;

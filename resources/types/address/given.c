@@ -36,8 +36,8 @@ bool given_address_is_unicast(const struct given_address *address)
            !IN6_IS_ADDR_MULTICAST(&v6) && !IN6_IS_ADDR_V4MAPPED(&v6);
 }
 
-const char *given_address_read(const struct type *t, const struct value *properties,
-                               struct arena *a, struct given_address *ret)
+const char *given_parse_address(const struct type *t, const struct value *properties,
+                                struct arena *a, struct given_address *ret)
 {
     const char *text = type_get_text(t, properties, "Address", a);
     const char *mask = type_get_text(t, properties, "SubnetMask", a);
@@ -96,7 +96,7 @@ const char *given_check_address(const struct type *t, const struct value *proper
                                 struct arena *a)
 {
     struct given_address given = {0};
-    const char *fault = given_address_read(t, properties, a, &given);
+    const char *fault = given_parse_address(t, properties, a, &given);
 
     if (fault == NULL)
         fault = given_check_routes(t, properties, &given, a);

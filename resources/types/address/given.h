@@ -12,8 +12,8 @@ struct given_address {
 };
 
 bool given_address_is_unicast(const struct given_address *address);
-const char *given_address_read(const struct type *t, const struct value *properties,
-                               struct arena *a, struct given_address *ret);
+const char *given_parse_address(const struct type *t, const struct value *properties,
+                                struct arena *a, struct given_address *ret);
 /* Return an error message if the IPv4 address, written as `text`, is the network address or the
  * broadcast address of its subnet; else NULL. */
 const char *given_check_host_bits(const char *text, const uint8_t bytes[4], uint8_t prefix_len,

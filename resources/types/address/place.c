@@ -20,7 +20,7 @@
 static enum driver_outcome read_address(struct driver *d, struct hold *hold)
 {
     struct given_address given;
-    const char *fault = given_address_read(d->type, d->properties, &d->call, &given);
+    const char *fault = given_parse_address(d->type, d->properties, &d->call, &given);
 
     if (fault != NULL)
         return misconfigured("%s", fault);

@@ -34,7 +34,7 @@ static void list_daemon_sockets(struct bytes *inodes)
     char path[32];
     struct stat file;
 
-    socket_listener(api != NULL ? api : "", &daemon);
+    get_socket_listener_credentials(api != NULL ? api : "", &daemon);
     snprintf(path, sizeof path, "/proc/%d/fd", daemon.pid);
     DIR *dir = opendir(path);
     if (dir == NULL)
@@ -68,7 +68,8 @@ static void collect_socket(const struct tcp_socket *s, void *data)
 {
     struct search *search = data;
     const struct hold *hold = search->hold;
-    const struct in6_addr address = tcp_address(hold->address.bytes, hold_address_len(hold));
+    const struct in6_addr address =
+        ipv6_mapped_address(hold->address.bytes, hold_address_len(hold));
 
     if (s->is_listener || !IN6_ARE_ADDR_EQUAL(&s->local, &address) || is_daemon_socket(search, s))
         return;

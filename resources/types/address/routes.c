@@ -138,7 +138,7 @@ static int add_route(const struct driver *d, const struct route *r, uint16_t fla
     uint32_t lifetime_s = driver_number(d, "Lifetime");
     struct netlink_request request;
 
-    route_request(r, RTM_NEWROUTE, NLM_F_CREATE | flags, &request);
+    begin_route_request(r, RTM_NEWROUTE, NLM_F_CREATE | flags, &request);
     if (is_holdfast_route(r) && r->fixed.rtm_family == AF_INET6)
         netlink_add(&request, RTA_EXPIRES, &lifetime_s, sizeof lifetime_s);
     int error = netlink_transact(&request, NULL, NULL);

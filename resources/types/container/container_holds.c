@@ -37,7 +37,7 @@ static bool record_path_for_cleanup(struct driver *d, enum hold_kind kind, const
 
 const char *container_start_permit_path(struct driver *d)
 {
-    const char *holds = move_to_arena(holds_path(d->dir, d->id), &d->call);
+    const char *holds = move_to_arena(build_holds_file_path(d->dir, d->id), &d->call);
 
     return holds != NULL ? arena_printf(&d->call, "%s.permit", holds) : NULL;
 }
@@ -231,6 +231,6 @@ void container_report_suspendable(struct driver *d, pid_t pid)
 
     for (unsigned at = 0; holds_next(d->holds, HOLD_CGROUP, &at, &hold);)
         if (!cgroup_lacks(hold.path, pid))
-            s = shared_storage_rate(pid, &d->call);
+            s = rate_suspension_by_file_systems(pid, &d->call);
     driver_report_suspendable(s.rating, s.why);
 }

@@ -144,7 +144,7 @@ static enum driver_outcome container_check(struct driver *d, bool thorough)
     if (health == HEALTH_BAD && sent_health != HEALTH_BAD)
         driver_log("%s", text);
     if (sent_health == HEALTH_UNKNOWN || (health == HEALTH_BAD) != (sent_health == HEALTH_BAD))
-        driver_report_embedded(health == HEALTH_BAD, text);
+        driver_report_embedded_failure(health == HEALTH_BAD, text);
     sent_health = health;
     return DRIVER_DONE;
 }

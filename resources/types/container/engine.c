@@ -170,7 +170,7 @@ enum driver_outcome engine_check_usable(struct driver *d)
 {
     const char *path = driver_text(d, "Socket");
     struct ucred engine = {0};
-    int error = socket_listener(path, &engine);
+    int error = get_socket_listener_credentials(path, &engine);
 
     if (error != 0)
         return driver_set_answer(

@@ -98,7 +98,7 @@ static bool is_protocol(const char *text)
            strcasecmp(text, "sctp") == 0;
 }
 
-const char *given_ports_read(const char *text, struct arena *a, struct given_ports *ret)
+const char *given_parse_ports(const char *text, struct arena *a, struct given_ports *ret)
 {
     char *rest = arena_printf(a, "%s", text);
     const char *protocol = split_at_last(rest, '/');
@@ -126,7 +126,7 @@ const char *given_ports_read(const char *text, struct arena *a, struct given_por
 
 const char *given_check_ports(const char *text, struct arena *a)
 {
-    return given_ports_read(text, a, &(struct given_ports){0});
+    return given_parse_ports(text, a, &(struct given_ports){0});
 }
 
 /* ---------------------------------------------------------- other properties */

@@ -12,7 +12,7 @@ struct given_ports {
     unsigned outside, inside, count;
 };
 
-const char *given_ports_read(const char *text, struct arena *a, struct given_ports *ret);
+const char *given_parse_ports(const char *text, struct arena *a, struct given_ports *ret);
 /* Split Command into words, with NULL after the last. Returns NULL if a quote is not closed. */
 const char **given_split_command(const char *text, struct arena *a);
 

@@ -93,7 +93,7 @@ static void add_ports(struct driver *d, json_t *spec, const char *text)
         ensure_member(json_object_get(spec, "HostConfig"), "PortBindings", json_object);
     struct given_ports ports = {0};
 
-    given_ports_read(text, &d->call, &ports);
+    given_parse_ports(text, &d->call, &ports);
     for (unsigned i = 0; i < ports.count; i++) {
         const char *key = arena_printf(&d->call, "%u/%s", ports.inside + i, ports.protocol);
 

@@ -224,7 +224,7 @@ enum driver_outcome container_could_start(struct driver *d)
     enum driver_outcome outcome;
     json_t *spec = NULL;
 
-    if (driver_may_be_provided(d, NULL))
+    if (driver_provider_may_create(d, NULL))
         return standby_is_thorough(d->question) ? check_image_only(d) : DRIVER_DONE;
     outcome = spec_build_create_request(d, "", &spec);
     if (outcome == DRIVER_DONE)

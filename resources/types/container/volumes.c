@@ -65,7 +65,7 @@ static struct engine_answer inspect_volume(struct driver *d, const char *name)
 static enum driver_outcome check_host_path_exists(const struct driver *d, const char *path)
 {
     if (access(path, F_OK) == 0 || errno != ENOENT ||
-        (d->question != NULL && driver_may_be_provided(d, path)))
+        (d->question != NULL && driver_provider_may_create(d, path)))
         return DRIVER_DONE;
     return driver_set_answer(
         DRIVER_NOT_HERE, ERROR_PATH_NOT_FOUND,

@@ -114,12 +114,12 @@ static enum driver_outcome write_disk_cleanup_record(struct driver *d)
 static enum driver_outcome check_fstab_labels(struct driver *d, const char *node)
 {
     for (const char **one = block_list_above(sysfs_dir(d), &d->call); *one != NULL; one++)
-        if (machine_fstab_mounts(block_number(*one, &d->call), "", &d->call))
+        if (machine_fstab_mounts(block_device_number(*one, &d->call), "", &d->call))
             return driver_set_answer(
                 DRIVER_NOT_HERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
                 "%s is in /etc/fstab, so this node uses it outside the cluster's "
                 "control: correct Device, or remove the entry on every node",
-                block_node(*one, &d->call));
+                block_device_path(*one, &d->call));
     return duplicate_labels_check(d, node, named);
 }
 
@@ -169,13 +169,13 @@ static void warn_of_unstable_name(struct driver *d, const char *node)
 static enum driver_outcome protect_disk(struct driver *d, const char *node)
 {
     struct guard g = {.name = node, .device = device, .is_mounted = is_adopted};
-    enum driver_outcome outcome = guard_plan(d, &g);
+    enum driver_outcome outcome = guard_choose_protection(d, &g);
 
     /* Flush dirty data of an earlier run now, while the disk still rejects this node's writes. */
     if (outcome == DRIVER_DONE && g.takes_disk && d->question == NULL)
         device_drop_caches(sysfs_dir(d), &d->call);
     if (outcome == DRIVER_DONE)
-        outcome = guard_apply(d, &g);
+        outcome = guard_apply_protection(d, &g);
     guard_release(&g);
     return outcome;
 }
@@ -214,13 +214,13 @@ static enum driver_outcome disk_could_start(struct driver *d)
     enum driver_outcome outcome = find_device(d, &node);
 
     if (outcome != DRIVER_DONE)
-        return driver_may_be_provided(d, driver_text(d, "Device")) ? DRIVER_DONE : outcome;
+        return driver_provider_may_create(d, driver_text(d, "Device")) ? DRIVER_DONE : outcome;
     if ((outcome = check_fstab_labels(d, node)) != DRIVER_DONE ||
         (outcome = protect_disk(d, node)) != DRIVER_DONE || disk_claim_covers(node, &d->call))
         return outcome;
     if ((outcome = refuse_if_busy(d, device_use_find_array(sysfs_dir(d), &d->call))) !=
             DRIVER_DONE ||
-        (outcome = refresh_predict(d, device, REFRESH_ABOVE)) != DRIVER_DONE)
+        (outcome = predict_storage_refresh(d, device, REFRESH_ABOVE)) != DRIVER_DONE)
         return outcome;
     return lvm_setup_check(d, sysfs_dir(d));
 }
@@ -241,11 +241,11 @@ static enum driver_outcome disk_probe(struct driver *d, enum presence *ret)
 
 static enum driver_outcome disk_check_health(struct driver *d, bool thorough)
 {
-    if (block_number(sysfs_dir(d), &d->call) == 0)
+    if (block_device_number(sysfs_dir(d), &d->call) == 0)
         return driver_fail(ERROR_IO_DEVICE,
                            "%s has disappeared from this node: see the kernel's log",
                            driver_text(d, "Device"));
-    return holder_check(d, device, thorough);
+    return check_reservation_is_held(d, device, thorough);
 }
 
 /* Keep the recorded device while it is in use: its users may have changed its label. An unused disk
@@ -258,7 +258,7 @@ static enum driver_outcome disk_find(struct driver *d)
 
     if (!holds_find(d->holds, HOLD_UNDO, &hold))
         return driver_fail(ERROR_RESOURCE_FAILED, "the cleanup record of the disk is missing");
-    device = block_number(hold.path, &d->call);
+    device = block_device_number(hold.path, &d->call);
     if ((device == 0 || device_use_find(hold.path, &d->call) == NULL) &&
         find_device(d, &node) != DRIVER_DONE)
         return DRIVER_FAILED;
@@ -272,7 +272,7 @@ static enum driver_outcome disk_resume(struct driver *d)
 {
     enum driver_outcome outcome = disk_find(d);
 
-    return outcome == DRIVER_DONE ? holder_confirm(d, device) : outcome;
+    return outcome == DRIVER_DONE ? await_reservation_confirmed(d, device) : outcome;
 }
 
 /* ------------------------------------------------------------------ stopping */
@@ -296,7 +296,7 @@ static enum driver_outcome disk_release_reservation(struct driver *d)
 
     if (!holds_find(d->holds, HOLD_UNDO, &hold))
         return DRIVER_DONE;
-    return unreserve(d, block_number(hold.path, &d->call));
+    return unreserve(d, block_device_number(hold.path, &d->call));
 }
 
 static void disk_clean_up(struct driver *d)

@@ -87,7 +87,7 @@ enum driver_outcome lvm_setup_check(struct driver *d, const char *directory)
         bool is_encrypted = block_is_mapping(*one, "CRYPT-", a);
 
         if ((is_encrypted || standby_is_thorough(d->question)) && lvm_is_physical_volume(*one, a) &&
-            check_physical_volume(d, block_node(*one, a), is_encrypted) != DRIVER_DONE)
+            check_physical_volume(d, block_device_path(*one, a), is_encrypted) != DRIVER_DONE)
             return DRIVER_NOT_HERE;
     }
     return DRIVER_DONE;

@@ -102,8 +102,9 @@ enum driver_outcome check_read_write(struct driver *d, const struct hold *hold)
 
     driver_progress(driver_number(d, "CheckTimeout"), "the check of %s", hold->path);
     error = statvfs(hold->path, &space) != 0 ? errno : 0;
-    if (error == 0 && hold->mount.device != 0 && (error = read_device(hold_mount_node(hold))) != 0)
-        where = hold_mount_node(hold);
+    if (error == 0 && hold->mount.device != 0 &&
+        (error = read_device(hold_mount_device_path(hold))) != 0)
+        where = hold_mount_device_path(hold);
     if (error == 0 && driver_number(d, "WriteCheck") != 0 && !options_say_read_only(d)) {
         what = "written";
         error = test_file_io(arena_printf(&d->call, "%s/.holdfast-check-%" PRIu64, where, d->id));

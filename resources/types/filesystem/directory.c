@@ -53,7 +53,7 @@ enum driver_outcome directory_check_creatable(struct driver *d, bool is_bind)
     bool exists = true;
     struct stat file;
 
-    if (given[0] != '/' || driver_may_be_provided(d, given))
+    if (given[0] != '/' || driver_provider_may_create(d, given))
         return DRIVER_DONE;
     for (; lstat(nearest, &file) != 0; nearest = dirname(nearest), exists = false)
         if ((errno != ENOENT && errno != ENOTDIR) || nearest[1] == '\0')

@@ -93,9 +93,9 @@ static enum driver_outcome filesystem_wake(struct driver *d)
 
 static enum driver_outcome filesystem_check(struct driver *d, bool thorough)
 {
-    if (holder_check(d, hold.mount.device, thorough) != DRIVER_DONE ||
+    if (check_reservation_is_held(d, hold.mount.device, thorough) != DRIVER_DONE ||
         check_mounted(d, &hold) != DRIVER_DONE)
-        return driver_no_recheck(thorough);
+        return driver_fail_without_recheck(thorough);
     return thorough ? check_read_write(d, &hold) : DRIVER_DONE;
 }
 
@@ -111,7 +111,7 @@ static enum driver_outcome filesystem_find(struct driver *d)
                            driver_text(d, "Device"), hold.path);
     enum driver_outcome outcome = claim_mount(d, hold.path, hold.mount.device);
     if (outcome == DRIVER_DONE)
-        outcome = holder_check(d, hold.mount.device, true);
+        outcome = check_reservation_is_held(d, hold.mount.device, true);
     return outcome == DRIVER_DONE ? watch_mount_table(d) : outcome;
 }
 
@@ -119,7 +119,7 @@ static enum driver_outcome filesystem_resume(struct driver *d)
 {
     enum driver_outcome outcome = filesystem_find(d);
 
-    return outcome == DRIVER_DONE ? holder_confirm(d, hold.mount.device) : outcome;
+    return outcome == DRIVER_DONE ? await_reservation_confirmed(d, hold.mount.device) : outcome;
 }
 
 /* A mount without disk protection may still write: a bind mount of a network file system, or an
@@ -172,7 +172,7 @@ static enum driver_outcome check_other_mounts(struct driver *d, const struct mou
         bool is_within = path_is_within(m->point, point);
 
         /* No other node may start the resource: it would mount the device a second time. */
-        if (!is_within && mount_is_of(m, s->device))
+        if (!is_within && mount_is_of_device(m, s->device))
             return driver_set_answer(
                 DRIVER_NOWHERE, ERROR_BUSY,
                 "%s is mounted at %s on this node: unmount it, and take it out of "
@@ -218,7 +218,7 @@ static bool wait_until_device_free(uint32_t ms)
 {
     uint64_t end_ms = clock_boot_ms() + ms;
 
-    for (int pause_ms = PAUSE_MS; hold_mount_is_claimed(&hold); sleep_with_backoff(&pause_ms))
+    for (int pause_ms = PAUSE_MS; hold_mount_device_is_busy(&hold); sleep_with_backoff(&pause_ms))
         if (clock_boot_ms() >= end_ms)
             return false;
     return true;
@@ -375,7 +375,7 @@ static bool device_is_used_without_hold(struct driver *d)
     return !holds_find(d->holds, HOLD_MOUNT, NULL) &&
            mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &d->call, &mounts) &&
            (node = source_block_device(d, &mounts)) != NULL &&
-           hold_mount_init(&other, "", node, 0) && hold_mount_is_claimed(&other);
+           hold_mount_init(&other, "", node, 0) && hold_mount_device_is_busy(&other);
 }
 
 static enum driver_outcome mount_or_take_over(struct driver *d)
@@ -441,7 +441,7 @@ static enum driver_outcome filesystem_could_start(struct driver *d)
     if (directory_check_creatable(d, mount_options_are_bind(driver_text(d, "Options"))) !=
         DRIVER_DONE)
         return DRIVER_NOT_HERE;
-    if (driver_may_be_provided(d, driver_text(d, "Device"))) {
+    if (driver_provider_may_create(d, driver_text(d, "Device"))) {
         if (source_locate(d, &s) == DRIVER_DONE)
             fencing_apply(d, &s, NULL);
         return DRIVER_DONE;
@@ -456,11 +456,11 @@ static enum driver_outcome filesystem_could_start(struct driver *d)
         outcome = check_other_mounts(d, &mounts, &s, point != NULL ? point : directory);
     if (outcome != DRIVER_DONE || s.device == 0)
         return outcome;
-    if (!refresh_updates_size(s.device, &d->call))
+    if (!can_refresh_device_size(s.device, &d->call))
         outcome = size_check_fits_device(d, &s);
     if (outcome == DRIVER_DONE)
         outcome = duplicate_labels_check(d, s.name, s.device);
-    return outcome == DRIVER_DONE ? refresh_predict(d, s.device, REFRESH_BELOW) : outcome;
+    return outcome == DRIVER_DONE ? predict_storage_refresh(d, s.device, REFRESH_BELOW) : outcome;
 }
 
 static enum driver_outcome filesystem_probe(struct driver *d, enum presence *ret)

@@ -13,7 +13,7 @@ bool fencing_forbids_writes(struct driver *d)
     const char *options = driver_text(d, "Options");
 
     return d->disk.fencing != DISK_FENCING_NONE && mount_options_are_read_only(options) &&
-           !mount_options_are_bind(options) && mount_needs_guard(driver_text(d, "Type"), "");
+           !mount_options_are_bind(options) && mount_needs_disk_fencing(driver_text(d, "Type"), "");
 }
 
 /* A reservation locks all other machines out and outlasts a failed start, so it must not hit a disk
@@ -31,8 +31,8 @@ static enum driver_outcome check_before_reserving(struct driver *d, struct sourc
                            s->type, s->type[0] != '\0' ? " " : "", driver_text(d, "Device"));
     /* Skip this for the group's own disk: searching all processes would delay a failover. */
     if (!g->is_groups)
-        use =
-            device_use_find(*block_disks(block_directory(s->device, &d->call), &d->call), &d->call);
+        use = device_use_find(
+            *block_underlying_disks(block_directory(s->device, &d->call), &d->call), &d->call);
     if (use != NULL)
         return driver_set_answer(DRIVER_NOWHERE, ERROR_BUSY,
                                  "%s is in use on this node: %s. Stop that use, or correct Device",
@@ -55,8 +55,8 @@ enum driver_outcome fencing_apply(struct driver *d, struct source *s,
         return driver_set_answer(DRIVER_NOWHERE, ERROR_BUSY,
                                  "%s is mounted at %s already, but writable: unmount it",
                                  driver_text(d, "Device"), found->point);
-    if (!mount_needs_guard(driver_text(d, "Type"), driver_text(d, "Options"))) {
-        driver_report_guard(d, DISK_GUARD_UNNEEDED, 0, "");
+    if (!mount_needs_disk_fencing(driver_text(d, "Type"), driver_text(d, "Options"))) {
+        driver_report_disk_protection(d, DISK_GUARD_UNNEEDED, 0, "");
         return DRIVER_DONE;
     }
     if (g.device != 0 && guard_wants_reservation(d)) {
@@ -67,11 +67,11 @@ enum driver_outcome fencing_apply(struct driver *d, struct source *s,
         content = content_probe_filesystem(d, s);
         g.obstacle = content.obstacle;
     }
-    outcome = guard_plan(d, &g);
+    outcome = guard_choose_protection(d, &g);
     if (outcome == DRIVER_DONE && g.takes_disk && mounts)
         outcome = check_before_reserving(d, s, &g, content.fits);
     if (outcome == DRIVER_DONE)
-        outcome = guard_apply(d, &g);
+        outcome = guard_apply_protection(d, &g);
     s->doubt = g.doubt;
     guard_release(&g);
     return outcome;

@@ -49,7 +49,7 @@ enum driver_outcome release_mount(struct driver *d, const struct hold *hold, uin
             hold_mount_flush(hold); /* The guardian shuts the file system down next. */
             return fail_as_busy(d, hold, &users);
         }
-        if (pause_ms > PAUSE_MS && hold_mount_evict(hold))
+        if (pause_ms > PAUSE_MS && hold_mount_kill_users_and_unmount(hold))
             break;
         sleep_with_backoff(&pause_ms);
         users = hold_mount_signal_users(hold, SIGKILL);

@@ -25,7 +25,7 @@ static bool held_device_is_mounted(const struct mount_table *mounts, const struc
     struct hold now;
 
     return mount_table_find(mounts, hold) != NULL &&
-           (!hold_mount_init(&now, hold->path, hold_mount_node(hold), hold->mount.flags) ||
+           (!hold_mount_init(&now, hold->path, hold_mount_device_path(hold), hold->mount.flags) ||
             is_same_medium(hold, &now));
 }
 
@@ -37,7 +37,7 @@ void renumbering_drop_missing_device(struct driver *d, struct hold *hold)
     if (hold->mount.device != 0 &&
         mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &d->call, &mounts) &&
         mount_table_at(&mounts, hold->path) == NULL && source_block_device(d, &mounts) == NULL &&
-        !hold_mount_is_claimed(hold) &&
+        !hold_mount_device_is_busy(hold) &&
         hold_mount_init(&vacant, hold->path, NULL, HOLD_MOUNT_VACANT))
         replace_hold(d, hold, &vacant);
 }

@@ -174,7 +174,7 @@ bool source_is_mounted_as(const struct source *s, const struct mount_entry *m)
     if (s->is_bind)
         return strcmp(s->name, m->point) != 0 && machine_is_same_file(s->name, m->point);
     if (s->device != 0)
-        return mount_is_of(m, s->device);
+        return mount_is_of_device(m, s->device);
     return len == len_without_slashes(m->source) && strncmp(s->name, m->source, len) == 0;
 }
 

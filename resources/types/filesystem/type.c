@@ -51,8 +51,8 @@ static struct suspendability get_mount_suspendability(const struct type *t, cons
                                                       uint32_t budget_ms)
 {
     struct arena a = {0};
-    bool writes =
-        mount_needs_guard(type_get_text(t, set, "Type", &a), type_get_text(t, set, "Options", &a));
+    bool writes = mount_needs_disk_fencing(type_get_text(t, set, "Type", &a),
+                                           type_get_text(t, set, "Options", &a));
 
     arena_release(&a);
     return writes ? disk_suspension(t, set, budget_ms) : type_always_suspends(t, set, budget_ms);

@@ -91,10 +91,10 @@ static bool is_original_mount(const struct driver *d, const struct mount_table *
 {
     struct stat s;
 
-    if (stat(node, &s) != 0 || !mount_is_of(made, s.st_rdev) || strcmp(made->root, "/") != 0)
+    if (stat(node, &s) != 0 || !mount_is_of_device(made, s.st_rdev) || strcmp(made->root, "/") != 0)
         return false;
     for (const struct mount_entry *m = mounts->entries; m < mounts->entries + mounts->count; m++)
-        if (mount_is_of(m, s.st_rdev) && (m < made || machine_needs_path(d, m->point)))
+        if (mount_is_of_device(m, s.st_rdev) && (m < made || machine_needs_path(d, m->point)))
             return false;
     return true;
 }
@@ -151,9 +151,9 @@ static bool find_device_hold(const struct instance *in, const struct mount_table
     if (undo->undo.note == 0 || init_device_hold(undo, ret) != undo->undo.note)
         return false;
     for (const struct mount_entry *m = mounts->entries; m < mounts->entries + mounts->count; m++)
-        if (mount_is_of(m, ret->mount.device) && machine_needs_path(in->d, m->point))
+        if (mount_is_of_device(m, ret->mount.device) && machine_needs_path(in->d, m->point))
             return false;
-    return hold_mount_is_claimed(ret);
+    return hold_mount_device_is_busy(ret);
 }
 
 bool agent_mount_find(const struct instance *in, const struct hold *undo, struct hold *ret)
@@ -210,7 +210,7 @@ void agent_mount_force_unmount(const struct instance *in)
 
     if (!holds_find(in->d->holds, HOLD_MOUNT, &hold) ||
         (read_mounts(in, &mounts) && mount_table_find(&mounts, &hold) == NULL &&
-         !hold_mount_is_claimed(&hold)))
+         !hold_mount_device_is_busy(&hold)))
         return;
     driver_log("the lease expired, and the agent has not released %s: unmounting it by force",
                hold.path);

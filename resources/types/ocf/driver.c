@@ -76,7 +76,7 @@ static enum driver_outcome load_agent(struct driver *d, bool for_start)
     resource.role = (enum role)driver_number(d, "Role");
     resource.d = d;
     if (last_resort_cleanup_is_slow(&resource))
-        d->budget_ms = holds_stop_share_ms(d->budget_ms);
+        d->budget_ms = stop_share_of_budget_ms(d->budget_ms);
     return DRIVER_DONE;
 }
 
@@ -128,7 +128,7 @@ static bool stop_is_confirmed(struct stop_result s)
 
 static uint32_t stop_timeout_ms(void)
 {
-    return driver_undo_ms(resource.d, get_numeric_property("StopTimeout"));
+    return driver_cleanup_stop_ms(resource.d, get_numeric_property("StopTimeout"));
 }
 
 /* Run a stop or demote for `limit_ms`, or for the rest of the TerminateBudget. Once that is used
@@ -139,10 +139,10 @@ static struct action_result run_within_stop_budget(enum action action, uint32_t 
 
     drbd_release_frozen_writes(&resource);
     holds_record_timely_stop(resource.d->holds, !last_resort_cleanup_is_slow(&resource));
-    if (!driver_is_overdue(resource.d))
+    if (!driver_stop_is_overdue(resource.d))
         last_resort_record_leftover(&resource);
     r.limit_ms = driver_stop_ms(resource.d, limit_ms);
-    if (driver_is_overdue(resource.d)) {
+    if (driver_stop_is_overdue(resource.d)) {
         r.limit_ms = limit_ms;
         r.agent_ms = limit_ms < DRIVER_HURRY_MS ? limit_ms : DRIVER_HURRY_MS;
         last_resort_remove_leftover(&resource);
@@ -225,7 +225,8 @@ static void demote_copy(uint32_t limit_ms, uint32_t stop_limit_ms)
 static uint32_t demote_for_stop(uint32_t limit_ms)
 {
     if (resource.d->copy.promotable) {
-        demote_copy(driver_undo_ms(resource.d, get_numeric_property("DemoteTimeout")), limit_ms);
+        demote_copy(driver_cleanup_stop_ms(resource.d, get_numeric_property("DemoteTimeout")),
+                    limit_ms);
         return limit_ms;
     }
     uint32_t half_ms = driver_stop_ms(resource.d, limit_ms) / 2;
@@ -308,7 +309,7 @@ static enum driver_outcome ocf_offline(struct driver *d)
 static bool recover_primary(void)
 {
     uint64_t end_ms =
-        clock_boot_ms() + driver_undo_ms(resource.d, get_numeric_property("DemoteTimeout"));
+        clock_boot_ms() + driver_cleanup_stop_ms(resource.d, get_numeric_property("DemoteTimeout"));
     struct action_result found = probe_role(stop_timeout_ms());
 
     /* Killing the resource's processes may have missed a manually started server that now hangs. */
@@ -362,7 +363,7 @@ static void ocf_clean_up(struct driver *d)
             return;
         }
         if (s.stop.code == ERROR_RESOURCE_CALL_TIMED_OUT) {
-            driver_undo_timed_out(d, stop_timeout_ms());
+            driver_extend_cleanup_timeout(d, stop_timeout_ms());
             return; /* The guardian process gives the next cleanup a longer timeout. */
         }
         promoted =
@@ -431,9 +432,9 @@ static enum driver_outcome handle_failed_monitor_action(struct action_result e, 
 {
     report_action_result(DRIVER_FAILED, e);
     if (has_started && pgsqlms_server_is_down(&resource))
-        return driver_no_recheck(true);
+        return driver_fail_without_recheck(true);
     if (e.status == OCF_NOT_RUNNING || e.status == OCF_FAILED_PROMOTED)
-        return driver_no_recheck(thorough);
+        return driver_fail_without_recheck(thorough);
     if (!has_started || !(result_is_hard_error(e) || e.failed_to_exec) ||
         pgsqlms_data_is_unreadable(&resource) ||
         !(service_has_processes() || pgsqlms_server_is_up(&resource)))
@@ -462,7 +463,7 @@ static enum driver_outcome ocf_check(struct driver *d, bool thorough)
         return handle_failed_monitor_action(e, thorough);
     driver_report_notice(TOPIC_AGENT, NOTICE_WARNING, "%s", tool_get_worst_warning(&resource));
     if (result_runs_promoted(e) && pgsqlms_check_space(&resource) != DRIVER_DONE)
-        return driver_no_recheck(true);
+        return driver_fail_without_recheck(true);
     pgsqlms_check_timeline(&resource);
     if (d->copy.promotable)
         role_record_effect_of_kill(&resource,
@@ -482,7 +483,7 @@ static enum driver_outcome ocf_check(struct driver *d, bool thorough)
     } else if (result_runs_promoted(e) != (resource.role == ROLE_PROMOTED)) {
         driver_fail(e.code, "the resource should %sbe promoted (Role), but %s",
                     result_runs_promoted(e) ? "not " : "", e.text);
-        return driver_no_recheck(thorough);
+        return driver_fail_without_recheck(thorough);
     }
     if (drbd_check(&resource, thorough) != DRIVER_DONE)
         return DRIVER_FAILED;
@@ -725,7 +726,7 @@ static enum driver_outcome ocf_online(struct driver *d)
     outcome = tools_apply_ban(d, start_and_assume_role(d, found));
     has_started = outcome == DRIVER_DONE;
     if (d->copy.instance != NULL && resource.metadata.has[ACTION_NOTIFY])
-        driver_report_listening();
+        driver_request_notifications();
     if (has_started && d->copy.instance != NULL)
         copy_warn_after_start(&resource, result_is_running(found));
     if (has_started && result_is_running(found))

@@ -13,7 +13,7 @@
 
 const char *make_run_dir(const char *name, struct arena *a)
 {
-    char *top = holds_dir();
+    char *top = ensure_holds_directory();
     const char *dir;
 
     if (top == NULL)

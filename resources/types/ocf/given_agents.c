@@ -8,7 +8,7 @@
 #define NEEDS_COROSYNC "the lock manager needs Corosync"
 #define NEEDS_PACEMAKER "the agent needs Pacemaker itself"
 
-const char *given_agent_obstacle(const char *type_name)
+const char *given_why_agent_unsupported(const char *type_name)
 {
     /* Distributions install some agents under providers of their own. */
     static const struct {

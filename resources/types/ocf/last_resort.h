@@ -11,7 +11,7 @@
 #include "resources/types/ocf/actions.h"
 
 /* Return whether forced cleanup takes time, as for a mount, whose users must die first. The agent
- * then gets only holds_stop_share_ms() of the TerminateBudget, and its stop is not recorded as
+ * then gets only stop_share_of_budget_ms() of the TerminateBudget, and its stop is not recorded as
  * timely. The guardian process also begins the cleanup at 3/4 of the budget. */
 bool last_resort_cleanup_is_slow(const struct instance *in);
 /* Save in the new cleanup record `undo` what cannot be looked up later: lease expiry may unmount

@@ -45,7 +45,7 @@ static const char *find_missing_parameter_file(struct driver *d, const struct ag
         if (parameter_names_a_file(name->str) ||
             (strcmp(agent->name, "Filesystem") == 0 && strncmp(path->str, "/dev/", 5) == 0 &&
              name_equal(name->str, "device")))
-            lack = standby_lacks_file(d->question, name->str, path->str, &d->call);
+            lack = standby_check_file_exists(d->question, name->str, path->str, &d->call);
     }
     return lack;
 }
@@ -56,7 +56,7 @@ enum driver_outcome ocf_check_files(struct driver *d)
     struct agent agent;
 
     if (agent_find(d->type_name, &d->call, &agent, &lack) == AGENT_FOUND) {
-        lack = standby_lacks_program(d->question, agent.path, &d->call);
+        lack = standby_check_program(d->question, agent.path, &d->call);
         lack = lack != NULL ? lack : find_missing_parameter_file(d, &agent);
     }
     return lack == NULL ? DRIVER_DONE
@@ -75,7 +75,7 @@ const char *ocf_validation_side_effect(const struct instance *in)
     if (strcmp(name, "rabbitmq-server-ha") == 0)
         return "replace the Erlang cookie, and change the owner of files";
     if ((strcmp(name, "anything") == 0 || strcmp(name, "slapd") == 0) &&
-        driver_may_be_provided(in->d, NULL))
+        driver_provider_may_create(in->d, NULL))
         return "create directories where a dependency may need to put a link";
     return NULL;
 }

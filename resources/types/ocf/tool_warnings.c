@@ -96,7 +96,7 @@ const char *tool_get_worst_warning(const struct instance *in)
 {
     static const char *const kinds[] = {REFUSAL, REFUSAL_IN_STOP, DAMPENING};
     static const char *bypassed; /* Each driver process serves one resource. */
-    const char *why_unsupported = given_agent_obstacle(in->type.name);
+    const char *why_unsupported = given_why_agent_unsupported(in->type.name);
     struct arena *a = &in->d->call;
 
     if (why_unsupported != NULL)

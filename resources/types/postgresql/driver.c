@@ -119,7 +119,7 @@ static void skip_checks_unless_serving(void)
     if (server_is_recovering() ||
         (copy.report.role != ROLE_PRIMARY && copy.report.role != ROLE_STANDBY &&
          copy.report.role != ROLE_DETACHED))
-        driver_report_unproved();
+        driver_report_readiness_unknown();
 }
 
 static enum driver_outcome postgresql_check(struct driver *d, bool thorough)

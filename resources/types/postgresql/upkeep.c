@@ -130,12 +130,12 @@ void upkeep_sync_configuration(struct instance *in, bool is_urgent)
     if (!is_urgent && elapsed_ms(last_ms) < UPKEEP_EVERY_MS)
         return;
     const char *fault = settings_update(in, &changed),
-               *access_fault = update_pg_hba_conf(in, &changed);
+               *verify_access_lists = update_pg_hba_conf(in, &changed);
 
     if (changed)
         server_reload();
     last_ms = changed ? 0 : clock_boot_ms(); /* The next call checks the reload's effect. */
-    report_settings_problems(in, fault != NULL ? fault : access_fault);
+    report_settings_problems(in, fault != NULL ? fault : verify_access_lists);
     upkeep_lock_for_backup(in);
 }
 

@@ -11,6 +11,6 @@ const char *given_check_account(const char *text, struct arena *a);
 const char *given_check_literal_path(const char *text, struct arena *a);
 /* Validate a command for /bin/sh. Only a first line that is certainly incomplete is refused: shells
  * differ between nodes, and run the lines before a syntax error. (given_shell.c) */
-const char *given_shell_command_fault(const char *text, struct arena *a);
+const char *given_check_shell_command(const char *text, struct arena *a);
 
 #endif

@@ -22,7 +22,7 @@ static bool syntax_is_too_complex(const char *at, bool in_quotes)
            starts_with(at, "[[") || starts_with(at, "((");
 }
 
-const char *given_shell_command_fault(const char *text, struct arena *a)
+const char *given_check_shell_command(const char *text, struct arena *a)
 {
     bool in_quotes = false, awaits_command = false;
     int depth = 0; /* Parenthesis depth; `case` patterns may take it below 0. */

@@ -23,26 +23,26 @@ static const char *find_missing_account(struct inquiry *q)
 
     if (group[0] != '\0' && getgrnam(group) == NULL)
         return arena_printf(&q->a, "the user group %s does not exist", group);
-    return standby_lacks_user(get_text_property(q, "User"), &q->a);
+    return standby_check_user_exists(get_text_property(q, "User"), &q->a);
 }
 
 /* An optional environment file begins with "-", so it is not an absolute path and is skipped. */
 static const char *find_missing_file(struct inquiry *q)
 {
     const char **file = type_get_strings(q->type, q->properties, "EnvironmentFiles", &q->a);
-    const char *lack = standby_lacks_file(q->question, "the directory",
-                                          get_text_property(q, "CurrentDirectory"), &q->a);
+    const char *lack = standby_check_file_exists(q->question, "the directory",
+                                                 get_text_property(q, "CurrentDirectory"), &q->a);
 
     for (; lack == NULL && *file != NULL; file++)
-        lack = standby_lacks_file(q->question, "the environment file", *file, &q->a);
-    return lack != NULL ? lack : standby_lacks_secret(q->question, &q->a);
+        lack = standby_check_file_exists(q->question, "the environment file", *file, &q->a);
+    return lack != NULL ? lack : standby_check_secret_files(q->question, &q->a);
 }
 
 int process_could_start(void)
 {
     struct inquiry q = {.type = type_find("process")};
 
-    q.question = standby_read_question(&q.a);
+    q.question = standby_read_check_input(&q.a);
     if (q.question == NULL || !value_is_str(value_get(q.question, "type"), q.type->name)) {
         arena_release(&q.a);
         return 2;
@@ -50,7 +50,7 @@ int process_could_start(void)
     q.properties = value_get_map(q.question, "properties");
     const char *lack = find_missing_account(&q);
     lack = lack != NULL ? lack : find_missing_file(&q);
-    lack = lack != NULL ? lack : standby_lacks_command(q.question, "CommandLine", &q.a);
+    lack = lack != NULL ? lack : standby_check_shell_command(q.question, "CommandLine", &q.a);
     lack = standby_add_check_problems(q.question, lack, &q.a);
     if (lack != NULL)
         puts(lack);

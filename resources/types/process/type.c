@@ -22,7 +22,7 @@ static const struct type_property properties[] = {
         .required = true,
         .default_text = "",
         .description = "command to run with /bin/sh -c; it must stay in the foreground",
-        .fault = given_shell_command_fault,
+        .fault = given_check_shell_command,
     },
     TEXT("CurrentDirectory", "/", "working directory", .fault = given_check_literal_path),
     {
@@ -35,7 +35,7 @@ static const struct type_property properties[] = {
     TEXT("StopCommand", "",
          "command that stops the service, and cleans up after a failure; empty: SIGTERM to its "
          "process group",
-         .fault = given_shell_command_fault),
+         .fault = given_check_shell_command),
     {
         .name = "StopTimeout",
         .kind = TYPE_DWORD,
@@ -80,7 +80,7 @@ static const struct type_property properties[] = {
            .measure = {.words = unlimited}, .level = 3),
     TEXT("ControlCommand", "",
          "command that handles control codes: reads the input data, and prints the answer",
-         .level = 3, .fault = given_shell_command_fault),
+         .level = 3, .fault = given_check_shell_command),
     CHECK_PROBES(1, 3),
     CHECK_RETRIES(4),
 };

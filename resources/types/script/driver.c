@@ -45,7 +45,8 @@ static uint32_t effective_timeout_ms(const struct driver *d, const char *verb, u
 {
     uint64_t now_ms = clock_boot_ms(), due_ms = driver_budget_deadline_ms(d), kill_ms;
 
-    if (driver_is_overdue(d) && (strcmp(verb, "terminate") == 0 || strcmp(verb, "offline") == 0))
+    if (driver_stop_is_overdue(d) &&
+        (strcmp(verb, "terminate") == 0 || strcmp(verb, "offline") == 0))
         return limit_ms < DRIVER_HURRY_MS ? limit_ms : DRIVER_HURRY_MS;
     if (strcmp(verb, "terminate") == 0)
         return driver_stop_ms(d, limit_ms);
@@ -182,7 +183,7 @@ static enum driver_outcome script_offline(struct driver *d)
  * just have found nothing to stop, but then is-alive has to confirm that. */
 static void script_clean_up(struct driver *d)
 {
-    uint32_t limit_ms = driver_undo_ms(d, driver_number(d, "StopTimeout"));
+    uint32_t limit_ms = driver_cleanup_stop_ms(d, driver_number(d, "StopTimeout"));
     struct program_result r;
     bool terminated;
 
@@ -190,7 +191,7 @@ static void script_clean_up(struct driver *d)
         return;
     terminated = run_action_with_limit(d, "terminate", limit_ms, &r);
     if (r.timed_out)
-        driver_undo_timed_out(d, limit_ms);
+        driver_extend_cleanup_timeout(d, limit_ms);
     if (!terminated)
         driver_log("the script's terminate %s", program_describe(&r, &d->call));
     if (run_script_action(d, "is-alive", "CheckTimeout", &r))
@@ -214,13 +215,13 @@ static int script_control(struct driver *d, uint32_t function, uint32_t time_ms)
 
 static enum driver_outcome script_could_start(struct driver *d)
 {
-    const char *lack = standby_lacks_user(driver_text(d, "User"), &d->call);
+    const char *lack = standby_check_user_exists(driver_text(d, "User"), &d->call);
 
     if (lack == NULL)
-        lack = standby_lacks_program(d->question, driver_text(d, "ScriptFilepath"), &d->call);
+        lack = standby_check_program(d->question, driver_text(d, "ScriptFilepath"), &d->call);
     if (lack == NULL)
-        lack = standby_lacks_permission(d->question, driver_text(d, "ScriptFilepath"),
-                                        driver_text(d, "User"), "", &d->call);
+        lack = standby_check_exec_permission(d->question, driver_text(d, "ScriptFilepath"),
+                                             driver_text(d, "User"), "", &d->call);
     return lack == NULL ? DRIVER_DONE
                         : driver_set_answer(DRIVER_NOT_HERE, ERROR_NOT_FOUND, "%s", lack);
 }

@@ -195,7 +195,8 @@ static void report_unit_suspendable(struct driver *d, const struct service *s,
     if (r.why == NULL)
         r = (struct suspendability){SUSPEND_ON_REQUEST, why_suspension_is_risky(s)};
     if (r.why == NULL)
-        r = shared_storage_rate(s->main_pid != 0 ? (pid_t)s->main_pid : getpid(), &d->call);
+        r = rate_suspension_by_file_systems(s->main_pid != 0 ? (pid_t)s->main_pid : getpid(),
+                                            &d->call);
     driver_report_suspendable(r.rating, r.why);
 }
 
@@ -341,7 +342,7 @@ static enum driver_outcome systemd_check(struct driver *d, bool thorough)
     manager.scope_changed |= thorough; /* A process can change its cgroup without systemd, too. */
     enum driver_outcome outcome = poll_unit(d);
     if (seen.since_ms != 0 || seen.restarts)
-        driver_report_unproved();
+        driver_report_readiness_unknown();
     return outcome;
 }
 
@@ -526,7 +527,7 @@ static enum driver_outcome systemd_online(struct driver *d)
     driver_wake_in(0);
     /* systemd reports simple, exec and idle units as active as soon as their process exists. */
     if (!was_up && list_has("simple,exec,idle", s.type))
-        driver_report_unproved();
+        driver_report_readiness_unknown();
     return was_up ? driver_set_answer(DRIVER_DONE, 0, "taken over: %s was running", s.id)
                   : DRIVER_DONE;
 }

@@ -15,7 +15,7 @@ const char *given_unit_name(const char *text, struct arena *a)
     return arena_printf(a, "%s.service", text);
 }
 
-const char *given_unit_fault(const char *text, struct arena *a)
+const char *given_check_unit_name(const char *text, struct arena *a)
 {
     static const char allowed[] =
         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789:-_.\\@";

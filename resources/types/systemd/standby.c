@@ -56,7 +56,7 @@ static const char *find_missing_group(const char *group, struct arena *a)
 static const char *find_missing_account(const struct service *s, struct arena *a)
 {
     const char *lack =
-        !s->dynamic_user && is_account_name(s->user) ? standby_lacks_user(s->user, a) : NULL;
+        !s->dynamic_user && is_account_name(s->user) ? standby_check_user_exists(s->user, a) : NULL;
 
     if (lack == NULL && !s->dynamic_user)
         lack = find_missing_group(s->group, a);
@@ -101,7 +101,7 @@ static void check_program(struct driver *d, const struct service *s,
     bool is_sure =
         !(may_appear || commands->has_optional_before) || standby_is_system_program(path);
 
-    add_missing_item(d, s, standby_lacks_program(d->question, path, &d->call),
+    add_missing_item(d, s, standby_check_program(d->question, path, &d->call),
                      is_sure && !s->has_own_mounts);
 }
 
@@ -131,7 +131,8 @@ static void check_files(struct driver *d, const struct service *s, bool may_appe
         if (glob(*file, 0, NULL, &found) == 0)
             globfree(&found);
         else
-            add_missing_item(d, s, standby_lacks_file(q, "the environment file", *file, &d->call),
+            add_missing_item(d, s,
+                             standby_check_file_exists(q, "the environment file", *file, &d->call),
                              !may_appear);
     }
     if (unit_has_own_root_directory(s)) {
@@ -141,7 +142,8 @@ static void check_files(struct driver *d, const struct service *s, bool may_appe
     }
     if (!directory_is_created_by_systemd(s, s->working_directory))
         add_missing_item(
-            d, s, standby_lacks_file(q, "the working directory", s->working_directory, &d->call),
+            d, s,
+            standby_check_file_exists(q, "the working directory", s->working_directory, &d->call),
             !may_appear && !s->has_own_mounts);
     check_program(d, s, &s->exec_start_pre, may_appear);
     check_program(d, s, &s->exec_start, may_appear || s->exec_start_pre.any);
@@ -185,7 +187,7 @@ static void check_unit(struct driver *d, struct manager *m, const struct service
             else if (strcmp(other.load_state, "loaded") != 0)
                 add_missing_item(
                     d, s, arena_printf(a, "%s cannot be loaded (%s)", lack, other.load_state),
-                    !driver_may_be_provided(d, unit_source_path(*name, a)));
+                    !driver_provider_may_create(d, unit_source_path(*name, a)));
             else if (service_is_up(&other))
                 continue;
             else if (lists[i] == s->requisite || service_has_suffix(*name, ".device"))
@@ -225,7 +227,7 @@ static enum finding evaluate_condition(struct driver *d, const struct service *s
         return FINDING_COUNT;
     if (strchr(c->parameter, '%') != NULL || strstr(c->name, "Environment") != NULL ||
         strstr(c->name, "Credential") != NULL ||
-        (is_path && driver_may_be_provided(d, c->parameter)))
+        (is_path && driver_provider_may_create(d, c->parameter)))
         return FINDING_SKIPPED;
     if (condition_is_met(condition_text(c, c->is_negated, &d->call)))
         return FINDING_COUNT;
@@ -319,7 +321,7 @@ static bool start_may_succeed(const struct driver *d, const struct service *s,
     if (before->any && (before->program == NULL || before->has_optional_before ||
                         strcmp(before->program, s->exec_start.program) != 0))
         return true;
-    return unit_pulls_in_service_or_mount(s) || standby_may_be_provided(d->question, NULL) ||
+    return unit_pulls_in_service_or_mount(s) || standby_provider_may_create(d->question, NULL) ||
            strstr(complaint, strerror(EACCES)) != NULL ||
            (has_more_files && strstr(complaint, strerror(ENOENT)) != NULL);
 }

@@ -141,12 +141,13 @@ static enum driver_outcome vm_poll(struct driver *d)
         return DRIVER_DONE;
     reported = health;
     if (health == HEALTH_SILENT)
-        driver_report_embedded(true, "the guest agent has not answered within HeartbeatTimeout");
+        driver_report_embedded_failure(true,
+                                       "the guest agent has not answered within HeartbeatTimeout");
     else if (health == HEALTH_NO_DISK)
-        driver_report_embedded(
+        driver_report_embedded_failure(
             true, "the guest is paused after a disk error; fix the storage, then run virsh resume");
     else
-        driver_report_embedded(false, "the guest has recovered");
+        driver_report_embedded_failure(false, "the guest has recovered");
     return DRIVER_DONE;
 }
 
@@ -183,7 +184,7 @@ static enum driver_outcome vm_check(struct driver *d, bool thorough)
 
     (void)thorough;
     if (pause_state != PAUSE_NONE && pause_state != PAUSE_UNKNOWN)
-        driver_report_unproved();
+        driver_report_readiness_unknown();
     return vm_poll(d);
 }
 

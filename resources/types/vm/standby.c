@@ -15,7 +15,7 @@ static bool report_if_file_missing(const struct driver *d, const char *what, con
     int error = path[0] != '/' || access(path, mode) == 0 ? 0 : errno;
 
     /* With root_squash, the guest's user may see more than root does. */
-    if (error == 0 || (error == EACCES && mode == F_OK) || driver_may_be_provided(d, path))
+    if (error == 0 || (error == EACCES && mode == F_OK) || driver_provider_may_create(d, path))
         return false;
     driver_set_answer(DRIVER_NOT_HERE, error_from_errno(error), "cannot use %s %s: %s", what, path,
                       strerror(error));
@@ -44,7 +44,7 @@ static bool report_if_network_missing(const struct guest *g, const struct xml *i
         lacks = is_network_down(g->connection, name);
     else if (is_direct || strcmp(type, "bridge") == 0)
         lacks = if_nametoindex(name) == 0;
-    if (!lacks || driver_may_be_provided(g->driver, NULL))
+    if (!lacks || driver_provider_may_create(g->driver, NULL))
         return false;
     driver_set_answer(DRIVER_NOT_HERE, ERROR_NOT_FOUND,
                       "the guest's %s %s is missing or not started", is_direct ? "interface" : type,
@@ -77,7 +77,8 @@ static enum driver_outcome report_libvirtd_silent(const struct driver *d, const 
     if (!standby_is_thorough(d->question))
         return DRIVER_DONE;
     return driver_fail(ERROR_NOT_READY, "%s%s",
-                       driver_may_be_provided(d, NULL) ? STANDBY_UNSURE : STANDBY_UNCHECKED, error);
+                       driver_provider_may_create(d, NULL) ? STANDBY_UNSURE : STANDBY_UNCHECKED,
+                       error);
 }
 
 /* Freezing QEMU does not stop a guest's watchdog. All q35 guests get an `itco`; few use it. */
@@ -104,7 +105,7 @@ static enum driver_outcome check_definition(struct guest *g)
     if (!guest_look_up(g, error))
         return report_libvirtd_silent(g->driver, error);
     if (g->domain == NULL && !g->is_from_file)
-        return driver_may_be_provided(g->driver, NULL) ? DRIVER_DONE : guest_fail_undefined(g);
+        return driver_provider_may_create(g->driver, NULL) ? DRIVER_DONE : guest_fail_undefined(g);
     from.dirs[0] = guest_state_dir(g, g->driver->properties);
     l = launch_read_definition(&from);
     const struct xml *domain = devices_apply(&l.devices, NULL);
@@ -123,12 +124,13 @@ enum driver_outcome guest_could_start(struct guest *g)
     if (report_if_file_missing(d, "StatePath", driver_text(d, "StatePath"), W_OK))
         return DRIVER_NOT_HERE;
     g->connection = connection_get(CONNECT_MS);
-    if (g->connection == NULL && connection_get_error(error) && !driver_may_be_provided(d, NULL))
+    if (g->connection == NULL && connection_get_error(error) &&
+        !driver_provider_may_create(d, NULL))
         return driver_set_answer(DRIVER_NOT_HERE, ERROR_SERVICE_NOT_ACTIVE, "%s; start libvirtd",
                                  error);
     if (g->connection == NULL)
         return report_libvirtd_silent(d, error);
-    if (given[0] == '/' && access(given, F_OK) != 0 && driver_may_be_provided(d, given))
+    if (given[0] == '/' && access(given, F_OK) != 0 && driver_provider_may_create(d, given))
         return DRIVER_DONE;
     return check_definition(g);
 }

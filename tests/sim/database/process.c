@@ -299,7 +299,7 @@ void driver_drop_notice(unsigned topic) {}
 
 void driver_report_suspendable(enum suspend_rating rating, const char *why) {}
 
-void driver_report_unproved(void) {}
+void driver_report_readiness_unknown(void) {}
 
 void upkeep_sync_configuration(struct instance *in, bool is_urgent) {}
 

@@ -45,11 +45,11 @@ Test(config_text, clusters_are_compared_by_what_is_meant)
 
 Test(config_text, peers_go_on_in_indented_lines_and_keys_do_not)
 {
-    cr_assert(config_text_is_peer("  n1=h:1 n2=h:2"));
-    cr_assert(config_text_is_peer("\tprofile=h:1/standby"));
-    cr_assert_not(config_text_is_peer("  profile = fast"));
-    cr_assert_not(config_text_is_peer("  profile=fast"));
-    cr_assert_not(config_text_is_peer("  name: a=b"));
-    cr_assert_not(config_text_is_peer("  #n1=h:1"));
-    cr_assert_not(config_text_is_peer("  [x]"));
+    cr_assert(config_line_lists_peer("  n1=h:1 n2=h:2"));
+    cr_assert(config_line_lists_peer("\tprofile=h:1/standby"));
+    cr_assert_not(config_line_lists_peer("  profile = fast"));
+    cr_assert_not(config_line_lists_peer("  profile=fast"));
+    cr_assert_not(config_line_lists_peer("  name: a=b"));
+    cr_assert_not(config_line_lists_peer("  #n1=h:1"));
+    cr_assert_not(config_line_lists_peer("  [x]"));
 }

@@ -20,12 +20,12 @@ static void expect_only_in_its_folder(const char *dir)
     text[n] = '\0';
     snprintf(link, sizeof link, "%s/monitor.init", copy);
     cr_assert_eq(symlink(text, link), 0);
-    cr_assert(!init_marker_is_alive(copy));
+    cr_assert(!init_namespace_has_processes(copy));
     init_marker_clear(copy);
     cr_assert_eq(rmdir(copy), 0);
     snprintf(moved, sizeof moved, "%s-moved", dir);
     cr_assert_eq(rename(dir, moved), 0);
-    cr_assert(init_marker_is_alive(moved));
+    cr_assert(init_namespace_has_processes(moved));
     cr_assert_eq(rename(moved, dir), 0);
 }
 
@@ -35,20 +35,20 @@ Test(init_marker, holds_until_that_very_process_is_gone)
     pid_t child;
 
     cr_assert_not_null(mkdtemp(dir));
-    cr_assert(!init_marker_is_alive(dir));
+    cr_assert(!init_namespace_has_processes(dir));
     child = fork();
     if (child == 0) {
         pause();
         _exit(0);
     }
     cr_assert_eq(init_marker_set(dir, child), 0);
-    cr_assert(init_marker_is_alive(dir)); /* This one lives in the same namespace. */
+    cr_assert(init_namespace_has_processes(dir)); /* This one lives in the same namespace. */
     expect_only_in_its_folder(dir);
     kill(child, SIGKILL);
     cr_assert_eq(waitid(P_PID, (id_t)child, &(siginfo_t){0}, WEXITED | WNOWAIT), 0);
-    cr_assert(!init_marker_is_alive(dir)); /* Dead, though not reaped. */
+    cr_assert(!init_namespace_has_processes(dir)); /* Dead, though not reaped. */
     waitpid(child, NULL, 0);
-    cr_assert(!init_marker_is_alive(dir));
+    cr_assert(!init_namespace_has_processes(dir));
     init_marker_clear(dir);
     cr_assert_eq(rmdir(dir), 0);
 }

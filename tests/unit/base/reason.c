@@ -83,9 +83,9 @@ Test(reason, a_log_line_gives_the_problem_of_a_start)
 {
     struct arena a = {0};
 
-    cr_expect_str_eq(startup_problem_in("1:2 WARN  n1 join: not yet: a: b; asking again", &a),
+    cr_expect_str_eq(extract_startup_problem("1:2 WARN  n1 join: not yet: a: b; asking again", &a),
                      "a: b");
-    cr_expect_str_eq(startup_problem_in("1:2 ERROR n1 daemon: a: b", &a), "a: b");
-    cr_expect_null(startup_problem_in("1:2 INFO  n1 daemon: started", &a));
+    cr_expect_str_eq(extract_startup_problem("1:2 ERROR n1 daemon: a: b", &a), "a: b");
+    cr_expect_null(extract_startup_problem("1:2 INFO  n1 daemon: started", &a));
     arena_release(&a);
 }

@@ -11,14 +11,14 @@ static void expect_read(const struct measure *m, const char *text, int64_t numbe
 {
     int64_t n = -7;
 
-    cr_expect(measure_read(m, text, &n) && n == number, "%s: %lld", text, (long long)n);
+    cr_expect(measure_parse_value(m, text, &n) && n == number, "%s: %lld", text, (long long)n);
 }
 
 static void expect_none(const struct measure *m, const char *text)
 {
     int64_t n;
 
-    cr_expect_not(measure_read(m, text, &n), "%s", text);
+    cr_expect_not(measure_parse_value(m, text, &n), "%s", text);
 }
 
 Test(units, words_and_times_are_numbers)
@@ -76,7 +76,7 @@ Test(units, what_is_told_can_be_read_again)
     struct arena a = {0};
 
     for (size_t i = 0; i < sizeof told / sizeof told[0]; i++) {
-        cr_expect_str_eq(measure_text(&a, told[i].m, told[i].number), told[i].text);
+        cr_expect_str_eq(measure_format_value(&a, told[i].m, told[i].number), told[i].text);
         expect_read(told[i].m, told[i].text, told[i].number);
     }
     expect_none(&choice, "0 (failover)");
@@ -89,9 +89,9 @@ Test(units, says_what_it_wants)
 {
     struct arena a = {0};
 
-    cr_expect_str_eq(measure_expected_text(&a, &choice), "none, failover, or a number");
-    cr_expect_str_eq(measure_expected_text(&a, &hours),
+    cr_expect_str_eq(measure_describe_syntax(&a, &choice), "none, failover, or a number");
+    cr_expect_str_eq(measure_describe_syntax(&a, &hours),
                      "a whole number of h, or a time such as 6h");
-    cr_expect_str_eq(measure_expected_text(&a, &plain), "a number");
+    cr_expect_str_eq(measure_describe_syntax(&a, &plain), "a number");
     arena_release(&a);
 }

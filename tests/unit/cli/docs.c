@@ -35,7 +35,8 @@ const char *docs_numbers(struct arena *a, const struct property_info *info)
     for (const struct measure_word *w = info->measure.words; w != NULL && w->word != NULL; w++)
         text =
             arena_printf(a, "%s%s%u `%s`", text, text[0] != '\0' ? ", " : "", w->number, w->word);
-    if (strcmp(property_syntax_text(a, info), measure_words(a, &info->measure, "|")) == 0)
+    if (strcmp(property_syntax_text(a, info), measure_join_value_names(a, &info->measure, "|")) ==
+        0)
         return text;
     if (info->max != UINT32_MAX)
         range = arena_printf(a, ", %s%u to %u", info->is_signed ? "-" : "",
@@ -67,7 +68,7 @@ static void add_table(struct arena *a, struct bytes *page, const char *noun, con
     bytes_printf(
         page, "\n## %s\n\n| Property | Meaning | Values | Default |\n| --- | --- | --- | --- |\n",
         title);
-    for (unsigned i = 0; property_at(noun, NULL, i, &info); i++) {
+    for (unsigned i = 0; get_property_by_index(noun, NULL, i, &info); i++) {
         bool number = info.kind == SETTING_DWORD;
         bytes_printf(page, "| %s | %s | %s | %s |\n", info.name, info.description,
                      number ? docs_numbers(a, &info) : kinds[info.kind],

@@ -36,7 +36,7 @@ Test(invite, the_cluster_gets_nothing_that_admits_a_guest)
 
     cr_assert(r.status == CLI_DONE && text != NULL, "%s", r.err);
     cr_assert_null(token_parse(text, &token));
-    cr_assert_eq(proof_derive(token.secret, sizeof token.secret, &keys), 0);
+    cr_assert_eq(proof_derive_keys(token.secret, sizeof token.secret, &keys), 0);
     cr_expect(has(sent, keys.guest_digest, sizeof keys.guest_digest) && has(sent, "full", 4));
     cr_expect_not(has(sent, token.secret, sizeof token.secret) || has(sent, "hf1-", 4) ||
                   has(sent, keys.client_seed, sizeof keys.client_seed));

@@ -28,10 +28,10 @@ Test(request, pages_and_whole_lists_are_joined)
         TREE_OF(TREE_PAIR("items", items), TREE_PAIR("next", tree_text("db")));
     struct value list = TREE_ARRAY;
     struct arena a = {0};
-    const char *after = request_take_page(&a, &list, page);
+    const char *after = request_append_page(&a, &list, page);
 
     cr_expect_str_eq(after, "db");
-    cr_expect_null(request_take_page(&a, &list, &items));
+    cr_expect_null(request_append_page(&a, &list, &items));
     cr_expect_eq(list.len, 2);
     cr_expect_eq(tree_find_named(&list, "DB"), &list.items[0]);
     arena_release(&a);

@@ -214,12 +214,14 @@ Test(settings, every_number_can_be_set_as_it_is_shown)
 
     for (size_t n = 0; n < sizeof nouns / sizeof nouns[0]; n++)
         for (size_t t = 0; t < sizeof types / sizeof types[0]; t++)
-            for (unsigned i = 0; property_at(nouns[n], type_find(types[t]), i, &info); i++)
+            for (unsigned i = 0; get_property_by_index(nouns[n], type_find(types[t]), i, &info);
+                 i++)
                 for (uint64_t number = info.min; number <= UINT32_MAX; number = 3 * number + 1) {
-                    const char *shown = measure_text(&a, &info.measure, (int64_t)number);
+                    const char *shown = measure_format_value(&a, &info.measure, (int64_t)number);
                     int64_t read = -1;
 
-                    cr_expect(measure_read(&info.measure, shown, &read) && read == (int64_t)number,
+                    cr_expect(measure_parse_value(&info.measure, shown, &read) &&
+                                  read == (int64_t)number,
                               "%s=%s", info.name, shown);
                 }
     arena_release(&a);

@@ -11,7 +11,7 @@ static const char *nearest_of(const char *word, const char *const candidates[])
     struct nearest n = {.word = word};
 
     for (unsigned i = 0; candidates[i] != NULL; i++)
-        nearest_consider(candidates[i], &n);
+        spelling_consider_candidate(candidates[i], &n);
     return n.best == NULL ? "" : n.best;
 }
 #define NEAREST(word, ...) nearest_of(word, (const char *const[]){__VA_ARGS__, NULL})

@@ -49,15 +49,15 @@ Test(text, what_is_not_utf8_is_replaced)
 {
     struct arena a = {0};
 
-    cr_expect_str_eq(text_utf8(&a,
-                               "a\xff"
-                               "b\0c",
-                               5),
+    cr_expect_str_eq(sanitize_utf8(&a,
+                                   "a\xff"
+                                   "b\0c",
+                                   5),
                      "a\xef\xbf\xbd"
                      "b\xef\xbf\xbd"
                      "c");
-    cr_expect_str_eq(text_utf8(&a, "\xc3", 1), "\xef\xbf\xbd");
-    cr_expect_str_eq(text_utf8(&a, "gr\xc3\xbcn\n", 6), "gr\xc3\xbcn\n");
+    cr_expect_str_eq(sanitize_utf8(&a, "\xc3", 1), "\xef\xbf\xbd");
+    cr_expect_str_eq(sanitize_utf8(&a, "gr\xc3\xbcn\n", 6), "gr\xc3\xbcn\n");
     arena_release(&a);
 }
 
@@ -65,15 +65,15 @@ Test(text, nothing_can_play_tricks_on_a_terminal)
 {
     struct arena a = {0};
 
-    cr_expect_str_eq(text_clean(&a, "\033[2Jx", 5), "\xef\xbf\xbd[2Jx");
-    cr_expect_str_eq(text_clean(&a, "a\nb\tc", 5), "a b c");
-    cr_expect_str_eq(text_clean(&a,
-                                "\xc2\x9b"
-                                "31m",
-                                5),
+    cr_expect_str_eq(sanitize_for_terminal(&a, "\033[2Jx", 5), "\xef\xbf\xbd[2Jx");
+    cr_expect_str_eq(sanitize_for_terminal(&a, "a\nb\tc", 5), "a b c");
+    cr_expect_str_eq(sanitize_for_terminal(&a,
+                                           "\xc2\x9b"
+                                           "31m",
+                                           5),
                      "\xef\xbf\xbd"
                      "31m");
-    cr_expect_str_eq(text_clean(&a, "\xe2\x80\xae", 3), "\xef\xbf\xbd");
+    cr_expect_str_eq(sanitize_for_terminal(&a, "\xe2\x80\xae", 3), "\xef\xbf\xbd");
     arena_release(&a);
 }
 

@@ -69,7 +69,7 @@ static void add_properties(struct arena *a, struct bytes *out, const struct type
     if (first != NULL)
         bytes_printf(out, "`%s` has the same properties, except:\n\n", t->alias);
     bytes_printf(out, "| Property | Meaning | Values | Default |\n| --- | --- | --- | --- |\n");
-    for (unsigned i = 0; property_at("resource", t, i, &info) && info.own; i++)
+    for (unsigned i = 0; get_property_by_index("resource", t, i, &info) && info.own; i++)
         if ((t == &checks || t == type_find("dummy") ||
              type_find_property(&checks, info.name) == NULL) &&
             (first == NULL || !property_find("resource", first, info.name, &other) ||
@@ -94,9 +94,9 @@ static void add_facts(struct arena *a, struct bytes *out, const struct type *t)
         bytes_printf(out, "\n- Instruction (`--set %s=…`): %s%s", t->alias,
                      docs_numbers(a, &instruction), t->instruction_is_text ? ", or a string" : "");
     bytes_printf(out, "\n- Default LooksAlivePollInterval: %s\n",
-                 measure_text(a, &ms, t->looks_alive_ms));
+                 measure_format_value(a, &ms, t->looks_alive_ms));
     bytes_printf(out, "- TerminateBudget with these defaults: %s\n",
-                 measure_text(a, &ms, type_ending_ms(t, NULL)));
+                 measure_format_value(a, &ms, type_ending_ms(t, NULL)));
 }
 
 /* Write the part of page `path`. */

@@ -31,7 +31,7 @@ static void teardown(void)
     world_teardown(&w);
 }
 
-TestSuite(disk_check, .init = setup, .fini = teardown, .timeout = 300);
+TestSuite(disk_check_reservation, .init = setup, .fini = teardown, .timeout = 300);
 
 static uint64_t read_mark(void)
 {
@@ -145,7 +145,7 @@ static void flip_each(const char *path, size_t used, size_t step, uint64_t acked
     cr_assert_eq(check_at(acked, &why), 0, "whole again: %s", why);
 }
 
-Test(disk_check, the_checksum_is_that_of_libraft)
+Test(disk_check_reservation, the_checksum_is_that_of_libraft)
 {
     char path[128];
     size_t len;
@@ -170,7 +170,7 @@ Test(disk_check, the_checksum_is_that_of_libraft)
     free(data);
 }
 
-Test(disk_check, a_sound_folder_passes)
+Test(disk_check_reservation, a_sound_folder_passes)
 {
     char path[128], *why;
 
@@ -185,7 +185,7 @@ Test(disk_check, a_sound_folder_passes)
     cr_assert_eq(check(&why), 0, "%s", why);
 }
 
-Test(disk_check, a_flipped_byte_in_any_closed_segment_is_found_and_named)
+Test(disk_check_reservation, a_flipped_byte_in_any_closed_segment_is_found_and_named)
 {
     char path[128];
     unsigned i = 0;
@@ -199,7 +199,7 @@ Test(disk_check, a_flipped_byte_in_any_closed_segment_is_found_and_named)
     cr_assert_gt(i, 1);
 }
 
-Test(disk_check, a_flipped_byte_in_a_snapshot_or_its_metadata_is_found_and_named)
+Test(disk_check_reservation, a_flipped_byte_in_a_snapshot_or_its_metadata_is_found_and_named)
 {
     char path[128];
     unsigned i = 0;
@@ -213,7 +213,7 @@ Test(disk_check, a_flipped_byte_in_a_snapshot_or_its_metadata_is_found_and_named
     cr_assert_geq(i, 2, "a snapshot and its metadata; mostly two, if none was being written");
 }
 
-Test(disk_check, a_flipped_byte_anywhere_in_an_open_segment_is_found_and_named)
+Test(disk_check_reservation, a_flipped_byte_anywhere_in_an_open_segment_is_found_and_named)
 {
     char path[128];
     size_t used = make_open(path);
@@ -221,7 +221,7 @@ Test(disk_check, a_flipped_byte_anywhere_in_an_open_segment_is_found_and_named)
     flip_each(path, used, 5, mark);
 }
 
-Test(disk_check, the_last_batch_of_an_open_segment_is_covered_too)
+Test(disk_check_reservation, the_last_batch_of_an_open_segment_is_covered_too)
 {
     char path[128];
     size_t used = make_open(path), len, last = 8;
@@ -242,7 +242,7 @@ Test(disk_check, the_last_batch_of_an_open_segment_is_covered_too)
 
 /* Without the mark (a folder from before it existed) only what is followed by a
  * good batch can be told from a torn write. */
-Test(disk_check, without_a_mark_a_bad_batch_in_the_middle_is_found)
+Test(disk_check_reservation, without_a_mark_a_bad_batch_in_the_middle_is_found)
 {
     char path[128];
     size_t used = make_open(path), len;
@@ -260,7 +260,7 @@ Test(disk_check, without_a_mark_a_bad_batch_in_the_middle_is_found)
     free(data);
 }
 
-Test(disk_check, a_torn_tail_above_the_mark_is_no_damage)
+Test(disk_check_reservation, a_torn_tail_above_the_mark_is_no_damage)
 {
     char path[128];
     size_t used = make_open(path), len;
@@ -284,7 +284,7 @@ Test(disk_check, a_torn_tail_above_the_mark_is_no_damage)
     RUN_UNTIL(&w, n->commands == ENTRIES);
 }
 
-Test(disk_check, a_zeroed_end_below_the_mark_is_refused_when_opening)
+Test(disk_check_reservation, a_zeroed_end_below_the_mark_is_refused_when_opening)
 {
     char path[128], *why;
     size_t used = make_open(path), len, last = 8;
@@ -300,7 +300,7 @@ Test(disk_check, a_zeroed_end_below_the_mark_is_refused_when_opening)
     cr_assert_eq(check(&why), 0);
 }
 
-Test(disk_check, a_closed_segment_must_hold_what_its_name_says)
+Test(disk_check_reservation, a_closed_segment_must_hold_what_its_name_says)
 {
     char path[128], renamed[160], *why;
 
@@ -321,7 +321,7 @@ Test(disk_check, a_closed_segment_must_hold_what_its_name_says)
     free(why);
 }
 
-Test(disk_check, a_file_cut_anywhere_is_found)
+Test(disk_check_reservation, a_file_cut_anywhere_is_found)
 {
     char path[128], *why;
     size_t len;
@@ -342,7 +342,7 @@ Test(disk_check, a_file_cut_anywhere_is_found)
     }
 }
 
-Test(disk_check, other_files_are_left_alone)
+Test(disk_check_reservation, other_files_are_left_alone)
 {
     char path[128], *why;
 
@@ -380,7 +380,7 @@ static int make_many(void *data)
 }
 
 /* raft_uv tells nobody that it could not, and its next start reads it after the others. */
-Test(disk_check, a_segment_that_was_never_closed_is_found_and_named)
+Test(disk_check_reservation, a_segment_that_was_never_closed_is_found_and_named)
 {
     char closed[128], open[128], other[128], *why;
 

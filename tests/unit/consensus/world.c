@@ -104,7 +104,7 @@ void world_teardown(struct world *w)
             node_close(n);
         rpc_server_close(n->server);
         bytes_release(&n->state);
-        tls_key_drop(n->key);
+        tls_key_unref(n->key);
     }
     uv_timer_stop(&w->guard);
     uv_close((uv_handle_t *)&w->guard, NULL);
@@ -302,7 +302,7 @@ void node_open(struct node *n)
 
 void node_set_key(struct node *n, struct tls_key *key)
 {
-    tls_key_drop(n->key);
+    tls_key_unref(n->key);
     n->key = key;
     rpc_server_set_key(n->server, key);
     for (unsigned i = 0; i < n->world->count; i++)

@@ -153,9 +153,9 @@ Test(call_outcome, a_lost_state_fails_the_call_and_is_shown_until_an_online_ackn
     cr_assert_eq(check_outcome(&w, id, "failed", ERROR_FILE_NOT_FOUND)->fault.kind,
                  FAULT_STATE_LOST);
     reload(&w);
-    cr_assert(resource_has_lost_state(world_resource(&w, "app")));
+    cr_assert(resource_lost_saved_state(world_resource(&w, "app")));
     check_outcome(&w, call(&w, "bring app"), "done", 0);
-    cr_assert_not(resource_has_lost_state(world_resource(&w, "app")));
+    cr_assert_not(resource_lost_saved_state(world_resource(&w, "app")));
     world_teardown(&w);
 }
 
@@ -165,7 +165,7 @@ Test(call_outcome, a_service_that_cannot_tell_when_it_is_ready_must_stay_online)
 
     world_setup(&w, PLOT);
     uint64_t id = start_unproved(&w);
-    cr_assert_not(resource_has_lost_state(world_resource(&w, "app")));
+    cr_assert_not(resource_lost_saved_state(world_resource(&w, "app")));
     cr_assert_eq(cluster_next_deadline(w.cluster), w.now_ms + OUTCOME_START_PROOF_MS);
     world_do(&w, "wait %d", OUTCOME_START_PROOF_MS - 1);
     reload(&w);

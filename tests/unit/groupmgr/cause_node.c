@@ -25,7 +25,7 @@ static uint32_t placed_by(struct world *w, const char *group)
 {
     const struct group *g = world_group(w, group);
 
-    return group_cause_node(g, g->placement.why.cause, g->placement.why.index);
+    return node_named_by_group_cause(g, g->placement.why.cause, g->placement.why.index);
 }
 
 Test(cause_node, is_the_one_that_the_group_leaves)
@@ -79,12 +79,12 @@ Test(cause_node, is_the_one_on_which_the_restarts_are_used_up)
     check_text(world_owner(&w, "db"), "B");
     check_about(&w, &since, CAUSE_FAILOVER, "A");
     app = world_resource(&w, "app");
-    cr_assert_eq(group_cause_node(app->group, app->verdict.cause, app->verdict.index),
+    cr_assert_eq(node_named_by_group_cause(app->group, app->verdict.cause, app->verdict.index),
                  world_node(&w, "A")->id);
     world_do(&w, "move db to A"); /* Where it had failed before that is not known any more. */
     world_run(&w);
     app = world_resource(&w, "app");
-    cr_assert_eq(group_cause_node(app->group, app->verdict.cause, app->verdict.index), 0);
+    cr_assert_eq(node_named_by_group_cause(app->group, app->verdict.cause, app->verdict.index), 0);
     world_teardown(&w);
 }
 

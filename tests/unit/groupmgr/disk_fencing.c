@@ -75,9 +75,9 @@ Test(disk_fencing, reservation_counts_for_its_device_in_any_spelling)
     report(DISK_GUARD_RESERVATION);
     cr_assert_null(group_disk_needing_fencing(data->group));
     set("Device", "/dev/disk/by-label/db");
-    cr_assert(resource_must_reserve(data));
+    cr_assert(resource_must_reserve_disk(data));
     set("Device", "/dev/sdz");
-    cr_assert_not(resource_must_reserve(data));
+    cr_assert_not(resource_must_reserve_disk(data));
 }
 
 Test(disk_fencing, pending_settings_do_not_open_the_disk_to_a_lost_node)
@@ -98,7 +98,7 @@ Test(disk_fencing, pending_settings_do_not_open_the_disk_to_a_lost_node)
 Test(disk_fencing, node_cannot_waive_the_guard)
 {
     report(DISK_GUARD_NONE);
-    cr_assert_eq(resource_guard(data), DISK_GUARD_WAIT);
+    cr_assert_eq(resource_disk_guard(data), DISK_GUARD_WAIT);
 }
 
 Test(disk_fencing, watchdog_leaves_time_for_the_users_of_a_disk)
@@ -162,7 +162,7 @@ Test(disk_fencing, release_waits_for_every_user)
     check_code(set("DiskFencing", "wait"), ERROR_INVALID_STATE);
     check_code(lock(DISK_LOCK_RELEASED | DISK_LOCK_END, data->disk.lock), 0);
     check_code(set("DiskFencing", "wait"), 0);
-    cr_assert_eq(resource_next_guard(data), DISK_GUARD_WAIT);
+    cr_assert_eq(resource_next_disk_guard(data), DISK_GUARD_WAIT);
 }
 
 Test(disk_fencing, start_follows_the_end_of_a_test_with_a_higher_key)
@@ -224,7 +224,7 @@ Test(disk_fencing, abandoned_lock_expires_and_its_late_result_is_refused)
     check_text(world_state(&w, "db"), "Online");
     run("offline db");
     check_code(lock(DISK_LOCK_RELEASED | DISK_LOCK_END, token), ERROR_INVALID_STATE);
-    cr_assert(resource_must_reserve(data));
+    cr_assert(resource_must_reserve_disk(data));
 }
 
 Test(disk_fencing, lock_outlasts_a_node_that_was_lost_within_a_test)

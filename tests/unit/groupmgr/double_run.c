@@ -129,9 +129,9 @@ Test(double_run, is_refused_by_the_called_node_below_its_level)
     for (unsigned i = 0; i < DOUBLING_COUNT; i++) {
         struct command cmd = doubling[i].cmd;
 
-        cr_assert_eq(cluster_early_check(w.cluster, &cmd, &reply), doubling[i].code, "%u", i);
+        cr_assert_eq(cluster_precheck_command(w.cluster, &cmd, &reply), doubling[i].code, "%u", i);
         cmd.risk_running_twice = true;
-        check_code(cluster_early_check(w.cluster, &cmd, &reply), 0);
+        check_code(cluster_precheck_command(w.cluster, &cmd, &reply), 0);
     }
     check_code(world_do(&w, "remove disk"), 0); /* As the builds of that level answer. */
     world_teardown(&w);
@@ -147,7 +147,7 @@ Test(double_run, a_repeated_call_is_not_refused_early)
     setup(&w, DOUBLE_RUN_LEVEL - 1, FOR_FENCING);
     check_code(world_apply(&w, &cmd), 0);
     world_do(&w, "down A");
-    check_code(cluster_early_check(w.cluster, &cmd, &reply), 0);
+    check_code(cluster_precheck_command(w.cluster, &cmd, &reply), 0);
     world_teardown(&w);
 }
 
@@ -196,13 +196,14 @@ Test(double_run, another_name_of_a_disk_is_suspect)
     struct world w;
 
     setup(&w, LEVEL_MAX, FOR_FENCING);
-    cr_assert_null(double_run_suspect(w.cluster, &create));
+    cr_assert_null(find_possible_double_run(w.cluster, &create));
     world_do(&w, "down A");
-    cr_assert_eq(double_run_suspect(w.cluster, &create), world_resource(&w, "disk"));
+    cr_assert_eq(find_possible_double_run(w.cluster, &create), world_resource(&w, "disk"));
     cr_assert_not_null(
-        double_run_suspect(w.cluster, &(struct command)SET("other", "Device", "/x")));
-    cr_assert_null(double_run_suspect(w.cluster, &(struct command)SET("other", "Directory", "/x")));
-    cr_assert_null(double_run_suspect(w.cluster, &(struct command)CREATE("new", "db", "/x")));
+        find_possible_double_run(w.cluster, &(struct command)SET("other", "Device", "/x")));
+    cr_assert_null(
+        find_possible_double_run(w.cluster, &(struct command)SET("other", "Directory", "/x")));
+    cr_assert_null(find_possible_double_run(w.cluster, &(struct command)CREATE("new", "db", "/x")));
     world_teardown(&w);
 }
 
@@ -287,9 +288,9 @@ Test(double_run, the_called_node_keeps_the_owner_of_a_planned_start_below_its_le
     struct world w;
 
     world_setup_at_level(&w, 3, "A B; db prefers A: disk app>disk");
-    check_code(cluster_early_check(w.cluster, &forbid, &reply), 0);
+    check_code(cluster_precheck_command(w.cluster, &forbid, &reply), 0);
     world_do(&w, "online db");
-    check_code(cluster_early_check(w.cluster, &forbid, &reply), ERROR_INVALID_STATE);
+    check_code(cluster_precheck_command(w.cluster, &forbid, &reply), ERROR_INVALID_STATE);
     world_teardown(&w);
 }
 

@@ -227,7 +227,7 @@ static bool could_run(const struct group *g)
             const struct group *p = g->providers[i].group;
 
             if (g->providers[i].kind == GROUP_DEPENDENCY_SAME_NODE) {
-                p = group_is_set(p) ? group_member_on(p, node) : p;
+                p = group_is_set(p) ? set_member_on_node(p, node) : p;
                 has_all &= p->owner == node;
             }
             has_all &=

@@ -60,7 +60,7 @@ Test(level, a_new_cluster_has_that_of_its_founder)
     world_teardown(&w);
     struct cluster *c = founded(2, 2, 2); /* By one that knows no levels. */
     cr_assert_eq(cluster_level(c), 1);
-    cr_assert_eq(cluster_level_possible(c), 2);
+    cr_assert_eq(highest_common_level(c), 2);
     cluster_free(c);
 }
 

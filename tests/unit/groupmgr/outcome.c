@@ -14,7 +14,7 @@ static void report_stay(struct world *w, const struct resource *r, struct counte
     const struct group before = *g;
     const struct resource was = *r;
     const struct report report = {r->id, r->operation, REPORT_STAYS_ONLINE, ERROR_DISK_FULL, NULL};
-    bool may_stay = resource_may_stay(r);
+    bool may_stay = resource_may_refuse_stop(r);
 
     world_apply(w, &(struct command){
                        .kind = COMMAND_REPORT,

@@ -57,7 +57,7 @@ static void check_snapshot(struct world *w)
 
     check_code(cluster_read(tree_of_cluster(w->cluster, &a), &again), 0);
     cr_assert_eq(cluster_digest(again), cluster_digest(w->cluster));
-    cr_assert_eq(cluster_registry_number(again), cluster_registry_number(w->cluster));
+    cr_assert_eq(cluster_registry_change_count(again), cluster_registry_change_count(w->cluster));
     cluster_free(again);
     arena_release(&a);
 }
@@ -75,7 +75,7 @@ Test(registry, names_ignore_case_and_keep_their_spelling)
     const struct registry_key *backup = cluster_registry_key(w.cluster, "bAckup");
     check_text(backup->subkeys[0]->name, "a");
     cr_assert_eq(registry_key_value(backup->subkeys[1], "keep")->len, 2);
-    cr_assert_eq(cluster_registry_number(w.cluster), 2);
+    cr_assert_eq(cluster_registry_change_count(w.cluster), 2);
     check_snapshot(&w);
     world_teardown(&w);
 }
@@ -88,7 +88,7 @@ Test(registry, write_that_changes_nothing_is_not_counted)
     check_code(WRITE(&w, KEY(CREATE_KEY, "a")), 0);
     check_code(WRITE(&w, KEY(CREATE_KEY, "A"), KEY(DELETE_KEY, "b"), VALUE(DELETE, "c", "v", "")),
                0);
-    cr_assert_eq(cluster_registry_number(w.cluster), 1);
+    cr_assert_eq(cluster_registry_change_count(w.cluster), 1);
     world_teardown(&w);
 }
 
@@ -259,7 +259,7 @@ Test(registry, key_of_an_object_lives_as_long_as_the_object)
     check_code(world_do(&w, "drop db"), 0);
     check_code(world_do(&w, "evict C"), 0);
     check_text(changes(&w), "delete-key Nodes\\3 =;");
-    cr_assert_eq(cluster_registry_number(w.cluster), 5);
+    cr_assert_eq(cluster_registry_change_count(w.cluster), 5);
     check_code(WRITE(&w, VALUE(SET, group, "v", "1")), REGISTRY_NO_SUCH_OBJECT);
     arena_release(&a);
     world_teardown(&w);

@@ -130,7 +130,7 @@ Test(ending, reads_pending_until_nothing_runs)
     world_do(&w, "down A");
     check_text(world_state(&w, "db"), "Pending");
     cr_assert_eq(resource_visible_state(world_resource(&w, "app")), RESOURCE_OFFLINE_PENDING);
-    cr_assert(resource_may_be_ending(world_resource(&w, "app")));
+    cr_assert(resource_may_still_be_stopping(world_resource(&w, "app")));
     cr_assert_eq(resource_visible_state(world_resource(&w, "log")), RESOURCE_OFFLINE);
     check_code(world_do(&w, "offline db"), ERROR_IO_PENDING);
     check_text(world_state(&w, "db"), "Pending");

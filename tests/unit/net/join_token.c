@@ -18,7 +18,7 @@ static void assert_read_as(const char *text, const struct token *t)
 {
     struct token read;
 
-    cr_assert(token_looks_like_one(text));
+    cr_assert(text_looks_like_join_token(text));
     cr_assert_null(token_parse(text, &read), "%s", text);
     cr_assert_arr_eq(read.secret, t->secret, sizeof t->secret);
     cr_assert_eq(read.members.count, 2);
@@ -65,7 +65,7 @@ Test(join_token, what_is_cut_short_or_too_long_is_told)
     strchr(text, '@')[1] = '\0';
     cr_assert_not_null(strstr(token_parse(text, &read), "HOST:PORT"));
     text[30] = '\0';
-    cr_assert(token_looks_like_one(text));
+    cr_assert(text_looks_like_join_token(text));
     cr_assert_not_null(strstr(token_parse(text, &read), "truncated"));
     memset(huge, 'h', TOKEN_TEXT_BYTES_MAX + 1);
     cr_assert_not_null(strstr(token_parse(huge, &read), "too long"));
@@ -75,6 +75,6 @@ Test(join_token, what_is_cut_short_or_too_long_is_told)
 
 Test(join_token, a_host_with_a_similar_name_is_no_token)
 {
-    cr_assert_not(token_looks_like_one("hf1-node2:7400"));
-    cr_assert_not(token_looks_like_one("hf1-db.a-long-name-of-a-domain.example"));
+    cr_assert_not(text_looks_like_join_token("hf1-node2:7400"));
+    cr_assert_not(text_looks_like_join_token("hf1-db.a-long-name-of-a-domain.example"));
 }

@@ -98,11 +98,11 @@ static void teardown(void)
         uv_async_send(&n->stop);
         pthread_join(n->thread, NULL);
         uv_loop_close(&n->loop);
-        tls_key_drop(n->key);
+        tls_key_unref(n->key);
         bytes_release(&n->vouchers);
     }
-    tls_key_drop(alice);
-    tls_key_drop(bob);
+    tls_key_unref(alice);
+    tls_key_unref(bob);
     arena_release(&arena);
     nftw(home, remove_one, 8, FTW_DEPTH | FTW_PHYS);
 }
@@ -229,7 +229,7 @@ Test(login, a_cluster_that_lists_the_key_of_another_replaces_no_login)
 
 Test(login, a_cluster_with_the_same_key_at_other_addresses_replaces_no_login)
 {
-    tls_key_drop(n2->key);
+    tls_key_unref(n2->key);
     n2->key = tls_key_ref(n1->key);
     lists(n1, "prod", 5, n1, NULL);
     lists(n2, "prod", 5, n2, NULL);
@@ -328,7 +328,7 @@ Test(login, a_folder_that_cannot_be_written_serves_all_the_same)
     admit(n2, n1, 6);
     lists(n2, "c", 6, n1, n2);
     cr_assert(chmod(home, 0755) == 0 && chmod(folder, 0555) == 0 &&
-              chmod(login_key_files(login_of("c")).key, 0644) == 0);
+              chmod(login_get_key_paths(login_of("c")).key, 0644) == 0);
     cr_assert(!is_root || setresuid(65534, 65534, 0) == 0);
     const char *said = call(n2);
     cr_assert((!is_root || setresuid(0, 0, 0) == 0) && chmod(folder, 0700) == 0);
@@ -378,9 +378,9 @@ Test(login, the_only_login_needs_no_name)
     log_in(bob, n3);
     cr_assert_eq(login_choose(NULL, &choice, &list, &several), ERROR_INVALID_PARAMETER);
     cr_expect(strstr(several, "(one, two)"), "%s", several);
-    cr_assert_eq(login_choose(login_named_in("login:two"), &choice, &list, NULL), 0);
+    cr_assert_eq(login_choose(login_parse_name("login:two"), &choice, &list, NULL), 0);
     cr_expect_str_eq(call_with(&choice, n3), "bob");
-    cr_expect_null(login_named_in("login:7400"));
+    cr_expect_null(login_parse_name("login:7400"));
     free(none);
     free(several);
 }

@@ -32,7 +32,7 @@ static void await_first(const char *host, const char *expected)
 
     for (int i = 0; i < 30000 && strcmp(first, expected) != 0; i++) {
         usleep(1000);
-        name_cache_first(host, first, sizeof first);
+        name_cache_get_first_address(host, first, sizeof first);
     }
     cr_assert_str_eq(first, expected);
 }

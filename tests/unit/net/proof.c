@@ -24,7 +24,7 @@ static struct proof_keys keys_of(const char *secret)
 {
     struct proof_keys keys;
 
-    cr_assert_eq(proof_derive(secret, strlen(secret), &keys), 0);
+    cr_assert_eq(proof_derive_keys(secret, strlen(secret), &keys), 0);
     return keys;
 }
 

@@ -280,6 +280,6 @@ Test(rpc_dial, a_handshake_may_have_a_limit_of_its_own)
     RUN_UNTIL(&w, o.count == 1);
     cr_assert_eq(o.code, ERROR_TIMEOUT);
     world_teardown(&w);
-    tls_key_drop(key);
+    tls_key_unref(key);
     close(silent);
 }

@@ -90,7 +90,7 @@ static void judge(struct rpc_conn *c, void *data)
     struct caller *caller = rpc_conn_user(c);
 
     (void)data;
-    caller->crowded = !rpc_gate_rank(c, caller->rank, caller->share);
+    caller->crowded = !rpc_set_connection_class(c, caller->rank, caller->share);
 }
 
 static void dropped(struct rpc_conn *c, const char *topic, const char *reason, void *data)
@@ -323,8 +323,8 @@ Test(rpc_gate, deferred_answers_are_spread_over_turns_and_survive_a_close)
     ask(c, "hold", 0, 50);
     RUN_UNTIL(&w, w.far.held_count == 50);
     for (; w.far.held_count > 0; w.far.held_count--)
-        rpc_gate_defer(w.far.held[w.far.held_count - 1], on_deferred,
-                       w.far.held[w.far.held_count - 1]);
+        rpc_defer_work_within_quota(w.far.held[w.far.held_count - 1], on_deferred,
+                                    w.far.held[w.far.held_count - 1]);
     world_step(&w);
     cr_assert(deferred_done > 0 && deferred_done <= 2 * RPC_GATE_TURN_US / 1000 + 2);
     rpc_close(c->conn);

@@ -82,7 +82,7 @@ Test(rpc_tls, both_ends_learn_the_other_key_and_one_binding)
 Test(rpc_tls, one_port_serves_plain_clients_too)
 {
     world_serve_tls(&w, NULL);
-    tls_key_drop(w.near_key);
+    tls_key_unref(w.near_key);
     w.near_key = NULL;
     world_dial(&w, NULL);
     cr_assert_eq(call("echo", 3).n, 3);

@@ -26,6 +26,6 @@ Test(source_address, only_a_name_can_be_the_own_one)
 
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
         struct address a = address(others[i]);
-        cr_assert_not(source_address_is_own_name(&a, 5000), "%s", others[i]);
+        cr_assert_not(name_resolves_only_to_loopback(&a, 5000), "%s", others[i]);
     }
 }

@@ -28,7 +28,7 @@ static void setup(void)
 static void teardown(void)
 {
     while (made_count > 0)
-        tls_key_drop(made[--made_count]);
+        tls_key_unref(made[--made_count]);
     unlink(key_path);
     unlink(certificate_path);
     unlink(authority_path);
@@ -175,7 +175,7 @@ static struct tls_key *issued(const char *name, const struct tls_key *issuer, ti
 
     save(k);
     issue(k, issuer, life_s, purpose, certificate_path);
-    tls_key_drop(k);
+    tls_key_unref(k);
     cr_assert_eq(tls_key_load(&with_authority, &made[made_count - 1], &why), 0, "%s", why);
     return made[made_count - 1];
 }

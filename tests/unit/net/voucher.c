@@ -16,7 +16,7 @@ static void setup(void)
 static void teardown(void)
 {
     for (int i = 0; i < KEYS; i++)
-        tls_key_drop(keys[i]);
+        tls_key_unref(keys[i]);
     bytes_release(&chain);
 }
 

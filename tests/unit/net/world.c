@@ -48,8 +48,8 @@ void world_teardown(struct world *w)
         rpc_reply(w->far.held[i], NULL);
     cr_assert_eq(uv_loop_close(&w->loop), 0, "no handle is left");
     cr_assert_eq(w->far.opened, w->far.closed, "every connection is told its end");
-    tls_key_drop(w->near_key);
-    tls_key_drop(w->far_key);
+    tls_key_unref(w->near_key);
+    tls_key_unref(w->far_key);
     log_open(NULL, "test", LOG_INFO_);
     unlink(w->log_path);
     cr_assert_eq(rmdir(w->dir), 0, "no file is left");

@@ -33,7 +33,7 @@ static uint32_t build(struct building *b, const char *method)
     uint32_t code;
 
     cr_assert(m != NULL && m->is_command, "%s", method);
-    code = method_check(m, b->params, NULL, b->fault);
+    code = method_check_params(m, b->params, NULL, b->fault);
     return code != 0 ? code : build_command(b, m, handlers_of(m)->build);
 }
 

@@ -21,7 +21,7 @@ static uint32_t check_one(const struct method *m, const char *key, struct value 
     const struct value params = {.type = VALUE_MAP, .len = 1, .pairs = &pair};
 
     fault[0] = '\0';
-    return method_check(m, &params, beside, fault);
+    return method_check_params(m, &params, beside, fault);
 }
 
 static bool is_missing(const char *fault)
@@ -80,7 +80,7 @@ Test(api_calls, a_required_parameter_must_be_there)
     const struct method *rename = method_find("group.rename", false);
     char fault[PARAMS_FAULT_BYTES];
 
-    cr_expect_eq(method_check(rename, &nil, NULL, fault), ERROR_INVALID_PARAMETER);
+    cr_expect_eq(method_check_params(rename, &nil, NULL, fault), ERROR_INVALID_PARAMETER);
     cr_expect_str_eq(fault, "the parameter `name` of group.rename is missing");
     cr_expect_eq(check_one(rename, "name", name, NULL, fault), ERROR_INVALID_PARAMETER);
     cr_expect_str_eq(fault, "the parameter `new_name` of group.rename is missing");

@@ -81,12 +81,12 @@ static void on_request(struct rpc_conn *c, struct rpc_request *r, const char *me
         t.keys++;
         if (t.loses_keys)
             rpc_request_watch(r, close_caller, NULL);
-        datagrams_serve_key(t.d[2], r, 1, params);
+        datagrams_answer_key_request(t.d[2], r, 1, params);
     } else if (t.holds_messages) {
         cr_assert_lt(t.held_count, HELD_MAX);
         t.held[t.held_count++] = r;
     } else {
-        datagrams_serve_message(t.d[2], r, 1, params);
+        datagrams_handle_tcp_fallback(t.d[2], r, 1, params);
     }
 }
 
@@ -150,7 +150,7 @@ static void start(uint32_t id)
                                                     .has_left = has_left,
                                                     .connected = on_connected,
                                                     .data = &t.peers[id]});
-    t.d[id] = peers_datagrams(t.peers[id]);
+    t.d[id] = peers_get_datagrams(t.peers[id]);
     datagrams_set_handler(t.d[id], DATAGRAM_RENEWAL, on_datagram, &t.heard);
     datagrams_set_handler(t.d[id], DATAGRAM_RENEWED, on_datagram, &t.answered);
     if (id == 2)
@@ -229,7 +229,7 @@ static void setup(void)
         ring_setup(&t.rings[id], id);
         start(id);
     }
-    rpc_server_set_key(t.server, keyring_own(t.rings[2].k));
+    rpc_server_set_key(t.server, keyring_get_own_key(t.rings[2].k));
 }
 
 static void teardown(void)
@@ -284,7 +284,8 @@ static enum datagram_path_state state_of(unsigned index)
 {
     struct datagram_path paths[DATAGRAM_PATHS_MAX];
 
-    return index < datagrams_paths(t.d[1], 2, paths) ? paths[index].state : DATAGRAM_PATH_UNKNOWN;
+    return index < datagrams_list_path_states(t.d[1], 2, paths) ? paths[index].state
+                                                                : DATAGRAM_PATH_UNKNOWN;
 }
 
 static const struct link *connection(void)
@@ -329,7 +330,7 @@ Test(datagrams, one_working_path_spares_the_connection)
                udp_peer_find_or_create(t.d[1], 2)->paths[1]->awaited == 0);
     send_one();
     cr_assert_eq(connection()->datagrams.unanswered, 0);
-    cr_assert_not(datagrams_are_blocked(t.d[1], 2));
+    cr_assert_not(udp_to_node_is_blocked(t.d[1], 2));
     expect_answer();
     t.taps[0].is_cut = false;
     settle();
@@ -344,10 +345,10 @@ Test(datagrams, the_first_repetition_takes_the_connection_and_both_nodes_learn_o
     send_and_run();
     send_one();
     RUN_UNTIL(t.answered == t.sent);
-    cr_assert_not(datagrams_are_blocked(t.d[1], 2));
-    SEND_UNTIL(datagrams_are_blocked(t.d[1], 2) && datagrams_are_blocked(t.d[2], 2));
+    cr_assert_not(udp_to_node_is_blocked(t.d[1], 2));
+    SEND_UNTIL(udp_to_node_is_blocked(t.d[1], 2) && udp_to_node_is_blocked(t.d[2], 2));
     t.taps[1].is_cut = false;
-    SEND_UNTIL(!datagrams_are_blocked(t.d[1], 2));
+    SEND_UNTIL(!udp_to_node_is_blocked(t.d[1], 2));
     teardown();
 }
 
@@ -381,7 +382,8 @@ Test(datagrams, securing_the_cluster_invalidates_a_key_that_was_agreed_without_t
     settle();
     break_connection();
     cr_assert_eq(keyring_bootstrap_secured(t.rings[2].k), 0);
-    cr_assert_null(keyring_add_founder(t.rings[2].k, 1, tls_key_id(keyring_own(t.rings[1].k))));
+    cr_assert_null(
+        keyring_add_founder(t.rings[2].k, 1, tls_key_id(keyring_get_own_key(t.rings[1].k))));
     expect_rejected(2);
     teardown();
 }
@@ -391,10 +393,11 @@ Test(datagrams, a_key_is_valid_only_as_long_as_the_node_key_behind_it)
     char list[300];
 
     setup();
-    const struct key_id *first = tls_key_id(keyring_own(t.rings[1].k));
+    const struct key_id *first = tls_key_id(keyring_get_own_key(t.rings[1].k));
     for (uint32_t id = 1; id <= 2; id++) {
         cr_assert_eq(keyring_bootstrap_secured(t.rings[id].k), 0);
-        keyring_add_founder(t.rings[id].k, 3 - id, tls_key_id(keyring_own(t.rings[3 - id].k)));
+        keyring_add_founder(t.rings[id].k, 3 - id,
+                            tls_key_id(keyring_get_own_key(t.rings[3 - id].k)));
     }
     settle();
     break_connection();

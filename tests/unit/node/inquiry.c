@@ -251,10 +251,10 @@ Test(inquiry, a_hold_outlasts_a_shutdown)
     struct world w;
 
     world_start(&w, &abandoning);
-    inquiry_hold(w.inquiry);
+    inquiry_ref(w.inquiry);
     w.peers.closing = true;
     uv_run(&w.loop, UV_RUN_DEFAULT);
     cr_assert(w.polls == 0 && w.completions == 1 && w.inquiry != NULL);
-    inquiry_drop(w.inquiry);
+    inquiry_unref(w.inquiry);
     world_shut_down(&w);
 }

@@ -25,7 +25,7 @@ struct stage {
 
 static const struct key_id *key_of(const struct ring *r)
 {
-    return tls_key_id(keyring_own(r->k));
+    return tls_key_id(keyring_get_own_key(r->k));
 }
 
 static uint32_t apply(struct stage *s, struct command cmd)
@@ -77,7 +77,7 @@ static void teardown(struct stage *s)
 /* Return whether node 1 takes the owner of `r` as node `id`, with that owner's vouchers. */
 static bool takes(struct stage *s, const struct ring *r, uint32_t id)
 {
-    const struct bytes *chain = keyring_vouchers(r->k);
+    const struct bytes *chain = keyring_get_endorsements(r->k);
     struct value vouchers = {.type = VALUE_BIN, .len = (uint32_t)chain->len, .bin = chain->data};
 
     return keyring_check_peer(*s->k, id, &(struct tls_peer){.key = *key_of(r)}, &vouchers) == NULL;
@@ -94,7 +94,7 @@ static void admit_third(struct stage *s)
     come_up(s, 3);
     keyring_update_from_state(s->rings[2].k, s->state);
     msgpack_sink_init(&m, &welcome);
-    keyring_write_welcome(s->rings[2].k, 3, key_of(&s->rings[3]), &m.sink);
+    keyring_write_keys_for_new_node(s->rings[2].k, 3, key_of(&s->rings[3]), &m.sink);
     cr_assert_eq(msgpack_read(welcome.data, welcome.len, &s->arena, &v), 0);
     cr_assert_eq(keyring_store_keys_from_join(s->rings[3].k, v, &why), 0, "%s", why);
     bytes_release(&welcome);
@@ -157,8 +157,8 @@ Test(keyring, an_older_state_changes_nothing)
 
     setup(&s);
     keyring_update_from_state(*s.k, empty);
-    cr_assert(keyring_is_secured(*s.k) && keyring_is_ahead(*s.k, empty));
-    cr_assert_not(keyring_is_ahead(*s.k, s.state));
+    cr_assert(keyring_is_secured(*s.k) && keyring_is_newer_than_state(*s.k, empty));
+    cr_assert_not(keyring_is_newer_than_state(*s.k, s.state));
     cluster_free(empty);
     teardown(&s);
 }
@@ -171,11 +171,11 @@ Test(keyring, a_voucher_counts_until_its_signer_is_evicted)
     admit_third(&s);
     cr_assert_not(takes(&s, &s.rings[3], 4));
     cr_assert(takes(&s, &s.rings[3], 3));
-    cr_assert_eq(keyring_node_of(*s.k, key_of(&s.rings[3])), 3);
+    cr_assert_eq(keyring_find_node_by_key(*s.k, key_of(&s.rings[3])), 3);
     cr_assert_eq(rekey(&s.rings[2]), 0);
     cr_assert(takes(&s, &s.rings[2], 2));
     evict(&s, "n2");
-    cr_assert_eq(keyring_node_of(*s.k, key_of(&s.rings[2])), 0);
+    cr_assert_eq(keyring_find_node_by_key(*s.k, key_of(&s.rings[2])), 0);
     teardown(&s);
 }
 
@@ -186,8 +186,8 @@ Test(keyring, a_departing_node_keeps_only_its_vote_under_a_new_key)
     setup(&s);
     evict(&s, "n2");
     cr_assert_eq(rekey(&s.rings[2]), 0);
-    cr_assert(keyring_is_departing(*s.k, 2) && takes(&s, &s.rings[2], 2));
-    cr_assert_eq(keyring_node_of(*s.k, key_of(&s.rings[2])), 0);
+    cr_assert(keyring_node_is_being_evicted(*s.k, 2) && takes(&s, &s.rings[2], 2));
+    cr_assert_eq(keyring_find_node_by_key(*s.k, key_of(&s.rings[2])), 0);
     cr_assert_not(takes(&s, &s.rings[2], 3));
     cr_assert_eq(apply(&s, (struct command){.kind = COMMAND_NODE_REMOVED, .node_removed = {2}}), 0);
     come_up(&s, 3);
@@ -203,8 +203,8 @@ Test(keyring, an_evicted_node_departs_and_cannot_come_back_as_a_founder)
     setup(&s);
     evict(&s, "n2");
     cr_assert_eq(ring_restart(&s.rings[1]), 0);
-    cr_assert(keyring_is_departing(*s.k, 2) && takes(&s, &s.rings[2], 2));
-    cr_assert_eq(keyring_node_of(*s.k, key_of(&s.rings[2])), 0);
+    cr_assert(keyring_node_is_being_evicted(*s.k, 2) && takes(&s, &s.rings[2], 2));
+    cr_assert_eq(keyring_find_node_by_key(*s.k, key_of(&s.rings[2])), 0);
     cr_assert_eq(apply(&s, (struct command){.kind = COMMAND_NODE_REMOVED, .node_removed = {2}}), 0);
     come_up(&s, 3);
     keyring_update_from_state(*s.k, s.state);
@@ -363,7 +363,7 @@ Test(keyring, a_voucher_moves_a_key_to_the_id_of_a_replaced_node)
     keyring_update_from_state(*s.k, s.state);
     struct tls_peer peer = {.key = *key_of(&s.rings[3])};
     struct voucher v = {.key = peer.key, .node = 4, .index = cluster_access_index(s.state) + 1};
-    cr_assert_eq(voucher_append(&chain, &v, keyring_own(s.rings[2].k)), 0);
+    cr_assert_eq(voucher_append(&chain, &v, keyring_get_own_key(s.rings[2].k)), 0);
     struct value vouchers = {.type = VALUE_BIN, .len = (uint32_t)chain.len, .bin = chain.data};
     cr_assert_not_null(keyring_check_peer(*s.k, 4, &peer, NULL));
     cr_assert_null(keyring_check_peer(*s.k, 4, &peer, &vouchers));

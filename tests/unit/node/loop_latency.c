@@ -29,8 +29,8 @@ static void do_work(uv_timer_t *timer)
     struct stage *s = timer->data;
     uint64_t end_ms = work_ms() + LONG_MS;
 
-    loop_latency_note(&s->gap, "little");
-    loop_latency_note(&s->gap, "much");
+    loop_latency_begin_task(&s->gap, "little");
+    loop_latency_begin_task(&s->gap, "much");
     while (work_ms() < end_ms)
         ;
 }
@@ -57,8 +57,8 @@ static struct gap gap_after(uv_timer_cb work, unsigned delay_ms)
     uv_run(&s.loop, UV_RUN_DEFAULT);
     uv_timer_start(&s.timer, nothing, 1, 0); /* A stretch ends where the loop polls again. */
     uv_run(&s.loop, UV_RUN_DEFAULT);
-    gap = loop_latency_longest(&s.gap);
-    cr_expect_eq(gap.ns, loop_latency_recent(&s.gap).ns);
+    gap = loop_latency_get_maximum(&s.gap);
+    cr_expect_eq(gap.ns, loop_latency_get_recent_maximum(&s.gap).ns);
     loop_latency_close(&s.gap);
     uv_close((uv_handle_t *)&s.timer, NULL);
     uv_run(&s.loop, UV_RUN_DEFAULT);

@@ -270,7 +270,7 @@ Test(peers, a_refusal_of_the_former_key_does_not_end_this_node)
 
     setup(&w);
     ring_setup(&other, 2);
-    rpc_server_set_key(w.server, keyring_own(other.k));
+    rpc_server_set_key(w.server, keyring_get_own_key(other.k));
     keyring_force_tls_to_node(w.ring.k, 2, true);
     keyring_start(w.ring.k, &w.loop);
     w.silent = true;

@@ -183,8 +183,8 @@ Test(pulse, what_a_node_tells_of_its_lease_is_kept_however_many_came_before_it)
     begin(&w);
     uint32_t length_ms = w.config.timing.lease_ms;
     for (uint32_t id = 100; id < 100 + 3 * NODES_MAX; id++)
-        pulse_on_hello(w.pulse, id, length_ms);
-    pulse_on_hello(w.pulse, 99, length_ms + 1000);
+        record_peer_lease_length(w.pulse, id, length_ms);
+    record_peer_lease_length(w.pulse, 99, length_ms + 1000);
     cr_expect_eq(get_longest_node_lease_ms(w.pulse), length_ms + 1000);
     world_teardown(&w);
 }

@@ -60,7 +60,7 @@ static void lasts(enum path_verdict b, enum path_verdict c, uint64_t ms)
         struct interface_facts facts = second_of(A);
 
         reachability_update(&findings, t.cluster, care_node(&t, A), now_ms, verdict_of, NULL);
-        reachability_fill_facts(&findings, care_node(&t, A), true, &facts);
+        reachability_fill_interface_report(&findings, care_node(&t, A), true, &facts);
         report(A, facts);
     }
 }

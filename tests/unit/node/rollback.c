@@ -68,10 +68,11 @@ Test(rollback, a_refusal_counts_as_long_as_the_node_is_down_since)
 
     m->refusals[0] = (struct refusal){3, text, clock_boot_ms() - 5 * minute_ms};
     m->refusals[1] = (struct refusal){4, text, clock_boot_ms() - 60 * minute_ms};
-    cr_expect_eq(rollback_refusal(m, 3, 0), text);
-    cr_expect_null(rollback_refusal(m, 4, 0), "it has come up since");
-    cr_expect_null(rollback_refusal(m, 4, 30 * minute_ms), "it went down for another reason");
-    cr_expect_eq(rollback_refusal(m, 4, 61 * minute_ms), text);
+    cr_expect_eq(rollback_get_last_refusal(m, 3, 0), text);
+    cr_expect_null(rollback_get_last_refusal(m, 4, 0), "it has come up since");
+    cr_expect_null(rollback_get_last_refusal(m, 4, 30 * minute_ms),
+                   "it went down for another reason");
+    cr_expect_eq(rollback_get_last_refusal(m, 4, 61 * minute_ms), text);
     free(m);
 }
 
@@ -85,9 +86,10 @@ Test(rollback, a_refusal_is_known_however_many_came_before_it)
     cr_assert_eq(generation_store_open(dir, 1, &m->config.store, &why), 0, "%s", why);
     for (uint32_t id = 2; id < 3 * OTHERS_MAX; id++) {
         generation_store_put(m->config.store, id, 7, &(struct generation){1, 11});
-        cr_assert_not_null(rollback_refuse_disk(m, id, "another folder"));
+        cr_assert_not_null(rollback_check_peer_data_dir(m, id, "another folder"));
         for (uint32_t i = 2; i < id; i++)
-            cr_assert(i + OTHERS_MAX <= id || rollback_refusal(m, i, 0) != NULL, "%u: %u", id, i);
+            cr_assert(i + OTHERS_MAX <= id || rollback_get_last_refusal(m, i, 0) != NULL, "%u: %u",
+                      id, i);
         for (unsigned i = 0; i < OTHERS_MAX; i++) /* Time passes. */
             m->refusals[i].at_ms -= m->refusals[i].id != 0;
     }

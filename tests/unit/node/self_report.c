@@ -179,7 +179,7 @@ Test(self_report, a_member_is_heard_however_many_come_after_it)
     hear(&s, 2, n2->incarnation);
     for (uint32_t id = 3; id < 3 + 3 * NODES_MAX; id++) {
         hear(&s, id, 1);
-        cr_assert_not_null(self_report_exposure_of(s.exposure, n2), "after node %u", id);
+        cr_assert_not_null(get_node_orphan_service_warning(s.exposure, n2), "after node %u", id);
     }
     teardown(&s);
 }

@@ -43,7 +43,7 @@ static const char *disks_of(const char *name)
 {
     const char *names = "";
 
-    for (const char **one = block_disks(at(name), &a); *one != NULL; one++)
+    for (const char **one = block_underlying_disks(at(name), &a); *one != NULL; one++)
         names = arena_printf(&a, "%s%s", names, strrchr(*one, '/'));
     return names;
 }

@@ -119,9 +119,9 @@ Test(disk, a_check_removes_former_owners_and_distinguishes_loss_from_silence)
     struct plain p = {.holder = {DISK_TYPE_REGISTRANTS, 5}, .registrant = 4};
     struct disk d = disk_of(&p, true);
 
-    cr_assert(disk_check(&d, 5) == DISK_OK && p.registrant == 0);
+    cr_assert(disk_check_reservation(&d, 5) == DISK_OK && p.registrant == 0);
     p.registrant = 6;
-    cr_assert(disk_check(&d, 5) == DISK_OK && p.registrant == 6);
+    cr_assert(disk_check_reservation(&d, 5) == DISK_OK && p.registrant == 6);
     p.is_silent = true;
     cr_assert_eq(disk_verify_registration(&d, 5), DISK_UNAVAILABLE);
     p = (struct plain){0};

@@ -78,7 +78,7 @@ static void setup(void)
 static void unmount(void)
 {
     self_fencing_update(&fencing, &(struct self_fencing_facts){0});
-    while (mark_writer_put(marks, false) == ERROR_IO_PENDING)
+    while (mark_writer_set_or_clear(marks, false) == ERROR_IO_PENDING)
         continue;
 }
 
@@ -253,9 +253,9 @@ Test(disk_watchdog, a_pass_counts_until_a_failure_or_other_hardware)
 
 Test(disk_watchdog, a_machine_may_sleep_until_that_is_masked)
 {
-    cr_assert_not(watchdog_may_sleep(root));
+    cr_assert_not(machine_may_sleep(root));
     sh("put sys/power/state 'freeze mem'");
-    cr_assert(watchdog_may_sleep(root));
+    cr_assert(machine_may_sleep(root));
     sh("mkdir -p etc/systemd/system; ln -s /dev/null etc/systemd/system/sleep.target");
-    cr_assert_not(watchdog_may_sleep(root));
+    cr_assert_not(machine_may_sleep(root));
 }

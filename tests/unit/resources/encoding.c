@@ -40,8 +40,8 @@ static void expect_same(const struct type_property *p, const struct type_propert
         return;
     cr_expect(p->min == q->min && p->max == q->max && p->default_dword == q->default_dword, "%s",
               p->name);
-    cr_expect_str_eq(measure_expected_text(&arena, &p->measure),
-                     measure_expected_text(&arena, &q->measure));
+    cr_expect_str_eq(measure_describe_syntax(&arena, &p->measure),
+                     measure_describe_syntax(&arena, &q->measure));
 }
 
 Test(encoding, each_built_in_type_reads_as_it_was_written)

@@ -130,7 +130,8 @@ Test(holds, orders_are_read_back_unless_they_are_cut_short)
 
 Test(holds, a_monitor_finds_only_the_files_of_its_folder)
 {
-    char *dir = xasprintf("/test/%d", (int)getpid()), *path = holds_path(dir, 7), **own, **other;
+    char *dir = xasprintf("/test/%d", (int)getpid()), *path = build_holds_file_path(dir, 7), **own,
+         **other;
 
     close(holds_create(path));
     own = holds_list_leftovers(dir);

@@ -60,7 +60,7 @@ static void start_with(const struct place *p, const char *secret)
 static void expect_tail(struct place *p, unsigned lines, const char *text)
 {
     bytes_clear(&p->text);
-    cr_assert_eq(log_text_tail(&p->source, lines, &p->text, &p->end), 0);
+    cr_assert_eq(log_read_last_lines(&p->source, lines, &p->text, &p->end), 0);
     bytes_append(&p->text, "", 1);
     cr_expect_str_eq((const char *)p->text.data, text, "%u lines", lines);
 }
@@ -68,7 +68,7 @@ static void expect_tail(struct place *p, unsigned lines, const char *text)
 static void expect_new(struct place *p, const char *text)
 {
     bytes_clear(&p->text);
-    cr_assert_eq(log_text_after(&p->source, p->end, &p->text, &p->end), 0);
+    cr_assert_eq(log_read_lines_after(&p->source, p->end, &p->text, &p->end), 0);
     bytes_append(&p->text, "", 1);
     cr_expect_str_eq((const char *)p->text.data, text);
 }
@@ -142,7 +142,7 @@ Test(logs_read, of_a_long_file_only_the_end_is_read)
     line[1000] = '\n';
     for (unsigned i = 0; i < 400; i++)
         write_log(&p, "a", line);
-    cr_assert_eq(log_text_tail(&p.source, 9999, &p.text, &p.end), 0);
+    cr_assert_eq(log_read_last_lines(&p.source, 9999, &p.text, &p.end), 0);
     cr_expect_eq(p.end, 400400u);
     cr_expect_leq(p.text.len, (size_t)LOG_TEXT_BYTES_MAX);
     cr_expect_eq(p.text.len % 1001, 0u, "no part of a line");
@@ -160,7 +160,7 @@ Test(logs_read, of_a_line_longer_than_what_is_read_the_end_is_shown)
     memset(line, 'x', bytes);
     line[bytes] = '\n';
     write_log(&p, "a", line);
-    cr_assert_eq(log_text_tail(&p.source, 20, &p.text, &p.end), 0);
+    cr_assert_eq(log_read_last_lines(&p.source, 20, &p.text, &p.end), 0);
     cr_expect_eq(p.text.len, (size_t)LOG_TEXT_BYTES_MAX);
     free(line);
     place_remove(&p);
@@ -183,7 +183,7 @@ Test(logs_read, much_that_is_new_comes_in_whole_lines)
 
     place_make(&p);
     write_lines(&p, "0123456789", LOG_TEXT_BYTES_MAX / 11 + 9);
-    cr_assert_eq(log_text_after(&p.source, 0, &p.text, &p.end), 0);
+    cr_assert_eq(log_read_lines_after(&p.source, 0, &p.text, &p.end), 0);
     cr_expect_eq(p.text.len, (size_t)LOG_TEXT_BYTES_MAX / 11 * 11);
     cr_expect_eq(p.end, p.text.len);
     expect_new(&p, "0123456789\n0123456789\n0123456789\n0123456789\n0123456789\n"
@@ -200,7 +200,7 @@ Test(logs_read, a_line_longer_than_what_is_read_is_cut_between_characters)
     memset(line, 'x', LOG_TEXT_BYTES_MAX - 2);
     memcpy(line + LOG_TEXT_BYTES_MAX - 2, "\xe2\x82\xac!", 5); /* The euro sign has three bytes. */
     write_lines(&p, line, 1);
-    cr_assert_eq(log_text_after(&p.source, 0, &p.text, &p.end), 0);
+    cr_assert_eq(log_read_lines_after(&p.source, 0, &p.text, &p.end), 0);
     cr_expect_eq(p.text.len, LOG_TEXT_BYTES_MAX - 2u);
     expect_new(&p, "\xe2\x82\xac!\n");
     free(line);
@@ -236,7 +236,7 @@ Test(logs_read, a_resource_made_anew_does_not_have_the_log_of_the_deleted_one)
 
     bytes_clear(&p.text);
     p.source.id = 8;
-    cr_assert_eq(log_text_tail(&p.source, 9, &p.text, &p.end), 0);
+    cr_assert_eq(log_read_last_lines(&p.source, 9, &p.text, &p.end), 0);
     cr_expect_eq(p.text.len, 0u, "8 has not been started yet");
     cr_expect_eq(p.end, 0u);
     start_with(&p, "of 8");
@@ -278,7 +278,7 @@ static void follow_to_end(struct place *p)
     p->end = 0;
     do {
         bytes_clear(&piece);
-        cr_assert_eq(log_text_after(&p->source, p->end, &piece, &p->end), 0);
+        cr_assert_eq(log_read_lines_after(&p->source, p->end, &piece, &p->end), 0);
         bytes_append(&p->text, piece.data, piece.len);
     } while (piece.len > 0);
     bytes_release(&piece);

@@ -90,7 +90,7 @@ static void put(bool set)
 {
     uint32_t rc;
 
-    while ((rc = mark_writer_put(writer, set)) == ERROR_IO_PENDING)
+    while ((rc = mark_writer_set_or_clear(writer, set)) == ERROR_IO_PENDING)
         usleep(1000);
     cr_assert_eq(rc, 0);
 }
@@ -123,8 +123,8 @@ Test(mark_writer, nobody_waits_while_the_disk_hangs_and_the_last_word_counts)
 
     cr_assert_eq(kill(pid, SIGSTOP), 0);
     for (unsigned i = 0; i < 20; i++) {
-        cr_expect_eq(mark_writer_put(writer, true), ERROR_IO_PENDING);
-        cr_expect_eq(mark_writer_put(writer, false), ERROR_IO_PENDING);
+        cr_expect_eq(mark_writer_set_or_clear(writer, true), ERROR_IO_PENDING);
+        cr_expect_eq(mark_writer_set_or_clear(writer, false), ERROR_IO_PENDING);
     }
     cr_expect(in_time(began_ms, SHORT_MS));
     kill(pid, SIGCONT);
@@ -141,7 +141,7 @@ Test(mark_writer, the_next_monitor_waits_until_the_mark_is_cleared)
 
     put(true);
     cr_assert_eq(kill(pid, SIGSTOP), 0);
-    cr_expect_eq(mark_writer_put(writer, false), ERROR_IO_PENDING);
+    cr_expect_eq(mark_writer_set_or_clear(writer, false), ERROR_IO_PENDING);
     mark_writer_close(writer);
     writer = NULL;
     close(lock);
@@ -158,7 +158,7 @@ Test(mark_writer, a_mark_that_the_monitor_did_not_live_to_hear_of_is_cleared)
     pid_t pid = writer_pid();
 
     cr_assert_eq(kill(pid, SIGSTOP), 0);
-    cr_expect_eq(mark_writer_put(writer, true), ERROR_IO_PENDING);
+    cr_expect_eq(mark_writer_set_or_clear(writer, true), ERROR_IO_PENDING);
     mark_writer_close(writer);
     writer = NULL;
     kill(pid, SIGCONT);
@@ -178,6 +178,6 @@ Test(mark_writer, one_that_was_killed_is_done_without)
     kill(writer_pid(), SIGKILL);
     while (writer_pid() != 0)
         usleep(1000);
-    cr_expect_eq(mark_writer_put(writer, true), 0);
+    cr_expect_eq(mark_writer_set_or_clear(writer, true), 0);
     cr_expect(reset_mark_is_set(dir));
 }

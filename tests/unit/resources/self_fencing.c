@@ -111,7 +111,7 @@ static void teardown(struct world *w)
     uv_close((uv_handle_t *)&w->tick, NULL);
     uv_run(&w->loop, UV_RUN_DEFAULT);
     cr_assert_eq(uv_loop_close(&w->loop), 0);
-    while (mark_writer_put(w->marks, false) == ERROR_IO_PENDING)
+    while (mark_writer_set_or_clear(w->marks, false) == ERROR_IO_PENDING)
         usleep(1000);
     mark_writer_close(w->marks);
     close(w->reader);
