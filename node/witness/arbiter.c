@@ -28,6 +28,7 @@ enum {
     LOADING_MS = 60000,      /* The witness daemon answers no poll while it loads its log. */
     STEADY_MS = 30000,       /* A witness daemon that has run this long is restarted at once. */
     STOP_MS = 10000,
+    LOSSES_MAX = 3, /* At most this many losses of the disk double the challenge time. */
     /* The next two are multiples of the challenge time, `challenge_ms`. */
     DEFENCE_PERIODS = 5,  /* Enough for several elections. */
     BACK_OFF_PERIODS = 3, /* Pause in which the other node can win the disk. */
@@ -54,7 +55,8 @@ struct arbiter {
     char trouble[VOLUME_WHY_BYTES + 50];
     bool has_failed;  /* The last attempt to run the witness here has failed. */
     bool is_rejected; /* The last witness here has exited because its data must not be used. */
-    uint64_t checked_ms, back_off_until_ms;
+    uint64_t checked_ms, back_off_until_ms, lost_ms;
+    unsigned losses; /* Of the disk, against this node's will, since both nodes were last up. */
 
     pid_t child; /* The witness; 0: none. */
     uint64_t started_ms, defend_until_ms;
@@ -121,6 +123,15 @@ static void record_error_and_pause(struct arbiter *a, const char *why)
     pause_competing_for_disk(a);
 }
 
+/* A holder that loses the disk although it is alive was too slow to defend it. If the other node is
+ * as slow, each would take the disk from the other for ever. So the loser challenges for longer. */
+static void count_loss_of_disk(struct arbiter *a)
+{
+    if (a->kill_at_ms == 0 && !a->yields && a->losses < LOSSES_MAX)
+        a->losses++;
+    a->lost_ms = clock_boot_ms();
+}
+
 static void start_witness(struct arbiter *a, uint32_t node)
 {
     log_info("witness", "this node has taken the witness disk %s", a->volume.disk.path);
@@ -158,6 +169,8 @@ static bool reap_witness(struct arbiter *a)
     a->is_rejected = WIFEXITED(status) && WEXITSTATUS(status) == VOTER_EXIT_UNUSABLE;
     bool has_lost = arbitration_defend_disk(&a->arbitration, &a->volume, false) == ARBITRATION_LOST;
     volume_close(&a->volume);
+    if (has_lost)
+        count_loss_of_disk(a);
     if (a->kill_at_ms != 0 || has_lost)
         pause_competing_for_disk(a);
     else if (clock_boot_ms() - a->started_ms < STEADY_MS)
@@ -177,6 +190,8 @@ static void supervise_witness(struct arbiter *a)
         a->answered_ms = now;
     enum arbitration_result result = arbitration_defend_disk(
         &a->arbitration, &a->volume, now < a->defend_until_ms && a->kill_at_ms == 0);
+    if (result == ARBITRATION_LOST)
+        count_loss_of_disk(a);
     if (arbitration_is_yielding_disk(&a->arbitration) && !a->yields)
         log_warn("witness", "leaving the witness disk to the other node, which clients can reach "
                             "better: check this node's cable and switch port");
@@ -259,8 +274,10 @@ static void compete_for_disk(struct arbiter *a)
         return;
     }
     a->arbitration.level = known_functional_level(a, node);
+    /* A hand-over, which has quorum, must finish within the other node's BACK_OFF_PERIODS. */
+    uint64_t wait_ms = a->challenge_ms << (get_daemon_flag(a, "quorum") ? 0 : a->losses);
     enum arbitration_result result =
-        arbitration_compete(&a->arbitration, &a->volume, node, a->challenge_ms);
+        arbitration_compete(&a->arbitration, &a->volume, node, wait_ms);
     if (result == ARBITRATION_WON)
         start_witness(a, node);
     else if (result == ARBITRATION_FAILED)
@@ -317,6 +334,9 @@ static void poll_own_daemon(struct arbiter *a)
         a->arbitration.rank = (unsigned)value_number(a->daemon.answer, "rank");
     else
         a->arbitration.rank = a->child != 0 ? ARBITRATION_RANK_MAX : 0;
+    /* Right after a loss, the daemon may not know yet that the other node is cut off. */
+    if (get_daemon_flag(a, "spare") && clock_boot_ms() - a->lost_ms >= STEADY_MS)
+        a->losses = 0;
     program_version(version);
     if (a->daemon.is_gone && (a->child == 0 || clock_boot_ms() >= a->defend_until_ms ||
                               stop_marker_get(a->config->socket) != STOP_MARKER_NONE))

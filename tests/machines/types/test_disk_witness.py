@@ -2,6 +2,7 @@
 import contextlib
 import json
 import os
+import time
 
 import pytest
 from database import Writer, repeating
@@ -172,6 +173,23 @@ def test_a_preempted_witness_gives_its_host_no_majority(pair, disk):
     assert read(host) == "after"
     host.sh(f"kill -CONT {arbiter}")
     wait_for(lambda: not host.succeeds(f"kill -0 {witness}"), "the arbiter reaps it", PATIENCE)
+
+
+def test_a_node_that_has_lost_the_disk_challenges_for_longer(pair, disk):
+    """Otherwise two slow nodes would take the disk from each other for ever."""
+    def take_from(holder, challenger, waking=""):
+        arbiter = holder.sh("pgrep -x holdfast-arbit")
+        holder.sh(f"kill -STOP {arbiter}")
+        begun = time.monotonic()
+        challenger.sh(f"kill -CONT {waking}" if waking else "true")
+        wait_for(lambda: disk.holder() == challenger.name, "the disk is taken", PATIENCE)
+        return arbiter, time.monotonic() - begun
+    host, other = pair
+    with firewall(other):
+        stopped, _ = take_from(host, other)
+        stopped, seconds = take_from(other, host, waking=stopped)
+        other.sh(f"kill -CONT {stopped}")
+    assert seconds >= 4
 
 
 @pytest.mark.long
