@@ -86,7 +86,7 @@ struct strings {
 
 /* The settings of the cluster. */
 struct settings {
-    uint64_t changed_index; /* Last change of the settings: state/settings/changed.h; 0 below level 3. */
+    uint64_t changed_index; /* Last change of the settings (changed.h); 0 below level 3. */
     uint64_t removed_index; /* Last deletion or renaming of a group. */
     /* Common properties. */
     char *description;
@@ -318,7 +318,7 @@ struct group {
     uint64_t fencing_resource;
     uint16_t disk_tag;      /* For resource_reservation_tag(); 0: the group has never had a disk. */
     uint64_t changed_index; /* As in struct settings; its resources count, too. */
-    uint64_t wanted_index;  /* Last change of what is wanted online of it: state/settings/changed.h. */
+    uint64_t wanted_index;  /* Last change of what is wanted online of it: changed.h. */
     /* Group sets: sets.h. */
     uint32_t copies;        /* Copies: a number or COPIES_ALL; 0: the group is no set. */
     unsigned member_count;  /* Of a set. */

@@ -309,7 +309,7 @@ static bool set_member_runs_primary(const struct plan *p, const struct scheduled
     return false;
 }
 
-/* Adopt a set's members one by one, unless all run: starting the set would choose members anew. */
+/* Adopt a set's members one by one, unless all run: starting the set would choose members again. */
 static void add_set_steps(struct plan *p, const struct scheduled_group *set)
 {
     const struct scheduled_group *end = p->s->groups + p->s->group_count;

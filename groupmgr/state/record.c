@@ -14,9 +14,12 @@
 #include "groupmgr/state/placement/capacity.h"
 #include "groupmgr/state/placement/refused_nodes.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resources/disk_state.h"
 #include "groupmgr/state/resources/group_graph.h"
+#include "groupmgr/state/resources/lock_list.h"
 #include "groupmgr/state/resources/members.h"
 #include "groupmgr/state/resources/role.h"
+#include "groupmgr/state/resources/state_path_list.h"
 #include "groupmgr/state/session.h"
 #include "groupmgr/state/settings/attribute_store.h"
 #include "groupmgr/state/settings/common_property.h"
@@ -24,10 +27,7 @@
 #include "groupmgr/state/settings/registry_store.h"
 #include "groupmgr/state/transition.h"
 
-#include "groupmgr/state/resources/disk_state.h"
 #include "groupmgr/state/full_table.h" /* Must be the last include. */
-#include "groupmgr/state/resources/lock_list.h"
-#include "groupmgr/state/resources/state_path_list.h"
 
 /* Tables use the lower-case names as keys, so that look-ups ignore case. */
 char *name_fold(const char *name)

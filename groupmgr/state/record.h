@@ -76,7 +76,7 @@ struct announcement {
     uint32_t flags, owner, destination;
 };
 
-/* What a group's stop has got from the call that stops its provider: rules/calls/inherited_stop.h. */
+/* What a group's stop has got from the call that stops its provider: inherited_stop.h. */
 struct inherited_stop {
     uint64_t call; /* The call that gave `instructions`; 0: there are none. */
     uint8_t *instructions;
@@ -96,7 +96,7 @@ struct group_record {
     unsigned owner_slot; /* Position in owner->groups. */
     struct timer rescue, start, failback, refusals;
     struct timer unmet, dead_port;
-    unsigned retry_moves;     /* Nodes that the last retry may still go on to: rules/recovery/retry.h. */
+    unsigned retry_moves;     /* Nodes that the last retry may still go on to: retry.h. */
     struct placement planned; /* Decision by which the group goes to another node; `chosen` 0:
                                * none. */
     struct cluster *cluster;
@@ -159,7 +159,7 @@ struct resource_record {
     struct role *role; /* role.h; NULL unless it takes part in steps. */
     struct timer restart, retry, unlock;
     uint64_t unlock_at_ms;    /* The first deadline of its locks; 0: none. */
-    bool start_failed;        /* The last failure calls for early retries: rules/recovery/retry.h. */
+    bool start_failed;        /* The last failure calls for early retries: retry.h. */
     uint64_t retry_waited_ms; /* Time spent on retries so far, with the wait that is planned. */
     uint32_t last_try_ms;     /* How long it had been starting, or Online, when it last failed. */
     bool retried_at_once;     /* The last retry did not wait for the backoff. */

@@ -3,8 +3,8 @@
 #include <utlist.h>
 
 #include "base/error.h"
-#include "base/invariant.h"
 #include "base/format/reason.h"
+#include "base/invariant.h"
 #include "base/memory.h"
 #include "net/rpc/rpc_private.h"
 

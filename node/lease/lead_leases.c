@@ -181,11 +181,11 @@ static void ended_done(uint32_t code, const struct reply *reply, void *data)
 }
 
 /* Report for how long nodes have been down, for groups that wait until their resources on such a
- * node have certainly stopped (groupmgr/rules/recovery/terminate_budget.c). When this node applied the death
- * of another node, the lease of the dead node had already expired on the dead node's own clock.
- * Take the time since then on this node's clock, and subtract the drift between clocks: at least
- * that much time has passed on the other clock, too. The report may come up to a pulse late, which
- * matters little for waits of seconds. */
+ * node have certainly stopped (groupmgr/rules/recovery/terminate_budget.c). When this node applied
+ * the death of another node, the lease of the dead node had already expired on the dead node's own
+ * clock. Take the time since then on this node's clock, and subtract the drift between clocks: at
+ * least that much time has passed on the other clock, too. The report may come up to a pulse late,
+ * which matters little for waits of seconds. */
 static void propose_endings(struct pulse *p, uint64_t now)
 {
     for (const struct node *n = cluster_next_node(pulse_state(p), NULL); n != NULL;

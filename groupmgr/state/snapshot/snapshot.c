@@ -1,12 +1,13 @@
 /* Writes the state as a tree, which restore.c reads. Digests are made of the same
  * parts, so every part of the state must be written here. */
+#include "groupmgr/state/snapshot/snapshot.h"
+
 #include "groupmgr/state/access/authorship.h"
 #include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/resources/group_graph.h"
 #include "groupmgr/state/resources/members.h"
 #include "groupmgr/state/settings/attribute_store.h"
 #include "groupmgr/state/settings/registry_store.h"
-#include "groupmgr/state/snapshot/snapshot.h"
 
 #include "groupmgr/state/access/access_list.h"
 #include "groupmgr/state/fields.h"

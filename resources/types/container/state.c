@@ -87,7 +87,7 @@ enum health container_query_health(struct driver *d, const char *id, const char 
 static enum driver_outcome fail_with_exit_status(const json_t *container)
 {
     int status = (int)json_number_value(json_nested(container, "State", "ExitCode"));
-    /* Docker sets OOMKilled for good when any process of the container is OOM-killed. */
+    /* Docker sets OOMKilled permanently when any process of the container is OOM-killed. */
     bool had_oom_kill = json_is_true(json_nested(container, "State", "OOMKilled"));
 
     if (had_oom_kill && status == SIGNAL_BASE + SIGKILL)

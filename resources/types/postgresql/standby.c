@@ -138,7 +138,8 @@ static const char *stop_receiving_wal(struct instance *in)
     return NULL;
 }
 
-/* Stop receiving WAL. Returns true if the last status was read after reception ended for good. */
+/* Stop receiving WAL. Returns true if the last status was read after reception ended permanently.
+ */
 static bool ensure_wal_receiver_stopped(struct instance *in, const char **ret_fault)
 {
     const struct facts *f = &standby.facts;

@@ -304,7 +304,8 @@ void devices_update_record(const struct devices *d, const struct xml *live, bool
         set_current_device(entry, device);
         if (asked != NULL && !same_source(find_device(d->definition, entry), device))
             entry_add_child(entry, "former", device_source(find_device(d->definition, entry)));
-        /* libvirt decides anew at each boot whether, for example, to leave out an optional disk. */
+        /* libvirt decides again at each boot whether, for example, to leave out an optional disk.
+         */
         if ((asked != NULL && !same_source(find_device(asked, entry), device)) ||
             xml_find(device, "transient") != NULL)
             xml_remove_all(entry, "former");

@@ -1,4 +1,4 @@
-/* A call ends in the same way for a group, a member and a set: groupmgr/rules/sets/set_operation.c. */
+/* A call ends in the same way for a group, a member and a set: rules/sets/set_operation.c. */
 #include <stdlib.h>
 #include <string.h>
 

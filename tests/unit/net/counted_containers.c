@@ -4,7 +4,7 @@
 #include "base/format/json.h"
 #include "net/msgpack.h"
 
-/* Write a map of `size` pairs and an array of `size` items, with both kinds nested in each other. */
+/* Write a map of `size` pairs and an array of `size` items, with nested containers. */
 static void write_tree(struct sink *s, uint32_t size, bool counted)
 {
     sink_array(s, 2);
