@@ -63,8 +63,8 @@ struct planned {
     bool lacks_transitions; /* Private to transitions.c. */
     struct value deferred; /* A sorted map of the resources whose changes wait for a start. */
     struct value stopped; /* A sorted map from the resources that the steps stop to their groups. */
-    struct value unstarted; /* A sorted map of the resources that apply will not start. */
-    struct value warnings;  /* An array of texts; plan_apply_steps() may add more. */
+    struct value unstarted;          /* A sorted map of the resources that apply will not start. */
+    struct value warnings;           /* An array of texts; plan_apply_steps() may add more. */
     struct value predicted_warnings; /* Private to warnings.c. */
     struct value disk_guards;        /* An array of the predicted disk protection of new disks. */
     struct value predicted;   /* Private to disk_guards.c. */

@@ -34,8 +34,8 @@ uint32_t tls_key_load(const struct tls_files *files, struct tls_key **ret, char 
 /* Write the key (mode 0600) and its certificate, each whole and durably; blocks. The key is written
  * last, so a crash leaves both or no key. Returns 0, or a code with *ret_why (to free). */
 uint32_t tls_key_save(const struct tls_key *k, const struct tls_files *files, char **ret_why);
-struct tls_key *tls_key_ref(struct tls_key *k);  /* Returns `k`. */
-void tls_key_unref(struct tls_key *k);           /* NULL is fine. */
+struct tls_key *tls_key_ref(struct tls_key *k); /* Returns `k`. */
+void tls_key_unref(struct tls_key *k);          /* NULL is fine. */
 const struct key_id *tls_key_id(const struct tls_key *k);
 
 /* Append to `signature` the public key and its signature of `data`. Returns 0 or a code. */
