@@ -10,10 +10,8 @@
 
 /* Flags of a copy, by enum step_list. */
 #define ROLE_LISTED(list) (0x1u << (list))      /* Up to STEP_SLAVE. */
-#define ROLE_POST_DUE(action)                                                                 \
-    (0x40u << (action))                        /* Action done, `post` notification not begun. \
-                                                */
-#define ROLE_DONE(action) (0x400u << (action)) /* Demote or stop was done in this plan. */
+#define ROLE_POST_DUE(action) (0x40u << (action)) /* Done, but not notified with `post`. */
+#define ROLE_DONE(action) (0x400u << (action))    /* Demote or stop was done in this plan. */
 
 enum {
     /* Of a copy. */
