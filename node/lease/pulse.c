@@ -69,7 +69,7 @@ static void renew_through_log(struct pulse *p, uint64_t now)
 }
 
 /* Return whether this node has an unreported outcome: see lag_tracker.h. A restarted daemon has one
- * until it has joined, but not while it replays a long log: that ends by itself. */
+ * until it has joined, but not while it replays a long log: a replay always finishes. */
 static bool has_unreported_outcome(const struct pulse *p)
 {
     if (p->phase == PULSE_MEMBER)

@@ -1,5 +1,5 @@
 /* Shows finished operations that have no stored outcome (outcome.c), from the retained events:
- * those that the cluster began by itself, and API calls whose outcome has expired. A group's last
+ * automatic operations, and API calls whose outcome has expired. A group's last
  * event with an operation's id marks the operation's end: see group_update_state(). */
 #include "base/error.h"
 #include "groupmgr/sets.h"

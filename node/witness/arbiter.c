@@ -56,7 +56,7 @@ struct arbiter {
     bool has_failed;  /* The last attempt to run the witness here has failed. */
     bool is_rejected; /* The last witness here has exited because its data must not be used. */
     uint64_t checked_ms, back_off_until_ms, lost_ms;
-    unsigned losses; /* Of the disk, against this node's will, since both nodes were last up. */
+    unsigned losses; /* How often the disk was taken from this node since both were up. */
 
     pid_t child; /* The witness; 0: none. */
     uint64_t started_ms, defend_until_ms;

@@ -11,7 +11,7 @@
 /* Why one node cannot take a group. */
 struct obstacle {
     const char *node;
-    const char *text;   /* Such as "is paused"; NULL: the node can take the group. */
+    const char *text;   /* The obstacle, such as "is paused"; NULL: there is none. */
     const char *remedy; /* NULL: none is known. */
 };
 
