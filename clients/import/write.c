@@ -93,13 +93,17 @@ static void write_preferred_nodes(struct import *im, struct value *table, const 
     EACH(service, s, g->services)
         stickiness = score_add(stickiness, s->stickiness);
     if (count < 2 || names.len == 0 || g->copies != 0 ||
-        g->scores[ranked[0]->index] <= score_add(g->scores[ranked[1]->index], stickiness))
+        g->scores[ranked[0]->index] <= score_add(g->scores[ranked[count - 1]->index], stickiness))
         return;
     /* Pacemaker adds the agent's promotion scores to a location, and those are unknown here. */
     if (g->moves_promotion)
         report(im, g->xml, FATE_CHANGED,
                "%s does not fail back to %s, because that would demote a healthy primary", g->name,
                ranked[0]->name);
+    else if (g->scores[ranked[0]->index] <= score_add(g->scores[ranked[1]->index], stickiness))
+        report(im, g->xml, FATE_CHANGED,
+               "%s does not fail back from %s, because it would then also leave %s for %s", g->name,
+               ranked[count - 1]->name, ranked[1]->name, ranked[0]->name);
     else
         table_set(im, table, "AutoFailbackType", "on");
 }

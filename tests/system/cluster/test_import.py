@@ -335,6 +335,14 @@ def test_a_promotion_does_not_fail_back(constraints):
     assert "does not fail back to n1" in result.said("changed")
 
 
+@pytest.mark.parametrize("stickiness, is_reported", [(10, True), (100, False)])
+def test_a_failback_from_some_nodes_only_is_reported(stickiness, is_reported):
+    result = Imported(agent("a", meta(f"resource-stickiness={stickiness}")),
+                      on("a", "n1", 100) + on("a", "n2", 90))
+    assert "AutoFailbackType" not in result.groups["a"]
+    assert ("a does not fail back from n3" in result.said("changed")) == is_reported
+
+
 def test_a_mark_of_stale_data_outlives_the_hand_over():
     result = Imported(promotable("d") + agent("a"), lasting="d-data-status=DISCONNECT",
                       status=state("n1", a=1))
