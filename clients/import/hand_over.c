@@ -61,6 +61,9 @@ static const char *why_not_adoptable(const struct import *im, const struct new_g
             return "it runs on a node where it is not allowed";
         if (s->failed != 0)
             return "an operation has failed or is pending";
+        EACH(service, provider, s->needs)
+            if (s->running != 0 && provider->running == 0 && provider->is_stopped)
+                return "a running resource needs one that must stay stopped";
         if (s->running != g->running && (s->running != 0 || g->copies != 0))
             return "its resources run on different nodes";
     }

@@ -279,6 +279,12 @@ def test_there_is_no_hand_over_while_something_left_out_runs():
     assert result.said("to do").count("it is left out, but still runs on n1") == 2
 
 
+def test_there_is_no_hand_over_that_would_start_a_stopped_provider():
+    group = xml("group", "g", agent("a", meta("target-role=Stopped")), agent("b"))
+    assert Imported(group, status=state("n1", a=7, b=7)).all["hand_over"]
+    assert not Imported(group, status=state("n1", a=7, b=0)).all["hand_over"]
+
+
 def test_the_report_names_the_state_that_holds_pacemaker_back():
     result = Imported(agents("abc"), status=state("n1", "fail-count-b:0#start_0=INFINITY", a=1)
                       + state("n2", "fail-count-c=0 fail-count-gone=1"))
