@@ -149,6 +149,7 @@ static bool run_passes(struct import *im, struct xml *root)
     locations_read(im);
     groups_merge(im);
     translate_dependencies(im);
+    keep_failed_services_stopped(im);
     replace_route_and_dns_agents(im);
     guests_translate(im);
     apply_sbd_as_self_fencing(im);

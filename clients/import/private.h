@@ -78,6 +78,9 @@ struct service {
     unsigned visit;
     uint64_t running, failed; /* Masks of nodes, from the CIB's status. */
     uint64_t barred;          /* Nodes whose permanent attributes fail the group's conditions. */
+    uint64_t given_up;        /* Nodes where failures keep Pacemaker from starting it. */
+    int failures_max;         /* The migration-threshold; 0: no limit. */
+    bool failures_expire;     /* It has a failure-timeout. */
     uint32_t stop_ms;         /* For a promotion: the time to demote and stop its copy. */
     uint64_t failed_start_ms; /* The longest time from a failure until the restart fails too. */
     uint32_t expiry_hours;    /* The failure-timeout, for FailoverPeriod; 0: the default. */
@@ -376,6 +379,9 @@ void definition_write(struct import *im);
 void add_attribute_to_adoption(struct import *im, const struct setting *s,
                                const struct cib_node *node, bool is_temporary);
 void status_read(struct import *im);
+/* Keep each resource stopped that Pacemaker starts on no node until a cleanup. Runs after groups
+ * and dependencies are final: failures must not change the definition. */
+void keep_failed_services_stopped(struct import *im);
 void report_adoption_impossible(struct import *im, const char *name, const char *why);
 void build_adoption_data(struct import *im);
 

@@ -40,13 +40,15 @@ static void report_failure_expiry(struct import *im, struct service *s, struct x
 void recovery_translate(struct import *im, struct service *s)
 {
     const struct list *meta = &s->primitive->meta;
-    int failures = setting_score(im, meta, "migration-threshold", 0);
+    int failures = setting_score(im, meta, "migration-threshold", SCORE_INFINITY);
     uint32_t expiry_ms = setting_duration(im, meta, "failure-timeout");
     bool is_fatal = setting_flag(im, &im->options, "start-failure-is-fatal", true);
 
     if (!setting_flag(im, meta, "critical", true) &&
         tree_find(&s->table, "RestartAction").type == VALUE_NIL)
         table_set(im, &s->table, "RestartAction", "restart");
+    s->failures_max = MAX(failures, 0);
+    s->failures_expire = expiry_ms > 0;
     failures = failures == 0 ? SCORE_INFINITY : MAX(failures, 1);
     if (is_fatal && failures > FAILED_STARTS_MAX) {
         set_restarts(im, s, 1, s->failed_start_ms);

@@ -1,5 +1,6 @@
 /* Reads from the CIB's status where services run, and reports the state that blocks starts in
- * Pacemaker. A definition has no such state, so Holdfast would start what Pacemaker does not. */
+ * Pacemaker. A definition has no such state, so only a resource that is blocked on all its nodes
+ * stays stopped. */
 #include <limits.h>
 #include <stdlib.h>
 
@@ -59,6 +60,24 @@ static bool resource_was_not_imported(struct import *im, struct xml *history, co
                     "stonith");
 }
 
+/* Pacemaker bans a resource from the node after an agent's hard error, and from all nodes after
+ * "not configured". A failed probe does that without a fail count. */
+static void read_hard_errors(struct import *im, struct xml *history, const struct cib_node *node)
+{
+    const struct xml *primitive = find_primitive_by_status_name(im, history->id);
+
+    if (primitive == NULL)
+        return;
+    struct service *s = primitive->notes->resource->services.items[0];
+
+    XML_EACH(e, history, "lrm_rsc_op") {
+        const char *code = xml_value(e, "rc-code", "");
+
+        if (word_in(code, "2 4 5 6") && !word_in(xml_value(e, "operation", ""), "notify"))
+            s->given_up |= word_in(code, "6") ? im->all_nodes : node->bit;
+    }
+}
+
 static void read_history(struct import *im, struct xml *history, const struct cib_node *node)
 {
     struct xml *e = find_primitive_by_status_name(im, history->id);
@@ -91,17 +110,42 @@ static void read_history(struct import *im, struct xml *history, const struct ci
         s->running |= is_promoted ? node->bit : 0;
 }
 
-static void report_fail_count(struct import *im, const struct setting *s,
-                              const struct cib_node *node)
+/* Add up the fail counts of all operations of a primitive, in a node's transient attributes. */
+static int sum_fail_counts(struct import *im, struct xml *attributes, const struct xml *primitive)
+{
+    int sum = 0, count;
+
+    XML_EACH(pair, attributes, "nvpair") {
+        const char *name = xml_value(pair, "name", "");
+        size_t prefix = strlen("fail-count-"), len = strlen(primitive->id);
+
+        import_count_work(im, 5);
+        if (word_in(name, "fail-count-*") && strcspn(name + prefix, ":#") == len &&
+            strncmp(name + prefix, primitive->id, len) == 0 &&
+            score_parse(xml_value(pair, "value", ""), &count))
+            sum = score_add(sum, count);
+    }
+    return sum;
+}
+
+static void read_fail_count(struct import *im, const struct setting *s, const struct cib_node *node)
 {
     const struct xml *e = find_primitive_by_status_name(im, s->name + strlen("fail-count-"));
-    int count;
+    int count = e != NULL ? sum_fail_counts(im, s->xml->parent, e) : 0;
 
-    if (e != NULL && score_parse(s->value, &count) && count > 0)
-        report_todo(im, TEXT(im,
-                             "%s has failed on %s. Fail counts are not imported, so Holdfast may "
-                             "start it there even if Pacemaker does not. Fix the cause first",
-                             e->id, node->name));
+    if (count <= 0)
+        return;
+    struct service *service = e->notes->resource->services.items[0];
+
+    if (service->failures_max > 0 && count >= service->failures_max)
+        service->given_up |= node->bit;
+    if (strstr(s->name, "#monitor") != NULL &&
+        word_in(value_text(&service->table, "RestartAction"), "none"))
+        service->given_up = im->all_nodes;
+    report_todo(im, TEXT(im,
+                         "%s has failed on %s. Fail counts are not imported, so Holdfast may "
+                         "start it there even if Pacemaker does not. Fix the cause first",
+                         e->id, node->name));
 }
 
 static void read_transient_attribute(struct import *im, struct xml *pair, struct cib_node *node)
@@ -116,7 +160,7 @@ static void read_transient_attribute(struct import *im, struct xml *pair, struct
                              "`holdfast node resume`",
                              node->name));
     } else if (word_in(s.name, "fail-count-*")) {
-        report_fail_count(im, &s, node);
+        read_fail_count(im, &s, node);
     } else if (!word_in(s.name, "last-failure-* #* probe_complete shutdown terminate standby") &&
                attribute_is_importable(&s)) {
         add_attribute_to_adoption(im, &s, node, true);
@@ -129,8 +173,11 @@ static bool read_node_state(struct import *im, struct xml *state, struct cib_nod
     if (word_in(xml_value(state, "in_ccm", "true"), FALSE_WORDS) ||
         word_in(xml_value(state, "crmd", ""), "offline 0"))
         return !word_in(xml_value(state, "expected", ""), "member");
-    XML_EACH(history, xml_child(xml_child(state, "lrm"), "lrm_resources"), "lrm_resource")
+    XML_EACH(history, xml_child(xml_child(state, "lrm"), "lrm_resources"), "lrm_resource") {
         read_history(im, history, node);
+        if (xml_value(state, "crmd", NULL) != NULL) /* Otherwise Pacemaker sees the node as down. */
+            read_hard_errors(im, history, node);
+    }
     /* Carry transient attributes over: an agent may not write its promotion score again. */
     XML_EACH(set, xml_child(state, "transient_attributes"), "instance_attributes")
         XML_EACH(pair, set, "nvpair")
@@ -151,4 +198,33 @@ void status_read(struct import *im)
             report_todo(
                 im, TEXT(im, "%s is lost but not fenced: make sure that it is off", node->name));
     }
+}
+
+void keep_failed_services_stopped(struct import *im)
+{
+    struct list failed = {0};
+
+    EACH(service, s, im->services)
+        if (s->failures_expire || s->is_left_out)
+            s->given_up = 0;
+        else if (s->given_up != 0)
+            list_add(im, &failed, s);
+    /* A dependent in the same group needs its provider's node. Other groups wait by themselves. */
+    EACH(service, s, failed) {
+        import_count_work(im, s->links.count);
+        EACH(link, l, s->links)
+            if (link_is_mandatory(l) && l->dependent->group == s->group &&
+                (s->given_up & ~l->dependent->given_up) != 0) {
+                l->dependent->given_up |= s->given_up;
+                list_add(im, &failed, l->dependent);
+            }
+    }
+    EACH(service, s, failed)
+        if (!s->is_stopped && s->running == 0 && (s->group->allowed & ~s->given_up) == 0) {
+            s->is_stopped = true;
+            report_todo(im, TEXT(im,
+                                 "failures have left %s no node, so the hand-over does not start "
+                                 "it. Fix the cause, and then bring it online",
+                                 s->name));
+        }
 }

@@ -84,4 +84,5 @@ def state(node, attributes="", **codes):
                    xml("lrm_rsc_op", None, operation="stop", call_id=2, rc_code=0))
                for r, c in codes.items())
     return xml("node_state", None, xml("lrm", None, xml("lrm_resources", None, *history)),
-               xml("transient_attributes", None, pairs(attributes)), uname=node, in_ccm="true")
+               xml("transient_attributes", None, pairs(attributes)), uname=node, in_ccm="true",
+               crmd="online")

@@ -294,6 +294,44 @@ def test_the_report_names_the_state_that_holds_pacemaker_back():
     assert b"has no quorum" in run(result.text.replace("<cib>", '<cib have-quorum="0">')).stderr
 
 
+def on_all_nodes(attributes="", **codes):
+    return "".join(state(node, attributes, **codes) for node in ("n1", "n2", "n3"))
+
+
+FAILED_START = "fail-count-a#start_0=INFINITY"
+
+
+@pytest.mark.parametrize("text, status, stopped", [
+    ("", on_all_nodes(FAILED_START), "ab"),
+    ("", state("n1", FAILED_START) + state("n2", FAILED_START), ""),
+    ("", state("n1", FAILED_START) + state("n2", FAILED_START) + state("n3", b=5), "b"),
+    ("", on_all_nodes("fail-count-a#monitor_10=50"), ""),
+    ("failure-timeout=60s", on_all_nodes(FAILED_START), ""),
+    ("migration-threshold=0", on_all_nodes(FAILED_START), ""),
+    ("migration-threshold=2", on_all_nodes("fail-count-a#monitor_10=1 fail-count-a2=1"), ""),
+    ("migration-threshold=2", on_all_nodes("fail-count-a#monitor_10=1 fail-count-a#start_0=1"),
+     "ab"),
+    ("", state("n1", FAILED_START, a=0, b=0) + state("n2", a=5) + state("n3", a=5), ""),
+    ("", on_all_nodes(a=5), "ab"),
+    ("", state("n1", a=6), "ab"),
+    ("", state("n1", a=6).replace(' crmd="online"', ""), ""),
+], ids=lambda value: "" if "</" in value else value)
+def test_a_service_that_failures_have_left_no_node_stays_stopped(text, status, stopped):
+    parts = agent("a", meta(text)) + agents("bc"), beside("b", "a") + order("b", "c")
+    result = Imported(*parts, status=status)
+    assert result.all["stopped"] == list(stopped)
+    assert result.said("to do").count("the hand-over does not start it") == len(stopped)
+    assert result.tree == Imported(*parts).tree
+
+
+@pytest.mark.parametrize("on_fail, stopped", [("block", ["a"]), ("stop", ["a"]), ("restart", [])])
+def test_the_hand_over_respects_on_fail(on_fail, stopped):
+    monitor = xml("op", "m", name="monitor", interval="1s", on_fail=on_fail)
+    result = Imported(agent("a", xml("operations", None, monitor)),
+                      status=state("n1", "fail-count-a#monitor_1000=1", a=7))
+    assert result.all["stopped"] == stopped and result.all["hand_over"]
+
+
 @pytest.mark.parametrize("succeeded_at, is_handed_over", [(10, False), (20, False), (30, True)])
 def test_the_last_result_of_a_recurring_monitor_counts(succeeded_at, is_handed_over):
     results = "".join(
