@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-/* Parameters. */
+/* Shorthands with which calls.def declares the parameters of each API call. */
 #define PARAM(key, type, need) \
     {                          \
         key, type, need        \
@@ -35,7 +35,7 @@
 #define ANSWER(writer)
 #define VIEW(name)
 #define DESCRIBES_CALLER .describes_caller = true,
-/* A row with too many parameters overwrites their terminator, which does not compile. */
+/* Expand a row of calls.def. More than PARAMS_MAX parameters cause a compile error. */
 #define CALL(name, right, does, handlers, ...) \
     {name, RIGHT_##right, does, {__VA_ARGS__ __VA_OPT__(, )[PARAMS_MAX] = {0}}, handlers},
 

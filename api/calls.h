@@ -20,7 +20,7 @@ enum right {
     RIGHT_DIRECT, /* Full access, but not through holdfast-web. */
     RIGHT_WEB,    /* The system user of holdfast-web, and callers with RIGHT_LOCAL. */
     RIGHT_LOCAL,  /* Root and the daemon's user, on the Unix socket. */
-    /* Calls between nodes. In a secured cluster, no access that a user has gives any of them. */
+    /* The permissions below are for calls between nodes. No user of a secured cluster has them. */
     /* A caller that claims to be a node, or wants to join as a node. In an open cluster the caller
      * needs full access. In a secured cluster it needs a key that belongs to no user, and the
      * handler must check that key: keyring_check_peer(), or an invitation. */
@@ -32,11 +32,11 @@ enum right {
 enum param_type {
     PARAM_END, /* Terminates the parameter list of a call. */
     PARAM_BOOL,
-    PARAM_INTEGER, /* The handler checks its range. */
+    PARAM_INTEGER, /* The call's handler checks the integer's range. */
     PARAM_TEXT,
     PARAM_NAME, /* A string that may be the name of a node, group or resource. */
     PARAM_BYTES,
-    PARAM_TEXTS, /* A list of texts. */
+    PARAM_TEXTS, /* A list of strings. */
     PARAM_LIST,
     PARAM_MAP,
 };
@@ -75,7 +75,7 @@ bool method_is_internal(const struct method *m);
 /* Parameters that clients may send with every call, even where they have no effect. Ends with
  * PARAM_END. */
 extern const struct param common_params[];
-const char *param_type_text(enum param_type type); /* "an integer" */
+const char *param_type_text(enum param_type type); /* For messages, such as "an integer". */
 
 enum { PARAMS_FAULT_BYTES = 400 };
 

@@ -8,7 +8,7 @@
 
 /* Append the compressed form of `plain`, which is below 2 GiB, to `out`. */
 void packed_compress(const struct bytes *plain, struct bytes *out);
-/* Decompress `data` into the empty `out`. False: it is damaged, or longer than `bytes_max`. */
+/* Decompress `data` into the empty `out`. False if it is damaged or expands beyond `bytes_max`. */
 bool packed_decompress(const uint8_t *data, size_t len, size_t bytes_max, struct bytes *out);
 
 #endif

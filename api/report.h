@@ -26,7 +26,7 @@
 
 enum {
     REPORT_PART_BYTES_MAX = 16 << 20,
-    REPORT_FILE_BYTES_MAX = 64 << 20, /* Unpacked. */
+    REPORT_FILE_BYTES_MAX = 64 << 20, /* The size limit of one file, uncompressed. */
     REPORT_COLLECT_MS = 60000,
 };
 

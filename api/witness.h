@@ -2,7 +2,7 @@
 #ifndef HOLDFAST_API_WITNESS_H
 #define HOLDFAST_API_WITNESS_H
 
-#define WITNESS_NAME "disk-witness" /* The member's name. */
+#define WITNESS_NAME "disk-witness" /* The witness's name in the list of nodes. */
 
 /* The registry value that names the disk: its identity, the port, and the file system's UUID. */
 #define WITNESS_KEY "Holdfast\\Witness"

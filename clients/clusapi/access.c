@@ -1,4 +1,4 @@
-/* The access of handles, and ClusterSetAccountAccess(). */
+/* Decides the access rights of new handles, and implements ClusterSetAccountAccess(). */
 #include "clients/clusapi/access.h"
 
 #include <string.h>
@@ -25,8 +25,8 @@ uint32_t validate_desired_access(uint32_t desired)
 }
 
 /* Decide a handle's access from `identity`, the reply to identity.get. */
-static uint32_t grant_by_identity(const struct value *identity, bool needs_change,
-                                  DWORD *ret_granted)
+static uint32_t decide_granted_access(const struct value *identity, bool needs_change,
+                                      DWORD *ret_granted)
 {
     const struct value *you = value_get_map(identity, "you");
     const char *access;
@@ -60,7 +60,7 @@ uint32_t access_grant(struct session *s, uint32_t desired, DWORD *ret_granted)
     }
     uint32_t code = session_call(s, &call, &a, &identity);
     if (code == ERROR_SUCCESS) {
-        code = grant_by_identity(identity, needs_change, ret_granted);
+        code = decide_granted_access(identity, needs_change, ret_granted);
     } else if (code == ERROR_INVALID_FUNCTION) { /* COMPAT(level 2): a node without identities. */
         *ret_granted = CLUSAPI_ALL_ACCESS;
         code = ERROR_SUCCESS;

@@ -5,7 +5,7 @@
 
 #include <ClusAPI.h>
 
-enum { EXPRESSION_BYTES_MAX = 1 << 20 }; /* The cluster enforces a lower limit. */
+enum { EXPRESSION_BYTES_MAX = 1 << 20 }; /* The cluster's own length limit is stricter. */
 
 static DWORD dependency_change(const char *method, HRESOURCE resource, HRESOURCE provider)
 {

@@ -9,7 +9,7 @@
 
 #include <ClusAPI.h>
 
-static struct call depend_call(const struct object *o, const char *provider, struct arena *a)
+static struct call make_depend_call(const struct object *o, const char *provider, struct arena *a)
 {
     struct value *fields = arena_alloc(a, sizeof *fields);
 
@@ -18,7 +18,7 @@ static struct call depend_call(const struct object *o, const char *provider, str
         .method = "group.depend", .name = object_reference(o, a), .on = provider, .fields = fields};
 }
 
-static struct call undepend_call(const struct object *o, const char *provider, struct arena *a)
+static struct call make_undepend_call(const struct object *o, const char *provider, struct arena *a)
 {
     return (struct call){
         .method = "group.undepend", .name = object_reference(o, a), .on = provider};
@@ -30,7 +30,7 @@ static uint32_t to_windows_code(uint32_t code)
     return code == ERROR_CIRCULAR_DEPENDENCY ? ERROR_INVALID_PARAMETER : code;
 }
 
-/* group.depend would weaken an existing dependency to start-only, so callers check this first. */
+/* Return whether `group` depends on `name`. Adding that again would weaken it to start-only. */
 static bool has_provider(const struct value *group, const char *name)
 {
     VALUE_EACH (provider, value_get(group, "providers"))
@@ -43,7 +43,7 @@ static bool has_provider(const struct value *group, const char *name)
 
 typedef uint32_t pair_fn(const struct object *o, const struct object *provider, struct arena *a);
 
-static bool set_is_empty(const struct value *set)
+static bool group_set_is_empty(const struct value *set)
 {
     return array_length(value_get(set, "resources")) == 0;
 }
@@ -60,18 +60,19 @@ static uint32_t dependency_add(const struct object *o, const struct object *prov
         return code;
     if (has_provider(group, value_text(other, "name")))
         return ERROR_DEPENDENCY_ALREADY_EXISTS;
-    if (o->handled.kind == HANDLE_GROUP_SET && (set_is_empty(group) || set_is_empty(other)))
+    if (o->handled.kind == HANDLE_GROUP_SET &&
+        (group_set_is_empty(group) || group_set_is_empty(other)))
         return reason_report(ERROR_INVALID_PARAMETER,
-                             set_is_empty(group) ? o->name : provider->name,
+                             group_set_is_empty(group) ? o->name : provider->name,
                              "the group set is empty: create a resource in it first");
-    const struct call call = depend_call(o, object_reference(provider, a), a);
+    const struct call call = make_depend_call(o, object_reference(provider, a), a);
     return send_changes(o->session, &call, 1, NULL);
 }
 
 static uint32_t dependency_remove(const struct object *o, const struct object *provider,
                                   struct arena *a)
 {
-    const struct call call = undepend_call(o, object_reference(provider, a), a);
+    const struct call call = make_undepend_call(o, object_reference(provider, a), a);
     const struct value *group = NULL;
     enum handle_kind kind = o->handled.kind;
     uint32_t code = object_fetch(o, a, &group);
@@ -168,20 +169,21 @@ static uint32_t providers_replace(const struct object *o, const struct value *gr
 
     for (uint32_t i = 0; i < names->len; i++)
         if (!has_provider(group, names->items[i].str))
-            steps[count++] = depend_call(o, names->items[i].str, a);
+            steps[count++] = make_depend_call(o, names->items[i].str, a);
     const unsigned added = count;
     VALUE_EACH (provider, former) {
         const char *name = value_text(provider, "name");
 
         if (text_field_is(provider, "kind", "start-only") && !value_has_str(names, name))
-            steps[count++] = undepend_call(o, name, a);
+            steps[count++] = make_undepend_call(o, name, a);
     }
     uint32_t code = count > 1 ? dry_run_calls(o->session, steps, count) : ERROR_SUCCESS;
     if (code == ERROR_SUCCESS)
         code = send_changes(o->session, steps, count, &done);
     /* If another client's change has come in between, undo the earlier steps. */
     while (code != ERROR_SUCCESS && done-- > 0) {
-        const struct call undo = (done < added ? undepend_call : depend_call)(o, steps[done].on, a);
+        const struct call undo =
+            (done < added ? make_undepend_call : make_depend_call)(o, steps[done].on, a);
 
         send_changes(o->session, &undo, 1, NULL);
     }

@@ -5,20 +5,20 @@
 
 #include <windows.h>
 
-static DWORD refuse_by_code(void)
+static DWORD return_not_implemented(void)
 {
     return ERROR_CALL_NOT_IMPLEMENTED;
 }
 
 /* The result is NULL for a handle, and FALSE for a BOOL. */
-static DWORD_PTR refuse_by_last_error(void)
+static DWORD_PTR set_not_implemented_error(void)
 {
     SetLastError(ERROR_CALL_NOT_IMPLEMENTED);
     return 0;
 }
 
-#define BY_CODE(name) DWORD name(void) __attribute__((alias("refuse_by_code")))
-#define BY_LAST_ERROR(name) DWORD_PTR name(void) __attribute__((alias("refuse_by_last_error")))
+#define BY_CODE(name) DWORD name(void) __attribute__((alias("return_not_implemented")))
+#define BY_LAST_ERROR(name) DWORD_PTR name(void) __attribute__((alias("set_not_implemented_error")))
 
 #pragma GCC visibility push(default)
 

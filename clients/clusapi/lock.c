@@ -10,7 +10,7 @@
 
 #include <ClusAPI.h>
 
-enum { REASON_BYTES_MAX = 4096 }; /* The cluster enforces a lower limit. */
+enum { REASON_BYTES_MAX = 4096 }; /* The cluster's own length limit is stricter. */
 
 /* Make `call` for the resource of the calling service. The service may lack even the read access
  * that a session needs, so the call goes straight to its node. */
@@ -28,8 +28,8 @@ static uint32_t call_for_own_resource(struct call call, struct arena *a, const s
     return reason_report(code, call.method, message);
 }
 
-static uint32_t call_for_handle(HRESOURCE handle, struct call call, struct arena *a,
-                                const struct value **ret)
+static uint32_t send_resource_change(HRESOURCE handle, struct call call, struct arena *a,
+                                     const struct value **ret)
 {
     struct object *o = NULL;
     uint32_t code = object_get_for_change(handle, HANDLE_RESOURCE, &o);
@@ -49,8 +49,9 @@ static uint32_t send_lock_request(HRESOURCE handle, const char *method, const st
     const struct call call = {.method = method, .fields = fields};
     const struct value *answer = NULL;
     struct arena a = {0};
-    uint32_t code = handle == HOLDFAST_OWN_RESOURCE ? call_for_own_resource(call, &a, &answer)
-                                                    : call_for_handle(handle, call, &a, &answer);
+    uint32_t code = handle == HOLDFAST_OWN_RESOURCE
+                        ? call_for_own_resource(call, &a, &answer)
+                        : send_resource_change(handle, call, &a, &answer);
 
     if (code == ERROR_SUCCESS && ret_lock != NULL)
         *ret_lock = value_number(answer, "lock");
@@ -96,7 +97,7 @@ static FILETIME get_field_as_filetime(const struct value *lock, const char *key)
     return stamp_ms != 0 ? filetime_from_unix_ms(stamp_ms) : (FILETIME){0};
 }
 
-static void lock_copy_out(const struct value *lock, HOLDFAST_LOCK *ret)
+static void lock_from_reply(const struct value *lock, HOLDFAST_LOCK *ret)
 {
     ret->Id = value_number(lock, "id");
     ret->Holder = text_field_is(lock, "holder", "driver")    ? HoldfastLockHolderDriver
@@ -123,7 +124,7 @@ DWORD WINAPI HoldfastGetResourceLocks(HRESOURCE hResource, HOLDFAST_LOCK *pLocks
         code = ERROR_CLUSTER_INCOMPATIBLE_VERSIONS;
     if (code == ERROR_SUCCESS) {
         for (uint32_t i = 0; pLocks != NULL && i < locks->len && i < *lpcLocks; i++)
-            lock_copy_out(&locks->items[i], &pLocks[i]);
+            lock_from_reply(&locks->items[i], &pLocks[i]);
         code = pLocks != NULL && locks->len > *lpcLocks ? ERROR_MORE_DATA : ERROR_SUCCESS;
         *lpcLocks = locks->len;
     }

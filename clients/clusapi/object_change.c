@@ -1,4 +1,4 @@
-/* Changes to the objects of object.h. */
+/* Sends the API calls that change or rename a cluster object (object.h). */
 #include "base/text.h"
 #include "clients/clusapi/answer.h"
 #include "clients/clusapi/operation.h"
@@ -87,7 +87,7 @@ uint32_t object_rename(void *handle, enum handle_kind kind, const char *method, 
         code = wide_to_utf8(name, NAME_BYTES_MAX, &a, &call.new_name);
     if (code == ERROR_SUCCESS)
         code = object_send(o, &call);
-    /* A cluster that supports renames also accepts IDs, even if the session saw a lower level. */
+    /* The rename proves a functional level at which objects can be addressed by ID. */
     if (code == ERROR_SUCCESS)
         session_note_level(o->session, GUID_LEVEL);
     handled_release(o);

@@ -21,7 +21,7 @@ ULONGLONG WINAPI HoldfastGetLastOperation(void)
     return last_operation;
 }
 
-static void outcome_copy_out(const struct value *answer, HOLDFAST_OUTCOME *ret)
+static void outcome_from_reply(const struct value *answer, HOLDFAST_OUTCOME *ret)
 {
     DWORD count = ARRAYSIZE(ret->Message);
 
@@ -48,7 +48,7 @@ static DWORD outcome_poll(struct session *s, uint64_t id, bool *ret_watched, HOL
 
     *ret_watched = stage == STAGE_WATCHED;
     if (stage == STAGE_DECIDED)
-        outcome_copy_out(answer, ret);
+        outcome_from_reply(answer, ret);
     else if (stage != STAGE_MISSING)
         code = ERROR_IO_PENDING;
     else if (code == ERROR_SUCCESS || outcome_is_missing(code))

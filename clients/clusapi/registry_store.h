@@ -12,7 +12,7 @@ enum { KEY_PATH_BYTES_MAX = 16384 };
 
 struct key_value {
     const char *name;
-    uint32_t type; /* REG_... */
+    uint32_t type; /* The registry type, such as REG_SZ. */
     const uint8_t *data;
     size_t len;
 };

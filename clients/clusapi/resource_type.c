@@ -16,8 +16,8 @@ static bool is_ocf_type(const char *type)
     return strncmp(type, OCF_PREFIX, strlen(OCF_PREFIX)) == 0;
 }
 
-static uint32_t fetch_description(struct session *s, const char *name, struct arena *a,
-                                  const struct value **ret)
+static uint32_t fetch_type_description(struct session *s, const char *name, struct arena *a,
+                                       const struct value **ret)
 {
     return session_call(s, &(struct call){.method = "type.get", .name = name}, a, ret);
 }
@@ -54,7 +54,8 @@ uint32_t type_look_up(struct session *s, const char *name, struct arena *a, stru
     uint32_t code = type_look_up_custom(s, name, a, ret);
 
     if (code == ERROR_SUCCESS)
-        code = fetch_description(s, ret->agent != NULL ? ret->agent : name, a, &ret->description);
+        code =
+            fetch_type_description(s, ret->agent != NULL ? ret->agent : name, a, &ret->description);
     if (code == ERROR_SUCCESS && ret->agent == NULL)
         ret->name = value_text(ret->description, "name");
     return code;
@@ -186,11 +187,12 @@ static uint32_t type_create(struct session *s, const char *name, const char *sho
         return ERROR_INVALID_NAME;
     if (agent == NULL)
         return ERROR_CALL_NOT_IMPLEMENTED;
-    /* Programs for releases without a built-in "Network Name" type register an agent as that. */
-    if (!name_equal(name, agent) && fetch_description(s, name, a, &description) == ERROR_SUCCESS &&
+    /* Refuse an existing type name, except "Network Name": older programs register that type. */
+    if (!name_equal(name, agent) &&
+        fetch_type_description(s, name, a, &description) == ERROR_SUCCESS &&
         !text_field_is(description, "name", "Network Name"))
         return ERROR_ALREADY_EXISTS;
-    uint32_t code = fetch_description(s, agent, a, &description);
+    uint32_t code = fetch_type_description(s, agent, a, &description);
     if (code != ERROR_SUCCESS)
         return code;
     const struct key_step steps[] = {

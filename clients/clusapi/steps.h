@@ -7,7 +7,7 @@
 #include "clients/clusapi/call_encode.h"
 #include "clients/clusapi/object.h"
 
-enum { STEPS_MAX = 1024 }; /* Of one dry run. */
+enum { STEPS_MAX = 1024 }; /* The most API calls in one dry run. */
 
 /* In a dry run, this step lets the starts and stops of the earlier steps finish. */
 #define STEP_WAIT ((struct call){.method = "wait"})

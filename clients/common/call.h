@@ -9,7 +9,7 @@ struct cli;
 
 /* The result of an API call to the cluster. */
 struct call_outcome {
-    uint32_t code;       /* 0: done. */
+    uint32_t code;       /* The error code; 0 on success. */
     bool from_node;      /* `code` comes from a node, not from the connection. */
     bool maybe_done;     /* A modifying call was sent, but not answered. */
     const char *message; /* The error message, allocated in the arena; "" if none. */

@@ -10,7 +10,7 @@ enum outcome_stage {
      * then may a client rely on the present state. */
     STAGE_MISSING,
     STAGE_UNDER_WAY,
-    STAGE_WATCHED, /* The state is reached, and a service must stay Online for a few seconds. */
+    STAGE_WATCHED, /* The service has started, and is being watched for an early failure. */
     STAGE_DECIDED,
 };
 

@@ -53,7 +53,7 @@ uint32_t request_attempt(struct client *c, const struct request_attempt *attempt
     struct bytes encoded = BYTES_INIT;
     uint32_t code = 0;
 
-    /* Ask for no deadline: a service may lock its resource, even if it may not read the time. */
+    /* Locks get no retry deadline: a service may lack permission to read the cluster's time. */
     if (once != NULL && (strcmp(attempt->method, "resource.lock") == 0 ||
                          strcmp(attempt->method, "resource.unlock") == 0))
         once_skip_deadline(once);

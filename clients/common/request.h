@@ -37,7 +37,7 @@ uint32_t request_call(struct client *c, const char *method, const struct value *
 /* One attempt at a call that may be repeated, at the same node or at another. */
 struct request_attempt {
     const char *method;
-    const struct call_params *params; /* For a change, with `client` and `seq`. */
+    const struct call_params *params; /* A write includes its retry id: `client` and `seq`. */
     struct once *once; /* The exactly-once state of all attempts at a write; NULL for a read. */
     unsigned ask_ms, answer_ms; /* Timeouts for once_request_deadline(), and for the call itself. */
 };

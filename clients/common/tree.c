@@ -33,7 +33,7 @@ struct value tree_bool(bool b)
     return (struct value){.type = VALUE_BOOL, .boolean = b};
 }
 
-/* The capacity is always a power of two, so `count` shows when it is used up. */
+/* The array's capacity is not stored: it is full when `count` is 0 or a power of two. */
 void *tree_grow(struct arena *a, const void *items, size_t count, size_t size)
 {
     void *larger;

@@ -5,8 +5,8 @@
 #include "base/value.h"
 
 #define TREE_NIL ((struct value){.type = VALUE_NIL})
-#define TREE_MAP ((struct value){.type = VALUE_MAP})     /* Empty; for tree_put(). */
-#define TREE_ARRAY ((struct value){.type = VALUE_ARRAY}) /* Empty; for tree_append(). */
+#define TREE_MAP ((struct value){.type = VALUE_MAP})     /* An empty map, for tree_put(). */
+#define TREE_ARRAY ((struct value){.type = VALUE_ARRAY}) /* An empty array, for tree_append(). */
 
 /* A read-only map that lives until the end of the enclosing block:
  * TREE_OF(TREE_PAIR("name", tree_text(name)), TREE_PAIR("stale", tree_bool(true))). */
@@ -17,8 +17,8 @@
                            .pairs = (struct value_pair[]){__VA_ARGS__}})
 #define TREE_PAIR(key, item) ((struct value_pair){tree_text(key), (item)})
 
-struct value tree_or_nil(const struct value *v); /* NULL gives nil. */
-struct value tree_text(const char *text); /* NULL gives nil. */
+struct value tree_or_nil(const struct value *v); /* Get *v, or a nil value if `v` is NULL. */
+struct value tree_text(const char *text);        /* Wrap a string; NULL gives a nil value. */
 struct value tree_number(int64_t number);
 struct value tree_uint(uint64_t number);
 struct value tree_bool(bool b);

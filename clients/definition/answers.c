@@ -23,7 +23,7 @@ static struct remote_call make_read_call(struct remote *r, const char *method, c
     return call;
 }
 
-static bool call_into(struct remote *r, struct remote_call *call, struct value *ret)
+static bool call_and_store_reply(struct remote *r, struct remote_call *call, struct value *ret)
 {
     const struct value *answer;
 
@@ -45,7 +45,7 @@ static bool call_read_method(struct remote *r, const char *method, struct value 
 {
     struct remote_call call = make_read_call(r, method, NULL, NULL, false);
 
-    return call_into(r, &call, ret);
+    return call_and_store_reply(r, &call, ret);
 }
 
 static bool read_names(struct remote *r, const char *method, const struct cluster_answers *all,
@@ -64,7 +64,7 @@ static bool read_names(struct remote *r, const char *method, const struct cluste
             tree_put(r->arena, &call.params, "sets", tree_bool(true));
         if (after != NULL)
             tree_put(r->arena, &call.params, "after", tree_text(after));
-        if (!call_into(r, &call, &page))
+        if (!call_and_store_reply(r, &call, &page))
             return false;
         after = request_append_page(r->arena, ret, &page);
     } while (after != NULL);
@@ -133,7 +133,8 @@ static bool read_types(struct remote *r, const struct value *tree, struct cluste
         struct value type = TREE_NIL;
 
         call.tolerates = is_type_error;
-        if (call_into(r, &call, &type) || call.refused == ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED)
+        if (call_and_store_reply(r, &call, &type) ||
+            call.refused == ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED)
             tree_put(r->arena, &all->types, name, type);
         else if (call.refused == 0)
             return false;

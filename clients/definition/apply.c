@@ -95,7 +95,7 @@ static bool await_next_batch(struct remote *r, const struct planned *p)
     return ok && failure.code == 0;
 }
 
-/* An earlier apply may have begun stops that must finish before this apply starts anything. */
+/* Wait for the stops that an earlier apply has begun, before this apply starts anything. */
 static bool await_earlier_stops(struct remote *r, const struct planned *p)
 {
     struct value groups = TREE_MAP;
@@ -214,8 +214,8 @@ static void report_mismatches(struct remote *r, const struct mismatches *m)
     bytes_release(&cause);
 }
 
-/* An alternative in an `or` dependency stays Offline on a node that cannot run it; no failure. */
-static bool is_unused_provider(const struct value *resource)
+/* Return whether a resource is an `or` alternative that its node cannot run; that is no failure. */
+static bool is_unused_alternative(const struct value *resource)
 {
     return value_text(resource, "unused")[0] != '\0';
 }
@@ -231,8 +231,8 @@ static bool check_state_after_step(struct remote *r, const struct step *step, st
 
     /* A group without resources is always Offline. */
     const struct value *resources = ok ? value_get(object, "resources") : NULL;
-    if (ok && !value_is_str(value_get(object, "state"), desired) && !is_unused_provider(object) &&
-        (resources == NULL || resources->len > 0))
+    if (ok && !value_is_str(value_get(object, "state"), desired) &&
+        !is_unused_alternative(object) && (resources == NULL || resources->len > 0))
         add_state_mismatch(r, m, step->group, about, value_text(object, "state"), desired,
                            format_why_command(&a, step->name));
     arena_release(&a);
@@ -257,7 +257,8 @@ static const struct goal *find_unmet_goal(const struct goal goals[], unsigned co
         const struct value *found = tree_find_named(&resources, goal->name);
 
         *ret_state = found != NULL ? value_text(found, "state") : "gone";
-        if ((goal->is_online && strcmp(*ret_state, "Online") != 0 && !is_unused_provider(found)) ||
+        if ((goal->is_online && strcmp(*ret_state, "Online") != 0 &&
+             !is_unused_alternative(found)) ||
             (goal->is_offline && strcmp(*ret_state, "Offline") != 0 &&
              strcmp(*ret_state, "Failed") != 0))
             return goal;
@@ -267,8 +268,8 @@ static const struct goal *find_unmet_goal(const struct goal goals[], unsigned co
 
 /* Wait for restarts and failovers of one group, and record a mismatch unless its resources reach
  * the desired states in `goals`. */
-static bool await_goals(struct remote *r, const struct goal goals[], unsigned count,
-                        struct mismatches *m)
+static bool await_group_desired_states(struct remote *r, const struct goal goals[], unsigned count,
+                                       struct mismatches *m)
 {
     bool ok = true, waits = true;
 
@@ -334,7 +335,7 @@ bool plan_await_desired_states(struct remote *r, const struct planned *p)
     for (unsigned first = 0, next = 0; ok && first < plan->goal_count; first = next) {
         while (next < plan->goal_count && plan->goals[next].group == plan->goals[first].group)
             next++;
-        ok = await_goals(r, &plan->goals[first], next - first, &mismatches);
+        ok = await_group_desired_states(r, &plan->goals[first], next - first, &mismatches);
     }
     if (ok && mismatches.groups.len > 0)
         report_mismatches(r, &mismatches);

@@ -8,7 +8,7 @@
 void step_failure_report(struct remote *r, const struct step_failure *f)
 {
     r->outcome = f->outcome;
-    /* An operation's outcome message already names the object. */
+    /* Leave out the object's name if the operation's outcome message already has it. */
     r->refuse(r, f->outcome == NULL ? f->about : NULL, f->code, f->cause, f->remedy);
 }
 
@@ -35,8 +35,9 @@ static bool outcome_read(struct remote *r, uint64_t index, struct arena *a,
 }
 
 /* Poll step `i` once. *ret_stage is STAGE_DECIDED if nothing is left to wait for. */
-static bool step_poll(struct remote *r, const struct planned *p, unsigned i, struct arena *a,
-                      enum outcome_stage *ret_stage, struct step_failure *f)
+static bool poll_step_outcome(struct remote *r, const struct planned *p, unsigned i,
+                              struct arena *a, enum outcome_stage *ret_stage,
+                              struct step_failure *f)
 {
     const struct step *step = &p->plan.steps[i];
     const struct value *outcome, *object;
@@ -50,7 +51,7 @@ static bool step_poll(struct remote *r, const struct planned *p, unsigned i, str
     if (!remote_read_object(r, step->noun, step->name, a, &object))
         return false;
     const struct value *resources = value_get_array(object, "resources");
-    if (resources != NULL && resources->len == 0) /* An empty group may be defined online. */
+    if (resources != NULL && resources->len == 0) /* Starting an empty group counts as success. */
         return true;
     if (stage == STAGE_DECIDED) {
         f->code = (uint32_t)value_number(outcome, "code");
@@ -82,7 +83,7 @@ bool await_step(struct remote *r, const struct planned *p, unsigned i, struct st
     for (long pause_ms = POLL_MS_MIN;;) {
         enum outcome_stage stage;
         struct arena a = {0};
-        bool ok = step_poll(r, p, i, &a, &stage, ret);
+        bool ok = poll_step_outcome(r, p, i, &a, &stage, ret);
 
         arena_release(&a);
         if (!ok || stage == STAGE_DECIDED)

@@ -25,7 +25,7 @@ uint64_t get_settings_index(const struct cluster_answers *answers);
 #define CREATED_MEANWHILE_REMEDY \
     "apply the file again; another client may be applying it at the same time"
 
-/* (apply.c) */
+/* Classify a plan's step. These functions are in apply.c. */
 bool step_is_creation(const struct step *step); /* The step creates a group or resource. */
 bool step_is_start(const struct step *step);
 bool step_is_stop(const struct step *step);
@@ -41,7 +41,7 @@ const char *format_why_command(struct arena *a, const char *name);
 
 /* The reason why a start or stop has failed. The strings are allocated in the remote's arena. */
 struct step_failure {
-    uint32_t code;       /* 0: it has succeeded. */
+    uint32_t code;       /* The error code; 0 if the step has succeeded. */
     const char *outcome; /* The operation's outcome; NULL if the cluster has recorded none. */
     const char *about, *cause, *remedy;
 };

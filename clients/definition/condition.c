@@ -24,7 +24,7 @@ static int compare_expected(const void *a, const void *b)
     return order != 0 ? order : name_compare(left->name, right->name);
 }
 
-/* Fence devices and networks count as settings of the cluster. */
+/* Find an object's expected version. Fence devices and networks share the cluster's version. */
 static struct expectation *find_expected_version(const struct planned *p, const char *noun,
                                                  const char *name)
 {
@@ -41,7 +41,8 @@ static void add_expected_version(struct arena *a, struct planned *p, struct expe
     p->expectations[p->expectation_count++] = e;
 }
 
-static void add_versions(struct arena *a, struct planned *p, const char *noun, struct value answers)
+static void add_expected_versions(struct arena *a, struct planned *p, const char *noun,
+                                  struct value answers)
 {
     for (uint32_t i = 0; i < answers.len; i++)
         add_expected_version(a, p,
@@ -63,10 +64,11 @@ void record_versions(struct arena *a, struct planned *p, const struct cluster_an
     add_expected_version(
         a, p,
         (struct expectation){"cluster", "", value_number(&answers->cluster, "changed_index"), 0});
-    add_versions(a, p, "node", answers->nodes);
-    add_versions(a, p, "group", answers->groups);
+    add_expected_versions(a, p, "node", answers->nodes);
+    add_expected_versions(a, p, "group", answers->groups);
     for (uint32_t i = 0; i < answers->groups.len; i++)
-        add_versions(a, p, "resource", tree_array_at(&answers->groups.items[i], "resources"));
+        add_expected_versions(a, p, "resource",
+                              tree_array_at(&answers->groups.items[i], "resources"));
     for (unsigned i = 0; i < p->plan.step_count; i++) {
         const struct step *step = &p->plan.steps[i];
 
@@ -76,7 +78,7 @@ void record_versions(struct arena *a, struct planned *p, const struct cluster_an
     qsort(p->expectations, p->expectation_count, sizeof *p->expectations, compare_expected);
 }
 
-/* ------------------------------------------------------- since a former plan */
+/* ------------------------------------------- changes since the approved plan */
 
 static bool report_concurrent_change(struct remote *r, const struct planned *p, const char *key,
                                      const char *what, uint64_t index)
@@ -89,8 +91,8 @@ static bool report_concurrent_change(struct remote *r, const struct planned *p, 
     return false;
 }
 
-static bool check_object(struct remote *r, const struct planned *p, const char *key,
-                         const char *noun, const char *name)
+static bool check_object_unchanged(struct remote *r, const struct planned *p, const char *key,
+                                   const char *noun, const char *name)
 {
     const struct expectation *e = find_expected_version(p, noun, name);
 
@@ -111,10 +113,11 @@ static bool check_defined_objects_unchanged(struct remote *r, const struct plann
         const struct value *tables = &root->pairs[i].value;
 
         if (strcmp(noun, "cluster") == 0)
-            ok = check_object(r, p, noun, noun, "");
+            ok = check_object_unchanged(r, p, noun, noun, "");
         else
             for (uint32_t k = 0; ok && k < tables->len; k++)
-                ok = check_object(r, p, tables->pairs[k].key.str, noun, tables->pairs[k].key.str);
+                ok = check_object_unchanged(r, p, tables->pairs[k].key.str, noun,
+                                            tables->pairs[k].key.str);
     }
     return ok;
 }
@@ -214,13 +217,14 @@ bool check_step_precondition(struct remote *r, const struct planned *p, const st
     return ok && cause == NULL;
 }
 
-/* After a quorum recovery the plan's epoch is stale, so the cluster refuses the next step. */
+/* Tag a log index with the plan's epoch, so that the next step fails after a quorum recovery. */
 static uint64_t add_plan_epoch_to_index(const struct planned *p, uint64_t index)
 {
     return p->index >> TOKEN_INDEX_BITS << TOKEN_INDEX_BITS | index;
 }
 
-static void expect_index(struct planned *p, const char *noun, const char *name, uint64_t index)
+static void set_expected_version(struct planned *p, const char *noun, const char *name,
+                                 uint64_t index)
 {
     struct expectation *e = p->index != 0 ? find_expected_version(p, noun, name) : NULL;
 
@@ -230,9 +234,9 @@ static void expect_index(struct planned *p, const char *noun, const char *name, 
 
 void plan_record_own_change(struct planned *p, const struct step *about, uint64_t index)
 {
-    expect_index(p, about->noun, about->name, index);
+    set_expected_version(p, about->noun, about->name, index);
     if (about->group != NULL)
-        expect_index(p, "group", about->group, index);
+        set_expected_version(p, "group", about->group, index);
 }
 
 void expected_versions_update(struct planned *p, const struct step *step, uint64_t index)

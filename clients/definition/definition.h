@@ -14,10 +14,10 @@
 
 /* A cluster's objects, as replies to the API calls of docs/api/calls.md. Nil is an empty reply. */
 struct cluster_answers {
-    struct value cluster;   /* cluster.get */
-    struct value nodes;     /* node.list */
-    struct value networks;  /* network.list */
-    struct value fencing;   /* fence.list */
+    struct value cluster;   /* The reply to cluster.get. */
+    struct value nodes;     /* The reply to node.list. */
+    struct value networks;  /* The reply to network.list. */
+    struct value fencing;   /* The reply to fence.list. */
     struct value groups;    /* An array of group.get replies, for the groups to export or plan. */
     struct value resources; /* resource.list; names suffice. Only for a plan. */
     /* A map from the types of definition_list_agent_types() to their type.get replies; nil if a
@@ -53,7 +53,7 @@ struct difference {
 /* One step of a plan: a call that changes the cluster. */
 struct step {
     const char *method;
-    struct value params; /* May hold secrets. */
+    struct value params; /* The API call's parameters, which may hold secrets. */
     const char *noun;    /* The kind of object that the step changes. */
     const char *name;    /* The object's name; points into the definition, if defined there. */
     const char *group;   /* The object's group, or NULL. Equal groups have equal pointers. */
@@ -74,12 +74,12 @@ enum shortfall {
 
 /* The desired outcome for one resource of the definition. */
 struct goal {
-    const char *name, *group;   /* The pointers are comparable, as in struct step. */
+    const char *name, *group;   /* Resource and group; equal groups have equal pointers. */
     bool is_online, is_offline; /* Both false: no desired state, or a provider is to be offline. */
     bool is_of_whole_group; /* All resources of its group are to be online. */
     bool is_held;           /* The cluster is stopped, so apply starts nothing. */
     bool needs_new_apply;   /* `cluster start` may not start the resource either. */
-    bool is_reverted;       /* The definition restores the properties in use. */
+    bool is_reverted;       /* The file undoes the resource's pending property changes. */
     const char *state;      /* The resource's current state; NULL if it is new. */
     enum shortfall shortfall;
 };

@@ -7,7 +7,7 @@
 #include "clients/definition/calls.h"
 #include "groupmgr/claim.h"
 
-/* A slow node delays each prediction. Disks beyond the time limit are reported during the apply. */
+/* Limits of predicting disk protection. Disks not covered in time are reported during the apply. */
 enum { PREDICTION_MS_MAX = 5000, DESCRIBED_MAX = 64 };
 
 static const struct step *find_step(const struct plan *plan, const char *method, const char *name)
@@ -47,8 +47,8 @@ static void add_providers(struct arena *a, const struct plan *plan, const char *
     }
 }
 
-/* An older node lacks this API call, and a read-only user may not make it; the plan stays valid. */
-static bool tolerates_all(uint32_t code)
+/* Ignore any error of the prediction call: old nodes lack it, and read-only users are refused. */
+static bool tolerates_any_error(uint32_t code)
 {
     return code != 0;
 }
@@ -60,7 +60,8 @@ bool predict_disk_protection(struct remote *r, struct planned *p)
     p->disk_guards = TREE_ARRAY;
     p->predicted = TREE_MAP;
     for (const struct step *s = p->plan.steps; s < p->plan.steps + p->plan.step_count; s++) {
-        struct remote_call call = {.method = "resource.predict_guard", .tolerates = tolerates_all};
+        struct remote_call call = {.method = "resource.predict_guard",
+                                   .tolerates = tolerates_any_error};
         struct value providers = TREE_ARRAY;
         const struct value *answer;
 

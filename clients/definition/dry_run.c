@@ -16,8 +16,8 @@
 enum {
     ITEMS_MAX = 1024, /* The limits of one whatif.run call: all items, and waits. */
     WAITS_MAX = 64,
-    PART_STEPS = 512,       /* A partial dry run takes more groups while it has fewer steps. */
-    PART_BYTES = 512 << 10, /* The same threshold in bytes, since requests have a size limit. */
+    PART_STEPS = 512,       /* When splitting a plan, begin a new part after this many steps. */
+    PART_BYTES = 512 << 10, /* Or after this many bytes, since requests have a size limit. */
     BUSY_PAUSE_MS = 100,    /* A node allows few dry runs at once; other callers retry. */
     BUSY_TRIES = 100,
 };
@@ -26,7 +26,7 @@ enum {
 struct part {
     const struct step *items[ITEMS_MAX];
     unsigned count;
-    uint32_t refused; /* By run_dry_run_on_prefix(). */
+    uint32_t refused; /* The error code with which the node refused the dry run, or 0. */
 };
 
 /* -------------------------------------------------------------- one dry run */
@@ -88,7 +88,8 @@ static bool run_dry_run_on_prefix(struct remote *r, struct part *part, unsigned 
     return false;
 }
 
-static const char *locate_step(struct remote *r, const struct planned *p, const struct step *step)
+static const char *format_step_location(struct remote *r, const struct planned *p,
+                                        const struct step *step)
 {
     if (step == NULL)
         return p->path;
@@ -117,7 +118,7 @@ static bool report_refused_step(struct remote *r, const struct planned *p, struc
     if (step != NULL)
         r->blame = (struct blame){.key = find_key_that_caused_error(r->arena, step, code),
                                   .line = toml_line(&p->toml, step->name)};
-    bool ok = run_dry_run_on_prefix(r, part, refused, locate_step(r, p, step), a, &answer);
+    bool ok = run_dry_run_on_prefix(r, part, refused, format_step_location(r, p, step), a, &answer);
     if (ok)
         r->refuse(r, p->path, ERROR_RETRY, "the cluster has changed during the dry run",
                   "try again");
@@ -169,7 +170,7 @@ static bool check_dry_run_replies(struct remote *r, struct planned *p, const str
         if (why[0] == '\0')
             why = arena_printf(a, "%s%s%s", value_text(reply, "message"),
                                detail[0] != '\0' ? ": " : "", detail);
-        r->refuse(r, locate_step(r, p, step), code,
+        r->refuse(r, format_step_location(r, p, step), code,
                   arena_printf(a, "%s would be refused: %s", step->method, why),
                   get_remedy_for_refused_step(step, code));
         return false;
@@ -233,7 +234,7 @@ static void add_group_effects(struct remote *r, struct planned *p, const struct 
     tree_sort(&p->effects);
 }
 
-/* A dry run checks an IP address against the current networks, ignoring earlier network steps. */
+/* Return whether the error may only be due to the dry run ignoring the plan's network changes. */
 static bool is_false_network_refusal(const struct part *part, uint32_t code)
 {
     bool is_of_any =
@@ -355,7 +356,7 @@ static bool validate_properties_locally(struct remote *r, const struct planned *
             t != NULL ? type_values_fault(t, value_get(&s->params, "properties"), r->arena) : NULL;
 
         if (fault != NULL) {
-            r->refuse(r, locate_step(r, p, s), ERROR_INVALID_PARAMETER, fault, NULL);
+            r->refuse(r, format_step_location(r, p, s), ERROR_INVALID_PARAMETER, fault, NULL);
             return false;
         }
     }

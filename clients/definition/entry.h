@@ -19,7 +19,7 @@ enum entry_kind {
 extern const char *const entry_nouns[ENTRY_RESOURCE + 1];
 
 enum desired_state { DESIRED_AS_IS, DESIRED_OFFLINE, DESIRED_ONLINE, DESIRED_ABSENT };
-extern const char *const desired_names[DESIRED_ABSENT + 1]; /* NULL for DESIRED_AS_IS. */
+extern const char *const desired_names[DESIRED_ABSENT + 1]; /* DESIRED_AS_IS has no name: NULL. */
 
 /* The kinds of dependencies between groups, with their names in definitions and in API calls. */
 enum group_link { LINK_ANY_NODE, LINK_SAME_NODE, LINK_START_ONLY, LINK_KINDS };
@@ -42,15 +42,15 @@ struct entry {
     struct value levels; /* A node's fence levels: a map from "1" to "9" to device arrays. */
     const char *subnet;  /* A network's subnet; NULL if not given. */
 
-    /* Of a group. */
+    /* The following members are used only for groups. */
     struct entries resources;
-    bool start_is_coming;    /* The cluster may be about to start its resources. */
+    bool start_is_coming;    /* The cluster may be about to start the group's resources. */
     struct entry **in_order; /* The group's resources, each after its providers. */
     struct value links;      /* A map from provider groups to their enum group_link. */
     unsigned depth;          /* The length of the group's longest chain of provider groups. */
     struct entry *relative;  /* One representative of all groups that dependencies connect. */
 
-    /* Of a resource. */
+    /* The following members are used only for resources. */
     const char *type_name;
     const struct type *type; /* The resource's type; NULL if unknown to this program. */
     bool has_budget;         /* TerminateBudget (`budget_ms`) differs from its derived default. */
@@ -60,7 +60,7 @@ struct entry {
     unsigned provider_count;
     const uint32_t *tokens; /* The parsed expression: groupmgr/state/resources/expression.h. */
     unsigned token_count;
-    enum { UNSEEN, VISITING, ORDERED } visit; /* The mark of the topological sorts. */
+    enum { UNSEEN, VISITING, ORDERED } visit; /* Progress of the topological sort. */
     bool is_blocked; /* A resource that this one depends on should be offline. */
     bool runs;
     const char *present_state; /* The resource's current state, such as "Failed". */

@@ -33,7 +33,7 @@ bool entry_property_may_be_masked(const struct entry *e, const struct property_i
     return info->secret || (info->own && resource_has_agent_type(e));
 }
 
-/* ---------------------------------------------------------------- taking */
+/* -------------------------------------------------------- parsing values */
 
 static const char *normalize_number(struct arena *a, const struct property_info *info,
                                     struct value *v)
@@ -151,10 +151,11 @@ void entry_properties_finish(struct entry *e)
     e->has_budget = e->budget_ms != default_terminate_budget_ms(e);
 }
 
-/* --------------------------------------------------------------- showing */
+/* ----------------------------------------------------- formatting values */
 
 /* Format a number as a keyword, or as a time in the largest unit that divides it, or plainly. */
-static struct value format_measure(struct arena *a, const struct measure *m, struct value v)
+static struct value format_number_with_unit(struct arena *a, const struct measure *m,
+                                            struct value v)
 {
     const char *word = v.type == VALUE_UINT ? measure_get_value_name(m, (uint32_t)v.uint) : NULL;
 
@@ -201,5 +202,7 @@ struct value entry_format_property(struct arena *a, const struct entry *e, const
         v = tree_number(info.preset);
     if (info.secret)
         return mask_secret(a, &info, v);
-    return v.type == VALUE_UINT || v.type == VALUE_INT ? format_measure(a, &info.measure, v) : v;
+    return v.type == VALUE_UINT || v.type == VALUE_INT
+               ? format_number_with_unit(a, &info.measure, v)
+               : v;
 }

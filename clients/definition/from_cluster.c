@@ -60,7 +60,8 @@ static void add_fencing(struct arena *a, struct definition *d, const struct valu
     }
 }
 
-static enum desired_state parse_persistent(const struct value *answer, enum desired_state inherited)
+static enum desired_state parse_desired_state(const struct value *answer,
+                                              enum desired_state inherited)
 {
     const struct value *persistent = value_get(answer, "persistent");
 
@@ -108,7 +109,7 @@ static void add_resource(struct arena *a, const struct cluster_answers *answers,
     r->type_name = value_text(answer, "type");
     r->type = entry_type_find(a, answers, r->type_name);
     r->needs = value_text(answer, "expression");
-    r->state = parse_persistent(answer, group->state);
+    r->state = parse_desired_state(answer, group->state);
     r->runs = !value_is_str(state, "Offline") && !value_is_str(state, "Failed");
     r->present_state = value_text(answer, "state");
     r->has_pending = r->runs && tree_find(answer, "pending_properties").len > 0;
@@ -165,17 +166,17 @@ static void add_group(struct arena *a, struct definition *d, const struct cluste
     struct value preferred = tree_array_at(answer, "preferred");
     struct definition_fault fault;
 
-    g->state = parse_persistent(answer, DESIRED_OFFLINE);
+    g->state = parse_desired_state(answer, DESIRED_OFFLINE);
     g->owners = preferred.len > 0 ? preferred : TREE_NIL;
     g->links = parse_group_dependencies(a, answer);
     for (uint32_t i = 0; i < resources.len; i++)
         add_resource(a, answers, g, &resources.items[i]);
     entries_sort(&g->resources);
-    if (!resolve_needs(a, g, &fault)) /* A cluster's dependencies are valid; else use any order. */
+    if (!resolve_needs(a, g, &fault)) /* Cannot fail for a valid cluster; else use name order. */
         for (unsigned i = 0; i < g->resources.count; i++)
             g->in_order[i] = &g->resources.items[i];
     g->start_is_coming = group_is_about_to_start(answer);
-    /* A group set's own resources never start; one misses its start only if the others run. */
+    /* Look for never started resources; in a group set only if its copies are partly online. */
     if (!g->start_is_coming &&
         (value_get(answer, "members") == NULL || set_has_only_partly_online_copies(answer)))
         treat_unstarted_resources_as_offline(g);

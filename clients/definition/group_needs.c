@@ -2,12 +2,10 @@
 #include "base/text.h"
 #include "clients/definition/planner.h"
 
-/* ------------------------------------------------------------------ order */
-
 struct ordering {
     struct planner *p;
     struct value groups_of_resources; /* A sorted map from defined resources to their groups. */
-    struct entry **next;              /* In the result. */
+    struct entry **next;              /* The next free slot in the sorted output. */
     bool with_present;                /* Dependencies that the plan removes count, too. */
 };
 
@@ -134,11 +132,9 @@ struct entry **planner_order_groups(struct planner *p)
     tree_sort(&o.groups_of_resources);
     if (sort_groups_topologically(&o, order))
         return order;
-    o.with_present = false; /* Retry: the plan may reverse a dependency. */
+    o.with_present = false; /* A reversed dependency looks like a cycle: ignore the old ones. */
     return sort_groups_topologically(&o, order) ? order : NULL;
 }
-
-/* ------------------------------------------------------------------ steps */
 
 static unsigned count_running_resources(const struct entry *g)
 {

@@ -62,7 +62,7 @@ bool plan_compute_and_simulate(struct remote *r, struct planned *p, bool deletes
     struct definition_fault fault;
 
     if (p->toml.root.type != VALUE_MAP || p->toml.root.len == 0) {
-        /* Most likely the command that should have generated the definition has failed. */
+        /* Refuse an empty definition: the command that generated it has probably failed. */
         r->refuse(r, p->path, ERROR_INVALID_DATA, "the file defines nothing",
                   "`holdfast export` writes a definition that you can use as a starting point");
         return false;
@@ -91,7 +91,7 @@ bool plan_change_waits_for_start(const struct planned *p, const struct differenc
            tree_find_sorted(d->runs ? &p->deferred : &p->unstarted, d->name).type != VALUE_NIL;
 }
 
-/* The parameters of steps are left out: they may hold secrets. */
+/* The plan's report omits the steps' parameters, which may hold secrets. */
 struct value plan_build_report(struct arena *a, const struct planned *p, bool applied)
 {
     static const char *const actions[] = {[DIFFERENCE_NEW] = "create",

@@ -5,7 +5,7 @@
 /* Until the steps are sorted, a step's batch is stage * PHASE_BATCHES + its batch in the stage. */
 enum { PHASE_BATCHES = 4 * RESOURCES_MAX };
 
-/* Dependent groups stop and are deleted first: a provider's stop would make them busy. */
+/* Order steps by phase and dependency depth: dependent groups start last, and stop first. */
 static unsigned compute_stage_number(const struct planner *p, enum phase phase)
 {
     unsigned first = phase * GROUP_DEPTH_MAX;

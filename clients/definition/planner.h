@@ -32,8 +32,8 @@ struct planner {
     struct value groups_of_resources; /* A sorted map from all cluster resources to their groups. */
     struct plan plan;
     const char *group;           /* The group whose steps are being made, or NULL. */
-    const char *family;          /* As in struct step. */
-    unsigned depth;              /* Of that group. */
+    const char *family;          /* A name shared by all groups that dependencies connect. */
+    unsigned depth;              /* The current group's dependency depth. */
     bool start_can_wait;         /* The cluster queues the group's start until its providers run. */
     unsigned batches[PHASE_COUNT]; /* The number of the group's operations in each phase. */
 };

@@ -19,9 +19,9 @@ struct property_info {
     bool assignments;        /* MULTI_SZ: each item is NAME=VALUE, and may have several lines. */
     uint32_t min, max;       /* A DWORD's range; values with a keyword may lie outside it. */
     bool is_signed;          /* DWORD: may be negative, down to -max. */
-    uint32_t preset;         /* DWORD. */
+    uint32_t preset;         /* The default of a numeric property. */
     const char *preset_text; /* A description of the default, unless it is a fixed number; or "". */
-    struct measure measure;  /* DWORD. */
+    struct measure measure;  /* The unit and the keywords of a numeric property. */
     const char *description;
 };
 

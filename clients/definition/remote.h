@@ -12,7 +12,7 @@
 /* One call of docs/api/calls.md. */
 struct remote_call {
     const char *method;
-    struct value params; /* A map. */
+    struct value params; /* The API call's parameters, as a map. */
     bool changing;       /* The call is a change, which the program must make exactly-once. */
     const char *about;   /* The subject of a failure, such as "group web"; may be NULL. */
     /* Return whether the error `code` is expected, and must not be reported. May be NULL. */
@@ -38,11 +38,11 @@ struct remote {
                    const char *remedy);
     /* Report a warning from the cluster that the plan did not predict. May be NULL. */
     void (*warn)(struct remote *r, const char *line);
-    void *data;           /* For the three functions. */
-    struct arena *arena;  /* Gets all results. */
+    void *data;           /* The program's context for the callbacks above. */
+    struct arena *arena;  /* All results are allocated here. */
     uint64_t deadline_ms; /* Deadline of waits for operations (clock_boot_ms()); 0: none. */
     const char *outcome;  /* For `refuse`: the outcome of the failed operation, or NULL. */
-    struct blame blame;   /* For `refuse`. */
+    struct blame blame;   /* For `refuse`: where in the definition file the error is. */
     bool stale;           /* Reads may be answered by a node without quorum. */
 };
 
@@ -60,18 +60,18 @@ struct planned {
     struct value effects; /* A sorted map of the groups that change, as whatif.run reports them. */
     /* An array of {action, name, group, node}: the starts and stops of resources, in order. */
     struct value transitions;
-    bool lacks_transitions; /* Private to transitions.c. */
+    bool lacks_transitions; /* The dry run dropped events, so `transitions` is incomplete. */
     struct value deferred; /* A sorted map of the resources whose changes wait for a start. */
     struct value stopped; /* A sorted map from the resources that the steps stop to their groups. */
     struct value unstarted;          /* A sorted map of the resources that apply will not start. */
     struct value warnings;           /* An array of texts; plan_apply_steps() may add more. */
-    struct value predicted_warnings; /* Private to warnings.c. */
+    struct value predicted_warnings; /* Warnings of the dry run, so that none is repeated. */
     struct value disk_guards;        /* An array of the predicted disk protection of new disks. */
-    struct value predicted;   /* Private to disk_guards.c. */
+    struct value predicted;          /* The resources whose disk protection was predicted. */
     bool is_rehearsed;        /* false: the dry run could not cover all steps. */
     unsigned steps_done;
     uint64_t *indexes;                /* The log index of each executed step. */
-    struct expectation *expectations; /* Private to condition.c. */
+    struct expectation *expectations; /* Object versions, to detect concurrent changes. */
     unsigned expectation_count;
 };
 

@@ -32,8 +32,9 @@ static const char *build_resource_signature(struct arena *a, const struct entry 
 
 /* Get a sorted map from signature to index, for the resources of `group` that the group `other`
  * lacks and that are not yet `paired`. */
-static struct value list_unpaired(struct arena *a, const struct entry *group,
-                                  const struct entry *other, const bool paired[], bool exact)
+static struct value list_rename_candidates(struct arena *a, const struct entry *group,
+                                           const struct entry *other, const bool paired[],
+                                           bool exact)
 {
     struct value map = TREE_MAP;
 
@@ -74,8 +75,8 @@ void warn_of_probable_renames(struct planner *p, const struct entry *want, const
     bool *is_target = arena_alloc(&a, want->resources.count + 1);
 
     for (int pass = 0; pass < 2; pass++) {
-        struct value gone = list_unpaired(&a, have, want, is_source, pass == 0);
-        struct value added = list_unpaired(&a, want, have, is_target, pass == 0);
+        struct value gone = list_rename_candidates(&a, have, want, is_source, pass == 0);
+        struct value added = list_rename_candidates(&a, want, have, is_target, pass == 0);
 
         for (uint32_t i = 0, k = 0; i < gone.len && k < added.len;) {
             int order = name_compare(gone.pairs[i].key.str, added.pairs[k].key.str);

@@ -6,7 +6,7 @@
 #include "base/format/shell_quote.h"
 #include "clients/definition/calls.h"
 
-/* The cluster reports each property change as pending, even a change back to the value in use. */
+/* Remove from the pending changes each resource whose properties return to the values in use. */
 static void drop_reverted_pending_changes(struct arena *a, struct planned *p)
 {
     struct value reverted = TREE_MAP, deferred = TREE_MAP;

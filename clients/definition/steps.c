@@ -153,7 +153,8 @@ static struct value map_resources_to_groups(struct arena *a, const struct value 
 
 /* Refuse a plan that adds too many objects to the `count` that exist; a dry run that is split into
  * parts would not notice. Deletions do not help, since they come after all creations. */
-static bool check_limit(const struct planner *p, const char *noun, uint64_t count, unsigned max)
+static bool check_object_limit(const struct planner *p, const char *noun, uint64_t count,
+                               unsigned max)
 {
     const char *first_beyond = NULL;
 
@@ -208,8 +209,8 @@ bool definition_plan(struct arena *a, const struct value *tree,
         if (groups == NULL || !planner_plan_group(&p, groups[i]))
             return false;
     planner_sort_steps(&p);
-    if (!check_limit(&p, "group", answers->group_count, GROUPS_MAX) ||
-        !check_limit(&p, "resource", answers->resources.len, RESOURCES_MAX))
+    if (!check_object_limit(&p, "group", answers->group_count, GROUPS_MAX) ||
+        !check_object_limit(&p, "resource", answers->resources.len, RESOURCES_MAX))
         return false;
     *ret = p.plan;
     return true;

@@ -14,7 +14,8 @@ struct group_plan {
     bool has_late_needs, has_starts;
 };
 
-static const struct entry *find_existing(const struct group_plan *g, const struct entry *want)
+static const struct entry *find_existing_resource(const struct group_plan *g,
+                                                  const struct entry *want)
 {
     return entries_find(&g->have->resources, want->name);
 }
@@ -27,7 +28,7 @@ static bool must_stop(const struct entry *want, const struct entry *have)
            (want->state == DESIRED_ONLINE && want->is_blocked && !have->is_blocked);
 }
 
-/* Starting a resource whose provider should be offline would start that provider, too. */
+/* Return whether to start a resource: not if that would start a dependency meant to be offline. */
 static bool must_start(const struct entry *want, const struct entry *have)
 {
     return want->state == DESIRED_ONLINE && !want->is_blocked &&
@@ -72,13 +73,13 @@ static void plan_possible_owners(const struct group_plan *g, const struct entry 
                  "node", nodes.items[0]);
 }
 
-/* A new provider in an `or` must be declared before its start, since the node may not suit it. */
+/* Check the dependencies against running resources only: a new `or` alternative may not start. */
 static bool dependencies_are_running(const struct group_plan *g, const struct entry *want)
 {
     bool runs[PROVIDERS_MAX];
 
     for (unsigned i = 0; i < want->provider_count; i++) {
-        const struct entry *provider = find_existing(g, want->providers[i]);
+        const struct entry *provider = find_existing_resource(g, want->providers[i]);
 
         runs[i] = provider != NULL && provider->runs;
         if (runs[i] && must_stop(want->providers[i], provider) && want->tokens != NULL)
@@ -169,9 +170,9 @@ static void plan_starts_and_stops(const struct group_plan *g)
     for (unsigned i = 0; i < count; i++) {
         const struct entry *early = g->want->in_order[i], *late = g->want->in_order[count - 1 - i];
 
-        if (must_stop(late, find_existing(g, late)))
+        if (must_stop(late, find_existing_resource(g, late)))
             planner_add_operation(p, stops, "resource.offline", late);
-        if (must_start(early, find_existing(g, early)))
+        if (must_start(early, find_existing_resource(g, early)))
             tree_put(p->arena, planner_add_operation(p, PHASE_START, "resource.online", early),
                      "flags", tree_number(FLAG_BEST_NODE));
     }
@@ -182,7 +183,7 @@ static void plan_starts_and_stops(const struct group_plan *g)
         const struct entry *r = g->want->in_order[i];
 
         if (r->state != DESIRED_AS_IS &&
-            r->state != state_after_operations(g, r, find_existing(g, r)))
+            r->state != state_after_operations(g, r, find_existing_resource(g, r)))
             tree_put(p->arena, planner_add_step(p, last, "resource.set", r), "persistent",
                      tree_bool(r->state == DESIRED_ONLINE));
     }
@@ -244,7 +245,7 @@ static void record_desired_outcomes(const struct group_plan *g)
     for (unsigned i = 0; i < g->want->resources.count; i++)
         whole &= g->want->resources.items[i].state == DESIRED_ONLINE;
     for (unsigned i = 0; i < g->want->resources.count; i++) {
-        const struct entry *want = g->want->in_order[i], *have = find_existing(g, want);
+        const struct entry *want = g->want->in_order[i], *have = find_existing_resource(g, want);
         struct goal goal = {.name = want->name,
                             .group = g->want->name,
                             .is_online = want->state == DESIRED_ONLINE && !want->is_blocked,
@@ -271,7 +272,7 @@ static void record_desired_outcomes(const struct group_plan *g)
 
 static bool plan_resource(struct group_plan *g, const struct entry *want)
 {
-    const struct entry *have = find_existing(g, want);
+    const struct entry *have = find_existing_resource(g, want);
     struct value settings = TREE_ARRAY, properties;
     struct planner *p = g->p;
 
@@ -391,7 +392,7 @@ bool planner_plan_group(struct planner *p, const struct entry *want)
         const struct entry *r = &want->resources.items[i];
 
         g.as_a_whole &= r->state == want->state;
-        g.has_starts |= must_start(r, find_existing(&g, r));
+        g.has_starts |= must_start(r, find_existing_resource(&g, r));
     }
     p->start_can_wait = g.as_a_whole;
     if (!plan_settings(&g, have))

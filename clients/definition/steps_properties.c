@@ -20,8 +20,6 @@ static struct value get_current_property_value(const struct comparison *c, const
     return c->have != NULL ? tree_find(&c->have->properties, name) : TREE_NIL;
 }
 
-/* ------------------------------------------------------------------ masks */
-
 static bool reject_mask_without_secret(const struct comparison *c, const char *name, size_t len)
 {
     return reject_definition(
@@ -77,8 +75,6 @@ static bool resolve_secret_mask(const struct comparison *c, const struct propert
         return reject_mask_without_secret(c, info->name, strlen(info->name));
     return true;
 }
-
-/* ------------------------------------------------------------ differences */
 
 static struct value encode_property(struct arena *a, const struct property_info *info,
                                     struct value v)
@@ -136,7 +132,7 @@ static void compare_terminate_budget(struct comparison *c)
 /* COMPAT(level 3): raising the level sets DiskFencing=none and LeaseLossAction=stop, which earlier
  * files lack. Applying such a file must not reserve a disk, freeze a service or hold a failover
  * back. */
-static bool stays_if_omitted(const struct value_pair *present)
+static bool property_is_kept_if_omitted(const struct value_pair *present)
 {
     if (name_equal(present->key.str, "LeaseLossAction"))
         return present->value.type == VALUE_UINT && present->value.uint == LEASE_LOSS_STOP;
@@ -156,7 +152,8 @@ bool planner_diff_properties(struct planner *p, const struct entry *want, const 
         const char *name = have->properties.pairs[i].key.str;
 
         if (tree_find(&want->properties, name).type == VALUE_NIL &&
-            (!stays_if_omitted(&have->properties.pairs[i]) || value_is_true(&want->defaults, name)))
+            (!property_is_kept_if_omitted(&have->properties.pairs[i]) ||
+             value_is_true(&want->defaults, name)))
             compare_property(&c, name, TREE_NIL);
     }
     compare_terminate_budget(&c);

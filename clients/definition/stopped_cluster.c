@@ -28,7 +28,7 @@ static bool resource_starts_with_cluster(const struct entry *group, const struct
     return false;
 }
 
-/* The object's desired state is offline already, so no step can cancel its later start. */
+/* Warn that `cluster start` will start an object defined as offline; no step can prevent that. */
 static void warn_of_start_with_cluster(struct planner *p, const char *noun, const char *name)
 {
     tree_append(p->arena, &p->plan.warnings,
@@ -52,7 +52,7 @@ void planner_defer_starts(struct planner *p, struct entry *want)
 
         if (r->state == DESIRED_ONLINE) {
             r->is_held = !r->is_blocked;
-            /* A new resource would inherit Online from a group stopped resource by resource. */
+            /* Set a new resource offline, or it would inherit its group's state Online. */
             r->state = now == NULL && is_desired ? DESIRED_OFFLINE : DESIRED_AS_IS;
         } else if (r->state == DESIRED_OFFLINE && resource_starts_with_cluster(have, now)) {
             would_start = true;

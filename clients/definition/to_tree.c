@@ -65,7 +65,7 @@ static bool is_untouched_network(const struct entry *e)
     return e->kind == ENTRY_NETWORK && e->properties.len == 0 && strcmp(e->name, e->subnet) == 0;
 }
 
-/* Applying an export of a stopped cluster must not take the groups offline later. */
+/* Export what `cluster stop` stopped as online, or applying the export later would stop it. */
 static void disregard_cluster_stop(struct entry *group)
 {
     unsigned awaiting = 0;

@@ -15,12 +15,12 @@ struct toml_node;
 
 struct toml {
     struct value root;            /* A map; keys are in the order of the text. */
-    const struct toml_node *keys; /* For toml_line(). */
+    const struct toml_node *keys; /* The list of all parsed keys, with their line numbers. */
 };
 
 /* The first error in a text. It quotes no value, which may be a secret. */
 struct toml_error {
-    unsigned line; /* From 1. */
+    unsigned line; /* The error's line number, counted from 1. */
     const char *cause, *remedy;
 };
 

@@ -6,7 +6,8 @@
 #include "clients/definition/property.h"
 #include "resources/schema/types.h"
 
-static const char *clean_string(struct arena *a, const struct value *text, const char *otherwise)
+static const char *sanitized_string_or(struct arena *a, const struct value *text,
+                                       const char *otherwise)
 {
     return text != NULL && text->type == VALUE_STR ? sanitize_for_terminal(a, text->str, text->len)
                                                    : otherwise;
@@ -15,10 +16,10 @@ static const char *clean_string(struct arena *a, const struct value *text, const
 static const char *text_field_or(struct arena *a, const struct value *v, const char *key,
                                  const char *otherwise)
 {
-    return clean_string(a, value_get(v, key), otherwise);
+    return sanitized_string_or(a, value_get(v, key), otherwise);
 }
 
-static struct measure read_measure(struct arena *a, const struct value *v)
+static struct measure parse_unit_and_keywords(struct arena *a, const struct value *v)
 {
     const struct value *map = value_get_map(v, "words");
     struct measure m = {0};
@@ -33,7 +34,7 @@ static struct measure read_measure(struct arena *a, const struct value *v)
     for (uint32_t i = 0; i < map->len; i++) {
         const struct value *number = &map->pairs[i].value;
 
-        words[i].word = clean_string(a, &map->pairs[i].key, "-");
+        words[i].word = sanitized_string_or(a, &map->pairs[i].key, "-");
         words[i].number = number->type == VALUE_UINT ? (uint32_t)number->uint : 0;
     }
     return m;
@@ -46,7 +47,7 @@ static struct type_property read_property(struct arena *a, const struct value *v
                               .secret = value_is_true(v, "secret"),
                               .assignments = value_is_true(v, "assignments"),
                               .max = UINT32_MAX,
-                              .measure = read_measure(a, v),
+                              .measure = parse_unit_and_keywords(a, v),
                               .default_text = text_field_or(a, v, "default", ""),
                               .description = text_field_or(a, v, "description", "")};
 
@@ -78,7 +79,7 @@ const struct type *parse_type_description(struct arena *a, const struct value *a
                        .property_count = count,
                        .instruction_max = (uint32_t)value_number(instruction, "max"),
                        .instruction_is_text = value_is_true(instruction, "text"),
-                       .instruction = read_measure(a, instruction),
+                       .instruction = parse_unit_and_keywords(a, instruction),
                        .family = text_field_or(a, answer, "family", NULL),
                        .shorthand = text_field_or(a, answer, "shorthand", NULL),
                        .shorthand_property = text_field_or(a, answer, "shorthand_property", ""),

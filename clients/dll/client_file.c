@@ -80,7 +80,7 @@ static const char *parse_setting(struct client_file *f, const char *word, const 
     } else if (name_equal(word, "authority")) {
         f->trusts_system = name_equal(value, "system");
         if (!f->trusts_system)
-            return "the only authority is \"system\"";
+            return "`authority` must be \"system\"";
     } else if (name_equal(word, "token")) {
         if (!is_token(value))
             return "a token must be " TOKEN_PREFIX " and 40 hexadecimal digits";

@@ -28,7 +28,7 @@ struct client_stream {
     struct server server;
     pthread_mutex_t mutex; /* Protects all that follows. */
     pthread_cond_t changed;
-    struct bytes inbox; /* Whole frames. */
+    struct bytes inbox; /* Complete RPC frames that were received but not yet read. */
     bool ended;         /* No more frames will be received. */
     char *refusal;      /* Why the server's certificate was rejected (owned); or NULL. */
 };
@@ -264,7 +264,7 @@ void client_stream_interrupt(struct client_stream *s)
 
 void client_stream_free(struct client_stream *s)
 {
-    DWORD last_error = GetLastError(); /* A cluster API function may have set its error already. */
+    DWORD last_error = GetLastError(); /* Preserve the caller's error across the cleanup. */
 
     client_stream_interrupt(s);
     handled_release(s);

@@ -1,4 +1,4 @@
-/* The functions for paths of this machine, on Windows. */
+/* The ResUtil functions for local file paths, on Windows. */
 #include "clients/clusapi/resutil/resutil.h"
 
 static bool is_slash(WCHAR c)

@@ -56,8 +56,8 @@ static const char *pin_dll_and_get_directory(struct arena *a)
     return slash != NULL ? arena_strndup(a, dll, (size_t)(slash - dll)) : NULL;
 }
 
-static void files_add(struct value *paths, const char *directory, const char *pattern,
-                      struct arena *a)
+static void add_matching_files(struct value *paths, const char *directory, const char *pattern,
+                               struct arena *a)
 {
     WIN32_FIND_DATAW found;
     const char *name;
@@ -84,8 +84,9 @@ static struct value find_client_files(const char *pattern, struct arena *a)
 
     if (named != NULL)
         tree_append(a, &paths, tree_text(named));
-    files_add(&paths, pin_dll_and_get_directory(a), pattern, a);
-    files_add(&paths, user != NULL ? arena_printf(a, "%s\\Holdfast", user) : NULL, pattern, a);
+    add_matching_files(&paths, pin_dll_and_get_directory(a), pattern, a);
+    add_matching_files(&paths, user != NULL ? arena_printf(a, "%s\\Holdfast", user) : NULL, pattern,
+                       a);
     return paths;
 }
 
@@ -210,7 +211,7 @@ static uint32_t open_file_session(const struct client_file *file, struct arena *
     const char *refusal = https_take_refusal(a);
     if (code == RPC_S_SERVER_UNAVAILABLE && refusal != NULL)
         return reason_report(ERROR_ACCESS_DENIED, "OpenCluster", refusal);
-    if (code == RPC_S_SERVER_UNAVAILABLE) /* The last node may have failed with another code. */
+    if (code == RPC_S_SERVER_UNAVAILABLE) /* Keep the last node's message for this code. */
         reason_change_code(code);
     return code;
 }

@@ -10,8 +10,6 @@
 
 #include <bcrypt.h>
 
-/* --------------------------------------------------------------------- text */
-
 char *stpcpy(char *to, const char *from)
 {
     size_t len = strlen(from);
@@ -36,8 +34,6 @@ void *memmem(const void *data, size_t len, const void *part, size_t part_len)
             return (char *)data + at;
     return NULL;
 }
-
-/* ------------------------------------------------------------------ process */
 
 /* getenv() would miss what a program with another C runtime has set. */
 char *secure_getenv(const char *name)
@@ -75,8 +71,6 @@ ssize_t getrandom(void *to, size_t len, unsigned flags)
     return -1;
 }
 
-/* --------------------------------------------------------------------- time */
-
 uint64_t clock_boot_ms(void)
 {
     return GetTickCount64();
@@ -102,8 +96,6 @@ int nanosleep(const struct timespec *duration, struct timespec *ret_left)
     Sleep((DWORD)timespec_to_millis(duration));
     return 0;
 }
-
-/* -------------------------------------------------------------------- locks */
 
 /* Poll, because Windows cannot wait for an SRW lock with a timeout. */
 int pthread_mutex_clocklock(pthread_mutex_t *mutex, int clock, const struct timespec *until)

@@ -80,7 +80,7 @@ void server_close(struct server *s)
     arena_release(&s->arena);
 }
 
-/* ------------------------------------------------------------------- a post */
+/* ------------------------------------------------------------ one HTTP POST */
 
 static const char *failure_text(DWORD error)
 {
@@ -98,7 +98,7 @@ static const char *failure_text(DWORD error)
 }
 
 /* Record the last error of WinHTTP. Returns false. */
-static bool post_fail(struct post *p)
+static bool record_winhttp_error(struct post *p)
 {
     DWORD error = GetLastError();
 
@@ -131,7 +131,7 @@ static bool verify_certificate_of_post(struct post *p)
     struct key_id key;
 
     if (!WinHttpQueryOption(p->request, WINHTTP_OPTION_SERVER_CERT_CONTEXT, &certificate, &size))
-        return post_fail(p);
+        return record_winhttp_error(p);
     p->is_untrusted = !trust_check(&s->file, s->host, certificate, &key);
     CertFreeCertificateContext(certificate);
     if (p->is_untrusted)
@@ -163,7 +163,7 @@ bool post_begin(struct post *p, const struct bytes *frame)
                                     NULL, WINHTTP_FLAG_SECURE);
     if (p->request == NULL || !request_configure(p->request, p->is_stream) ||
         !WinHttpSendRequest(p->request, headers, ARRAYSIZE(headers) - 1, NULL, 0, len, 0))
-        return post_fail(p);
+        return record_winhttp_error(p);
     return verify_certificate_of_post(p);
 }
 
@@ -193,10 +193,10 @@ bool post_send(struct post *p, const struct bytes *frame)
     p->is_sent = true;
     for (DWORD at = 0, written = 0; goes_on && at < body.len; at += written)
         goes_on = WinHttpWriteData(p->request, body.data + at, (DWORD)body.len - at, &written) ||
-                  post_fail(p);
+                  record_winhttp_error(p);
     bytes_release(&body);
-    return goes_on &&
-           (WinHttpReceiveResponse(p->request, NULL) ? check_media_type(p) : post_fail(p));
+    return goes_on && (WinHttpReceiveResponse(p->request, NULL) ? check_media_type(p)
+                                                                : record_winhttp_error(p));
 }
 
 bool post_read(struct post *p, struct bytes *in)
@@ -206,7 +206,7 @@ bool post_read(struct post *p, struct bytes *in)
     /* Read only the available bytes: a larger read would block until its buffer is full. */
     if (!WinHttpQueryDataAvailable(p->request, &len) ||
         (len > 0 && !WinHttpReadData(p->request, bytes_reserve(in, len), len, &len)))
-        return post_fail(p);
+        return record_winhttp_error(p);
     in->len += len;
     return true;
 }

@@ -24,7 +24,7 @@ static bool node_may_be_booting(const struct value *nodes, const struct value *n
     return true;
 }
 
-/* After a power cut a node is Up until its lease expires, which would abort the starts there. */
+/* Return whether a node has proved alive since `before`: a dead node is Up until its lease ends. */
 static bool has_renewed_lease(const struct value *node, const struct value *before)
 {
     return value_get(node, "renewal") == NULL || /* COMPAT(level 2) */

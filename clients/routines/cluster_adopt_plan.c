@@ -28,7 +28,7 @@ struct plan {
     struct value running;   /* From the CIB: the nodes that run each resource, sorted by name. */
     struct value desired;   /* From the CIB: true for each resource that should run. */
     struct value known;     /* The names of the cluster's resources, as a map. */
-    struct group_location *of; /* One for each of s->groups. */
+    struct group_location *of; /* The location of each group in s->groups. */
 };
 
 static struct group_location *location_of(const struct plan *p, const struct scheduled_group *g)
@@ -232,7 +232,7 @@ static const struct value *find_unadopted_promotion(const struct plan *p,
     return NULL;
 }
 
-/* A group can only be moved to where its same-node providers are. */
+/* Plan the move of a group to `node`, after moving the groups that it must be colocated with. */
 static void add_move_step(struct plan *p, const struct scheduled_group *g, const char *node)
 {
     struct group_location *at = location_of(p, g);
@@ -261,7 +261,7 @@ static void add_online_steps(struct plan *p, const struct scheduled_group *g)
     if (at->is_desired) {
         struct value *step = add_step(p, &p->h->steps, "group.online", g->name);
 
-        /* A promotion's start is queued until its copy runs, and so cannot name a node. */
+        /* A group with a promotion gets no target node: its start is queued, which allows none. */
         if (g->set == NULL && find_unadopted_promotion(p, g) == NULL)
             tree_put(p->a, step, "node", tree_text(at->node));
         return;
@@ -310,7 +310,7 @@ static bool set_member_runs_primary(const struct plan *p, const struct scheduled
 }
 
 /* Adopt a set's members one by one, unless all run: starting the set would choose members again. */
-static void add_set_steps(struct plan *p, const struct scheduled_group *set)
+static void add_group_set_adoption_steps(struct plan *p, const struct scheduled_group *set)
 {
     const struct scheduled_group *end = p->s->groups + p->s->group_count;
     uint32_t members = tree_array_at(set->view, "members").len, whole = 0;
@@ -371,7 +371,7 @@ static bool add_adoption_steps(struct plan *p)
             !add_score_step(p, find_unadopted_promotion(p, g), location_of(p, g)->node))
             return false;
     }
-    /* Once agents run under Holdfast, their attributes are newer than those of the CIB. */
+    /* Import the CIB's attributes, unless agents already run here and have set newer values. */
     for (uint32_t i = 0; i < calls.len && !has_begun; i++)
         tree_append(p->a, &p->h->steps, calls.items[i]);
     for (const struct scheduled_group *g = first; g < end; g++)
@@ -380,7 +380,7 @@ static bool add_adoption_steps(struct plan *p)
     for (unsigned depth = 1; depth <= depth_max; depth++) {
         for (const struct scheduled_group *g = first; g < end; g++) {
             if (g->depth == depth && group_is_a_set(g))
-                add_set_steps(p, g);
+                add_group_set_adoption_steps(p, g);
             else if (g->depth == depth && g->set == NULL && location_of(p, g)->node != NULL &&
                      find_unadopted_promotion(p, g) == NULL)
                 add_online_steps(p, g);
@@ -575,5 +575,5 @@ bool cluster_adopt_plan(struct hand_over *h)
         add_start_steps(&p, &s->groups[i]);
     if (h->expected != NULL)
         add_step(&p, &h->starts, "attribute.delete", NEEDS_CIB);
-    return hand_over_check_no_blockers(h, "adopted", "fix that, and repeat the command");
+    return hand_over_check_no_blockers(h, "adopted", "fix these problems, and repeat the command");
 }

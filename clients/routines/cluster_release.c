@@ -51,7 +51,7 @@ static void verify_release(struct hand_over *h)
     }
 }
 
-/* An offline disk stays reserved, which would keep another manager from moving the service. */
+/* Release the disks' SCSI reservations, which would keep another manager from moving services. */
 static void release_reservations(struct hand_over *h)
 {
     struct routine *r = &h->schedule.routine;
@@ -82,7 +82,7 @@ struct routine_result cluster_release_run(struct hand_over *h)
     struct schedule *s = &h->schedule;
     struct value commands = TREE_ARRAY;
 
-    s->routine.ignores_locks = true; /* A release interrupts no work. */
+    s->routine.ignores_locks = true; /* Services keep running, so locks do not matter. */
     if (!hand_over_set_mode(h, "released"))
         return (struct routine_result){.document = TREE_NIL,
                                        .standing = "Nothing was released",

@@ -41,7 +41,7 @@ static struct setback make_primary_error(struct schedule *s, const struct schedu
  * g->setback is set. The recorded node is outdated if the group has run since the stop. */
 static const char *find_node_before_stop(struct schedule *s, struct scheduled_group *g, uint64_t id)
 {
-    /* Stopping the group's other resources has not made another copy the primary. */
+    /* The recorded node stays valid while the group's promotion still awaits `cluster start`. */
     bool may_have_run = schedule_changed_since_stop(s, g) &&
                         !field_equals(find_promotion(g), "at_cluster_start", "starts");
 
@@ -70,7 +70,7 @@ static void schedule_start_if_recorded(struct schedule *s, struct scheduled_grou
 
     if (owner.type != VALUE_UINT || schedule_keeps_offline(s, g, object))
         return;
-    /* Start a set's formerly running members before the set and its spares, to keep them chosen. */
+    /* Start the clone instances that ran before first, so that no spare takes their place. */
     unsigned stage = 2 * g->depth + (g->set == NULL || owner.uint == 0);
     /* A group that `cluster stop` did not get to may have failed over since. */
     bool was_stopped = field_equals(object, "persistent", "Offline");
@@ -218,7 +218,7 @@ static const struct value *find_missing_provider(struct schedule *s,
     VALUE_EACH (need, value_get(routine_read_group(&s->routine, g->name, a), "providers")) {
         const struct value *provider = routine_read_group(&s->routine, value_text(need, "name"), a);
 
-        /* For the same node, `met` is about the present owner, which the start changes. */
+        /* For a colocation ignore `met`: it refers to the current owner, which may change. */
         if (field_equals(need, "kind", "same-node")
                 ? !state_is_running(value_text(provider, "state"))
                 : !value_is_true(need, "met"))
@@ -327,7 +327,7 @@ struct routine_result cluster_start_run(struct schedule *s)
     bool has_flag = value_number(s->status, "level") >= KEPT_OFFLINE_LEVEL;
 
     for (struct scheduled_call *c = s->calls; c < s->calls + s->call_count; c++) {
-        /* A group that an interrupted stop has not reached may be locked. A start does no harm. */
+        /* Ignore locks: a locked group is still running, so starting it interrupts nothing. */
         c->action.flags = FLAG_IGNORE_LOCKED;
         if (has_flag && strcmp(c->action.method, "group.move") != 0)
             c->action.flags |= ONLINE_AFTER_CLUSTER_STOP;

@@ -18,7 +18,7 @@ static bool is_offline(const struct value *object)
     return field_equals(object, "state", "Offline") && !value_is_true(object, "may_still_run");
 }
 
-static unsigned count_desired(const struct scheduled_group *g)
+static unsigned count_desired_online(const struct scheduled_group *g)
 {
     unsigned count = 0;
 
@@ -30,7 +30,8 @@ static unsigned count_desired(const struct scheduled_group *g)
 /* Choose how to stop a set's member. Calls on the set's resources skip a member taken offline. */
 static enum granularity get_member_granularity(const struct scheduled_group *m)
 {
-    if (is_desired_online(m->set->view) && !is_desired_online(m->view) && count_desired(m) == 0)
+    if (is_desired_online(m->set->view) && !is_desired_online(m->view) &&
+        count_desired_online(m) == 0)
         return BY_RESOURCE;
     VALUE_EACH (copy, &m->resources)
         if (resource_is_desired_online(m, copy) !=
@@ -44,8 +45,9 @@ static enum granularity choose_stop_granularity(const struct schedule *s,
                                                 const struct scheduled_group *g)
 {
     enum granularity granularity =
-        count_desired(g) == (is_desired_online(g->view) ? g->resources.len : 0) ? WHOLE
-                                                                                : BY_RESOURCE;
+        count_desired_online(g) == (is_desired_online(g->view) ? g->resources.len : 0)
+            ? WHOLE
+            : BY_RESOURCE;
 
     VALUE_EACH (member, value_get(g->view, "members")) {
         const struct scheduled_group *m = schedule_find_group(s, value_text(member, "name"));
@@ -100,7 +102,7 @@ static void add_record_entries(const struct schedule *s, const struct scheduled_
         tree_put(a, entries, schedule_record_key(s, g, &desired.items[i]), id);
 }
 
-/* Take stopped groups offline first, or they would start on the capacity that other groups free. */
+/* Schedule a group's stop. Offline groups go first, or they might start on the freed capacity. */
 static void add_offline_calls(struct schedule *s, struct scheduled_group *g,
                               enum granularity granularity)
 {
@@ -189,7 +191,8 @@ static void drop_outdated_entries(struct schedule *s, const struct scheduled_gro
 
     if (has_calls ? !schedule_changed_since_stop(s, g) : !schedule_keeps_offline(s, g, g->view))
         return;
-    bool keeps_resources = count_desired(g) > 0 && choose_stop_granularity(s, g) == BY_RESOURCE;
+    bool keeps_resources =
+        count_desired_online(g) > 0 && choose_stop_granularity(s, g) == BY_RESOURCE;
     for (uint32_t i = 0; i <= (keeps_resources ? 0 : g->resources.len); i++) {
         const char *entry =
             schedule_record_key(s, g, i == 0 ? g->view : &g->resources.items[i - 1]);
@@ -217,8 +220,8 @@ static void write_record(struct schedule *s)
         stop_record_write(&s->routine, s->run, &s->entries);
 }
 
-/* Record when the desired state of `g` and its members last changed; delete that unless `is_known`.
- * It is absent during the stop's own call, lest a rerun take that for a client's. */
+/* Record when the desired state of `g` and its members last changed. Without `is_known`, delete
+ * that record, so that a rerun does not mistake this command's own stop for a client's change. */
 static void record_desired_index(struct schedule *s, const struct scheduled_group *g, bool is_known)
 {
     struct value changes = TREE_MAP;
@@ -250,8 +253,8 @@ static const char *find_running_dependent(struct schedule *s, const struct sched
     return NULL;
 }
 
-/* A group may fail over while its dependents stop. A start on its former node would then promote an
- * outdated copy. If the stop has `waited`, the recorded node may have changed once already. */
+/* Update the node recorded for a group, which may have failed over while its dependents stopped. A
+ * start on the old node would promote an outdated copy. If the stop has `waited`, always update. */
 static void record_current_owner(struct schedule *s, const struct scheduled_group *g, bool waited)
 {
     struct value changes = TREE_MAP;

@@ -10,9 +10,9 @@ struct hand_over {
     struct schedule schedule;
     /* The expected services (`adoption` in clients/import/import.h); NULL: rely on the probes. */
     const struct value *expected;
-    bool is_dry; /* In a dry run Pacemaker may still run. */
-    /* Private. */
-    struct value probes; /* By resource and node. */
+    bool is_dry; /* This is a dry run, so a running Pacemaker is no obstacle. */
+    /* The members below are internal to adoption and release. */
+    struct value probes; /* The probe results, keyed by resource and node. */
     struct value obstacles;
     struct value steps;  /* The adoption's steps, in the format of whatif.run. */
     struct value starts; /* The steps that start the services that do not run. */

@@ -100,7 +100,11 @@ struct value pacemaker_commands_show(struct hand_over *h)
         bool is_exact = strlen(line) < ROUTINE_LINE_BYTES &&
                         strcmp(sanitize_for_terminal(r->arena, line, strlen(line)), line) == 0;
 
-        routine_print(r, "%s", is_exact ? line : "! only --json can show one of the commands");
+        routine_print(
+            r, "%s",
+            is_exact
+                ? line
+                : "! one command is too long or has special characters: only --json can show it");
     }
     return commands;
 }

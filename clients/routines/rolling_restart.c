@@ -76,8 +76,11 @@ static struct setback move_colocated_groups(struct routine *r, const struct valu
             move.node = k < at ? strchr(copies->items[at - 1 - k].str, '@') + 1 : NULL;
             action_begin(r, &move);
         }
-        routine_print(
-            r, move.index != 0 ? "moving %s" : "! %s cannot move, and stops with its copy", name);
+        routine_print(r,
+                      move.index != 0
+                          ? "moving %s"
+                          : "! %s cannot move, and stops while the copy that it needs restarts",
+                      name);
         if (move.index != 0 && !action_await(r, &move))
             return move.setback;
     }
@@ -129,7 +132,8 @@ static struct setback restart_copy(struct routine *r, const struct value *resour
 
         waits = redundancy_score(&now) < redundancy_score(&before);
         if (waits && (clock_boot_ms() >= end_ms || has_role(&now, copy, "stopped")))
-            fault = arena_printf(r->arena, "a score is missing since the restart of %s", copy);
+            fault = arena_printf(r->arena, "a promotion score is missing since the restart of %s",
+                                 copy);
         if (!waits && has_role(&before, copy, "promoted") && !has_role(&now, copy, "promoted"))
             fault = arena_printf(r->arena, "another copy was promoted while %s restarted", copy);
         arena_release(&a);
@@ -188,8 +192,9 @@ struct routine_result rolling_restart_run(struct routine *r, const struct value 
     struct routine_result result = {.document = tree_map_of(a, "name", tree_text(name))};
 
     if (copies.len == 0)
-        result.failure = (struct setback){"no-copies", "--rolling needs a set's running resource",
-                                          ERROR_RESOURCE_NOT_ONLINE};
+        result.failure =
+            (struct setback){"no-copies", "--rolling needs a running resource of a group set",
+                             ERROR_RESOURCE_NOT_ONLINE};
     else if (value_get(resource, "role_text") && !value_get(resource, "roles"))
         result.failure = (struct setback){"old-node", "upgrade the nodes", ERROR_NOT_SUPPORTED};
     else if (object_is_locked(resource) && !r->ignores_locks)

@@ -225,8 +225,8 @@ bool any_operation_is_running(struct routine *r, struct arena *a)
     return false;
 }
 
-static bool group_is_not_back(const struct value *group, const struct value *before,
-                              bool same_owner)
+static bool group_is_still_recovering(const struct value *group, const struct value *before,
+                                      bool same_owner)
 {
     const char *state = value_text(group, "state");
 
@@ -248,7 +248,7 @@ void routine_await_groups(struct routine *r, const struct value *before, bool sa
         const struct value *was = &before->items[i];
         const struct value *group = routine_read_group(r, value_text(was, "name"), &a);
 
-        if (group_is_not_back(group, was, same_owner)) {
+        if (group_is_still_recovering(group, was, same_owner)) {
             bool starts =
                 field_equals(group, "state", "Pending") && !value_is_true(group, "may_still_run");
 

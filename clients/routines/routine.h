@@ -13,10 +13,10 @@
 #include "clients/common/call.h"
 
 enum { ROUTINE_POLL_MS = 75, ROUTINE_LINE_BYTES = 2048 };
-/* How long to wait for what no running operation will bring about, such as a promotion score. */
+/* How long to wait for a change, such as a promotion score, while no operation is running. */
 enum { ROUTINE_PATIENCE_MS = 10000 };
 
-/* Why a step has failed. `reason` is a fixed word, or NULL for no failure. Texts: in the arena. */
+/* Why a step has failed: `reason` is a keyword (NULL: no failure), and `text` is a message. */
 struct setback {
     const char *reason, *text;
     uint32_t code;
@@ -42,9 +42,9 @@ struct routine_program {
 /* The state of a multi-step operation. The calling program sets the first six members. */
 struct routine {
     const struct routine_program *program;
-    void *data; /* For the program. */
+    void *data; /* The calling program's context for its callbacks. */
     struct arena *arena;
-    uint64_t deadline_ms; /* By clock_boot_ms(); 0: none. */
+    uint64_t deadline_ms; /* When the routine times out, by clock_boot_ms(); 0: never. */
     bool ignores_locks, waits_for_locks;
     struct setback halt;
     /* If not NULL, the first signal only prints this text, and does not halt the routine. */
@@ -56,7 +56,7 @@ struct routine_result {
     struct value document; /* The result as JSON; nil: the routine has not begun. */
     const char *success;   /* The message to print unless the routine has failed. */
     struct setback failure;
-    const char *about;    /* "group web"; may be NULL. */
+    const char *about;    /* The subject of messages, such as "group web"; may be NULL. */
     const char *standing; /* A sentence on the cluster's state after a failure. */
     const char *advice;
 };
@@ -77,7 +77,7 @@ enum {
 struct action {
     const char *method, *name;
     const char *group; /* The group concerned; may be NULL. */
-    const char *node;  /* May be NULL. */
+    const char *node;  /* The operation's target node; may be NULL. */
     uint32_t flags;
     const char *notice;       /* The resource's status text printed last; NULL: print none. */
     uint64_t index, begun_ms; /* The accepted call's log index and time; 0: not accepted. */

@@ -28,7 +28,7 @@ struct routine_result cluster_start_run(struct schedule *s);
 struct restart {
     struct routine routine;
     const char *name, *about;
-    const struct value *before; /* group.get */
+    const struct value *before; /* The reply to group.get from before the restart. */
     struct value resources;     /* The resources that were Online. */
     struct value roots;         /* The names of those resources that depend on nothing. */
     struct value dependents;    /* The running groups that stop with the restarted group. */

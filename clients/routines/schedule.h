@@ -10,8 +10,8 @@ enum { BUSY_MS_MAX = 10 * 60 * 1000 };
 
 struct scheduled_group {
     const char *name;
-    const struct value *view;    /* group.get */
-    struct value resources;      /* Providers before their dependents. */
+    const struct value *view;    /* The group, as group.get has returned it. */
+    struct value resources;      /* The group's resources, each after its dependencies. */
     struct scheduled_group *set; /* The set that the group is a member of, or NULL. */
     unsigned depth; /* The dependency depth: 1 more than that of the deepest provider. */
     unsigned calls, calls_done;
@@ -28,14 +28,14 @@ struct scheduled_call {
 struct schedule {
     struct routine routine;
     bool hands_over; /* The routine is a release or adoption, and may run while unmanaged. */
-    uint64_t run;               /* Of stop_record_claim(). */
-    const struct value *status; /* cluster.status */
-    struct value record;        /* Of stop_record_read(). */
+    uint64_t run;    /* This command's id, from stop_record_claim(). */
+    const struct value *status; /* The reply to cluster.status. */
+    struct value record;        /* What earlier runs of `cluster stop` have recorded. */
     struct value entries;       /* What this stop has recorded for the next start, in order. */
     struct scheduled_group *groups;
     struct scheduled_call *calls;
     unsigned group_count, call_count;
-    struct value positions; /* Private. */
+    struct value positions; /* Internal: maps a group's name to its index in `groups`. */
 };
 
 /* Begin planning: read the groups and the record of `cluster stop`; discard scheduled calls. */

@@ -31,7 +31,8 @@ static bool encode_server_info(const struct web *web, const struct value *questi
     return true;
 }
 
-static bool is_stored(const struct value *values, const char *node, const struct bytes *answer)
+static bool server_info_is_stored(const struct value *values, const char *node,
+                                  const struct bytes *answer)
 {
     const uint8_t *data;
     size_t len;
@@ -40,7 +41,7 @@ static bool is_stored(const struct value *values, const char *node, const struct
            len == answer->len && memcmp(data, answer->data, len) == 0;
 }
 
-/* A registry call that fails is retried at the next poll. */
+/* Write this server's address and key to the registry. The next poll retries after a failure. */
 static void publish_server_info_if_requested(const struct web *web, struct arena *a)
 {
     const struct value *read =
@@ -56,7 +57,7 @@ static void publish_server_info_if_requested(const struct web *web, struct arena
     const struct value *question =
         value_get(tree_find_named(&values, WEB_SERVERS_QUESTION), "data");
     if (question != NULL && encode_server_info(web, question, &answer) &&
-        !is_stored(&values, web->config->node, &answer)) {
+        !server_info_is_stored(&values, web->config->node, &answer)) {
         registry_step_add(a, &steps, "set", WEB_SERVERS_KEY, web->config->node, answer.data,
                           answer.len);
         link_call(web->link, NULL, "registry.write", TREE_OF(TREE_PAIR("steps", steps)), CALL_MS, a,

@@ -6,7 +6,7 @@
 #include "clients/web/http/http.h"
 
 struct asset {
-    const char *path; /* "/page.css" */
+    const char *path; /* The file's URL path, such as "/page.css". */
     const char *etag;
     const unsigned char *data;
     size_t len;

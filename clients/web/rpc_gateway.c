@@ -13,15 +13,13 @@
 #include "net/message.h"
 
 enum {
-    CALL_MS = 35000, /* The daemon times an API call out after 30 s. */
+    CALL_MS = 35000, /* Longer than the daemon's own call timeout of 30 s. */
     /* The interval of keepalive frames. A blocking read of WinHTTP cannot be interrupted safely; a
      * frame lets the read return, so that a program can close its notification port. */
     ALIVE_MS = 250,
 };
 
 enum frame_kind { FRAME_REQUEST, FRAME_RESPONSE, FRAME_NOTIFICATION };
-
-/* --------------------------------------------------------------- the request */
 
 void rpc_gateway_authenticate(struct exchange *x, const struct bytes *body)
 {
@@ -70,8 +68,6 @@ static const struct value *read_request(struct exchange *x)
                  JSON_READ_VALUES_MAX);
     return NULL;
 }
-
-/* ------------------------------------------------------------- notifications */
 
 struct follower {
     struct changes *changes; /* Used only to learn that holdfast-web is stopping. */
@@ -123,8 +119,6 @@ static void stream_notifications(struct exchange *x, struct client *client, stru
     *f = (struct follower){.changes = x->web->changes, .client = client, .response = response};
     http_stream(x, (struct http_source){wait_for_next_notification, follower_release, f});
 }
-
-/* ------------------------------------------------------------------ the call */
 
 static uint32_t call_daemon(struct exchange *x, const struct method *m, const struct value *params,
                             struct client **ret_client, const struct value **ret_result,

@@ -18,8 +18,8 @@ static void limit_lookup_time(struct cli *cli)
     cli->timeout_ms = TIMEOUT_MS;
 }
 
-static const struct value *read_stale(const struct candidates *c, const char *method,
-                                      const char *name)
+static const struct value *read_replica(const struct candidates *c, const char *method,
+                                        const char *name)
 {
     limit_lookup_time(c->cli);
     return cli_read_stale_quietly(c->cli, method, name);
@@ -65,7 +65,7 @@ static void offer_resources(const struct candidates *c)
 
 static void offer_operations(const struct candidates *c)
 {
-    VALUE_EACH (operation, read_stale(c, "operation.list", NULL))
+    VALUE_EACH (operation, read_replica(c, "operation.list", NULL))
         c->take(text_field(&c->cli->arena, operation, "id"), c->data);
 }
 
@@ -82,13 +82,13 @@ void candidates_offer_names(const struct candidates *c, enum word_kind kind)
         offer_resources(c);
         break;
     case WORD_NODE:
-        offer_each_field(c, read_stale(c, "node.list", NULL), "name");
+        offer_each_field(c, read_replica(c, "node.list", NULL), "name");
         break;
     case WORD_NETWORK:
-        offer_each_field(c, read_stale(c, "network.list", NULL), "name");
+        offer_each_field(c, read_replica(c, "network.list", NULL), "name");
         break;
     case WORD_TYPE:
-        list = read_stale(c, "type.list", NULL);
+        list = read_replica(c, "type.list", NULL);
         offer_each_field(c, list, "name");
         offer_each_field(c, list, "alias");
         break;
@@ -96,10 +96,11 @@ void candidates_offer_names(const struct candidates *c, enum word_kind kind)
         offer_operations(c);
         break;
     case WORD_ACCESS:
-        offer_each_field(c, value_get_array(read_stale(c, "access.list", NULL), "entries"), "name");
+        offer_each_field(c, value_get_array(read_replica(c, "access.list", NULL), "entries"),
+                         "name");
         break;
     case WORD_INVITATION:
-        offer_each_field(c, read_stale(c, "invitation.list", NULL), "id");
+        offer_each_field(c, read_replica(c, "invitation.list", NULL), "id");
         break;
     case WORD_ANYTHING:
         candidates_offer_names(c, WORD_GROUP);
@@ -115,13 +116,13 @@ void candidates_offer_names(const struct candidates *c, enum word_kind kind)
 
 void candidates_offer_fence_devices(const struct candidates *c)
 {
-    offer_each_field(c, value_get_array(read_stale(c, "fence.list", NULL), "devices"), "name");
+    offer_each_field(c, value_get_array(read_replica(c, "fence.list", NULL), "devices"), "name");
 }
 
 /* Offer the fence agents of the node that the command talks to. */
 void candidates_offer_fence_agents(const struct candidates *c)
 {
-    offer_each_field(c, read_stale(c, "fence.agents", NULL), "name");
+    offer_each_field(c, read_replica(c, "fence.agents", NULL), "name");
 }
 
 /* ------------------------------------------------------------------- registry */
@@ -162,7 +163,7 @@ void candidates_offer_registry_values(const struct candidates *c, const char *ke
 static void offer_type_properties(const struct candidates *c, const char *type,
                                   const struct value *set)
 {
-    const struct value *answer = read_stale(c, "type.get", type);
+    const struct value *answer = read_replica(c, "type.get", type);
     const struct value *common = value_get_array(answer, "common");
 
     VALUE_EACH (property, value_get(answer, "properties")) {
@@ -193,15 +194,15 @@ void candidates_offer_properties(const struct candidates *c)
         return;
     }
     if (strcmp(cli->noun, "cluster") == 0)
-        object = read_stale(c, "cluster.get", NULL);
+        object = read_replica(c, "cluster.get", NULL);
     else if (strcmp(cli->noun, "node") == 0)
-        object = read_stale(c, "node.get", cli->operand);
+        object = read_replica(c, "node.get", cli->operand);
     else if (strcmp(cli->noun, "network") == 0)
-        object = read_stale(c, "network.get", cli->operand);
+        object = read_replica(c, "network.get", cli->operand);
     else if (strcmp(cli->noun, "resource") == 0)
-        object = read_stale(c, "resource.get", resource_plain_name(cli->operand));
+        object = read_replica(c, "resource.get", resource_plain_name(cli->operand));
     else
-        object = read_stale(c, "group.get", cli->operand);
+        object = read_replica(c, "group.get", cli->operand);
     properties = value_get_map(object, "properties");
     if (properties == NULL)
         offer_builtin_properties(c);

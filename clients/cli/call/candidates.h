@@ -6,9 +6,9 @@
 #include "base/format/units.h"
 #include "clients/cli/cli.h"
 
-/* A search for candidate words, which go to `take`. All calls to the cluster together take at most
- * half a second. If the cluster does not answer, there are no words. The caller sets cli->quiet, so
- * that no error is reported. The words live as long as the run. */
+/* A search for the words that are valid on the command line; `take` is called for each. All calls
+ * to the cluster together take at most half a second; without an answer there are no words. The
+ * caller sets cli->quiet to suppress errors. The words stay valid until the command exits. */
 struct candidates {
     struct cli *cli;
     const char *prefix; /* Words without this prefix may be skipped; "" asks for all. */

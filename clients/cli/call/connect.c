@@ -112,7 +112,7 @@ void cli_learn_addresses(struct cli *cli, const struct value *nodes)
 
         if (text[0] == '\0')
             text = value_text(&nodes->items[i], "address");
-        /* A remote cluster's loopback address would lead to something else on this machine. */
+        /* Skip a remote cluster's loopback addresses: they would lead to this machine. */
         bool is_new = address_parse(text, 0, next) == 0 && !next->is_unix &&
                       (!address_is_loopback(next) || list->items[0].is_unix ||
                        address_is_loopback(&list->items[0]));

@@ -50,7 +50,7 @@ static bool uses_default_socket(const struct cli *cli)
 static const char *choose_advice_for_unreachable_node(const struct cli *cli, uint32_t code)
 {
     if (code == ERROR_ACCESS_DENIED && !cli->addresses.items[0].is_unix)
-        return ""; /* The saved login distrusts the node, and the message has the remedy. */
+        return ""; /* No advice: the error already says why the login distrusts the node. */
     if (code != RPC_S_SERVER_UNAVAILABLE && code != RPC_S_CALL_FAILED)
         return NULL;
     if (!uses_default_socket(cli) || cli->login.folder[0] != '\0')
@@ -111,7 +111,7 @@ static const char *choose_advice_for_command(struct cli *cli, const struct call_
     case ERROR_CIRCULAR_DEPENDENCY:
         return c->operand == WORD_GROUP ? group_dependency_remedy : NULL;
     case ERROR_BUSY:
-    case ERROR_IO_DEVICE: /* The message has the remedy. */
+    case ERROR_IO_DEVICE: /* Errors of `disk` commands include their own advice. */
         return strcmp(c->noun, "disk") == 0 ? "" : NULL;
     case ERROR_NOT_ENOUGH_QUOTA: /* The error code's general advice fits only resources. */
         return strcmp(c->noun, "registry") == 0 ? "" : NULL;
@@ -124,7 +124,7 @@ static const char *choose_advice_for_command(struct cli *cli, const struct call_
         if (strcmp(c->noun, "fence") == 0)
             return "holdfast fence list";
         if (strcmp(c->noun, "access") == 0 || strcmp(c->noun, "user") == 0 || has_verb(c, "secure"))
-            return ""; /* The message has the remedy. */
+            return ""; /* No advice: the error message includes it. */
         if (has_verb(c, "lock"))
             return "repeat the command when the resource is Online again";
         if (has_verb(c, "cancel"))

@@ -21,8 +21,6 @@ struct obstacles {
     unsigned count;
 };
 
-/* ----------------------------------------------------------------- obstacles */
-
 /* Find why the node cannot take any group at all, for example because it is paused. */
 static bool find_node_blocker(struct arena *a, const struct value *node, struct obstacle *o)
 {
@@ -119,7 +117,7 @@ static void find_blocker_by_dry_run(struct cli *cli, const struct value *group, 
                                text_field(a, group, "owner"));
     else if (code == ERROR_INVALID_STATE)
         o->text = "has to wait, since the group is busy";
-    /* Check failed starts last: from functional level 4 on they only explain a rollback. */
+    /* Check failed starts last: from functional level 4 on, they do not prevent a move. */
     else if (!find_resource_blocker(a, group, true, o) && code != 0 && code != ERROR_IO_PENDING)
         o->text = arena_printf(a, "is refused: %s", text_field(a, reply, "message"));
 }
@@ -155,8 +153,6 @@ static bool find_blockers(struct cli *cli, const struct value *group, const char
             ret->items[ret->count++] = find_first_move_blocker(cli, group, node);
     return true;
 }
-
-/* -------------------------------------------------------------------- output */
 
 static const char *describe_move_blocker(const struct obstacle *o)
 {

@@ -220,7 +220,7 @@ const struct option_spec option_specs[OPTION_COUNT] = {
 /* The help of options whose meaning depends on the command. */
 static const struct {
     enum option_id id;
-    const char *commands; /* Separated by commas. A noun alone stands for all its verbs. */
+    const char *commands; /* Comma-separated command names; "node" means all node commands. */
     const char *help;
 } command_helps[] = {
     {OPTION_SOCKET, "cluster create,node join", "Use PATH as the new node's Unix socket."},

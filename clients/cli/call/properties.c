@@ -4,8 +4,6 @@
 
 #include "resources/schema/types.h"
 
-/* ----------------------------------------------------------------- tables */
-
 bool property_may_need_type(const char *name)
 {
     for (unsigned i = 0; i < type_count(); i++) {
@@ -40,7 +38,7 @@ const char *format_misplaced_property_hint(struct arena *a, const char *noun, co
     const char *types = list_types_with_property(a, name), *list = NULL;
     struct property_info info;
 
-    if (property_find(noun, NULL, name, &info)) /* The node or its functional level is too old. */
+    if (property_find(noun, NULL, name, &info)) /* Valid property, but the cluster is too old. */
         return "";
     if (types != NULL && strcmp(noun, "resource") == 0)
         list = arena_printf(a, "resources of type %s", types);
@@ -61,8 +59,6 @@ const struct measure *instruction_named_values(const char *type)
 
     return t != NULL ? &t->instruction : NULL;
 }
-
-/* -------------------------------------------------------- their values */
 
 /* Returns whether the property is an enumeration: each allowed number has a name. */
 static bool has_only_named_values(const struct property_info *info)
@@ -95,8 +91,6 @@ const char *property_default_text(struct arena *a, const struct property_info *i
     return info->kind == SETTING_DWORD ? measure_format_value(a, &info->measure, info->preset)
                                        : "-";
 }
-
-/* -------------------------------------------------------- the command line */
 
 const char *properties_object_kind(const struct cli *cli)
 {

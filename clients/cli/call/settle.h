@@ -1,4 +1,4 @@
-/* The settling time: how long a roll or a drill watches services before it trusts them. */
+/* The settling time: how long `cluster roll` and `cluster drill` watch services for failures. */
 #ifndef HOLDFAST_CLIENTS_CLI_CALL_SETTLE_H
 #define HOLDFAST_CLIENTS_CLI_CALL_SETTLE_H
 

@@ -7,7 +7,7 @@
 
 #include "base/bytes.h"
 
-/* A zeroed struct is empty. It must not be moved. */
+/* A .tar.gz being built. Initialize it with zeros. Do not move it: zlib points to `stream`. */
 struct archive {
     z_stream stream;
     struct bytes bytes;

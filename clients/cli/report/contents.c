@@ -15,8 +15,8 @@ static struct value copy_text(struct bug_report *r, const char *text)
     return tree_text(text != NULL ? arena_printf(&r->cli->arena, "%s", text) : NULL);
 }
 
-static void add_missing(struct bug_report *r, const char *node, const char *reason,
-                        const char *subject, const char *text)
+static void note_omission(struct bug_report *r, const char *node, const char *reason,
+                          const char *subject, const char *text)
 {
     struct arena *a = &r->cli->arena;
     struct value item = tree_map_of(a, "node", copy_text(r, node));
@@ -94,7 +94,7 @@ static void add_node_record_to_archive(struct bug_report *r, const char *node,
                               escape_file_name(a, file, ".-~/")),
                  &content, !file_is_free_of_secrets(file));
     } else if (file[0] != '\0') {
-        add_missing(r, node, "unreadable", file, "The node has sent damaged data.");
+        note_omission(r, node, "unreadable", file, "The node has sent damaged data.");
     } else if (!r->has_definition && decompress_field(record, "definition", &content) &&
                msgpack_read(content.data, content.len, a, &tree) == 0 && tree->type == VALUE_MAP) {
         bytes_clear(&content);
@@ -102,16 +102,16 @@ static void add_node_record_to_archive(struct bug_report *r, const char *node,
         add_file(r, "definition.toml", &content, cli_has(r->cli, OPTION_WITH_ARGUMENTS));
         r->has_definition = true;
     } else if (value_get(record, "reason") != NULL) {
-        add_missing(r, node, value_text(record, "reason"), value_text(record, "subject"),
-                    value_text(record, "text"));
+        note_omission(r, node, value_text(record, "reason"), value_text(record, "subject"),
+                      value_text(record, "text"));
     }
     bytes_release(&content);
 }
 
-/* If no daemon answers, only the configuration file shows which nodes the report lacks. */
+/* Record the peers in the local configuration file as missing from the report. */
 static void note_peers_as_unreached(struct bug_report *r, const struct value *head)
 {
-    add_missing(
+    note_omission(
         r, NULL, "local-only", "nodes",
         "Only this machine was read. For the other nodes, run `holdfast report` on one whose "
         "daemon runs this release.");
@@ -150,12 +150,12 @@ void report_add_node_data(struct bug_report *r, const char *node, const struct b
     if (!value_has_str(&r->nodes, node)) {
         tree_append(&r->cli->arena, &r->nodes, copy_text(r, node));
         if (selects && is_plain)
-            add_missing(
+            note_omission(
                 r, node, "withheld", node,
                 "The contacted node's release cannot pass on --with-arguments or --with-output. "
                 "Ask an upgraded node with --connect.");
         if (!selects && !cli_has(r->cli, OPTION_WITH_ARGUMENTS))
-            add_missing(
+            note_omission(
                 r, node, "withheld", "state/resource.list.json",
                 "The node's release does not mask the arguments of commands. So this file is left "
                 "out, and the node's logs and events may quote arguments.");
@@ -164,7 +164,7 @@ void report_add_node_data(struct bug_report *r, const char *node, const struct b
             if (selects || !is_unrequested_file(r, record))
                 add_node_record_to_archive(r, node, record, &a);
         if (record == NULL)
-            add_missing(
+            note_omission(
                 r, node, "interrupted", node,
                 "The node has delivered only some of its files. Check that its disks respond, and "
                 "try again with a shorter time range.");
@@ -175,18 +175,18 @@ void report_add_node_data(struct bug_report *r, const char *node, const struct b
 static void add_absent_node(struct bug_report *r, const char *node, uint32_t code)
 {
     if (code == ERROR_INVALID_FUNCTION) /* COMPAT(level 3) */
-        add_missing(
+        note_omission(
             r, node, "older-release", node,
             "The node's release cannot send a report. Upgrade it, or copy its logs manually.");
     else if (code == ERROR_HOST_NODE_NOT_AVAILABLE)
-        add_missing(
+        note_omission(
             r, node, "unreachable", node,
             "The node was not reached. Run `holdfast report` there, even if its daemon is down.");
     else
-        add_missing(r, node, "failed", node,
-                    arena_printf(&r->cli->arena,
-                                 "The node has sent nothing: %s. Run `holdfast report` there.",
-                                 error_text(code)));
+        note_omission(r, node, "failed", node,
+                      arena_printf(&r->cli->arena,
+                                   "The node has sent nothing: %s. Run `holdfast report` there.",
+                                   error_text(code)));
 }
 
 struct value report_add_manifest(struct bug_report *r)
@@ -200,7 +200,7 @@ struct value report_add_manifest(struct bug_report *r)
         if (!value_has_str(&r->nodes, r->absent.pairs[i].key.str))
             add_absent_node(r, r->absent.pairs[i].key.str, (uint32_t)r->absent.pairs[i].value.uint);
     if (!r->has_definition)
-        add_missing(
+        note_omission(
             r, NULL, "no-state", "definition.toml",
             "The contacted node could not supply the definition, or its release cannot mask it. "
             "Try another node.");

@@ -19,7 +19,7 @@
 enum {
     POLL_MS = 50,
     ANSWER_MS = 10000,
-    DIAL_MS = 3000, /* Allows for nodes connecting to each other on demand. */
+    DIAL_MS = 3000, /* How long to retry a node: nodes connect to each other on demand. */
     DEFINITION_BYTES_MAX = 3 << 20,
 };
 
@@ -89,7 +89,7 @@ static void export_definition(struct bug_report *r)
 /* ---------------------------------------------------------------- the cluster */
 
 struct transfer {
-    const char *node; /* NULL: the contacted node, before its first answer. */
+    const char *node; /* The node's name; NULL until the contacted node has answered. */
     uint64_t id, failing_since_ms;
     struct bytes part;
     bool is_over;
@@ -213,7 +213,7 @@ uint32_t report_fetch_cluster(struct bug_report *r)
     uint32_t code = call_with_own_timeout(r, &call, &r->cli->arena, &settings);
     if (code != 0)
         return code;
-    /* A replica that is not loaded yet would give an empty definition. */
+    /* Export the configuration only if the node has loaded its state: it would be empty. */
     if (!replica_is_not_loaded(value_get(settings, "copy")))
         export_definition(r);
     return transfer_from_all_nodes(r);

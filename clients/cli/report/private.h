@@ -10,10 +10,10 @@ struct bug_report {
     struct cli *cli;
     const char *name;            /* The name of the archive's top directory. */
     uint64_t since_ms, until_ms; /* The period covered. until_ms 0: no end. */
-    uint64_t deadline_ms;        /* Of clock_boot_ms(). */
+    uint64_t deadline_ms;        /* When to stop collecting, by clock_boot_ms(). */
     struct bytes definition;     /* Cluster definition: compressed, not redacted; may be empty. */
     struct archive archive;
-    bool has_definition;  /* In the archive. */
+    bool has_definition;  /* The cluster definition was added to the archive. */
     struct value nodes;   /* The names of the nodes whose data is in the archive. */
     struct value absent;  /* Maps the name of each node that sent nothing to an error code. */
     struct value missing; /* What the report lacks: {node, reason, subject, text} each. */

@@ -46,13 +46,13 @@ static bool user_command_contains(const struct cli *cli, const char *text)
 
 int roll_check_command(struct cli *cli)
 {
-    /* `roll -- reboot` would reboot this machine while another one is drained. */
+    /* Require the node in the command: a plain `reboot` would hit this machine instead. */
     if (!user_command_contains(cli, "{node}") && !user_command_contains(cli, "{address}") &&
         !user_command_contains(cli, "HOLDFAST_ROLL_"))
         return cli_usage(cli, "the command runs on this machine, so it must name the node with "
                               "{node} or {address}, as in `ssh {address} reboot`");
     if (!program_exists(&cli->arena, cli->rest[0]))
-        return cli_usage(cli, "there is no program `%s`; for a line of shell, use sh -c '...'",
+        return cli_usage(cli, "there is no program `%s`; for a shell command, use sh -c '...'",
                          cli->rest[0]);
     return CLI_DONE;
 }

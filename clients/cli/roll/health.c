@@ -1,4 +1,4 @@
-/* Checks whether the cluster is healthy enough for a roll to take a node down. */
+/* Checks whether the cluster is healthy enough for a rolling restart to take a node down. */
 #include "base/format/shell_quote.h"
 #include "clients/cli/call/copy_scores.h"
 #include "clients/cli/call/settle.h"
@@ -72,7 +72,7 @@ static bool cluster_warning_allows_roll(struct roll *r, const struct value *item
                        r->record.step != ROLL_RESUME &&
                        value_is_true(roll_current_node(r), "paused");
 
-    if (field_equals(item, "kind", "copy-behind") || /* copy_is_current() waits for such a copy. */
+    if (field_equals(item, "kind", "copy-behind") || /* copy_is_current() checks replica lag. */
         (!field_equals(item, "severity", "critical") &&
          (is_expected || !comma_list_has(blocking_kinds, kind))))
         return true;
@@ -217,7 +217,7 @@ static bool block_roll_on_unmoved_group(struct roll *r, const struct value *grou
     return roll_block(r, f);
 }
 
-/* A drain stops a group that it preempts, and a dependent that cannot follow its provider. */
+/* Block the roll if the drain's dry run, `after`, shows that a running group would stop. */
 static bool group_survives_drain(struct roll *r, const struct value *group,
                                  const struct value *after, const struct value *node)
 {

@@ -59,7 +59,7 @@ bool roll_read_cluster(struct roll *r)
     return answer != NULL;
 }
 
-/* Without `begin`, fence.watchdog only reports a node's boot id, and only via another node. */
+/* Uses the call fence.watchdog, which a node refuses about itself; then another node is asked. */
 const char *roll_read_boot_id(struct roll *r, const char *node)
 {
     struct cli *cli = r->cli;

@@ -33,24 +33,24 @@ extern const char *const roll_step_names[], *const roll_until_names[];
 
 /* The stored progress of a roll. Texts and trees are allocated in cli->arena, and never NULL. */
 struct roll_record {
-    uint64_t begun_ms; /* Since 1970. */
+    uint64_t begun_ms; /* When the rolling restart began, in ms since 1970. */
     /* A short checksum of the command. The command may contain a secret, and is not stored. */
     uint64_t checksum;
     enum roll_until until;
     unsigned failback;          /* The flags of node.resume. */
     struct value pending, done; /* Node names. The current node counts as pending. */
-    bool takes_all;             /* No --nodes: a node that joins becomes pending. */
+    bool takes_all;             /* Without --nodes, nodes that join later are restarted too. */
     struct value holder;        /* The process that runs the roll; nil: none does. */
     uint64_t index;             /* Events up to this log index have been searched for failures. */
     enum roll_step step;
     struct roll_node {
-        const char *name;     /* "" in ROLL_CHOOSE. */
+        const char *name;     /* The node being restarted; "" while the next is chosen. */
         const char *boot;     /* The node's boot id before the command; "" unless UNTIL_REBOOT. */
         uint64_t incarnation; /* The node's incarnation before the command; 0: never run. */
         bool was_paused;      /* The operator had paused the node. */
         bool was_avoided;     /* The node had AvoidPlacement, which a resume clears. */
         bool is_local;        /* The roll's process runs on this node, and dies in its reboot. */
-        bool is_cut;          /* The command was cut off: only a reboot proves success. */
+        bool is_cut;          /* The user's command was interrupted; its result is unknown. */
         bool stays_up;        /* The command has reported that no reboot or restart follows. */
     } node;
 };
@@ -64,7 +64,7 @@ struct roll_blocker {
 struct roll {
     struct cli *cli;
     uint64_t step_ms, settle_ms; /* --timeout and --settle. */
-    char boot[BOOT_ID_BYTES];    /* Of this machine. */
+    char boot[BOOT_ID_BYTES];    /* The kernel's boot id of this machine. */
     const char *own_node;        /* The local node's name, if it will be rebooted; or "". */
     sigset_t signals;            /* The signals that stop the roll. They are blocked. */
     int signal;                  /* The stop signal that has arrived, or 0. */
@@ -76,7 +76,7 @@ struct roll {
 
     struct arena poll; /* Holds only one poll's answers, since a roll may take hours. */
     const struct value *status;
-    struct value nodes, groups, attention, resources; /* Arrays; `resources` only with sets. */
+    struct value nodes, groups, attention, resources; /* The lists read by the last poll. */
     struct roll_blocker blocker;
 };
 
@@ -94,7 +94,7 @@ int roll_report_error(struct roll *r, int status);
 
 /* -------------------------------------------------------------- observe.c */
 
-/* Call the API without printing errors. Returns the answer in r->poll, or sets r->blocker: NULL. */
+/* Call the API silently. Returns the answer (in r->poll), or NULL after setting r->blocker. */
 const struct value *roll_call(struct roll *r, const char *method, bool changing,
                               const struct value *params);
 /* Free the previous poll's answers, and read the state of the cluster. */

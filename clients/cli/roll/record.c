@@ -128,9 +128,10 @@ static bool use_stored_record(struct roll *r, const struct value *data)
 
     r->stored = data->type == VALUE_NIL ? TREE_NIL : copy_bytes(a, data->bin, data->len);
     return data->type == VALUE_NIL || decode_record(a, data, &r->record) ||
-           roll_block(r, (struct roll_blocker){BLOCKER_FATAL, "record-invalid", NULL,
-                                               "this version cannot read the record of the roll",
-                                               "holdfast cluster roll --abort --force"});
+           roll_block(r, (struct roll_blocker){
+                             BLOCKER_FATAL, "record-invalid", NULL,
+                             "this version cannot read the saved progress of `cluster roll`",
+                             "holdfast cluster roll --abort --force"});
 }
 
 bool roll_load_record(struct roll *r)
@@ -183,9 +184,9 @@ bool roll_save_record(struct roll *r, const struct roll_record *next)
            use_stored_record(r, &data);
 }
 
-/* ----------------------------------------------------------------- holder */
+/* ----------------------------------------- the process that runs the roll */
 
-/* The roll's heartbeat has its own value: an unanswered write to the record would stop the roll. */
+/* The heartbeat is not in the progress record: an unanswered write to that would stop the roll. */
 void roll_send_heartbeat(struct roll *r)
 {
     uint64_t now_ms = clock_boot_ms();
@@ -226,7 +227,7 @@ struct value roll_describe_this_process(struct roll *r)
     return holder;
 }
 
-/* A claim on a roll never expires: a process without heartbeats may still run the command. */
+/* Missing heartbeats do not prove that the process is gone: it may still run the user's command. */
 bool roll_owner_process_is_gone(struct roll *r)
 {
     const struct value *holder = &r->record.holder;

@@ -1,4 +1,4 @@
-/* Prints the progress and the failure of a roll, as text or as one JSON document per line. */
+/* Prints the progress and errors of a rolling restart, as text or as one JSON document per line. */
 #include "base/error.h"
 #include "clients/cli/roll/private.h"
 

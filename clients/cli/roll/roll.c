@@ -102,7 +102,7 @@ static int select_nodes(struct roll *r)
             return cli_usage(r->cli, "--nodes: `%s` is not a machine of this cluster", name);
     }
     if (list != NULL && roll_current_node(r) != NULL && !comma_list_has(list, record->node.name))
-        return cli_usage(r->cli, "--nodes lacks %s, which the roll has begun: add it, or --abort",
+        return cli_usage(r->cli, "--nodes lacks %s, which is being rolled: add it, or use --abort",
                          record->node.name);
     record->takes_all = list == NULL;
     record->pending = roll_remaining_nodes(r, a, list);
@@ -139,7 +139,7 @@ static int prepare_record(struct roll *r)
         return refuse_roll(r, "other-command", "an unfinished roll has run a different command",
                            "add --continue to run this one for the remaining nodes, or first run "
                            "`holdfast cluster roll --abort`");
-    if (checksum != record->checksum) /* A new command may reboot, even if the last did not. */
+    if (checksum != record->checksum) /* A changed command may reboot: expect a reboot again. */
         record->until = UNTIL_REBOOT;
     record->checksum = checksum;
     record->holder = roll_describe_this_process(r);

@@ -1,4 +1,4 @@
-/* The steps of a roll. Each step's function is polled until the roll has entered the next step. */
+/* The steps of a rolling restart (roll). Each step's function is polled until the step is done. */
 #include "base/clock.h"
 #include "base/error.h"
 #include "clients/cli/call/copy_scores.h"
@@ -98,7 +98,7 @@ static bool roll_is_blocked_by(const struct roll *r, const char *reason)
     return strcmp(r->blocker.reason, reason) == 0;
 }
 
-/* A dead node is Up until its lease expires. Await two lease renewals per node: one may be old. */
+/* Check that all Up nodes are alive by awaiting two lease renewals each: the first may be old. */
 static bool all_leases_renewed(struct roll *r, struct step_state *t)
 {
     /* An idle cluster records lease renewals only while node.list is polled. */
@@ -107,7 +107,7 @@ static bool all_leases_renewed(struct roll *r, struct step_state *t)
     for (uint32_t i = 0; i < r->nodes.len && i < NODES_MAX; i++) {
         uint64_t renewal = value_number(&r->nodes.items[i], "renewal");
 
-        t->renewals[i].count += renewal != t->renewals[i].last; /* The first reading counts. */
+        t->renewals[i].count += renewal != t->renewals[i].last; /* The first poll adds 1, too. */
         t->renewals[i].last = renewal;
         all &= t->renewals[i].count > 2 || !roll_node_is_up(&r->nodes.items[i]);
     }
@@ -207,7 +207,7 @@ static bool run_choose_node_step(struct roll *r)
     return node != NULL && roll_check_cluster_health(r) && roll_save_record(r, &next);
 }
 
-/* The drain moves back a group that fails on its target, and skips or awaits a locked group. */
+/* Get the flags of node.pause: return groups that fail elsewhere; await locks only if asked to. */
 static unsigned drain_flags(const struct roll *r)
 {
     if (!cli_has(r->cli, OPTION_WAIT_FOR_LOCKS))
@@ -334,7 +334,7 @@ static bool run_await_reboot_step(struct roll *r, struct step_state *t, const st
     next.step = ROLL_RESUME;
     if (!node_has_restarted(r, t, node) || !no_resource_failed(r))
         return false;
-    /* Resume even if another node is down: its groups may need this node. The next step waits. */
+    /* Resume this node even if another is down: that node's groups may need this one. */
     bool is_fit = roll_check_cluster_health(r) ||
                   (roll_is_blocked_by(r, "node-down") && roll_node_is_up(node));
     if (!is_fit || !cluster_has_settled(r, t) || !roll_save_record(r, &next))
@@ -377,7 +377,7 @@ static bool run_resume_step(struct roll *r, struct step_state *t, const struct v
             roll_print(r, "resume", NULL, "resumed");
         return t->acted && defer_roll(r, "node-resuming", "the node is being resumed", NULL);
     }
-    t->acted = true; /* From now on, a paused node was paused by the operator. */
+    t->acted = true; /* Do not resume the node again: any later pause is the operator's. */
     return no_resource_failed(r) && roll_check_cluster_health(r) && cluster_has_settled(r, t) &&
            (value_is_true(node, "paused") ||
             (cancel_failback_to_weaker_standby(r) && restore_avoid_placement(r))) &&
@@ -489,16 +489,16 @@ static int stop_roll(struct roll *r, const struct step_state *t, int status)
     if (roll_is_blocked_by(r, "roll-taken"))
         return roll_report_error(r, status);
     if ((next.step == ROLL_COMMAND && !shuts_down) || (t->unchanged && r->signal == 0))
-        next.step = ROLL_DRAIN; /* The command must run again. */
+        next.step = ROLL_DRAIN; /* When the roll continues, repeat the drain and the command. */
     if (next.step == ROLL_DRAIN && next.node.incarnation == 0 && r->signal == 0 &&
         (next.node.was_paused || undo_drain(r)))
         clear_current_node(&next);
     if (next.step != ROLL_CHOOSE && value_is_true(roll_current_node(r), "paused"))
         state = ", and the node stays paused";
-    if (strcmp(blocker.reason, "resource-failed") == 0) /* Each failure stops the roll once. */
+    if (strcmp(blocker.reason, "resource-failed") == 0) /* Skip this failure on the next run. */
         next.index = value_number(roll_call(r, "cluster.get", false, NULL), "index");
     next.holder = TREE_NIL;
-    roll_save_record(r, &next); /* If this fails, the record is as after a killed process. */
+    roll_save_record(r, &next); /* A failed save is no worse than a killed process. */
     r->blocker = blocker;
     roll_print(r, "stopped", &blocker,
                arena_printf(&r->poll,

@@ -30,14 +30,14 @@ struct drill {
     const struct value *loss, *plan; /* Dry runs of the node's loss, and of its drain. */
     /* Parallel arrays: the affected running groups before the drill, and after the drain. */
     struct value before, away;
-    struct value drained; /* Of drain_report_read(). */
+    struct value drained; /* What the drain did with each group: drain_report_read(). */
     struct value groups;  /* All groups, before the drill. */
     /* All resources before the drain, and after the resume. Empty if no group set is affected. */
     struct value resources_before, resources;
     struct action drain, resume;
     const char *fence_fault; /* Why the node's fence devices would fail; NULL: nothing is known. */
     uint64_t settle_ms;
-    struct failure_watch failures; /* Of `before`. */
+    struct failure_watch failures; /* Resource failures of the groups in `before`. */
     bool is_cut_short;             /* A resource failure has ended the --settle time early. */
 };
 
@@ -397,7 +397,7 @@ static void await_failback(struct drill *d)
     if (returning.len == d->before.len || d->routine.halt.reason != NULL)
         return;
     cancel_failback(d);
-    routine_await_groups(&d->routine, &d->before, false); /* A failback may be under way. */
+    routine_await_groups(&d->routine, &d->before, false); /* Wait for a failback that has begun. */
 }
 
 static void move_groups_away_and_back(struct drill *d)
@@ -656,7 +656,7 @@ int run_cluster_drill(struct cli *cli)
     if (status == CLI_DONE && d.before.len > 0 && !cli_has(cli, OPTION_YES)) {
         status = cli_confirm(cli, "Each group that moves is interrupted twice. Begin the drill?");
         if (status == CLI_DONE)
-            status = prepare_drill(&d); /* The user may have taken long to confirm. */
+            status = prepare_drill(&d); /* The cluster may have changed during the prompt. */
     }
     if (status != CLI_DONE)
         return status;

@@ -48,7 +48,7 @@ void failure_watch_update(struct failure_watch *w, struct routine *r)
 {
     uint64_t since = w->index, before = 0;
 
-    do { /* The newest page comes first. */
+    do { /* Read the events page by page, newest first. */
         struct arena a = {0};
         struct call call;
 

@@ -13,7 +13,7 @@ struct first_failure {
 /* The first failure of each watched group. A failure in a set counts for all the set's members. */
 struct failure_watch {
     const struct value *watched, *all; /* Arrays of groups. Borrowed. */
-    struct first_failure *of;          /* One for each of `watched`. */
+    struct first_failure *of;          /* The first failure of each group in `watched`. */
     uint64_t index;                    /* The events up to this log index have been read. */
 };
 

@@ -21,8 +21,8 @@
 #include "groupmgr/locks.h"
 
 enum {
-    HOLD_MS = 30000, /* Longer than the election of a leader, or the restart of a daemon. */
-    RENEW_MS = 5000, /* Also the timeout of an API call, which delays signals. */
+    HOLD_MS = 30000, /* Lock duration; outlasts a leader election or a daemon restart. */
+    RENEW_MS = 5000, /* Lock renewal interval, and the timeout of each API call. */
     RETRY_MS = 1000,
     STARTING_MS = 10000, /* How long a service waits until its node can identify it. */
     STARTING_POLL_MS = 50,
@@ -34,7 +34,7 @@ enum {
 struct held_lock {
     struct cli *cli;
     const char *name, *about;
-    uint64_t id;       /* 0: no lock is held. */
+    uint64_t id;       /* The lock's id; 0: no lock is held. */
     uint64_t until_ms; /* The lock lasts at least until this time of clock_boot_ms(). */
     uint64_t end_ms;   /* When --for ends the lock of a running command; UINT64_MAX: never. */
     bool is_lost;      /* The user was warned that the command runs without the lock. */
@@ -42,8 +42,8 @@ struct held_lock {
 
 /* The command and its descendants. */
 struct job {
-    pid_t command; /* 0: it has exited. */
-    int status;    /* Of the command, from waitpid(). */
+    pid_t command; /* The command's process id; 0 once it has exited. */
+    int status;    /* The command's exit status, from waitpid(). */
     /* Children that this process had before the command, such as the reader of a shell's `>(...)`.
      * They may wait for this process to exit. */
     pid_t *inherited;
@@ -125,7 +125,7 @@ static uint64_t renew_lock(struct held_lock *h, struct arena *a)
     const struct value *answer;
 
     if (now_ms >= h->end_ms) {
-        report_lock_lost(h, a, "the time of --for is over");
+        report_lock_lost(h, a, "the time given with --for is over");
         return UINT64_MAX;
     }
     uint64_t for_ms = h->end_ms - now_ms < HOLD_MS ? h->end_ms - now_ms : HOLD_MS;
@@ -151,7 +151,8 @@ static uint64_t renew_lock(struct held_lock *h, struct arena *a)
         return now_ms + (for_ms < RENEW_MS ? for_ms : RENEW_MS);
     }
     if (clock_boot_ms() >= h->until_ms)
-        report_lock_lost(h, a, arena_printf(a, "it could not be renewed: %s", call_error_text(&o)));
+        report_lock_lost(h, a,
+                         arena_printf(a, "the lock could not be renewed: %s", call_error_text(&o)));
     /* Retry at the first node: it may know the caller by uid, while other nodes deny access. */
     cli_disconnect(h->cli);
     h->cli->asked = 0;
@@ -330,7 +331,7 @@ static int resolve_resource_name(struct cli *cli, const char **ret_name)
 
 static int held_lock_init(struct held_lock *h, struct cli *cli)
 {
-    const char *id = cli->options[OPTION_LOCK]; /* The parser has checked it. */
+    const char *id = cli->options[OPTION_LOCK]; /* Validated by the option parser. */
 
     *h = (struct held_lock){
         .cli = cli, .id = id != NULL ? strtoull(id, NULL, 10) : 0, .end_ms = UINT64_MAX};

@@ -62,7 +62,7 @@ int run_cluster_stop(struct cli *cli)
             status = await_locks_released(cli);
         if (status != CLI_DONE)
             return status;
-        /* The plan may be outdated by now. */
+        /* Plan again: the cluster may have changed during the prompt or the wait for locks. */
         if ((r->waits_for_locks || !cli_has(cli, OPTION_YES)) && !cluster_stop_plan(&s))
             return routine_exit_status(r);
     }
@@ -122,7 +122,7 @@ int run_cluster_release(struct cli *cli)
     if (status != CLI_DONE)
         return status;
     if (!cli_has(cli, OPTION_YES) &&
-        !cluster_release_plan(&h)) /* The plan may be outdated by now. */
+        !cluster_release_plan(&h)) /* The cluster may have changed during the prompt. */
         return routine_exit_status(r);
     routine_begin(r, cli);
     return report_routine_result(cli, r, cluster_release_run(&h));

@@ -22,12 +22,10 @@ struct server {
 };
 
 struct client_file {
-    const char *nodes, *keys; /* Whole lines. */
+    const char *nodes, *keys; /* The file's lines with node addresses, and with keys. */
     bool has_authority;
     unsigned running; /* How many listed web servers have answered this query. */
 };
-
-/* ------------------------------------------------------------------- asking */
 
 static int publish_query_to_web_servers(struct cli *cli)
 {
@@ -100,8 +98,6 @@ static int await_server_answers(struct cli *cli, const struct value *nodes,
             return CLI_DONE;
     }
 }
-
-/* ------------------------------------------------------------------ writing */
 
 /* Choose where clients reach `server`. Returns false if it listens only on loopback, unless the
  * whole node does, as in a cluster on one machine. */

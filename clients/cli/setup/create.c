@@ -95,7 +95,7 @@ static int check_data_directory(struct join *j)
     return CLI_FAILED;
 }
 
-/* ------------------------------------------------------------------ its address */
+/* ----------------------------------------------------------------- node address */
 
 /* If the name in --address resolves to a loopback address on this machine, listen at another
  * address of this machine. The name is right for the other nodes. But a daemon that knows no other
@@ -138,7 +138,7 @@ static int choose_node_address(struct join *j, struct choice *c)
     return join_check_address(j);
 }
 
-/* ------------------------------------------------------------------ doing it */
+/* ------------------------------------------------------ creating the cluster */
 
 static int wait_for_daemon(struct join *j)
 {

@@ -14,8 +14,6 @@
 
 enum { CALL_MS = 30000, PAUSE_MS = 200 };
 
-/* ------------------------------------------------------------------ the token */
-
 bool cli_has_token(const struct cli *cli)
 {
     bool has = cli_has(cli, OPTION_TOKEN_FILE);
@@ -92,8 +90,6 @@ int enrollment_use_token(struct enrollment *v, const struct token *token)
     v->members = token->members;
     return CLI_DONE;
 }
-
-/* --------------------------------------------------------------------- calling */
 
 /* The result of an enrollment call to one cluster member. */
 struct attempt {

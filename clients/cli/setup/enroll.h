@@ -11,10 +11,10 @@
 struct enrollment {
     struct cli *cli;
     const char *about;
-    struct credential credential; /* PROOF_NONE: the command is not enrolling. */
+    struct credential credential; /* The proof of identity; kind PROOF_NONE: not enrolling. */
     struct address_list members;
     struct tls_key *key;   /* Owned TLS key; NULL: generated at the first call. */
-    struct client *client; /* Owned; NULL: not connected. */
+    struct client *client; /* The connection to a member, owned; NULL: not connected. */
     unsigned asked;        /* Index in `members` of the member asked last. */
 };
 

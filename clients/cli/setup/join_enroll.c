@@ -20,8 +20,6 @@ static const char *token_path(const struct join *j)
     return arena_printf(&j->cli->arena, "%s/%s", j->data, TOKEN_FILE);
 }
 
-/* ----------------------------------------------------------------- credentials */
-
 /* Load the join token that an earlier `node join` saved for the daemon. Returns false if none. */
 static bool load_saved_token(struct join *j)
 {
@@ -63,8 +61,6 @@ int join_find_credential(struct join *j)
     return CLI_FAILED;
 }
 
-/* ---------------------------------------------------------------------- asking */
-
 /* Report an error and return true if the daemon would start without the required [tls] section. */
 static bool refuse_without_tls(const struct join *j)
 {
@@ -99,7 +95,7 @@ int join_preview(struct join *j)
     }
     if (j->settings == NULL && value_is_true(answer, "needs_tls") && refuse_without_tls(j))
         return CLI_FAILED;
-    if (j->settings == NULL) { /* The copies outlive `answers`. */
+    if (j->settings == NULL) { /* Copy settings and name: the reply is freed later. */
         j->settings = value_copy(&j->cli->arena, value_get(answer, "settings"));
         j->name = arena_printf(&j->cli->arena, "%s", name);
         j->about = arena_printf(&j->cli->arena, "node %s", name);
@@ -125,8 +121,6 @@ int join_query_cluster_with_credential(struct join *j)
     return CLI_DONE;
 }
 
-/* ------------------------------------------------------------------ the token */
-
 void join_remove_token(const struct join *j)
 {
     unlink(token_path(j));
@@ -140,7 +134,7 @@ int join_save_token(struct join *j)
     const struct file_options options = {.suffix = ".new", .flags = O_EXCL, .owner = &data.st_uid};
 
     if (j->enrollment.credential.kind != PROOF_TOKEN) {
-        join_remove_token(j); /* The daemon would prefer an old token. */
+        join_remove_token(j); /* The daemon would prefer a leftover token to this credential. */
         return CLI_DONE;
     }
     if (join_make_folder(j) != CLI_DONE)

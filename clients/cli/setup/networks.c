@@ -63,8 +63,6 @@ int networks_build_change_call(struct cli *cli, const char *subnet, bool adds, s
     return CLI_DONE;
 }
 
-/* ------------------------------------------------------------- a new node */
-
 int join_check_networks(struct join *j)
 {
     const char *given = j->cli->options[OPTION_NETWORKS];

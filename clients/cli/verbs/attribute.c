@@ -118,7 +118,7 @@ int run_attribute_delete(struct cli *cli)
             field_equals(one, "lifetime", "reboot") == cli_has(cli, OPTION_TEMPORARY))
             return delete_attribute(cli, name);
     cli_report(cli, arena_printf(&cli->arena, "attribute %s", describe_attribute(cli, name)),
-               ERROR_NOT_FOUND, "no such attribute has this lifetime",
+               ERROR_NOT_FOUND, "the attribute does not exist with this scope and lifetime",
                "see `holdfast attribute list`; give --node for a node's attribute, and --temporary "
                "for the lifetime `reboot`");
     return CLI_FAILED;

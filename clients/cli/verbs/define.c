@@ -240,7 +240,7 @@ static int make_plan(struct connection *c, struct planned *ret)
     struct cli *cli = c->cli;
 
     *ret = (struct planned){.path = input_name(cli)};
-    if (cli_has(cli, OPTION_INDEX)) /* The parser has checked it. */
+    if (cli_has(cli, OPTION_INDEX)) /* Validated by the option parser. */
         ret->approved_index = strtoull(cli->options[OPTION_INDEX], NULL, 10);
     ret->risk_running_twice = cli_has(cli, OPTION_RISK_TWICE);
     int status = input_read(cli, FILE_BYTES_MAX, "holdfast export", &text);

@@ -25,9 +25,11 @@ static void show_test_result(struct cli *cli, const struct value *answer)
                 text_field(a, node, "node"), text_field(a, node, "device"));
     fprintf(out, "disk %s: the test passed\n", cli->operand);
     if (!value_is_true(answer, "persists"))
-        fputs("  The target forgets reservations when it restarts.\n", out);
+        fputs("  The storage target forgets reservations when it restarts.\n", out);
     if (!value_is_true(answer, "aborts"))
-        fputs("  The target cannot abort writes that it has accepted from a former owner.\n", out);
+        fputs(
+            "  The storage target cannot abort writes that it has accepted from a former owner.\n",
+            out);
 }
 
 int run_disk_test(struct cli *cli)

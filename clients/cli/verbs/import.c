@@ -89,7 +89,7 @@ static void print_definition(struct cli *cli, const struct imported *result)
     if (text.len > 0)
         fwrite(text.data, 1, text.len, cli->io->out);
     bytes_release(&text);
-    fflush(cli->io->out); /* The report follows it. */
+    fflush(cli->io->out); /* Print the definition before the import report. */
 }
 
 static bool translate_cib(struct cli *cli, const struct bytes *text, struct imported *ret)

@@ -16,9 +16,9 @@ enum { MEMBERS_IN_TOKEN = 3, VALID_DAYS_MAX = INVITATION_VALID_S_MAX / 86400 };
 struct invite {
     struct cli *cli;
     const char *about, *name;
-    const char *role; /* "node", "read" or "full"; NULL: the user's present access. */
+    const char *role; /* Role to grant: "node", "read" or "full"; NULL: keep the user's role. */
     uint64_t valid_ms;
-    bool replaces;            /* A member has this name. */
+    bool replaces;            /* The invited node replaces a member of the same name. */
     const struct value *user; /* The access entry of an existing user of this name, or NULL. */
     bool ends_open;           /* An unused invitation for this name exists, and is replaced. */
     struct token token;
@@ -132,7 +132,7 @@ static int create_invitation(struct invite *v)
 static int print_invitation(const struct invite *v, const char *token)
 {
     struct arena *a = &v->cli->arena;
-    const char *quote = strchr(token, '[') != NULL ? "'" : ""; /* Shells take [::1] as a pattern. */
+    const char *quote = strchr(token, '[') != NULL ? "'" : ""; /* Shells would glob [::1]. */
     const char *token_word = arena_printf(a, "%s%s%s", quote, token, quote);
     const char *name = sanitize_for_terminal(a, v->name, strlen(v->name));
     const char *next = !invites_node(v) ? arena_printf(a, "holdfast login %s", token_word)

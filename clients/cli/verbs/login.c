@@ -165,7 +165,7 @@ static int remove_login(struct cli *cli, const struct login *l)
                    "run the command as the owner of the login");
         return CLI_FAILED;
     }
-    (void)rmdir(l->folder); /* Unless it holds other files. */
+    (void)rmdir(l->folder); /* Fails harmlessly if the directory has other files. */
     if (cli_has(cli, OPTION_JSON))
         return json_print_value(cli, TREE_OF(TREE_PAIR("cluster", tree_text(l->cluster)),
                                              TREE_PAIR("folder", tree_text(l->folder))));
@@ -188,7 +188,7 @@ int run_logout(struct cli *cli)
 
     if (l != NULL && !l->has_authority)
         return remove_login(cli, l);
-    if (l != NULL) /* A key that a CA has certified cannot be regenerated. */
+    if (l != NULL) /* Keep a key that has a CA's certificate: a new login cannot recreate it. */
         cli_report(cli, "logout", ERROR_NOT_SUPPORTED,
                    arena_printf(a,
                                 "the key in %s has a certificate from a CA, and was not removed, "

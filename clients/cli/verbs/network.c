@@ -17,8 +17,8 @@ static const char *text_role(struct arena *a, const struct value *network)
     return role == 0 ? "none" : role == 1 ? "cluster" : "all";
 }
 
-/* Get "2 of 3 up". */
-static const char *text_interfaces(struct arena *a, const struct value *network)
+/* Summarize the states of a network's interfaces: "2 of 3 up". */
+static const char *format_interface_counts(struct arena *a, const struct value *network)
 {
     unsigned count = 0, up = 0;
 
@@ -35,7 +35,7 @@ static void print_networks(struct cli *cli, const struct value *list)
         {.title = "NETWORK", .field = "name"},
         {.title = "STATE", .is_state = true},
         {.title = "SUBNET", .text = text_cidr},
-        {.title = "INTERFACES", .text = text_interfaces},
+        {.title = "INTERFACES", .text = format_interface_counts},
         {.title = "ROLE", .text = text_role},
         {.title = "CARRIES CLUSTER", .field = "carries_cluster"},
     };

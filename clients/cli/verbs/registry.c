@@ -19,7 +19,7 @@ static const char *key_display_name(const char *key)
 
 /* ---------------------------------------------------------------- reading */
 
-static const char *text_type(struct arena *a, uint64_t type)
+static const char *format_registry_type(struct arena *a, uint64_t type)
 {
     static const char *const names[] = {
         [0] = "none",      [SZ] = "sz",          [EXPAND_SZ] = "expand", [BINARY] = "binary",
@@ -96,7 +96,7 @@ static void print_key(struct cli *cli, const struct value *key)
         struct value meant = decode_value_data(a, v);
 
         table_add(&t, field_equals(v, "name", "") ? "(default)" : text_field(a, v, "name"));
-        table_add(&t, text_type(a, value_number(v, "type")));
+        table_add(&t, format_registry_type(a, value_number(v, "type")));
         table_add(&t, meant.type != VALUE_NIL ? text_value(a, &meant) : text_field(a, v, "data"));
     }
     if (t.cell_count > 0)
@@ -219,7 +219,7 @@ int run_registry_set(struct cli *cli)
     return write_registry(cli, &call, "set");
 }
 
-/* Check existence in a first step: a delete step alone would ignore a mistyped name. */
+/* Delete a registry key or value. Check that it exists, so that a mistyped name is an error. */
 int run_registry_delete(struct cli *cli)
 {
     bool of_value = cli->rest_count == 2;

@@ -3,7 +3,8 @@
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 
-static const char *text_ms(struct arena *a, const struct value *node, const char *key)
+static const char *format_milliseconds_field(struct arena *a, const struct value *node,
+                                             const char *key)
 {
     const char *number = text_field(a, node, key);
 
@@ -28,8 +29,8 @@ static void show_nodes(struct cli *cli, const struct value *nodes)
 
         table_add(&t, text_field(a, node, "name"));
         table_add(&t, text_field(a, node, "version"));
-        table_add(&t, text_ms(a, node, "clock_ms"));
-        table_add(&t, text_ms(a, node, "sync_ms"));
+        table_add(&t, format_milliseconds_field(a, node, "clock_ms"));
+        table_add(&t, format_milliseconds_field(a, node, "sync_ms"));
         table_add(&t, text_field(a, counts, "paths"));
         table_add(&t, text_field(a, counts, "fence_devices"));
         table_add(&t, text_field(a, counts, "resources"));

@@ -26,8 +26,8 @@ static void add_attention_item(struct warnings *w, struct cli *cli, const struct
 
 void warnings_read(struct warnings *w, struct cli *cli, const struct value *status)
 {
-    /* Reading the status has just brought the node's replica up to date, or was not meant to. So
-     * read the local replica: that needs no Raft barrier, and works even if quorum is lost now. */
+    /* Read the warnings from the node's local replica, which is at least as new as `status`. That
+     * needs no Raft barrier, and works even if quorum is lost now. */
     const struct value *items =
         value_get_array(cli_read_stale_quietly(cli, "cluster.attention", NULL), "items");
     bool lacks_call = cli->refused == ERROR_INVALID_FUNCTION; /* COMPAT(level 2) */

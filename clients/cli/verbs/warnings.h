@@ -7,7 +7,7 @@
 
 struct warning {
     bool urgent;
-    const char *text;   /* One line. */
+    const char *text;   /* The warning's message, one line. */
     const char *remedy; /* How to fix the problem; NULL: `text` says so. */
     const char *reaction; /* What Holdfast does about the problem; may be NULL. */
 };

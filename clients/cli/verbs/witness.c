@@ -20,12 +20,12 @@ enum { POLL_MS = 200, REG_BINARY_TYPE = 3 };
 
 struct setup {
     struct cli *cli;
-    /* From the last cluster.status: */
+    /* The last reply to cluster.status. The next members are derived from it. */
     const struct value *status;
     const struct value *witness; /* NULL: the cluster has no witness disk. */
     const struct value *member;  /* The witness among the nodes, or NULL. */
-    const char *hosts[2];        /* The answering node, and another one. */
-    unsigned node_count;         /* Without the disk witness. */
+    const char *hosts[2];        /* The nodes that share the disk, the contacted node first. */
+    unsigned node_count;         /* The number of nodes, not counting the disk witness. */
     const char *down;            /* A node that is down, or NULL. */
     /* The parameters of the witness.step calls; NULL until they are known. */
     const char *disk, *uuid, *token, *address;
@@ -120,7 +120,7 @@ static int write_witness_setting(struct setup *s, const char *text)
 
 /* --------------------------------------------------------------------- waiting */
 
-/* Return whether both nodes could run the witness `uuid` without quorum; "": neither runs any. */
+/* Return whether both nodes report `uuid` as their witness disk; "" stands for no disk. */
 static bool hosts_have_witness(struct setup *s, const char *uuid)
 {
     for (unsigned i = 0; i < 2; i++)
@@ -272,7 +272,7 @@ static int prepare_disk(struct setup *s)
     return status;
 }
 
-/* A former witness on another disk stays until the new disk has passed its tests. */
+/* Set up the witness disk. An old witness on another disk stays until the new disk is tested. */
 static int install_witness(struct setup *s, bool is_same)
 {
     bool is_tested = value_number(s->witness, "port") == s->port;

@@ -26,7 +26,7 @@ static bool event_is_of_group(const struct value *event, const struct value *gro
            field_equals(event, "name", value_text(group, "name"));
 }
 
-/* Report a group left on the node. A failed drain logs an event for each, just before its own. */
+/* Build the report entry of a group that the drain left on the node, with the events' cause. */
 static struct value build_stayed_group_entry(struct arena *a, const struct value *group,
                                              const struct value *events)
 {

@@ -12,16 +12,16 @@ enum { WAIT_POLL_MS = 75 };
 struct wait {
     struct cli *cli;
     const struct change *change;
-    const char *about; /* "group DemoGroup" */
+    const char *about; /* The object's label in messages, such as "group web". */
     uint64_t operation;
-    uint64_t begun_ms; /* By clock_boot_ms(), as all times here. */
+    uint64_t begun_ms; /* When the wait began. All times here are from clock_boot_ms(). */
 
     enum outcome_stage stage;
     const struct value *outcome; /* The last answer of operation.get; may be NULL. */
     uint64_t watched_ms;         /* When watching that a service stays Online began; 0: not yet. */
     bool extended;               /* --timeout was extended to watch that a service stays Online. */
     unsigned turns;              /* How often the progress line was redrawn. */
-    uint64_t watched_run;        /* Private to wait_old.c. */
+    uint64_t watched_run;        /* The highest run number seen; wait_old.c detects restarts. */
 };
 
 /* Read the operation's outcome into the arena `a`, and update `w`. Returns as cli_call(). */

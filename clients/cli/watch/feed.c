@@ -19,9 +19,9 @@ enum {
     PING_MS = 1000,
     PING_TIMEOUT_MS = 3000,
     ANSWER_TIMEOUT_MS = 10000,
-    REFRESH_MS = 10000,  /* Poll this often: not every change has an event, and ages grow. */
+    REFRESH_MS = 10000,  /* Refresh interval: not every change sends an event. */
     UNSETTLED_MS = 2000, /* The poll interval without quorum, or with an outdated forecast. */
-    PAUSE_MS_MIN = 100,  /* Between two queries, plus twice the time that the last one took. */
+    PAUSE_MS_MIN = 100,  /* Minimum pause between queries; slow queries lengthen it. */
     RECONNECT_MS = 500,
 };
 
@@ -35,7 +35,7 @@ struct feed {
     const struct value *answer; /* The last answer sent to the parent process; NULL: none. */
     uint64_t answered_ms;
     bool changed;
-    struct arena scratch; /* For one call. */
+    struct arena scratch; /* Temporary memory for one API call. */
     const char *why;      /* The last error message, allocated in `scratch`. */
 };
 
@@ -49,15 +49,13 @@ bool connect_to_quorate_node(struct cli *cli)
         cli->deadline_ms = end_ms;
     bool found = cli_read_quietly(cli, "cluster.get", NULL) != NULL;
     cli->deadline_ms = deadline_ms;
-    if (!found) { /* Stay with the same node: without quorum, the nodes' states differ. */
+    if (!found) { /* No node has quorum. Return to the previous node, since replicas may differ. */
         cli_disconnect(cli);
         cli->asked = asked;
         cli->reached = reached;
     }
     return found;
 }
-
-/* ----------------------------------------------------------------- follow */
 
 static void send_result_to_parent(struct feed *f, const char *lost)
 {
@@ -201,8 +199,6 @@ void stream_query_results(struct cli *cli, int fd, const void *method)
         poll(NULL, 0, code == RPC_S_CALL_FAILED || code == 0 ? PAUSE_MS_MIN : RECONNECT_MS);
     }
 }
-
-/* -------------------------------------------------------------------- why */
 
 void run_why_query_in_worker(struct cli *cli, int fd, const void *question)
 {

@@ -16,8 +16,6 @@ enum {
     NAMED_GROUPS_MAX = 60,
 };
 
-/* ------------------------------------------------------------------- head */
-
 static void put_title_line(const struct page *p, struct sheet *s)
 {
     const struct value *o = p->overview;
@@ -104,8 +102,6 @@ void page_put_head(const struct page *p, struct sheet *s)
     else
         put_stale_notice(p, s);
 }
-
-/* ------------------------------------------------------------------- body */
 
 struct plan {
     enum density density;

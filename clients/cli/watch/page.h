@@ -8,7 +8,7 @@
 /* The data to draw. All pointers are borrowed, and must outlive the rendered text. */
 struct page {
     const struct value *overview;
-    const struct value *risk; /* NULL: not known. */
+    const struct value *risk; /* The forecast of node failures (cluster.risk); may be NULL. */
     uint64_t since_answer_ms; /* How long ago the overview came. */
     bool live;                /* The page is refreshed continuously. */
     const char *lost;         /* Why no node answers; NULL: one does. */

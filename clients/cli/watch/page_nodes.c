@@ -19,7 +19,7 @@ enum {
 
 /* A node with its groups, or the groups that no node can take. */
 struct place {
-    const struct value *node; /* NULL: no node. */
+    const struct value *node; /* NULL for the groups that no node can take. */
     const char *name;
     const struct value *groups;
     const struct value *risk; /* The effect of the node's failure; may be NULL. */
@@ -142,7 +142,7 @@ static void draw_node_failure_forecast(const struct value *risk, const char *lea
 /* ------------------------------------------------------------------ cards */
 
 /* Draw a group's resources that need attention; with `all`, also the healthy resources. */
-static void put_resources(const struct value *group, bool all, struct sheet *s)
+static void draw_group_resources(const struct value *group, bool all, struct sheet *s)
 {
     unsigned shown = 0;
 
@@ -173,8 +173,8 @@ static void put_resources(const struct value *group, bool all, struct sheet *s)
     }
 }
 
-static void put_group(const struct page *p, const struct place *at, const struct value *group,
-                      enum density density, struct sheet *s)
+static void draw_group(const struct page *p, const struct place *at, const struct value *group,
+                       enum density density, struct sheet *s)
 {
     enum badge badge = status_badge_of(group);
     const char *right = value_text(group, "word");
@@ -187,11 +187,12 @@ static void put_group(const struct page *p, const struct place *at, const struct
     page_put_badge(p, badge, s);
     put_group_name(p, at, group, columns_left_for_name(s, right), s);
     sheet_put_right(s, badge < BADGE_OK ? badge_text_style(badge) : INK_FAINT, right);
-    put_resources(group, density == DENSITY_RESOURCES, s);
+    draw_group_resources(group, density == DENSITY_RESOURCES, s);
 }
 
 /* Draw one character for each healthy group of a node, without the groups' names. */
-static void put_healthy_tiles(const struct page *p, const struct place *at, struct sheet *s)
+static void draw_healthy_group_symbols(const struct page *p, const struct place *at,
+                                       struct sheet *s)
 {
     unsigned online = at->badges[BADGE_OK], offline = at->badges[BADGE_OFF];
 
@@ -236,10 +237,10 @@ static void put_node_card(const struct page *p, const struct place *at, enum den
     for (enum badge badge = 0; badge < end; badge++)
         for (uint32_t i = 0; at->badges[badge] > 0 && i < at->groups->len; i++)
             if (status_badge_of(&at->groups->items[i]) == badge && count++ < most)
-                put_group(p, at, &at->groups->items[i], density, s);
+                draw_group(p, at, &at->groups->items[i], density, s);
     put_omitted_count(count - MIN(count, most), " unhealthy", s);
     if (density == DENSITY_TILES)
-        put_healthy_tiles(p, at, s);
+        draw_healthy_group_symbols(p, at, s);
     if (at->risk != NULL)
         draw_node_failure_forecast(at->risk, "If it", s);
 }
@@ -331,7 +332,7 @@ void page_put_nodes(const struct page *p, enum density density, struct sheet *s)
         put_node_cards(p, places, density, s);
 }
 
-/* ------------------------------------------------------------------ found */
+/* --------------------------------------------------------- search results */
 
 static bool matches_search(const struct page *p, const struct value *v)
 {

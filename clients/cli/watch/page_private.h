@@ -11,7 +11,7 @@ enum badge { BADGE_CRITICAL, BADGE_WARNING, BADGE_BUSY, BADGE_OK, BADGE_OFF, BAD
 /* How much detail the page shows of healthy groups. Unhealthy groups are always named. */
 enum density {
     DENSITY_RESOURCES, /* A card for each node, with groups and their resources. */
-    DENSITY_NAMES,     /* No resources. */
+    DENSITY_NAMES,     /* A card for each node, with only the names of its groups. */
     DENSITY_TILES,     /* A character for each group. */
     DENSITY_COUNTS,    /* No cards: a number for each node. */
 };
@@ -20,7 +20,7 @@ enum density {
 const struct value *field_array_or_empty(const struct value *v, const char *key);
 enum badge status_badge_of(const struct value *v);
 
-const char *badge_symbol(enum badge badge); /* "✓" */
+const char *badge_symbol(enum badge badge); /* Get a status symbol, such as "✓". */
 enum ink badge_text_style(enum badge badge);
 
 /* Add a status badge and a space. While no node answers, nothing is shown as healthy. */

@@ -10,7 +10,7 @@ static void draw_event_summary_badge(const struct value *v, struct sheet *s)
     sheet_put(s, INK_PLAIN, " ");
 }
 
-static void put_group_effect(const char *place, const struct value *effect, struct sheet *s)
+static void draw_effect_on_group(const char *place, const struct value *effect, struct sheet *s)
 {
     const char *group = value_text(effect, "group");
 
@@ -41,7 +41,7 @@ static void draw_event_summary(const struct page *p, const struct value *story, 
         sheet_wrap(s, 2, INK_PLAIN, text);
     }
     VALUE_EACH (effect, effects)
-        put_group_effect(place, effect, s);
+        draw_effect_on_group(place, effect, s);
     if (count > effects->len) {
         sheet_new_line(s, 4);
         sheet_put(s, INK_FAINT,

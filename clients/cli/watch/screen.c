@@ -9,13 +9,13 @@
 /* The screen layout: a fixed header, a body that scrolls, and a last line for hints. */
 struct layout {
     struct sheet head, body;
-    unsigned rows; /* For the body. */
+    unsigned rows; /* The number of screen rows available for the body. */
     unsigned *top; /* The first line that is shown. */
 };
 
 /* The position of a selectable item in the page's body. */
 struct spot {
-    const struct target *target; /* NULL: nowhere. */
+    const struct target *target; /* The selectable item; NULL if none was found. */
     unsigned row, column;
 };
 

@@ -13,9 +13,9 @@ struct screen {
     unsigned top;                      /* First line of the body that is shown. */
     char selected[2 * NAME_BYTES_MAX]; /* The id of the selected item; "": none. */
     char find[NAME_BYTES_MAX + 1];
-    bool typing; /* Keys go into `find`. */
+    bool typing; /* The user is typing the search text, `find`. */
     struct {
-        char kind[16]; /* "": the page is shown, not the `why` view. */
+        char kind[16]; /* The kind of object that the `why` view explains; "": view closed. */
         char name[NAME_BYTES_MAX + 1];
         const char *text; /* The output of `why`, set by the caller; borrowed. NULL: none yet. */
         unsigned top;
@@ -24,7 +24,7 @@ struct screen {
 
 enum screen_action {
     SCREEN_CONTINUES,
-    SCREEN_ASKS_WHY, /* Of `why.kind` and `why.name`. */
+    SCREEN_ASKS_WHY, /* The caller must run `holdfast why` for `why.kind` and `why.name`. */
     SCREEN_QUITS,
 };
 

@@ -28,7 +28,7 @@ static const char *make_printable(const struct sheet *s, const char *text)
 
     if (!s->ascii)
         return clean;
-    char *ascii = arena_alloc(s->arena, len + 1), *end = ascii; /* No replacement is longer. */
+    char *ascii = arena_alloc(s->arena, len + 1), *end = ascii; /* Conversion never adds bytes. */
     for (size_t i = 0; i < len;) {
         uint32_t c;
 
@@ -47,7 +47,7 @@ static struct line *last_line(const struct sheet *s)
     return &s->lines[s->count - 1];
 }
 
-static void line_add(struct arena *a, struct line *l, struct span span)
+static void line_append_span(struct arena *a, struct line *l, struct span span)
 {
     assert(span.column >= l->width);
     l->spans = tree_grow(a, l->spans, l->count, sizeof span);
@@ -61,7 +61,8 @@ static void append_text(struct sheet *s, enum ink ink, const char *text)
     struct line *l = last_line(s);
 
     if (text[0] != '\0')
-        line_add(s->arena, l, (struct span){text, l->width, text_width(text), ink, s->target});
+        line_append_span(s->arena, l,
+                         (struct span){text, l->width, text_width(text), ink, s->target});
 }
 
 struct sheet sheet_new_with_width(const struct sheet *s, unsigned width)
@@ -141,7 +142,7 @@ void sheet_wrap(struct sheet *s, unsigned indent, enum ink ink, const char *text
 {
     const char *rest = make_printable(s, text);
 
-    if (indent + 2 > s->width) { /* A wide character would fit into no line. */
+    if (indent + 2 > s->width) { /* Too narrow to wrap: a double-width character would not fit. */
         sheet_put(s, ink, text);
         return;
     }
@@ -151,7 +152,7 @@ void sheet_wrap(struct sheet *s, unsigned indent, enum ink ink, const char *text
         while (len > 0 && !may_break_line(s, rest, len))
             len--;
         if (len == 0 && last_line(s)->width <= indent)
-            len = fits; /* A word that is longer than a line. */
+            len = fits; /* Split a word that is longer than a line. */
         append_text(s, ink, arena_strndup(s->arena, rest, len));
         rest += len + strspn(rest + len, " ");
         if (rest[0] != '\0')
@@ -170,7 +171,7 @@ void sheet_paste(struct sheet *s, unsigned row, unsigned column, const struct sh
             struct span span = part->lines[i].spans[k];
 
             span.column += column;
-            line_add(s->arena, &s->lines[row + i], span);
+            line_append_span(s->arena, &s->lines[row + i], span);
         }
     }
 }

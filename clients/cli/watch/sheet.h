@@ -20,11 +20,11 @@ struct span {
     const char *text;
     unsigned column, width;
     enum ink ink;
-    const struct target *target; /* NULL: none. */
+    const struct target *target; /* The selectable item that this text belongs to, or NULL. */
 };
 
 struct line {
-    struct span *spans; /* From left to right, with spaces between them. */
+    struct span *spans; /* The line's pieces of text, from left to right; gaps are spaces. */
     unsigned count;
     unsigned width; /* The column at which the next text begins. */
 };

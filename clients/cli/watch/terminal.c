@@ -112,7 +112,7 @@ static void suspend_process(struct terminal *t)
     raise(SIGTSTP);
     sigprocmask(SIG_UNBLOCK, &stop, NULL); /* The process stops here. */
     sigprocmask(SIG_BLOCK, &stop, NULL);
-    enter_full_screen(t); /* Without a shell the kernel ignores the stop, and sends no SIGCONT. */
+    enter_full_screen(t); /* Do not rely on SIGCONT: without a shell, SIGTSTP is ignored. */
 }
 
 int terminal_handle_signal(struct terminal *t)
@@ -123,7 +123,7 @@ int terminal_handle_signal(struct terminal *t)
         return 0;
     if (info.ssi_signo == SIGTSTP)
         suspend_process(t);
-    else if (info.ssi_signo == SIGCONT) /* After SIGSTOP, a shell has had the terminal. */
+    else if (info.ssi_signo == SIGCONT) /* A shell may have reset the terminal meanwhile. */
         enter_full_screen(t);
     else if (info.ssi_signo == SIGWINCH)
         terminal_refresh(t);
@@ -152,7 +152,7 @@ void terminal_show(struct terminal *t, const struct sheet *frame, enum paint pai
 
         bytes_printf(&row, "\033[%u;1H", i + 1);
         line_write(l, paint, selected, &row);
-        /* The cursor stays on the last character of a full row, and would erase it. */
+        /* Clear the rest of the row, unless it is full: that would erase its last character. */
         if (last == NULL || last->column + last->width < t->columns)
             bytes_printf(&row, "\033[K");
         if (!bytes_are_equal(&row, &t->shown[i]))

@@ -11,7 +11,7 @@
 struct terminal {
     int in, out;
     int signals;            /* Readable when terminal_handle_signal() has work. */
-    unsigned columns, rows; /* At least 1. */
+    unsigned columns, rows; /* The terminal's size; each is at least 1. */
     struct termios modes_before;
     sigset_t mask_before;
     struct bytes *shown; /* The text of each row; NULL: not known. */

@@ -11,7 +11,7 @@
 #include "clients/cli/watch/page.h"
 
 enum {
-    PRINTED_COLUMNS = 100, /* Without a terminal. */
+    PRINTED_COLUMNS = 100, /* The page's width if the output is not a terminal. */
     PRINTED_ROWS = 200,    /* A printed page omits details only beyond this length. */
 };
 
@@ -89,7 +89,7 @@ int run_watch(struct cli *cli)
         status = read_past_overview(cli, &page.overview);
         return status == CLI_DONE && page.overview != NULL ? print_page(cli, &page) : status;
     }
-    (void)connect_to_quorate_node(cli); /* The page reports a missing quorum. */
+    (void)connect_to_quorate_node(cli); /* On failure, the page shows that quorum is lost. */
     status = query_local_replica(cli, "cluster.overview", &page.overview);
     if (status != CLI_DONE)
         return status;

@@ -72,7 +72,7 @@ static void add_owner_timers(struct why_run *s)
     add_quarantine_end_times(s);
 }
 
-static const char *text_retry(const struct why_run *s, const struct value *r)
+static const char *describe_resource_retry(const struct why_run *s, const struct value *r)
 {
     const char *name = text_field(s->a, r, "name"), *owner = text_field(s->a, s->group, "owner");
     const struct value *possible = value_get_array(r, "possible");
@@ -110,7 +110,7 @@ static void add_group_timers(struct why_run *s)
         const char *name = text_field(s->a, r, "name");
         add_timer(s, r, "restart_at_ms",
                   arena_printf(s->a, "resource %s starts again%s", name, text_try(s->a, r)));
-        add_timer(s, r, "retry_at_ms", text_retry(s, r));
+        add_timer(s, r, "retry_at_ms", describe_resource_retry(s, r));
     }
 }
 

@@ -57,7 +57,7 @@ static const struct code {
     {CLCTL_GET_COMMON_RESOURCE_PROPERTY_FMTS, OF(RESOURCE_TYPE), control_get_resource_formats,
      PROPERTIES_COMMON},
 
-    {CLCTL_GET_RO_PRIVATE_PROPERTIES, OF_ALL, control_get_zero, 0}, /* A list of no properties. */
+    {CLCTL_GET_RO_PRIVATE_PROPERTIES, OF_ALL, control_get_zero, 0}, /* Empty property list. */
     {CLCTL_GET_PRIVATE_PROPERTIES, OF_ALL, control_get_properties, PROPERTIES_PRIVATE},
     {CLCTL_ENUM_PRIVATE_PROPERTIES, OF_ALL, control_enum_properties, PROPERTIES_PRIVATE},
     {CLCTL_GET_PRIVATE_PROPERTY_FMTS, OF_ALL, control_get_formats, PROPERTIES_PRIVATE},
@@ -153,7 +153,7 @@ static uint32_t dispatch_control_code(struct control *c, const struct arguments 
     return row->serve(c);
 }
 
-static uint32_t run_control(const struct arguments *args)
+static uint32_t execute_control_code(const struct arguments *args)
 {
     struct arena a = {0};
     struct control c = {.handle = args->handle,
@@ -185,8 +185,8 @@ static uint32_t run_control(const struct arguments *args)
     DWORD WINAPI function(handle_type handle, HNODE host, DWORD code, LPVOID in, DWORD in_size, \
                           LPVOID out, DWORD out_size, LPDWORD ret_size)                         \
     {                                                                                           \
-        return run_control(&(struct arguments){object, kind, handle, NULL, host, code, in,      \
-                                               in_size, out, out_size, ret_size});              \
+        return execute_control_code(&(struct arguments){object, kind, handle, NULL, host, code, \
+                                                        in, in_size, out, out_size, ret_size}); \
     }
 
 CONTROL_FUNCTION(ClusterControl, HCLUSTER, CLUS_OBJECT_CLUSTER, HANDLE_CLUSTER)
@@ -203,7 +203,7 @@ DWORD WINAPI ClusterResourceTypeControl(HCLUSTER hCluster, LPCWSTR lpszResourceT
                                         DWORD nInBufferSize, LPVOID lpOutBuffer,
                                         DWORD nOutBufferSize, LPDWORD lpBytesReturned)
 {
-    return run_control(&(struct arguments){
+    return execute_control_code(&(struct arguments){
         CLUS_OBJECT_RESOURCE_TYPE, HANDLE_CLUSTER, hCluster, lpszResourceTypeName, hHostNode,
         dwControlCode, lpInBuffer, nInBufferSize, lpOutBuffer, nOutBufferSize, lpBytesReturned});
 }

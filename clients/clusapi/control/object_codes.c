@@ -165,7 +165,7 @@ uint32_t control_get_failure_info(struct control *c)
     uint32_t code = read_cluster_time(of, &now_ms);
     if (code == ERROR_SUCCESS && is_group)
         code = get_failover_threshold(of, &allowed);
-    if (used == 0 || until_ms <= now_ms) { /* No period is running. */
+    if (used == 0 || until_ms <= now_ms) { /* No failures are counted in the current period. */
         used = 0;
         until_ms = now_ms;
     }
@@ -203,7 +203,7 @@ uint32_t control_get_state_time(struct control *c)
     return ERROR_SUCCESS;
 }
 
-/* --------------------------------------------------------------- questions */
+/* ---------------------------------------------------------- quorum queries */
 
 uint32_t control_query_delete(struct control *c)
 {

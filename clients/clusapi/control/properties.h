@@ -13,7 +13,7 @@ enum property_set { PROPERTIES_READ_ONLY, PROPERTIES_COMMON, PROPERTIES_PRIVATE 
 /* A cluster object or resource type whose properties are accessed. All pointers are borrowed. */
 struct subject {
     struct session *session;
-    enum handle_kind kind;      /* HANDLE_NONE: a resource type. */
+    enum handle_kind kind;      /* The kind of object; HANDLE_NONE for a resource type. */
     const struct value *answer; /* The object, as the cluster's reply to NOUN.get. */
     /* The resource type itself, or a resource's type once properties_get() has looked it up. */
     struct type type;

@@ -5,7 +5,7 @@
 #include "clients/clusapi/reason.h"
 #include "clients/clusapi/wide.h"
 
-/* An attempt to set properties conflicts only if another caller has succeeded meanwhile. */
+/* How often to try setting properties when other clients keep changing the same object. */
 enum { TRIES_MAX = 100 };
 
 static const char *const set_calls[HANDLE_KIND_COUNT] = {
@@ -116,7 +116,7 @@ static uint32_t encode_set_parameters(struct subject *of, enum property_set set,
         for (uint32_t j = 0; set == PROPERTIES_PRIVATE && j < array_length(common); j++)
             if (name_equal(reply_string_at(common, j), d.values[i].name))
                 return reason_report(ERROR_INVALID_PARAMETER, d.values[i].name,
-                                     "this is a common property");
+                                     "this is a common property, not a private one");
     }
     return ERROR_SUCCESS;
 }

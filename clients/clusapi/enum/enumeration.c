@@ -107,7 +107,7 @@ static DWORD get_item_name(void *handle, enum handle_kind kind, DWORD index, DWO
 /* The output of a Cluster*EnumEx() call: a structure, followed by the data that it points to. */
 struct packing {
     struct bytes bytes;
-    uintptr_t buffer; /* The caller's. */
+    uintptr_t buffer; /* The address of the caller's output buffer. */
 };
 
 /* Append bytes, and get the address that they will have in the caller's buffer. */

@@ -28,9 +28,9 @@ struct enumeration {
 
 struct enumeration_request {
     void *handle;
-    enum handle_kind kind; /* Of `handle`. */
+    enum handle_kind kind; /* The kind of object that `handle` must refer to. */
     DWORD types, valid_types;
-    const void *more; /* For `fill`. */
+    const void *more; /* An extra argument for the callback `fill`. */
     /* Adds the enumeration's items. `o` is the object of `handle`; `a` is a temporary arena. */
     uint32_t (*fill)(struct enumeration *e, const struct object *o,
                      const struct enumeration_request *r, struct arena *a);

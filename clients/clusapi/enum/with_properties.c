@@ -30,8 +30,8 @@ static uint32_t parse_requested_properties(struct query *w, struct arena *a)
     return ERROR_SUCCESS;
 }
 
-static uint32_t query_run(const struct query *w, struct subject *of, struct enumeration *e,
-                          struct span *ret)
+static uint32_t fetch_requested_properties(const struct query *w, struct subject *of,
+                                           struct enumeration *e, struct span *ret)
 {
     struct proplist_builder all, picked;
 
@@ -51,7 +51,8 @@ static uint32_t query_run(const struct query *w, struct subject *of, struct enum
     return code;
 }
 
-static uint32_t item_add(struct enumeration *e, struct subject *of, const struct query queries[2])
+static uint32_t add_item_with_properties(struct enumeration *e, struct subject *of,
+                                         const struct query queries[2])
 {
     struct item *item = enumeration_add_object(e, 0, of->kind, of->answer);
 
@@ -59,8 +60,9 @@ static uint32_t item_add(struct enumeration *e, struct subject *of, const struct
     item->owner = arena_printf(&e->arena, "%s",
                                value_text(of->answer, of->group != NULL ? "group" : "owner"));
     item->owner_id = format_id(of->group, HANDLE_GROUP, &e->arena);
-    uint32_t code = query_run(&queries[0], of, e, &item->properties);
-    return code != ERROR_SUCCESS ? code : query_run(&queries[1], of, e, &item->read_only);
+    uint32_t code = fetch_requested_properties(&queries[0], of, e, &item->properties);
+    return code != ERROR_SUCCESS ? code
+                                 : fetch_requested_properties(&queries[1], of, e, &item->read_only);
 }
 
 /* The list of groups lacks their properties, so group.get is called if any are requested. */
@@ -74,15 +76,16 @@ static uint32_t add_group_item(struct enumeration *e, struct session *s, const s
     if (queries[0].count + queries[1].count > 0)
         code = object_look_up(s, HANDLE_GROUP, value_text(listed, "name"), &a, &of.answer);
     if (code == ERROR_SUCCESS)
-        code = item_add(e, &of, queries);
+        code = add_item_with_properties(e, &of, queries);
     arena_release(&a);
-    return code == ERROR_GROUP_NOT_FOUND ? ERROR_SUCCESS : code; /* Deleted meanwhile. */
+    return code == ERROR_GROUP_NOT_FOUND ? ERROR_SUCCESS : code; /* Skip a just deleted group. */
 }
 
-static uint32_t resources_add(struct enumeration *e, struct session *s, const struct value *groups,
-                              const struct query queries[2], struct arena *a)
+static uint32_t add_resource_items(struct enumeration *e, struct session *s,
+                                   const struct value *groups, const struct query queries[2],
+                                   struct arena *a)
 {
-    /* One resource's type suffices for all: it is used only to list the common properties. */
+    /* Reuse `of`, so that only one type is fetched: all types have the same common properties. */
     struct subject of = {.session = s, .kind = HANDLE_RESOURCE, .arena = a};
     const struct value *all = NULL;
     uint32_t code = list_objects(s, HANDLE_RESOURCE,
@@ -104,15 +107,15 @@ static uint32_t resources_add(struct enumeration *e, struct session *s, const st
             code = object_look_up(s, HANDLE_GROUP, group, a, &of.group);
         }
         if (code == ERROR_SUCCESS)
-            code = item_add(e, &of, queries);
+            code = add_item_with_properties(e, &of, queries);
         else if (code == ERROR_GROUP_NOT_FOUND)
             code = ERROR_SUCCESS;
     }
     return code;
 }
 
-static uint32_t list_items(struct enumeration *e, const struct object *o,
-                           const struct enumeration_request *r, struct arena *a)
+static uint32_t list_groups_or_resources(struct enumeration *e, const struct object *o,
+                                         const struct enumeration_request *r, struct arena *a)
 {
     struct query queries[2];
     const struct value *groups = NULL;
@@ -124,7 +127,7 @@ static uint32_t list_items(struct enumeration *e, const struct object *o,
     if (code == ERROR_SUCCESS)
         code = list_objects(o->session, HANDLE_GROUP, LISTING_STATES, a, &groups);
     if (code == ERROR_SUCCESS && r->types == CLUSTER_ENUM_RESOURCE)
-        return resources_add(e, o->session, groups, queries, a);
+        return add_resource_items(e, o->session, groups, queries, a);
     for (uint32_t i = 0; code == ERROR_SUCCESS && i < array_length(groups); i++)
         code = add_group_item(e, o->session, &groups->items[i], queries);
     return code;
@@ -139,9 +142,10 @@ static void *open_property_enum(HCLUSTER cluster, DWORD type, LPCWSTR common, DW
 
     if (flags != 0)
         return handle_or_error(ERROR_INVALID_PARAMETER, NULL);
-    return enumeration_open(
-        type == CLUSTER_ENUM_GROUP ? HANDLE_GROUP_ENUM_EX : HANDLE_RESOURCE_ENUM_EX,
-        &(struct enumeration_request){cluster, HANDLE_CLUSTER, type, type, queries, list_items});
+    return enumeration_open(type == CLUSTER_ENUM_GROUP ? HANDLE_GROUP_ENUM_EX
+                                                       : HANDLE_RESOURCE_ENUM_EX,
+                            &(struct enumeration_request){cluster, HANDLE_CLUSTER, type, type,
+                                                          queries, list_groups_or_resources});
 }
 
 HGROUPENUMEX WINAPI ClusterGroupOpenEnumEx(HCLUSTER hCluster, LPCWSTR lpszProperties,

@@ -69,7 +69,7 @@ typedef enum CLUSTER_CONTROL_OBJECT {
 #define CLUSCTL_GET_CONTROL_OBJECT(code) (((code) >> CLUSCTL_OBJECT_SHIFT) & CLUSCTL_OBJECT_MASK)
 #define CLUSCTL_GET_USER(code) (((code) >> CLCTL_USER_SHIFT) & 1)
 
-/* ------------------------------------------------------- what codes answer */
+/* ------------------------------------------------- output of control codes */
 
 typedef enum CLUS_CHARACTERISTICS {
     CLUS_CHAR_UNKNOWN = 0,
@@ -89,12 +89,12 @@ typedef enum CLUS_RESSUBCLASS { CLUS_RESSUBCLASS_SHARED = (int)0x80000000 } CLUS
 
 typedef struct GROUP_FAILURE_INFO {
     DWORD dwFailoverAttemptsRemaining;
-    DWORD dwFailoverPeriodRemaining; /* Seconds. */
+    DWORD dwFailoverPeriodRemaining; /* Seconds left of the group's FailoverPeriod. */
 } GROUP_FAILURE_INFO, *PGROUP_FAILURE_INFO;
 
 typedef struct RESOURCE_FAILURE_INFO {
     DWORD dwRestartAttemptsRemaining;
-    DWORD dwRestartPeriodRemaining; /* Seconds. */
+    DWORD dwRestartPeriodRemaining; /* Seconds left of the resource's RestartPeriod. */
 } RESOURCE_FAILURE_INFO, *PRESOURCE_FAILURE_INFO;
 
 typedef struct _CLUSCTL_GROUP_GET_LAST_MOVE_TIME_OUTPUT {

@@ -47,7 +47,7 @@ DWORD WINAPI SetClusterNetworkPriorityOrder(HCLUSTER, DWORD, HNETWORK[]);
 DWORD WINAPI ClusterUpgradeFunctionalLevel(HCLUSTER, BOOL, PCLUSTER_UPGRADE_PROGRESS_CALLBACK,
                                            PVOID);
 
-/* Left out: Windows has dropped them, too. */
+/* Not implemented: Windows has dropped these functions, too. */
 DWORD WINAPI BackupClusterDatabase(HCLUSTER, LPCWSTR);
 DWORD WINAPI RestoreClusterDatabase(LPCWSTR, BOOL, LPCWSTR);
 

@@ -12,11 +12,11 @@
 #define CLUSREG_KEYNAME_RESOURCE_TYPES L"ResourceTypes"
 #define CLUSREG_KEYNAME_PARAMETERS L"Parameters"
 
-/* The cluster. */
+/* Names of the cluster's properties. */
 #define CLUSREG_NAME_CLUS_NAME L"ClusterName"
 #define CLUSREG_NAME_CLUS_DESC L"Description"
 
-/* Nodes. */
+/* Names of node properties. */
 #define CLUSREG_NAME_NODE_NAME L"NodeName"
 #define CLUSREG_NAME_NODE_DESC L"Description"
 #define CLUSREG_NAME_NODE_HIGHEST_VERSION L"NodeHighestVersion"
@@ -30,7 +30,7 @@
 #define CLUSREG_NAME_NODE_DYNAMIC_WEIGHT L"DynamicWeight"
 #define CLUSREG_NAME_NODE_STATUS_INFO L"StatusInformation"
 
-/* Groups. */
+/* Names of group properties. */
 #define CLUSREG_NAME_GRP_NAME L"Name"
 #define CLUSREG_NAME_GRP_TYPE L"GroupType"
 #define CLUSREG_NAME_GRP_DESC L"Description"
@@ -49,7 +49,7 @@
 #define CLUSREG_NAME_GRP_RESILIENCY_PERIOD L"ResiliencyPeriod"
 #define CLUSREG_NAME_GRP_PREFERRED_SITE L"PreferredSite"
 
-/* Resources. */
+/* Names of resource properties. */
 #define CLUSREG_NAME_RES_NAME L"Name"
 #define CLUSREG_NAME_RES_TYPE L"Type"
 #define CLUSREG_NAME_RES_DESC L"Description"
@@ -69,21 +69,21 @@
 #define CLUSREG_NAME_RES_STATUS_INFORMATION L"StatusInformation"
 #define CLUSREG_NAME_RES_LAST_OPERATION_STATUS_CODE L"LastOperationStatusCode"
 
-/* Resource types. */
+/* Names of resource type properties. */
 #define CLUSREG_NAME_RESTYPE_NAME L"Name"
 #define CLUSREG_NAME_RESTYPE_DESC L"Description"
 #define CLUSREG_NAME_RESTYPE_DLL_NAME L"DllName"
 #define CLUSREG_NAME_RESTYPE_LOOKS_ALIVE L"LooksAlivePollInterval"
 #define CLUSREG_NAME_RESTYPE_IS_ALIVE L"IsAlivePollInterval"
 
-/* Networks. */
+/* Names of network properties. */
 #define CLUSREG_NAME_NET_NAME L"Name"
 #define CLUSREG_NAME_NET_DESC L"Description"
 #define CLUSREG_NAME_NET_ROLE L"Role"
 #define CLUSREG_NAME_NET_ADDRESS L"Address"
 #define CLUSREG_NAME_NET_ADDRESS_MASK L"AddressMask"
 
-/* Network interfaces. */
+/* Names of network interface properties. */
 #define CLUSREG_NAME_NETIFACE_NAME L"Name"
 #define CLUSREG_NAME_NETIFACE_DESC L"Description"
 #define CLUSREG_NAME_NETIFACE_NODE L"Node"

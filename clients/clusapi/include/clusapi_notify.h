@@ -10,7 +10,7 @@
 #include "clusapi_filters.h"
 
 typedef struct _NOTIFY_FILTER_AND_TYPE {
-    DWORD dwObjectType; /* CLUSTER_OBJECT_TYPE */
+    DWORD dwObjectType; /* A value of enum CLUSTER_OBJECT_TYPE. */
     LONGLONG FilterFlags;
 } NOTIFY_FILTER_AND_TYPE, *PNOTIFY_FILTER_AND_TYPE;
 
@@ -65,7 +65,7 @@ DWORD WINAPI GetNotifyEventHandle(HCHANGE hChange, LPHANDLE lphTargetEvent);
 #endif
 
 #ifdef __cplusplus
-/* Sources for 32-bit Windows keep the key in a DWORD. */
+/* An overload for programs written for 32-bit Windows, whose notification key is a DWORD. */
 extern "C++" template <typename = void>
 inline DWORD GetClusterNotify(HCHANGE port, DWORD *key, LPDWORD filter, LPWSTR name, LPDWORD length,
                               DWORD milliseconds)

@@ -12,7 +12,7 @@ typedef enum HOLDFAST_RESULT {
 
 typedef struct HOLDFAST_OUTCOME {
     HOLDFAST_RESULT Result;
-    DWORD Code;          /* 0 only with HoldfastResultDone. */
+    DWORD Code;          /* The error code; 0 only if Result is HoldfastResultDone. */
     WCHAR Message[1024]; /* A message for users; truncated if it is longer. */
 } HOLDFAST_OUTCOME;
 

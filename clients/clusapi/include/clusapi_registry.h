@@ -9,7 +9,7 @@
 
 typedef struct _CLUSTER_BATCH_COMMAND {
     CLUSTER_REG_COMMAND Command;
-    DWORD dwOptions; /* The type of a value. */
+    DWORD dwOptions; /* The registry value's type, such as REG_SZ. */
     LPCWSTR wzName;
     BYTE CONST *lpData;
     DWORD cbData;

@@ -9,8 +9,8 @@ HOLDFAST_EXPORTS_BEGIN
 
 /* Wait for one byte, without an echo. Enter is '\r', as on Windows. EOF at the end of the input. */
 int _getch(void);
-/* Return whether _getch() has a byte. It is never true at the end of the input, so a loop that runs
- * until a key is pressed goes on in a service. */
+/* Return whether _getch() has a byte to read. False at the end of the input, so that a "run until a
+ * key is pressed" loop keeps running when the program is started as a service. */
 int _kbhit(void);
 
 HOLDFAST_EXPORTS_END

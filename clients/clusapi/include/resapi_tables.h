@@ -42,7 +42,7 @@ typedef struct RESUTIL_PROPERTY_ITEM {
     DWORD Minimum;
     DWORD Maximum;
     DWORD Flags;
-    DWORD Offset; /* In the parameter block. */
+    DWORD Offset; /* The byte offset of the property's value in the parameter block. */
 } RESUTIL_PROPERTY_ITEM, *PRESUTIL_PROPERTY_ITEM;
 
 /* ------------------------------------------------ tables, lists and blocks */

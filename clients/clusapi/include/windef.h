@@ -1,1 +1,1 @@
-#include "windows.h" /* Programs for Windows include it by this name, too. */
+#include "windows.h" /* An alias of windows.h, for Windows programs that include this header. */

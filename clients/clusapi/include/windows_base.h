@@ -29,9 +29,9 @@ DWORD WINAPI GetTickCount(void);
  * because movable memory does not exist here. If memory runs out, returns NULL with
  * ERROR_NOT_ENOUGH_MEMORY. */
 HLOCAL WINAPI LocalAlloc(UINT uFlags, SIZE_T uBytes);
-HLOCAL WINAPI LocalFree(HLOCAL hMem); /* Returns NULL. NULL is fine. */
+HLOCAL WINAPI LocalFree(HLOCAL hMem); /* Free the memory, if any. Always returns NULL. */
 
-int WINAPI lstrlenW(LPCWSTR lpString); /* NULL: 0. */
+int WINAPI lstrlenW(LPCWSTR lpString); /* Returns 0 for a NULL string. */
 #define lstrlen lstrlenW
 
 HOLDFAST_EXPORTS_END

@@ -25,9 +25,9 @@ errno_t strcpy_s(char *to, size_t size, const char *from);
 errno_t strncpy_s(char *to, size_t size, const char *from, size_t count);
 errno_t strcat_s(char *to, size_t size, const char *from);
 errno_t strncat_s(char *to, size_t size, const char *from, size_t count);
-errno_t memcpy_s(void *to, size_t size, const void *from, size_t count); /* Zeroes on failure. */
+errno_t memcpy_s(void *to, size_t size, const void *from, size_t count); /* Errors zero `to`. */
 errno_t memmove_s(void *to, size_t size, const void *from, size_t count);
-size_t wcsnlen_s(const wchar_t *text, size_t size); /* NULL: 0. */
+size_t wcsnlen_s(const wchar_t *text, size_t size); /* 0 for a NULL text. */
 size_t strnlen_s(const char *text, size_t size);
 wchar_t *wcstok_s(wchar_t *text, const wchar_t *separators, wchar_t **context);
 char *strtok_s(char *text, const char *separators, char **context);

@@ -22,7 +22,7 @@
  * format, the first in the lowest bits. */
 typedef unsigned long long holdfast_kinds;
 enum {
-    HOLDFAST_KIND_OTHER,  /* %ld takes 64 bits. */
+    HOLDFAST_KIND_OTHER,  /* Any other argument type; %ld then reads 64 bits. */
     HOLDFAST_KIND_32,     /* An integer of up to 32 bits, or a pointer to one of 32. */
     HOLDFAST_KIND_NARROW, /* A pointer to char. */
     HOLDFAST_KIND_WIDE    /* A pointer to wchar_t, which in C is also int. */
@@ -62,13 +62,13 @@ int _vsnprintf(char *to, size_t size, const char *format, va_list arguments);
 int _snwprintf(wchar_t *to, size_t size, const wchar_t *format, ...);
 int _vsnwprintf(wchar_t *to, size_t size, const wchar_t *format, va_list arguments);
 
-/* These only count. */
+/* Return the length that the formatted text would have, without writing it. */
 int _scprintf(const char *format, ...);
 int _vscprintf(const char *format, va_list arguments);
 int _scwprintf(const wchar_t *format, ...);
 int _vscwprintf(const wchar_t *format, va_list arguments);
 
-/* These take no size. The wsprintf functions write up to 1024 characters with the NUL. */
+/* Print to a buffer of unknown size. wsprintf writes at most 1024 characters, with the NUL. */
 int _swprintf(wchar_t *to, const wchar_t *format, ...);
 int WINAPIV wsprintfW(LPWSTR to, LPCWSTR format, ...);
 int WINAPIV wsprintfA(LPSTR to, LPCSTR format, ...);

@@ -49,7 +49,7 @@ extern "C++" {
 
 #ifndef __cplusplus
 
-/* The comma turns an array into a pointer and lets a bit-field pass. Nothing is evaluated. */
+/* Get the type of `x`. The comma operator makes arrays decay to pointers, and allows bit-fields. */
 #define HOLDFAST_TYPE(x) __typeof__((void)0, (x))
 /* clang-format off */
 #define HOLDFAST_KIND(x) ((holdfast_kinds)(__extension__ _Generic((HOLDFAST_TYPE(x) *)0, \
@@ -142,8 +142,8 @@ static const bool wide_buffers_installed __attribute__((unused)) = install_wide_
 
 #define HOLDFAST_KINDS_OF(Types) holdfast_stdio::kinds<Types...>::value
 
-/* A template matches arguments better than the `...` of the C library's function. Macros would also
- * rename the members of classes, and the `printf` in format attributes. */
+/* Overload the printf family with templates, which C++ prefers to the C library's variadic
+ * functions. Macros would also rename class members, and the `printf` in format attributes. */
 template <typename... A> inline int printf(const char *format, A... a)
 {
     return holdfast_kinds_fprintf(HOLDFAST_KINDS_OF(A), stdout, format, a...);

@@ -132,7 +132,7 @@ void WINAPI OutputDebugStringA(LPCSTR lpOutputString);
 #define CTRL_C_EVENT 0        /* SIGINT. */
 #define CTRL_BREAK_EVENT 1    /* SIGQUIT. */
 #define CTRL_CLOSE_EVENT 2    /* SIGHUP. */
-#define CTRL_LOGOFF_EVENT 5   /* Never comes. */
+#define CTRL_LOGOFF_EVENT 5   /* Never sent on Linux. */
 #define CTRL_SHUTDOWN_EVENT 6 /* SIGTERM. */
 typedef BOOL(WINAPI *PHANDLER_ROUTINE)(DWORD CtrlType);
 

@@ -162,7 +162,7 @@ typedef struct _SECURITY_DESCRIPTOR_RELATIVE {
     BYTE Revision;
     BYTE Sbz1;
     SECURITY_DESCRIPTOR_CONTROL Control;
-    DWORD Owner; /* Offsets from the start; 0: none. */
+    DWORD Owner; /* Byte offsets from the start of this structure; 0: the part is absent. */
     DWORD Group;
     DWORD Sacl;
     DWORD Dacl;

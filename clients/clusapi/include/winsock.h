@@ -1,1 +1,1 @@
-#include "winsock2.h" /* Programs for Windows include it by this name, too. */
+#include "winsock2.h" /* An alias of winsock2.h, for Windows programs that include this header. */

@@ -1,4 +1,4 @@
-/* The sockets of Linux under the header's name of Windows. Cluster programs include it for
+/* Provides Linux sockets under the Windows header name. Cluster programs include this header for
  * gethostname() and inet_addr(), or only out of habit. Errors are in errno. */
 #ifndef HOLDFAST_WINSOCK2_H
 #define HOLDFAST_WINSOCK2_H

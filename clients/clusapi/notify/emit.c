@@ -236,8 +236,9 @@ void emit_parent_change(struct emitter *t, struct mirrored *o, uint64_t parent)
               parent_id(t, o));
 }
 
-/* Report the dependents of each resource that `ids` has, and `other` lacks. */
-static void emit_dependents(struct emitter *t, const struct bytes *ids, const struct bytes *other)
+/* Notify that the dependents have changed, for each resource in `ids` that is not in `other`. */
+static void emit_dependents_change(struct emitter *t, const struct bytes *ids,
+                                   const struct bytes *other)
 {
     for (size_t i = 0; i < ids->len / sizeof(uint64_t); i++) {
         uint64_t id = ((const uint64_t *)(const void *)ids->data)[i];
@@ -264,7 +265,7 @@ void emit_providers_change(struct emitter *t, struct mirrored *o, struct bytes *
 
     o->providers = *providers;
     *providers = (struct bytes)BYTES_INIT;
-    emit_dependents(t, &former, &o->providers);
-    emit_dependents(t, &o->providers, &former);
+    emit_dependents_change(t, &former, &o->providers);
+    emit_dependents_change(t, &o->providers, &former);
     bytes_release(&former);
 }

@@ -195,7 +195,7 @@ static struct mirrored *emit_new_object(struct emitter *t, enum handle_kind kind
     struct mirrored *replaced =
         kind == HANDLE_NODE ? mirror_find_name(&t->mirror, kind, value_text(event, "name")) : NULL;
 
-    if (replaced != NULL) /* See is_delete_event(). */
+    if (replaced != NULL) /* A new node replaces an evicted node of the same name. */
         emit_object_deleted(t, replaced);
     struct mirrored *o =
         mirror_add(&t->mirror, kind, value_number(event, "id"), value_text(event, "name"));
@@ -335,9 +335,9 @@ void emit_event(struct emitter *t, const struct value *event)
     }
 }
 
-/* ------------------------------------------------------------ after a gap */
+/* ---------------------------------------------------- after missed events */
 
-/* Resources are deleted before their groups. */
+/* Report the cached objects that `now` lacks as deleted, resources before their groups. */
 static void emit_deletions(struct emitter *t, const struct mirror *now,
                            const enum handle_kind *kind)
 {

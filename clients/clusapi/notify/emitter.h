@@ -10,17 +10,17 @@
 struct emitter {
     struct session *session;
     struct queue *queue;
-    void *source; /* The watch whose registrations get the notifications. */
+    void *source; /* Identifies the watcher thread; only its registrations are notified. */
     struct mirror mirror;
     uint32_t level;     /* The functional level at which the cluster generates events. */
-    struct arena arena; /* Released by the caller, after each of the calls below. */
+    struct arena arena; /* Temporary memory; the caller releases it after each emit call. */
 };
 
-/* emit_event.c */
+/* Translate one cluster event into notifications. */
 void emit_event(struct emitter *t, const struct value *event);
 /* After missed events: report how the objects in `now` differ from the cache, and update it. */
 void emit_differences(struct emitter *t, struct mirror *now);
-/* emit_registry.c */
+/* Translate the changes of one registry write into notifications. */
 void emit_registry_changes(struct emitter *t, const struct value *changes);
 /* emit_derived.c: report the state of `o`, a group set or one of its resources (NULL is fine), or
  * of all group sets, if the state has changed without an event. */
@@ -32,8 +32,6 @@ void emit_group_set_states(struct emitter *t);
 void emit_unconfirmed_stop(struct emitter *t, struct mirrored *o);
 void emit_confirmed_stop(struct emitter *t, struct mirrored *o);
 void update_unconfirmed_stops(struct emitter *t, struct mirrored *group, const struct value *event);
-
-/* emit.c: the pieces. */
 
 /* Make a notification without data, about an object or about the cluster. */
 struct notice new_notice(struct emitter *t, const struct mirrored *o, uint64_t flag);

@@ -99,7 +99,7 @@ static uint32_t report_notification_sizes(const struct notification *n, void *da
     return ERROR_MORE_DATA;
 }
 
-/* ----------------------------------------------------------- first version */
+/* --------------------------------------------------------- version 1 ports */
 
 HCHANGE WINAPI CreateClusterNotifyPort(HCHANGE hChange, HCLUSTER hCluster, DWORD dwFilter,
                                        DWORD_PTR dwNotifyKey)
@@ -124,7 +124,7 @@ DWORD WINAPI GetClusterNotify(HCHANGE hChange, DWORD_PTR *lpdwNotifyKey, LPDWORD
     return port_read(hChange, PORT_V1, dwMilliseconds, fill_outputs, &w);
 }
 
-/* ---------------------------------------------------------- second version */
+/* --------------------------------------------------------- version 2 ports */
 
 HCHANGE WINAPI CreateClusterNotifyPortV2(HCHANGE hChange, HCLUSTER hCluster,
                                          NOTIFY_FILTER_AND_TYPE *Filters, DWORD dwFilterCount,

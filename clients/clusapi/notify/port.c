@@ -12,14 +12,14 @@
 enum { CLOSING_MS = 1000 };
 
 struct watched {
-    struct watch *watch; /* Owned. */
+    struct watch *watch; /* The thread that follows one cluster; owned. */
     struct watched *next;
 };
 
 struct port {
     struct handled handled;
     enum port_version version;
-    struct queue *queue;   /* A reference. */
+    struct queue *queue;   /* The port's notifications; the port holds a reference. */
     pthread_mutex_t mutex; /* Protects `watches`; held while a watch is opened. */
     struct watched *watches;
     struct port *next;
@@ -189,7 +189,7 @@ uint32_t port_event_new(void *port, HANDLE *ret)
 
 void ports_forget_handle(const void *handle)
 {
-    struct bytes open = BYTES_INIT; /* struct port *[], each a reference. */
+    struct bytes open = BYTES_INIT; /* An array of retained pointers to the open ports. */
 
     pthread_mutex_lock(&ports.mutex);
     for (struct port *p = ports.first; p != NULL; p = p->next)

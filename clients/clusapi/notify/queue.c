@@ -11,7 +11,7 @@
 enum { QUEUE_BYTES_MAX = 128 << 20 };
 
 struct registered {
-    struct registration r; /* Owns its texts. */
+    struct registration r; /* A copy of the registration, which owns its strings. */
     struct registered *next;
 };
 
@@ -23,7 +23,7 @@ struct queued {
 };
 
 struct event {
-    HANDLE handle; /* The program closes this event; on Windows the queue does. */
+    HANDLE handle; /* Closed by the program on Linux, and by the queue on Windows. */
     struct event *next;
 };
 
@@ -119,7 +119,7 @@ void queue_close(struct queue *q)
     pthread_mutex_unlock(&q->mutex);
 }
 
-/* --------------------------------------------------- putting in; mutex held */
+/* --------------------------------------------------- enqueueing; mutex held */
 
 static void append_notification(struct queue *q, const struct registration *r, uint64_t flag,
                                 const struct notice *n)
@@ -178,8 +178,8 @@ static void append_unless_full(struct queue *q, const struct registration *r, ui
     q->overflow = q->waiting->prev;
 }
 
-static void offer_to_registration(struct queue *q, const struct registration *r,
-                                  const struct notice *n)
+static void enqueue_if_filter_matches(struct queue *q, const struct registration *r,
+                                      const struct notice *n)
 {
     uint64_t flag = filter_match(q->version, r, n);
     struct notice target = *n;
@@ -213,7 +213,7 @@ void queue_register(struct queue *q, const struct registration *r, const struct 
     }
     entry->r.filter |= r->filter;
     if (first != NULL)
-        offer_to_registration(q, r, first);
+        enqueue_if_filter_matches(q, r, first);
     pthread_mutex_unlock(&q->mutex);
 }
 
@@ -240,7 +240,7 @@ void queue_forget_handle(struct queue *q, const void *handle)
             at = &entry->next;
             continue;
         }
-        if (flag != 0) /* Even if the queue is full: programs exit their loops on this. */
+        if (flag != 0) /* Report the close even if the queue is full: programs wait for it. */
             append_notification(q, r, flag,
                                 &(struct notice){.topic = r->topic,
                                                  .id = r->id,
@@ -271,7 +271,7 @@ void queue_deliver_to_registrations(struct queue *q, const void *source, const s
     pthread_mutex_lock(&q->mutex);
     for (const struct registered *entry = q->registrations; entry != NULL; entry = entry->next)
         if (entry->r.source == source)
-            offer_to_registration(q, &entry->r, n);
+            enqueue_if_filter_matches(q, &entry->r, n);
     pthread_mutex_unlock(&q->mutex);
 }
 
@@ -298,7 +298,7 @@ void queue_report_loss(struct queue *q, const void *source, enum loss loss)
     pthread_mutex_unlock(&q->mutex);
 }
 
-/* ------------------------------------------------------------- taking out */
+/* ------------------------------------------------------------- dequeueing */
 
 uint32_t queue_take(struct queue *q, DWORD wait_ms, notification_reader *read, void *data)
 {

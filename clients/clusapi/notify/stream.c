@@ -11,7 +11,7 @@
 enum {
     SILENCE_MS = 1000,
     CHECK_MS = 2000,   /* Longer than a leader election, which must not cause a reconnect. */
-    ATTEMPT_MS = 4000, /* The timeout for finding a node; a stop waits for the attempt. */
+    ATTEMPT_MS = 4000, /* The timeout of one reconnection attempt. */
     PAUSE_MS = 200,    /* The pause after a failed connection attempt. */
 };
 
@@ -20,10 +20,10 @@ struct stream {
     unsigned timeout_total_ms;
     uint64_t epoch, position, registry_position;
     uint64_t broken_ms; /* When the connection was lost; 0: connected, or already reported. */
-    /* Items to deliver before anything else, in this order. */
+    /* Which notices stream_next() must return before any event, in this order. */
     bool reconnect_due, gap_due, registry_gap_due;
-    pthread_mutex_t mutex; /* Protects what follows. */
-    struct client *client; /* connection.client, while it follows events; else NULL. */
+    pthread_mutex_t mutex; /* Protects the members below. */
+    struct client *client; /* The connection that is subscribed to events; NULL if none is. */
     bool stopped;
 };
 
@@ -171,7 +171,7 @@ static bool receive_item(struct stream *s, struct arena *a, enum stream_item *re
     }
     uint64_t number = value_number(*ret, "number");
     if (strcmp(method, "event") == 0 && number > s->position) {
-        /* The state that the caller reads after a gap is at least as new as this event. */
+        /* After a gap, drop this event too: the caller reloads the whole state. */
         *ret_item = number == s->position + 1 ? STREAM_EVENT : STREAM_GAP;
         s->position = number;
         return true;

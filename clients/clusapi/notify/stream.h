@@ -18,7 +18,7 @@
 #include "clients/clusapi/object.h"
 
 enum stream_item {
-    STREAM_EVENT,    /* With an event. */
+    STREAM_EVENT,    /* One cluster event. */
     STREAM_REGISTRY, /* The changes of one registry write. */
     STREAM_GAP,
     STREAM_REGISTRY_GAP,

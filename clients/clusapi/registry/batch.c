@@ -198,7 +198,7 @@ LONG WINAPI ClusterRegCloseBatch(HREGBATCH hRegBatch, BOOL bCommit, INT *failedC
 
 LONG WINAPI ClusterRegCloseBatchEx(HREGBATCH hRegBatch, DWORD flags, INT *failedCommandNumber)
 {
-    (void)flags; /* The flags ask for a write to all nodes, which every write is. */
+    (void)flags; /* Ignored: every write is replicated to all nodes anyway. */
     return ClusterRegCloseBatch(hRegBatch, TRUE, failedCommandNumber);
 }
 
@@ -259,7 +259,7 @@ LONG WINAPI ClusterRegCloseReadBatch(HREGREADBATCH hRegReadBatch,
 LONG WINAPI ClusterRegCloseReadBatchEx(HREGREADBATCH hRegReadBatch, DWORD flags,
                                        HREGREADBATCHREPLY *phRegReadBatchReply)
 {
-    (void)flags; /* The flags ask for an isolated read, which every read is. */
+    (void)flags; /* Ignored: every read is isolated anyway. */
     return ClusterRegCloseReadBatch(hRegReadBatch, phRegReadBatchReply);
 }
 

@@ -274,8 +274,8 @@ DWORD WINAPI ClusterRegDeleteValue(HKEY hKey, LPCWSTR lpszValueName)
     return value_write(hKey, "delete", lpszValueName, REG_NONE, NULL, 0);
 }
 
-static uint32_t value_copy_out(struct key_call *c, const char *name, DWORD *ret_type, BYTE *data,
-                               DWORD *size)
+static uint32_t read_value_into_buffer(struct key_call *c, const char *name, DWORD *ret_type,
+                                       BYTE *data, DWORD *size)
 {
     struct key_step read = {.key = c->path, .value.name = name};
     uint32_t code = data == NULL || size != NULL ? key_read(c->key->session, &read, 1, &c->arena)
@@ -298,7 +298,7 @@ LONG WINAPI ClusterRegQueryValue(HKEY hKey, LPCWSTR lpszValueName, LPDWORD lpdwV
     if (code == ERROR_SUCCESS)
         code = key_value_from_arguments(lpszValueName, REG_NONE, NULL, 0, &c.arena, &asked);
     if (code == ERROR_SUCCESS)
-        code = value_copy_out(&c, asked.name, lpdwValueType, lpData, lpcbData);
+        code = read_value_into_buffer(&c, asked.name, lpdwValueType, lpData, lpcbData);
     return key_call_end(&c, code);
 }
 
@@ -316,7 +316,7 @@ DWORD WINAPI ClusterRegEnumValue(HKEY hKey, DWORD dwIndex, LPWSTR lpszValueName,
         const char *name = c.content.values[dwIndex].name;
         uint32_t name_code = wide_copy_out(name, lpszValueName, lpcchValueName);
 
-        code = value_copy_out(&c, name, lpdwType, lpData, lpcbData);
+        code = read_value_into_buffer(&c, name, lpdwType, lpData, lpcbData);
         if (code == ERROR_SUCCESS)
             code = name_code;
     }

@@ -9,7 +9,7 @@
 /* What a path of the registry stands for. */
 struct path_class {
     enum { STORED_ONLY, PARENT_KEY, OBJECT, PARAMETERS } form;
-    enum handle_kind kind; /* HANDLE_NONE: resource types. */
+    enum handle_kind kind; /* The kind of object; HANDLE_NONE for resource types. */
     const char *rest;      /* The path below the parent key. */
 };
 
@@ -44,8 +44,8 @@ bool key_is_built_in(const char *path)
 struct shown {
     struct subject subject;
     struct key_content content;
-    unsigned read_only_count; /* The first values. */
-    enum property_set set;    /* Of the others. */
+    unsigned read_only_count; /* How many values at the start of `content` are read-only. */
+    enum property_set set;    /* The property set that the writable values belong to. */
 };
 
 static uint32_t find_object_for_path(struct subject *of, const struct path_class *m)
@@ -78,7 +78,7 @@ static void values_from_list(struct key_content *content, struct proplist list, 
     }
 }
 
-/* ERROR_FILE_NOT_FOUND if the key belongs to an object that does not exist. */
+/* Read the object properties that the key `path` shows. ERROR_FILE_NOT_FOUND: no such object. */
 static uint32_t fetch_properties_as_values(struct session *s, const char *path, struct arena *a,
                                            struct shown *ret)
 {

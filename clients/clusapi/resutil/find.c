@@ -102,8 +102,6 @@ DWORD WINAPI ResUtilFindBinaryProperty(const PVOID list, DWORD size, LPCWSTR nam
     return find_and_copy_property(list, size, name, PROPLIST_BINARY, ret, ret_size);
 }
 
-/* ------------------------------------------------- one value after another */
-
 static size_t entry_size(const CLUSPROP_VALUE *value)
 {
     return sizeof *value + (((size_t)value->cbLength + 3) & ~(size_t)3);
@@ -150,7 +148,7 @@ DWORD WINAPI ResUtilGetLongProperty(LPLONG ret, const PCLUSPROP_LONG value, LONG
     return skip_value(value, list, left);
 }
 
-static uint64_t ticks_of(FILETIME time)
+static uint64_t filetime_to_ticks(FILETIME time)
 {
     return (uint64_t)time.dwHighDateTime << 32 | time.dwLowDateTime;
 }
@@ -161,7 +159,8 @@ DWORD WINAPI ResUtilGetFileTimeProperty(LPFILETIME ret, const PCLUSPROP_FILETIME
 {
     (void)old;
     if (!value_has_format(value, CLUSPROP_FORMAT_FILETIME, sizeof *ret, left) ||
-        ticks_of(value->ft) < ticks_of(least) || ticks_of(value->ft) > ticks_of(most))
+        filetime_to_ticks(value->ft) < filetime_to_ticks(least) ||
+        filetime_to_ticks(value->ft) > filetime_to_ticks(most))
         return ERROR_INVALID_PARAMETER;
     *ret = value->ft;
     return skip_value(value, list, left);
@@ -177,7 +176,7 @@ static void *reuse_if_equal(void *value, const void *old, size_t old_size)
     return bytes->rgb;
 }
 
-static bool is_terminated(const CLUSPROP_SZ *value)
+static bool is_nul_terminated(const CLUSPROP_SZ *value)
 {
     return proplist_text_len(value->sz, value->cbLength, PROPLIST_WCHAR) + sizeof(WCHAR) <=
            value->cbLength;
@@ -188,7 +187,7 @@ DWORD WINAPI ResUtilGetSzProperty(LPWSTR *ret, const PCLUSPROP_SZ value, LPCWSTR
 {
     if (!(value_has_format(value, CLUSPROP_FORMAT_SZ, 0, left) ||
           value_has_format(value, CLUSPROP_FORMAT_EXPAND_SZ, 0, left)) ||
-        !is_terminated(value))
+        !is_nul_terminated(value))
         return ERROR_INVALID_PARAMETER;
     *ret = reuse_if_equal(value, old, old != NULL ? (wcslen(old) + 1) * sizeof *old : 0);
     return skip_value(value, list, left);
@@ -197,7 +196,7 @@ DWORD WINAPI ResUtilGetSzProperty(LPWSTR *ret, const PCLUSPROP_SZ value, LPCWSTR
 DWORD WINAPI ResUtilGetMultiSzProperty(LPWSTR *ret, LPDWORD ret_size, const PCLUSPROP_SZ value,
                                        LPCWSTR old, DWORD old_size, LPBYTE *list, LPDWORD left)
 {
-    if (!value_has_format(value, CLUSPROP_FORMAT_MULTI_SZ, 0, left) || !is_terminated(value))
+    if (!value_has_format(value, CLUSPROP_FORMAT_MULTI_SZ, 0, left) || !is_nul_terminated(value))
         return ERROR_INVALID_PARAMETER;
     *ret = reuse_if_equal(value, old, old_size);
     *ret_size = value->cbLength;

@@ -30,7 +30,7 @@ bool item_is_pointer(const RESUTIL_PROPERTY_ITEM *item)
     return number_size(item) == 0;
 }
 
-/* `len` is used only for formats whose size cannot be derived from the data. */
+/* Wrap `data` as a value of the item's format. `len` is ignored for strings and numbers. */
 static struct proplist_value make_value(const RESUTIL_PROPERTY_ITEM *item, const void *data,
                                         DWORD len)
 {

@@ -66,7 +66,7 @@ struct work {
     void *parameter;
 };
 
-static DWORD WINAPI work_run(void *data)
+static DWORD WINAPI worker_thread_main(void *data)
 {
     struct work work = *(struct work *)data;
 
@@ -83,7 +83,7 @@ DWORD WINAPI ClusWorkerCreate(PCLUS_WORKER lpWorker, PWORKER_START_ROUTINE lpSta
     if (work == NULL)
         return ERROR_NOT_ENOUGH_MEMORY;
     lpWorker->Terminate = FALSE;
-    lpWorker->hThread = CreateThread(NULL, 0, work_run, work, 0, NULL);
+    lpWorker->hThread = CreateThread(NULL, 0, worker_thread_main, work, 0, NULL);
     if (lpWorker->hThread != NULL)
         return ERROR_SUCCESS;
     LocalFree(work);

@@ -1,4 +1,4 @@
-/* The functions for paths of this machine, on Linux. */
+/* The ResUtil functions for local file paths, on Linux. */
 #include <sys/stat.h>
 
 #include "clients/clusapi/resutil/resutil.h"

@@ -5,8 +5,8 @@
 #include "clients/clusapi/wide.h"
 
 /* Find the nearest dependency of the resource `self` that matches `q`. All are in its group. */
-static uint32_t provider_find(const struct object *self, const struct criteria *q, bool recurses,
-                              struct arena *a, const struct value **ret)
+static uint32_t find_dependency(const struct object *self, const struct criteria *q, bool recurses,
+                                struct arena *a, const struct value **ret)
 {
     const struct value *resource = NULL, *group = NULL;
     uint32_t code = object_fetch(self, a, &resource), seen = 0;
@@ -37,14 +37,15 @@ static uint32_t provider_find(const struct object *self, const struct criteria *
     return code != ERROR_SUCCESS ? code : ERROR_RESOURCE_NOT_PRESENT;
 }
 
-static HRESOURCE provider_open(HANDLE handle, const struct criteria *q, bool recurses, DWORD access)
+static HRESOURCE open_dependency(HANDLE handle, const struct criteria *q, bool recurses,
+                                 DWORD access)
 {
     struct object *self = handle_get(handle, HANDLE_RESOURCE);
     const struct value *provider = NULL;
     HRESOURCE opened = NULL;
     struct arena a = {0};
     uint32_t code =
-        self != NULL ? provider_find(self, q, recurses, &a, &provider) : ERROR_INVALID_HANDLE;
+        self != NULL ? find_dependency(self, q, recurses, &a, &provider) : ERROR_INVALID_HANDLE;
 
     if (code == ERROR_SUCCESS) {
         HCLUSTER cluster = GetClusterFromResource(handle);
@@ -60,7 +61,7 @@ static HRESOURCE provider_open(HANDLE handle, const struct criteria *q, bool rec
 
 HRESOURCE WINAPI ResUtilGetResourceDependencyEx(HANDLE self, LPCWSTR type, DWORD access)
 {
-    return provider_open(self, &(struct criteria){.type = type}, false, access);
+    return open_dependency(self, &(struct criteria){.type = type}, false, access);
 }
 
 HRESOURCE WINAPI ResUtilGetResourceDependency(HANDLE self, LPCWSTR type)
@@ -72,7 +73,7 @@ HRESOURCE WINAPI ResUtilGetResourceDependencyByNameEx(HCLUSTER cluster, HANDLE s
                                                       BOOL recurses, DWORD access)
 {
     (void)cluster;
-    return provider_open(self, &(struct criteria){.type = type}, recurses, access);
+    return open_dependency(self, &(struct criteria){.type = type}, recurses, access);
 }
 
 HRESOURCE WINAPI ResUtilGetResourceDependencyByName(HCLUSTER cluster, HANDLE self, LPCWSTR type,
@@ -86,7 +87,7 @@ HRESOURCE WINAPI ResUtilGetResourceDependencyByClassEx(HCLUSTER cluster, HANDLE 
                                                        BOOL recurses, DWORD access)
 {
     (void)cluster;
-    return provider_open(self, &(struct criteria){.class = class}, recurses, access);
+    return open_dependency(self, &(struct criteria){.class = class}, recurses, access);
 }
 
 HRESOURCE WINAPI ResUtilGetResourceDependencyByClass(HCLUSTER cluster, HANDLE self,
@@ -136,7 +137,7 @@ static uint32_t copy_provider_texts(HRESOURCE handle, LPCWSTR type, const struct
         return ERROR_INVALID_HANDLE;
     of.session = self->session;
     proplist_builder_init(&list, PROPLIST_WCHAR);
-    uint32_t code = provider_find(self, &(struct criteria){.type = type}, true, &a, &of.answer);
+    uint32_t code = find_dependency(self, &(struct criteria){.type = type}, true, &a, &of.answer);
     if (code == ERROR_SUCCESS)
         code = properties_get(&of, PROPERTIES_PRIVATE, &list);
     struct proplist properties = wide_list_of(&list);

@@ -98,7 +98,7 @@ DWORD WINAPI ResUtilGetCoreClusterResourcesEx(HCLUSTER hCluster, HRESOURCE *name
     return ResUtilGetCoreClusterResources(hCluster, name, NULL, quorum);
 }
 
-/* ------------------------------------------------------------------ walks */
+/* ------------------------------------------------- iterating over objects */
 
 struct walk {
     HCLUSTER cluster;

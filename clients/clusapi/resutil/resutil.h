@@ -16,7 +16,7 @@ uint32_t copy_out_with_size(uint32_t code, const struct bytes *data, void *buffe
                             DWORD *ret_returned, DWORD *ret_required);
 
 struct criteria {
-    LPCWSTR type; /* NULL: any type of `class`. */
+    LPCWSTR type; /* The resource type to match; NULL matches any type of `class`. */
     const CLUS_RESOURCE_CLASS_INFO *class;
 };
 

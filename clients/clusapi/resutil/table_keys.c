@@ -9,8 +9,9 @@
 /* Selects the properties that are in a property table, or those that are not. */
 enum { KNOWN = 1, UNKNOWN = 2 };
 
-static uint32_t locate_item(const struct object *key, const RESUTIL_PROPERTY_ITEM *item,
-                            struct arena *a, struct key_step *ret)
+static uint32_t get_item_registry_location(const struct object *key,
+                                           const RESUTIL_PROPERTY_ITEM *item, struct arena *a,
+                                           struct key_step *ret)
 {
     *ret = (struct key_step){.does = "set"};
     uint32_t code = make_key_path(key, item->KeyName, a, &ret->key);
@@ -25,7 +26,8 @@ static uint32_t item_read(HKEY handle, const RESUTIL_PROPERTY_ITEM *item, struct
 {
     struct object *key = handle_get(handle, HANDLE_KEY);
     struct key_step read = {0};
-    uint32_t code = key != NULL ? locate_item(key, item, a, &read) : ERROR_INVALID_HANDLE;
+    uint32_t code =
+        key != NULL ? get_item_registry_location(key, item, a, &read) : ERROR_INVALID_HANDLE;
 
     *ret = get_table_item_default(item);
     if (code == ERROR_SUCCESS && (item->Flags & RESUTIL_PROPITEM_IN_MEMORY) == 0)
@@ -37,7 +39,7 @@ static uint32_t item_read(HKEY handle, const RESUTIL_PROPERTY_ITEM *item, struct
     if ((read.value.type != type && !(type == REG_EXPAND_SZ && read.value.type == REG_SZ)) ||
         (!item_is_pointer(item) && read.value.len != ret->len))
         return ERROR_INVALID_DATA;
-    if (type == REG_SZ || type == REG_EXPAND_SZ) /* May have been stored without its NUL. */
+    if (type == REG_SZ || type == REG_EXPAND_SZ) /* Add the NUL that a stored string may lack. */
         read.value = key_value_of_text("", key_value_text(&read.value, "", a), a);
     ret->data = read.value.data;
     ret->len = (uint32_t)read.value.len;
@@ -253,7 +255,7 @@ static uint32_t queue_value_write(struct update *u, const RESUTIL_PROPERTY_ITEM 
                                   const struct proplist_value *value)
 {
     struct key_step step = {0};
-    uint32_t code = locate_item(u->key, item, &u->arena, &step);
+    uint32_t code = get_item_registry_location(u->key, item, &u->arena, &step);
     struct key_step had = step;
 
     if (code == ERROR_SUCCESS)

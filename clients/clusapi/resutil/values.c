@@ -90,8 +90,6 @@ DWORD WINAPI ResUtilGetMultiSzValue(HKEY key, LPCWSTR name, LPWSTR *ret, LPDWORD
     return code;
 }
 
-/* ---------------------------------------------------------------- writing */
-
 DWORD WINAPI ResUtilSetDwordValue(HKEY key, LPCWSTR name, DWORD value, LPDWORD copy)
 {
     DWORD code = ClusterRegSetValue(key, name, REG_DWORD, (const BYTE *)&value, sizeof value);
@@ -111,8 +109,8 @@ DWORD WINAPI ResUtilSetQwordValue(HKEY key, LPCWSTR name, ULONGLONG value, PULON
 }
 
 /* Write a registry value. `copy`, if given, is the address of a pointer that gets a new copy. */
-static DWORD store_bytes(HKEY key, LPCWSTR name, DWORD type, const void *data, size_t size,
-                         void *copy, DWORD *copy_size)
+static DWORD write_registry_value(HKEY key, LPCWSTR name, DWORD type, const void *data, size_t size,
+                                  void *copy, DWORD *copy_size)
 {
     DWORD code = ClusterRegSetValue(key, name, type, data, (DWORD)size);
 
@@ -127,7 +125,8 @@ static DWORD write_registry_string(HKEY key, LPCWSTR name, DWORD type, LPCWSTR t
 {
     if (text == NULL)
         return ERROR_INVALID_PARAMETER;
-    return store_bytes(key, name, type, text, (wcslen(text) + 1) * sizeof *text, copy, NULL);
+    return write_registry_value(key, name, type, text, (wcslen(text) + 1) * sizeof *text, copy,
+                                NULL);
 }
 
 DWORD WINAPI ResUtilSetSzValue(HKEY key, LPCWSTR name, LPCWSTR text, LPWSTR *copy)
@@ -143,11 +142,11 @@ DWORD WINAPI ResUtilSetExpandSzValue(HKEY key, LPCWSTR name, LPCWSTR text, LPWST
 DWORD WINAPI ResUtilSetMultiSzValue(HKEY key, LPCWSTR name, LPCWSTR texts, DWORD size, LPWSTR *copy,
                                     LPDWORD copy_size)
 {
-    return store_bytes(key, name, REG_MULTI_SZ, texts, size, copy, copy_size);
+    return write_registry_value(key, name, REG_MULTI_SZ, texts, size, copy, copy_size);
 }
 
 DWORD WINAPI ResUtilSetBinaryValue(HKEY key, LPCWSTR name, const LPBYTE data, DWORD size,
                                    LPBYTE *copy, LPDWORD copy_size)
 {
-    return store_bytes(key, name, REG_BINARY, data, size, copy, copy_size);
+    return write_registry_value(key, name, REG_BINARY, data, size, copy, copy_size);
 }

@@ -24,7 +24,7 @@ static struct control {
 };
 
 struct handlers {
-    PHANDLER_ROUTINE routines[HANDLERS_MAX]; /* The oldest first. */
+    PHANDLER_ROUTINE routines[HANDLERS_MAX]; /* Console handlers, in order of registration. */
     size_t count;
 };
 

@@ -13,8 +13,8 @@ enum size { SIZE_NONE, SIZE_CHAR, SIZE_SHORT, SIZE_32, SIZE_LONG, SIZE_64, SIZE_
 
 struct conversion {
     char flags[8];
-    int width;     /* Not negative. */
-    int precision; /* Negative: none. */
+    int width;     /* The minimum field width; never negative. */
+    int precision; /* Negative if the format gives no precision. */
     enum size size;
     wchar_t letter;
 };

@@ -1,4 +1,4 @@
-/* The descriptors behind streams. */
+/* Implements _setmode() of Microsoft's <io.h>. */
 #include <fcntl.h>
 #include <unistd.h>
 

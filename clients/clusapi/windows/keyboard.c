@@ -1,4 +1,4 @@
-/* Single keys from the standard input. */
+/* Implements _getch() and _kbhit(), which read single keys from standard input. */
 #include <poll.h>
 #include <termios.h>
 #include <unistd.h>

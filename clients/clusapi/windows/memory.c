@@ -80,7 +80,7 @@ HGLOBAL WINAPI GlobalFree(HGLOBAL hMem)
     return LocalFree(hMem);
 }
 
-static char process_heap; /* Only its address matters. */
+static char process_heap; /* A dummy whose address is the handle from GetProcessHeap(). */
 
 HANDLE WINAPI GetProcessHeap(void)
 {

@@ -9,10 +9,10 @@
 enum { INSERT_FORMAT_MAX = 32 };
 
 struct message_builder {
-    struct bytes text; /* Wide. */
+    struct bytes text; /* The message so far, in wide characters. */
     enum width w;      /* The character width of the caller's strings. */
     DWORD flags;
-    va_list *arguments; /* May be NULL. With ARGUMENT_ARRAY it points to DWORD_PTRs. */
+    va_list *arguments; /* Values of the inserts, or NULL; DWORD_PTRs with ARGUMENT_ARRAY. */
 };
 
 /* Get the text of an error code or HRESULT; NULL if it has none. */

@@ -8,7 +8,7 @@
 
 #define ORDINAL_MAX 0xFFFF
 
-static const char module; /* Its address is the only module handle, and locates this library. */
+static const char module; /* A dummy whose address serves as this library's module handle. */
 
 HMODULE WINAPI LoadLibraryA(LPCSTR lpLibFileName)
 {

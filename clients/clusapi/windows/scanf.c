@@ -140,7 +140,8 @@ static bool store_scanned_text(const struct step *s, const wchar_t *text, void *
 }
 
 /* Returns the number of characters consumed from `text`, or -1 if the conversion failed. */
-static int step_scan(const struct step *s, const wchar_t *text, void *to, va_list *arguments)
+static int scan_one_conversion(const struct step *s, const wchar_t *text, void *to,
+                               va_list *arguments)
 {
     const wchar_t *format = (const wchar_t *)(const void *)s->format.data;
     int taken = -1;
@@ -156,7 +157,8 @@ static int step_scan(const struct step *s, const wchar_t *text, void *to, va_lis
 }
 
 /* The C library's scanf takes no buffer sizes, so it is called for one conversion at a time. */
-static int scanf_sized(enum width w, const wchar_t *text, const wchar_t *format, va_list *arguments)
+static int scanf_with_buffer_sizes(enum width w, const wchar_t *text, const wchar_t *format,
+                                   va_list *arguments)
 {
     const wchar_t *at = text;
     int count = 0;
@@ -170,7 +172,7 @@ static int scanf_sized(enum width w, const wchar_t *text, const wchar_t *format,
 
         format = parse_next_conversion(&s, w, format);
         void *to = s.letter != 0 ? va_arg(*arguments, void *) : NULL;
-        int taken = to != NULL ? step_scan(&s, at, to, arguments) : -1;
+        int taken = to != NULL ? scan_one_conversion(&s, at, to, arguments) : -1;
         bytes_release(&s.format);
         if (taken < 0)
             break;
@@ -187,7 +189,7 @@ int swscanf_s(const wchar_t *text, const wchar_t *format, ...)
 {
     int count;
 
-    WITH_ARGUMENTS(count, format, scanf_sized(WIDE, text, format, &arguments));
+    WITH_ARGUMENTS(count, format, scanf_with_buffer_sizes(WIDE, text, format, &arguments));
     return count;
 }
 
@@ -196,7 +198,8 @@ int sscanf_s(const char *text, const char *format, ...)
     wchar_t *wide_text = encoding_widen(text), *wide_format = encoding_widen(format);
     int count;
 
-    WITH_ARGUMENTS(count, format, scanf_sized(NARROW, wide_text, wide_format, &arguments));
+    WITH_ARGUMENTS(count, format,
+                   scanf_with_buffer_sizes(NARROW, wide_text, wide_format, &arguments));
     free(wide_format);
     free(wide_text);
     return count;

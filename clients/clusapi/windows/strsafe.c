@@ -10,8 +10,8 @@ struct target {
     enum width w;
     size_t scale; /* 1 if sizes count characters; else the bytes per character. */
     void *buffer;
-    size_t size; /* As the caller counts. */
-    void *end;   /* An LPWSTR * or LPSTR *, or NULL. */
+    size_t size; /* The buffer's size, in characters or bytes: see `scale`. */
+    void *end;   /* Output for the address of the final NUL (LPWSTR * or LPSTR *), or NULL. */
     size_t *left;
     DWORD flags;
 };
@@ -81,8 +81,8 @@ static HRESULT print_to_target_buffer(const struct target *t, const void *format
     return len < 0 ? STRSAFE_E_INVALID_PARAMETER : result;
 }
 
-static HRESULT measure_format_value(enum width w, size_t scale, const void *text, size_t size,
-                                    size_t *length)
+static HRESULT get_string_length(enum width w, size_t scale, const void *text, size_t size,
+                                 size_t *length)
 {
     size_t capacity = text == NULL || size / scale > STRSAFE_MAX_CCH ? 0 : size / scale;
     size_t len = units_len(w, text, capacity);
@@ -132,7 +132,7 @@ static HRESULT measure_format_value(enum width w, size_t scale, const void *text
         return result;                                                                            \
     }                                                                                             \
     HRESULT String##count##Length##suffix(CSTR text, size_t size, size_t *length)                 \
-    { return measure_format_value(w, scale, text, size, length); }
+    { return get_string_length(w, scale, text, size, length); }
 /* NOLINTEND(bugprone-macro-parentheses) */
 /* clang-format on */
 

@@ -10,12 +10,12 @@
 #define UNIX_EPOCH_S 11644473600LL
 enum { YEAR_FIRST = 1601, YEAR_LAST = 30827 };
 
-static ULONGLONG ticks_of(const FILETIME *time)
+static ULONGLONG filetime_to_ticks(const FILETIME *time)
 {
     return (ULONGLONG)time->dwHighDateTime << 32 | time->dwLowDateTime;
 }
 
-static FILETIME file_time_of(ULONGLONG ticks)
+static FILETIME ticks_to_filetime(ULONGLONG ticks)
 {
     return (FILETIME){.dwLowDateTime = (DWORD)ticks, .dwHighDateTime = (DWORD)(ticks >> 32)};
 }
@@ -25,15 +25,15 @@ void WINAPI GetSystemTimeAsFileTime(LPFILETIME lpSystemTimeAsFileTime)
     struct timespec now;
 
     clock_gettime(CLOCK_REALTIME, &now);
-    *lpSystemTimeAsFileTime =
-        file_time_of((ULONGLONG)((now.tv_sec + UNIX_EPOCH_S) * TICKS_PER_S + now.tv_nsec / 100));
+    *lpSystemTimeAsFileTime = ticks_to_filetime(
+        (ULONGLONG)((now.tv_sec + UNIX_EPOCH_S) * TICKS_PER_S + now.tv_nsec / 100));
 }
 
 BOOL WINAPI FileTimeToSystemTime(const FILETIME *lpFileTime, LPSYSTEMTIME lpSystemTime)
 {
-    if (lpFileTime == NULL || lpSystemTime == NULL || ticks_of(lpFileTime) > LLONG_MAX)
+    if (lpFileTime == NULL || lpSystemTime == NULL || filetime_to_ticks(lpFileTime) > LLONG_MAX)
         return fail(ERROR_INVALID_PARAMETER);
-    LONGLONG ticks = (LONGLONG)ticks_of(lpFileTime);
+    LONGLONG ticks = (LONGLONG)filetime_to_ticks(lpFileTime);
     time_t seconds = ticks / TICKS_PER_S - UNIX_EPOCH_S;
     struct tm tm;
 
@@ -71,7 +71,7 @@ BOOL WINAPI SystemTimeToFileTime(const SYSTEMTIME *lpSystemTime, LPFILETIME lpFi
     if (tm.tm_mon != t->wMonth - 1 || tm.tm_mday != t->wDay)
         return fail(ERROR_INVALID_PARAMETER);
     *lpFileTime =
-        file_time_of((ULONGLONG)(seconds * TICKS_PER_S + t->wMilliseconds * TICKS_PER_MS));
+        ticks_to_filetime((ULONGLONG)(seconds * TICKS_PER_S + t->wMilliseconds * TICKS_PER_MS));
     return TRUE;
 }
 
@@ -84,7 +84,8 @@ BOOL WINAPI FileTimeToLocalFileTime(const FILETIME *lpFileTime, LPFILETIME lpLoc
         return fail(ERROR_INVALID_PARAMETER);
     tzset();
     localtime_r(&now, &tm);
-    *lpLocalFileTime = file_time_of(ticks_of(lpFileTime) + (ULONGLONG)(tm.tm_gmtoff * TICKS_PER_S));
+    *lpLocalFileTime =
+        ticks_to_filetime(filetime_to_ticks(lpFileTime) + (ULONGLONG)(tm.tm_gmtoff * TICKS_PER_S));
     return TRUE;
 }
 
@@ -107,8 +108,8 @@ void WINAPI GetLocalTime(LPSYSTEMTIME lpSystemTime)
 
 LONG WINAPI CompareFileTime(const FILETIME *lpFileTime1, const FILETIME *lpFileTime2)
 {
-    ULONGLONG a = ticks_of(lpFileTime1);
-    ULONGLONG b = ticks_of(lpFileTime2);
+    ULONGLONG a = filetime_to_ticks(lpFileTime1);
+    ULONGLONG b = filetime_to_ticks(lpFileTime2);
 
     return (a > b) - (a < b);
 }

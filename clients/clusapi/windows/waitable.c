@@ -24,7 +24,7 @@ struct wait {
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static struct wait *waits; /* The oldest first. */
+static struct wait *waits; /* All blocked wait calls, oldest first. */
 static _Thread_local struct owner self;
 static pthread_key_t thread_exit_key;
 static pthread_once_t thread_exit_once = PTHREAD_ONCE_INIT;
@@ -67,7 +67,7 @@ static void thread_exit_key_create(void)
 }
 
 /* Get the calling thread as an owner, and ensure that its exit abandons its mutexes. */
-static struct owner *get_owner_self(void)
+static struct owner *current_thread_as_owner(void)
 {
     pthread_once(&thread_exit_once, thread_exit_key_create);
     pthread_setspecific(thread_exit_key, &self);
@@ -96,7 +96,7 @@ static void remove_mutex_from_owner(struct waitable **link)
 
 void waitable_acquire_mutex(struct waitable *mutex)
 {
-    mutex_take(mutex, get_owner_self());
+    mutex_take(mutex, current_thread_as_owner());
 }
 
 bool waitable_release_mutex(struct waitable *mutex)
@@ -225,7 +225,8 @@ static DWORD wait_get_objects(struct wait *wait, const HANDLE *handles, DWORD co
 DWORD WINAPI WaitForMultipleObjects(DWORD nCount, const HANDLE *lpHandles, BOOL bWaitAll,
                                     DWORD dwMilliseconds)
 {
-    struct wait wait = {.needs_all = bWaitAll, .owner = get_owner_self(), .result = WAIT_TIMEOUT};
+    struct wait wait = {
+        .needs_all = bWaitAll, .owner = current_thread_as_owner(), .result = WAIT_TIMEOUT};
     DWORD code = wait_get_objects(&wait, lpHandles, nCount);
 
     if (code == ERROR_SUCCESS) {

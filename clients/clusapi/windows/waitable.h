@@ -21,9 +21,9 @@ struct waitable {
     struct handled handled;
     enum waitable_type type;
     LONG count;     /* Positive if signalled. For a mutex, its recursion count. */
-    LONG count_max; /* Of a semaphore. */
+    LONG count_max; /* A semaphore's maximum count. */
     bool stays_signalled;
-    bool is_abandoned;           /* Of a mutex. */
+    bool is_abandoned;           /* A mutex's owner exited without releasing it. */
     struct owner *owner;         /* A mutex's owner, which holds a reference; NULL if free. */
     struct waitable *next_owned; /* The owner's next mutex. */
 };

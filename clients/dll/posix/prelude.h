@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <time.h>
 
-#include "base/error.h" /* Before windows.h, whose macros have the same names. */
+#include "base/error.h" /* Must precede windows.h, which defines the same error names. */
 
 #include <windows.h>
 

@@ -55,7 +55,7 @@ struct round {
     struct attention_poll poll;
     struct send_lock lock;
     bool has_ledger;
-    struct value own_sent, sent; /* Sent alerts by key: local ones; local and shared ones. */
+    struct value own_sent, sent; /* Sent alerts by key: those recorded locally, and all. */
 };
 
 static void warn_once(struct alerts *a, const char *text)

@@ -118,7 +118,7 @@ void poll_attention(const struct web *web, struct poll_memory *m, struct arena *
     l.sender = (struct sender){m->cluster, config->node, build_console_url(config, a),
                                has_daemon ? value_number(answer, "index") : 0, clock_wall_ms()};
     if (!has_daemon) {
-        /* Nothing ran on a drained node. The other nodes report whether it is off as planned. */
+        /* Do not alert about the stopped daemon of a drained node: no services ran there. */
         if (!m->is_drained)
             add_daemon_gone_item(config, why, a, &l);
         *ret = l;

@@ -17,7 +17,7 @@ struct attention_poll {
 
 /* The state that is kept from one poll for alerts to the next. A zeroed struct is ready. */
 struct poll_memory {
-    char *cluster; /* Owned. */
+    char *cluster;   /* The cluster's last known name; owned. */
     bool is_drained; /* This node was paused and owned no group when it last had quorum. */
 };
 void poll_memory_release(struct poll_memory *m);

@@ -11,7 +11,7 @@
 #define KEY "Holdfast\\Web\\Certificates"
 
 enum {
-    CALL_MS = 2000, /* Alerts wait meanwhile. */
+    CALL_MS = 2000, /* The timeout of a daemon call; short, because it delays alerts. */
     RETRY_MS = 5000,
     /* The expiry is stored again after this time: the registry value may have been deleted, or the
      * node may have joined another cluster. */

@@ -23,8 +23,6 @@
 
 enum { POLL_MS = 20, KILLED_MS = 1000, OUTPUT_BYTES = 400 };
 
-/* ---------------------------------------------------------------------- finding */
-
 static int is_program_name(const struct dirent *e)
 {
     const char *name = e->d_name;
@@ -68,8 +66,6 @@ void find_alert_programs(struct programs *p, const char *directory, struct arena
     free(entries);
 }
 
-/* --------------------------------------------------------------------- starting */
-
 /* Get this process's environment, plus a variable HOLDFAST_KEY for each string of the message. */
 static char **build_alert_environment(const struct value *message, struct arena *a)
 {
@@ -105,8 +101,6 @@ static int open_input_memfd(const struct bytes *text)
     }
     return fd;
 }
-
-/* ---------------------------------------------------------------------- waiting */
 
 struct child {
     pid_t pid;

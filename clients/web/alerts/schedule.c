@@ -11,7 +11,7 @@ enum { RETRY_MS_MIN = 1000 };
 struct tracked_item {
     char *key;
     bool is_present;   /* The last poll that could detect the item listed it. */
-    bool has_seen;     /* A poll listed the item since tracking and the daemon began. */
+    bool has_seen;     /* A poll has listed the problem; reset when the daemon restarts. */
     bool is_listed;    /* The current poll lists the item. */
     uint64_t due_ms;   /* The earliest time for an alert about the item. */
     uint64_t retry_ms; /* The last retry delay after a failed delivery; 0: none. */

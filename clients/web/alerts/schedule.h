@@ -25,8 +25,8 @@ struct observation {
 /* An alert or resolution that is due to be sent. The pointers borrow from the poll. */
 struct due {
     const char *key;
-    const struct value *item; /* NULL: the item is resolved. */
-    const struct value *sent; /* NULL: no alert was sent yet. */
+    const struct value *item; /* The problem to alert about; NULL if it is resolved. */
+    const struct value *sent; /* The alert last sent about it; NULL if there is none. */
 };
 
 struct schedule {

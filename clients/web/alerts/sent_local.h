@@ -7,7 +7,7 @@
 #include "base/value.h"
 
 struct local_ledger {
-    char *path;        /* Owned. */
+    char *path;        /* The file that stores the sent alerts; owned. */
     struct bytes sent; /* A map from key to message, in MessagePack. */
 };
 

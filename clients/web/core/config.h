@@ -16,11 +16,11 @@ enum { WEB_PORT = 7443 };
 
 /* All texts are owned. */
 struct web_config {
-    char *node;                 /* [node] name. */
-    char *socket;               /* [node] socket. */
-    enum log_format log_format; /* [node] log_format. */
+    char *node;                 /* This node's name, from `[node] name`. */
+    char *socket;               /* The daemon's Unix socket, from `[node] socket`. */
+    enum log_format log_format; /* From `[node] log_format`. */
     char *data;                 /* The data directory of holdfast-web. */
-    struct address listen;      /* For HTTPS. */
+    struct address listen;      /* The address on which to serve HTTPS. */
     struct address plain;       /* The loopback address for plain HTTP; port 0: none. */
     char *certificate;          /* The certificate's path; NULL, like `key`: self-signed. */
     char *key;

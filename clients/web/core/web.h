@@ -4,13 +4,13 @@
 #define HOLDFAST_CLIENTS_WEB_CORE_WEB_H
 
 struct web {
-    const struct web_config *config; /* clients/web/core/config.h */
-    const struct names *names;       /* clients/web/http/host_names.h */
-    struct certificate *certificate; /* clients/web/http/certificate.h */
-    struct link *link;               /* clients/web/daemon/daemon_client.h */
-    struct web_login *login;         /* clients/web/login/login.h */
-    struct changes *changes;         /* clients/web/daemon/change_feed.h */
-    struct alerts *alerts;           /* clients/web/alerts/alerts.h */
+    const struct web_config *config; /* The settings from holdfast.conf. */
+    const struct names *names;       /* The host names by which clients may call this server. */
+    struct certificate *certificate; /* The server's TLS certificate. */
+    struct link *link;               /* Opens connections to the local daemon. */
+    struct web_login *login;         /* Login sessions and rate limits. */
+    struct changes *changes;         /* Follows the daemon's events. */
+    struct alerts *alerts;           /* The thread that sends alerts. */
 };
 
 #endif

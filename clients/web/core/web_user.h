@@ -25,7 +25,7 @@ struct web_user {
     enum role role;
     enum web_user_kind kind;
     const char *address;
-    const struct account *account; /* WEB_USER_PASSWORD. */
+    const struct account *account; /* The Unix account; only for a password login. */
     struct key_id key;             /* The certificate's key ID, or the token's digest. */
     const char *subject;           /* The certificate's subject, if the CA validates it. */
     /* Why the role is ROLE_NONE; status 0: the web user has not tried to log in. */

@@ -27,7 +27,7 @@ struct changes {
     bool stopped;
 };
 
-/* ------------------------------------------------------------- the follower */
+/* --------------------------------------- the thread that follows the daemon */
 
 static void publish_change(struct changes *c, struct change next)
 {
@@ -145,7 +145,7 @@ static void *change_feed_thread(void *user)
     return NULL;
 }
 
-/* --------------------------------------------------------------- the others */
+/* -------------------------------------------------- called by other threads */
 
 struct changes *changes_new(struct link *link)
 {

@@ -20,7 +20,7 @@ struct change {
 struct changes *changes_new(struct link *link);
 /* Stop the thread that follows the daemon. changes_wait() then returns false at once. */
 void changes_stop(struct changes *c);
-void changes_free(struct changes *c); /* After changes_stop(). */
+void changes_free(struct changes *c); /* Call changes_stop() first. */
 
 /* Wait at most `timeout_ms` for a change newer than `ret->serial`, and write the current state to
  * *ret. A zeroed struct gets the state at once. Returns false after changes_stop(). */

@@ -165,7 +165,7 @@ struct connection_slot *connection_slot_take(struct connection_slots *s, int fd,
     return slot;
 }
 
-static void peer_drop(struct connection_slots *s, struct peer *peer)
+static void release_peer_reference(struct connection_slots *s, struct peer *peer)
 {
     if (--peer->count > 0)
         return;
@@ -181,7 +181,7 @@ void connection_slot_release(struct connection_slot *slot)
     if (!slot->is_shut_down)
         remove_slot_from_counts(slot);
     DL_DELETE(s->list, slot);
-    peer_drop(s, slot->peer);
+    release_peer_reference(s, slot->peer);
     pthread_mutex_unlock(&s->lock);
     free(slot);
 }
@@ -191,8 +191,8 @@ const char *connection_slot_peer(const struct connection_slot *slot)
     return slot->peer->address;
 }
 
-/* A connection whose handler runs cannot be closed to free memory, and may wait long for memory
- * (clients/web/http/memory_limit.h). */
+/* Return whether the request body fits the memory limit. This is checked before the handler runs:
+ * after that, the connection cannot be closed to free memory. */
 static bool has_memory_for_body(const struct connection_slot *slot)
 {
     return slot->held_bytes <= SMALL_BODY_BYTES || slot->slots->held_bytes <= HELD_BYTES_MAX;

@@ -26,7 +26,7 @@ struct memory_slots {
 /* The memory reservation is thread-local, since it is made deep in a handler's call chain. */
 static _Thread_local struct claim {
     struct memory_slots *memory;
-    unsigned held; /* Of how many sizes. */
+    unsigned held; /* How many of the semaphores this thread holds. */
 } claim;
 
 struct memory_slots *memory_slots_new(void)

@@ -16,12 +16,12 @@ struct request {
     struct exchange x; /* The first member, so that request_of() can cast the pointer. */
     struct arena arena;
     struct MHD_Connection *connection;
-    struct connection_slot *slot; /* clients/web/http/connection_limits.h */
+    struct connection_slot *slot; /* The connection's entry in the connection limits. */
     const struct route *route;
     struct bytes body;
-    struct answer_header *headers; /* In the arena. */
+    struct answer_header *headers; /* The response headers, in the request's arena. */
     struct bytes answer;
-    struct MHD_Response *stream; /* Instead of `answer`. */
+    struct MHD_Response *stream; /* A streamed response, sent instead of `answer`; or NULL. */
 };
 
 static inline struct request *request_of(struct exchange *x)

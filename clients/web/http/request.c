@@ -108,7 +108,7 @@ bool http_body_has_type(const struct exchange *x, const char *type)
            strncasecmp(given, type, strlen(type)) == 0;
 }
 
-/* A forwarded prefix such as //host would send the client, with its token, to another server. */
+/* Validate a proxy's path prefix: //host would send the client and its token to another server. */
 static bool is_plain_path(const char *path)
 {
     for (const char *at = path; *at != '\0'; at++)
@@ -124,7 +124,7 @@ const char *http_build_link(struct exchange *x, const char *path)
     if (prefix != NULL && is_plain_path(prefix))
         return arena_printf(x->arena, "%s%s", prefix,
                             prefix[strlen(prefix) - 1] == '/' ? link : path);
-    /* Direct callers get the whole path, since scripts append it to the server's address. */
+    /* Without a proxy, return the absolute path: scripts append it to the server's address. */
     if (x->tls && prefix == NULL && http_header(x, "X-Forwarded-For") == NULL &&
         http_header(x, "Forwarded") == NULL)
         return path;

@@ -121,8 +121,8 @@ static struct MHD_Response *response_make(struct request *r)
     return response;
 }
 
-/* A browser logs each status from 400 on as an error, also one that the page expects and shows. The
- * problem details have the real status. */
+/* Get the HTTP status: 200 even for an error if the client sent `Prefer: status=200`, which keeps
+ * expected errors out of the browser's log. The response body has the real status. */
 static unsigned status_to_send(const struct exchange *x)
 {
     const char *prefer = http_header(x, "Prefer");

@@ -22,7 +22,7 @@
 
 enum {
     BODY_BYTES_MAX = 1 << 20,
-    LOGIN_BODY_BYTES_MAX = 16 << 10, /* Enough to log in. */
+    LOGIN_BODY_BYTES_MAX = 16 << 10, /* The body size limit for unauthenticated clients. */
     CONNECTION_BYTES = 32 << 10,     /* Memory per connection, for request headers and buffers. */
     TLS_INPUT_BYTES_MAX = 64 << 10,  /* Enough for a handshake, request headers, and one record. */
     STACK_BYTES = 512 << 10,

@@ -10,7 +10,7 @@
 
 enum {
     BLOCK_BYTES = 4096,
-    /* A caller that has vanished is noticed only by writing, and proxies close a silent stream. */
+    /* Keepalive interval: only a write detects a lost client, and proxies close idle streams. */
     SILENCE_MS = 15000,
     /* An event stream's lifetime. The browser then reconnects, and its login is rechecked. */
     STREAM_MS_MAX = 10 * 60 * 1000,

@@ -34,8 +34,8 @@ static uint32_t query_role(struct client *c, struct web_user *v, bool catches_up
     code = read_role(answer, v, ret_message);
     if (code == 0 || !catches_up)
         return code;
-    /* A token may have been made on another node a moment ago. The daemon catches up before it
-     * refuses a read, and its refusal has the remedy. */
+    /* The token may have just been created on another node. Make a read, which the daemon refuses
+     * only after catching up with the leader; then look the role up again. */
     code = request_call(c, "cluster.time", STALE_READ, LINK_READ_MS, a, &answer, ret_message);
     if (code == 0)
         code = request_call(c, "identity.get", STALE_READ, LINK_READ_MS, a, &answer, ret_message);

@@ -25,7 +25,7 @@ const char HELPER_BUSY[] = "too many logins are in progress";
 
 struct helper {
     const char *socket;
-    char *program; /* NULL: use the socket. */
+    char *program; /* The login helper's path; NULL: connect to its socket instead. */
     sem_t logins, checks;
 };
 

@@ -229,7 +229,7 @@ bool login_require(struct exchange *x, enum role needed)
                                                 role_name(needed), v->name, role_name(v->role))};
     else if (r.status == 0)
         r = (struct login_refusal){401, ERROR_ACCESS_DENIED, "log in first"};
-    if (v->role != ROLE_NONE) /* The daemon's audit log has the refusals of users without a role. */
+    if (v->role != ROLE_NONE) /* The daemon itself logs refusals of users without a role. */
         log_refusal(x, r.why);
     if (r.status == 401)
         http_add_header(x, "WWW-Authenticate", "Bearer realm=\"holdfast\"");

@@ -18,7 +18,7 @@ struct web_login *web_login_new(const struct web_config *config);
 void web_login_free(struct web_login *l);
 /* Start the thread that tracks shared login sessions. `web->link` and `changes` must be set. */
 void web_login_start(struct web *web);
-void web_login_stop(struct web_login *l); /* After changes_stop(). */
+void web_login_stop(struct web_login *l); /* Call changes_stop() first. */
 
 /* Set `x->user` from the headers and the certificate of the request; the body has not been read
  * yet. May ask the daemon and PAM. */
@@ -38,7 +38,7 @@ enum login_result {
     LOGIN_RESULT_COUNT
 };
 
-const char *login_result_name(enum login_result result); /* "accepted" */
+const char *login_result_name(enum login_result result); /* Such as "accepted". */
 /* Count the logins with the outcome `result` since holdfast-web started. */
 uint64_t login_count(const struct web_login *l, enum login_result result);
 

@@ -72,7 +72,7 @@ static const char *check_account_with_pam(struct helper_question *q)
     return why;
 }
 
-static enum role role_of(const struct account *a)
+static enum role role_from_unix_groups(const struct account *a)
 {
     if (a->uid == 0)
         return ROLE_FULL;
@@ -96,7 +96,7 @@ static const char *fill_account(struct account *a, uid_t uid, gid_t gid)
         return "the account has more than 1024 groups";
     a->uid = uid;
     a->gid_count = (uint32_t)count;
-    a->role = role_of(a);
+    a->role = role_from_unix_groups(a);
     /* `passwd --lock` changes only the hash, which PAM's account check ignores. */
     const struct spwd *shadow = getspnam(a->name);
     if (shadow != NULL && shadow->sp_pwdp != NULL)

@@ -120,7 +120,7 @@ static void remove_pam_config_copies(const glob_t *files, const char *directory)
 int start_pam_for_recheck(const char *service, const char *user,
                           const struct pam_conv *conversation, pam_handle_t **ret)
 {
-    char directory[] = "/run/holdfast-pam-XXXXXX"; /* In memory, in case the disk is full. */
+    char directory[] = "/run/holdfast-pam-XXXXXX"; /* /run is writable even with a full disk. */
     glob_t files = {0};
     int rc = PAM_SYSTEM_ERR;
 

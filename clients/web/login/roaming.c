@@ -64,8 +64,8 @@ static bool deny_login(struct login_refusal *ret, unsigned status, uint32_t code
 }
 
 /* Cache a login session that another node, or an earlier holdfast-web process, has begun. */
-static bool adopt_session(struct exchange *x, const struct shared_session *s, struct session *ret,
-                          struct login_refusal *ret_refusal)
+static bool cache_session_begun_elsewhere(struct exchange *x, const struct shared_session *s,
+                                          struct session *ret, struct login_refusal *ret_refusal)
 {
     const char *why = record_local_account(x->web, s, x->arena);
     struct session_note note = session_notes_get(x->web->login->notes, &s->id);
@@ -134,7 +134,7 @@ bool cluster_session_find(struct exchange *x, const struct key_id *id, struct se
         return false;
     uint32_t code = read_session(x, id, is_cached ? ret : NULL, &s);
     if (code == 0)
-        return is_cached || adopt_session(x, &s, ret, ret_refusal);
+        return is_cached || cache_session_begun_elsewhere(x, &s, ret, ret_refusal);
     if (code == ERROR_NOT_FOUND) {
         sessions_remove(cached, id);
         return false;

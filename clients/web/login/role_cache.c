@@ -17,7 +17,7 @@
 enum { REFRESH_S = 600 }; /* An unchanged role is written again after this time. */
 
 struct web_user_id {
-    char text[96]; /* "token/sha256:…", "password/1000" */
+    char text[96]; /* The kind of login and its id: "token/sha256:…", "password/1000". */
 };
 
 struct entry {

@@ -14,12 +14,12 @@
 #include "base/log/log.h"
 #include "base/memory.h"
 
-enum { NOTES_MAX = 8192 }; /* Beyond that, the oldest note is dropped. */
+enum { NOTES_MAX = 8192 }; /* The most session records kept; the oldest is dropped first. */
 
 struct session_notes {
     pthread_mutex_t lock;
     char *path;
-    struct session_note all[NOTES_MAX]; /* The oldest first. */
+    struct session_note all[NOTES_MAX]; /* The session records, oldest first. */
     unsigned count;
 };
 

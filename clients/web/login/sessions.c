@@ -9,7 +9,7 @@
 
 struct sessions {
     pthread_mutex_t lock;
-    struct session *all[SESSIONS_MAX]; /* The oldest first. */
+    struct session *all[SESSIONS_MAX]; /* The login sessions, oldest first. */
     unsigned count;
 };
 

@@ -21,7 +21,7 @@ struct session {
     uint64_t checked_ms; /* When PAM last checked `account`; 0: never. */
     bool is_shared;      /* The session is cluster-wide (shared.h); the next members are set. */
     uint64_t seen_index; /* A log index at which the login is known to be applied. */
-    uint64_t expires_ms; /* Since 1970. */
+    uint64_t expires_ms; /* When the session expires, in ms since 1970. */
 };
 
 struct sessions;

@@ -15,7 +15,7 @@ struct shared_session {
     struct key_id id;
     uint64_t expires_ms; /* The expiry time since 1970; 0 if the value is damaged. */
     struct key_id token; /* The API token's digest; zero for a password login. */
-    const char *account; /* "" with a token. */
+    const char *account; /* The Unix account's name; "" for a login by token. */
     uint32_t uid;
     const char *peer; /* The IP address that has logged in. */
 };

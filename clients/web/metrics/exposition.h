@@ -25,8 +25,6 @@ void exposition_add_histogram(struct exposition *e, enum metric m, const char *c
 void exposition_finish(struct exposition *e, struct bytes *out);
 void exposition_release(struct exposition *e); /* Leaves `e` empty and usable again. */
 
-/* The sources of samples, in samples_daemon.c and samples_process.c. */
-
 /* Add the samples from the first reply to the API call node.metrics, except those of groups. */
 void add_node_metrics(struct exposition *e, const struct value *answer);
 /* Add the samples of the groups in one reply to the API call node.metrics. */

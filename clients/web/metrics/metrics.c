@@ -8,7 +8,7 @@
 #include "clients/web/login/login.h"
 #include "clients/web/metrics/exposition.h"
 
-/* Prometheus gives up after ten seconds unless configured otherwise. */
+/* Timeouts for querying the daemon, well within Prometheus's default scrape timeout of 10 s. */
 enum { SCRAPE_MS = 3000, RECHECK_MS = 1000 };
 
 struct scrape {

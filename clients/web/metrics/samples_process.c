@@ -22,7 +22,7 @@ static void add_descriptor_samples(struct exposition *e)
 {
     DIR *dir = opendir("/proc/self/fd");
     struct rlimit limit;
-    int count = -1; /* `dir` itself is one. */
+    int count = -1; /* Do not count the descriptor of `dir` itself. */
 
     if (getrlimit(RLIMIT_NOFILE, &limit) == 0)
         exposition_add(e, METRIC_MAX_FDS, NULL, (double)limit.rlim_cur);

@@ -13,8 +13,6 @@
 
 enum { LOOKUP_BYTES = 64 << 10, MEMBERS_IN_TOKEN = 3 };
 
-/* -------------------------------------------------------------------- the list */
-
 static bool scan_id(const char *name, const char *prefix, uint64_t *ret)
 {
     return scan_text(&name, prefix) && scan_u64(&name, ret) && name[0] == '\0';
@@ -112,8 +110,6 @@ void rest_change_access(struct rest *r)
     }
     rest_serve_change(r);
 }
-
-/* ----------------------------------------------------------------- invitations */
 
 /* Choose the nodes that the invited user contacts: those that are not down come first. */
 static bool choose_invitation_nodes(struct rest *r, struct address_list *ret)

@@ -7,7 +7,7 @@
 #include "net/client/exactly_once.h"
 
 enum {
-    SLOW_CALL_MS = 35000, /* The daemon times an API call out after 30 s. */
+    SLOW_CALL_MS = 35000, /* Longer than the daemon's own call timeout of 30 s. */
     BUSY_PAUSE_MS = 50,
     BUSY_TRIES = 100,
     APPLY_WAIT_MS = 60000, /* How long an apply waits for operations that later steps need. */
@@ -44,7 +44,7 @@ static const char *build_problem_detail(const struct rest *r, uint32_t code, con
     const char *meaning = error_text(code);
     struct arena *a = r->arena;
 
-    /* A read's error message adds the object's name, which is irrelevant to a loss of quorum. */
+    /* For transient errors, such as lost quorum, drop the object's name from the message. */
     if (message == NULL || message[0] == '\0' ||
         (error_is_transient(code) && strip_error_code_text(code, message) != message))
         return meaning;
@@ -60,7 +60,7 @@ static const char *build_problem_detail(const struct rest *r, uint32_t code, con
     return arena_printf(a, "%s", message);
 }
 
-/* A change that may have been applied must not get 503, which invites a retry. */
+/* Note if a failed change may have been applied: it must not get 503, which invites a retry. */
 static void record_uncertain_change(struct rest *r, uint32_t code)
 {
     struct once once = {0};
@@ -112,7 +112,7 @@ static unsigned choose_http_status(const struct rest *r, uint32_t code)
     if (r->is_uncertain)
         return 504;
     switch (code) {
-    case ERROR_FILE_NOT_FOUND: /* An unknown registry key or, in a change, property. */
+    case ERROR_FILE_NOT_FOUND: /* The registry key or property does not exist. */
     case ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND:
         return r->method->does == READS && strcmp(r->endpoint->verb, "GET") == 0 ? 404 : 400;
     case ERROR_CLUSTER_NETWORK_NOT_FOUND:
@@ -174,8 +174,8 @@ static void send_key_error(struct rest *r, uint32_t code, const struct blame *b,
     http_problem_with(r->x, choose_http_status(r, code), code, &reason, r->message, &more);
 }
 
-static void remote_refuse(struct remote *remote, const char *about, uint32_t code,
-                          const char *cause, const char *remedy)
+static void answer_planner_error(struct remote *remote, const char *about, uint32_t code,
+                                 const char *cause, const char *remedy)
 {
     struct rest *r = remote->data;
 
@@ -201,14 +201,14 @@ static bool remote_call(struct remote *remote, struct remote_call *call, struct 
     if (code != 0 && call->tolerates != NULL && call->tolerates(code))
         call->refused = code;
     else if (code != 0)
-        remote_refuse(remote, call->about, code, r->message, NULL);
+        answer_planner_error(remote, call->about, code, r->message, NULL);
     return code == 0;
 }
 
 struct remote rest_make_remote(struct rest *r)
 {
     return (struct remote){.call = remote_call,
-                           .refuse = remote_refuse,
+                           .refuse = answer_planner_error,
                            .data = r,
                            .arena = r->arena,
                            .deadline_ms = clock_boot_ms() + APPLY_WAIT_MS,

@@ -8,7 +8,7 @@
 #include "clients/web/rest/request.h"
 #include "clients/web/rest/rest.h"
 
-/* ------------------------------------------------------ whether it has changed */
+/* ---------------------------------------- detecting whether the object changed */
 
 /* The daemon does not report whether an accepted API call has changed anything. So the object is
  * read before and after the call, and the fields in this table are compared. */
@@ -141,7 +141,7 @@ uint64_t rest_derive_idempotency_id(struct rest *r, const char *action)
     json_write(&identity, &r->params);
     (void)gnutls_hash_fast(GNUTLS_DIG_SHA256, identity.data, identity.len, digest);
     bytes_release(&identity);
-    return big_endian(digest, sizeof(uint64_t)) | 1; /* 0 stands for no client. */
+    return big_endian(digest, sizeof(uint64_t)) | 1; /* Never 0, which means no client ID. */
 }
 
 bool reply_has_begun_operation(const struct value *reply)

@@ -81,7 +81,7 @@ bool rest_reserve_plan_memory(struct rest *r, const struct value *tree)
     return rest_claim_memory(r, count_objects(tree) * BYTES_PER_OBJECT);
 }
 
-/* The memory estimate counts separators: one precedes each TOML table and each value. */
+/* Parse the TOML body, after reserving memory by its number of separators (one per value). */
 static bool read_toml(struct rest *r, struct remote *remote, struct planned *ret)
 {
     size_t separators = 0;

@@ -15,7 +15,7 @@ enum endpoint_trait {
     ENDPOINT_TAGGED = 1 << 2,   /* A read returns an ETag; a change accepts If-Match. */
     ENDPOINT_STREAMS = 1 << 3,  /* Also answers with server-sent events. */
     ENDPOINT_TOML = 1 << 4,     /* The request body, or without one the response, may be TOML. */
-    ENDPOINT_OPTIONAL_BODY = 1 << 5, /* `body` has only options. */
+    ENDPOINT_OPTIONAL_BODY = 1 << 5, /* The request body may be omitted. */
 };
 
 #define REST_MERGE_PATCH "application/merge-patch+json"
@@ -49,7 +49,7 @@ struct unrouted {
 };
 extern const struct unrouted unrouted_calls[]; /* Ends with a NULL call. */
 
-/* ------------------------------------------------- what follows from a row */
+/* ----------------------------------------------- properties of an endpoint */
 
 enum param_place { PLACE_NONE, PLACE_PATH, PLACE_QUERY, PLACE_BODY };
 

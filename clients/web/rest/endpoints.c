@@ -83,7 +83,7 @@ static const struct endpoint endpoints[] = {
     PATCH("/nodes/{name}", "setNode", "node.set", "Set properties of a node"),
     POST("/nodes/{name}/pause", "pauseNode", "node.pause", "Pause or drain a node", OPERATES),
     POST("/nodes/{name}/resume", "resumeNode", "node.resume", "Resume a paused node"),
-    /* This override would act like fence.confirm, which REST deliberately does not offer. */
+    /* Hide risk_running_twice: it would act like fence.confirm, which REST does not offer. */
     POST("/nodes/{name}/evict", "evictNode", "node.evict", "Remove a node from the cluster",
          .hides = "risk_running_twice"),
     POST("/nodes/{name}/fence", "fenceNode", "fence.node", "Power off or reboot a node"),

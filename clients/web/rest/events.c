@@ -52,7 +52,7 @@ static void write_stream_start(const struct follower *f, struct bytes *out)
         bytes_printf(out, ":\n\n");
 }
 
-/* An isolated node just sends no events, so detect it by a read, which it refuses. */
+/* Check quorum with a read: a node without quorum refuses reads, but its events just stop. */
 static bool has_quorum(struct follower *f, struct arena *a)
 {
     const struct value *answer;

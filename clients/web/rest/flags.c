@@ -97,7 +97,7 @@ const char *describe_flag_conflict(struct arena *a, const char *call, const stru
 {
     static const struct rule {
         const char *call, *name, *other;
-        bool needs; /* False: `name` excludes `other`. */
+        bool needs; /* True: the flag `name` requires `other`. False: they conflict. */
     } rules[] = {{"node.pause", "remain", "drain", true},
                  {"node.pause", "retry", "drain", true},
                  {"node.pause", "wait_for_locks", "drain", true},

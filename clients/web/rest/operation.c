@@ -69,7 +69,7 @@ static uint32_t find_drain_in_events(struct rest *r, struct arena *a, struct dra
     return code;
 }
 
-/* A large drain's first event may have left the event buffer, but its node still records the ID. */
+/* Find a drain by asking each node for its last request: the drain's first event may be gone. */
 static uint32_t find_drain_in_nodes(struct rest *r, struct arena *a, struct drain *d)
 {
     const struct value *nodes, *why;
@@ -94,7 +94,7 @@ static uint32_t find_drain_in_nodes(struct rest *r, struct arena *a, struct drai
     return code;
 }
 
-/* A node counts as drained once its last group has left, even if that group is not running yet. */
+/* Treat a drain as unfinished while its groups still move, even if the node is already empty. */
 static uint32_t clear_drain_outcome_if_groups_move(struct rest *r, struct arena *a, struct drain *d)
 {
     const struct value *operations;
@@ -203,7 +203,7 @@ static bool await_change(struct rest *r, struct change *seen, unsigned ms, uint6
         return true;
     if (!http_may_wait(r->x))
         return false;
-    /* A large failover is thousands of changes in a second, and one poll covers many. */
+    /* Limit the poll rate: a large failover makes thousands of changes in a second. */
     sleep_ms(PAUSE_MS);
     return changes_wait(r->x->web->changes,
                         until_ms - now_ms < ms ? (unsigned)(until_ms - now_ms) : ms, seen);

@@ -13,7 +13,7 @@ static const struct param *param_find(const struct param *list, const char *name
     return NULL;
 }
 
-static bool param_is_at(const struct rest *r, const struct param *p, enum param_place place)
+static bool param_belongs_in(const struct rest *r, const struct param *p, enum param_place place)
 {
     return p != NULL && endpoint_locate_param(r->endpoint, p) == place;
 }
@@ -26,7 +26,7 @@ static bool reject_parameter(struct rest *r, const char *name, enum param_place 
 
     for (unsigned i = 0; i < (place == PLACE_QUERY ? 3 : 1); i++)
         for (const struct param *p = lists[i]; p->type != PARAM_END; p++)
-            if (i > 0 || param_is_at(r, p, place))
+            if (i > 0 || param_belongs_in(r, p, place))
                 taken = arena_printf(r->arena, "%s %s", taken, p->name);
     for (const struct named_flag *f = NULL; place == PLACE_BODY && (f = flag_next(e->call, f));)
         taken = arena_printf(r->arena, "%s %s", taken, f->name);
@@ -84,7 +84,7 @@ static bool read_query(struct rest *r)
 
         if (option == NULL)
             option = param_find(endpoint_common_options(r->endpoint), given->name);
-        if (option == NULL && !param_is_at(r, p, PLACE_QUERY))
+        if (option == NULL && !param_belongs_in(r, p, PLACE_QUERY))
             return reject_parameter(r, given->name, PLACE_QUERY);
         if (!parse_param(r, option != NULL ? &r->options : &r->params, option != NULL ? option : p,
                          given->value))
@@ -119,7 +119,8 @@ static bool read_body(struct rest *r)
         const struct param *p = param_find(r->method->params, given->key.str);
         struct value v = given->value;
 
-        if (!param_is_at(r, p, PLACE_BODY) && flag_find(r->method->name, given->key.str) == NULL)
+        if (!param_belongs_in(r, p, PLACE_BODY) &&
+            flag_find(r->method->name, given->key.str) == NULL)
             return reject_parameter(r, given->key.str, PLACE_BODY);
         if (v.type == VALUE_NIL && p != NULL && endpoint_is_patch(r->endpoint) &&
             !resolve_patch_null(r, p, &v))

@@ -42,7 +42,7 @@ static struct value get_property_reset_value(const struct property_info *info)
     return info->kind == SETTING_MULTI_SZ ? TREE_ARRAY : tree_text("");
 }
 
-/* For a string, "default" is a value like any other. */
+/* Return whether `v` resets the property: null does, and for a number also the word "default". */
 static bool value_requests_default(const struct property_info *info, const struct value *v)
 {
     if (info->kind != SETTING_DWORD)

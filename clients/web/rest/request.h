@@ -15,16 +15,15 @@ struct rest {
     const struct method *method;
     struct value params;      /* The map of validated parameters for the API call. */
     struct value options;     /* The endpoint's own parameters, `stale` and `dry_run`. */
-    const struct value *body; /* A map. */
+    const struct value *body; /* The parsed request body, a map. */
     uint64_t expect;          /* The number in If-Match; 0: none. */
     uint64_t expect_wanted;   /* The ETag's second number (`wanted_index`), or else `expect`. */
     bool must_exist;          /* The request has If-Match, even if only `*`. */
     bool must_be_new;         /* If-None-Match: * */
     struct client *client;    /* The connection to the daemon; NULL until the first API call. */
-    const char *message;      /* Of the last refusal. */
+    const char *message;      /* The error message of the last failed API call. */
     bool has_sent_change;     /* A changing call was sent. */
     bool is_uncertain;        /* A change has failed, but may have been applied. */
-    /* Kept by rest_make_remote(): */
     const struct value *begun; /* The last reply of the daemon that began an operation, or NULL. */
 };
 

@@ -20,7 +20,7 @@ struct run {
     uint64_t client, seq; /* Derived from Idempotency-Key; `client` is 0 without that header. */
 };
 
-/* ---------------------------------------------------------------- the program */
+/* --------------------------------------------------- callbacks of the routine */
 
 static const struct value *relay_call(struct routine *routine, struct call *call, struct arena *a)
 {
@@ -68,7 +68,7 @@ static void send_error(struct routine *routine, const char *about, uint32_t code
                      about != NULL ? about : "", about != NULL ? ": " : "", text);
 }
 
-static void save_line(struct routine *routine, const char *line)
+static void save_progress_line(struct routine *routine, const char *line)
 {
     struct run *run = routine->data;
 
@@ -76,7 +76,7 @@ static void save_line(struct routine *routine, const char *line)
                 tree_text(arena_printf(routine->arena, "%s", line + strspn(line, "! "))));
 }
 
-/* A cluster stop that still waits for a lock must not begin hours after the client has given up. */
+/* Sleep for a routine. Abort it if the HTTP client has gone before the routine's first change. */
 static bool on_sleep(struct routine *routine, unsigned ms)
 {
     const struct run *run = routine->data;
@@ -95,8 +95,8 @@ static bool on_sleep(struct routine *routine, unsigned ms)
 static bool init_routine(struct run *run, struct rest *r, const char *const options[],
                          struct routine *routine)
 {
-    static const struct routine_program program = {relay_call, relay_query, send_error, save_line,
-                                                   on_sleep};
+    static const struct routine_program program = {relay_call, relay_query, send_error,
+                                                   save_progress_line, on_sleep};
 
     *run = (struct run){r, TREE_ARRAY, TREE_ARRAY, .is_dry = value_is_true(&r->options, "dry_run")};
     *routine = (struct routine){.program = &program,
@@ -241,7 +241,7 @@ void rest_restart_group(struct rest *r)
         return;
     if (run.is_dry)
         group_restart_print_plan(&s);
-    /* A stop or start can be repeated without harm, but a restart cannot. */
+    /* Honour Idempotency-Key, so that a retried request does not restart the group twice. */
     run.client = rest_derive_idempotency_id(r, r->endpoint->id);
     run.has_begun = true;
     send_run_result(&s.routine, run.is_dry ? dry_run_result(r->arena) : group_restart_run(&s));

@@ -131,7 +131,7 @@ bool resource_table_from_request(struct rest *r, const char *name, const struct 
             copy_desired_state(r, r->body, value_text(group, "persistent"), ret));
 }
 
-static const struct value *get_by_name(const struct value *group, const char *name)
+static const struct value *find_resource_in_group(const struct value *group, const char *name)
 {
     return tree_find_named(value_get(group, "resources"), name);
 }
@@ -143,7 +143,8 @@ static bool body_keeps_all_desired_states(const struct value *body, const struct
 
     for (uint32_t i = 0; keeps && i < resources.len; i++)
         keeps = body_keeps_desired_state(
-            &resources.items[i], get_by_name(have, value_text(&resources.items[i], "name")));
+            &resources.items[i],
+            find_resource_in_group(have, value_text(&resources.items[i], "name")));
     return keeps;
 }
 
@@ -173,7 +174,7 @@ bool group_table_from_request(struct rest *r, const char *name, const struct val
 
         if (resource[0] == '\0')
             return REST_REFUSE(r, "each of `resources` must be an object with `name`");
-        if (!build_resource_table(r, item, name, get_by_name(have, resource), &table) ||
+        if (!build_resource_table(r, item, name, find_resource_in_group(have, resource), &table) ||
             (!keeps && !copy_desired_state(r, item, inherited, &table)))
             return false;
         tree_put(r->arena, &tables, resource, table);
@@ -182,7 +183,7 @@ bool group_table_from_request(struct rest *r, const char *name, const struct val
     return true;
 }
 
-/* ---------------------------------------------------------------- as an answer */
+/* ------------------------------------------------------- settings in responses */
 
 /* Extract the settings from the daemon's reply `object`, keeping only those properties that the
  * object's exported definition `table` has. */
