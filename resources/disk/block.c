@@ -64,7 +64,7 @@ const char **block_logical_volumes(dev_t device, struct arena *a)
             *next++ = block_directory(block_device_number(stacked[i], a), a);
             continue;
         }
-        /* Below other drivers, such as DRBD, a logical volume belongs to this node alone. */
+        /* Descend only through device-mapper: a volume below DRBD, for example, is not shared. */
         if (block_attribute(stacked[i], "dm/name", a)[0] == '\0')
             continue;
         for (const char **below = block_list(stacked[i], "slaves", a);
@@ -141,7 +141,7 @@ static void append_unique(const char ***list, const char *directory, struct aren
     for (; *list != NULL && (*list)[count] != NULL; count++)
         if (strcmp((*list)[count], directory) == 0)
             return;
-    if ((count & (count - 1)) == 0) { /* Grow at each power of two. */
+    if ((count & (count - 1)) == 0) { /* Grow the list when `count` is a power of two. */
         const char **longer = arena_alloc(a, (2 * count + 2) * sizeof *longer);
 
         for (size_t i = 0; i < count; i++)
@@ -212,8 +212,7 @@ bool block_is_stacked(const char *directory, struct arena *a)
             !block_is_mapping(directory, "mpath-", a));
 }
 
-/* If sysfs has a WWID of the form naa.6, it is the designator that disk.h uses, or the SCSI name
- * string, which spells that designator in capitals. */
+/* Only a sysfs WWID of the form naa.6 is sure to match the disk's id (except for case). */
 bool block_may_have_id(const char *directory, const char *id, struct arena *a)
 {
     const char **paths = block_list(directory, "slaves", a);

@@ -14,7 +14,7 @@ const char *block_attribute(const char *directory, const char *name, struct aren
 const char **block_list(const char *directory, const char *name, struct arena *a);
 /* Return whether the device is a device-mapper one whose UUID begins with `prefix` ("CRYPT-"). */
 bool block_is_mapping(const char *directory, const char *prefix, struct arena *a);
-uint64_t block_sectors(const char *directory, struct arena *a); /* Of 512 bytes. */
+uint64_t block_sectors(const char *directory, struct arena *a); /* Size in 512-byte sectors. */
 /* Return whether the kernel knows of a write cache. Otherwise it drops the device's flushes. */
 bool block_has_write_cache(const char *directory, struct arena *a);
 /* List the topmost logical volumes of LVM that the device is, or lies on; NULL after the last. */

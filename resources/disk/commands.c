@@ -138,7 +138,7 @@ enum disk_result disk_unregister(struct disk *d, uint64_t key)
 static enum disk_result send_as_registrant(struct disk *d, struct disk_command command)
 {
     enum disk_result result = send_on_any_path(d, command);
-    struct disk copy = *d; /* Keeps the message. */
+    struct disk copy = *d; /* Probe on a copy, so that `d->error` is preserved. */
 
     if (result == DISK_UNAVAILABLE && (d->multipath || command.action == DISK_CLEAR) &&
         disk_replace_key(&copy, command.key, command.key) == DISK_CONFLICT)

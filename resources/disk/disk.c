@@ -225,7 +225,7 @@ static enum disk_result rewrite_first_block(struct disk *d, const char *path)
 
     if (fd < 0)
         return fail_with_open_error(d, path);
-    errno = EIO; /* For a short transfer. */
+    errno = EIO; /* A short read or write sets no errno. */
     bool was_read = ioctl(fd, BLKSSZGET, &size) == 0 && size > 0 && size <= BLOCK_BYTES_MAX &&
                     pread(fd, block, (size_t)size, 0) == size;
     int error = was_read && pwrite(fd, block, (size_t)size, 0) == size ? 0 : errno;

@@ -26,22 +26,22 @@ enum disk_result {
 enum { DISK_PATH_BYTES = 256, DISK_ID_BYTES = 160, DISK_ERROR_BYTES = 768 };
 
 struct disk {
-    char path[DISK_PATH_BYTES]; /* Of the whole disk. */
+    char path[DISK_PATH_BYTES]; /* Device path of the whole disk. */
     /* The WWID, such as "naa.6001405...": equal on all nodes and paths, printable, and without
      * spaces. "" if the disk reports none. */
     char id[DISK_ID_BYTES];
     bool by_partition; /* The caller named the disk's only partition. */
-    bool multipath;    /* It is a map of dm-multipath. */
-    bool nvme;         /* Linux's NVMe target ignores the holder's preempt of another key. */
+    bool multipath;    /* The disk is a dm-multipath map. */
+    bool nvme;         /* An NVMe disk. Linux's target ignores the holder's preempt of others. */
     bool persists;     /* Reservations survive a target restart. Final after disk_take(). */
     bool cannot_abort; /* A preempt had to leave the victim's outstanding commands running. */
     bool offers_registrants; /* The disk supports "registrants only" (commands.h). */
-    bool is_exclusive;       /* Reserve a single path as "write exclusive" even so. */
+    bool is_exclusive;       /* Reserve a single-path disk as "write exclusive" in any case. */
     char error[DISK_ERROR_BYTES];
     const char *node; /* Node name for the advice in `error`. May be set after opening. */
 
-    const struct disk_transport *transport; /* transport.h */
-    void *data;                             /* The transport's. */
+    const struct disk_transport *transport; /* Sends the commands to the disk. */
+    void *data;                             /* Private data of `transport`. */
 };
 
 /* Return whether the target is Linux's own, which has some quirks. */

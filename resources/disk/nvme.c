@@ -20,7 +20,7 @@ enum {
     NO_HOST_ID = 0x27,
     CONFLICT = 0x83
 };
-enum { PATH_ERRORS = 3 }; /* A type of status. */
+enum { PATH_ERRORS = 3 }; /* The NVMe status code type for path errors. */
 enum { RESCAP_AT = 31, CAN_PERSIST = 1, CAN_WRITE_EXCLUSIVE = 2 };
 
 /* Send an NVMe passthrough command. Returns the NVMe status, or a negative errno. */

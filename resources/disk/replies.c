@@ -9,7 +9,7 @@ bool scsi_decode_sense(const uint8_t *data, size_t len, struct scsi_sense *ret)
 {
     if (len < 4 || (data[0] & 0x7c) != 0x70)
         return false;
-    if ((data[0] & 2) != 0) /* The descriptor format. */
+    if ((data[0] & 2) != 0) /* The sense data is in descriptor format. */
         *ret = (struct scsi_sense){data[1] & 15, data[2], data[3]};
     else
         *ret = (struct scsi_sense){data[2] & 15, len > 12 ? data[12] : 0, len > 13 ? data[13] : 0};
@@ -87,7 +87,7 @@ bool scsi_decode_id(const uint8_t *data, size_t len, char ret[DISK_ID_BYTES])
 bool nvme_decode_report(const uint8_t *data, size_t len, bool extended, struct disk_holder *holder,
                         struct disk_keys *keys)
 {
-    size_t size = extended ? 64 : 24; /* Of the header, and of each registrant. */
+    size_t size = extended ? 64 : 24; /* Bytes in the header, and in each registrant's entry. */
 
     if (len < size)
         return false;

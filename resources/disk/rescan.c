@@ -17,7 +17,7 @@
 #include "resources/disk/tool.h"
 
 enum { PATHS_MAX = 64, POLL_MS = 2, SLOW_PATH_MS = 5000 };
-enum path_result { PATH_RESCANNED, PATH_DENIED, PATH_SILENT }; /* The best comes first. */
+enum path_result { PATH_RESCANNED, PATH_DENIED, PATH_SILENT }; /* Ordered from best to worst. */
 
 bool rescan_applies(const char *directory, struct arena *a)
 {

@@ -19,9 +19,9 @@ struct rescan {
 };
 
 bool rescan_applies(const char *directory, struct arena *a);
-/* Waits RESCAN_MS at most for the paths, and TOOL_MS for each call of multipathd. */
+/* Rescan the disk. Waits up to RESCAN_MS for its paths, and TOOL_MS for each multipathd call. */
 struct rescan rescan_disk(const char *directory, struct arena *a);
-/* If one path of a multipath map knows of a write cache, set it on all. No I/O: dead paths, too. */
+/* If one multipath path has a write cache, set it on all paths. Does no I/O, so cannot hang. */
 void rescan_align_caches(const char *directory, struct arena *a);
 
 #endif

@@ -96,8 +96,8 @@ static enum disk_result remove_former_owners(struct disk *d, uint64_t key, uint6
     return result;
 }
 
-/* Reading `key` as the holder does not prove that this node can write: the registration may belong
- * to a session that is gone. Neither command registers a path that is not registered. */
+/* Test that this node's current session is registered, without registering it. Reading our key as
+ * the holder is no proof: that registration may belong to a session that is gone. */
 static enum disk_result prove_registration(struct disk *d, struct disk_holder holder)
 {
     return d->multipath ? disk_replace_key(d, holder.key, holder.key)
@@ -107,7 +107,7 @@ static enum disk_result prove_registration(struct disk *d, struct disk_holder ho
 /* Verify a new reservation, and remove older keys. DISK_CONFLICT: the disk is not held yet. */
 static enum disk_result confirm_reservation(struct disk *d, uint64_t key, struct disk_holder holder)
 {
-    /* A target may keep "write exclusive", which is as safe, and works on a true single path. */
+    /* A target may keep the reservation type "write exclusive". Accept that without multipath. */
     bool is_safe =
         holder.type == disk_type(d) || (holder.type == DISK_TYPE_EXCLUSIVE && !d->multipath);
 
@@ -227,8 +227,8 @@ enum disk_result disk_check_reservation(struct disk *d, uint64_t key)
     return check_holder(d, key, &holder);
 }
 
-/* A hypervisor may send RESERVE over another path than the holder's, which is refused although that
- * path can write. LIO lets anybody send what disk_probe_write() does. */
+/* A hypervisor may send RESERVE over another path than the holder's. The disk refuses that although
+ * the path can write, so probe with a write. LIO accepts that probe from any initiator. */
 static bool may_write_by_other_path(struct disk *d, struct disk_holder holder)
 {
     return !d->multipath && holder.type == DISK_TYPE_REGISTRANTS &&
@@ -254,14 +254,15 @@ enum disk_result disk_verify_registration(struct disk *d, uint64_t key)
         d->path, d->multipath ? " on every path" : "");
 }
 
-static enum disk_result expect_holder(struct disk *d, uint64_t expected, struct disk_holder *holder)
+static enum disk_result check_holder_unchanged(struct disk *d, uint64_t expected,
+                                               struct disk_holder *holder)
 {
     enum disk_result result = disk_read_holder(d, holder);
 
     return result == DISK_OK && holder->key != expected ? DISK_CONFLICT : result;
 }
 
-/* A free disk is reserved first, so that nobody can take it without removing `key`. */
+/* Clear all keys. Reserve a free disk first, so that no node can take it without removing `key`. */
 static enum disk_result clear_with_key(struct disk *d, uint64_t key, struct disk_holder holder)
 {
     enum disk_result result = holder.type == 0 ? disk_reserve(d, key) : DISK_OK;
@@ -269,8 +270,8 @@ static enum disk_result clear_with_key(struct disk *d, uint64_t key, struct disk
     return result == DISK_OK ? disk_clear(d, key) : result;
 }
 
-/* CLEAR needs a registration. This node borrows the holder's key, or else the lowest one. A node
- * that takes the disk removes that key, so a paused release cannot open the new owner's disk. */
+/* CLEAR needs a registration, so register the holder's key, or else the lowest key. A node that
+ * takes the disk removes that key, so a delayed CLEAR cannot remove the new owner's reservation. */
 static enum disk_result clear_reservation(struct disk *d, struct disk_holder holder,
                                           const struct disk_keys *keys)
 {
@@ -279,7 +280,7 @@ static enum disk_result clear_reservation(struct disk *d, struct disk_holder hol
     bool had_key = result == DISK_CONFLICT;
 
     if (result == DISK_OK || had_key)
-        result = expect_holder(d, holder.key, &holder);
+        result = check_holder_unchanged(d, holder.key, &holder);
     if (result == DISK_OK) {
         result = clear_with_key(d, borrowed, holder);
         for (unsigned i = 0; had_key && result == DISK_CONFLICT && i < keys->count; i++)
@@ -298,7 +299,7 @@ enum disk_result disk_release(struct disk *d, uint64_t holder)
 
     if (result != DISK_OK || keys.count == 0)
         return result;
-    result = expect_holder(d, holder, &found);
+    result = check_holder_unchanged(d, holder, &found);
     if (result == DISK_OK)
         result = clear_reservation(d, found, &keys);
     if (result != DISK_CONFLICT)

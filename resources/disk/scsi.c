@@ -49,7 +49,7 @@ static enum disk_result explain_sense(struct disk *d, const struct request *r,
     enum disk_result result = DISK_UNAVAILABLE;
     const char *advice = "Check the storage and the kernel's log";
 
-    /* LIO's reply to an unregistered path. For multipath maps, commands.c verifies that instead. */
+    /* LIO gives this error to an unregistered path. For multipath, commands.c tests the key. */
     if (sense.code == CODE_COMMUNICATION && r->cdb[0] == RESERVE_OUT && r->cdb[1] == DISK_RESERVE &&
         disk_is_of_lio(d) && !d->multipath)
         return disk_fail(d, DISK_CONFLICT, "%s no longer has this node's key", d->path);
@@ -178,10 +178,11 @@ static enum disk_result read_holder_or_keys(struct disk *d, int fd, const struct
 static enum disk_result send_probe_command(struct disk *d, int fd, enum disk_action action)
 {
     uint8_t size[8];
-    struct request r = {.what = disk_action_name(action), .cdb = {WRITE}}; /* Of no blocks. */
+    struct request r = {.what = disk_action_name(action), .cdb = {WRITE}}; /* Writes 0 blocks. */
 
+    /* Flush only one block. */
     if (action == DISK_FLUSH)
-        r = (struct request){.what = r.what, .cdb = {SYNCHRONIZE_CACHE, [8] = 1}}; /* One block. */
+        r = (struct request){.what = r.what, .cdb = {SYNCHRONIZE_CACHE, [8] = 1}};
     if (action == DISK_READ_SIZE)
         r = (struct request){r.what, {READ_CAPACITY}, size, sizeof size};
     return execute_command(d, fd, &r);

@@ -8,7 +8,7 @@ enum { TOOL_MS = 90000, TOOL_NO_ANSWER = -1, TOOL_NOT_FOUND = 127 };
 
 struct tool_output {
     int status;         /* The exit status, or TOOL_NO_ANSWER. */
-    const char *output; /* Of both streams. */
+    const char *output; /* Standard output and standard error, combined. */
 };
 
 /* Return after `limit_ms` at the latest, even if the tool hangs in the kernel. The tool dies with

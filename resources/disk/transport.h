@@ -8,12 +8,12 @@
 
 /* The actions that write have the numbers of SCSI's PERSISTENT RESERVE OUT. */
 enum disk_action {
-    DISK_REPLACE_KEY = 0, /* REGISTER: from `key` to `other`. */
+    DISK_REPLACE_KEY = 0, /* SCSI REGISTER: replace the key `key` by `other`. */
     DISK_RESERVE = 1,
     DISK_CLEAR = 3,
-    DISK_PREEMPT = 4, /* `other` is the victim. */
+    DISK_PREEMPT = 4, /* Remove the registrations of the key `other`. */
     DISK_PREEMPT_ABORT = 5,
-    DISK_REGISTER = 6, /* REGISTER AND IGNORE EXISTING KEY: to `other`, on ALL working paths. */
+    DISK_REGISTER = 6, /* REGISTER AND IGNORE EXISTING KEY: set `other` on ALL working paths. */
     DISK_READ_HOLDER,
     DISK_READ_KEYS,
     /* This and the following actions are SCSI only, and return no data. */

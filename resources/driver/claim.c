@@ -10,8 +10,8 @@
 #include "base/memory.h"
 #include "resources/holds/holds.h"
 
-/* A claim is a lock on one byte of a file that stays empty. Nodes that share /run but have a
- * network namespace each count as different machines. */
+/* Get which byte of the lock file stands for the object `name`. It depends on the network
+ * namespace, so that nodes which share /run do not block each other. */
 static off_t lock_offset(const char *name)
 {
     struct stat network = {0};
@@ -20,7 +20,7 @@ static off_t lock_offset(const char *name)
     return (off_t)((digest_bytes(name, strlen(name)) ^ network.st_ino << 8) >> 2);
 }
 
-static int open_claims(void)
+static int open_claim_lock_file(void)
 {
     char *dir = ensure_holds_directory(), *path;
     int fd;
@@ -37,7 +37,7 @@ static int open_claims(void)
 bool claim_take(const char *name)
 {
     struct flock lock = {.l_type = F_WRLCK, .l_start = lock_offset(name), .l_len = 1};
-    int fd = open_claims();
+    int fd = open_claim_lock_file();
     int error = fd < 0 || fcntl(fd, F_OFD_SETLK, &lock) != 0 ? errno : 0;
 
     if (fd >= 0 && error != 0)
@@ -49,7 +49,7 @@ bool claim_take(const char *name)
 bool claim_is_taken(const char *name)
 {
     struct flock lock = {.l_type = F_WRLCK, .l_start = lock_offset(name), .l_len = 1};
-    int fd = open_claims();
+    int fd = open_claim_lock_file();
     bool taken = fd >= 0 && fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
 
     if (fd >= 0)

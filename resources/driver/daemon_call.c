@@ -48,7 +48,7 @@ static bool send_request(const struct exchange *x)
     size_t sent = 0;
 
     sink_array(s, 4);
-    sink_uint(s, 0); /* A request. */
+    sink_uint(s, 0); /* Message type: request. */
     sink_uint(s, 1); /* The request id. */
     sink_str(s, x->request->method);
     msgpack_sink_encoded(&m.msgpack, x->request->params->data, x->request->params->len);

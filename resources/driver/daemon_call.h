@@ -10,7 +10,7 @@
 
 struct daemon_request {
     const char *socket, *method;
-    const struct bytes *params; /* An encoded map. */
+    const struct bytes *params; /* The parameters, encoded as a MessagePack map. */
     uint32_t limit_ms;
     bool (*gives_up)(void); /* Polled during the wait; true cancels the call. May be NULL. */
 };

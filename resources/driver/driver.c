@@ -26,7 +26,7 @@
 #include "resources/schema/disk_order.h"
 
 enum { WATCHED_MAX = 4, UNDO_GROWTH = 4, UNDO_ENOUGH_MS = 60000 };
-enum { RESERVE_PARTS = 10, RESERVE_MS_MAX = 1000 }; /* See driver_stop_ms(). */
+enum { RESERVE_PARTS = 10, RESERVE_MS_MAX = 1000 }; /* TerminateBudget kept for the final kill. */
 
 /* Each driver process serves one resource, so its state is in static variables. */
 static struct driver_message answer;
@@ -34,11 +34,11 @@ static bool answer_is_for_log;
 static bool answer_deviates;                   /* The reply's code was set by driver_deviate(). */
 static struct pollfd watched[1 + WATCHED_MAX]; /* [0]: socket to the monitor process. */
 static unsigned watched_count = 1;
-static uint64_t wake_ms; /* 0: none. */
+static uint64_t wake_ms; /* When to call the driver's wake(); 0: never. */
 static bool serving;     /* False in clean_up(), where no monitor process listens. */
 static bool in_maintenance, wakes_for_maintenance;
-static struct driver_message notices[DRIVER_TOPICS]; /* As last sent; `news` 0: none was. */
-static struct disk_report prediction;                /* Of could_start(). */
+static struct driver_message notices[DRIVER_TOPICS]; /* Last notice of each topic; zeroed: none. */
+static struct disk_report prediction;                /* Disk protection that a start would get. */
 
 /* ------------------------------------------------------------ to the monitor */
 
@@ -81,7 +81,7 @@ enum driver_outcome driver_set_answer(enum driver_outcome outcome, uint32_t code
 
 enum driver_outcome driver_fail_without_recheck(bool thorough)
 {
-    answer.code = ERROR_RESOURCE_FAILED; /* The code of every failed check. */
+    answer.code = ERROR_RESOURCE_FAILED; /* All failed health checks report this code. */
     return thorough ? DRIVER_BROKEN : DRIVER_FAILED;
 }
 
@@ -337,7 +337,7 @@ void driver_extend_cleanup_timeout(const struct driver *d, uint32_t stop_ms)
         return;
     longer = old;
     longer.undo.stop_ms = UNDO_GROWTH * stop_ms;
-    if (longer.undo.limit_ms < INT32_MAX) /* A clean-up may stop twice. */
+    if (longer.undo.limit_ms < INT32_MAX) /* A clean-up may run the stop action twice. */
         longer.undo.limit_ms += 2 * longer.undo.stop_ms;
     if (longer.undo.stop_ms > old.undo.stop_ms && holds_take(d->holds, &longer))
         holds_drop_one(d->holds, &old);
@@ -415,7 +415,7 @@ bool driver_budget_ends_before(const struct driver *d, uint64_t at_ms)
     return end_ms != 0 && end_ms + d->budget_ms < at_ms;
 }
 
-/* -------------------------------------------------------------------- orders */
+/* ------------------------------------------------- requests from the monitor */
 
 const char *driver_text(struct driver *d, const char *name)
 {
@@ -472,7 +472,7 @@ static bool apply_monitor_request(struct driver *d, const struct value *order, b
     return d->type != NULL && d->dir != NULL && disk_order_read(order, &d->disk);
 }
 
-/* Decode the monitor process's request at `offset` in the holds file; NULL if it is unreadable. */
+/* Decode the monitor's request at `offset` in the cleanup file; NULL if it is unreadable. */
 static const struct value *decode_monitor_request(const struct driver *d, uint64_t offset,
                                                   struct arena *a)
 {
@@ -539,8 +539,9 @@ static enum driver_outcome run_copy_action(struct driver *d, const struct driver
     const struct copy_terms terms = copy_terms_read(order);
 
     if (ops->act == NULL)
-        return action == COPY_NOTIFY ? DRIVER_DONE
-                                     : driver_fail(ERROR_NOT_SUPPORTED, "the type has no roles");
+        return action == COPY_NOTIFY
+                   ? DRIVER_DONE
+                   : driver_fail(ERROR_NOT_SUPPORTED, "the type is not promotable");
     if (order == NULL && action != COPY_DEMOTE)
         return driver_fail(ERROR_DISK_FULL, "the action was not run: /run is full");
     d->copy.lists = terms.lists;
@@ -582,7 +583,7 @@ static bool is_online_after(const struct driver_call *call, enum driver_outcome 
 {
     if (call->verb == DRIVER_OFFLINE)
         return outcome == DRIVER_STAYS_ONLINE;
-    /* The monitor process rules on a failed check: in maintenance the resource stays online. */
+    /* The monitor process decides what a failed check means: in maintenance, it stops nothing. */
     if (call->verb == DRIVER_LOOKS_ALIVE || call->verb == DRIVER_IS_ALIVE)
         return outcome == DRIVER_DONE || outcome == DRIVER_FAILED || outcome == DRIVER_BROKEN;
     if (call->verb == DRIVER_PROMOTE || call->verb == DRIVER_NOTIFY)
@@ -673,8 +674,7 @@ static int run_probe_command(struct driver *d, const struct driver_ops *ops)
         outcome = ops->probe(d, &found);
     else
         outcome = driver_fail(ERROR_NOT_SUPPORTED, "its type has no probe");
-    /* As from release_resource(), this outcome says that something still ties the service to
-     * Holdfast. */
+    /* DRIVER_STAYS_ONLINE means here that something still ties the service to Holdfast. */
     const char *word = outcome == DRIVER_STAYS_ONLINE ? "unreleased" : words[found];
     dprintf(to_daemon, "%s %s\n", is_managed ? "managed" : word,
             outcome != DRIVER_DONE ? answer.text : "");
@@ -696,7 +696,8 @@ static int run_could_start_command(struct driver *d, const struct driver_ops *op
     if (value_is_true(d->question, "probe"))
         return run_probe_command(d, ops);
     bool has_failed = ops->could_start != NULL && ops->could_start(d) != DRIVER_DONE;
-    const char *lack = standby_check_secret_files(d->question, &d->call); /* Outranks a warning. */
+    /* A missing secret file comes first: the driver's result may be a mere warning. */
+    const char *lack = standby_check_secret_files(d->question, &d->call);
     if (lack == NULL && has_failed)
         lack = answer.text;
     lack = standby_add_check_problems(d->question, lack, &d->call);
@@ -725,7 +726,7 @@ int driver_main(int argc, char **argv, const struct driver_ops *ops)
         fprintf(stderr, "%s: only holdfast-monitor runs this program\n", argv[0]);
         return 2;
     }
-    /* Programs that the driver runs must inherit neither the socket nor the holds file. */
+    /* Programs that the driver runs must inherit neither the socket nor the cleanup file. */
     fcntl(GUARDIAN_DRIVER_LINK, F_SETFD, FD_CLOEXEC);
     fcntl(GUARDIAN_DRIVER_HOLDS, F_SETFD, FD_CLOEXEC);
     signal(SIGPIPE, SIG_IGN);
@@ -741,7 +742,7 @@ int driver_main(int argc, char **argv, const struct driver_ops *ops)
     if (controls)
         return ops->control(&d, number_from_environment("HOLDFAST_CONTROL_FUNCTION"),
                             number_from_environment("HOLDFAST_TIMEOUT_MS"));
-    /* A guardian process older than this driver has not released the hold kinds unknown to it. */
+    /* Release what is left: an older guardian process skips cleanup records of unknown kinds. */
     if (holds_release_all(d.holds, true) && ops->clean_up != NULL)
         ops->clean_up(&d);
     return 0;

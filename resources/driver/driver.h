@@ -38,17 +38,17 @@
 
 struct driver {
     const struct type *type;
-    const char *type_name; /* As the resource has it, such as "ocf:heartbeat:IPaddr2". */
+    const char *type_name; /* The configured type name, such as "ocf:heartbeat:IPaddr2". */
     const char *node, *group, *resource;
     const char *dir; /* The monitor's directory. */
     uint64_t id;
     uint64_t token;                 /* Fencing token of the group. */
-    uint64_t run, last_run; /* As in struct handler_context; 0 from an old monitor process. */
+    uint64_t run, last_run; /* Sequence numbers of this start and the last good one; 0: unknown. */
     uint32_t budget_ms;             /* TerminateBudget. */
-    uint32_t kill_after_ms;         /* Use driver_time_left_ms(). */
-    bool must_stop;                 /* Use driver_must_stop(). */
-    bool heeds_locks;               /* Use driver_heeds_locks(). */
-    bool ignores_locks;             /* Use driver_ignores_locks(). */
+    uint32_t kill_after_ms;         /* Private; read it through driver_time_left_ms(). */
+    bool must_stop;                 /* Private; read it through driver_must_stop(). */
+    bool heeds_locks;               /* Private; read it through driver_heeds_locks(). */
+    bool ignores_locks;             /* Private; read it through driver_ignores_locks(). */
     bool is_inherited; /* The stop instruction was given for a group that this one depends on. */
     struct disk_order disk;         /* Obey this, not the property DiskFencing. */
     struct copy_terms copy;         /* Clone settings, with the current call's notify `lists`. */
@@ -59,11 +59,11 @@ struct driver {
     const struct value *instruction;
     /* In offline(): the node that the group moves to, and its host; NULL if it does not move. */
     const char *destination, *destination_host;
-    const struct value *state_paths; /* Texts, as in struct handler_context; NULL: none. */
-    const struct value *question;    /* In could_start(); use driver_provider_may_create(). */
-    int holds;          /* The file of holds. */
-    struct arena arena; /* Lives as long as the process. */
-    struct arena call;  /* Emptied after each call. */
+    const struct value *state_paths; /* Array of recently used StatePath values; NULL: none. */
+    const struct value *question;    /* The input of could_start() (standby_question.h). */
+    int holds;                       /* Descriptor of the file of cleanup records (holds.h). */
+    struct arena arena;              /* Memory that lives as long as the driver process. */
+    struct arena call;               /* Memory that is freed after each driver call. */
 };
 
 /* The state of a service, as the driver's probe() finds it. */
@@ -86,7 +86,7 @@ struct driver_ops {
     /* Like find(), after a suspension: also put back what suspend_held_objects() has taken away.
      * The node has its lease again, and no other node has run the resource. NULL: use find(). */
     enum driver_outcome (*resume)(struct driver *d);
-    /* Stop gracefully, and drop the holds. The resource may be in any state. */
+    /* Stop the resource gracefully, from any state, and remove its cleanup records. */
     enum driver_outcome (*offline)(struct driver *d);
     /* Check the resource. If the cheap check fails, the thorough one follows, and decides. If
      * the type has CheckFailures, it is repeated unless it returns driver_fail_without_recheck().
@@ -100,9 +100,9 @@ struct driver_ops {
     /* Handle a readable descriptor of driver_watch(), or the timer of driver_wake_in(). Called only
      * while the resource is online. May be NULL. */
     enum driver_outcome (*wake)(struct driver *d);
-    /* Tidy up, in a new process, after the guardian has killed everything. With a HOLD_UNDO it is
-     * repeated until it drops that hold. Without one it gets two seconds, and is left out when the
-     * lease has expired. Starts nothing. May be NULL. */
+    /* Clean up, in a new process, after the guardian has killed the resource. While a HOLD_UNDO
+     * cleanup record exists, the call is repeated. Without that record it gets two seconds, and is
+     * skipped if the lease has expired. Starts nothing. May be NULL. */
     void (*clean_up)(struct driver *d);
     /* Carry out a control, in a process of its own beside the one that serves the resource: see
      * resources/handler/control_command.h for input, output and the exit status, which this
@@ -130,7 +130,7 @@ struct driver_ops {
 };
 
 int driver_main(int argc, char **argv, const struct driver_ops *ops);
-/* A release() for types that have nothing to undo. */
+/* Implements driver_ops.release for types whose service can be left running unchanged. */
 enum driver_outcome driver_release_as_is(struct driver *d);
 
 /* Set the error code and message of the driver's reply to the current call, and return `outcome`.
@@ -162,10 +162,9 @@ void driver_progress(uint32_t wait_ms, const char *format, ...)
 void driver_report_pid(pid_t pid); /* The process to show to users; 0: none. */
 /* Report that something within the resource has failed, or has recovered. */
 void driver_report_embedded_failure(bool failed, const char *text);
-/* Lock the resource, so that calls without the flag do not stop it. `reason` is a clause such as
- * "libvirt is running a backup of the guest"; NULL unlocks. The lock outlasts the driver, so a new
- * one must report it again, or its removal. The lock does not outlast the run. Repeats cost
- * nothing. */
+/* Lock the resource against stop requests that do not override locks. `reason` is a clause such as
+ * "libvirt is running a backup of the guest"; NULL unlocks. The lock lasts until the resource
+ * stops, so a replacement driver must report its current state. Repeats cost nothing. */
 void driver_report_locked(const char *reason);
 /* In online() of a copy: ask for the notify actions about other copies. */
 void driver_request_notifications(void);
@@ -190,10 +189,9 @@ void driver_report_disk_protection(struct driver *d, enum disk_guard guard, uint
  * a physical machine. Returns NULL on success, else a clause such as "n1 is a virtual machine",
  * which lives as long as the call. May be repeated. */
 const char *driver_hold_watchdog(struct driver *d);
-/* Report whether suspend_held_objects() makes this run harmless to a successor. Until the first
- * report it is SUSPEND_NEVER, so report before online() returns. The report outlasts the driver,
- * and may be replaced at any time. `why` is a clause such as "its disk has no reservation", or
- * NULL. */
+/* Report whether the resource may stay frozen here while it starts on another node. The default is
+ * SUSPEND_NEVER, so report before online() returns. The report outlasts the driver, and may be
+ * replaced at any time. `why` is a clause such as "its disk has no reservation", or NULL. */
 void driver_report_suspendable(enum suspend_rating rating, const char *why);
 /* Decide whether a service may be suspended, by the shared file systems that it can write to. */
 struct suspendability rate_suspension_by_file_systems(pid_t pid, struct arena *a);

@@ -17,11 +17,11 @@ enum { PROGRAM_TAIL_BYTES = 4096 };
 
 struct program {
     const char *const *argv;        /* argv[0] is looked for in PATH; NULL after the last. */
-    const char *const *environment; /* Added to the driver's own; NULL: nothing. */
-    const char *user;               /* NULL: the driver's own. */
+    const char *const *environment; /* Variables added to the driver's environment, or NULL. */
+    const char *user;               /* The user to run as; NULL: the driver's user. */
     uint32_t limit_ms;              /* Timeout, after which the process group is killed. */
-    /* Not NULL: announced with driver_progress(), at the start and once a minute. So the default
-     * PendingTimeout does not cut a longer `limit_ms` short. */
+    /* A text for driver_progress(), or NULL. It is sent at the start and once a minute, so that the
+     * default PendingTimeout does not cut a longer `limit_ms` short. */
     const char *progress;
     /* Not NULL: kill the program as soon as `limit_ms` would exceed this driver's TerminateBudget,
      * so that the caller can run it again with the time that is left. */

@@ -27,12 +27,12 @@ enum driver_verb {
     DRIVER_OFFLINE,
     DRIVER_LOOKS_ALIVE,
     DRIVER_IS_ALIVE,
-    /* Never answered. May follow a DRIVER_OFFLINE: see driver_stop_is_withdrawn(). */
+    /* Asks the driver to cancel the DRIVER_OFFLINE in progress. Gets no reply. */
     DRIVER_WITHDRAW,
     DRIVER_MAINTENANCE, /* A notification without reply: `in_maintenance` has changed. */
-    DRIVER_REPLY,       /* No call: a struct driver_reply. */
+    DRIVER_REPLY,       /* Marks a struct driver_reply, which answers a request of the driver. */
     DRIVER_RESUME,      /* In place of DRIVER_FIND, after a suspension. */
-    DRIVER_PROMOTE, /* Promote, demote, notify: the order has only `copy`; offset 0: no order. */
+    DRIVER_PROMOTE,     /* The requests of this verb and the next two have only `copy`, if any. */
     DRIVER_DEMOTE,
     DRIVER_NOTIFY,
 };
@@ -40,13 +40,13 @@ enum driver_verb {
 struct driver_call {
     uint32_t verb;
     uint32_t number; /* Repeated in all messages about this call. */
-    uint64_t order;  /* Offset of the newest order. */
+    uint64_t order;  /* Offset of the newest request in the file of cleanup records (holds.h). */
     uint64_t in_maintenance;
     uint64_t guard; /* The enum disk_guard that was last reported in this run. */
 };
 
 enum driver_outcome {
-    DRIVER_DONE = 1, /* With a code: not as requested; see driver_deviate(). */
+    DRIVER_DONE = 1, /* Success. With an error code: done, but not as requested. */
     DRIVER_FAILED,
     DRIVER_NOT_HERE,     /* online(): it is useless to try again on this node. */
     DRIVER_NOWHERE,      /* online(): it is useless to try again on any node. */
@@ -60,15 +60,15 @@ enum driver_news {
     DRIVER_ANSWER,      /* value: enum driver_outcome; code, text */
     DRIVER_EVENT,       /* An outcome as in DRIVER_ANSWER, but without a call. */
     DRIVER_PROGRESS,    /* value: how many ms may pass until the next message; text */
-    DRIVER_PID,         /* value */
+    DRIVER_PID,         /* value: the process id to show to users */
     DRIVER_EMBEDDED,    /* value: 1 failed, 0 recovered; text */
     DRIVER_LOCKED,      /* value: 1 locked, 0 unlocked; text: the reason */
     DRIVER_NOTICE,      /* value: topic; code: enum notice_level; text, or "" to drop the notice */
     DRIVER_GUARD,       /* value, code, text: the members of struct disk_report */
     DRIVER_WATCHDOG,    /* Asks the monitor process to arm the watchdog. DRIVER_REPLY follows. */
     DRIVER_SUSPENDABLE, /* value, text: the members of struct suspendability */
-    DRIVER_LISTENS,     /* The copy takes notifications. */
-    DRIVER_UNPROVED,    /* See driver_report_readiness_unknown(). */
+    DRIVER_LISTENS,     /* The clone instance wants notify actions. */
+    DRIVER_UNPROVED,    /* The service was started, but may not be ready. */
 };
 
 enum notice_level { NOTICE_INFO, NOTICE_WARNING };
@@ -84,14 +84,13 @@ struct driver_message {
 };
 
 struct driver_reply {
-    uint32_t verb; /* DRIVER_REPLY */
+    uint32_t verb; /* Always DRIVER_REPLY. */
     uint32_t code;
     char text[DRIVER_TEXT_BYTES];
 };
 
 enum {
-    /* A driver counts as hung if it is silent for this long in a call, beyond the wait that it has
-     * announced. */
+    /* A driver counts as hung after this much silence in a call, beyond any announced wait. */
     DRIVER_SILENCE_MS = 10000,
     /* After this many drivers in a row have crashed or hung, the resource fails. */
     DRIVER_TRIES_MAX = 3,

@@ -8,7 +8,7 @@
 enum { GUEST_NAME_BYTES = 256, GUEST_UUID_BYTES = 37 };
 
 struct qemu {
-    struct hold hold; /* Names the process; the caller takes it. */
+    struct hold hold; /* Cleanup record for the process; the caller stores it with holds_take(). */
     int fd;           /* Readable when the process has exited; -1: not open. */
     /* From qemu's command line; "" if libvirt has forked the process but not yet run qemu in it. */
     char name[GUEST_NAME_BYTES], uuid[GUEST_UUID_BYTES];

@@ -1,5 +1,5 @@
-/* The question whether a resource could start on this node, in the process that answers it. It is
- * an order (resources/driver/protocol.h) with more fields:
+/* Standby checks find out whether a resource could start on this node. Their input is a driver
+ * request (resources/driver/protocol.h) with more fields:
  *
  *   mounts        the directories at which other resources of the group mount file systems
  *   disks         the Device of each "Physical Disk" that it depends on, and that is to be reserved
@@ -7,7 +7,7 @@
  *   guards        the resource is Online elsewhere: forbid manual starts on this node
  *   secret_files  the files that hold its secrets
  *   self_fence, watchdog  the node's [fencing] self and watchdog, if set
- *   thorough      an operator waits for the answer: it may take longer, and may be a doubt
+ *   thorough      an operator waits for the answer: it may take longer, and may be a warning
  *   has_providers with `thorough`: the resource depends on another resource or group
  *   runs_here     with `thorough`: the resource is online or pending on this node
  *   runs_elsewhere  with `thorough`: the resource is Online on another node
@@ -17,7 +17,7 @@
  *   probe         with `thorough`: answer with a Probe's `state`, a space, and its `obstacle`
  *   released      with `thorough`: the services are released, so remove what guards them
  *
- * If the question has `disk`, the answer may begin with a line that predicts the guard.
+ * If the input has `disk`, the answer may begin with a line that predicts the disk protection.
  *
  * These functions may block. */
 #ifndef HOLDFAST_RESOURCES_STANDBY_QUESTION_H
@@ -28,13 +28,13 @@
 
 /* The result of a thorough standby check may begin with one of these prefixes. It is then only a
  * warning, not a reason why the start would fail. */
-#define STANDBY_UNCHECKED "unchecked=" /* Something has not answered. */
+#define STANDBY_UNCHECKED "unchecked=" /* The check itself failed or timed out. */
 #define STANDBY_UNSURE "unsure="       /* A check failed, maybe as a provider is offline. */
 #define STANDBY_SKIPPED "skipped=" /* A check would have changed the node. */
 #define STANDBY_PULLS "pulls="     /* The start would depend on an image registry. */
 #define STANDBY_UNWATCHED "unwatched=" /* The start would work, but CheckCommand would not. */
 #define STANDBY_RISK "risk=" /* The start would work, but the setup is unsafe. Has the remedy. */
-#define STANDBY_CAVEAT "caveat=" /* Like a risk, but it may not apply. */
+#define STANDBY_CAVEAT "caveat=" /* Like STANDBY_RISK, but the risk may not apply. */
 
 /* Read the standby check's input from standard input into the arena; NULL if it is malformed. */
 const struct value *standby_read_check_input(struct arena *a);

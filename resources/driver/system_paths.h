@@ -1,15 +1,13 @@
-/* Finds the paths that the system needs or mounts itself, and so must never get a hold on a mount
- * (resources/holds/mount.h). A driver that uses this file needs libblkid. Blocks. */
+/* Finds the paths that the system needs or mounts itself, and that Holdfast must therefore never
+ * unmount (resources/holds/mount.h). A driver that uses this file needs libblkid. Blocks. */
 #ifndef HOLDFAST_RESOURCES_DRIVER_SYSTEM_PATHS_H
 #define HOLDFAST_RESOURCES_DRIVER_SYSTEM_PATHS_H
 
 #include "resources/driver/driver.h"
 
-/* Return whether the canonical `path` is, or contains, something that the machine or Holdfast
- * needs. */
+/* Return whether the canonical `path` is or contains a path that the system or Holdfast needs. */
 bool machine_needs_path(const struct driver *d, const char *path);
-/* Return whether /etc/fstab has the machine mount the block device `device`, or the file `image`,
- * automatically. */
+/* Return whether /etc/fstab automatically mounts the block device `device` or the file `image`. */
 bool machine_fstab_mounts(dev_t device, const char *image, struct arena *a);
 /* Get the canonical path of a path, or of a tag such as UUID=...; NULL if there is no such thing.
  */

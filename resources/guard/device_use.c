@@ -18,8 +18,8 @@ static bool is_raid_or_pool_layer(const char *directory, struct arena *a)
 
     if (name[0] == '\0') /* Not device-mapper: md, DRBD, bcache or a partition. */
         return !block_is_partition(directory, a);
-    if (fnmatch("*[!-]-pvmove[0-9]*", name, 0) ==
-        0) /* Maybe loaded via another disk of the group. */
+    /* A pvmove mirror may have been loaded via another disk of the group. */
+    if (fnmatch("*[!-]-pvmove[0-9]*", name, 0) == 0)
         return false;
     /* LVM gives its inner layers a suffix, as in -tpool, -cow and -cdata. */
     return fnmatch("LVM-*-*", block_attribute(directory, "dm/uuid", a), 0) == 0 ||
@@ -30,10 +30,11 @@ const char *device_use_find_array(const char *directory, struct arena *a)
 {
     for (const char **one = block_list_above(directory, a) + 1; *one != NULL; one++)
         if (is_raid_or_pool_layer(*one, a))
-            return arena_printf(a, "%s is active%s", block_device_path(*one, a),
-                                block_is_mapping(*one, "LVM-", a)
-                                    ? " (`vgchange --setautoactivation n` keeps the boot from that)"
-                                    : "");
+            return arena_printf(
+                a, "%s is active%s", block_device_path(*one, a),
+                block_is_mapping(*one, "LVM-", a)
+                    ? " (`vgchange --setautoactivation n` prevents activation at boot)"
+                    : "");
     return NULL;
 }
 

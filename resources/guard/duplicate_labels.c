@@ -11,7 +11,7 @@
 #include "resources/disk/block.h"
 
 static const struct tag {
-    const char *pattern, *link_pattern; /* The two ways to write Device. */
+    const char *pattern, *link_pattern; /* Device as a tag, and as a link in /dev/disk. */
     const char *blkid_name, *udev_name;
 } tags[] = {
     {"LABEL=*", "/dev/disk/by-label/*", "LABEL", "ID_FS_LABEL_ENC"},
@@ -22,7 +22,7 @@ static const struct tag {
 
 /* The label or UUID stored on a device; "" for each that is missing. */
 struct identity {
-    const char *value; /* Of the tag. */
+    const char *value; /* The value of the tag that Device uses, such as LABEL. */
     const char *uuid;
     const char *member; /* Distinguishes the devices of one file system. */
 };

@@ -152,7 +152,7 @@ static enum disk_result plan_reservation(struct driver *d, struct guard *g)
 
 /* Refuse a disk whose reservation would not move with the group: even if this node can write, the
  * next owner could not. With DiskFencing=none, another program may manage reservations. */
-static enum driver_outcome check_unreserved(struct driver *d, struct guard *g)
+static enum driver_outcome refuse_unusable_reservation(struct driver *d, struct guard *g)
 {
     struct disk_holder holder = {0};
 
@@ -195,13 +195,13 @@ enum driver_outcome guard_choose_protection(struct driver *d, struct guard *g)
     /* A retry on this node may succeed, once a "Physical Disk" provider is online. */
     if (must_reserve_disk(d))
         return driver_fail(ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
-                           "%s needs a reservation, but %s. To use another guard, %s", d->resource,
-                           g->why,
+                           "%s needs a reservation, but %s. To use other disk fencing, %s",
+                           d->resource, g->why,
                            d->disk.fencing == DISK_FENCING_RESERVATION
                                ? "set DiskFencing=auto"
                                : "run `holdfast disk release` for the disk");
     /* COMPAT(level 3): a start without a key tag comes from a cluster that reserves no disks. */
-    return g->device != 0 && d->disk.key_tag != 0 ? check_unreserved(d, g) : DRIVER_DONE;
+    return g->device != 0 && d->disk.key_tag != 0 ? refuse_unusable_reservation(d, g) : DRIVER_DONE;
 }
 
 /* ------------------------------------------------------------------ applying */
@@ -225,8 +225,8 @@ static enum driver_outcome apply_reservation(struct driver *d, struct guard *g)
             return refuse_start_for_disk_error(&g->disk, result);
         g->flags = disk_flags(&g->disk);
     }
-    /* A reservation needs no reason, so the text carries the WWID, by which the nodes' disks are
-     * compared. The disks below a logical volume have resources of their own. */
+    /* Report the WWID in the reason text, so that the cluster can compare the nodes' disks. The
+     * disks below a logical volume are reported by their own resources. */
     bool is_whole = block_fills_disk(block_directory(g->device, &d->call), &d->call);
     driver_report_disk_protection(d, DISK_GUARD_RESERVATION, g->flags, is_whole ? g->disk.id : "");
     if (g->takes_disk && is_standby_check(d) && value_is_true(d->question, "runs_elsewhere") &&

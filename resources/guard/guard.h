@@ -16,7 +16,7 @@
 /* The storage that one start must protect. The caller sets the first group of members only. */
 struct guard {
     const char *name;     /* The path of the block device, or any other source. */
-    dev_t device;         /* 0: it is no block device. */
+    dev_t device;         /* The device number; 0 if `name` is not a block device. */
     const char *obstacle; /* Why `name` must not be reserved, as a clause; NULL: it may be. */
     bool is_mounted;
 

@@ -17,7 +17,7 @@
 #include "resources/guard/warnings.h"
 
 enum { ANSWER_MS = 1000 };
-enum { AGAIN_MS = 50, CONFIRM_MS = 120000 }; /* The default timeout of iSCSI for a target. */
+enum { AGAIN_MS = 50, CONFIRM_MS = 120000 }; /* 120 s is iSCSI's default timeout for a target. */
 
 struct finding {
     char loss[DISK_ERROR_BYTES];       /* How a reservation was lost, or "". */
@@ -69,8 +69,8 @@ static enum disk_result check_disk_reservation(struct driver *d, const char *dir
         key = holder.key;
     if (!thorough && (disk->multipath || disk->nvme))
         return disk_check_reservation(disk, key);
-    /* After a new login, the key may belong to the old session. On one SCSI path the proof is a
-     * repeated RESERVE, which changes nothing, and which LIO and tgt answer from memory. */
+    /* Verify the registration: after a new login, the key may belong to the old session. On one
+     * SCSI path this repeats RESERVE, which changes nothing; LIO and tgt answer from memory. */
     enum disk_result result = disk_verify_registration(disk, key);
     return result == DISK_OK ? disk_probe_write(disk, thorough) : result;
 }
@@ -126,7 +126,7 @@ static void read_check_result(int wait_ms)
     waitpid(child, NULL, 0);
 }
 
-/* A "File System" checks writes itself. With DiskFencing=none, another program may reserve. */
+/* Without our reservation, only a "Physical Disk" is checked: a "File System" tests its writes. */
 static bool needs_reservation_check(const struct driver *d, bool thorough)
 {
     return d->guard == DISK_GUARD_RESERVATION ||
@@ -178,5 +178,5 @@ void holder_report_suspendable(const struct driver *d)
     if (d->guard == DISK_GUARD_RESERVATION || d->guard == DISK_GUARD_UNNEEDED)
         driver_report_suspendable(SUSPEND_BY_DEFAULT, NULL);
     else
-        driver_report_suspendable(SUSPEND_NEVER, "no reservation guards its storage");
+        driver_report_suspendable(SUSPEND_NEVER, "no reservation protects its disks");
 }

@@ -9,7 +9,7 @@
 enum { LVM_FIELDS = 4 };
 
 struct lvm_report {
-    int status; /* As in struct tool_output. Only with 0 are the rows complete. */
+    int status; /* LVM's exit status, or TOOL_NO_ANSWER. The rows are complete only if it is 0. */
     unsigned count;
     struct lvm_row {
         const char *fields[LVM_FIELDS];

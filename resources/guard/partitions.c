@@ -130,7 +130,7 @@ static enum driver_outcome refresh_multipath_partitions(struct driver *d, const 
         return DRIVER_DONE;
     return driver_fail(ERROR_IO_DEVICE,
                        "this node's partitions of %s may be outdated, and `kpartx -u` has failed "
-                       "(%s): close what lies on them",
+                       "(%s): stop whatever uses them",
                        name, tool_output_line(r, a));
 }
 

@@ -4,7 +4,7 @@
 
 #include "resources/driver/driver.h"
 
-/* `disk` is named as in resources/disk/block.h. In could_start(), this only predicts a failure. */
+/* Reread the partitions of `disk`, a sysfs directory. In could_start(), only predict a failure. */
 enum driver_outcome partitions_refresh(struct driver *d, const char *disk);
 
 #endif

@@ -81,7 +81,7 @@ static enum disk_result open_devices_exclusively(struct step *s)
     struct disk *d = &s->disk;
 
     if (!value_is_str(value_get(s->order, "id"), d->id))
-        return disk_fail(d, DISK_INVALID, "%s has become another disk. Try again", d->path);
+        return disk_fail(d, DISK_INVALID, "%s now names a different disk. Try again", d->path);
     if (s->use != NULL)
         return disk_fail(d, DISK_INVALID, "%s. Stop that use first", s->use);
     for (const char **one = block_list_above(s->directory, &s->arena); *one != NULL; one++)
@@ -106,7 +106,7 @@ static enum disk_result reserve_disk_and_write(struct step *s)
     if (result == DISK_OK)
         result = disk_try_write(&s->disk);
     s->is_unsafe = result == DISK_CONFLICT;
-    struct disk copy = s->disk; /* Keep the message. */
+    struct disk copy = s->disk; /* Work on a copy, so that `s->disk.error` is preserved. */
     if (result == DISK_OK)
         s->holder.key = value_number(s->order, "key");
     else
@@ -142,7 +142,7 @@ static enum disk_result release_and_verify(struct step *s)
                      s->disk.path);
 }
 
-static enum disk_result run_step(struct step *s)
+static enum disk_result run_disk_test_step(struct step *s)
 {
     enum disk_result result = open_disk(s);
 
@@ -163,7 +163,7 @@ static enum disk_result run_step(struct step *s)
     case DISK_STEP_RELEASE:
         return release_and_verify(s);
     default:
-        return disk_fail(&s->disk, DISK_INVALID, "the step is unknown. Upgrade this node");
+        return disk_fail(&s->disk, DISK_INVALID, "unknown disk test step. Upgrade this node");
     }
 }
 
@@ -220,7 +220,7 @@ int disk_step_main(int argc, char **argv)
     /* The daemon that would kill this process may have crashed. */
     alarm((unsigned)(value_number(s.order, "limit_ms") / 1000) + 1);
     s.action = value_number(s.order, "action");
-    write_disk_step_result(&s, run_step(&s), message_begin(&m));
+    write_disk_step_result(&s, run_disk_test_step(&s), message_begin(&m));
     struct bytes answer = message_take(&m);
     bool is_sent = fwrite(answer.data, 1, answer.len, stdout) == answer.len && fflush(stdout) == 0;
     bytes_release(&answer);

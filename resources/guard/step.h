@@ -6,7 +6,7 @@
 #ifndef HOLDFAST_RESOURCES_GUARD_STEP_H
 #define HOLDFAST_RESOURCES_GUARD_STEP_H
 
-/* For driver_ops.command. */
+/* Entry point of the subcommand `drivers/disk step`. Returns the exit status. */
 int disk_step_main(int argc, char **argv);
 
 #endif

@@ -259,7 +259,7 @@ enum driver_outcome volumes_refresh(struct driver *d, dev_t device, enum refresh
                            "LVM has not refreshed the volumes of %s in time: check that `lvs` "
                            "answers on this node",
                            driver_text(d, "Device"));
-    if (status == TOOL_NOT_FOUND) /* As in a container that was given the volume. */
+    if (status == TOOL_NOT_FOUND) /* A container may have been given the volume, but no lvm. */
         driver_log("the logical volumes are not refreshed, because lvm is not installed");
     for (unsigned i = all.count; i-- > 0;) { /* Upper volumes come last in the list. */
         const struct volume *v = &all.items[i];

@@ -6,7 +6,7 @@
 #include "base/memory.h"
 #include "resources/driver/driver.h"
 
-static char *awaited[DRIVER_TOPICS]; /* Per topic, the glob that ends its warning. */
+static char *awaited[DRIVER_TOPICS]; /* A topic's warning ends when a file matches this glob. */
 
 void warnings_raise(enum warning_topic topic, const char *until, const char *text)
 {

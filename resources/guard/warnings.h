@@ -1,5 +1,4 @@
-/* The notices of "Physical Disk" and "File System". Some are dropped once the administrator has
- * acted. */
+/* The warnings of "Physical Disk" and "File System". Some end once their cause is fixed. */
 #ifndef HOLDFAST_RESOURCES_GUARD_WARNINGS_H
 #define HOLDFAST_RESOURCES_GUARD_WARNINGS_H
 

@@ -21,7 +21,7 @@ enum {
     TICK_MS = 50,
     TASKS_SHARE = 4,     /* A service may use 1/TASKS_SHARE of the machine's task limit. */
     TASKS_MAX_MIN = 512, /* The lowest default task limit of a service. */
-    COUNTS_TO_MAX = 8,   /* Number of task counts while a service grows to its limit. */
+    COUNTS_TO_MAX = 8,   /* How often tasks are counted while a service grows to its limit. */
 };
 
 static uint64_t cap_at_limit_from_file(uint64_t least, const char *path)
@@ -51,9 +51,9 @@ static uint16_t count_machine_tasks(void)
     return info.procs;
 }
 
-/* Any order cancels a guardian's pending start, and the socket of a guardian that reads nothing
- * must keep space for the order to kill. */
-static bool guardian_accepts_check_order(const struct guardian *g)
+/* Send no check request to a guardian that is still starting its service: any message cancels the
+ * start. Send none while messages are unread: the socket must keep space for a kill request. */
+static bool guardian_accepts_check_request(const struct guardian *g)
 {
     int unread;
 
@@ -77,7 +77,7 @@ static void on_task_count_timer(void *data)
         return;
     w->grown = 0;
     for (struct guardian *g = gs->first; g != NULL; g = g->next)
-        if (guardian_accepts_check_order(g))
+        if (guardian_accepts_check_request(g))
             guardian_send_order(g, GUARDIAN_COUNT_TASKS, 0);
 }
 

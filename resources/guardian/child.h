@@ -12,7 +12,7 @@ enum { KILL_ROUND_MS = 20, KILL_ROUND_MS_MAX = 500 };
 
 /* The service's messages by sd_notify(3). Times are of clock_boot_ms(); 0: none. */
 struct child_notify {
-    int socket; /* -1: none. */
+    int socket; /* The service's NOTIFY_SOCKET; -1: none. */
     char address[16];
     bool ready;
     char status[GUARDIAN_TEXT_BYTES];
@@ -24,7 +24,7 @@ struct child_notify {
 
 struct child_output {
     int watcher;      /* The monitor's inotify(7); -1: none. */
-    uint64_t size;    /* Of the log, at the last check. */
+    uint64_t size;    /* Size of the log at the last check. */
     uint64_t surplus; /* Bytes beyond the allowed rate. */
     uint64_t checked_ms;
     uint64_t next_check_ms; /* Next log rate check; 0: when the monitor process asks. */
@@ -32,29 +32,29 @@ struct child_output {
 
 struct child_suspension {
     uint32_t allowed_ms; /* Time limit of the next suspension; 0: kill the service instead. */
-    uint32_t limit_ms;   /* Of the present suspension; 0: there is none. */
+    uint32_t limit_ms;   /* Time limit of the current suspension; 0: not suspended. */
     uint64_t next_check_ms; /* When to check the freeze or the thaw again; 0: never. */
     unsigned polls;
-    uint64_t number, incarnation; /* Of the last order to suspend or resume. */
-    bool resumes;                 /* The last order was to resume, and is not answered yet. */
-    int successor;                /* successor_listen() */
+    uint64_t number, incarnation; /* Copied from the last suspend or resume request. */
+    bool resumes;                 /* A resume request has not been answered yet. */
+    int successor;                /* Socket that signals a start by another node on this machine. */
 };
 
 struct child {
     const struct guardian_plan *plan;
-    const struct lease_end *deadline;  /* NULL: none. */
+    const struct lease_end *deadline;  /* The shared lease expiry time; NULL: none. */
     const struct pid_namespace *space; /* The guardian's PID namespace; NULL: none. */
     int link, signals, log;
-    int timer; /* -1: none. */
+    int timer; /* The guardian's own lease timer; -1: none. */
     uint64_t armed_ms;
     bool rests; /* The guardian relies on the shared lease timer: lease_end.h. */
     /* Pipe that reports whether the main process's exec() worked; -1: read. */
     int exec;
-    pid_t main; /* 0 once it has exited. */
+    pid_t main; /* The service's main process; 0 once it has exited. */
     pid_t main_group;
     /* The program for which the shell waited when it got the stop signal; 0: none. */
     pid_t behind_shell;
-    pid_t beside[GUARDIAN_COMMAND_COUNT]; /* All but MAIN; 0: not running. */
+    pid_t beside[GUARDIAN_COMMAND_COUNT];     /* Process id of each side command; 0: not running. */
     pid_t dropped[GUARDIAN_COMMAND_COUNT];    /* The last cancelled command of each kind. */
     uint64_t numbers[GUARDIAN_COMMAND_COUNT]; /* Number of the last request of each kind. */
     const char *cgroup; /* The cgroup v2 with all processes of the service; NULL: none. */
@@ -68,8 +68,8 @@ struct child {
     bool stopping;   /* A graceful stop runs: other processes may outlive the main one. */
     bool terminated; /* The stop signal was sent to the main process's group, or is due. */
     bool killing;
-    bool releases;          /* guardian_release() */
-    bool stop_ran;          /* STOP was started at least once. */
+    bool releases;          /* Leave the service running on exit: guardian_release(). */
+    bool stop_ran;          /* The stop command was started at least once. */
     bool at_once;           /* There is no time to run the stop command after the kill. */
     uint32_t undo_limit_ms; /* Time limit of the stop command after the kill. */
     uint64_t undo_ms;       /* Deadline of the stop command after the kill; 0: not begun. */
@@ -98,8 +98,8 @@ pid_t child_spawn(const struct child *w, struct exec_order order);
 
 /* child_control.c */
 
-/* Receive an order of the monitor process as recv() does, and any descriptors with it (-1: none).
- * The caller closes the descriptors. */
+/* Receive a request from the monitor process as recv() does, and any descriptors with it (-1:
+ * none). The caller closes the descriptors. */
 ssize_t child_receive(const struct child *w, struct guardian_request *ret, int ret_fds[2]);
 void child_run_control(struct child *w, const struct guardian_request *r, const int fds[2]);
 void child_run_check(struct child *w, const struct guardian_request *r, int fd);
@@ -153,14 +153,14 @@ bool child_may_suspend(const struct child *w);
 void child_suspend(struct child *w);
 /* Kill a service that is suspended or being suspended, without running its stop command. */
 void child_kill_suspended(struct child *w, const char *why);
-/* Handle an order to suspend or resume. */
+/* Handle a request to suspend or resume the service. */
 void child_on_suspension_order(struct child *w, const struct guardian_request *r);
 /* Confirm the freeze, or thaw the service, if that is due. */
 void child_advance_suspension(struct child *w);
 
 /* child_holds.c */
 
-/* Release the holds of a driver whose processes are gone, and run the driver's clean-up. */
+/* After the driver's processes are gone, undo its cleanup records and run its clean_up(). */
 void child_clean_up_after_driver(struct child *w);
 
 /* child_abuse.c: each may send GUARDIAN_EXCEEDED and set `killing`. */

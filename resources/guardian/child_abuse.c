@@ -14,8 +14,8 @@
 
 enum {
     BURST_S = 8, /* A service may be this many seconds of output ahead of its rate. */
-    /* Pauses between checks of a log that keeps growing: usually, while it is a second ahead
-     * of its rate, and if it cannot be watched. */
+    /* Pauses between checks of a growing log: the normal one; the one while the log exceeds its
+     * rate limit by a second's output; and the one without inotify. */
     CHECK_MS = 50,
     CHECK_MS_SURPLUS = 10,
     CHECK_MS_UNWATCHED = 500,

@@ -15,7 +15,7 @@ ssize_t child_receive(const struct child *w, struct guardian_request *ret, int r
     struct cmsghdr *rights = n > 0 ? CMSG_FIRSTHDR(&m) : NULL;
 
     ret_fds[0] = ret_fds[1] = -1;
-    if (rights != NULL) /* Fewer arrive if this process has run out of descriptors. */
+    if (rights != NULL) /* Fewer than two descriptors arrive if this process is at its limit. */
         memcpy(ret_fds, CMSG_DATA(rights), rights->cmsg_len - CMSG_LEN(0));
     return n;
 }

@@ -1,4 +1,4 @@
-/* Releases a driver's holds (holds.h), after the guardian process has killed its processes. */
+/* Undoes a driver's cleanup records (holds.h), after the guardian has killed its processes. */
 #include <poll.h>
 #include <sys/param.h>
 #include <unistd.h>
@@ -13,8 +13,8 @@ enum {
     CLEAN_UP_POLL_MS = 50,
 };
 
-/* Release all holds of the driver, however long that takes. No driver process may run. */
-static void release_holds(const struct child *w)
+/* Undo the driver's cleanup records, however long that takes. No driver process may run. */
+static void undo_all_cleanup_records(const struct child *w)
 {
     int fd = w->plan->driver->holds_fd;
     struct hold mount;
@@ -74,7 +74,7 @@ static void run_clean_up(struct child *w, uint32_t limit_ms)
         child_check_task_count(w);
     }
     child_kill_everything(w);
-    release_holds(w);
+    undo_all_cleanup_records(w);
     if (!in_time)
         run_clean_up(w, limit_ms);
 }
@@ -85,7 +85,7 @@ void child_clean_up_after_driver(struct child *w)
     bool has_run = w->main_group != 0 || w->plan->only_undo;
     struct hold hold;
 
-    release_holds(w);
+    undo_all_cleanup_records(w);
     if (holds_find(driver->holds_fd, HOLD_UNDO, &hold))
         run_clean_up(w, hold.undo.limit_ms != 0 ? hold.undo.limit_ms : CLEAN_UP_MS);
     else if ((has_run && !w->at_once) || !holds_are_empty(driver->holds_fd))

@@ -15,15 +15,15 @@
 #include "resources/os/cgroup.h"
 #include "resources/os/realtime.h"
 
-/* While killed processes keep dying, the guardian only waits. After this many such rounds it scans
- * /proc anyway: while a service keeps forking, its processes keep dying, too. */
+/* The guardian skips its scan of /proc while killed processes keep dying, but only this many times:
+ * the processes of a service that keeps forking never stop dying. */
 enum { KILL_ROUNDS_BLIND = 8 };
 
 void child_kill_side_command(const struct child *w, enum guardian_command command)
 {
     if (w->beside[command] != 0) {
         kill(-w->beside[command], SIGKILL);
-        kill(w->beside[command], SIGKILL); /* It may not have made its process group yet. */
+        kill(w->beside[command], SIGKILL); /* The command may have no process group yet. */
     }
 }
 
@@ -174,7 +174,7 @@ void child_kill_known_process_groups(const struct child *w)
 {
     if (w->main != 0) {
         kill(-w->main_group, SIGKILL);
-        kill(w->main, SIGKILL); /* It may not have made its process group yet. */
+        kill(w->main, SIGKILL); /* The main process may have no process group yet. */
         realtime_hasten(w->main);
     }
     for (unsigned i = 0; i < GUARDIAN_COMMAND_COUNT; i++)

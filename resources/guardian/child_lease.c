@@ -30,7 +30,7 @@ static uint64_t enforced_lease_expiry_ms(const struct child *w)
     return atomic_load(&w->deadline->at_ms);
 }
 
-/* Get how long after lease expiry the guardian leaves the service to the monitor process. */
+/* Get how long after lease expiry the guardian waits for the monitor to stop the service. */
 static uint32_t monitor_grace_ms(const struct child *w)
 {
     const struct guardian_driver *driver = w->plan->driver;
@@ -40,7 +40,7 @@ static uint32_t monitor_grace_ms(const struct child *w)
         return w->suspension.limit_ms;
     if ((driver != NULL || w->plan->one_shot) && !w->stopping)
         return budget_ms < UNDO_GRACE_MS ? budget_ms : UNDO_GRACE_MS;
-    /* A stop that keeps its own timeout gets the whole budget: its forced kill may come last. */
+    /* A stop that enforces the TerminateBudget itself gets all of it: its kill may come last. */
     if (driver != NULL && w->main != 0 && holds_has_timely_stop(driver->holds_fd))
         return budget_ms;
     /* Keep a part of the TerminateBudget for the clean-up. After a stop that hangs, the clean-up
@@ -62,9 +62,9 @@ uint64_t child_promoted_kill_deadline(const struct child *w)
     return at_ms + hold.role.budget_ms + LEASE_GRACE_MS;
 }
 
-/* Get when the guardian must kill or freeze the service without an order; 0: never. There is no
- * graceful stop then, even with a TerminateBudget: that is the task of the monitor process, which
- * is frozen or not given the CPU. */
+/* Get when the guardian must kill or freeze the service on its own; 0: never. There is no graceful
+ * stop then, even with a TerminateBudget: that is the task of the monitor process, which is frozen
+ * or not given the CPU. */
 static uint64_t guardian_kill_deadline_ms(const struct child *w)
 {
     uint64_t at_ms = enforced_lease_expiry_ms(w);
@@ -82,7 +82,7 @@ int child_watch_lease(struct child *w)
 
     if (w->timer < 0)
         return -1;
-    /* Read in this order: a shared timer that has not fired covers the expiry that is read next. */
+    /* Read the timer first: if it has not fired, it will fire by the expiry time read next. */
     rings = lease_end_timer_has_fired(w->deadline);
     end_ms = atomic_load(&w->deadline->at_ms);
     if (!rings && !w->rests && end_ms != 0 && clock_boot_ms() + RING_MS >= end_ms) {
@@ -98,7 +98,7 @@ int child_watch_lease(struct child *w)
         at_ms = clock_boot_ms() + LEASE_POLL_MS;
     if (rings && w->stopping && w->plan->driver != NULL && at_ms > clock_boot_ms() + STOP_POLL_MS)
         at_ms = clock_boot_ms() + STOP_POLL_MS;
-    /* A now frozen monitor process may have ordered a promotion in the lease's last moment. */
+    /* Poll: the monitor may have begun a promotion just before lease expiry, and then hung. */
     if (rings && !w->stopping && !child_is_suspended(w) && w->plan->driver != NULL &&
         w->plan->driver->promotable)
         at_ms = MIN(at_ms, clock_boot_ms() + LEASE_GRACE_MS);

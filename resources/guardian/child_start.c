@@ -91,7 +91,7 @@ void child_remove_cgroups(struct child *w)
 {
     if (remove_cgroups(w))
         return;
-    usleep(KILL_ROUND_MS * 1000); /* The last processes to die may not have left yet. */
+    usleep(KILL_ROUND_MS * 1000); /* Killed processes may not have left the cgroups yet. */
     remove_cgroups(w);
 }
 

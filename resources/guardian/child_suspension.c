@@ -20,8 +20,8 @@ enum {
     /* How long a process may stay in a system call (running no user code) during a freeze. */
     CONFIRM_MS = 500,
     CONFIRM_POLL_MS = 10,
-    /* lock_frozen_held_cgroups() holds the kernel's lock of cgroups for a while, so other guardians
-     * freeze first. */
+    /* Delay lock_frozen_held_cgroups() by this many polls: it takes the kernel's cgroup lock, which
+     * other guardians need to freeze their services. */
     POLLS_BEFORE_SEAL = 2,
     WRAPPER_POLLS = 12, /* The pause doubles after each poll: 40 s in all. */
 };

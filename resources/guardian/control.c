@@ -11,11 +11,11 @@
 #include "resources/guardian/private.h"
 
 /* Controls and checks may fill only this much of the socket's buffer. The rest is kept for other
- * orders: one that does not fit is lost, and it may be the order to stop. */
+ * requests: one that does not fit is lost, and it may be the stop request. */
 enum { UNREAD_BYTES_MAX = 16384 };
 
-static bool send_order_with_fds(const struct guardian *g, struct guardian_request *r,
-                                const int *fds, size_t size)
+static bool send_request_with_fds(const struct guardian *g, struct guardian_request *r,
+                                  const int *fds, size_t size)
 {
     _Alignas(struct cmsghdr) char buffer[CMSG_SPACE(2 * sizeof *fds)] = {0};
     struct iovec body = {r, sizeof *r};
@@ -45,7 +45,7 @@ bool guardian_control(struct guardian *g, const struct guardian_control *control
                                  .until_ms = control->until_ms};
 
     assert(g->plan.commands[GUARDIAN_CONTROL] != NULL);
-    return send_order_with_fds(g, &r, fds, sizeof fds);
+    return send_request_with_fds(g, &r, fds, sizeof fds);
 }
 
 void guardian_kill_control(struct guardian *g)
@@ -69,7 +69,7 @@ bool guardian_check(struct guardian *g, enum guardian_command command,
         return false;
     bool is_sent =
         dprintf(fd, "%s%c%s%c%s%c", check->tcp, 0, check->http, 0, check->command, 0) > 0 &&
-        send_order_with_fds(g, &r, &fd, sizeof fd);
+        send_request_with_fds(g, &r, &fd, sizeof fd);
     close(fd);
     g->checks[command].done = is_sent ? done : NULL;
     g->checks[command].data = data;

@@ -66,7 +66,7 @@ static void on_check_result(struct guardian *g, const struct guardian_message *m
 
 static void dispatch_message(struct guardian *g, const struct guardian_message *m)
 {
-    /* A guardian's first message ends its start, so the next guardian may be forked. */
+    /* The guardian's first message frees its start slot, so the next guardian may be forked. */
     pace_end(&g->all->pace, &g->turn);
     switch (m->news) {
     case GUARDIAN_STARTED:
@@ -123,8 +123,8 @@ bool guardian_receive_message(struct guardian *g)
     struct guardian_message m;
     ssize_t n = recv(g->fd, &m, sizeof m, MSG_DONTWAIT);
 
-    /* If the guardian has exited without reading an order, recv() fails once with ECONNRESET before
-     * it returns the guardian's last messages. */
+    /* If the guardian has exited without reading a request, recv() fails once with ECONNRESET
+     * before it returns the guardian's last messages. */
     if (n < 0 && errno == ECONNRESET)
         n = recv(g->fd, &m, sizeof m, MSG_DONTWAIT);
     if (n == sizeof m) {

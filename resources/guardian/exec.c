@@ -36,7 +36,7 @@ static _Noreturn void report_failure_and_exit(const struct exec_order *o,
 
     if (o->report >= 0 && write(o->report, m, sizeof *m) > 0)
         _exit(127);
-    /* Only MAIN has a pipe to report to: the other commands write to the log. */
+    /* Only the main command has a pipe for errors: the other commands write to the log. */
     guardian_describe_start_error(o->plan, m, text, sizeof text);
     dprintf(2, "holdfast: %s\n", text);
     _exit(127);
@@ -51,8 +51,7 @@ static _Noreturn void report_errno_and_exit(const struct exec_order *o, enum gua
     report_failure_and_exit(o, &m);
 }
 
-/* exec() removes signal handlers, but ignored signals stay ignored. The service must
- * start as from a shell. */
+/* Reset signals as a shell would have them: exec() keeps ignored signals ignored. */
 static void child_reset_signals(void)
 {
     sigset_t none;
@@ -79,8 +78,7 @@ static void child_set_environment(const char *const *environment)
         putenv((char *)(uintptr_t)*environment);
 }
 
-/* Set HOLDFAST_PID to the service's main process for the other commands; leave it out
- * once that has exited. */
+/* Set HOLDFAST_PID for the other commands to the service's main process, unless it has exited. */
 static void child_export_main_pid(pid_t main)
 {
     static char entry[32];
@@ -251,7 +249,7 @@ static void child_check_scripts(const struct exec_order *o)
 
         if (command == NULL)
             continue;
-        /* The standard output of CONTROL is a pipe. */
+        /* A control command may redirect to /dev/stdout: that is a pipe, not the log. */
         if (command_truncates_device(command, "/dev/stderr") ||
             (i != GUARDIAN_CONTROL && command_truncates_device(command, "/dev/stdout")))
             child_send_warning(o, "a command has >/dev/stdout or >/dev/stderr, which empties the "

@@ -10,21 +10,20 @@ struct guardian_request;
 struct exec_order {
     const struct guardian_plan *plan;
     enum guardian_command command;
-    const struct guardian_control *control; /* For CONTROL; otherwise NULL. */
-    const struct guardian_request *check;   /* For a check; otherwise NULL. */
+    const struct guardian_control *control; /* The request of a control command, else NULL. */
+    const struct guardian_request *check;   /* The request of a health check, else NULL. */
     int check_fd;                           /* Descriptor of the file with the check's settings. */
     int log;            /* Becomes standard output and standard error. */
     int report;         /* Pipe for the message of a failure; -1: write that to the log. */
     int link;           /* Socket to the monitor process, for warnings and failed probes. */
-    const char *cgroup; /* NULL: none. */
+    const char *cgroup; /* Path of the service's cgroup; NULL: none. */
     const struct cgroup_limits *limits;
-    const char *notify_socket; /* NULL: none. */
+    const char *notify_socket; /* The value for $NOTIFY_SOCKET; NULL: none. */
     pid_t guardian;
     pid_t main; /* The service's main process; 0: there is none. */
 };
 
-/* Call it right after the fork. Exits with 127 if the command cannot be run, and with 1 if
- * one of its probes fails. */
+/* Exec the command, right after the fork. Exits with 127 if that fails, with 1 if a probe fails. */
 _Noreturn void exec_command(struct exec_order *o);
 /* The process name of a check until its exec(), and the variable that marks it afterwards. */
 #define EXEC_CHECK_NAME "hf-check"

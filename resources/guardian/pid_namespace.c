@@ -63,7 +63,7 @@ struct pid_namespace {
     const char *dir;
     pid_t init; /* PID 1 of the namespace; 0 once reaped. */
     unsigned numbers;
-    bool aimed; /* Last `inside` of pid_namespace_set_for_forks(). */
+    bool aimed; /* This process's forks currently go into the namespace. */
     int fds[FD_COUNT];
 };
 
@@ -178,7 +178,7 @@ static void collect_proc_mount(struct proc_mount *m, char *line)
     m->count += m->below[m->count].fd >= 0;
 }
 
-/* Returns 0 or an errno. */
+/* Call `visit` for each line of /proc/self/mountinfo. Returns 0 or an errno. */
 static int for_each_mount(void (*visit)(struct proc_mount *m, char *line), struct proc_mount *m)
 {
     FILE *f = fopen("/proc/self/mountinfo", "re");
@@ -380,7 +380,8 @@ static uint32_t describe_init_failure(const struct init_report *w, char *why, si
         snprintf(why, size, "holdfastd runs in a chroot: start it outside the chroot");
         return ERROR_NOT_SUPPORTED;
     }
-    if (w->error == EPERM || w->error == EACCES || w->error == E2BIG) /* E2BIG: an older Linux. */
+    /* E2BIG: this Linux is too old to fork with a chosen process id. */
+    if (w->error == EPERM || w->error == EACCES || w->error == E2BIG)
         snprintf(why, size, "holdfastd is not allowed to %s (%s): %s", stages[w->stage].tried,
                  strerror(w->error), stages[w->stage].remedy);
     else if (w->error == ENOSPC)

@@ -65,8 +65,7 @@ int pid_namespace_set_for_forks(struct pid_namespace *ns, bool inside);
 int pid_namespace_enter(const struct pid_namespace *ns);
 /* Like _Fork(), for guardians; the child has the same process id inside and outside. */
 pid_t pid_namespace_fork(const struct pid_namespace *ns);
-/* The descriptors that a guardian must keep open for pid_namespace_enter() and
- * pid_namespace_fork(). */
+/* The descriptors that pid_namespace_enter() and pid_namespace_fork() need a guardian to keep. */
 enum { PID_NAMESPACE_FDS = 2 };
 void pid_namespace_fds(const struct pid_namespace *ns, int ret[PID_NAMESPACE_FDS]);
 

@@ -16,9 +16,9 @@ struct guardian {
     struct guardian *next;
     const struct guardian_events *events;
     void *data;
-    struct guardian_plan plan; /* Borrowed, until the command has begun. */
-    char *cgroup;              /* Owned; NULL: none. */
-    pid_t pid;                 /* 0: not forked. */
+    struct guardian_plan plan; /* What to run. Its pointers are borrowed until the command runs. */
+    char *cgroup;              /* Path of the service's cgroup (owned); NULL: none. */
+    pid_t pid;                 /* The guardian process; 0: not forked yet. */
     int fd;
     uv_poll_t poll;
     enum guardian_duty duty;
@@ -28,13 +28,13 @@ struct guardian {
         guardian_checked done; /* NULL: no check runs. */
         void *data;
     } checks[GUARDIAN_COMMAND_COUNT];
-    uint32_t suspension_number; /* Of the last order to suspend or resume. */
+    uint32_t suspension_number; /* Sequence number of the last suspend or resume request. */
     uint32_t suspension_ms;     /* As given to guardian_allow_suspension(). */
-    int log_watch;  /* 0: none. */
+    int log_watch;              /* The inotify watch on the service's log; 0: none. */
     bool said_gone; /* The guardian has reported that nothing of its service is left. */
     bool lost;      /* The guardian was killed; the monitor has to kill its orphans. */
-    bool ended;     /* gone() has been called. */
-    bool cancelled; /* Must not be forked any more. */
+    bool ended;     /* The event handler gone() has been called. */
+    bool cancelled; /* The start was cancelled: do not fork the guardian process. */
 };
 
 struct guardians_watch {
@@ -53,12 +53,12 @@ struct guardians_watch {
 struct guardians {
     uv_loop_t *loop;
     int lock_fd;
-    const struct lease_end *deadline; /* NULL: none. */
+    const struct lease_end *deadline; /* The shared lease expiry time; NULL: none. */
     /* State directory, if services run in a PID namespace; else NULL. */
     const char *dir;
-    struct pid_namespace *space;      /* NULL: none; if `dir` is set, the next start opens one. */
+    struct pid_namespace *space; /* PID namespace, or NULL. With `dir`, a start opens it. */
     uv_signal_t child;
-    uv_signal_t woken; /* SIGCONT: see the waker in lease_end.h. */
+    uv_signal_t woken; /* Handles the SIGCONT that wakes a stopped monitor at lease expiry. */
     uv_timer_t sweep;
     uv_timer_t relief; /* Gives other guardians their own lease timers. */
     unsigned lookouts;
@@ -95,12 +95,12 @@ void guardians_watch_init(struct guardians *gs);
 void guardians_watch_begin(struct guardians *gs);
 /* Calls `closed` for each handle that is counted in `open_handles`. */
 void guardians_watch_close(struct guardians *gs, uv_close_cb closed);
-/* Record that `g` is to be notified of the event of the inotify(7) watch `watch`. */
+/* Record which inotify(7) watch reports writes to the log of `g`'s service. */
 void guardian_set_log_watch(struct guardian *g, int watch);
 
 /* shared_storage.c */
 
-/* Check for shared mounts; without `now` at most once a second. May call event handlers. */
+/* Look for shared storage mounts, at most once a second unless `now`. May call event handlers. */
 void guardians_poll_mounts(struct guardians *gs, bool now);
 
 /* reap.c */

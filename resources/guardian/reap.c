@@ -25,8 +25,7 @@ void guardian_report_gone(struct guardian *g)
     g->events->gone(g->data);
 }
 
-/* List the living guardians, PID 1 of the namespace and the released daemons: their processes must
- * not be killed. */
+/* List the processes to spare: living guardians, the namespace's PID 1, and released daemons. */
 static size_t list_protected_pids(struct guardians *gs, pid_t **ret)
 {
     size_t count = 0;
@@ -71,8 +70,7 @@ static size_t kill_namespace_orphans(struct guardians *gs)
     return tree_kill(&gs->tree, pid_namespace_init_pid(gs->space), NULL, 0);
 }
 
-/* Kill the orphans of dead guardians: all descendants of the monitor process that do not descend
- * from a living guardian. */
+/* Kill the orphans of dead guardians: the monitor's descendants that have no living guardian. */
 static void kill_orphans(struct guardians *gs)
 {
     struct guardian *g;

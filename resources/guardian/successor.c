@@ -11,7 +11,7 @@
 
 #include "resources/holds/holds.h"
 
-enum { WAIT_MS = 2000 }; /* The predecessor's guardian may be frozen, too. */
+enum { WAIT_MS = 2000 }; /* Limit the wait: the old instance's guardian may be frozen, too. */
 
 static bool make_successor_socket_address(uint64_t identity, struct sockaddr_un *ret)
 {
@@ -67,7 +67,7 @@ void successor_announce(uint64_t identity)
         return;
     if (connect(reset.fd, (struct sockaddr *)&address, sizeof address) == 0)
         poll(&reset, 1, WAIT_MS);
-    else if (errno == ECONNREFUSED) /* That guardian was killed. */
+    else if (errno == ECONNREFUSED) /* The socket is stale: its guardian was killed. */
         unlink(address.sun_path);
     close(reset.fd);
 }

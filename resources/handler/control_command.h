@@ -17,8 +17,8 @@ struct control_command {
     struct control_run *run; /* NULL: no control runs. */
 };
 
-/* Do what control() of struct handler_ops does. `context` and `g` are borrowed until the answer, or
- * until control_command_cancel(). */
+/* Start a control command, for handler_ops.control. `context` and `g` are borrowed until the reply,
+ * or until control_command_cancel(). */
 bool control_command_start(struct control_command *c, const struct handler_context *context,
                            struct guardian *g, const struct control *control,
                            struct control_answer *ret);

@@ -17,10 +17,10 @@
 #include "resources/os/secret_files.h"
 
 enum {
-    /* Pause before a new guardian process retries to release the holds; doubled each time. */
+    /* Pause before a new guardian process retries the resource's clean-up; doubled each time. */
     RETRY_MS = 100,
     RETRY_MS_MAX = 10000,
-    RETRY_MS_SHORT = 1000, /* See max_release_retry_ms(). */
+    RETRY_MS_SHORT = 1000, /* Replaces RETRY_MS_MAX if the TerminateBudget is very short. */
     SLOW_STOP_MS = 2000,   /* A stop that takes this long reports what it waits for. */
 };
 
@@ -91,8 +91,8 @@ static void on_release_timer(uv_timer_t *timer)
     uv_timer_start(&h->timer, report_slow_stop, h->retry_ms < SLOW_STOP_MS ? SLOW_STOP_MS : 0, 0);
 }
 
-/* Get the longest pause between attempts to release the holds. The lease may expire during a pause,
- * which must not use up the TerminateBudget. */
+/* Get the longest pause between clean-up attempts. The lease may expire during a pause, which must
+ * not use up the TerminateBudget. */
 static uint32_t max_release_retry_ms(const struct handler *h)
 {
     uint32_t part_ms = h->plan.budget_ms / 4;
@@ -102,7 +102,7 @@ static uint32_t max_release_retry_ms(const struct handler *h)
     return part_ms > RETRY_MS_SHORT ? part_ms : RETRY_MS_SHORT;
 }
 
-static void schedule_holds_release(struct handler *h)
+static void schedule_cleanup_attempt(struct handler *h)
 {
     bool held = h->driver.holds_fd >= 0 && !holds_are_empty(h->driver.holds_fd);
 
@@ -117,7 +117,7 @@ void driven_kill_all(struct handler *h, bool tidy, const char *text)
     h->state = DRIVEN_KILLING;
     snprintf(h->text, sizeof h->text, "%s", text);
     if (h->guardian == NULL) {
-        schedule_holds_release(h);
+        schedule_cleanup_attempt(h);
         return;
     }
     uv_timer_start(&h->timer, report_slow_stop, SLOW_STOP_MS, 0);
@@ -168,7 +168,7 @@ static void on_guardian_gone(void *data)
     guardian_free(h->guardian);
     h->guardian = NULL;
     if (h->state == DRIVEN_KILLING)
-        schedule_holds_release(h);
+        schedule_cleanup_attempt(h);
     else
         driven_fail(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED,
                     "the resource was killed by its guardian process");
@@ -201,8 +201,9 @@ static struct handler *driven_open(const struct handler_context *context)
     return h;
 }
 
-/* Create the holds file with the start order in it, and the driver's socket. False with errno. */
-static bool create_holds_file_and_socket(struct handler *h, const uint8_t *instructions, size_t len)
+/* Create the driver's socket, and its cleanup file with the start request. False with errno. */
+static bool create_cleanup_file_and_socket(struct handler *h, const uint8_t *instructions,
+                                           size_t len)
 {
     char *path = build_holds_file_path(h->context->dir, h->context->id);
     int link[2];
@@ -239,7 +240,7 @@ static void driven_online(struct handler *h, const uint8_t *instructions, size_t
                                           c->type->driver));
         return;
     }
-    if (!create_holds_file_and_socket(h, instructions, len)) {
+    if (!create_cleanup_file_and_socket(h, instructions, len)) {
         int error = errno;
 
         defer_failure_report(
@@ -278,11 +279,11 @@ static void driven_offline(struct handler *h, const uint8_t *instructions, size_
         driven_kill_all(h, true, "");
         return;
     }
-    if (h->state == DRIVEN_STARTING && h->call.number == 0) { /* No driver has done anything. */
+    if (h->state == DRIVEN_STARTING && h->call.number == 0) { /* The driver has got no call yet. */
         driven_kill_all(h, false, "");
         return;
     }
-    if (h->call.verb == DRIVER_PROMOTE) { /* See driven_copy.c. */
+    if (h->call.verb == DRIVER_PROMOTE) { /* An interrupted promote could take effect later. */
         h->end_code = ERROR_PROCESS_ABORTED;
         driven_kill_all(h, true, "killed during its promote action");
         return;

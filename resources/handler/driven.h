@@ -11,8 +11,8 @@
 
 extern const struct handler_ops driven_handler;
 
-/* Release the holds left by the drivers of a killed monitor process with directory `dir`, and
- * return only when none is left. Call it before this monitor process starts anything. */
+/* Clean up the resources left by a killed monitor process with directory `dir`, and return only
+ * when all are gone. Call it before this monitor process starts anything. */
 void driven_release_leftovers(const char *dir, int lock_fd);
 
 #endif

@@ -91,7 +91,7 @@ static bool may_restart_driver(struct handler *h, uint32_t code, const char *wha
     char text[sizeof h->text + 128];
     const char *between = h->text[0] != '\0' ? " while it waited for " : "";
 
-    if (h->call.verb == DRIVER_PROMOTE) { /* See driven_copy.c. */
+    if (h->call.verb == DRIVER_PROMOTE) { /* Never repeat a promote: it may still take effect. */
         snprintf(text, sizeof text, "the resource's driver %s during the promote action", what);
         driven_fail(h, HANDLER_FAILED, code, text);
         return false;
@@ -123,7 +123,7 @@ static void on_failure_outcome(struct handler *h, const struct driver_message *m
 {
     if (m->value == DRIVER_STAYS_ONLINE && h->state == DRIVEN_STOPPING) {
         h->state = DRIVEN_ONLINE;
-        if (!h->context->must_stop) { /* Otherwise offline() or terminate() follows at once. */
+        if (!h->context->must_stop) { /* An unavoidable stop is retried or forced at once. */
             h->next_instruction.type = VALUE_NIL;
             guardian_go_on(h->guardian);
             driven_send_next_call(h);
@@ -163,7 +163,7 @@ static void on_driver_reply(struct handler *h, const struct driver_message *m)
     uv_timer_stop(&h->timer);
     h->call.verb = 0;
     h->text[0] = '\0';
-    if (verb != DRIVER_FIND) /* A successful find must not hide a driver that hangs in checks. */
+    if (verb != DRIVER_FIND) /* Reset after find(), the count would never catch hanging checks. */
         h->tries = 0;
     if (is_check && (m->value == DRIVER_DONE || m->value == DRIVER_FAILED ||
                      (m->value == DRIVER_BROKEN && driven_is_in_maintenance(h)))) {

@@ -30,11 +30,11 @@ void driven_act(struct handler *h, enum copy_action action, const struct copy_te
 
     if (driven_run_is_over(h))
         return;
-    /* After a manual promotion the agent has yet to record its new primary. */
+    /* If the copy was promoted manually, run promote anyway: the agent must record the primary. */
     if (holds_find(fd, HOLD_ROLE, &hold) && hold.role.is_granted == 0)
         own.keeps_role = false;
     h->action = verbs[action];
-    /* If the order cannot be written, the driver refuses any action but a demote. */
+    /* If the request cannot be written, the driver refuses any action but a demote. */
     h->order = driver_write_action_order(fd, h->stop_order, &own) ? h->stop_order : 0;
     if (action == COPY_PROMOTE && h->context->copy.promotable)
         holds_take_role(fd, terms->budget_ms, true);

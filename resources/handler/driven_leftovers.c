@@ -1,5 +1,4 @@
-/* Releases the holds that are left after a monitor process and its guardians were all killed:
- * driven_release_leftovers() of driven.h. */
+/* Cleans up the resources left after a monitor process and its guardians were all killed. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -24,9 +23,9 @@ struct leftover {
     unsigned *running;
 };
 
-/* Have the old cgroup killed before the clean-up: a process may be in the middle of a start, and
- * one without the variable of resources/guardian/orphans.h is found only by its cgroup. */
-static void add_leftover_cgroup_hold(int holds, const char *cgroup)
+/* Record the old cgroup, so that it is killed before the clean-up. A process in it may still be
+ * starting the service, and orphans_kill() misses processes that have cleared their environment. */
+static void record_old_cgroup_for_cleanup(int holds, const char *cgroup)
 {
     struct hold hold;
 
@@ -56,7 +55,7 @@ static void leftover_init(struct leftover *l, const char *path, const char *dir,
     if (holds_read_order(l->driver.holds_fd, HOLDS_FIRST_ORDER, &encoded))
         msgpack_read(encoded.data, encoded.len, a, &order);
     bytes_release(&encoded);
-    add_leftover_cgroup_hold(l->driver.holds_fd, value_text(order, "cgroup"));
+    record_old_cgroup_for_cleanup(l->driver.holds_fd, value_text(order, "cgroup"));
     /* The old monitor process's lease is unknown and not renewed, so treat it as expired now. */
     holds_record_lease_expiry(l->driver.holds_fd, clock_boot_ms());
     *c = (struct handler_context){.dir = dir,
@@ -90,10 +89,10 @@ static void on_cleanup_guardian_gone(void *data)
     (*l->running)--;
 }
 
-/* Start a guardian process for each leftover holds file that is not empty, and wait for their exit.
- * Returns how many there were. */
-static unsigned run_release_round(uv_loop_t *loop, struct guardians *guardians,
-                                  struct leftover *all, size_t count, bool warn)
+/* Start a guardian process for each leftover cleanup file that is not empty, and wait for their
+ * exit. Returns how many there were. */
+static unsigned run_cleanup_guardians(uv_loop_t *loop, struct guardians *guardians,
+                                      struct leftover *all, size_t count, bool warn)
 {
     static const struct guardian_events events = {.gone = on_cleanup_guardian_gone};
     unsigned running = 0, started;
@@ -130,7 +129,7 @@ static void release_all_leftovers(struct leftover *all, size_t count, int lock_f
         log_exit(1);
     }
     for (unsigned round = 0;
-         run_release_round(&loop, guardians, all, count, round % ROUNDS_PER_WARNING == 0) > 0;
+         run_cleanup_guardians(&loop, guardians, all, count, round % ROUNDS_PER_WARNING == 0) > 0;
          round++) {
         if (round > 0)
             sleep(RETRY_S);

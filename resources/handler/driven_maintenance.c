@@ -40,7 +40,7 @@ void driven_fail_in_maintenance(struct handler *h, const char *text)
         driven_replace_driver(h);
     else
         uv_timer_start(&h->timer, on_retry_find, FIND_AGAIN_MS, 0);
-    h->context->events->locked(NULL, h->context->data); /* No driver is left to unlock. */
+    h->context->events->locked(NULL, h->context->data); /* Unlock: the driver cannot do it now. */
     h->context->events->notice(HANDLER_TOPIC_AILMENT, now_ms - h->failed_since_ms >= FORGOTTEN_MS,
                                h->maintenance_failure, h->context->data);
 }
@@ -67,9 +67,9 @@ void driven_on_maintenance_changed(struct handler *h)
     const struct driver_call message = {DRIVER_MAINTENANCE, h->call.number, h->order,
                                         h->context->unwatched, h->guard};
 
-    if (h->state != DRIVEN_ONLINE || !h->ready) /* The next driver's first call has the flag. */
+    if (h->state != DRIVEN_ONLINE || !h->ready) /* The driver learns the mode with its next call. */
         return;
-    if (h->maintenance_failure != NULL) /* A reply in flight may be from before the repair. */
+    if (h->maintenance_failure != NULL) /* Use a new driver: the old one's reply may be stale. */
         driven_replace_driver(h);
     else
         send(h->link, &message, sizeof message, MSG_DONTWAIT | MSG_NOSIGNAL);

@@ -19,7 +19,7 @@ struct handler {
     const struct handler_context *context;
     enum driven_state state;
     struct arena arena;
-    struct guardian *guardian; /* NULL: none at the moment. */
+    struct guardian *guardian; /* The guardian process; NULL while there is none. */
     struct guardian_plan plan;
     struct guardian_driver driver; /* The descriptors in it are owned; -1: not open. */
     int link; /* The monitor process's end of the driver's socket; -1: not open. */
@@ -30,28 +30,28 @@ struct handler {
     bool ready;     /* The present driver takes calls. */
     bool replacing; /* The present driver is being killed. */
     bool has_resource; /* The present driver has brought the resource online, or found it. */
-    bool listens;   /* The copy takes notifications. */
+    bool listens;      /* The clone instance wants notify actions. */
     bool has_started; /* A driver of this run has been started. */
     bool frozen;    /* The guardian has killed the driver for a suspension, or is going to. */
-    enum suspend_rating rating; /* As last reported. */
-    char *rating_why;           /* Owned; may be NULL. */
+    enum suspend_rating rating; /* Whether the resource can be suspended, as the driver reported. */
+    char *rating_why;           /* The reason for `rating` (owned); may be NULL. */
     enum disk_guard guard;      /* Disk protection last reported, for the next driver. */
     uint32_t checkpoint;
-    uint32_t unproved; /* Number of the last call with DRIVER_UNPROVED. */
+    uint32_t unproved;      /* Number of the last driver call that reported unknown readiness. */
     unsigned message_count; /* Driver messages since `counted_since_ms` or the last call. */
     uint64_t counted_since_ms;
     unsigned tries;          /* Drivers in a row that crashed or hung. */
     struct driver_call call; /* The call that the driver works on; verb 0: none. */
     enum driver_verb check;  /* The health check that is requested; 0: none. */
     enum driver_verb action; /* The promote, demote or notify that is requested; 0: none. */
-    uint64_t order;          /* Offset of the newest order in the holds file. */
-    uint64_t stop_order;     /* Offset of the space reserved for the stop order. */
-    uint32_t order_code;     /* Error code if the stop order is incomplete, else 0. */
-    const char *order_lack;  /* Static text: what the stop order lacks. */
+    uint64_t order;          /* Offset of the newest driver request in the cleanup file. */
+    uint64_t stop_order;     /* Offset of the space reserved there for the stop request. */
+    uint32_t order_code;     /* Error code if the stop request is incomplete, else 0. */
+    const char *order_lack;  /* Static text: what the stop request lacks. */
     struct control_command control;
     struct value next_instruction; /* Instruction for the next stop, set by a control; nil: none. */
     uint64_t retry_ms;
-    char *maintenance_failure; /* Owned; NULL: there is none, or it is resolved. */
+    char *maintenance_failure; /* Message of an unresolved failure (owned), or NULL. */
     uint64_t failed_since_ms;
     enum handler_status failure; /* A failure that is reported from the loop, with `code`. */
     uint32_t code;
@@ -81,8 +81,7 @@ void driven_replace_driver(struct handler *h);
 void driven_discard_driver(struct handler *h);
 /* Start the next driver; the last one has exited. */
 void driven_start_driver(struct handler *h);
-/* Read one message per loop iteration: a driver that never stops sending cannot keep the monitor
- * from other work. */
+/* Read one message per loop iteration, so that a flooding driver cannot starve the monitor. */
 void driven_on_readable(uv_poll_t *poll, int error, int events);
 void driven_on_started(pid_t pid, void *data);
 void driven_on_exited(int wait_status, void *data);

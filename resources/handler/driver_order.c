@@ -5,8 +5,8 @@
 #include "resources/holds/holds.h"
 #include "resources/schema/disk_order.h"
 
-/* Bytes by which the stop order may be longer than the start order: for the destination node, the
- * stop instruction, and properties that have grown. */
+/* Bytes by which the stop request may be longer than the start request: for the destination node,
+ * the stop instruction, and properties that have grown. */
 enum { STOP_MORE_BYTES = 4096 };
 
 /* Find the API caller's start or stop instruction for this resource type in a property list; nil if
@@ -30,9 +30,10 @@ static bool find_instruction(const struct handler_context *c, const uint8_t *lis
     return ret->type != VALUE_NIL;
 }
 
-/* Encode a driver's order; the caller releases it. `properties` may be NULL, `instruction` nil. */
-static struct bytes encode_order(const struct handler_context *c, const struct value *properties,
-                                 const struct value *instruction)
+/* Encode a driver request; the caller releases it. `properties` may be NULL, `instruction` nil. */
+static struct bytes encode_driver_request(const struct handler_context *c,
+                                          const struct value *properties,
+                                          const struct value *instruction)
 {
     struct message m;
     struct sink *s = message_begin_map(&m);
@@ -76,7 +77,7 @@ uint64_t driver_write_start_order(int fd, const struct handler_context *c,
     struct value instruction;
 
     (void)find_instruction(c, instructions, len, &a, &instruction);
-    struct bytes order = encode_order(c, c->newest, &instruction);
+    struct bytes order = encode_driver_request(c, c->newest, &instruction);
     uint64_t offset = holds_append_order(fd, &order);
 
     if (offset != 0)
@@ -86,10 +87,10 @@ uint64_t driver_write_start_order(int fd, const struct handler_context *c,
     return offset;
 }
 
-static bool write_stop_order(int fd, uint64_t offset, const struct handler_context *c,
-                             const struct value *properties, const struct value *instruction)
+static bool write_stop_request(int fd, uint64_t offset, const struct handler_context *c,
+                               const struct value *properties, const struct value *instruction)
 {
-    struct bytes order = encode_order(c, properties, instruction);
+    struct bytes order = encode_driver_request(c, properties, instruction);
     bool written = holds_write_order(fd, offset, &order);
 
     bytes_release(&order);
@@ -111,16 +112,17 @@ uint32_t driver_write_stop_order(int fd, uint64_t offset, const struct handler_c
     } else if (instruction.type == VALUE_NIL && preset != NULL) {
         instruction = *preset;
     }
-    if (!write_stop_order(fd, offset, c, c->newest, &instruction)) {
+    if (!write_stop_request(fd, offset, c, c->newest, &instruction)) {
         code = ERROR_DISK_FULL;
         *ret_why = "the resource was stopped with the property values that it was started with, "
                    "not the current ones, because /run is full";
-        if (!write_stop_order(fd, offset, c, c->properties, &instruction)) {
+        if (!write_stop_request(fd, offset, c, c->properties, &instruction)) {
             *ret_why = "the resource was stopped without its stop instruction: /run is full";
-            struct handler_context plain = *c; /* A plain order fits into the reserved space. */
+            struct handler_context plain = *c; /* A bare stop request fits the reserved space. */
 
             plain.copy.lists = NULL;
-            write_stop_order(fd, offset, &plain, c->properties, &(struct value){.type = VALUE_NIL});
+            write_stop_request(fd, offset, &plain, c->properties,
+                               &(struct value){.type = VALUE_NIL});
         }
     }
     arena_release(&a);

@@ -1,11 +1,11 @@
-/* Writes the start, stop and action orders that drivers read (resources/driver/protocol.h). */
+/* Writes the start, stop and action requests that drivers read (resources/driver/protocol.h). */
 #ifndef HOLDFAST_RESOURCES_DRIVER_ORDER_H
 #define HOLDFAST_RESOURCES_DRIVER_ORDER_H
 
 #include "resources/handler/handler.h"
 
-/* Write the order to come online to the new file of holds `fd`, and reserve space for the order to
- * stop: /run may be full by then. Returns the offset of that space, or 0 with errno. */
+/* Write the start request to the new cleanup file `fd`, and reserve space for the stop request:
+ * /run may be full by then. Returns the offset of that space, or 0 with errno. */
 uint64_t driver_write_start_order(int fd, const struct handler_context *c,
                                   const uint8_t *instructions, size_t len);
 
@@ -18,7 +18,7 @@ uint32_t driver_write_stop_order(int fd, uint64_t offset, const struct handler_c
                                  const uint8_t *instructions, size_t len,
                                  const struct value *preset, const char **ret_why);
 
-/* Write a promote, demote or notify order into the stop order's space; false if /run is full. */
+/* Write a promote, demote or notify request in the stop request's space; false if /run is full. */
 bool driver_write_action_order(int fd, uint64_t offset, const struct copy_terms *terms);
 
 #endif

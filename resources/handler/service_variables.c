@@ -44,8 +44,8 @@ const char *const *environment_make(const struct handler_context *c, const char 
         own_count++;
     all = arena_alloc(a, (count + own_count + 8) * sizeof *all);
     all[n++] = PATH_DEFAULT;
-    /* Otherwise su has logind move the service into a session, which has none of its limits, and
-     * which systemd kills at the beginning of a shutdown. */
+    /* Keep `su` from moving the service into a logind session. There it would lose its cgroup
+     * limits, and systemd would kill it at the beginning of a shutdown. */
     all[n++] = "XDG_SESSION_CLASS=none";
     for (size_t i = 0; i < count; i++)
         if (is_inherited_variable(environ[i]))

@@ -1,12 +1,12 @@
-/* Holds (holds.h) on addresses of network interfaces. Nothing here waits, except for the kernel's
- * own lock on its network configuration. Any process. */
+/* Cleanup records (holds.h) for IP addresses. Nothing here waits, except for the kernel's own lock
+ * on its network configuration. Any process. */
 #ifndef HOLDFAST_RESOURCES_HOLD_ADDRESS_H
 #define HOLDFAST_RESOURCES_HOLD_ADDRESS_H
 
 #include "resources/holds/holds.h"
 #include "resources/os/netlink.h"
 
-size_t hold_address_len(const struct hold *hold); /* Of the address in bytes: 4 or 16. */
+size_t hold_address_len(const struct hold *hold); /* Length of the IP address: 4 or 16 bytes. */
 /* Begin a request of `type`, such as RTM_NEWADDR, about the held address. */
 void begin_held_address_request(const struct hold *hold, uint16_t type, uint16_t flags,
                                 struct netlink_request *ret);

@@ -20,7 +20,7 @@
 #include "resources/holds/process.h"
 #include "resources/holds/route.h"
 
-/* A hold record lies within one page, so a killed process writes all of it or nothing. */
+/* A cleanup record lies within one page, so a killed process writes all of it or nothing. */
 _Static_assert(sizeof(struct hold) == 1024, "other versions read the table");
 
 enum {
@@ -32,7 +32,7 @@ enum {
 
 /* --------------------------------------------------------------------- files */
 
-/* The directory must be private: a forged hold in it would get any process of this user killed. */
+/* The directory must be private: a forged cleanup record could get any of our processes killed. */
 static char *holds_directory_path(void)
 {
     return geteuid() == 0 ? xstrdup("/run/holdfast-holds")
@@ -49,7 +49,7 @@ char *ensure_holds_directory(void)
     return NULL;
 }
 
-/* Get the name prefix of one monitor process's holds files. It depends on the boot id, since /run
+/* Get the name prefix of one monitor process's cleanup files. It depends on the boot id, since /run
  * of a container outlives a reboot. */
 static char *holds_file_prefix(const char *dir)
 {
@@ -79,7 +79,7 @@ char *build_holds_file_path(const char *dir, uint64_t id)
 int holds_create(const char *path)
 {
     int fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    /* Allocate the table now, so that dropping a hold cannot fail for lack of space. */
+    /* Allocate the table now, so that removing a record cannot fail for lack of space. */
     int error = fd < 0 ? errno : posix_fallocate(fd, 0, HOLDS_FIRST_ORDER);
 
     if (error == 0)
@@ -120,7 +120,7 @@ char **holds_list_leftovers(const char *dir)
 
 /* --------------------------------------------------------------------- table */
 
-static void read_hold_table(int fd, struct hold table[HOLDS_MAX])
+static void read_cleanup_records(int fd, struct hold table[HOLDS_MAX])
 {
     if (pread(fd, table, TABLE_BYTES, 0) != TABLE_BYTES)
         memset(table, 0, TABLE_BYTES); /* The file was never completed. */
@@ -128,19 +128,19 @@ static void read_hold_table(int fd, struct hold table[HOLDS_MAX])
         table[i].path[HOLD_PATH_BYTES - 1] = '\0';
 }
 
-static bool write_hold_slot(int fd, unsigned slot, const struct hold *hold)
+static bool write_cleanup_record(int fd, unsigned slot, const struct hold *hold)
 {
     return pwrite(fd, hold, sizeof *hold, (off_t)(slot * sizeof *hold)) == sizeof *hold;
 }
 
-static void clear_hold_slot(int fd, unsigned slot)
+static void clear_cleanup_record(int fd, unsigned slot)
 {
     static const struct hold none;
 
-    write_hold_slot(fd, slot, &none);
+    write_cleanup_record(fd, slot, &none);
 }
 
-static bool hold_equal(const struct hold *a, const struct hold *b)
+static bool cleanup_records_equal(const struct hold *a, const struct hold *b)
 {
     return a->kind == b->kind && memcmp(a->reserved, b->reserved, sizeof a->reserved) == 0 &&
            strcmp(a->path, b->path) == 0;
@@ -150,13 +150,13 @@ bool holds_take(int fd, const struct hold *hold)
 {
     struct hold table[HOLDS_MAX];
 
-    read_hold_table(fd, table);
+    read_cleanup_records(fd, table);
     for (unsigned i = 0; i < HOLDS_MAX; i++)
-        if (hold_equal(&table[i], hold))
+        if (cleanup_records_equal(&table[i], hold))
             return true;
     for (unsigned i = 0; i < HOLDS_MAX; i++)
         if (table[i].kind == HOLD_NONE)
-            return write_hold_slot(fd, i, hold);
+            return write_cleanup_record(fd, i, hold);
     errno = ENOSPC;
     return false;
 }
@@ -170,7 +170,7 @@ bool holds_take_role(int fd, uint32_t budget_ms, bool is_granted)
     role.kind = HOLD_ROLE;
     role.role.budget_ms = budget_ms;
     role.role.is_granted = is_granted;
-    return holds_next(fd, HOLD_ROLE, &cursor, NULL) ? write_hold_slot(fd, cursor - 1, &role)
+    return holds_next(fd, HOLD_ROLE, &cursor, NULL) ? write_cleanup_record(fd, cursor - 1, &role)
                                                     : holds_take(fd, &role);
 }
 
@@ -178,20 +178,20 @@ void holds_drop(int fd, enum hold_kind kind)
 {
     struct hold table[HOLDS_MAX];
 
-    read_hold_table(fd, table);
+    read_cleanup_records(fd, table);
     for (unsigned i = 0; i < HOLDS_MAX; i++)
         if (table[i].kind == kind)
-            clear_hold_slot(fd, i);
+            clear_cleanup_record(fd, i);
 }
 
 void holds_drop_one(int fd, const struct hold *hold)
 {
     struct hold table[HOLDS_MAX];
 
-    read_hold_table(fd, table);
+    read_cleanup_records(fd, table);
     for (unsigned i = 0; i < HOLDS_MAX; i++)
-        if (hold_equal(&table[i], hold))
-            clear_hold_slot(fd, i);
+        if (cleanup_records_equal(&table[i], hold))
+            clear_cleanup_record(fd, i);
 }
 
 bool holds_find(int fd, enum hold_kind kind, struct hold *ret)
@@ -205,7 +205,7 @@ bool holds_next(int fd, enum hold_kind kind, unsigned *cursor, struct hold *ret)
 {
     struct hold table[HOLDS_MAX];
 
-    read_hold_table(fd, table);
+    read_cleanup_records(fd, table);
     for (unsigned i = *cursor; i < HOLDS_MAX; i++) {
         if (table[i].kind != kind)
             continue;
@@ -217,13 +217,13 @@ bool holds_next(int fd, enum hold_kind kind, unsigned *cursor, struct hold *ret)
     return false;
 }
 
-/* Get the hold that is released first. Kinds that only a newer driver knows count, too. */
-static bool find_first_hold(int fd, struct hold *ret)
+/* Get the cleanup record that is undone first. Kinds that only a newer driver knows count, too. */
+static bool find_first_cleanup_record(int fd, struct hold *ret)
 {
     struct hold table[HOLDS_MAX];
     const struct hold *first = NULL;
 
-    read_hold_table(fd, table);
+    read_cleanup_records(fd, table);
     for (const struct hold *hold = table; hold < table + HOLDS_MAX; hold++)
         if (hold->kind != HOLD_NONE && (first == NULL || hold->kind < first->kind))
             first = hold;
@@ -234,12 +234,12 @@ static bool find_first_hold(int fd, struct hold *ret)
 
 bool holds_are_empty(int fd)
 {
-    return !find_first_hold(fd, NULL);
+    return !find_first_cleanup_record(fd, NULL);
 }
 
 /* ----------------------------------------------------------------- releasing */
 
-static bool release_held_object(const struct hold *hold)
+static bool undo_cleanup_record(const struct hold *hold)
 {
     switch (hold->kind) {
     case HOLD_PERMIT:
@@ -257,24 +257,24 @@ static bool release_held_object(const struct hold *hold)
     }
 }
 
-/* Release the objects of all kinds before `until`, except those that need the driver. */
-static bool release_holds_before_kind(int fd, enum hold_kind until, bool drop)
+/* Undo the cleanup records of all kinds before `until`, except those that need the driver. */
+static bool undo_records_before_kind(int fd, enum hold_kind until, bool drop)
 {
     struct hold table[HOLDS_MAX];
     bool all = true;
 
-    read_hold_table(fd, table);
+    read_cleanup_records(fd, table);
     for (unsigned kind = HOLD_NONE + 1; kind < until; kind++) {
         for (unsigned i = 0; i < HOLDS_MAX; i++) {
             if (table[i].kind != kind || kind == HOLD_UNDO || kind == HOLD_ROLE)
                 continue;
-            bool is_gone = release_held_object(&table[i]);
+            bool is_gone = undo_cleanup_record(&table[i]);
 
             all &= is_gone;
             if (is_gone && drop && kind == HOLD_ADDRESS)
                 hold_routes_remove_file(&table[i]);
             if (is_gone && drop)
-                clear_hold_slot(fd, i);
+                clear_cleanup_record(fd, i);
         }
     }
     return all;
@@ -282,12 +282,12 @@ static bool release_holds_before_kind(int fd, enum hold_kind until, bool drop)
 
 bool holds_release_all(int fd, bool drop)
 {
-    return release_holds_before_kind(fd, HOLD_KIND_COUNT, drop);
+    return undo_records_before_kind(fd, HOLD_KIND_COUNT, drop);
 }
 
 void holds_release_nonblocking(int fd)
 {
-    release_holds_before_kind(fd, HOLD_MOUNT, false);
+    undo_records_before_kind(fd, HOLD_MOUNT, false);
 }
 
 void describe_first_hold(int fd, char *text, size_t size)
@@ -302,7 +302,7 @@ void describe_first_hold(int fd, char *text, size_t size)
     };
     struct hold hold;
 
-    if (!find_first_hold(fd, &hold))
+    if (!find_first_cleanup_record(fd, &hold))
         text[0] = '\0';
     else if (hold.kind >= HOLD_KIND_COUNT)
         snprintf(text, size, "an object recorded by a newer version of the driver");
@@ -316,7 +316,7 @@ void describe_first_hold(int fd, char *text, size_t size)
 
 /* ---------------------------------------------------------------- suspending */
 
-static bool is_in_held_cgroup(const struct hold table[HOLDS_MAX], pid_t pid)
+static bool is_in_recorded_cgroup(const struct hold table[HOLDS_MAX], pid_t pid)
 {
     for (unsigned i = 0; i < HOLDS_MAX; i++)
         if (table[i].kind == HOLD_CGROUP && !cgroup_lacks(table[i].path, pid))
@@ -331,7 +331,7 @@ static enum freeze_result suspend_held_object(const struct hold table[HOLDS_MAX]
     case HOLD_PERMIT:
         return hold->permit.forbids_suspension != 0 ? FREEZE_FAILED : FREEZE_DONE;
     case HOLD_PROCESS:
-        return is_in_held_cgroup(table, hold->process.pid) ? FREEZE_DONE : FREEZE_FAILED;
+        return is_in_recorded_cgroup(table, hold->process.pid) ? FREEZE_DONE : FREEZE_FAILED;
     case HOLD_CGROUP:
         return cgroup_freeze(hold->path);
     case HOLD_ADDRESS:
@@ -346,7 +346,7 @@ enum freeze_result suspend_held_objects(int fd)
     struct hold table[HOLDS_MAX];
     enum freeze_result all = FREEZE_DONE;
 
-    read_hold_table(fd, table);
+    read_cleanup_records(fd, table);
     for (unsigned i = 0; i < HOLDS_MAX; i++)
         all = freeze_worse(all, suspend_held_object(table, &table[i]));
     return all;
@@ -356,7 +356,7 @@ void signal_and_disconnect_holds(int fd, int signal_number)
 {
     struct hold table[HOLDS_MAX];
 
-    read_hold_table(fd, table);
+    read_cleanup_records(fd, table);
     for (const struct hold *hold = table; hold < table + HOLDS_MAX; hold++) {
         int process = hold->kind == HOLD_PROCESS ? hold_process_open(hold) : -1;
 
@@ -408,7 +408,7 @@ void holds_kill_program(int fd)
     holds_record_program(fd, 0);
 }
 
-/* --------------------------------------------------------------------- notes */
+/* ------------------------------------------------------ facts about the stop */
 
 static uint64_t read_holds_file_field(int fd, off_t offset)
 {
@@ -443,7 +443,7 @@ bool holds_has_timely_stop(int fd)
     return read_holds_file_field(fd, NOTE_TIMELY_STOP) != 0;
 }
 
-/* -------------------------------------------------------------------- orders */
+/* ----------------------------------------------------------- driver requests */
 
 bool holds_write_order(int fd, uint64_t offset, const struct bytes *order)
 {

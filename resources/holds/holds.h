@@ -1,11 +1,11 @@
-/* Holds: what a resource has in the machine besides its own processes, such as a guest that libvirt
- * runs, an address or a mount. A driver (resources/driver/driver.h) makes these things. Its
+/* A hold is a cleanup record. It names what a resource has besides its own processes, such as a
+ * VM, an IP address or a mount. A driver (resources/driver/driver.h) makes these things. Its
  * guardian releases them, without the driver and without asking any daemon.
  *
  * Each run of a driven resource has a file, which monitor, guardian and driver all have open. The
  * file is in memory (/run), so it never waits for a disk, outlives all processes, and is gone after
  * a reboot, like the things that it names. It begins with the table of holds and two notes about
- * the stop. The monitor appends its orders for the driver.
+ * the stop. The monitor appends its requests for the driver.
  *
  * Invariant: a thing is in the table before it can do harm, and until it is gone. The driver takes
  * the hold first and makes the thing afterwards. The guardian reads the table once more after the
@@ -27,7 +27,7 @@
 
 enum { HOLDS_MAX = 8, HOLD_PATH_BYTES = 960 };
 
-/* Holds are released in this order. */
+/* The kinds of cleanup records, in the order in which they are undone. */
 enum hold_kind {
     HOLD_NONE,
     HOLD_PERMIT,  /* A file that another daemon needs to start the service: it is removed. */
@@ -58,13 +58,13 @@ struct hold {
         } address;
         struct {
             uint64_t device; /* The block device that is mounted; 0: none is. */
-            uint32_t flags;  /* See mount.h. */
+            uint32_t flags;  /* The HOLD_MOUNT_* flags of mount.h. */
             uint64_t disk_sequence;
         } mount;
         struct {
             uint32_t limit_ms; /* The longest time that one run of clean_up() may take. */
             uint32_t note;     /* For the driver's own use. */
-            uint32_t stop_ms;  /* See driver_cleanup_stop_ms(). */
+            uint32_t stop_ms;  /* The extended stop timeout for clean_up(); 0: not extended. */
         } undo;
         struct {
             uint32_t note; /* For the driver's own use. */
@@ -78,33 +78,32 @@ struct hold {
         } permit;
         uint8_t reserved[56];
     };
-    char path[HOLD_PATH_BYTES]; /* PERMIT, CGROUP and MOUNT. UNDO: for the driver's own use. */
+    char path[HOLD_PATH_BYTES]; /* The file, cgroup or mount point. Else for the driver's use. */
 };
 
-/* Get the directory of the holds files, and create it if it is missing. The caller frees it. NULL
+/* Get the directory of the cleanup files, and create it if it is missing. The caller frees it. NULL
  * with errno if it cannot be created or belongs to another user. */
 char *ensure_holds_directory(void);
-/* Build the path of the holds file for resource `id` of the monitor process with directory `dir`.
+/* Build the path of the cleanup file for resource `id` of the monitor process with directory `dir`.
  * The caller frees it; NULL with errno, as ensure_holds_directory(). */
 char *build_holds_file_path(const char *dir, uint64_t id);
-/* Create a holds file with an empty table. Returns its descriptor, or -1 with errno. */
+/* Create an empty file of cleanup records. Returns its descriptor, or -1 with errno. */
 int holds_create(const char *path);
-/* List the holds files that earlier monitor processes of `dir` have left in this boot, NULL after
+/* List the cleanup files that earlier monitor processes of `dir` have left in this boot, NULL after
  * the last. The caller frees each path and the list. */
 char **holds_list_leftovers(const char *dir);
 
-/* Record `hold` in the file, unless an equal one is there. Zero the struct before filling it in.
+/* Store a cleanup record, unless an equal one is there. Zero the struct before filling it in.
  * Returns false with errno if the table is full or cannot be written. */
 bool holds_take(int fd, const struct hold *hold);
-/* Record a HOLD_ROLE, atomically replacing an earlier one. */
+/* Record that the copy may be promoted (HOLD_ROLE), atomically replacing an earlier record. */
 bool holds_take_role(int fd, uint32_t budget_ms, bool is_granted);
-/* Remove all hold records of a kind, because the objects that they name are gone. */
+/* Remove all cleanup records of a kind, because the objects that they name are gone. */
 void holds_drop(int fd, enum hold_kind kind);
 void holds_drop_one(int fd, const struct hold *hold);
-/* Get the first hold of a kind; false if there is none. `ret` may be NULL. */
+/* Get the first cleanup record of a kind; false if there is none. `ret` may be NULL. */
 bool holds_find(int fd, enum hold_kind kind, struct hold *ret);
-/* Get the next hold of a kind; false after the last. Begin with *cursor = 0. Holds may be dropped
- * meanwhile. */
+/* Iterate over the cleanup records of a kind, from *cursor = 0. Dropping meanwhile is safe. */
 bool holds_next(int fd, enum hold_kind kind, unsigned *cursor, struct hold *ret);
 bool holds_are_empty(int fd);
 
@@ -114,9 +113,8 @@ bool holds_are_empty(int fd);
 bool holds_release_all(int fd, bool drop);
 /* Try once to release the held objects whose release cannot block. Removes no record. */
 void holds_release_nonblocking(int fd);
-/* Freeze each CGROUP that exists, and remove each ADDRESS. Each PROCESS must be in one of these
- * cgroups. PERMIT, MOUNT and UNDO stay as they are. Drops nothing, and never blocks. Call it again
- * while the result is FREEZE_PENDING. */
+/* Freeze the recorded cgroups, which must contain all recorded processes, and remove the recorded
+ * IP addresses. Keeps all records. Never blocks: repeat while it returns FREEZE_PENDING. */
 enum freeze_result suspend_held_objects(int fd);
 /* Remove each held address, and signal each held process. Unlike freezing, this never waits. */
 void signal_and_disconnect_holds(int fd, int signal_number);
@@ -124,7 +122,7 @@ void signal_and_disconnect_holds(int fd, int signal_number);
 bool lock_frozen_held_cgroups(int fd);
 /* Thaw the cgroups; false if that fails. The driver puts the addresses back. */
 bool thaw_held_cgroups(int fd);
-/* Describe the first hold that is left, such as "process 4711", for a message; "" if none is. */
+/* Describe the first object that awaits clean-up, such as "process 4711"; "" if there is none. */
 void describe_first_hold(int fd, char *text, size_t size);
 
 /* Record the process group of the program that the driver waits for; 0: none. If the driver exits
@@ -147,15 +145,15 @@ static inline uint32_t stop_share_of_budget_ms(uint32_t budget_ms)
     return budget_ms - budget_ms / 4;
 }
 
-/* Append a driver's order to the holds file. Returns its offset, or 0 with errno. */
+/* Append a driver request to the cleanup file. Returns its offset, or 0 with errno. */
 enum { HOLDS_FIRST_ORDER = HOLDS_MAX * sizeof(struct hold) + 2 * sizeof(uint64_t) };
 uint64_t holds_append_order(int fd, const struct bytes *order);
-/* Allocate space for an order of `len` bytes at the end, so that holds_write_order() succeeds there
- * when the file system is full. Returns its offset, or 0 with errno. */
+/* Allocate space for a request of `len` bytes at the end, so that holds_write_order() succeeds
+ * there when the file system is full. Returns its offset, or 0 with errno. */
 uint64_t holds_reserve_order(int fd, size_t len);
-/* Write a driver's order over the last one, or into the reserved space. False with errno. */
+/* Write a driver request over the last one, or into the reserved space. False with errno. */
 bool holds_write_order(int fd, uint64_t offset, const struct bytes *order);
-/* Append the driver's order at `offset` of the holds file to `ret`; false if there is none. */
+/* Append the driver request at `offset` of the cleanup file to `ret`; false if there is none. */
 bool holds_read_order(int fd, uint64_t offset, struct bytes *ret);
 
 #endif

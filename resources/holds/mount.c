@@ -18,7 +18,7 @@
  * writing neither data nor journal. */
 #define FILE_SYSTEM_SHUTDOWN _IOR('X', 125, uint32_t)
 enum { SHUTDOWN_WITHOUT_FLUSH = 2 };
-#ifndef BLKGETDISKSEQ /* <linux/fs.h> has it, but clashes with <sys/mount.h>. */
+#ifndef BLKGETDISKSEQ /* <linux/fs.h> defines this ioctl, but clashes with <sys/mount.h>. */
 #define BLKGETDISKSEQ _IOR(0x12, 128, uint64_t)
 #endif
 #ifndef FITHAW
@@ -37,14 +37,14 @@ struct mount_ns {
     bool has_copy;
 };
 
-/* The mounts that a hold covers at one moment. */
+/* A snapshot of the mounts that belong to one cleanup record. */
 struct mount_scan {
     struct arena arena;
     const struct hold *hold;
-    struct mount_table own;         /* This namespace's mounts, with roles. */
+    struct mount_table own;         /* The mount table of this process's namespace. */
     const struct mount_entry *made; /* The driver's mount in `own`; NULL: not mounted. */
-    struct bytes namespaces;        /* Each a struct mount_ns. */
-    struct bytes covered;           /* Each a struct mount_entry, of all namespaces. */
+    struct bytes namespaces;        /* The other mount namespaces: an array of struct mount_ns. */
+    struct bytes covered;           /* The record's mounts in all namespaces: struct mount_entry. */
     bool shares_superblock;         /* An unrelated mount may share the superblock of `made`. */
 };
 
@@ -248,8 +248,8 @@ static bool unmount_held_mounts(struct mount_table *t, int held_flags)
     const bool isolates = held_mount_has_foreign_peer(t);
     bool progress = true, all = true;
 
-    /* Stop mount propagation only if it would do harm. Nothing else reaches the copies below the
-     * root of a sandboxed unit, such as logind under systemd 252, and they keep the device busy. */
+    /* Stop mount propagation only if it would do harm. Only propagation unmounts the copies in a
+     * sandboxed unit, such as logind under systemd 252, and they keep the device busy. */
     for (size_t i = 0; isolates && i < t->count; i++)
         if (t->entries[i].role != MOUNT_FOREIGN && has_child_mount(t, &t->entries[i]))
             mount(NULL, t->entries[i].point, NULL, MS_PRIVATE | MS_REC, NULL);

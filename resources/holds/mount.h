@@ -1,4 +1,4 @@
-/* Holds (holds.h) on mounted file systems. hold->path is the canonical mount point.
+/* Cleanup records ("holds", holds.h) for mounts. hold->path is the canonical mount point.
  *
  * A hold with a block device covers every mount of that device on the machine, in all mount
  * namespaces, and all that is mounted on these. So a driver takes it only for a device that nothing
@@ -25,10 +25,10 @@ enum {
     /* Another medium may get the device's number once it is released, as with a loop device. The
      * hold covers the device only while it has hold->mount.disk_sequence. */
     HOLD_MOUNT_LOOP = 4,
-    HOLD_MOUNT_VACANT = 8, /* For the driver: the hold has lost its device in maintenance. */
+    HOLD_MOUNT_VACANT = 8, /* The device vanished in maintenance; only the path is recorded. */
 };
 
-/* Fill in a hold on `point`. `node` is the path of the block device, or NULL. False with errno. */
+/* Fill in a cleanup record for a mount. `node` is the device path, or NULL. False with errno. */
 bool hold_mount_init(struct hold *ret, const char *point, const char *node, uint32_t flags);
 /* Get the path of the block device; "" if there is none. Borrowed from `hold`. */
 const char *hold_mount_device_path(const struct hold *hold);

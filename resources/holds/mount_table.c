@@ -159,10 +159,10 @@ const struct mount_entry *mount_table_find(const struct mount_table *t, const st
     return NULL;
 }
 
-/* All mounts of a held block device are held, wherever they are. A network file system or a bind
- * mount may share its superblock with mounts of others, so only exact copies count. */
-static bool is_covered_by_hold(const struct mount_entry *m, const struct hold *hold,
-                               const struct mount_entry *made)
+/* A cleanup record covers all mounts of its block device. A network file system or a bind mount may
+ * share its superblock with mounts of others, so only exact copies count. */
+static bool mount_matches_record(const struct mount_entry *m, const struct hold *hold,
+                                 const struct mount_entry *made)
 {
     if (mount_is_of_device(m, hold->mount.device))
         return true;
@@ -179,7 +179,7 @@ size_t mount_table_mark_held_mounts(struct mount_table *t, const struct hold *ho
 
     for (size_t i = 0; i < t->count; i++) {
         t->entries[i].role =
-            is_covered_by_hold(&t->entries[i], hold, made) ? MOUNT_HELD : MOUNT_FOREIGN;
+            mount_matches_record(&t->entries[i], hold, made) ? MOUNT_HELD : MOUNT_FOREIGN;
         marked += t->entries[i].role == MOUNT_HELD;
     }
     while (marked > before) { /* A mount that was moved may be listed before its parent. */

@@ -14,7 +14,7 @@ enum mount_role {
 
 struct mount_entry {
     int id, parent;
-    dev_t device;     /* Of its superblock. */
+    dev_t device;     /* Device number of the mount's superblock. */
     const char *root; /* The directory of the file system that is seen at `point`. */
     const char *point;
     const char *type, *source;

@@ -17,7 +17,7 @@
 #include "base/os/tree.h"
 #include "resources/os/realtime.h"
 
-#ifndef SIOCUNIXFILE /* <linux/un.h> has it, but clashes with <sys/un.h>. */
+#ifndef SIOCUNIXFILE /* <linux/un.h> defines this ioctl, but clashes with <sys/un.h>. */
 #define SIOCUNIXFILE SIOCPROTOPRIVATE
 #endif
 
@@ -69,7 +69,7 @@ static void find_bound_sockets(struct search *s)
             const struct mount_entry *m = &s->mounts->entries[i];
             uint64_t inode = number;
 
-            /* Another namespace's mount point means something else here: compare the mount. */
+            /* Compare mount ids, too: `m` may be a mount of another namespace. */
             if (path_is_within(path, m->point) && mount_id_at(AT_FDCWD, m->point) == m->id)
                 bytes_append(&s->sockets, &inode, sizeof inode);
         }
@@ -196,7 +196,7 @@ static void get_program_path(pid_t pid, char path[PATH_MAX])
     bool is_own = lstat(link, &owner) == 0 && owner.st_uid == geteuid();
     ssize_t n = is_own ? readlink(link, path, PATH_MAX - 1) : 0;
     path[n > 0 ? n : 0] = '\0';
-    char *replaced = strstr(path, " (deleted)"); /* By an upgrade. */
+    char *replaced = strstr(path, " (deleted)"); /* An upgrade has replaced the program file. */
     if (replaced != NULL)
         *replaced = '\0';
 }

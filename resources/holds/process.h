@@ -1,11 +1,11 @@
-/* Holds (holds.h) on processes that another daemon has started: one process, or a whole cgroup.
- * Nothing here blocks. Any process. */
+/* Cleanup records (holds.h) for processes that another daemon has started: one process, or a whole
+ * cgroup. Nothing here blocks. Any process. */
 #ifndef HOLDFAST_RESOURCES_HOLD_PROCESS_H
 #define HOLDFAST_RESOURCES_HOLD_PROCESS_H
 
 #include "resources/holds/holds.h"
 
-/* Fill in a hold on the process `pid`; false if there is no such process. */
+/* Fill in a cleanup record for the process `pid`; false if there is no such process. */
 bool hold_process_init(struct hold *ret, pid_t pid);
 /* Get a descriptor that becomes readable when the held process has exited (pidfd_open(2)). Returns
  * -1 with ESRCH if the process is gone, or with another errno. */

@@ -34,7 +34,7 @@ void route_delete(const struct route *r);
 
 /* Read the list of routes of a held address; it is empty if there is no file. */
 void hold_routes_load(const struct hold *hold, struct route_list *ret);
-bool hold_routes_save(const struct hold *hold, const struct route_list *list); /* With errno. */
+bool hold_routes_save(const struct hold *hold, const struct route_list *list); /* Sets errno. */
 /* Delete the listed routes that have ROUTE_PROTOCOL, the last first. The list stays. */
 void hold_routes_delete(const struct hold *hold);
 void hold_routes_remove_file(const struct hold *hold);

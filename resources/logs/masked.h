@@ -13,16 +13,15 @@
  * the secrets is recreated. A zeroed struct is empty. */
 struct log_index {
     uint64_t digest;   /* Hash of the secrets and the file that were indexed. */
-    struct bytes ends; /* Of uint64_t. */
+    struct bytes ends; /* End offset of each block: an array of uint64_t. */
 };
 
 void log_index_release(struct log_index *index);
 
-/* A log file that is read with masking. The caller sets all but the last two members. The pointers
- * are borrowed. */
+/* A log file read with masking. The caller sets all but the last two members, and owns them. */
 struct log_masked {
     int fd;
-    uint64_t file_size; /* Taken before `secrets` were loaded (resources/logs/secrets.h). */
+    uint64_t file_size; /* Must be measured before `secrets` are loaded (logs/secrets.h). */
     const struct log_secrets *secrets;
     struct log_index *index;
     /* A rotation may have cut a secret at the file's start or end, so the line there is masked. */
@@ -30,7 +29,7 @@ struct log_masked {
     /* The writer may be in the middle of a secret. The end of an unfinished line is left out. */
     bool grows;
     uint64_t size;
-    size_t left_out; /* Bytes after `size`, because of `grows`. */
+    size_t left_out; /* Bytes of an unfinished last line that `size` does not count. */
 };
 
 /* Set f->size to the length of the masked text. Both functions return 0 or an error code. */

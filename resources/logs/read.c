@@ -33,7 +33,7 @@ static int open_file(const char *path, struct log_masked *f)
     return 0;
 }
 
-/* Call this after the sizes of the log files have been taken (resources/logs/secrets.h). */
+/* Load the secrets to mask. Measure the log first, or it could contain a newer secret. */
 static int load_secrets(const struct log_source *s, const char *path, struct log *log)
 {
     struct secrets running = {0};

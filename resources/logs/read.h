@@ -23,7 +23,7 @@ struct log_source {
      * secret_files.h (NULL: not known). */
     struct secrets present;
     const char *credentials;
-    struct log_index index, rotated_index; /* The caller releases them. */
+    struct log_index index, rotated_index; /* The caller must call log_index_release() on both. */
 };
 
 /* Read the last `lines` of the log; *ret_end is the log's length. Text and positions are those

@@ -158,7 +158,7 @@ void log_secrets_release(struct log_secrets *set)
 
 /* ----------------------------------------------------------------- searching */
 
-/* A fingerprint set in a hash chain, by piece length and filter_bits(), which needs no salt. */
+/* An entry in a hash table that finds fingerprint sets by piece length and filter_bits(). */
 struct holder {
     const struct log_secrets *set;
     const struct holder *next;

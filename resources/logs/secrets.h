@@ -17,7 +17,7 @@
 /* A set of fingerprints. A zeroed struct is empty. */
 struct log_secrets {
     uint64_t salt[2];
-    struct bytes prints; /* Of uint64_t: ascending, each once. */
+    struct bytes prints; /* The fingerprints: a sorted array of distinct uint64_t. */
 };
 
 /* Add the fingerprints of the secrets `s` to the fingerprint file of the log at `path`. Returns 0

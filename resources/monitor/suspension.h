@@ -27,7 +27,7 @@ struct entry;
 struct host;
 struct live_group;
 
-struct suspension { /* Embedded in the host; private. */
+struct suspension { /* Part of struct host. Only suspension.c uses the members. */
     struct live_group *groups;
     struct live_group *changed; /* The groups that `timer` is going to reconcile. */
     struct loop_timer timer;
@@ -35,12 +35,12 @@ struct suspension { /* Embedded in the host; private. */
 };
 
 void suspension_init(struct host *h);
-void suspension_close(struct host *h); /* Once no resource is live. */
+void suspension_close(struct host *h); /* Call only after all resources have stopped. */
 /* Call this after each change of a resource. Its group is reconciled later, from the loop. */
 void suspension_update_resource(struct host *h, struct entry *e);
 /* The lease has expired: suspend the groups that can be. Logs and reports only later. */
 void suspension_begin(struct host *h);
-/* Call this after lease_set(). */
+/* Resume or kill the suspended groups after a lease renewal. Call this after lease_set(). */
 void suspension_on_lease(struct host *h);
 /* Get when the resource is killed unless the lease returns, by lease_now_ms(); 0: never. */
 uint64_t suspension_kill_time_ms(const struct host *h, const struct entry *e);

@@ -15,7 +15,7 @@
 
 enum { SHELL_CANNOT_EXECUTE = 126, SHELL_NOT_FOUND = 127 };
 enum { SLOW_START_MS = 5000 }; /* A longer wait for readiness is explained in a notice. */
-enum { RESTART_MS = 3000, RESTART_TIMES = 4 }; /* See unit_on_restarted(). */
+enum { RESTART_MS = 3000, RESTART_TIMES = 4 }; /* A copy may restart in 3 s + 4 x its start time. */
 
 bool probe_is_set(const struct guardian_check *check)
 {
@@ -93,8 +93,8 @@ static void finish_readiness_wait(struct unit *u)
     free(text);
 }
 
-/* A restarted service gets as long to become healthy as at its start. But another copy could serve
- * a plain copy's dependents meanwhile, so a copy's limit derives from its actual start time. */
+/* Give a restarted service as long to become healthy as at its start. A non-promotable copy gets
+ * only a multiple of its measured start time, since another copy could serve its dependents. */
 void unit_on_restarted(struct unit *u)
 {
     const struct life *l = u->life;
@@ -141,7 +141,7 @@ static void report_check_cannot_run(struct unit *u, const char *why)
     unit_on_notice(HANDLER_TOPIC_UNCHECKED, true, text, u);
     free(text);
     clear_health_notice(u);
-    if (u->check == CHECK_PROBE || awaits_readiness(u)) /* The notice may have changed the state. */
+    if (u->check == CHECK_PROBE || awaits_readiness(u)) /* A notice's callback may stop `u`. */
         continue_without_check_result(u);
 }
 

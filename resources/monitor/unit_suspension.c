@@ -72,7 +72,7 @@ bool unit_runs_without_lease(const struct unit *u)
     return u->suspension.allowed_ms == GUARDIAN_CONTINUES && u->life->suspension.continues;
 }
 
-/* A resource may run without a lease to its very end, so that it can stop gracefully, too. */
+/* A resource that already runs without a lease keeps that right, so that it can stop gracefully. */
 static bool may_run_without_lease(const struct unit *u)
 {
     return unit_runs_without_lease(u) ||
@@ -99,7 +99,7 @@ bool unit_adopt_surviving_run(struct unit *u, const struct life *life)
 {
     if (u->state != MONITOR_ONLINE || !unit_runs_without_lease(u) || !life_is_like(life, u->life))
         return false;
-    log_info("resource", "%s: has run on without a lease, and is adopted", u->name);
+    log_info("resource", "%s: kept running without a lease, and is adopted", u->name);
     u->operation = u->life->operation = life->operation;
     u->code = 0; /* Forget the code of a refused stop. */
     u->state_lost = false;
@@ -123,12 +123,12 @@ void unit_suspend(struct unit *u, uint64_t late_ms)
     unit_stop_timers(u);
     unit_abort_controls(u);
     if (u->copy.promotion != NULL && u->copy.promotion->check == CHECK_PROBE) {
-        unit_reset_checks(u->copy.promotion); /* The freeze has killed that check, too. */
+        unit_reset_checks(u->copy.promotion); /* The freeze killed the promotion's check, too. */
         unit_plan_checks(u->copy.promotion);
     }
 }
 
-static void log_and_report(struct unit *u, enum log_level level, const char *what, uint32_t ms)
+static void log_transition(struct unit *u, enum log_level level, const char *what, uint32_t ms)
 {
     const struct log_about about = {u->group, u->name, u->env->node, u->operation};
 
@@ -141,7 +141,7 @@ void unit_report_suspension(struct unit *u)
     if (!u->suspension.is_news || !unit_is_suspended(u))
         return;
     u->suspension.is_news = false;
-    log_and_report(u, LOG_WARN_, "suspended; it is killed unless the lease is renewed within",
+    log_transition(u, LOG_WARN_, "suspended; it is killed unless the lease is renewed within",
                    u->life->suspension.limit_ms);
 }
 
@@ -160,7 +160,7 @@ static void on_resumed(struct unit *u)
     s->phase = PHASE_RUNNING;
     s->lasted_ms = (uint32_t)MIN(clock_boot_ms() - s->since_ms + 1, UINT32_MAX);
     u->life->context.suspended = false;
-    log_and_report(u, LOG_INFO_, "resumed after", s->lasted_ms);
+    log_transition(u, LOG_INFO_, "resumed after", s->lasted_ms);
     if (u->state == MONITOR_ONLINE) {
         unit_plan_checks(u);
         unit_start_next_copy_action(u);
@@ -198,7 +198,7 @@ void unit_on_suspension(enum suspension_news news, const char *text, void *data)
     struct unit *u = data;
 
     if (u->state == MONITOR_TERMINATING) {
-        if (news == SUSPENSION_ABANDONED && !u->terminated) /* Its graceful stop is over. */
+        if (news == SUSPENSION_ABANDONED && !u->terminated) /* Give up the graceful stop. */
             unit_kill_overdue(u);
         return;
     }

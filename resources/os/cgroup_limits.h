@@ -23,7 +23,7 @@ enum cgroup_limit {
 
 /* A zeroed struct limits nothing. */
 struct cgroup_limits {
-    char *dirs[LIMIT_COUNT];    /* Owned; NULL: no such limit. */
+    char *dirs[LIMIT_COUNT];    /* The cgroup directory of each limit (owned); NULL: not set. */
     const char *unified;        /* The entry of `dirs` that is cgroup v2; NULL: none. */
 };
 

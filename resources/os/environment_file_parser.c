@@ -17,7 +17,7 @@ struct parser {
     unsigned line;
     char *value; /* Buffer for a value, as large as the whole text. */
     /* The remaining members describe the current line. */
-    size_t len;          /* Of `value`. */
+    size_t len;          /* Length of `value`. */
     size_t kept;         /* `len` without the unquoted spaces at its end. */
     const char *warning; /* The line's first warning; NULL: none. */
     const char *error;

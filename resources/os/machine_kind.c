@@ -93,7 +93,7 @@ static bool machine_shows_hypervisor(const char *root)
         "/sys/hypervisor/type",       "/sys/bus/virtio/devices/*",
         "/sys/bus/vmbus/devices/*",   "/sys/bus/acpi/devices/QEMU*",
         DEVICE_TREE "hypervisor",     DEVICE_TREE "fw-cfg*",
-        DEVICE_TREE "ibm,partition*", "/proc/sysinfo", /* Partitions of POWER and s390. */
+        DEVICE_TREE "ibm,partition*", "/proc/sysinfo", /* Logical partitions on POWER and s390. */
     };
     static const char *const descriptions[] = {
         DMI "sys_vendor",  DMI "product_name",       DMI "board_vendor",

@@ -105,9 +105,9 @@ uint64_t netlink_packets_received(const struct nlmsghdr *m)
     struct rtnl_link_stats64 stats = {0};
     const void *found = NULL;
 
+    /* The statistics struct is longer in newer kernels. */
     for (size_t len = BYTES_MIN; found == NULL && len <= BYTES_MAX; len += sizeof(uint64_t))
-        found =
-            netlink_find(m, sizeof(struct ifinfomsg), IFLA_STATS64, len); /* Kernels add more. */
+        found = netlink_find(m, sizeof(struct ifinfomsg), IFLA_STATS64, len);
     if (found != NULL)
         memcpy(&stats, found, BYTES_MIN);
     return stats.rx_packets > stats.multicast ? stats.rx_packets - stats.multicast : 0;

@@ -42,14 +42,15 @@ static const char *secrets_root_directory(struct arena *a)
     return arena_printf(a, "/dev/shm/holdfast-secrets-%u", (unsigned)geteuid());
 }
 
-static const char *name_prefix(const char *dir, struct arena *a)
+static const char *secrets_dir_prefix(const char *dir, struct arena *a)
 {
     return arena_printf(a, "%016" PRIx64 "-", digest_bytes(dir, strlen(dir)));
 }
 
 const char *secret_files_dir(const char *dir, uint64_t id, struct arena *a)
 {
-    return arena_printf(a, "%s/%s%" PRIu64, secrets_root_directory(a), name_prefix(dir, a), id);
+    return arena_printf(a, "%s/%s%" PRIu64, secrets_root_directory(a), secrets_dir_prefix(dir, a),
+                        id);
 }
 
 const char *credentials_directory(const char *dir, struct arena *a)
@@ -60,7 +61,7 @@ const char *credentials_directory(const char *dir, struct arena *a)
 /* ------------------------------------------------------------------- writing */
 
 struct owner {
-    uid_t uid; /* -1, as for chown(): keep the creator's. */
+    uid_t uid; /* -1: leave the file's owner unchanged, as in chown(). */
     gid_t gid;
     mode_t mode;
 };
@@ -217,8 +218,8 @@ void credentials_remove(const char *dir)
     struct arena a = {0};
 
     if (dir != NULL && file_is_private_directory(secrets_root_directory(&a))) {
-        unlink(
-            arena_printf(&a, "%s/" VALUES, dir)); /* First: this file marks the rest as complete. */
+        /* Remove this file first: it marks the directory as complete. */
+        unlink(arena_printf(&a, "%s/" VALUES, dir));
         remove_directory_with_files(credentials_directory(dir, &a));
         remove_directory_with_files(dir);
     }
@@ -228,7 +229,7 @@ void credentials_remove(const char *dir)
 void credentials_remove_all(const char *dir)
 {
     struct arena a = {0};
-    const char *top = secrets_root_directory(&a), *prefix = name_prefix(dir, &a);
+    const char *top = secrets_root_directory(&a), *prefix = secrets_dir_prefix(dir, &a);
     DIR *list = file_is_private_directory(top) ? opendir(top) : NULL;
     const struct dirent *entry;
 

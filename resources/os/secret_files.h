@@ -27,7 +27,7 @@ const char *credentials_directory(const char *dir, struct arena *a);
 /* The user who must be able to read a resource's secret files. */
 struct credentials_reader {
     const char *user; /* NULL: the user of the monitor process. */
-    const gid_t *gid; /* NULL: the user's. */
+    const gid_t *gid; /* NULL: use the primary group of `user`. */
     /* The reader is unknown, and gets the directory as a mount. The files are world-readable, but
      * only the monitor process's user can reach them through `dir`. */
     bool through_mount;
@@ -38,7 +38,7 @@ struct credentials_reader {
 bool credentials_write(const char *dir, struct secrets *s, const struct credentials_reader *r);
 /* Add the secrets that credentials_write() stored in `dir` to `s`. False if it did not finish. */
 bool credentials_reload(const char *dir, struct secrets *s);
-void credentials_remove(const char *dir); /* NULL is fine. */
+void credentials_remove(const char *dir); /* Does nothing if `dir` is NULL. */
 /* Remove the secrets directories that earlier monitor processes of `dir` have left. */
 void credentials_remove_all(const char *dir);
 

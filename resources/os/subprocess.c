@@ -19,7 +19,7 @@ struct subprocess {
     uv_shutdown_t shutdown;
     char piece[8192];
     unsigned open_handles;
-    unsigned open_streams; /* Output and errors, while they are read. */
+    unsigned open_streams; /* How many of stdout and stderr are still being read. */
     bool runs, closing;
     int end;
 };

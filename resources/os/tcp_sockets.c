@@ -5,7 +5,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include <linux/bpf.h> /* For the states: <netinet/tcp.h> has too short a struct tcp_info. */
+#include <linux/bpf.h> /* For TCP states; the struct tcp_info of <netinet/tcp.h> is too short. */
 #include <linux/sock_diag.h>
 #include <linux/tcp.h>
 
@@ -71,7 +71,7 @@ static void on_socket_message(const struct nlmsghdr *m, void *data)
     w->visit(&s, w->data);
 }
 
-static int walk_family(uint8_t family, struct walk *w)
+static int visit_sockets_of_family(uint8_t family, struct walk *w)
 {
     const struct inet_diag_req_v2 fixed = {
         .sdiag_family = family,
@@ -93,9 +93,9 @@ int tcp_sockets_walk(bool in_detail, void (*visit)(const struct tcp_socket *s, v
                      void *data)
 {
     struct walk w = {in_detail, visit, data};
-    int error = walk_family(AF_INET, &w);
+    int error = visit_sockets_of_family(AF_INET, &w);
 
-    return error != 0 ? error : walk_family(AF_INET6, &w);
+    return error != 0 ? error : visit_sockets_of_family(AF_INET6, &w);
 }
 
 /* If the connection has gone, the kernel's lookup finds its listener. But the socket cookie in `id`

@@ -10,7 +10,7 @@
 #include <linux/inet_diag.h>
 
 struct tcp_socket {
-    struct in6_addr local, peer; /* See ipv6_mapped_address(). */
+    struct in6_addr local, peer; /* IPv4 addresses are mapped into IPv6. */
     bool is_closing; /* This side has closed the connection; the FIN is not acknowledged. */
     struct inet_diag_msg kernel;
 
@@ -18,7 +18,7 @@ struct tcp_socket {
     bool is_listener;
     bool is_unused;    /* An accepted connection on which neither side has sent a byte. */
     bool awaits_ack;   /* Packets are under way to the peer. */
-    uint32_t quiet_ms; /* Since the peer's last ACK. */
+    uint32_t quiet_ms; /* Time since the peer's last ACK. */
     uint32_t rtt_ms;
 };
 

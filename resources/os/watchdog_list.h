@@ -16,7 +16,7 @@ struct watchdog_list {
     struct watchdog_entry {
         char path[WATCHDOG_PATH_BYTES];
         bool is_softdog;
-    } entries[WATCHDOGS_MAX]; /* Hardware comes first. */
+    } entries[WATCHDOGS_MAX]; /* Hardware watchdogs come before softdog. */
     unsigned count;
     bool has_hardware;  /* The machine has a hardware watchdog, usable or not. */
     bool softdog_helps; /* The module softdog is not loaded, and would add an entry. */

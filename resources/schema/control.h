@@ -45,7 +45,7 @@ struct control_answer {
     bool refused; /* No handler has seen the control, or will, so a retry is safe. */
 };
 
-/* The answer is borrowed during the call. */
+/* Callback for the reply to a control request. `answer` is valid only during the call. */
 typedef void (*control_done)(const struct control_answer *answer, void *data);
 
 /* Get the function number of a control code: bits 2 to 19. */

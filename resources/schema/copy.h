@@ -19,8 +19,8 @@ enum copy_action { COPY_IDLE, COPY_PROMOTE, COPY_DEMOTE, COPY_NOTIFY };
  * monitor process would drop a separate key, but passes `meta` on to the new driver. */
 #define COPY_META_RECOVERS "last_primary=true\n"
 
-/* The settings of a copy in an order. `meta` and `lists` are lines of NAME=VALUE, each with a
- * newline, that an agent gets under OCF_RESKEY_CRM_meta_. Each text may be NULL. */
+/* The clone settings in a request. `meta` and `lists` are lines of NAME=VALUE, each with a newline,
+ * that an agent gets under OCF_RESKEY_CRM_meta_. Each text may be NULL. */
 struct copy_terms {
     /* The first three members are fixed when the copy starts. */
     const char *instance; /* The resource's name in its set; NULL: the resource is no copy. */
@@ -34,7 +34,7 @@ struct copy_terms {
     uint32_t instruction; /* In a demote: the API caller's stop instruction; 0: none. */
 };
 
-/* Write and read the entry `copy` of an order; all 0 if missing. Texts borrow from `order`. */
+/* Write and read a request's clone settings; all 0 if missing. Strings borrow from `order`. */
 void copy_terms_write(const struct copy_terms *terms, struct sink *s);
 struct copy_terms copy_terms_read(const struct value *order);
 

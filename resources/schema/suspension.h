@@ -18,14 +18,13 @@ enum suspend_rating {
 
 struct suspendability {
     enum suspend_rating rating;
-    const char *why; /* Unless BY_DEFAULT: a clause such as "it has a StopCommand". */
+    const char *why; /* The reason for a rating below SUSPEND_BY_DEFAULT: "it has a StopCommand". */
 };
 
 /* A callback for type.suspension: the type can be suspended, whatever its properties. */
 struct suspendability type_always_suspends(const struct type *t, const struct value *properties,
                                            uint32_t budget_ms);
-/* A callback for type.suspension, for a type that has a TerminateBudget only if the user wants a
- * graceful stop. */
+/* A callback for type.suspension: a TerminateBudget means that the user wants a graceful stop. */
 struct suspendability type_suspends_without_budget(const struct type *t,
                                                    const struct value *properties,
                                                    uint32_t budget_ms);

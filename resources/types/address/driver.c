@@ -34,13 +34,13 @@ enum { RENEWALS_PER_LIFETIME = 3, FIRST_PAUSE_MS = 250, CONFLICT_PAUSE_MS = 50 }
 enum { RESTORE_PERIOD_MS = 60000, RESTORE_PROBE_MS_MAX = 1000 };
 enum { PROBES_AFTER_CONFLICT = 3, SILENCE_MS = 2500, HANDOVER_PROBE_MS = 24 };
 enum { TOPIC_CONFLICT, TOPIC_REMOVED, TOPIC_AMBIGUOUS, TOPIC_CARRIER };
-enum { TOPIC_ROUTES = TOPIC_AMBIGUOUS }; /* Topics are limited to four; these two rarely meet. */
+enum { TOPIC_ROUTES = TOPIC_AMBIGUOUS }; /* Two rare notices share a topic: there are only four. */
 
 /* Each driver process serves one resource, so static variables hold that resource's state. */
 static struct hold hold;
 static char address_text[INET6_ADDRSTRLEN], interface_name[IF_NAMESIZE];
 static struct neighbours neighbours = {.fd = -1, .hold = &hold};
-static int changes = -1; /* See interfaces_watch(). */
+static int changes = -1; /* Socket that reports changes of network interfaces. */
 static unsigned announced;
 static uint64_t renew_ms, announce_ms; /* When the next renewal and announcement are due. */
 static uint64_t expiry_ms;   /* The kernel keeps the address at least until then; 0: unknown. */
@@ -150,7 +150,7 @@ static enum driver_outcome track_link_state(struct driver *d, struct interface *
     uint64_t now_ms = clock_boot_ms(), began_ms = outage.began_ms;
     int error = interface_get(hold.address.interface, ret);
 
-    if (error == ENODEV) /* See follow_recreated_interface(). */
+    if (error == ENODEV) /* Treat a deleted interface as down: ifup may recreate it. */
         *ret = (struct interface){0};
     else if (error != 0)
         return fail_with_errno("check the link for", error);
@@ -431,7 +431,7 @@ static enum driver_outcome wait_until_address_unused(struct driver *d)
     return error == 0 ? DRIVER_DONE : fail_with_errno("check for duplicates of", error);
 }
 
-static enum driver_outcome hold_and_add_address(struct driver *d, bool *ret_found)
+static enum driver_outcome record_and_add_address(struct driver *d, bool *ret_found)
 {
     struct assigned_list list;
     int error = interfaces_list_addresses(hold.address.family, &d->call, &list);
@@ -443,7 +443,7 @@ static enum driver_outcome hold_and_add_address(struct driver *d, bool *ret_foun
     if (!holds_take(d->holds, &hold))
         return fail_with_errno("write the cleanup record for", errno);
     const struct assigned *found = place_find_ip(&list, &hold);
-    if (found != NULL && found->tentative) /* A renewal leaves the address tentative. */
+    if (found != NULL && found->tentative) /* Re-add the IP: renewed, it would stay tentative. */
         hold_address_remove(&hold);
     if ((error = renew_address(d, &list)) != 0) {
         if (error == EPERM) /* The guardian would try forever to remove the address. */
@@ -472,7 +472,7 @@ static enum driver_outcome add_address_when_unused(struct driver *d, bool *ret_f
     if (d->last_run != 0 && conflict_detection_is_on(d) &&
         !type_has(d->type, d->properties, "ProbeTime") &&
         neighbours_probe(&neighbours, HANDOVER_PROBE_MS, mac) == 0) {
-        if ((outcome = hold_and_add_address(d, ret_found)) != DRIVER_DONE ||
+        if ((outcome = record_and_add_address(d, ret_found)) != DRIVER_DONE ||
             (outcome = maintain_address(d)) != DRIVER_DONE)
             return outcome;
         if (neighbours_probe(&neighbours, driver_number(d, "ProbeTime") - HANDOVER_PROBE_MS, mac) ==
@@ -483,7 +483,7 @@ static enum driver_outcome add_address_when_unused(struct driver *d, bool *ret_f
         restart_announcements();
     }
     outcome = wait_until_address_unused(d);
-    return outcome == DRIVER_DONE ? hold_and_add_address(d, ret_found) : outcome;
+    return outcome == DRIVER_DONE ? record_and_add_address(d, ret_found) : outcome;
 }
 
 static enum driver_outcome address_online(struct driver *d)
@@ -493,7 +493,7 @@ static enum driver_outcome address_online(struct driver *d)
 
     if (!holds_find(d->holds, HOLD_ADDRESS, &hold)) {
         outcome = place_choose_interface(d, &hold);
-        if (!place_address_is_link_local(&hold)) /* Link-local: tied to the interface index. */
+        if (!place_address_is_link_local(&hold)) /* A link-local IP is tied to the interface id. */
             if_indextoname(hold.address.interface, hold.path);
     }
     if (outcome == DRIVER_DONE)
@@ -531,7 +531,7 @@ static enum driver_outcome continue_existing_run(struct driver *d, bool was_susp
     if (outcome == DRIVER_DONE && !routes_start_watching(d, &hold, TOPIC_ROUTES))
         outcome = fail_with_errno("watch the routes of", errno);
     if (outcome == DRIVER_DONE && was_suspended)
-        outcome = hold_and_add_address(d, &found);
+        outcome = record_and_add_address(d, &found);
     return outcome == DRIVER_DONE ? begin_maintaining_address(d) : outcome;
 }
 
@@ -597,7 +597,7 @@ static enum driver_outcome address_probe(struct driver *d, enum presence *ret)
         return fail_with_errno("look for", error);
     *ret = place_is_on_any_interface(&list, &hold) ? PRESENCE_RUNNING : PRESENCE_STOPPED;
     if (*ret == PRESENCE_STOPPED && value_is_true(d->question, "released"))
-        place_write_released_marker(d, &hold); /* The other cluster manager may move it here. */
+        place_write_released_marker(d, &hold); /* Another cluster manager may move the IP here. */
     return outcome == DRIVER_DONE ? address_could_start(d) : outcome;
 }
 

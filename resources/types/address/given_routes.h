@@ -7,8 +7,8 @@
 
 struct given_route {
     struct given_address destination; /* Family 0: the default route of any family. */
-    struct given_address gateway;     /* Family 0: none. */
-    uint32_t table;                   /* 0: the main one. */
+    struct given_address gateway;     /* The family is 0 if the route has no gateway. */
+    uint32_t table;                   /* The routing table; 0: the main table. */
 };
 
 /* Parse an item of the property Routes, or of Source, which has only a destination. */

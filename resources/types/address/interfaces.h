@@ -12,7 +12,7 @@ struct interface {
     bool up, carrier;
     bool has_neighbours; /* The interface is an Ethernet that uses ARP. */
     uint8_t mac[ETH_ALEN];
-    uint64_t packets; /* netlink_packets_received(). */
+    uint64_t packets; /* Packets received, not counting multicasts. */
 };
 
 /* An IP address that is assigned to a network interface. */

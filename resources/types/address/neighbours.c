@@ -222,7 +222,7 @@ int neighbours_probe(const struct neighbours *n, uint32_t ms, uint8_t ret_mac[ET
 {
     struct pollfd answer = {.fd = n->fd, .events = POLLIN};
 
-    discard_received_packets(n); /* Answers to earlier probes. */
+    discard_received_packets(n); /* Late answers to earlier probes must not count. */
     for (unsigned i = 0; i < PROBES; i++) {
         if (!neighbours_send_probe(n))
             return errno;

@@ -13,7 +13,7 @@
 
 struct neighbours {
     int fd;                  /* A packet socket; close() on it takes about 10 ms. */
-    const struct hold *hold; /* The address; borrowed. */
+    const struct hold *hold; /* The cleanup record with the IP address; borrowed. */
     uint8_t mac[ETH_ALEN];   /* The MAC address of the IP address's interface. */
 };
 

@@ -9,7 +9,7 @@
 
 /* A zeroed struct means that the link has never been down. */
 struct outage {
-    uint64_t began_ms; /* 0: the link works. */
+    uint64_t began_ms; /* When the current outage began; 0: the link is up. */
     uint64_t noted_ms;
     uint64_t used_ms; /* Accumulated downtime, up to the limit, as of `noted_ms`. */
 };

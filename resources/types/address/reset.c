@@ -22,7 +22,7 @@ struct search {
     const struct hold *hold;
     uint64_t began_ms;
     struct bytes own;   /* The inodes of the daemon's sockets, as uint32_t. */
-    struct bytes found; /* Each a struct tcp_socket. */
+    struct bytes found; /* The connections to reset: an array of struct tcp_socket. */
     bool is_sending;    /* A connection closed by the service still has data for a live client. */
 };
 

@@ -45,7 +45,7 @@ static bool read_multipath(struct route *r, const struct rtattr *all)
     return true;
 }
 
-/* Returns false if the route has more than a struct route can hold. */
+/* Copy a netlink attribute into `r`. Returns false if it does not fit into a struct route. */
 static bool read_attribute(struct route *r, const struct rtattr *attribute)
 {
     size_t len = attribute->rta_len - sizeof *attribute;
@@ -78,7 +78,7 @@ static bool read_attribute(struct route *r, const struct rtattr *attribute)
 static bool read_route(const struct nlmsghdr *m, struct route *ret)
 {
     *ret = (struct route){.fixed = *(const struct rtmsg *)(const void *)(m + 1)};
-    ret->fixed.rtm_flags &= RTNH_F_ONLINK; /* Other flags are states, which no request may have. */
+    ret->fixed.rtm_flags &= RTNH_F_ONLINK; /* The kernel refuses status flags in a request. */
     for (size_t at = NLMSG_SPACE(sizeof ret->fixed); at + sizeof(struct rtattr) <= m->nlmsg_len;) {
         const struct rtattr *attribute = (const void *)((const uint8_t *)m + at);
 
@@ -160,14 +160,14 @@ void route_table_attach_filter(int fd, const struct route_facts *f)
         BPF_STMT(BPF_LD | BPF_H | BPF_ABS, offsetof(struct nlmsghdr, nlmsg_type)),
         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, htons(RTM_NEWLINK), 6, 0),
         BPF_STMT(BPF_LD | BPF_B | BPF_ABS, NLMSG_HDRLEN + offsetof(struct rtmsg, rtm_table)),
-        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, RT_TABLE_LOCAL, 5, 0), /* Each address changes it. */
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, RT_TABLE_LOCAL, 5, 0), /* Ignore the local table. */
         BPF_STMT(BPF_LD | BPF_B | BPF_ABS, NLMSG_HDRLEN + offsetof(struct rtmsg, rtm_protocol)),
         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, RTPROT_ZEBRA, 4, 0),
         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, RTPROT_BIRD, 3, 0),
         BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, RTPROT_BGP, 2, 0),
         BPF_STMT(BPF_RET | BPF_K, UINT32_MAX),
         BPF_STMT(BPF_RET | BPF_K, 0),
-        /* The route is a routing daemon's. */
+        /* The remaining steps filter the routes of routing daemons. */
         BPF_STMT(BPF_LD | BPF_B | BPF_ABS, NLMSG_HDRLEN + offsetof(struct rtmsg, rtm_dst_len)),
         BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, 16, 1, 0),
         BPF_STMT(BPF_RET | BPF_K, route_plan_is_needed(f) ? UINT32_MAX : 0),

@@ -15,8 +15,8 @@ enum { TENTATIVE_PAUSE_MS = 2, TENTATIVE_TRIES = 100 };
 
 /* Each driver process serves one resource, so static variables hold that resource's state. */
 static struct route_list foreign; /* The node's routes, as last read. */
-static struct route bypass;       /* See route_table_read(). */
-static struct route_list listed;  /* As in the file: Holdfast's routes, then remembered ones. */
+static struct route bypass;       /* A routing daemon's route to which Source is not applied. */
+static struct route_list listed;  /* The saved routes: Holdfast's own, then others to restore. */
 static uint8_t peers[PEERS_MAX][16];
 static struct route_facts facts = {.foreign = &foreign};
 static int changes = -1;
@@ -94,7 +94,7 @@ static void read_peer_addresses(struct driver *d, uint32_t limit_ms)
         if (strcmp(value_text(node, "name"), d->node) == 0)
             continue;
         add_peer_address(node, "address", found, &count);
-        add_peer_address(node, "reached_at", found, &count); /* A name may lead to a NAT gateway. */
+        add_peer_address(node, "reached_at", found, &count); /* The peer may be behind NAT. */
         VALUE_EACH (link, value_get(node, "interfaces"))
             add_peer_address(link, "address", found, &count);
     }
@@ -120,7 +120,7 @@ static bool has_address_as_source(const struct route *r)
 }
 
 /* Find a node route with the destination and table of `r`, and its gateway if `same_way`. */
-static const struct route *find_similar(const struct route *r, bool same_way)
+static const struct route *find_similar_route(const struct route *r, bool same_way)
 {
     for (const struct route *one = foreign.items; one < foreign.items + foreign.count; one++)
         if (one->table == r->table && one->fixed.rtm_dst_len == r->fixed.rtm_dst_len &&
@@ -151,7 +151,7 @@ static const char *describe_add_failure(struct driver *d, const struct route *r,
                         format_ip(r->destination, &d->call), r->fixed.rtm_dst_len, strerror(error),
                         is_holdfast_route(r)
                             ? "check Routes, Source and the node's routes"
-                            : "it went with the address, so restart the service that adds it");
+                            : "it was deleted with the address; restart the service that adds it");
 }
 
 /* Put the missing routes back, those without a gateway first, and note them in `next`. Returns why
@@ -165,12 +165,13 @@ static const char *restore_missing_routes(struct driver *d, struct route_list *n
 
         if (!r.is_missing || route_address_is_set(r.gateway) != (i >= listed.count))
             continue;
-        const struct route *like = find_similar(&r, true);
+        const struct route *like = find_similar_route(&r, true);
         /* IPv6 has kept the route, and has only cleared its source. */
         bool replaces = r.fixed.rtm_family == AF_INET6 && like != NULL && like->metric == r.metric;
         int error = add_route(d, &r, replaces && has_address_as_source(&r) ? NLM_F_REPLACE : 0);
 
-        if (error != 0 && find_similar(&r, false) != NULL) /* Another route has taken its place. */
+        if (error != 0 &&
+            find_similar_route(&r, false) != NULL) /* A similar route has replaced `r`. */
             continue;
         r.is_missing = error != 0;
         route_list_add(next, &r);
@@ -192,7 +193,7 @@ static void adopt_agent_routes(const struct driver *d)
         add_route(d, r, NLM_F_REPLACE);
     }
     for (const struct route *r = listed.items; r < listed.items + listed.count; r++) {
-        const struct route *like = is_holdfast_route(r) ? find_similar(r, true) : NULL;
+        const struct route *like = is_holdfast_route(r) ? find_similar_route(r, true) : NULL;
 
         for (size_t i = 0; like != NULL && i < facts.route_count; i++)
             if (like->fixed.rtm_protocol == RTPROT_BOOT &&
@@ -307,7 +308,7 @@ bool routes_start_watching(struct driver *d, const struct hold *hold, unsigned n
     route_table_attach_filter(changes, &facts);
     driver_watch(changes);
     has_changed = holds_find(d->holds, HOLD_ADDRESS, NULL);
-    if (!has_changed) /* The file is from an earlier run. */
+    if (!has_changed) /* This is a new start: discard the route list of an earlier run. */
         hold_routes_remove_file(hold);
     hold_routes_load(hold, &listed);
     has_notice =
@@ -319,7 +320,7 @@ bool routes_start_watching(struct driver *d, const struct hold *hold, unsigned n
 
 void routes_on_address_added(bool taken_over)
 {
-    has_changed = taken_over; /* No route needs a new address yet. */
+    has_changed = taken_over; /* No existing route can depend on a newly added address. */
     adopts = taken_over && route_plan_is_needed(&facts);
     was_flushed = listed.count > 0 || route_plan_is_needed(&facts);
 }

@@ -1,7 +1,7 @@
-/* Keeps the routes of an address: those that its properties give (route_plan_compute.h), and those
- * of other programs that the kernel deletes together with the address. The latter are remembered
- * while the address is there, and restored when it returns. A route that cannot be added raises a
- * notice, and is tried again. hold_address_remove() deletes the address's own routes. */
+/* Keeps the routes of an address: those that its properties give (route_plan.h), and those of other
+ * programs that the kernel deletes together with the address. The latter are remembered while the
+ * address is there, and restored when it returns. A route that cannot be added raises a notice, and
+ * is tried again. hold_address_remove() deletes the address's own routes. */
 #ifndef HOLDFAST_RESOURCES_TYPES_ADDRESS_ROUTES_H
 #define HOLDFAST_RESOURCES_TYPES_ADDRESS_ROUTES_H
 

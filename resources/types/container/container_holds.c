@@ -33,7 +33,7 @@ static bool record_path_for_cleanup(struct driver *d, enum hold_kind kind, const
            holds_take(d->holds, &hold);
 }
 
-/* -------------------------------------------------------------------- permit */
+/* --------------------------------------------------------- start permit file */
 
 const char *container_start_permit_path(struct driver *d)
 {
@@ -125,7 +125,7 @@ static const char *slice_path(const char *slice, struct arena *a)
 }
 
 /* Record for cleanup the cgroups that Docker would create with either of its cgroup drivers. */
-static bool hold_docker_cgroups(struct driver *d, const char *top, const json_t *container)
+static bool record_docker_cgroups(struct driver *d, const char *top, const json_t *container)
 {
     const char *id = json_text(json_object_get(container, "Id"));
     const char *parent = json_text(json_nested(container, "HostConfig", "CgroupParent"));
@@ -173,7 +173,7 @@ enum driver_outcome container_hold_before_start(struct driver *d, const json_t *
 
     if (top == NULL && !has_own_pid_namespace(container))
         return refuse_without_cgroup();
-    if (top != NULL && !engine_is_podman(d) && !hold_docker_cgroups(d, top, container))
+    if (top != NULL && !engine_is_podman(d) && !record_docker_cgroups(d, top, container))
         return driver_fail_to_hold(errno);
     return holds_take(d->holds, &undo) ? DRIVER_DONE : driver_fail_to_hold(errno);
 }

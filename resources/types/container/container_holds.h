@@ -1,4 +1,4 @@
-/* The holds (resources/holds/holds.h) with which a guardian kills a container without its engine.
+/* The cleanup records ("holds", holds.h) by which a guardian kills a container without its engine.
  *
  * Invariant: once the guardian has released the holds, the container does not run and cannot begin
  * to, wherever the engine stood in a request to start it, and however late it goes on.

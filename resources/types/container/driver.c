@@ -19,8 +19,8 @@ enum { HEALTH_EVERY_MS = 250, KILL_MS = 2000, UNDO_MS = 10000 };
 
 /* Each driver process serves one resource, so static variables hold that resource's state. */
 static struct container_facts facts;
-static enum health sent_health = HEALTH_UNKNOWN; /* As last sent to the monitor process. */
-static bool engine_is_silent, is_outdated;       /* As of the last check. */
+static enum health sent_health = HEALTH_UNKNOWN; /* The health last reported to the monitor. */
+static bool engine_is_silent, is_outdated;       /* Results of the last health check. */
 
 /* Have wake() called when the container's process exits. Its output is logged from `since_ms`. */
 static enum driver_outcome watch_container(struct driver *d, uint64_t since_ms)
@@ -187,7 +187,7 @@ static enum driver_outcome container_offline(struct driver *d)
             crash = container_query_crash_signal(d, facts.id);
         remove_own_container(d, ENGINE_BRIEF_MS);
     }
-    if (overdue) /* A StopTimeout of 0 asks for the kill. */
+    if (overdue) /* With StopTimeout=0 the kill is intended, and not an error. */
         return driver_set_answer(DRIVER_DONE, limit_ms != 0 ? ERROR_RESOURCE_CALL_TIMED_OUT : 0,
                                  "killed: the container did not stop within StopTimeout");
     if (is_killed_unsignaled)

@@ -16,9 +16,9 @@ enum { ENGINE_BRIEF_MS = 3000 };
 
 struct engine_request {
     const char *method, *path;
-    const json_t *body; /* NULL: none. */
+    const json_t *body; /* The JSON request body; NULL: none. */
     const char *header; /* One more header line; NULL: none. */
-    uint32_t limit_ms;  /* For the whole request; 0: no limit. */
+    uint32_t limit_ms;  /* Timeout of the whole request; 0: no limit. */
     /* Optional callback that gets the body of a successful response as it arrives, and consumes the
      * bytes that it has parsed. */
     void (*receive)(struct bytes *arrived, void *data);

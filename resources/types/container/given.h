@@ -7,7 +7,7 @@
 
 /* An item of the property Ports: a range of `count` consecutive ports. */
 struct given_ports {
-    const char *address; /* "": all of the node's. */
+    const char *address; /* The host address to listen on; "": all addresses. */
     const char *protocol;
     unsigned outside, inside, count;
 };

@@ -14,7 +14,7 @@ struct pull {
     const char *image;
     uint32_t limit_ms;
     uint64_t reported_ms;
-    const char *error; /* NULL: none so far. */
+    const char *error; /* The pull's error message; NULL: no error so far. */
 };
 
 /* Encode in URL-safe base64, which the engines require for a registry login. */
@@ -130,7 +130,7 @@ enum driver_outcome image_ensure_present(struct driver *d)
         return driver_set_answer(DRIVER_NOT_HERE, ERROR_NOT_FOUND,
                                  "the image %s is not on this node; load it, or set Pull=missing",
                                  image);
-    if (d->question != NULL) /* A check never pulls. */
+    if (d->question != NULL) /* A standby check never pulls the image. */
         return found.ok ? DRIVER_DONE
                         : driver_fail(ERROR_NOT_FOUND,
                                       STANDBY_PULLS "the image %s is not on this node", image);

@@ -85,7 +85,7 @@ void output_start_copy(struct driver *d, const struct container_facts *facts, ui
 
     if (fd < 0)
         return;
-    waitpid(-1, NULL, WNOHANG); /* A former follower. */
+    waitpid(-1, NULL, WNOHANG); /* Reap an earlier log follower process. */
     if (fork() == 0) {
         setpgid(0, 0); /* The guardian kills the process group of an exited driver. */
         close(GUARDIAN_DRIVER_LINK);

@@ -150,7 +150,7 @@ static void add_properties(struct driver *d, json_t *spec)
         add_ports(d, spec, *ports);
 }
 
-static void add_start_guard_and_labels(struct driver *d, json_t *spec, const char *permit)
+static void add_permit_mount_and_labels(struct driver *d, json_t *spec, const char *permit)
 {
     json_t *host = json_object_get(spec, "HostConfig"),
            *labels = ensure_member(spec, "Labels", json_object);
@@ -180,7 +180,7 @@ enum driver_outcome spec_build_create_request(struct driver *d, const char *perm
         return outcome;
     }
     add_properties(d, spec);
-    add_start_guard_and_labels(d, spec, permit);
+    add_permit_mount_and_labels(d, spec, permit);
     *ret = spec;
     return DRIVER_DONE;
 }

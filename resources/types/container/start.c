@@ -46,7 +46,7 @@ static const char *copy_container_id(struct driver *d, const json_t *container)
 }
 
 /* Write the cleanup records for container `id`; fail if its process has exited. */
-static enum driver_outcome record_container(struct driver *d, const char *id)
+static enum driver_outcome record_container_for_cleanup(struct driver *d, const char *id)
 {
     struct engine_answer a = inspect_container(d, id);
     struct container_facts facts = {0};
@@ -73,14 +73,15 @@ static enum driver_outcome run_container(struct driver *d, const char *id)
     if (outcome == DRIVER_DONE && engine_is_podman(d)) {
         a = call_engine(d, "prepare the container", "POST",
                         arena_printf(&d->call, "/libpod%s", api_path(d, id, "/init")), NULL);
-        outcome = a.ok ? record_container(d, id) : fail_with_reply(&a, "start the container");
+        outcome =
+            a.ok ? record_container_for_cleanup(d, id) : fail_with_reply(&a, "start the container");
     }
     if (outcome != DRIVER_DONE)
         return outcome;
     a = call_engine(d, "start the container", "POST", api_path(d, id, "/start"), NULL);
     if (!a.ok)
         return fail_with_reply(&a, "start the container");
-    return engine_is_podman(d) ? DRIVER_DONE : record_container(d, id);
+    return engine_is_podman(d) ? DRIVER_DONE : record_container_for_cleanup(d, id);
 }
 
 /* A power cut can leave a container in Podman's storage that its database lacks. It cannot run, but
@@ -116,7 +117,7 @@ static enum driver_outcome create_and_run_container(struct driver *d, const json
     const json_t *warnings;
     struct engine_answer a;
 
-    container_drop_holds(d); /* A former driver may have held a container that is gone now. */
+    container_drop_holds(d); /* Drop a former driver's cleanup records for a removed container. */
     if (outcome == DRIVER_DONE)
         outcome = container_create_start_permit(d);
     if (outcome != DRIVER_DONE)
@@ -139,7 +140,7 @@ static enum driver_outcome take_over_container(struct driver *d, const char *id)
     enum driver_outcome outcome = container_create_start_permit(d);
 
     if (outcome == DRIVER_DONE)
-        outcome = record_container(d, id);
+        outcome = record_container_for_cleanup(d, id);
     if (outcome != DRIVER_DONE)
         return outcome;
     return driver_set_answer(DRIVER_DONE, 0, "taken over: the container was already running");

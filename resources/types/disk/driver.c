@@ -29,7 +29,7 @@
 #include "resources/types/disk/lvm_setup.h"
 
 enum {
-    BRIEF_USE_MS = 1000, /* Programs such as udev's claim a device for a moment. */
+    BRIEF_USE_MS = 1000, /* udev and similar programs open a device exclusively for a moment. */
     POLL_MS = 100,
     CLEAN_UP_MS = 600000, /* Long, as pauses between cleanups would use up the watchdog time. */
 };
@@ -188,7 +188,7 @@ static enum driver_outcome disk_online(struct driver *d)
 
     if (geteuid() != 0)
         return driver_set_answer(DRIVER_NOT_HERE, ERROR_ACCESS_DENIED,
-                                 "only root can guard a disk: holdfastd must run as root");
+                                 "only root can fence a disk: holdfastd must run as root");
     driver_progress(INT32_MAX, "%s to answer", driver_text(d, "Device"));
     if ((outcome = find_device(d, &node)) != DRIVER_DONE ||
         (outcome = claim_disk(d, 0)) != DRIVER_DONE ||

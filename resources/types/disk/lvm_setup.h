@@ -4,7 +4,7 @@
 
 #include "resources/driver/driver.h"
 
-/* `directory` is the disk's directory in sysfs, as in resources/disk/block.h. */
+/* Check that LVM could use the disk whose sysfs directory is `directory`. */
 enum driver_outcome lvm_setup_check(struct driver *d, const char *directory);
 
 #endif

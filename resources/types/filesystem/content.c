@@ -6,7 +6,7 @@
 
 #include "resources/schema/filesystem_kinds.h"
 
-enum { BTRFS_DEVICE_COUNT = 0x10088, F2FS_SECOND_DEVICE = 0xcdd }; /* Offsets in the device. */
+enum { BTRFS_DEVICE_COUNT = 0x10088, F2FS_SECOND_DEVICE = 0xcdd }; /* Byte offsets on the disk. */
 
 static uint64_t read_u64_at(blkid_probe probe, off_t offset)
 {

@@ -6,7 +6,7 @@
 
 struct content {
     bool fits; /* The device has a file system that Type may stand for. */
-    /* Why a disk reservation cannot protect the file system; NULL: it can. A static string. */
+    /* Why a disk reservation cannot protect the file system (a static string), or NULL. */
     const char *obstacle;
 };
 

@@ -39,7 +39,7 @@
 #include "resources/types/filesystem/renumbering.h"
 #include "resources/types/filesystem/size.h"
 
-enum { CLAIM_WAIT_MS = 1000 }; /* Programs such as udev's claim a device for a moment. */
+enum { CLAIM_WAIT_MS = 1000 }; /* udev may open a device exclusively for a moment. */
 
 /* Each driver process serves one resource, so static variables hold that resource's state. */
 static struct hold hold;
@@ -188,7 +188,7 @@ static enum driver_outcome check_other_mounts(struct driver *d, const struct mou
     return DRIVER_DONE;
 }
 
-static enum driver_outcome init_mount_hold(const struct source *s, const char *point)
+static enum driver_outcome init_mount_cleanup_record(const struct source *s, const char *point)
 {
     uint32_t flags = 0;
 
@@ -207,7 +207,7 @@ static enum driver_outcome init_mount_hold(const struct source *s, const char *p
 static enum driver_outcome write_mount_cleanup_record(struct driver *d, const struct source *s,
                                                       const char *point)
 {
-    enum driver_outcome outcome = init_mount_hold(s, point);
+    enum driver_outcome outcome = init_mount_cleanup_record(s, point);
 
     if (outcome != DRIVER_DONE || holds_take(d->holds, &hold))
         return outcome;
@@ -224,7 +224,7 @@ static bool wait_until_device_free(uint32_t ms)
     return true;
 }
 
-static struct hold make_mount_point_hold(void)
+static struct hold make_path_only_cleanup_record(void)
 {
     struct hold bare;
 
@@ -247,7 +247,7 @@ static enum driver_outcome mount_write_protected(struct driver *d, const struct 
 
 static enum driver_outcome mount_device(struct driver *d, const struct source *s, const char *point)
 {
-    const struct hold bare = make_mount_point_hold();
+    const struct hold bare = make_path_only_cleanup_record();
     enum driver_outcome outcome = mounting_fsck_if_needed(d, s);
     struct mount_table mounts;
 
@@ -296,7 +296,7 @@ static enum driver_outcome protect_and_rescan_disk(struct driver *d, struct sour
 
 static enum driver_outcome prepare_and_mount(struct driver *d, struct source *s, const char *point)
 {
-    enum driver_outcome outcome = init_mount_hold(s, point);
+    enum driver_outcome outcome = init_mount_cleanup_record(s, point);
 
     if (outcome == DRIVER_DONE && !wait_until_device_free(CLAIM_WAIT_MS))
         return driver_set_answer(
@@ -366,7 +366,7 @@ static void wait_for_former_driver(struct driver *d)
 }
 
 /* Return whether the device is in use without a cleanup record, so no stop would release it. */
-static bool device_is_used_without_hold(struct driver *d)
+static bool device_is_busy_but_unrecorded(struct driver *d)
 {
     struct hold other;
     const char *node;
@@ -412,7 +412,7 @@ static enum driver_outcome mount_or_take_over(struct driver *d)
         driver_append_answer("; a likely cause: %s", s.doubt);
     if (outcome != DRIVER_DONE || (outcome = watch_mount_table(d)) != DRIVER_DONE)
         return outcome;
-    const struct hold bare = make_mount_point_hold();
+    const struct hold bare = make_path_only_cleanup_record();
     if (s.device != 0)
         holds_drop_one(d->holds, &bare);
     report_mount_suspendable(d);
@@ -428,7 +428,7 @@ static enum driver_outcome filesystem_online(struct driver *d)
 
     if (outcome == DRIVER_DONE)
         outcome = mount_or_take_over(d);
-    return outcome != DRIVER_DONE && device_is_used_without_hold(d) ? DRIVER_NOWHERE : outcome;
+    return outcome != DRIVER_DONE && device_is_busy_but_unrecorded(d) ? DRIVER_NOWHERE : outcome;
 }
 
 static enum driver_outcome filesystem_could_start(struct driver *d)
@@ -472,7 +472,7 @@ static enum driver_outcome filesystem_probe(struct driver *d, enum presence *ret
     if (!mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &d->call, &mounts))
         return driver_fail(error_from_errno(errno), "cannot list the mounts: %s", strerror(errno));
     const struct mount_entry *found = point != NULL ? mount_table_at(&mounts, point) : NULL;
-    *ret = found != NULL || device_is_used_without_hold(d) ? PRESENCE_RUNNING : PRESENCE_STOPPED;
+    *ret = found != NULL || device_is_busy_but_unrecorded(d) ? PRESENCE_RUNNING : PRESENCE_STOPPED;
     if (*ret == PRESENCE_STOPPED)
         return DRIVER_DONE;
     if (found == NULL)

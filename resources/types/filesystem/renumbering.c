@@ -12,7 +12,7 @@ static bool is_same_medium(const struct hold *a, const struct hold *b)
     return a->mount.device == b->mount.device && a->mount.disk_sequence == b->mount.disk_sequence;
 }
 
-static void replace_hold(struct driver *d, struct hold *hold, const struct hold *fresh)
+static void replace_cleanup_record(struct driver *d, struct hold *hold, const struct hold *fresh)
 {
     if (is_same_medium(hold, fresh) || !holds_take(d->holds, fresh))
         return;
@@ -20,7 +20,7 @@ static void replace_hold(struct driver *d, struct hold *hold, const struct hold 
     *hold = *fresh;
 }
 
-static bool held_device_is_mounted(const struct mount_table *mounts, const struct hold *hold)
+static bool recorded_device_is_mounted(const struct mount_table *mounts, const struct hold *hold)
 {
     struct hold now;
 
@@ -39,7 +39,7 @@ void renumbering_drop_missing_device(struct driver *d, struct hold *hold)
         mount_table_at(&mounts, hold->path) == NULL && source_block_device(d, &mounts) == NULL &&
         !hold_mount_device_is_busy(hold) &&
         hold_mount_init(&vacant, hold->path, NULL, HOLD_MOUNT_VACANT))
-        replace_hold(d, hold, &vacant);
+        replace_cleanup_record(d, hold, &vacant);
 }
 
 void renumbering_follow_device(struct driver *d, struct hold *hold)
@@ -50,7 +50,7 @@ void renumbering_follow_device(struct driver *d, struct hold *hold)
     struct stat s;
 
     if (!mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &d->call, &mounts) ||
-        (!is_vacant && (hold->mount.device == 0 || held_device_is_mounted(&mounts, hold))))
+        (!is_vacant && (hold->mount.device == 0 || recorded_device_is_mounted(&mounts, hold))))
         return;
     const char *node = source_block_device(d, &mounts);
     bool is_image = stat(driver_text(d, "Device"), &s) == 0 && S_ISREG(s.st_mode);
@@ -60,5 +60,5 @@ void renumbering_follow_device(struct driver *d, struct hold *hold)
     if (filesystem_can_shut_down(made != NULL ? made->type : driver_text(d, "Type")))
         fresh.mount.flags |= HOLD_MOUNT_SHUTS_DOWN;
     if (made != NULL || is_vacant)
-        replace_hold(d, hold, &fresh);
+        replace_cleanup_record(d, hold, &fresh);
 }

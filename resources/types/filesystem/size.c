@@ -54,7 +54,7 @@ enum driver_outcome size_check_fits_device(struct driver *d, const struct source
     uint8_t head[HEAD_BYTES];
 
     if (fd < 0)
-        return DRIVER_DONE; /* The mount reports that. */
+        return DRIVER_DONE; /* The mount will report that the device cannot be opened. */
     uint64_t needed =
         read(fd, head, sizeof head) == HEAD_BYTES ? read_size_from_superblock(head, s->type) : 0;
     uint64_t present = (uint64_t)lseek(fd, 0, SEEK_END);

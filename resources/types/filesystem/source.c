@@ -44,8 +44,8 @@ static const char *find_loop_dev(const char *image, const struct mount_table *mo
 }
 
 /* Attach the image `s->name`, and make `s` name the loop device. Returns 0 or an errno. mount(8)
- * could do this, but the hold must name the device before it is mounted. Direct I/O keeps writes
- * from lingering in the cache of the file system that has the image. */
+ * could do this, but the cleanup record must name the device before it is mounted. Direct I/O keeps
+ * writes from lingering in the cache of the file system that has the image. */
 static int attach_loop_device(struct source *s, bool read_only, struct arena *a)
 {
     int mode = (read_only ? O_RDONLY : O_RDWR) | O_CLOEXEC;

@@ -8,10 +8,10 @@
 /* The strings are valid until the current driver call returns. */
 struct source {
     const char *name; /* For mount(8): the path of the block device, or else Device. */
-    const char *type; /* "": mount(8) finds it out. */
+    const char *type; /* The file system type; "": mount(8) detects it. */
     dev_t device;     /* 0: the source is not a block device. */
     bool is_bind, is_image;
-    bool is_unique;    /* duplicate_labels_check() is done. */
+    bool is_unique;    /* No other disk has the same label or UUID; this was checked. */
     const char *doubt; /* Why writes may fail, or NULL. */
     /* For an image file that is not mounted yet, a descriptor of its new loop device; else -1. The
      * kernel detaches the image when this is closed and the device is not mounted. */

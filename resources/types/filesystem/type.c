@@ -30,7 +30,7 @@ static const struct type_property properties[] = {
     CHECK_RETRIES(4),
 };
 
-static uint32_t ending_ms_for(const struct type *t, const struct value *set)
+static uint32_t default_terminate_budget_ms(const struct type *t, const struct value *set)
 {
     struct arena a = {0};
     const char *type = type_get_text(t, set, "Type", &a);
@@ -71,7 +71,7 @@ const struct type filesystem_type = {
     .fault = given_check_mount_device,
     .driver = "filesystem",
     .ending_ms = UNMOUNT_MS,
-    .ending_ms_for = ending_ms_for,
+    .ending_ms_for = default_terminate_budget_ms,
     .ends_at_once = true,
     .suspension = get_mount_suspendability,
     .resumes_first = true,

@@ -27,7 +27,7 @@ enum { TOPIC_UNREGISTERED };
 /* Each driver process serves one resource, so static variables hold that resource's state. */
 static struct nsupdate nsupdate;
 static char *update;       /* nsupdate commands that write the desired records; NULL: none. */
-static char *verification; /* nsupdate commands that succeed only if exactly those exist. */
+static char *verification; /* nsupdate commands that test for exactly the desired records. */
 static bool is_registered;
 static unsigned losses;   /* Consecutive verifications that failed after an update. */
 static unsigned server;   /* The position in DnsServers of the present or last attempt. */
@@ -210,7 +210,7 @@ static void handle_nsupdate_result(struct driver *d, const char *why)
         delay_retry(driver_number(d, "RefreshInterval"));
         return;
     }
-    if (is_registered) { /* An update is the remedy for any failed verification. */
+    if (is_registered) { /* The verification has failed: register the DNS records again. */
         is_registered = false;
         server = 0;
         if (++losses < LOSSES_TO_WARN)

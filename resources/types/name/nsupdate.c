@@ -51,7 +51,7 @@ bool nsupdate_is_installed(struct arena *a)
     return false;
 }
 
-static _Noreturn void exit_saying(const char *why)
+static _Noreturn void exit_with_error(const char *why)
 {
     dprintf(STDERR_FILENO, "%s", why);
     _exit(EXIT_EXPLAINED);
@@ -63,7 +63,7 @@ static const char *create_memory_file(const char *bytes, size_t len, struct aren
     int fd = memfd_create("nsupdate", 0);
 
     if (fd < 0 || !file_write_all(fd, bytes, len))
-        exit_saying(arena_printf(a, "nsupdate cannot be given its input: %s", strerror(errno)));
+        exit_with_error(arena_printf(a, "nsupdate cannot be given its input: %s", strerror(errno)));
     return arena_printf(a, "/proc/self/fd/%d", fd);
 }
 
@@ -77,7 +77,7 @@ static _Noreturn void exec_nsupdate(const char *script, const char *const *items
     if (getppid() != driver)
         _exit(EXIT_FAILURE);
     if (!secrets_read_credentials(&secrets, items))
-        exit_saying(secrets.why);
+        exit_with_error(secrets.why);
     const struct secret *key = secrets.first;
     const char *commands = create_memory_file(script, strlen(script), &a);
 
@@ -86,8 +86,9 @@ static _Noreturn void exec_nsupdate(const char *script, const char *const *items
                create_memory_file(key->bytes, key->len, &a), commands, NULL);
     else
         execlp("nsupdate", "nsupdate", "-u1", "-r2", commands, NULL);
-    exit_saying(errno == ENOENT ? NSUPDATE_MISSING
-                                : arena_printf(&a, "nsupdate cannot be run: %s", strerror(errno)));
+    exit_with_error(errno == ENOENT
+                        ? NSUPDATE_MISSING
+                        : arena_printf(&a, "nsupdate cannot be run: %s", strerror(errno)));
 }
 
 bool nsupdate_start(struct nsupdate *n, const char *script, const char *const *secrets)
@@ -161,7 +162,7 @@ bool nsupdate_has_exited(struct nsupdate *n, struct arena *a, const char **ret_e
         *ret_error = NO_ANSWER;
         return true;
     }
-    if (n->len == sizeof n->output - 1) /* nsupdate has not closed its output. */
+    if (n->len == sizeof n->output - 1) /* The buffer is full, and nsupdate may still run. */
         kill(n->pid, SIGKILL);
     waitpid(n->pid, &status, 0);
     close_nsupdate_output(n);

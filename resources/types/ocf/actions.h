@@ -33,16 +33,16 @@ struct instance {
     bool is_killed;       /* In the cleanup, after the guardian process has killed everything. */
     bool expects_demote;  /* The copy got its `pre demote` notification; the demote follows. */
     bool role_is_dead;    /* In the cleanup: the promoted role has died with its processes. */
-    const char *override; /* Not NULL: an assignment that overrides the agent's other variables. */
+    const char *override; /* NAME=VALUE that overrides the agent's other variables, or NULL. */
     const char *tools;    /* Directory of the substitutes for Pacemaker's tools; NULL: none. */
 };
 
 struct request {
     enum action action;
-    const char *name; /* Not NULL: the action has this name, and `action` is ignored. */
+    const char *name; /* An action name to use instead of `action`, or NULL. */
     uint32_t limit_ms;
     uint32_t agent_ms;  /* The timeout passed to the agent; 0: `limit_ms`. */
-    bool within_budget; /* See program.h. */
+    bool within_budget; /* Kill the action early if it would outlast the TerminateBudget. */
     bool recurring;     /* A recurring monitor operation; otherwise it is a probe. */
     const char *lists;  /* Notification lists that replace those of the call, or NULL. */
     uint32_t level;     /* OCF_CHECK_LEVEL; 0: not set. */

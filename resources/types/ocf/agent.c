@@ -13,7 +13,7 @@
 
 #define FAMILY "ocf:"
 
-enum { PART_BYTES_MAX = 120 }; /* So ocf:PROVIDER:AGENT fits into NAME_BYTES_MAX. */
+enum { PART_BYTES_MAX = 120 }; /* Limit for each of PROVIDER and AGENT, so a type name fits. */
 
 const char *agent_root(void)
 {

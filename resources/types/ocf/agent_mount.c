@@ -16,7 +16,7 @@ enum {
     PAUSE_MS = 10,
     SLOW_PAUSE_MS = 200,
     SLOW_AFTER_MS = 250,  /* A forced unmount that takes this long reports what it waits for. */
-    CLAIM_WAIT_MS = 1000, /* Programs such as udev's claim a device for a moment. */
+    CLAIM_WAIT_MS = 1000, /* udev and similar programs open a device exclusively for a moment. */
 };
 
 /* Get the canonical path that the absolute `path` will have once the agent has created it. */
@@ -105,8 +105,8 @@ static bool read_mounts(const struct instance *in, struct mount_table *ret)
 }
 
 /* Fill in a cleanup record for the mount at the agent's `directory`; false if not mounted. */
-static bool find_mount_hold(const struct instance *in, const struct mount_table *mounts,
-                            const struct hold *undo, struct hold *ret)
+static bool build_record_for_mount(const struct instance *in, const struct mount_table *mounts,
+                                   const struct hold *undo, struct hold *ret)
 {
     const char *point = undo->path, *node = get_recorded_device(undo);
     const struct mount_entry *made;
@@ -122,7 +122,7 @@ static bool find_mount_hold(const struct instance *in, const struct mount_table 
 
 /* Fill in a cleanup record for the device, wherever it is mounted. Returns a number that identifies
  * the medium, or 0: once a volume is released, another may get its device number. */
-static uint32_t init_device_hold(const struct hold *undo, struct hold *ret)
+static uint32_t init_device_record(const struct hold *undo, struct hold *ret)
 {
     if (!hold_mount_init(ret, undo->path, get_recorded_device(undo), HOLD_MOUNT_LOOP))
         return 0;
@@ -135,20 +135,20 @@ void agent_mount_record_ownership(const struct instance *in)
     struct mount_table mounts;
 
     if (!holds_find(in->d->holds, HOLD_UNDO, &undo) || !read_mounts(in, &mounts) ||
-        !find_mount_hold(in, &mounts, &undo, &hold) || hold.mount.device == 0)
+        !build_record_for_mount(in, &mounts, &undo, &hold) || hold.mount.device == 0)
         return;
     noted = undo;
-    noted.undo.note = init_device_hold(&undo, &hold);
+    noted.undo.note = init_device_record(&undo, &hold);
     if (noted.undo.note != undo.undo.note && holds_take(in->d->holds, &noted))
         holds_drop_one(in->d->holds, &undo);
 }
 
 /* Fill in a cleanup record for the device, if agent_mount_record_ownership() has found it to belong
  * to the resource and the kernel has not released it. */
-static bool find_device_hold(const struct instance *in, const struct mount_table *mounts,
-                             const struct hold *undo, struct hold *ret)
+static bool build_record_for_device(const struct instance *in, const struct mount_table *mounts,
+                                    const struct hold *undo, struct hold *ret)
 {
-    if (undo->undo.note == 0 || init_device_hold(undo, ret) != undo->undo.note)
+    if (undo->undo.note == 0 || init_device_record(undo, ret) != undo->undo.note)
         return false;
     for (const struct mount_entry *m = mounts->entries; m < mounts->entries + mounts->count; m++)
         if (mount_is_of_device(m, ret->mount.device) && machine_needs_path(in->d, m->point))
@@ -160,8 +160,8 @@ bool agent_mount_find(const struct instance *in, const struct hold *undo, struct
 {
     struct mount_table mounts;
 
-    return read_mounts(in, &mounts) &&
-           (find_mount_hold(in, &mounts, undo, ret) || find_device_hold(in, &mounts, undo, ret));
+    return read_mounts(in, &mounts) && (build_record_for_mount(in, &mounts, undo, ret) ||
+                                        build_record_for_device(in, &mounts, undo, ret));
 }
 
 const char *agent_mount_release(const struct instance *in)
@@ -173,7 +173,7 @@ const char *agent_mount_release(const struct instance *in)
     struct hold undo, hold;
 
     if (!holds_find(in->d->holds, HOLD_UNDO, &undo) || !read_mounts(in, &mounts) ||
-        !find_device_hold(in, &mounts, &undo, &hold))
+        !build_record_for_device(in, &mounts, &undo, &hold))
         return NULL;
     driver_progress(in->d->budget_ms, "the unmount of other mounts of %s", hold.path);
     while (holds_lease_expiry_ms(in->d->holds) == 0 && clock_boot_ms() < end_ms) {

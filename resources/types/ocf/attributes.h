@@ -15,7 +15,7 @@
  * always declared down, and then keeps its transient attributes. So first delete those that this
  * resource changed after lease expiry: a stopped primary must not come back with its old score. */
 struct cluster_view attributes_get_view(struct arena *a);
-/* NULL: the attribute is not set. */
+/* Get an attribute's value; NULL if it is not set. */
 const char *attribute_read(const struct cluster_view *v, struct attribute_key key, struct arena *a);
 /* Set the attribute, or delete it if `value` is NULL. Returns NULL, or why that has failed. */
 const char *attribute_write(const struct cluster_view *v, struct attribute_key key,

@@ -45,7 +45,7 @@ static bool resource_is_clone_instance(void)
     return getenv(COPY_VARIABLE) != NULL;
 }
 
-/* Releases `params`. */
+/* Send an API request to this node's daemon, and release `params`. */
 static struct daemon_answer call_daemon_api(const char *method, struct message *params,
                                             uint32_t limit_ms, struct arena *a)
 {
@@ -62,7 +62,7 @@ static struct daemon_answer call_daemon_api(const char *method, struct message *
 
 /* --------------------------------------------------------------------- reading */
 
-static const struct value *get_list(const struct value *answer, const char *field)
+static const struct value *get_array_or_empty(const struct value *answer, const char *field)
 {
     static const struct value empty = {.type = VALUE_ARRAY};
     const struct value *list = value_get_array(answer, field);
@@ -74,10 +74,11 @@ static struct cluster_view parse_view(enum view_kind kind, const struct value *a
 {
     return (struct cluster_view){.kind = kind,
                                  .index = value_number(answer, "index"),
-                                 .nodes = get_list(answer, "nodes"),
-                                 .attributes = get_list(value_get(answer, "list"), "attributes"),
-                                 .resources = get_list(answer, "resources"),
-                                 .requirements = get_list(answer, "requirements")};
+                                 .nodes = get_array_or_empty(answer, "nodes"),
+                                 .attributes =
+                                     get_array_or_empty(value_get(answer, "list"), "attributes"),
+                                 .resources = get_array_or_empty(answer, "resources"),
+                                 .requirements = get_array_or_empty(answer, "requirements")};
 }
 
 static const char *view_cache_path(enum view_extent extent, struct arena *a)

@@ -41,17 +41,17 @@ void cluster_view_fill_cache(struct arena *a);
 uint64_t cluster_view_lease_end_ms(void);
 
 struct attribute_key {
-    const char *node; /* NULL: the cluster. */
+    const char *node; /* The attribute's node; NULL for a cluster-wide attribute. */
     const char *name;
     bool lasting; /* The attribute is permanent (lifetime "forever"). */
 };
 
-/* NULL: the attribute is not set. */
+/* Get an attribute's value from the view; NULL if it is not set. */
 const char *cluster_view_attribute(const struct cluster_view *v, struct attribute_key key);
 
 struct attribute_change {
     struct attribute_key key;
-    const char *value;    /* NULL: delete it. */
+    const char *value;    /* The new value; NULL deletes the attribute. */
     const char *if_value; /* If not NULL, delete only if the attribute has this value. */
 };
 

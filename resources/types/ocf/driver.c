@@ -65,7 +65,7 @@ static enum driver_outcome load_agent(struct driver *d, bool for_start)
         (!resource.metadata.is_absent || d->copy.promotable ||
          driver_number(d, "Role") != ROLE_NONE))
         return driver_set_answer(DRIVER_NOT_HERE, ERROR_INVALID_DATA, "%s", wrong);
-    if (wrong != NULL) /* A running resource must be checked and stopped all the same. */
+    if (wrong != NULL) /* Even without metadata, a running resource must be checked and stopped. */
         metadata_derive_from_properties(d->properties, &resource.metadata);
     resource.tools = tools_install(d);
     if (resource.tools == NULL && for_start)
@@ -471,8 +471,8 @@ static enum driver_outcome ocf_check(struct driver *d, bool thorough)
     if (d->copy.promotable && has_started) {
         bool is_promoted_unordered = result_runs_promoted(e) && !resource_is_promoted(&resource);
 
-        update_role_record(&resource,
-                           e); /* The daemon knows whether an operator may have promoted it. */
+        /* Record the role as found: only the daemon knows if a manual promotion was allowed. */
+        update_role_record(&resource, e);
         if (is_promoted_unordered)
             report_manual_promotion(d);
     } else if (d->copy.promotable) {

@@ -14,8 +14,7 @@ enum { FILE_BYTES_MAX = 1 << 20 };
 const char *make_run_dir(const char *name, struct arena *a);
 /* Get a runtime directory for this node ($HOLDFAST_FOLDER): a machine may run several nodes. */
 const char *make_node_run_dir(const char *name, struct arena *a);
-/* Read a file of at most FILE_BYTES_MAX bytes from its beginning, and append a NUL. NULL with
- * errno. */
+/* Read a whole file of at most FILE_BYTES_MAX bytes, and append a NUL. NULL with errno. */
 const char *file_read_fd(int fd, struct arena *a);
 const char *file_read(const char *path, struct arena *a);
 

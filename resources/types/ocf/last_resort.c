@@ -150,7 +150,7 @@ void last_resort_remove_leftover(const struct instance *in)
     struct hold hold;
     bool found = find_leftover(in, &hold) && holds_take(in->d->holds, &hold);
 
-    agent_mount_force_unmount(in); /* Always: even a detached mount goes on writing. */
+    agent_mount_force_unmount(in); /* Even if none is found: a detached mount can still write. */
     if (!found || hold.kind == HOLD_MOUNT)
         return;
     holds_release_nonblocking(in->d->holds);

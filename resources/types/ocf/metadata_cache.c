@@ -72,7 +72,7 @@ static const char *run_meta_data(const struct agent *agent, struct arena *a, con
                 arena_printf(a, "OCF_ROOT=%s", agent_root()),
                 arena_printf(a, "OCF_RESOURCE_PROVIDER=%s", agent->provider),
                 arena_printf(a, "OCF_RESOURCE_TYPE=%s", agent->name),
-                "OCF_RESOURCE_INSTANCE=NAME", /* Agents derive default values from this. */
+                "OCF_RESOURCE_INSTANCE=NAME", /* Agents build defaults from the instance name. */
                 "OCF_RA_VERSION_MAJOR=1",
                 "OCF_RA_VERSION_MINOR=1",
                 "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",

@@ -18,7 +18,7 @@ bool resource_is_promoted(const struct instance *in)
 
 void update_role_record(const struct instance *in, struct action_result monitor)
 {
-    /* An agent that drops the promoted role in `pre demote` is fine, and needs its demote. */
+    /* Some agents give up the promoted role in `pre demote`, but still need the demote action. */
     if (!in->d->copy.promotable || (in->expects_demote && resource_is_promoted(in)))
         return;
     if (result_is_promoted(monitor)) {
@@ -132,7 +132,7 @@ static const char *build_notify_lists(const struct instance *in, enum action act
     return text;
 }
 
-/* Only the notification gets lists, not the action: pgsql would take an empty `slave` as real. */
+/* Notify the local agent. The action itself gets no lists: pgsql would trust an empty `slave`. */
 static void notify_locally(struct instance *in, enum action action, bool recovers)
 {
     struct driver *d = in->d;

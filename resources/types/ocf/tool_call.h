@@ -28,9 +28,9 @@ int tool_refuse_option(const struct tool_call *c);
 int tool_refuse_functional_level(const struct tool_call *c);
 int tool_fail(const struct tool_call *c, int status, const char *subject, const char *reason);
 
-const char *tool_getenv(const char *name); /* "" if it is not set. */
-const char *tool_get_meta(const char *name,
-                          struct arena *a); /* OCF_RESKEY_CRM_meta_NAME, or NULL. */
+const char *tool_getenv(const char *name); /* Returns "" if the variable is not set. */
+/* Get the variable OCF_RESKEY_CRM_meta_`name`; NULL if it is not set. */
+const char *tool_get_meta(const char *name, struct arena *a);
 const char *tool_node_name(void);
 bool tool_agent_is(const char *name);
 /* Return whether `node`, which may be NULL, is one of the ways to name this node. */
@@ -42,9 +42,9 @@ static inline const char *either(const char *first, const char *second)
 }
 
 /* The tools of tools_attributes.c and tools_status.c. Each returns its exit status. */
-int tool_crm_attribute(struct tool_call *c); /* Also crm_master. */
+int tool_crm_attribute(struct tool_call *c); /* Also implements crm_master. */
 int tool_attrd_updater(struct tool_call *c);
-int tool_resource_utilization(struct tool_call *c); /* crm_resource, with its options read. */
+int tool_resource_utilization(struct tool_call *c); /* Implements crm_resource --utilization. */
 int tool_crm_resource(struct tool_call *c);
 int tool_crm_node(struct tool_call *c);
 int tool_crm_mon(struct tool_call *c);

@@ -15,7 +15,7 @@
 #define DAMPENING "dampening"
 #define DAMPENED_ATTRIBUTE "dampened-attribute"
 
-/* The path is "" unless the resource is running, for example in a check on a standby node. */
+/* Get the path of the file for a warning; "" if the resource is not running (a standby check). */
 static const char *warning_path(const char *kind, struct arena *a)
 {
     const char *dir = make_node_run_dir("ocf-notes", a), *id = tool_getenv("HOLDFAST_RESOURCE");

@@ -152,7 +152,7 @@ const char *tools_install(struct driver *d)
     /* The agents' library calls crm_mon through $SHELL, in the syntax of bash. */
     if (is_copy && access("/bin/bash", X_OK) == 0)
         setenv("SHELL", "/bin/bash", 1);
-    if (!holds_find(d->holds, HOLD_UNDO, NULL)) { /* The run begins. */
+    if (!holds_find(d->holds, HOLD_UNDO, NULL)) { /* A new start, not a replaced driver. */
         unlink(ban_path(&d->call));
         tool_warnings_clear_for_start(&d->call);
         cluster_view_fill_cache(&d->call);

@@ -25,7 +25,7 @@ static const struct cluster_view files_only = {.kind = VIEW_NONE};
 struct access {
     struct attribute_key key; /* The node name is as the agent gave it. */
     bool deletes;
-    const char *value;          /* To write; NULL: none. */
+    const char *value;          /* The value to write; NULL: none. */
     const char *preset;         /* Default that a query prints if unset; NULL: the query fails. */
     const char *before, *after; /* A query prints these strings around the value. */
 };

@@ -33,16 +33,16 @@ static const struct type_property properties[] = {
     CREDENTIALS,
     TEXTS("ControlActions", "actions that control codes run, each FUNCTION:ACTION, as in 1:reload",
           .fault = given_check_control_action),
-    CHECK_PROBES(5, 5, .is_exact = true), /* Agent parameters may have the same names. */
+    CHECK_PROBES(5, 5, .is_exact = true), /* Match case: agent parameters may have these names. */
     CHECK_RETRIES(4),
 };
 
-static uint32_t ending_ms_for(const struct type *t, const struct value *set)
+static uint32_t default_terminate_budget_ms(const struct type *t, const struct value *set)
 {
     return type_get_dword(t, set, "StopTimeout");
 }
 
-static const char *members_dir(void)
+static const char *ocf_root_dir(void)
 {
     const char *root = getenv("OCF_ROOT");
 
@@ -62,7 +62,7 @@ const struct type ocf_type = {
     .driver = "ocf",
     .control_property = "ControlActions",
     .family = "ocf:",
-    .members_dir = members_dir,
+    .members_dir = ocf_root_dir,
     .ending_ms = 20000,
-    .ending_ms_for = ending_ms_for,
+    .ending_ms_for = default_terminate_budget_ms,
 };

@@ -21,7 +21,7 @@ static uint64_t written_index;
 static uint64_t digest, former_digest;
 static bool is_damaged;
 
-/* Releases `params`. */
+/* Send an API request to this node's daemon, and release `params`. */
 static struct daemon_answer call_daemon_api(struct instance *in, const char *method,
                                             struct message *params)
 {
@@ -218,7 +218,7 @@ bool cluster_write_replication_record(struct instance *in, struct record r)
 {
     if (answer == NULL)
         return false;
-    r.version = value_number(answer, "index"); /* The log index also grows across deletions. */
+    r.version = value_number(answer, "index"); /* Unlike a counter, this survives a deletion. */
     return write_attribute(in, OF_CLUSTER, RECORD_PREFIX,
                            record_format(&in->view, &r, &in->arena)) &&
            in->view.record.version == r.version;

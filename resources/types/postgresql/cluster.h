@@ -31,7 +31,7 @@ bool cluster_state_has_changed(void);
 bool cluster_write_replication_record(struct instance *in, struct record r);
 bool cluster_write_password(struct instance *in, const char *password);
 bool cluster_write_copy_status(struct instance *in);
-bool cluster_write_score(struct instance *in, unsigned score); /* 0: none. */
+bool cluster_write_score(struct instance *in, unsigned score); /* 0 deletes the promotion score. */
 /* Commit the primary's WAL position (0: none) without reloading the cluster state. A node whose
  * disk hangs never applies the write, and without that state the driver cannot detect a hang. */
 bool cluster_write_primary_position(struct instance *in, uint64_t position);

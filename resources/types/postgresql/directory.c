@@ -19,7 +19,7 @@
 #include "resources/types/postgresql/sql.h"
 #include "resources/types/postgresql/tool.h"
 
-#define LINEAGE_FILE "holdfast_lineage" /* In the data directory, so that clones get it. */
+#define LINEAGE_FILE "holdfast_lineage" /* Changes with each forced promotion; clones copy it. */
 /* In DATA.holdfast: the directories of the unfinished clone's tablespaces, one in each line. */
 #define TABLESPACES_FILE "new-tablespaces"
 

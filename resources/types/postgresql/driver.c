@@ -35,7 +35,7 @@ enum {
 
 /* Each driver process serves one copy, so static variables hold that copy's state. */
 static struct instance copy;
-static bool knows_promise; /* The status includes the `fenced` value of a former driver. */
+static bool knows_promise; /* A former driver's `fenced` value has been copied into the status. */
 static uint64_t round_ms;
 
 static bool is_valid_application_name(const char *name)
@@ -74,7 +74,7 @@ static enum driver_outcome init_instance(struct driver *d, bool creates)
     return refuse_on_error(directory_init_paths(&copy, creates));
 }
 
-/* ------------------------------------------------------------------- rounds */
+/* ----------------------------------------------------------- reconcile loop */
 
 static bool load_cluster_state(void)
 {
@@ -98,7 +98,7 @@ static enum driver_outcome run_reconcile_pass(void)
     round_ms = clock_boot_ms();
     enum driver_outcome outcome = reconcile_copy(&copy, NULL);
 
-    if (outcome != DRIVER_DONE && driver_in_maintenance()) /* The copy then stays Online. */
+    if (outcome != DRIVER_DONE && driver_in_maintenance()) /* Keep a failed copy from promotion. */
         cluster_write_score(&copy, 0);
     return schedule_next_reconcile(outcome);
 }

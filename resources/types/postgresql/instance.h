@@ -30,7 +30,7 @@ struct instance {
     char bin[PATH_MAX];
     struct database database;
     struct copy_report report;
-    bool is_behind; /* See FITNESS_BEHIND. */
+    bool is_behind; /* This last primary lacks WAL that it once had: its disk was restored. */
     bool is_busy;   /* A change is in progress, so the driver should poll again soon. */
 
     /* The members below are valid until the next cluster_read_state() or the call's end. */

@@ -59,12 +59,12 @@ static struct {
     uint64_t changed_ms;              /* When the synchronous standbys last had to change. */
     bool is_overridden; /* At the last change, the active setting differed from role.conf. */
     uint64_t admitted_ms, reached_ms;
-    uint64_t promoted_ms; /* 0: the checkpoint after the promotion was requested. */
-    /* Synchronous standbys that the server has but the replication record lacks yet; when all
-     * server processes had read them; and the WAL position a little later. 0: not yet. */
+    uint64_t promoted_ms; /* Time of the promotion; 0 once its checkpoint was requested. */
+    /* `confirming`: synchronous standbys that are not in the replication record yet. `settled_ms`:
+     * when the server had applied them. `barrier`: the WAL position they must reach. 0: not yet. */
     struct standbys confirming;
     uint64_t settled_ms, barrier;
-    uint64_t flushed, flowed_ms;      /* When the WAL last grew, or had no need to. */
+    uint64_t flushed, flowed_ms;      /* Flushed WAL position; when it last grew or was idle. */
     uint64_t acknowledged, served_ms; /* Sum of the standbys' positions; when they last kept up. */
     uint64_t had_standby_ms;          /* When the replication record last listed a standby. */
 } primary;
@@ -180,7 +180,8 @@ static const char *change_standby_setting(struct instance *in, const struct fact
     return server_write_role_conf(in, role);
 }
 
-static void store_if_caught_up(struct instance *in, const struct facts *f, struct standbys desired)
+static void store_standbys_if_caught_up(struct instance *in, const struct facts *f,
+                                        struct standbys desired)
 {
     if (!standbys_equal(primary.confirming, desired))
         primary.settled_ms = primary.barrier = 0;
@@ -208,7 +209,7 @@ static const char *reconcile_standbys(struct instance *in, const struct facts *f
     in->is_busy |= elapsed_ms(primary.changed_ms) < BUSY_MS;
     if (!is_set)
         return change_standby_setting(in, f, desired);
-    store_if_caught_up(in, f, desired);
+    store_standbys_if_caught_up(in, f, desired);
     return NULL;
 }
 

@@ -169,7 +169,7 @@ static enum driver_outcome claim_primary_role(struct instance *in)
                             "restored or has lost writes: another copy must take over"
                           : instance_text(in,
                                           "the copy may lack acknowledged commits: it has "
-                                          "waited in vain for %s",
+                                          "timed out waiting for %s",
                                           c.why));
 }
 
@@ -272,7 +272,7 @@ enum driver_outcome promotion_demote(struct instance *in, enum shutdown_mode mod
         if (mode != SHUTDOWN_IMMEDIATE && server_is_tracked() && !directory_is_full(in))
             server_checkpoint(in);
         if (!server_stop(in, mode))
-            driver_log("the server did not shut down in time, and was stopped in a harder way");
+            driver_log("the server did not shut down in time, so a harder shutdown mode was used");
         if (server_is_tracked() || !server_has_exited_cleanly(in))
             return driver_set_answer(DRIVER_BROKEN, ERROR_RESOURCE_FAILED,
                                      "the server did not shut down, and had to be killed");

@@ -41,11 +41,12 @@ static struct {
     char failure[DRIVER_TEXT_BYTES];
 } repair;
 
-static void start_phase(struct instance *in, enum phase phase, const char *const *argv)
+static void start_repair_phase(struct instance *in, enum phase phase, const char *const *argv)
 {
     repair.phase = phase;
     tool_start(in, &repair.tool, argv);
-    holds_record_program(in->d->holds, MAX(repair.tool.pid, 0)); /* pg_basebackup has a child. */
+    /* Have the tool's process group killed if the driver dies: pg_basebackup forks a child. */
+    holds_record_program(in->d->holds, MAX(repair.tool.pid, 0));
 }
 
 static void fail_repair(const char *what, const char *why)
@@ -70,16 +71,17 @@ static void clone_data(struct instance *in)
     const char *const *discard = repair.phase == PHASE_STOP ? directory_discard_command(in) : NULL;
 
     if (discard != NULL) {
-        driver_log("an earlier clone has not finished: removing its part, and beginning again");
-        start_phase(in, PHASE_DISCARD, discard);
+        driver_log("an earlier clone has not finished: removing its files, and cloning again");
+        start_repair_phase(in, PHASE_DISCARD, discard);
         return;
     }
-    start_phase(in, PHASE_CLONE,
-                argv_join(in,
-                          ARGV("pg_basebackup", "--checkpoint=fast", "--progress", "--no-password",
-                               "--no-manifest", "--dbname", primary_conninfo(in)),
-                          argv_join(in, directory_map_tablespaces(in, primary_conninfo(in)),
-                                    directory_new_options(in))));
+    start_repair_phase(
+        in, PHASE_CLONE,
+        argv_join(in,
+                  ARGV("pg_basebackup", "--checkpoint=fast", "--progress", "--no-password",
+                       "--no-manifest", "--dbname", primary_conninfo(in)),
+                  argv_join(in, directory_map_tablespaces(in, primary_conninfo(in)),
+                            directory_new_options(in))));
 }
 
 static void rewind_data(struct instance *in)
@@ -92,9 +94,9 @@ static void rewind_data(struct instance *in)
     }
     repair.has_rewound = true;
     /* Skip pg_rewind's crash recovery, which would write new WAL on the old timeline. */
-    start_phase(in, PHASE_REWIND,
-                ARGV("pg_rewind", "--no-ensure-shutdown", "--target-pgdata", in->data,
-                     "--source-server", primary_conninfo(in)));
+    start_repair_phase(in, PHASE_REWIND,
+                       ARGV("pg_rewind", "--no-ensure-shutdown", "--target-pgdata", in->data,
+                            "--source-server", primary_conninfo(in)));
 }
 
 static void finish_repair(struct instance *in, const char *what, const char *fault)
@@ -128,9 +130,9 @@ static void advance_repair(struct instance *in, const char *fault)
     } else if (repair.kind == REPAIR_CLONE) {
         clone_data(in);
     } else if (repair.phase == PHASE_STOP) {
-        start_phase(in, PHASE_CHECKPOINT,
-                    ARGV("psql", "-Xwq", "-c", "SET statement_timeout = 0", "-c", "CHECKPOINT",
-                         primary_conninfo(in)));
+        start_repair_phase(in, PHASE_CHECKPOINT,
+                           ARGV("psql", "-Xwq", "-c", "SET statement_timeout = 0", "-c",
+                                "CHECKPOINT", primary_conninfo(in)));
     } else {
         rewind_data(in);
     }
@@ -142,7 +144,7 @@ void repair_begin(struct instance *in, enum repair kind, const char *why)
 
     if (repair.failure[0] != '\0' && elapsed_ms(repair.since_ms) < repair.again_ms)
         return;
-    if (kind != REPAIR_RESTART && repair.clones >= CLONES_MAX) { /* Clones keep directories. */
+    if (kind != REPAIR_RESTART && repair.clones >= CLONES_MAX) { /* Each clone uses disk space. */
         snprintf(repair.failure, sizeof repair.failure,
                  "this copy cannot follow even after %d clones, because %s: raise wal_keep_size in "
                  "Settings, and restart the copy",

@@ -59,7 +59,7 @@ static enum driver_outcome check_server_health(struct instance *in, enum fitness
     else if (fitness == FITNESS_DISK_FULL)
         text = instance_text(in, "the disk of %s or of its WAL is full: free some space", in->data);
     else if (server_is_tracked() && server_last_query_error() != NULL)
-        text = instance_text(in, "Holdfast cannot manage the server, which refuses it: %s",
+        text = instance_text(in, "Holdfast cannot manage the server, which refuses its queries: %s",
                              server_last_query_error());
     else if (in->report.role == ROLE_PRIMARY && server_is_recovering())
         text = "the server has crashed, and is recovering in place";

@@ -36,12 +36,12 @@ enum {
 
 /* Each driver process serves one copy, so a static variable holds that copy's state. */
 static struct {
-    pid_t pid; /* 0: none is known. */
+    pid_t pid; /* The postmaster; 0: no server is tracked. */
     int process;
     off_t log_from;
     struct session session, probe;
     uint64_t alive_ms, probed_ms, worked_ms;
-    uint64_t work; /* See progress_counter(). */
+    uint64_t work; /* The last value of progress_counter(), to detect a hang. */
     bool is_recovering, refuses;
     bool is_untried; /* This driver has started the server, which has not answered yet. */
 } server;
@@ -316,7 +316,7 @@ static bool server_is_making_progress(struct instance *in, const char *what)
 
 /* ----------------------------------------------------------------- queries */
 
-/* Returns NULL if the server does not listen yet. */
+/* Get the connection string for the local server; NULL if the server does not listen yet. */
 static const char *local_conninfo(struct instance *in)
 {
     const char *dir = read_pid_file_line(in, LINE_SOCKET_DIR);

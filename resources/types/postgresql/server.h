@@ -17,8 +17,7 @@ bool server_is_tracked(void);
 bool server_has_exited(uint32_t wait_ms);
 /* Return whether the tracked server has exited, without changing any state. */
 bool server_exit_is_pending(void);
-/* After an unexpected server exit, get its cause, and revert a configuration that may be to
- * blame. */
+/* Get the cause of an unexpected server exit, and revert a configuration that may be to blame. */
 const char *server_diagnose_exit(struct instance *in);
 /* Return whether the exited postmaster has waited for all of its child processes. */
 bool server_has_exited_cleanly(struct instance *in);
@@ -34,8 +33,7 @@ uint64_t server_child_read_count(struct instance *in, pid_t pid);
  * was needed, or if it still runs. */
 bool server_stop(struct instance *in, enum shutdown_mode mode);
 
-/* Run a query as the superuser, for a second at most. Returns the session that has its result, or
- * NULL. */
+/* Run a query as the superuser, for up to 1 s. Returns the session with its result, or NULL. */
 struct session *server_query(struct instance *in, const char *query);
 /* Run a CHECKPOINT, and wait for as long as it makes progress. */
 void server_checkpoint(struct instance *in);

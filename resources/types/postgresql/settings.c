@@ -109,7 +109,7 @@ static void read_settings(struct instance *in, struct reading *r, const char *pa
     }
 }
 
-/* The caller releases the member `text` of the result. */
+/* Read the node's own postgresql.conf. The caller releases the member `text` of the result. */
 static struct reading read_node_settings(struct instance *in)
 {
     struct reading r = {.access_file = instance_text(in, "%s/pg_hba.conf", in->data)};
@@ -188,7 +188,7 @@ static const char *undo_alter_system(struct instance *in, bool *ret_changed)
 
     for (const char *line = NULL; (line = next_line(&rest)) != NULL;) {
         if (setting_is_managed_by_cluster(in, line)) {
-            driver_log("removing %.*s from %s: the cluster keeps that setting",
+            driver_log("removing %.*s from %s: Holdfast manages that setting",
                        (int)given_setting_length(line), line, path);
             has_dropped = *ret_changed = true;
         } else if (*line != '\0') {
@@ -368,7 +368,7 @@ const char *settings_prepare_start(struct instance *in, const char *role, const 
     if (fault != NULL)
         return fault;
     fault = settings_update(in, &changed);
-    if (fault != NULL && access(conf, F_OK) != 0) /* Else start with the last good file. */
+    if (fault != NULL && access(conf, F_OK) != 0) /* Fail only if there is no earlier good file. */
         return fault;
     *ret = argv_join(in, ARGV("postgres", "-D", in->data),
                      ARGV("-c", instance_text(in, "config_file=%s", conf), "-c",

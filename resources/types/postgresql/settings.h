@@ -19,7 +19,7 @@
 /* A setting such as max_connections, which a standby needs at least as high as its primary. */
 struct limit {
     const char *name;
-    const char *label; /* In the output of pg_controldata. */
+    const char *label; /* The setting's label in the output of pg_controldata. */
     uint64_t preset;
 };
 enum { LIMIT_COUNT = 5 };

@@ -13,7 +13,7 @@ struct session {
     PostgresPollingStatusType polling;
     PGresult *result;     /* The last result of the last query. */
     uint64_t answered_ms; /* When the server last finished a query, by clock_boot_ms(). */
-    char error[256];      /* One line, after SQL_FAILED or SQL_UNREACHED. */
+    char error[256];      /* One-line error message, set by SQL_FAILED and SQL_UNREACHED. */
 };
 
 enum sql_outcome {
@@ -23,8 +23,7 @@ enum sql_outcome {
     SQL_UNREACHED, /* The connection has failed, or was refused. The session is closed. */
 };
 
-/* Connect, unless the session is open, and run `query`. A late answer to an earlier query is
- * thrown away. */
+/* Connect if needed, and run `query`. A late answer to an earlier query is discarded. */
 enum sql_outcome sql_run(struct session *s, const char *conninfo, const char *query,
                          uint32_t limit_ms);
 /* Keep waiting for a query that timed out (SQL_SILENT). SQL_FAILED if it was never sent. */

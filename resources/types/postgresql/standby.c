@@ -60,7 +60,7 @@ static struct {
     struct {
         pid_t startup;
         uint64_t received, reads;
-    } woken; /* See startup_process_has_reread_wal(). */
+    } woken; /* The state of the startup process when it was last woken to read WAL. */
     uint64_t stuck_at, stuck_probes;
     struct session probe;
     char last_error[DRIVER_TEXT_BYTES];

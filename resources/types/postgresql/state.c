@@ -9,8 +9,8 @@
 #define NOBODY "\"no standby yet\""
 
 struct field {
-    const char *key; /* NULL ends a list. */
-    size_t offset;   /* Of a uint64_t. */
+    const char *key; /* NULL marks the end of a list of fields. */
+    size_t offset;   /* Offset of the field's uint64_t in its struct. */
 };
 
 static const struct field report_fields[] = {

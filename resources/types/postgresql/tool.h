@@ -9,7 +9,7 @@
 #define ARGV(...) ((const char *const[]){__VA_ARGS__, NULL})
 
 struct tool {
-    pid_t pid; /* 0: none runs. */
+    pid_t pid; /* The program's process; 0: not running. */
     int output;
 };
 

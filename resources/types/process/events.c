@@ -300,7 +300,7 @@ static void on_guardian_process_killed(void *data)
 
     h->context->events->pid(0, h->context->data);
     h->lost = true;
-    h->hurried |= h->context->suspended; /* The group may run elsewhere. */
+    h->hurried |= h->context->suspended; /* Skip StopCommand: the group may run elsewhere. */
     report_failure(h, ERROR_RESOURCE_FAILED, "the resource's guardian process was killed");
 }
 
@@ -318,7 +318,7 @@ static void report_stop_finished(struct handler *h)
         send_status(
             h, HANDLER_FAILED, ERROR_INVALID_DATA,
             "the stop instructions cannot be read; the service was stopped in the default way");
-    else if (h->killed) /* A StopTimeout of 0 asks for the kill. */
+    else if (h->killed) /* With StopTimeout=0 the kill is no error. */
         send_status(h, HANDLER_OFFLINE,
                     process_stop_timeout_ms(h) != 0 ? ERROR_RESOURCE_CALL_TIMED_OUT : 0,
                     arena_printf(&h->arena, "did not stop in StopTimeout (%" PRIu32 " ms): killed",

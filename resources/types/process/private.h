@@ -7,8 +7,8 @@
 
 enum process_state {
     PROCESS_IDLE,
-    PROCESS_STARTING, /* Until the shell runs; with OneShot, until the shell has exited. */
-    PROCESS_WAITING,  /* Until READY=1, if that is needed. */
+    PROCESS_STARTING, /* Waiting for the shell to start; with OneShot, for its exit. */
+    PROCESS_WAITING,  /* Waiting for the service to send READY=1. */
     PROCESS_ONLINE,
     PROCESS_STOPPING,
     PROCESS_TERMINATING,

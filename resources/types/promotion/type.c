@@ -17,5 +17,5 @@ const struct type promotion_type = {
     .properties = properties,
     .property_count = COUNT(properties),
     .ending_ms = 2000,
-    .suspension = type_always_suspends, /* Few copies allow it: node/executor/suspension.c. */
+    .suspension = type_always_suspends, /* If its copy allows it: node/executor/suspension.c. */
 };

@@ -18,7 +18,7 @@ static const struct type_property properties[] = {
     CHECK_RETRIES(4),
 };
 
-static uint32_t ending_ms_for(const struct type *t, const struct value *set)
+static uint32_t default_terminate_budget_ms(const struct type *t, const struct value *set)
 {
     return type_get_dword(t, set, "StopTimeout");
 }
@@ -38,5 +38,5 @@ const struct type script_type = {
     .driver = "script",
     .control_property = "Controls",
     .ending_ms = 10000,
-    .ending_ms_for = ending_ms_for,
+    .ending_ms_for = default_terminate_budget_ms,
 };

@@ -125,7 +125,7 @@ static enum driver_outcome probe_init_script(struct driver *d, const struct serv
     if (r.status != 0)
         return DRIVER_DONE;
     return driver_fail(ERROR_INVALID_STATE,
-                       "%s was started without systemd, so a start of its unit could double it: "
+                       "%s was started without systemd, so its unit could start a second copy: "
                        "restart it with `%s stop` and `systemctl start %s`",
                        s->id, shell_word(script).text, shell_word(s->id).text);
 }

@@ -24,7 +24,7 @@ void companions_release(struct companions *c)
     *c = (struct companions){0};
 }
 
-/* Returns false if another driver has the lock. Other errors show when the start is allowed. */
+/* Returns false only if another driver is starting the unit. Other errors surface later. */
 static bool try_lock_unit_start(struct companions *c, struct driver *d, const char *unit)
 {
     int fd = unit_take_start_lock(d, unit);
@@ -95,7 +95,7 @@ enum driver_outcome companions_wait_until_startable(struct companions *c, struct
 }
 
 /* Install the drop-in of a stopped unit that is a resource, or remove that of a deleted resource. A
- * unit that its own resource will refuse stays as it is. Returns as manager_call(). */
+ * unit that its own resource will refuse stays as it is. Returns 0 or -errno. */
 static int update_pulled_unit_drop_in(struct driver *d, struct manager *m, struct pulled *p)
 {
     struct service *s = &p->unit;
@@ -208,7 +208,7 @@ static bool stop_pulled_in_unit(struct driver *d, struct manager *m, const char 
         if (service_is_down(&s))
             return unit_revoke_shared_permission(d, unit);
         if (service_is_up(&s)) {
-            unit_allow_commands(d, m->unit); /* Pulled-in units share this permit file. */
+            unit_allow_commands(d, m->unit); /* The pulled-in unit's ExecStop needs this file. */
             manager_invoke(m, "StopUnit", "ss", unit,
                            holdfast_is_stopping(m, &d->call) ? "ignore-dependencies" : "replace");
         }
@@ -226,7 +226,7 @@ void companions_stop(struct driver *d, struct manager *m)
     if (m->unit[0] == '\0') /* systemd has not answered yet. */
         return;
     const char **units = list_units_sharing_permission(d, m->unit);
-    /* Cancel starts first: a stop renews the shared permit file, which would let them go on. */
+    /* Cancel pending starts first: a stop recreates the permit file, which would unblock them. */
     if (*units != NULL && !cancel_unit_start(d, m, m->unit))
         return;
     for (const char **unit = units; *unit != NULL; unit++)

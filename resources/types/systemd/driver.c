@@ -143,7 +143,7 @@ static void allow_starts_for_maintenance(struct driver *d)
 /* Allow restarts while the unit is up. Once it is down with no job, only Holdfast may start it. */
 static void allow_restarts_while_unit_is_up(struct driver *d, const struct service *s)
 {
-    if (!manager.changed) /* Otherwise a D-Bus signal may be newer than `s`. */
+    if (!manager.changed) /* Trust `s` only if no D-Bus signal has arrived since it was read. */
         manager.is_idle = service_is_up_without_job(s);
     if (driver_in_maintenance() || (!service_is_up(s) && !holds_find(d->holds, HOLD_PERMIT, NULL)))
         return;
@@ -548,7 +548,7 @@ static void extend_stop_deadline(const struct service *s, uint64_t began_ms)
 }
 
 /* Stop the unit, and wait until it is down. If `patient`, a longer TimeoutStopSec replaces the
- * deadline of the systemd connection. Returns as manager_call(). */
+ * deadline of the systemd connection. Returns 0 or -errno. */
 static int stop_unit(struct driver *d, bool patient, struct service *s)
 {
     int rc = read_unit(d, s);
@@ -559,7 +559,7 @@ static int stop_unit(struct driver *d, bool patient, struct service *s)
         rc = read_unit(d, s);
     if (rc < 0 || (service_is_down(s) && s->job == 0))
         return rc;
-    if (service_is_up(s)) /* An aborted start may have removed the permit file. */
+    if (service_is_up(s)) /* ExecStop needs the permit file, which an aborted start may remove. */
         unit_allow_commands(d, s->id);
     if (strcmp(s->freezer_state, "frozen") == 0) /* systemd 257 cannot stop a frozen unit. */
         manager_invoke(&manager, "ThawUnit", "s", manager.unit);
@@ -669,8 +669,8 @@ static void systemd_clean_up(struct driver *d)
 {
     struct service s;
 
-    /* While a cleanup record exists, the guardian process repeats a cleanup that needs more time. A
-     * unit that was refused has no drop-in, is still up, or is reserved by another resource. */
+    /* Be brief: the guardian repeats the cleanup while a cleanup record exists. Skip a unit whose
+     * start was refused: it has no drop-in, is still up, or is reserved by another resource. */
     manager_set_timeout(&manager, BRIEF_MS);
     if (check_systemd_is_usable() == DRIVER_DONE && read_unit(d, &s) == 0 && !service_is_up(&s) &&
         unit_drop_in_is_loaded(&s, &d->call) && unit_reserve_for_driver(d, s.id))

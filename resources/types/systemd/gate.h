@@ -41,12 +41,11 @@ bool unit_reserve_for_driver(struct driver *d, const char *unit);
 int unit_take_start_lock(struct driver *d, const char *unit);
 
 enum gate_drop_in {
-    GATE_OWN,   /* For the driver's own unit, with its Secrets. */
-    GATE_PLAIN, /* For another resource, which has no Secrets. */
-    GATE_ANY,   /* For another resource; an existing drop-in is kept. */
+    GATE_OWN,   /* The drop-in for the driver's own unit, with its Secrets. */
+    GATE_PLAIN, /* The drop-in for the unit of another resource that has no Secrets. */
+    GATE_ANY,   /* The drop-in for the unit of another resource; an existing one is kept. */
 };
-/* Write the drop-in, have systemd load it if need be, and read `s` again. Returns as
- * manager_call(). */
+/* Write the drop-in, have systemd load it if needed, and reread `s`. Returns 0 or -errno. */
 int unit_load_drop_in(struct driver *d, struct manager *m, struct service *s,
                       enum gate_drop_in kind);
 /* On a standby node, install the drop-in that keeps a stopped unit from starting there. */

@@ -13,7 +13,7 @@
 const char *get_holdfast_service_name(struct arena *a);
 /* Get the name of the helper unit that delays the system shutdown; "" outside a service. */
 const char *handover_helper_unit_name(struct arena *a);
-/* Write and start the helper unit that delays the system shutdown. Returns as manager_call(). */
+/* Write and start the helper unit that delays the system shutdown. Returns 0 or -errno. */
 int handover_start_helper_unit(struct manager *m, struct arena *a);
 /* Return whether `s` is ordered before Holdfast's shutdown helper unit, or there is none. */
 bool unit_has_shutdown_ordering(const struct service *s, struct arena *a);

@@ -52,7 +52,7 @@ static void reopen_journal(struct copy *c, struct arena *a)
     sd_journal_add_match(c->journal, own, strlen(own));
     sd_journal_add_disjunction(c->journal);
     sd_journal_add_match(c->journal, about, strlen(about));
-    sd_journal_add_match(c->journal, "_UID=0", strlen("_UID=0")); /* Any user can set UNIT. */
+    sd_journal_add_match(c->journal, "_UID=0", strlen("_UID=0")); /* Any user could forge UNIT=. */
 }
 
 static const char *journal_field(const struct copy *c, const char *name, struct arena *a)
@@ -65,7 +65,7 @@ static const char *journal_field(const struct copy *c, const char *name, struct 
     return arena_strndup(a, (const char *)data + skip, len - skip);
 }
 
-/* Returns the number of bytes written. */
+/* Write the current journal entry to the resource's log. Returns the number of bytes written. */
 static int copy_journal_entry(struct copy *c, struct arena *a)
 {
     char *text = driver_secrets_redact(journal_field(c, "MESSAGE", a), false), when[32];
@@ -117,7 +117,7 @@ static void copy_new_entries(struct copy *c, bool reopens)
     }
     if (bytes >= ROUND_BYTES_MAX && sd_journal_seek_tail(c->journal) >= 0 &&
         sd_journal_previous_skip(c->journal, LINES_AFTER_SKIP + 1) > 0) {
-        driver_log("lines are left out here: see `journalctl -u %s`", shell_word(c->unit).text);
+        driver_log("journal lines skipped: see `journalctl -u %s`", shell_word(c->unit).text);
         save_cursor(c);
     }
     if (bytes > 0)
@@ -126,7 +126,7 @@ static void copy_new_entries(struct copy *c, bool reopens)
 }
 
 /* Standard input is a socket on which the driver sends how long to wait for the last entries. */
-static _Noreturn void copy_until_finish(struct copy *c)
+static _Noreturn void copy_journal_until_stopped(struct copy *c)
 {
     struct pollfd link = {.fd = STDIN_FILENO, .events = POLLIN};
     unsigned round = 0;
@@ -155,7 +155,7 @@ static _Noreturn void copy_until_finish(struct copy *c)
 static struct {
     pid_t pid;
     int link;
-    char lines[QUOTED_LINES][QUOTED_BYTES]; /* Kept, since each health check repeats the failure. */
+    char lines[QUOTED_LINES][QUOTED_BYTES]; /* The unit's last output, for failure messages. */
 } child = {.link = -1};
 
 static const char *cursor_file_path(struct driver *d)
@@ -183,7 +183,7 @@ void journal_start_copying(struct driver *d, const char *unit)
         close_range(STDERR_FILENO + 1, ~0U, 0); /* The unit locks must end with the driver. */
         if (!file_read_line(c.cursor_file_path, c.position, sizeof c.position))
             snprintf(c.position, sizeof c.position, "@%" PRIu64 "000", clock_wall_ms());
-        copy_until_finish(&c);
+        copy_journal_until_stopped(&c);
     }
     close(ends[1]);
     if (child.link >= 0)

@@ -10,7 +10,7 @@
 
 enum { POLL_MS = 20 };
 
-static struct hold make_parts_cleanup_record(const struct driver *d)
+static struct hold make_dependent_units_record(const struct driver *d)
 {
     struct hold hold = {.kind = HOLD_UNDO};
 
@@ -44,7 +44,7 @@ static const char *dependent_unit_at(const struct service *s, unsigned at)
 
 void parts_update_cleanup_record(struct driver *d, const struct service *s)
 {
-    const struct hold hold = make_parts_cleanup_record(d);
+    const struct hold hold = make_dependent_units_record(d);
     struct service counted = *s;
 
     counted.bound_by = service_is_up(s) ? (const char *[]){NULL} : s->bound_by;
@@ -84,7 +84,7 @@ static bool await_unit_stop(struct driver *d, struct manager *m, const char *par
 
 void parts_stop_dependent_units(struct driver *d, struct manager *m, const struct service *s)
 {
-    const struct hold hold = make_parts_cleanup_record(d);
+    const struct hold hold = make_dependent_units_record(d);
     const char *part;
 
     if (!parts_have_cleanup_record(d))
@@ -97,7 +97,7 @@ void parts_stop_dependent_units(struct driver *d, struct manager *m, const struc
             manager_invoke(m, "StopUnit", "ss", s->id, mode);
     for (unsigned at = 0; (part = dependent_unit_at(s, at)) != NULL; at++) {
         if (!await_unit_stop(d, m, part, 0)) {
-            driver_log("%s or one of its parts has not stopped with %s: see `systemctl list-jobs`",
+            driver_log("%s or a dependent unit has not stopped with %s: see `systemctl list-jobs`",
                        part, s->id);
             return;
         }

@@ -168,7 +168,7 @@ bool cluster_stops_dependency(struct driver *d, struct manager *m, const struct 
         add_units_to_walk(&w, p->unit.part_of, true);
     }
     if (!match_units_to_resources(&w, d, &roster))
-        return w.rc == -ETIMEDOUT; /* The next poll decides. */
+        return w.rc == -ETIMEDOUT; /* After a timeout, assume so until the next poll. */
     for (const struct pulled *p = w.first.next; p != NULL; p = p->next)
         if (p->resource != NULL && (resource_state_is(roster.self, "OfflinePending") ||
                                     resource_state_is(p->resource, "OfflinePending") ||

@@ -17,14 +17,14 @@ struct pulled {
     struct pulled *next;
     struct service unit;
     bool is_required;             /* The start fails without this unit. */
-    const struct value *resource; /* Of the roster; NULL: none. */
+    const struct value *resource; /* The cluster resource that runs the unit; NULL: none. */
     enum pulled_verdict verdict;
     const char *why; /* Why the start is forbidden; follows "resource NAME" in a message. */
 };
 
 /* List the services that a start of `s` pulls in, also indirectly, the required ones first. The
  * list is allocated in the arena. It is empty if the daemon does not answer, so no drop-in or start
- * permission changes then. Returns as manager_call(). */
+ * permission changes then. Returns 0 or -errno. */
 int find_pulled_in_units(struct driver *d, struct manager *m, const struct service *s,
                          struct arena *a, struct pulled **ret);
 

@@ -75,8 +75,8 @@ static void add_units_that_start_service(struct bytes *names, const struct servi
 }
 
 /* Find the nearest unit that starts `s` at boot, or by socket, timer or path, also through others.
- * Being disabled proves nothing: packages and generators link units into targets, too. Returns as
- * manager_call(). */
+ * Being disabled proves nothing: packages and generators link units into targets, too. Returns 0 or
+ * -errno. */
 static int find_autostart(struct driver *d, struct manager *m, const struct service *s,
                           struct starter *ret)
 {

@@ -5,8 +5,7 @@
 #include "resources/driver/driver.h"
 #include "resources/types/systemd/service.h"
 
-/* Return DRIVER_DONE if the unit may be started or taken over; otherwise say why not. Changes
- * nothing. */
+/* Check that the unit may be started or taken over, or fail with the reason. Changes nothing. */
 enum driver_outcome check_unit_is_manageable(struct driver *d, struct manager *m,
                                              const struct service *s);
 /* Like check_unit_is_manageable(), for a timer and the service `s` that it triggers. */

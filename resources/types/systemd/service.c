@@ -223,7 +223,7 @@ static int read_dbus_value(sd_bus_message *reply, const char *signature, struct 
         return read_conditions(reply, a, to);
     if (signature[0] == 'a')
         return skip_array_noting_items(reply, signature + 1, to);
-    if (strcmp(signature, "s") != 0) /* A number; of a job, its path is skipped. */
+    if (strcmp(signature, "s") != 0) /* A number, or a job's id and path; the path is skipped. */
         return sd_bus_message_read(reply, signature, to, NULL);
     rc = sd_bus_message_read(reply, "s", &text);
     *(const char **)to = arena_printf(a, "%s", text);

@@ -87,7 +87,7 @@ static bool unit_pulls_in_service_or_mount(const struct service *s)
         for (const char **name = lists[i]; *name != NULL; name++)
             if (service_has_suffix(*name, ".service") ||
                 (service_has_suffix(*name, ".mount") && strcmp(*name, "-.mount") != 0 &&
-                 strcmp(*name, "tmp.mount") != 0)) /* PrivateTmp= adds it. */
+                 strcmp(*name, "tmp.mount") != 0)) /* PrivateTmp= pulls in tmp.mount. */
                 return true;
     return false;
 }

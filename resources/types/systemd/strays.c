@@ -48,7 +48,7 @@ static const char *find_new_scope(struct search *s, const char *path)
         return NULL;
     path = arena_strndup(a, path, (size_t)(end - path) + strcspn(end, "/"));
     if (service_read(s->manager, strrchr(path, '/') + 1, a, &scope) < 0) {
-        s->manager->scope_changed = true; /* The next poll tries again. */
+        s->manager->scope_changed = true; /* Have the next poll read the scope again. */
         return NULL;
     }
     return scope.inactive_exit_us > s->unit->inactive_exit_us ? path : NULL;

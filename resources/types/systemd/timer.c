@@ -30,7 +30,7 @@
 #define STAMPS "/var/lib/systemd/timers"
 
 enum {
-    ANSWER_MS = 3000, /* For systemd's answers in one poll. */
+    ANSWER_MS = 3000, /* Timeout for all of systemd's answers in one poll. */
     RETRY_MS = 200,
     PATIENCE_MS = 5000, /* Warn if the timer's job cannot run for this long. */
     CLOCK_SLACK_US = 10 * 1000 * 1000,
@@ -139,7 +139,7 @@ static int read_timer_and_service(struct driver *d)
     return rc;
 }
 
-/* Queue a job for the unit, and wait until it has none. Returns as manager_call(). */
+/* Queue a job for the unit, and wait until it has none. Returns 0 or -errno. */
 static int run_systemd_job(struct driver *d, const char *method, const char *unit)
 {
     /* At shutdown an ordinary stop job is ordered after Holdfast's exit, which waits for it. */
@@ -189,7 +189,8 @@ static void stop_start_delaying_unit(struct driver *d)
 static const char *store_run_record(struct driver *d, const struct run_record *r)
 {
     if (!run_record_write(d, &stored, r))
-        return arena_printf(&d->call, "the cluster does not store its runs (%s)", stored.error);
+        return arena_printf(&d->call, "the cluster cannot record the job's runs (%s)",
+                            stored.error);
     manager.changed = true;
     return NULL;
 }
@@ -286,7 +287,7 @@ static const char *allow_run_to_start(struct driver *d)
         !unit_cgroup_record(d, &service, CGROUP_OF_UNIT) || !timer_allow_one_start(d, service.id);
     if (!seen.is_done)
         return NULL;
-    snprintf(seen.end, sizeof seen.end, "could not be given its permit (%s)", strerror(errno));
+    snprintf(seen.end, sizeof seen.end, "got no start permit file (%s)", strerror(errno));
     return arena_printf(&d->call, "it %s", seen.end);
 }
 
@@ -327,7 +328,7 @@ static bool stored_run_is_own(const struct driver *d)
 static bool compute_idle_run_record(struct driver *d, struct run_record *ret)
 {
     *ret = stored.record;
-    if (ret->until_us == 0) /* As systemd does, count from the first start. */
+    if (ret->until_us == 0) /* Like systemd, ignore events from before the timer's first start. */
         ret->until_us = now_us(CLOCK_REALTIME);
     else if (ret->running_us == 0)
         return false;
@@ -344,7 +345,7 @@ static const char *reconcile_idle_timer(struct driver *d)
     struct run_record r;
 
     if (service.job != 0 && seen.has_proposed && stored_run_is_own(d))
-        return allow_run_to_start(d); /* The write has succeeded after all. */
+        return allow_run_to_start(d); /* The run record was committed after all. */
     if (compute_idle_run_record(d, &r)) {
         seen.has_proposed = false;
         return store_run_record(d, &r);
@@ -379,7 +380,7 @@ static const char *reconcile_timer(struct driver *d)
     bool is_done = run_is_allowed(d) && (seen.is_done || !run_is_in_progress());
 
     if (run_is_allowed(d) && !is_done) {
-        if (service_is_down(&service)) /* The job may already be that of the next start. */
+        if (service_is_down(&service)) /* A queued job may belong to the next run, so poll again. */
             schedule_poll_in(RETRY_MS);
         record_escaped_pids(d, &manager, &service, false);
         return NULL;
@@ -480,8 +481,8 @@ static enum driver_outcome timer_check(struct driver *d, bool thorough)
         return fail_for_errno("take control of");
     journal_start_copying(d, service.id);
     report_why_job_cannot_run(d, reconcile_timer(d));
-    /* Update the lock even if the run record's write failed: a node that cannot report the lock
-     * either loses its lease, and the job goes on elsewhere (node/lease/lag_tracker.h). */
+    /* Update the resource's lock even if the run record was not stored. If this report fails too,
+     * the node loses its lease, and the timer moves elsewhere (node/lease/lag_tracker.h). */
     report_run_lock(d, run_is_allowed(d) ? !seen.is_done : seen.has_proposed);
     report_last_and_next_run(d);
     if (manager.changed && seen.stuck_ms == 0)
@@ -498,7 +499,7 @@ static enum driver_outcome timer_check(struct driver *d, bool thorough)
 static enum driver_outcome timer_find(struct driver *d)
 {
     seen.is_new = true;
-    run_record_read(d, &stored); /* For the notices; a run in progress would skip the read. */
+    run_record_read(d, &stored); /* Notices need the record, which is not read during a run. */
     return timer_check(d, true);
 }
 

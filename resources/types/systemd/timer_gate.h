@@ -11,7 +11,7 @@
 
 #include "resources/types/systemd/gate.h"
 
-/* Write and load all drop-ins, and read `service` again. Returns as manager_call(). */
+/* Write and load all drop-ins, and read `service` again. Returns 0 or -errno. */
 int timer_load_drop_ins(struct driver *d, struct manager *m, const char *timer,
                         struct service *service);
 /* From now on, make each start of the service wait until this process allows it. */

@@ -10,7 +10,7 @@
 
 enum { CALL_MS = 2000 };
 
-/* Releases `params`. Returns NULL if the call has failed. */
+/* Send an API request to this node's daemon, and release `params`. Returns NULL on failure. */
 static const struct value *call_daemon_api(struct driver *d, struct stored_record *s,
                                            const char *method, struct message *params)
 {

@@ -41,7 +41,7 @@ static const char *cgroup2_mount_point(const char *root, struct arena *a)
 
 /* Append a unit's cgroup directory. systemd puts "_" before a name that may clash with a kernel
  * file. Version 252 compares the name up to its last dot, and 254 (`is_new`) up to its first. */
-static const char *append_unit(const char *path, const char *unit, bool is_new, struct arena *a)
+static const char *append_unit_dir(const char *path, const char *unit, bool is_new, struct arena *a)
 {
     static const char controllers[] = " cpu cpuacct cpuset io blkio memory devices pids "
                                       "bpf-firewall bpf-devices bpf-foreign bpf-socket-bind "
@@ -55,18 +55,18 @@ static const char *append_unit(const char *path, const char *unit, bool is_new, 
 }
 
 /* The slice a-b.slice lies in a.slice, and that in the root slice, -.slice. */
-static const char *predict_path(const char *root, const struct service *s, bool is_new,
-                                struct arena *a)
+static const char *predict_cgroup_path(const char *root, const struct service *s, bool is_new,
+                                       struct arena *a)
 {
     const char *path = root, *slice = s->slice;
 
     if (slice[0] != '\0' && slice[0] != '-') {
         for (const char *dash = strchr(slice, '-'); dash != NULL; dash = strchr(dash + 1, '-'))
-            path = append_unit(path, arena_printf(a, "%.*s.slice", (int)(dash - slice), slice),
-                               is_new, a);
-        path = append_unit(path, slice, is_new, a);
+            path = append_unit_dir(path, arena_printf(a, "%.*s.slice", (int)(dash - slice), slice),
+                                   is_new, a);
+        path = append_unit_dir(path, slice, is_new, a);
     }
-    return append_unit(path, s->id, is_new, a);
+    return append_unit_dir(path, s->id, is_new, a);
 }
 
 const char *unit_cgroup_root(struct arena *a)
@@ -92,8 +92,9 @@ bool unit_cgroup_record(struct driver *d, const struct service *s, enum cgroup_r
     errno = ENOTSUP;
     /* Old and new systemd nearly always use the same path, which is then recorded once. */
     for (unsigned is_new = 0; is_held && is_new <= 1; is_new++) {
-        const char *path = s->control_group[0] != '\0' ? s->control_group
-                                                       : predict_path(root, s, is_new, &d->call);
+        const char *path = s->control_group[0] != '\0'
+                               ? s->control_group
+                               : predict_cgroup_path(root, s, is_new, &d->call);
 
         is_held = unit_cgroup_record_path(d, arena_printf(&d->call, "%s%s", top, path), role);
     }

@@ -15,8 +15,8 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t changed = PTHREAD_COND_INITIALIZER;
 static const char *address;
 static virConnectDomainEventCallback event_handler;
-/* Under the lock: */
-static virConnectPtr current;                /* NULL: none. */
+/* The mutex `lock` protects the following variables. */
+static virConnectPtr current;                /* The connection to libvirtd; NULL: none. */
 static bool is_lost;                         /* libvirtd has closed the connection `current`. */
 static char refusal[CONNECTION_ERROR_BYTES]; /* Why the last connection attempt failed. */
 static uint64_t refused_ms;                  /* When the last connection attempt failed. */
@@ -145,7 +145,7 @@ struct opening {
     bool is_done, is_abandoned;
 };
 
-static void opening_free(struct opening *o)
+static void connection_attempt_free(struct opening *o)
 {
     free(o->uri);
     free(o);
@@ -169,7 +169,7 @@ static void *remote_connect_thread(void *argument)
     if (is_last && o->connection != NULL)
         virConnectClose(o->connection);
     if (is_last)
-        opening_free(o);
+        connection_attempt_free(o);
     return NULL;
 }
 
@@ -192,7 +192,7 @@ virConnectPtr connection_open_remote(const char *uri, uint32_t limit_ms,
     snprintf(error, CONNECTION_ERROR_BYTES, "%s", is_done ? o->error : "libvirtd does not answer");
     if (is_done) {
         connection = o->connection;
-        opening_free(o);
+        connection_attempt_free(o);
     }
     return connection;
 }

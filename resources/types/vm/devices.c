@@ -101,7 +101,7 @@ static void entry_add_child(struct xml *entry, const char *name, const char *tex
 /* ------------------------------------------------------------------ applying */
 
 /* Like find_device(), but also finds a disk to which an edit has given a new target. */
-static struct xml *find_defined(const struct xml *domain, const struct xml *entry)
+static struct xml *find_defined_device(const struct xml *domain, const struct xml *entry)
 {
     const struct xml *now = xml_find(entry, "now/disk");
     struct xml *e = find_device(domain, entry);
@@ -118,7 +118,7 @@ static struct xml *find_defined(const struct xml *domain, const struct xml *entr
 static bool defined_device_is_stale(const struct devices *d, const struct xml *entry)
 {
     const struct xml *now = first_child(entry, "now"),
-                     *defined = find_defined(d->definition, entry);
+                     *defined = find_defined_device(d->definition, entry);
     const char *path = devices_disk_path(now);
     struct stat of_now, of_defined;
 
@@ -196,10 +196,10 @@ struct xml *devices_apply(const struct devices *d, const char **ret_changes)
     for (const struct xml *entry = xml_find(d->record, "device"); entry != NULL;
          entry = xml_next(entry)) {
         const struct xml *now = first_child(entry, "now");
-        struct xml *defined = find_defined(domain, entry);
+        struct xml *defined = find_defined_device(domain, entry);
 
-        if (has_stale_backing_chain(defined,
-                                    entry)) /* libvirt then reads the chain from the images. */
+        /* Without <backingStore>, libvirt reads the backing chain from the images. */
+        if (has_stale_backing_chain(defined, entry))
             xml_remove_all(defined, "backingStore");
         if (devices == NULL || !defined_device_is_stale(d, entry))
             continue;
@@ -258,7 +258,7 @@ static bool is_change_to_keep(const struct devices *d, const struct xml *entry, 
         return xml_find(entry, "former") != NULL;
     if (xml_find(d->record, "booted") != NULL)
         return true;
-    /* No driver saw the guest boot. libvirt invents MAC addresses and controllers, not disks. */
+    /* The boot was not recorded, so keep only added disks: libvirt itself adds other devices. */
     return strncmp(xml_get(entry, "key"), "disk ", 5) == 0 &&
            find_device(d->definition, entry) == NULL;
 }
@@ -276,7 +276,7 @@ static const char *count_hardware(const struct xml *domain, const char *name, st
     return arena_printf(a, "%u", count);
 }
 
-static void record_boot(const struct devices *d, const struct xml *live)
+static void record_hardware_at_boot(const struct devices *d, const struct xml *live)
 {
     struct xml *booted;
 
@@ -315,7 +315,7 @@ void devices_update_record(const struct devices *d, const struct xml *live, bool
             xml_remove(entry);
     }
     if (is_boot || xml_find(d->record, "booted") == NULL)
-        record_boot(d, live);
+        record_hardware_at_boot(d, live);
 }
 
 /* ----------------------------------------------------------------- comparing */
@@ -385,7 +385,8 @@ const char *devices_find_lost_overlay(const struct devices *d)
 
         for (const struct xml *e = xml_find(now, "backingStore"); xml_find(e, "source") != NULL;
              e = xml_find(e, "backingStore"))
-            if (same_source(e, find_defined(next, entry)) && xml_find(now, "transient") == NULL)
+            if (same_source(e, find_defined_device(next, entry)) &&
+                xml_find(now, "transient") == NULL)
                 return device_source(now);
     }
     return NULL;

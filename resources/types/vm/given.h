@@ -15,7 +15,7 @@ enum action {
     ACTION_SAVE,
     ACTION_SHUT_DOWN,
     ACTION_SHUT_DOWN_FORCE,
-    ACTION_MIGRATE, /* Only in a move. */
+    ACTION_MIGRATE, /* Live migration; valid only when the group moves. */
 };
 
 #endif

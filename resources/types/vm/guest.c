@@ -225,22 +225,23 @@ const char *guest_libvirt_root(const char *uri, struct arena *a)
     return root;
 }
 
-static const char *ticket_element(const struct guest *g, uint64_t ticket)
+static const char *format_migration_id_xml(const struct guest *g, uint64_t ticket)
 {
     return arena_printf(&g->driver->call, "<ticket>%" PRIu64 "</ticket>", ticket);
 }
 
 bool guest_set_migration_id(const struct guest *g, uint64_t ticket)
 {
-    return virDomainSetMetadata(g->domain, VIR_DOMAIN_METADATA_ELEMENT, ticket_element(g, ticket),
-                                "holdfast", TICKET_NAMESPACE, VIR_DOMAIN_AFFECT_LIVE) == 0;
+    return virDomainSetMetadata(g->domain, VIR_DOMAIN_METADATA_ELEMENT,
+                                format_migration_id_xml(g, ticket), "holdfast", TICKET_NAMESPACE,
+                                VIR_DOMAIN_AFFECT_LIVE) == 0;
 }
 
 bool guest_has_migration_id(const struct guest *g, uint64_t ticket)
 {
     char *element = virDomainGetMetadata(g->domain, VIR_DOMAIN_METADATA_ELEMENT, TICKET_NAMESPACE,
                                          VIR_DOMAIN_AFFECT_LIVE);
-    bool has = element != NULL && strstr(element, ticket_element(g, ticket)) != NULL;
+    bool has = element != NULL && strstr(element, format_migration_id_xml(g, ticket)) != NULL;
 
     free(element);
     return has;

@@ -14,8 +14,8 @@
 
 struct guest {
     struct driver *driver;
-    const char *uri;   /* NULL: Uri is not the local libvirt, and nothing may be done. */
-    const char *name;  /* NULL: not known yet. */
+    const char *uri;   /* The libvirt URI; NULL if it is not local, which forbids all actions. */
+    const char *name;  /* The guest's name in libvirt; NULL: not known yet. */
     bool is_from_file; /* Domain names an XML file. */
     struct qemu qemu;  /* The QEMU process; open only if it has a cleanup record. */
     /* This process has finished an earlier driver call, so this call is no retry after a crash. */

@@ -12,7 +12,7 @@
 enum { POLL_MS = 100 };
 
 struct job_kind {
-    const char *name; /* In the status file. */
+    const char *name; /* The job's name in libvirt's status file. */
     const char *label;
     bool is_transfer; /* A save or migration, which Holdfast starts, too. */
     bool is_endless;  /* The job may last until somebody aborts it. */
@@ -152,7 +152,7 @@ bool jobs_abort(virDomainPtr domain, const char *file)
     const struct xml *status = read_status_file(file, &a), *job = first_disk_job(status);
     bool has_jobs = find_guest_job(status) != NULL || job != NULL;
 
-    /* A backup takes its block jobs along. Those of a snapshot's deletion cannot be aborted. */
+    /* Aborting a backup aborts its block jobs. Those of a snapshot deletion cannot be aborted. */
     if (find_guest_job(status) != NULL)
         virDomainAbortJob(domain);
     else

@@ -17,7 +17,7 @@
 
 enum {
     STEP_MS = 100,  /* Interval of the cheap check, which only calls stat(). */
-    POLL_MS = 5000, /* A poll asks libvirtd. */
+    POLL_MS = 5000, /* Interval of the full check, which queries libvirtd. */
     RETRY_MS = 1000,
     CATCH_UP_MS = 5000,
     FINISH_MS = 30000,
@@ -29,8 +29,8 @@ struct findings {
     struct arena arena;
     /* libvirt has no event for a snapshot, but rewrites this file at each change of the guest. */
     const char *status_file;
-    const char *firmware[FIRMWARE_PARTS]; /* The files; NULL: none. */
-    const char **images;                  /* Ends with NULL. */
+    const char *firmware[FIRMWARE_PARTS]; /* Paths of the TPM and NVRAM files; NULL: none. */
+    const char **images;                  /* Paths of the guest's disk images, NULL-terminated. */
     const char *changes, *risk;
     bool is_pending;
     int record_error;
@@ -45,7 +45,8 @@ static struct recorder {
     bool has_polled, has_directory;
     struct findings found;
     uint64_t poll_ms, status_version;
-    uint64_t stored[FIRMWARE_PARTS], retry_ms[FIRMWARE_PARTS]; /* `stored`: file_version() */
+    /* For each firmware file: the file_version() last copied, and when to retry the copy. */
+    uint64_t stored[FIRMWARE_PARTS], retry_ms[FIRMWARE_PARTS];
     /* A write may leave a file's mtime unchanged, so each version is copied twice. */
     bool is_settled[FIRMWARE_PARTS];
     int store_error[FIRMWARE_PARTS];
@@ -55,14 +56,14 @@ struct report {
     char failure[DRIVER_TEXT_BYTES], risk[DRIVER_TEXT_BYTES], changes[DRIVER_TEXT_BYTES];
     bool is_valid, is_pending, has_firmware;
     char unsuspendable[DRIVER_TEXT_BYTES];
-    uint8_t
-        rating; /* enum suspend_rating. Reports are compared as bytes, so they have no padding. */
+    /* An enum suspend_rating in one byte: reports are compared bytewise, so avoid padding. */
+    uint8_t rating;
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t changed = PTHREAD_COND_INITIALIZER;
 static int report_fd = -1;
-/* Under the lock: */
+/* The mutex `lock` protects the following variables. */
 static struct report report;
 static uint64_t asked, answered; /* Requests for an immediate update, made and completed. */
 static const char *new_path;     /* New path for the GUEST.kept-* directory; NULL: it stays. */
@@ -229,7 +230,7 @@ static void fill_recorder_report(const struct recorder *k, struct report *r)
         snprintf(r->unsuspendable, sizeof r->unsuspendable, "%s", f->suspendable.why);
     snprintf(r->risk, sizeof r->risk, "%s", f->risk);
     snprintf(r->changes, sizeof r->changes, "%s", f->changes);
-    if (f->record_error != 0) /* Without a device change, nothing is lost yet. */
+    if (f->record_error != 0) /* The error is only a risk as long as no device has changed. */
         snprintf(f->changes[0] != '\0' ? r->failure : r->risk, DRIVER_TEXT_BYTES,
                  "cannot record the guest's devices in %s/" KEPT_RECORD ": %s", k->kept,
                  strerror(f->record_error));

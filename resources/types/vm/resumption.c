@@ -8,7 +8,7 @@
 #include "base/array.h"
 #include "base/error.h"
 
-/* ------------------------------------------------------- the note in a `ran` */
+/* --------------------------------------------- the text of a `ran` marker file */
 
 enum note_line { NOTE_ID, NOTE_RUN, NOTE_GROUP, NOTE_RESOURCE, NOTE_LOSS };
 
@@ -102,10 +102,10 @@ static bool is_same_dir(const char *a, const char *b)
 }
 
 struct search {
-    struct state_files files[RESUMPTION_DIRS_MAX]; /* For each of resumption.dirs. */
+    struct state_files files[RESUMPTION_DIRS_MAX]; /* The files in each StatePath directory. */
     uint64_t ran;       /* The highest fencing token of a `ran` marker file; 0: none. */
     const char *former; /* A former StatePath; NULL: none. */
-    const char *unread; /* Why a former StatePath is unreadable; NULL: none is. */
+    const char *unread; /* Error message if a former StatePath is unreadable, else NULL. */
     bool is_new;        /* The guest has not run or stopped with the present StatePath. */
     bool has_last_run;  /* A `ran` marker file may be from the guest's last run. */
 };

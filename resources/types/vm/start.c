@@ -56,7 +56,7 @@ static enum driver_outcome report_guest_claim_failure(const struct guest *g)
         "another resource runs guest %s on this node: give each its own Domain", g->name);
 }
 
-/* ------------------------------------------------------ a guest that is there */
+/* ---------------------------------------------------------- an existing guest */
 
 /* Find the guest's QEMU process. If there is none, wait until libvirt has noticed that. */
 static enum qemu_found find_qemu_process(const struct guest *g, struct qemu *ret)
@@ -131,7 +131,8 @@ static enum driver_outcome handle_existing_guest(struct start *s)
 
 /* Return whether the migration's target still has the guest with this migration id (`ticket`).
  * Waits until libvirt there has finished what a former driver asked of it. */
-static bool find_on_target(struct guest *copy, uint64_t ticket, char error[CONNECTION_ERROR_BYTES])
+static bool target_has_migrated_guest(struct guest *copy, uint64_t ticket,
+                                      char error[CONNECTION_ERROR_BYTES])
 {
     struct transfer await = {.kind = TRANSFER_AWAIT,
                              .limit_ms = driver_number(copy->driver, "TransferTimeout")};
@@ -198,7 +199,7 @@ static enum driver_outcome fetch_migrated_guest(struct resumption *r)
     /* COMPAT(level 3): an older driver has not recorded the migration's target. */
     if (copy.uri[0] == '\0')
         return DRIVER_DONE;
-    if (find_on_target(&copy, files[STATE_MOVED].ticket, error)) {
+    if (target_has_migrated_guest(&copy, files[STATE_MOVED].ticket, error)) {
         saving = state_path(s, STATE_SAVING, 0);
         outcome = save_migrated_guest(&copy, saving, error);
     }
@@ -474,7 +475,8 @@ void guest_undo_start(struct guest *g)
         return;
     g->name = arena_printf(&d->arena, "%s", undo.path + strlen(UNDO_PREFIX));
     if (undo.undo.note == UNDO_MANUAL_START) {
-        bool is_foreign = !guest_claim(g) && errno == EWOULDBLOCK; /* Another resource has it. */
+        /* Do not kill a guest that another resource manages. */
+        bool is_foreign = !guest_claim(g) && errno == EWOULDBLOCK;
 
         if (is_foreign || kill_guest_process(g))
             holds_drop(d->holds, HOLD_UNDO);

@@ -26,7 +26,7 @@
 
 #include "base/value.h"
 
-enum { STATE_SYNC_MS = 120000 }; /* Time for state_sync_and_rename(). */
+enum { STATE_SYNC_MS = 120000 }; /* Time allowed for syncing a saved state file to disk. */
 
 enum state_kind {
     STATE_RAN,

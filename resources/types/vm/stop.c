@@ -65,7 +65,7 @@ static enum driver_outcome fail_stop(struct stop *s, uint32_t code, const char *
     return DRIVER_STAYS_ONLINE;
 }
 
-static uint32_t get_latest_number(const struct guest *g, const char *name)
+static uint32_t latest_numeric_property(const struct guest *g, const char *name)
 {
     return type_get_dword(g->driver->type, g->driver->newest, name);
 }
@@ -198,7 +198,7 @@ static enum driver_outcome evaluate_shutdown(struct stop *s)
 static enum driver_outcome shut_guest_down(struct stop *s)
 {
     struct guest *g = s->guest;
-    uint32_t limit_ms = get_latest_number(g, "StopTimeout");
+    uint32_t limit_ms = latest_numeric_property(g, "StopTimeout");
     uint64_t now_ms = clock_boot_ms(), until_ms = now_ms + limit_ms;
     char error[CONNECTION_ERROR_BYTES];
     bool asked = false, has_time = true;
@@ -317,7 +317,8 @@ static bool prepare_transfer(struct stop *s, struct transfer *t, char error[CONN
 }
 
 /* Mark a save or migration as complete by renaming its file. QEMU must have exited (state.h). */
-static enum driver_outcome commit_state(const struct state *s, const char *from, const char *to)
+static enum driver_outcome finalize_state_file(const struct state *s, const char *from,
+                                               const char *to)
 {
     driver_progress(STATE_SYNC_MS, "the disk of %s", s->dir);
     if (state_sync_and_rename(s, from, to))
@@ -362,7 +363,7 @@ static enum driver_outcome save_guest(struct stop *s)
     const char *saved = state_path(&s->state, STATE_SAVED, 0);
     struct transfer t = {.kind = TRANSFER_SAVE,
                          .text = saving,
-                         .limit_ms = get_latest_number(g, "TransferTimeout"),
+                         .limit_ms = latest_numeric_property(g, "TransferTimeout"),
                          .interruption = why_abort_save,
                          .data = g->driver};
     char error[CONNECTION_ERROR_BYTES];
@@ -378,13 +379,13 @@ static enum driver_outcome save_guest(struct stop *s)
     }
     if (!qemu_has_exited(&g->qemu, 0))
         return fail_save(s, error);
-    if (access(saved, F_OK) != 0) { /* Otherwise a former driver has finished the save. */
+    if (access(saved, F_OK) != 0) { /* If the file exists, a former driver has finished the save. */
         /* The guest may have kept running after the save made by an earlier stop call. */
         if ((g->has_answered && !has_begun) || !state_save_is_complete(saving))
             return driver_fail(ERROR_RESOURCE_FAILED,
                                "the guest stopped before it was saved, and will cold boot: %s",
                                error);
-        if (commit_state(&s->state, saving, saved) != DRIVER_DONE)
+        if (finalize_state_file(&s->state, saving, saved) != DRIVER_DONE)
             return DRIVER_FAILED;
     }
     state_clear_marker(&s->state, STATE_STOPPING);
@@ -417,7 +418,7 @@ static bool guest_uses_protected_disk(struct guest *g, char error[CONNECTION_ERR
     return false;
 }
 
-static enum transfer_result send_guest(struct stop *s, char error[CONNECTION_ERROR_BYTES])
+static enum transfer_result run_live_migration(struct stop *s, char error[CONNECTION_ERROR_BYTES])
 {
     struct guest *g = s->guest;
     /* The migration id tells this guest from one left on the target by an earlier attempt. */
@@ -425,7 +426,7 @@ static enum transfer_result send_guest(struct stop *s, char error[CONNECTION_ERR
     struct transfer t = {.kind = TRANSFER_MIGRATE,
                          .text = destination_uri(g, "MigrationUri"),
                          .data_uri = destination_uri(g, "MigrationDataUri"),
-                         .limit_ms = get_latest_number(g, "TransferTimeout"),
+                         .limit_ms = latest_numeric_property(g, "TransferTimeout"),
                          .interruption = why_abort_migration,
                          .data = g->driver};
     enum transfer_result result = TRANSFER_FAILED;
@@ -477,7 +478,7 @@ static enum driver_outcome migrate_guest(struct stop *s)
 {
     struct guest *g = s->guest;
     char error[CONNECTION_ERROR_BYTES];
-    enum transfer_result result = send_guest(s, error);
+    enum transfer_result result = run_live_migration(s, error);
     bool sent = result == TRANSFER_DONE;
     struct state_files files = {0};
     const struct state_file *moving = &files.newest[STATE_MOVING];
@@ -487,16 +488,16 @@ static enum driver_outcome migrate_guest(struct stop *s)
     if (!sent && !qemu_has_exited(&g->qemu, 0))
         return fail_migration(s, result, error);
     state_read_files(&s->state, &files);
-    if (files.newest[STATE_MOVED].path == NULL) { /* Otherwise a former driver has finished. */
-        if (moving->path == NULL && !sent)        /* A former driver may have saved it instead. */
+    if (files.newest[STATE_MOVED].path == NULL) { /* No former driver has finished the migration. */
+        if (moving->path == NULL && !sent)        /* A former driver may have saved the guest. */
             return fail_stop(s, ERROR_RESOURCE_FAILED, "its live migration was abandoned",
                              "the guest has stopped");
         if (moving->path == NULL || !(sent || has_migrated_away(g)))
             return driver_fail(ERROR_RESOURCE_FAILED,
                                "the guest stopped before it had migrated, and will cold boot: %s",
                                sent ? "StatePath cannot be read" : error);
-        if (commit_state(&s->state, moving->path,
-                         state_path(&s->state, STATE_MOVED, moving->ticket)) != DRIVER_DONE)
+        if (finalize_state_file(&s->state, moving->path,
+                                state_path(&s->state, STATE_MOVED, moving->ticket)) != DRIVER_DONE)
             return DRIVER_FAILED;
     }
     state_clear_marker(&s->state, STATE_STOPPING);
@@ -519,7 +520,7 @@ static const char *newest_state_path(struct driver *d)
  * stop is interrupted. If that fails, so will the transfer, which reports why. */
 static bool create_stopping_marker(struct stop *s)
 {
-    if (guest_resolve_name(s->guest) != DRIVER_DONE) /* Fails only for a guest that has stopped. */
+    if (guest_resolve_name(s->guest) != DRIVER_DONE) /* Fails only if the guest has stopped. */
         return false;
     s->state = guest_state_dir(s->guest, s->guest->driver->newest);
     driver_progress(CONNECTION_CALL_MS, "the directory %s", s->state.dir);
@@ -582,13 +583,13 @@ static enum driver_outcome try_action(struct stop *s, struct attempts *a, enum a
 
 static enum driver_outcome attempt_offline_action(struct stop *s, struct attempts *a)
 {
-    enum action way = (enum action)get_latest_number(s->guest, "OfflineAction");
+    enum action way = (enum action)latest_numeric_property(s->guest, "OfflineAction");
     enum driver_outcome outcome;
 
     if (way != ACTION_SAVE || newest_state_path(s->guest->driver)[0] == '/')
         return try_action(s, a, way);
     outcome = try_action(s, a, ACTION_SHUT_DOWN_FORCE);
-    a->code = a->code != 0 ? a->code : s->code; /* Force was not requested. */
+    a->code = a->code != 0 ? a->code : s->code; /* Report an unrequested forced stop as an error. */
     return outcome == DRIVER_DONE
                ? finish_stop_as(s, textf(s, "%s; set StatePath to have its memory saved", s->how))
                : outcome;
@@ -600,9 +601,9 @@ static enum driver_outcome save_instead_of_migrating(struct stop *s, struct atte
 {
     if (newest_state_path(s->guest->driver)[0] == '/')
         return try_action(s, a, ACTION_SAVE);
-    if (get_latest_number(s->guest, "OfflineAction") != ACTION_TURN_OFF)
+    if (latest_numeric_property(s->guest, "OfflineAction") != ACTION_TURN_OFF)
         return attempt_offline_action(s, a);
-    return try_action(s, a, ACTION_MIGRATE); /* That is refused. */
+    return try_action(s, a, ACTION_MIGRATE); /* Fails, so the guest keeps running. */
 }
 
 /* Try the offline action chosen by the stop instructions or the properties. LiveMigration is only a
@@ -619,7 +620,7 @@ static enum driver_outcome try_chosen_action(struct stop *s, struct attempts *a)
         return try_action(s, a,
                           d->instruction->uint <= ACTION_MIGRATE ? (enum action)d->instruction->uint
                                                                  : ACTION_SAVE);
-    if (d->destination == NULL || get_latest_number(s->guest, "LiveMigration") == 0)
+    if (d->destination == NULL || latest_numeric_property(s->guest, "LiveMigration") == 0)
         return attempt_offline_action(s, a);
     outcome = try_action(s, a, ACTION_MIGRATE);
     /* Check the lock again: libvirt starts a queued job as soon as the migration has failed. */
@@ -665,7 +666,8 @@ static enum driver_outcome report_stopped(const struct stop *s, const struct att
 {
     const char *text = textf(s, "%s%s%s", s->how,
                              a->code != 0 && a->failures[0] != '\0' ? " instead" : "", a->failures);
-    const char *unkept = recorder_store_final_state(s->guest); /* Moot if saved or migrated. */
+    /* An error here does not matter if the guest was saved or migrated. */
+    const char *unkept = recorder_store_final_state(s->guest);
 
     if (a->last != ACTION_SAVE && a->last != ACTION_MIGRATE) {
         /* The cluster may never receive this result, so save it for the next start to report. */
@@ -712,7 +714,7 @@ enum driver_outcome guest_stop(struct guest *g)
     if (stop_is_refused_by_lock(&s))
         return report_still_online(&s);
     watch_request_resume(false);
-    /* The guardian process drops QEMU's cleanup record, which tells a later driver of the guest. */
+    /* Leave QEMU's cleanup record to the guardian: a replacement driver finds the guest by it. */
     outcome = try_chosen_action(&s, &a);
     if (outcome == DRIVER_STAYS_ONLINE && (driver_must_stop(d) || qemu_has_exited(&g->qemu, 0)))
         outcome = try_other_actions(&s, &a);

@@ -16,7 +16,7 @@ enum { PROGRESS_MS = 1000, STEP_MS = 100, AWAIT_STEP_MS = 50, ABORT_MS = 10000, 
 struct running {
     struct transfer transfer; /* A copy, with its own strings and libvirt references. */
     struct arena arena;
-    /* Under the lock: */
+    /* The mutex `lock` protects the following members. */
     unsigned users;
     bool is_done, is_abandoned;
     bool is_aborted; /* The guest still runs here, and the libvirt job can no longer succeed. */
@@ -200,8 +200,8 @@ static void *abort_thread(void *argument)
 
     while (virDomainAbortJob(domain) != 0 && transfer_still_runs_after(r, STEP_MS))
         continue;
-    while (transfer_still_runs_after(
-        r, SETTLE_MS)) { /* A busy libvirt takes longer to resume a paused guest. */
+    /* Keep polling: a busy libvirt takes longer to resume a paused guest. */
+    while (transfer_still_runs_after(r, SETTLE_MS)) {
         if (virDomainGetState(domain, &state, NULL, 0) == 0 && state == VIR_DOMAIN_RUNNING) {
             set_flag_and_signal(&r->is_aborted);
             break;

@@ -8,13 +8,13 @@
 
 /* Each kind's comment names the members that it uses. A guest that results from one is paused. */
 enum transfer_kind {
-    TRANSFER_CREATE,  /* `connection`; `xml`. A definition of the guest stays as it is. */
-    TRANSFER_RESTORE, /* `connection`; `text` is the path of the state; `xml` may be NULL. */
-    TRANSFER_SAVE,    /* `domain`; `text` is the path of the state. */
-    TRANSFER_MIGRATE, /* `domain`; `text` is the other libvirtd's URI; `data_uri` */
-    TRANSFER_AWAIT,   /* `domain`: wait for the end of a transfer that a former driver began. */
-    TRANSFER_CLEAR, /* `domain`: abort the jobs of jobs.h, and wait; `text` is job_status_path(). */
-    TRANSFER_SHUT_DOWN, /* `domain`. With a guest agent, libvirt waits up to a minute. */
+    TRANSFER_CREATE,  /* Boot `xml` on `connection`, without changing the guest's definition. */
+    TRANSFER_RESTORE, /* Restore the state file `text` on `connection`; `xml` may be NULL. */
+    TRANSFER_SAVE,    /* Save `domain` to the state file `text`. */
+    TRANSFER_MIGRATE, /* Migrate `domain` to the libvirtd at the URI `text`, through `data_uri`. */
+    TRANSFER_AWAIT,   /* Wait for a transfer of `domain` that a former driver began. */
+    TRANSFER_CLEAR, /* Abort the libvirt jobs of `domain`, and wait; `text` is job_status_path(). */
+    TRANSFER_SHUT_DOWN, /* Shut `domain` down. With a guest agent, libvirt waits up to a minute. */
 };
 
 /* All members are borrowed during transfer_run(). */

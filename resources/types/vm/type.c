@@ -56,7 +56,7 @@ const struct type vm_type = {
     .property_count = COUNT(properties),
     .instruction_max = ACTION_MIGRATE,
     .next_instruction_code = 0x01600014, /* CLUSCTL_RESOURCE_VM_SET_NEXT_OFFLINE_ACTION */
-    .next_instruction_max = ACTION_SHUT_DOWN_FORCE, /* The next offline may not be a move. */
+    .next_instruction_max = ACTION_SHUT_DOWN_FORCE, /* No migration: the stop may not be a move. */
     .instruction = {.words = instruction_words},
     .suspension = type_suspends_without_budget,
     .driver = "vm",

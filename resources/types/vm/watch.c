@@ -21,9 +21,9 @@ enum { AGENT_COMMAND_TIMEOUT = 112 }; /* An error code that the headers of libvi
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t changed = PTHREAD_COND_INITIALIZER;
 static int health_fd;
-/* Under the lock: */
+/* The state of the watched guest, protected by the mutex `lock`. */
 static struct watched {
-    char uuid[GUEST_UUID_BYTES]; /* "": no guest yet. */
+    char uuid[GUEST_UUID_BYTES]; /* The guest's UUID; "": no guest is watched yet. */
     uint32_t heartbeat_ms;
     bool poll_now, should_resume;
     bool has_stopped; /* `stop_reason` is final. */
@@ -223,7 +223,7 @@ static void update_pause_state(virDomainPtr domain)
     if (domain == NULL || virDomainGetState(domain, &state, &reason, 0) != 0)
         return;
     pthread_mutex_lock(&lock);
-    if (!watched.poll_now) { /* Otherwise the state may be out of date already. */
+    if (!watched.poll_now) { /* If a new poll is already requested, `state` may be stale. */
         if (watched.pause_state != pause_state_of(state, reason))
             eventfd_write(health_fd, 1);
         watched.pause_state = pause_state_of(state, reason);

@@ -94,7 +94,7 @@ static struct program_result run_drbd_handler(const struct instance *in, const c
     return run_with_drbd_env(in, (const char *const[]){"/proc/self/exe", command, NULL});
 }
 
-/* `causes` is an extended regular expression. */
+/* Return whether DRBD has suspended I/O for a reason that matches the extended regex `causes`. */
 static bool io_is_suspended_by(const struct instance *in, const char *causes)
 {
     return run_script(in, arena_printf(&in->d->call, STATE "grep -Eq ' suspended:[a-z,-]*(%s)'",
@@ -192,7 +192,7 @@ static const char *find_config_error(const struct instance *in)
     return "";
 }
 
-/* `unfencing` is the exit status of drbd_unfence_peer(). */
+/* Warn of lost DRBD quorum or outdated peers. `unfencing`: drbd_unfence_peer()'s exit status. */
 static void report_replication_warnings(const struct instance *in, int unfencing)
 {
     const char *blocked = drbd_clients_unblock(blocked_clients_path(in), &in->d->call);

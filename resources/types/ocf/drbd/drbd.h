@@ -51,7 +51,7 @@ int drbd_fence_failed_disks(void);
 #define DRBDADM "drbdadm ${DRBDCONF:+-c \"$DRBDCONF\"} "
 #define DRBD_LOG_NAME "holdfast-drbd"
 
-enum { DRBD_STILL_OUTDATED = 2 }; /* An exit status of drbd_unfence_peer(). */
+enum { DRBD_STILL_OUTDATED = 2 }; /* Exit status of drbd_unfence_peer() if a peer stays fenced. */
 
 /* Get the file with the environment for DRBD's handlers, in NAME=VALUE lines; NULL with errno. */
 const char *drbd_handler_env_path(const char *drbd_resource, struct arena *a);

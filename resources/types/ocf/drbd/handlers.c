@@ -292,7 +292,7 @@ static bool peer_is_fenced(const struct handler *h, const char *node)
     return strncmp(either(outdated_value(h, node), ""), VALUE_PREFIX, strlen(VALUE_PREFIX)) == 0;
 }
 
-/* The lock lasts until this process and its children have exited. */
+/* Lock the handlers' environment file until this process and its children have exited. */
 static bool lock_env_file(struct handler *h, int how)
 {
     const char *path = drbd_handler_env_path(tool_getenv("DRBD_RESOURCE"), &h->arena);
@@ -335,7 +335,7 @@ static int unfence_peers(struct handler *h)
     read_drbd_state(h);
     for (unsigned i = 0; i < h->state.count; i++)
         if (h->state.connections[i].is_primary && other_node_may_write(h))
-            return 0; /* The primary node unfences the peers, and warns. */
+            return 0; /* Leave the unfencing, and its warning, to the primary node. */
     for (uint32_t at = 0; (peer = next_peer(h, &at)) != NULL;) {
         const struct attribute_change removal = {.if_value = outdated_value(h, peer)};
 
