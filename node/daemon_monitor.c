@@ -43,7 +43,7 @@ static void send_lease_to_monitor(struct daemon *d)
 }
 
 /* Report a problem of this node to its peers, cutting `text` to their limit. Frees `text`. */
-static void set_trouble(struct daemon *d, enum trouble_kind kind, char *text)
+static void report_problem(struct daemon *d, enum trouble_kind kind, char *text)
 {
     size_t len = strnlen(text, SELF_REPORT_TEXT_BYTES_MAX);
 
@@ -81,10 +81,11 @@ void daemon_report_blocked_stop(struct daemon *d)
     }
     r = cluster_resource(replica_cluster(d->replica), id);
     doubled = describe_resource_running_twice(d);
-    set_trouble(d, TROUBLE_ENDING,
-                xasprintf("%sthe node rejoins once it has stopped resource %s; read the resource's "
-                          "log there and fix the cause, or reboot the node. The stop %s",
-                          doubled, r != NULL ? r->name : "(deleted)", obstacle));
+    report_problem(
+        d, TROUBLE_ENDING,
+        xasprintf("%sthe node rejoins once it has stopped resource %s; read the resource's "
+                  "log there and fix the cause, or reboot the node. The stop %s",
+                  doubled, r != NULL ? r->name : "(deleted)", obstacle));
     free(doubled);
 }
 
@@ -248,7 +249,8 @@ static void on_watchdog_reset_pending(void *data)
 
 static void on_monitor_failed(uint32_t code, const char *message, void *data)
 {
-    set_trouble(data, TROUBLE_MONITOR, xasprintf("the node has no monitor process: %s", message));
+    report_problem(data, TROUBLE_MONITOR,
+                   xasprintf("the node has no monitor process: %s", message));
     log_error("monitor", "no monitor can be reached or started: %s (%s); trying again", message,
               error_name(code));
 }
@@ -259,7 +261,7 @@ const struct monitor_callbacks daemon_monitor_callbacks = {.ready = on_monitor_r
                                                            .stranded = on_watchdog_reset_pending,
                                                            .failed = on_monitor_failed};
 
-/* ---------------------------------------------------------------------- pulse */
+/* ------------------------------------------------------- lease and membership */
 
 static void on_lease_renewed(uint64_t incarnation, uint64_t asked_ms, uint64_t deadline_ms,
                              void *data)
@@ -281,7 +283,8 @@ static void on_joined(uint64_t incarnation, bool resumed, void *data)
 
     daemon_enter(d, DAEMON_JOINED);
     d->incarnation = incarnation;
-    if (!resumed && executor_lost(d->executor) != 0) { /* A new incarnation has no lost starts. */
+    /* After a fresh join, forget the starts that a dead monitor process had interrupted. */
+    if (!resumed && executor_lost(d->executor) != 0) {
         executor_set_lost(d->executor, 0);
         save_interrupted_starts(d);
     }

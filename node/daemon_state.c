@@ -228,7 +228,7 @@ static void on_command(const struct command *cmd, const struct reply *reply, voi
         on_fatal(error_text(code), d);
     keyring_update_from_state(d->keyring, replica_cluster(d->replica));
     lease_handle_applied_command(d->pulse, cmd, reply);
-    /* After the lease code, so that this node's own NODE_UP is counted as live, not as a replay. */
+    /* Update metrics after the lease, so that this node's NODE_UP counts as live, not replayed. */
     metrics_on_command(d->metrics, replica_cluster(d->replica), replica_is_live(d->replica));
     if (replica_rests(d->replica))
         generation_store_recreate_soon(d->generation_store);

@@ -31,7 +31,7 @@ static const char *const copied_names[COPIED_COUNT] = {"identity", "member",    
 static const char *const key_names[] = {"keys/list", "keys/key.pem", "keys/cert.pem"};
 
 struct copied {
-    char *text;     /* NULL: the file has never been there. */
+    char *text;     /* The file's cached contents; NULL if the file has never existed. */
     struct stat st; /* The status of the file when `text` was read. */
 };
 
@@ -49,7 +49,7 @@ struct dir_keeper {
     struct copied copied[COPIED_COUNT];
     unsigned keys_seen; /* Bitmap of the key_names files that have ever existed. */
     bool lacks_keys, lacks_secured;
-    bool failed, was_failing; /* A restore has failed in this check; in the previous one. */
+    bool failed, was_failing; /* A file could not be restored in this / the previous check. */
 };
 
 static void log_restore_result(struct dir_keeper *k, const char *name, uint32_t code)
@@ -127,8 +127,8 @@ static void restore_directories(struct dir_keeper *k)
     }
 }
 
-/* Recreate the lock file, and return whether it was missing or replaced. A backup of the whole data
- * directory may then have been restored, with another file `marks` than the open one. */
+/* Recreate the lock file, and return whether it was missing or replaced. If so, the whole data
+ * directory may have been restored from a backup, including the rollback records in `marks`. */
 static bool restore_lock(struct dir_keeper *k)
 {
     struct stat st = k->lock_st;
@@ -140,7 +140,7 @@ static bool restore_lock(struct dir_keeper *k)
     return code == 0 && file_exists(k, "lock", &k->lock_st);
 }
 
-static void check_files(uv_work_t *work)
+static void restore_missing_files(uv_work_t *work)
 {
     struct dir_keeper *k = work->data;
     unsigned keys_seen = 0;
@@ -188,17 +188,17 @@ static void on_files_checked(uv_work_t *work, int status)
         keyring_rewrite_lost_files(k->keyring);
 }
 
-static void on_timer(uv_timer_t *timer)
+static void on_file_check_timer(uv_timer_t *timer)
 {
     struct dir_keeper *k = timer->data;
 
-    housekeeping_schedule(timer, on_timer, CHECK_MS);
+    housekeeping_schedule(timer, on_file_check_timer, CHECK_MS);
     if (k->working ||
         (!k->failed && !key_files_are_missing(k) && dir_watch_is_unchanged(&k->watch)))
         return;
     cache_epoch(k);
     k->working = true;
-    if (uv_queue_work(timer->loop, &k->work, check_files, on_files_checked) != 0)
+    if (uv_queue_work(timer->loop, &k->work, restore_missing_files, on_files_checked) != 0)
         abort(); /* uv_queue_work() fails only without a function to call. */
 }
 
@@ -212,10 +212,10 @@ struct dir_keeper *dir_keeper_open(uv_loop_t *loop, const char *dir, struct data
     (void)stat(dir, &k->dir_st);
     (void)file_exists(k, "lock", &k->lock_st);
     k->work.data = k;
-    check_files(&k->work);
+    restore_missing_files(&k->work);
     uv_timer_init(loop, &k->timer);
     k->timer.data = k;
-    housekeeping_schedule(&k->timer, on_timer, CHECK_MS);
+    housekeeping_schedule(&k->timer, on_file_check_timer, CHECK_MS);
     return k;
 }
 
@@ -227,7 +227,7 @@ void dir_keeper_close(struct dir_keeper *k)
 void dir_keeper_free(struct dir_keeper *k)
 {
     cache_epoch(k);
-    check_files(&k->work);
+    restore_missing_files(&k->work);
     keyring_stop(k->keyring);
     on_files_checked(&k->work, 0);
     dir_watch_release(&k->watch);

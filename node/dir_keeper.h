@@ -18,7 +18,7 @@ struct generation_store;
 struct dir_keeper *dir_keeper_open(uv_loop_t *loop, const char *dir, struct data_dir *data_dir,
                                    struct generation_store *marks, struct keyring *keyring);
 void dir_keeper_close(struct dir_keeper *k);
-/* Check the files for the last time, and free `k`. Call it once the loop has run. Blocks. */
+/* Restore missing files one last time, and free `k`. Call after the event loop exits. Blocks. */
 void dir_keeper_free(struct dir_keeper *k);
 
 #endif

@@ -51,8 +51,6 @@ static void limit_cpu_time(void)
     setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_sec = ENDLESS_S}, NULL);
 }
 
-/* -------------------------------------------------------------------- applying */
-
 static void exit_on_unsupported_entry(const char *message, void *data) __attribute__((noreturn));
 static void exit_on_unsupported_entry(const char *message, void *data)
 {
@@ -190,8 +188,6 @@ struct replay_result salvage_replay(const struct offline_log *log, const struct 
     munmap(progress, sizeof *progress);
     return result;
 }
-
-/* --------------------------------------------------------------------- listing */
 
 /* Format a logged command as one line; NULL for lease renewals and unreadable commands. Values are
  * left out, since they may be secrets. */

@@ -2,7 +2,7 @@
  * access.remove and token.create.
  *
  *   peer.seen  -> [{name, address, ago_ms}…]: each name of an entry that fits one of that node's
- *                 sightings (recent_callers.h) */
+ *                 recent callers (recent_callers.h) */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -131,7 +131,7 @@ void serve_recent_callers(const struct request *r)
 }
 
 struct last_seen {
-    const char *node, *address; /* `node` NULL: never. */
+    const char *node, *address; /* Where the caller was last seen; `node` is NULL if never. */
     uint64_t ago_ms;
 };
 

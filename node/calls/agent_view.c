@@ -186,7 +186,7 @@ static void write_resource_and_its_copies(const struct cluster *c, const struct 
     arena_release(&a);
 }
 
-static void reply_view(const struct request *r, const struct view *v)
+static void reply_with_agent_view(const struct request *r, const struct view *v)
 {
     bool with_resources = value_is_true(r->params, "resources");
     const char *name = NULL;
@@ -220,5 +220,5 @@ void serve_agent_view(const struct request *r)
     else if (!has_caught_up || v.executor == NULL || executor_incarnation(v.executor) == 0)
         rpc_reply_error(r->rpc, ERROR_CLUSTER_NODE_NOT_READY, NULL);
     else
-        reply_view(r, &v);
+        reply_with_agent_view(r, &v);
 }

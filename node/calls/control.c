@@ -84,7 +84,7 @@ static void run_control_locally(const struct request *r, uint64_t id, uint64_t l
                      &caller);
 }
 
-static void answer_peer(const struct control_answer *answer, void *data)
+static void send_control_result_to_peer(const struct control_answer *answer, void *data)
 {
     struct message result;
 
@@ -95,19 +95,19 @@ static void answer_peer(const struct control_answer *answer, void *data)
 void serve_peer_control(const struct request *r)
 {
     run_control_locally(r, value_number(r->params, "id"), value_number(r->params, "limit_ms"),
-                        answer_peer, r->rpc);
+                        send_control_result_to_peer, r->rpc);
 }
 
 /* ------------------------------------------------- on the node that is asked */
 
 struct call {
     struct deferred *held;
-    struct control control; /* Borrows from `held`. */
+    struct control control; /* The control request; borrows from the deferred API call. */
     uint64_t began_ms;
     char node[NAME_BYTES_MAX + 1]; /* The node that the answer comes from. */
 };
 
-static void answer_client(const struct control_answer *answer, void *data)
+static void reply_to_control_call(const struct control_answer *answer, void *data)
 {
     struct call *c = data;
     const struct request *r = &c->held->request;
@@ -127,15 +127,15 @@ static void answer_client(const struct control_answer *answer, void *data)
     free(c);
 }
 
-static void fail_call(struct call *c, uint32_t code, const char *text)
+static void fail_control_call(struct call *c, uint32_t code, const char *text)
 {
-    answer_client(&(struct control_answer){.code = code, .text = text}, c);
+    reply_to_control_call(&(struct control_answer){.code = code, .text = text}, c);
 }
 
 static void fail_call_with_owner_error(struct call *c, uint32_t code, const char *what)
 {
-    fail_call(c, code,
-              arena_printf(&c->held->arena, "the resource's owner, %s, %s", c->node, what));
+    fail_control_call(c, code,
+                      arena_printf(&c->held->arena, "the resource's owner, %s, %s", c->node, what));
 }
 
 static void on_owner_answer(uint32_t code, const char *message, const struct value *result,
@@ -150,12 +150,12 @@ static void on_owner_answer(uint32_t code, const char *message, const struct val
         fail_call_with_owner_error(data, ERROR_RESOURCE_CALL_TIMED_OUT,
                                    "does not answer: the control may have run");
     else if (code != 0)
-        fail_call(data, code, message);
+        fail_control_call(data, code, message);
     else if (control_answer_read(result, &answer) != 0)
         fail_call_with_owner_error(data, ERROR_INVALID_DATA,
                                    "has sent an answer that cannot be read");
     else
-        answer_client(&answer, data);
+        reply_to_control_call(&answer, data);
 }
 
 static void forward_to_owner(struct call *c, const struct node *owner, uint64_t id,
@@ -200,19 +200,20 @@ static void route_to_owner(struct call *c)
     value_get_str(r->params, "name", NAME_BYTES_MAX, &name);
     resource = cluster_resource_by_name(cluster, name);
     if (resource == NULL) {
-        fail_call(c, ERROR_RESOURCE_NOT_FOUND, name);
+        fail_control_call(c, ERROR_RESOURCE_NOT_FOUND, name);
         return;
     }
     owner = cluster_node(cluster, resource->group->owner);
     if (owner == NULL) {
-        fail_call(c, ERROR_RESOURCE_NOT_ONLINE, "the resource has copies: name one, as NAME@NODE");
+        fail_control_call(c, ERROR_RESOURCE_NOT_ONLINE,
+                          "the resource has copies: name one, as NAME@NODE");
         return;
     }
     snprintf(c->node, sizeof c->node, "%s", owner->name);
     if (owner->state == NODE_DOWN)
         fail_call_with_owner_error(c, ERROR_HOST_NODE_NOT_AVAILABLE, "is down");
     else if (owner->id == r->api->config.self)
-        run_control_locally(r, resource->id, limit_ms, answer_client, c);
+        run_control_locally(r, resource->id, limit_ms, reply_to_control_call, c);
     else
         forward_to_owner(c, owner, resource->id, limit_ms);
 }
@@ -224,9 +225,9 @@ static void route_after_read_barrier(uint32_t code, void *data)
     char message[READ_FAILURE_BYTES];
 
     if (a->closing)
-        fail_call(c, ERROR_CLUSTER_NODE_SHUTTING_DOWN, NULL);
+        fail_control_call(c, ERROR_CLUSTER_NODE_SHUTTING_DOWN, NULL);
     else if (code != 0)
-        fail_call(c, api_read_failure(a, code, message, sizeof message), message);
+        fail_control_call(c, api_read_failure(a, code, message, sizeof message), message);
     else
         route_to_owner(c);
 }
@@ -254,7 +255,7 @@ void serve_resource_control(const struct request *r)
     parse_control_params(c->held->request.params, &c->control, &why);
     snprintf(c->node, sizeof c->node, "%s", a->config.file->node);
     /* A retried call may have first run on this node, before the group moved away. */
-    caller = make_control_caller(r->params, answer_client, c);
+    caller = make_control_caller(r->params, reply_to_control_call, c);
     if (!executor_handle_control_retry(a->config.executor, &caller))
         relay_read(a->config.relay, READ_MS, route_after_read_barrier, c);
 }

@@ -110,7 +110,7 @@ struct author enroll_author(const struct enrollee *g)
                            .key = g->tls.key};
 }
 
-/* ------------------------------------------------------------------- sentences */
+/* ------------------------------------------------------------ refusal messages */
 
 static const char NO_CLAIM[] =
     "this call needs an invitation token: use `holdfast login TOKEN` or `holdfast node join TOKEN`";
@@ -157,8 +157,8 @@ static const char *explain_unusable_invitation(struct enrollee *g, const struct 
     const struct node *n = cluster_node_by_name(get_cluster_state(g), i->name);
     const char *noun = i->role == INVITE_NODE ? "node" : "user";
     bool is_used = !key_id_is_none(&i->used_by);
-    /* `node join` may be repeated on a machine that has joined; it then proposes no command, and
-     * presents another key. A client that was removed since gets no command into the Raft log. */
+    /* A used invitation is accepted only for a repeated call. If `node join` is repeated on a
+     * member, it proposes no command and has another key, so compare the data directory ids. */
     bool is_repeated =
         g->cmd.kind != 0
             ? key_id_equal(&i->used_by, &g->tls.key) && client_key_is_in_access_list(g)
@@ -166,7 +166,7 @@ static const char *explain_unusable_invitation(struct enrollee *g, const struct 
 
     if (is_used ? is_repeated : relay_estimate_cluster_time(g->api->config.relay) <= i->until_ms)
         return NULL;
-    if (is_used) /* A new token for the same name would replace the token's first user. */
+    if (is_used) /* Advise another name: a new token for this one would replace its holder. */
         return arena_printf(&g->arena,
                             "the invitation of %s was used already. Another machine needs a name "
                             "of its own: `holdfast %s invite NAME`",
@@ -224,7 +224,7 @@ static const char *explain_join_refusal(struct enrollee *g)
     return NULL;
 }
 
-/* -------------------------------------------------------------------- admitting */
+/* --------------------------------------------------------- checking credentials */
 
 bool enroll_check_credential(struct enrollee *g)
 {

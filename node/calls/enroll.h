@@ -25,7 +25,7 @@ struct enrollee {
     const char *disk;  /* Id of a joining node's data directory; NULL: not reported. */
     const char *unfit; /* The joining node's error about its [tls] section; NULL: none. */
     struct command cmd;        /* The command to propose; kind 0: none. */
-    enum invitation_role role; /* `role` and `then` are the arguments of enroll_admit(). */
+    enum invitation_role role; /* What the invitation must be for: a node or a user. */
     void (*then)(struct enrollee *g);
 };
 

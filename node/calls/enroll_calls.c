@@ -10,8 +10,8 @@
 #include "node/replica/replica.h"
 #include "node/server/server.h"
 
-/* After `cluster secure --off` no key is refused, so none is recorded. The calling member turns its
- * security off when it has the state, and then announces its key. */
+/* Return whether `cluster secure --off` was run. A calling member's key is then not recorded: that
+ * member announces its key once it has the cluster state, and has turned security off. */
 static bool security_was_turned_off(const struct api *a)
 {
     return !keyring_is_secured(a->config.keyring) &&

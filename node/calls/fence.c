@@ -58,8 +58,6 @@ static const char *get_fence_agent_param(const struct value *params)
     return agent != NULL && is_valid_agent_name(agent) ? agent : NULL;
 }
 
-/* ----------------------------------------------------------------- the answer */
-
 static void agent_search_free(struct agent_search *s)
 {
     deferred_free(s->call);
@@ -76,7 +74,7 @@ static void apply_device_change(struct agent_search *s)
     agent_search_free(s);
 }
 
-static void refuse_change(struct agent_search *s, uint32_t code, const char *why)
+static void refuse_device_change(struct agent_search *s, uint32_t code, const char *why)
 {
     rpc_reply_error(s->call->request.rpc, code, why);
     agent_search_free(s);
@@ -109,18 +107,18 @@ static void accept_or_refuse_change(void *data)
     if (s->found || (s->force && s->unfit[0] == '\0')) {
         apply_device_change(s);
     } else if (s->unfit[0] != '\0') {
-        refuse_change(s, ERROR_NOT_SUPPORTED, s->unfit);
+        refuse_device_change(s, ERROR_NOT_SUPPORTED, s->unfit);
     } else {
         snprintf(why, sizeof why,
                  FORMAT_UNKNOWN_FENCE_AGENT "%s: install it first, or set it anyway with --force",
                  s->agent, s->names);
-        refuse_change(s, ERROR_NOT_FOUND, why);
+        refuse_device_change(s, ERROR_NOT_FOUND, why);
     }
 }
 
 /* ----------------------------------------------------------------- other nodes */
 
-static void on_peer_answer(const struct inquiry_answer *answer, void *data)
+static void on_peer_agent_check_reply(const struct inquiry_answer *answer, void *data)
 {
     record_agent_result(data, answer->node, answer->code, answer->message);
 }
@@ -148,7 +146,7 @@ static void on_local_agent_check_done(uint32_t code, const char *why, void *data
 {
     static const struct inquiry_plan plan = {.poll_ms = POLL_MS,
                                              .poll = ask_other_nodes_for_agent,
-                                             .answered = on_peer_answer,
+                                             .answered = on_peer_agent_check_reply,
                                              .done = accept_or_refuse_change};
     struct agent_search *s = data;
 
@@ -158,7 +156,7 @@ static void on_local_agent_check_done(uint32_t code, const char *why, void *data
         (code == ERROR_FILE_NOT_FOUND && s->agent[0] != '/' && !fence_agents_are_installed())) {
         apply_device_change(s);
     } else if (code != ERROR_FILE_NOT_FOUND && code != ERROR_NOT_SUPPORTED) {
-        refuse_change(s, code, why);
+        refuse_device_change(s, code, why);
     } else {
         record_agent_result(s, s->api->config.self, code, why);
         inquiry_start(&s->inquiry, &plan, s->api->config.peers, s);
@@ -219,7 +217,7 @@ struct device_test {
 };
 
 /* Test the fence devices even if the read barrier has failed: they matter most without quorum. */
-static void test_devices(uint32_t code, void *data)
+static void test_fence_devices(uint32_t code, void *data)
 {
     struct device_test *t = data;
 
@@ -243,7 +241,7 @@ void serve_fence_test(const struct request *r)
     t->rpc = r->rpc;
     value_get_str(r->params, "name", NAME_BYTES_MAX, &name);
     snprintf(t->node, sizeof t->node, "%s", name);
-    relay_read(r->api->config.relay, READ_MS, test_devices, t);
+    relay_read(r->api->config.relay, READ_MS, test_fence_devices, t);
 }
 
 /* ------------------------------------------------------- asked by another node */

@@ -44,7 +44,7 @@ enum {
     POLL_MS = 50,
 };
 
-/* --------------------------------------------------------------- of this node */
+/* ----------------------------------------------- testing this node's watchdog */
 
 /* A requested watchdog test that has neither been refused nor begun. */
 struct watchdog_test {
@@ -146,7 +146,7 @@ static void on_voter_status(const struct inquiry_answer *answer, void *data)
 {
     struct watchdog_test *test = data;
 
-    /* A node whose version does not know the call cannot be under test. */
+    /* A voter that is too old to know peer.watchdog cannot be testing its watchdog. */
     test->surviving_voters += answer->code == ERROR_INVALID_FUNCTION ||
                               (answer->code == 0 && !value_is_true(answer->result, "resets"));
 }
@@ -167,7 +167,7 @@ static bool ask_voters_for_reset_status(void *data)
     return missing && inquiry_elapsed_ms(&test->inquiry) < DIAL_MS;
 }
 
-static void start_test(struct api *a, struct rpc_request *r, bool force)
+static void start_watchdog_test(struct api *a, struct rpc_request *r, bool force)
 {
     static const struct inquiry_plan plan = {.poll_ms = POLL_MS,
                                              .poll = ask_voters_for_reset_status,
@@ -196,7 +196,8 @@ static void start_test(struct api *a, struct rpc_request *r, bool force)
     test = xcalloc(1, sizeof *test);
     test->api = a;
     test->request = r;
-    a->resets_until_ms = UINT64_MAX; /* Holds until the test is refused or has begun. */
+    /* Report this node as about to be reset, until the watchdog test is refused or has begun. */
+    a->resets_until_ms = UINT64_MAX;
     if (force || consensus_role(a->consensus) != CONSENSUS_VOTER)
         executor_try_watchdog(a->config.executor, on_test_started, test);
     else
@@ -246,27 +247,27 @@ void serve_own_watchdog_test(const struct request *r)
     bool passed;
 
     if (value_is_true(r->params, "begin"))
-        start_test(r->api, r->rpc, value_is_true(r->params, "force"));
+        start_watchdog_test(r->api, r->rpc, value_is_true(r->params, "force"));
     else if (value_get_bool(r->params, "passed", &passed))
         record_watchdog_test_result(r);
     else
         reply_reset_status(r->api, r->rpc);
 }
 
-/* ------------------------------------------------------------ of another node */
+/* ------------------------------------------------- forwarding to another node */
 
-static void on_target_answer(uint32_t code, const char *message, const struct value *result,
-                             void *data)
+static void on_tested_node_reply(uint32_t code, const char *message, const struct value *result,
+                                 void *data)
 {
     if (code == ERROR_INVALID_FUNCTION) { /* COMPAT(level 2) */
         code = ERROR_NOT_SUPPORTED;
-        message = "the node's Holdfast version is too old for this: upgrade it";
+        message = "the node's Holdfast version is too old for this watchdog test: upgrade it";
     }
     reply_forwarded(code, message, result, data);
 }
 
-static void forward_to_target(const struct api *a, struct rpc_request *r, const struct node *n,
-                              const struct value *params)
+static void forward_to_tested_node(const struct api *a, struct rpc_request *r, const struct node *n,
+                                   const struct value *params)
 {
     bool begin = value_is_true(params, "begin"), down = n->state == NODE_DOWN;
     bool passed, has_verdict = value_get_bool(params, "passed", &passed);
@@ -284,7 +285,7 @@ static void forward_to_target(const struct api *a, struct rpc_request *r, const 
     sink_kv_bool(s, "begin", begin);
     sink_kv_bool(s, "force", value_is_true(params, "force"));
     message_call(conn, "peer.watchdog", &test, begin || has_verdict ? BEGIN_MS : STATUS_MS,
-                 on_target_answer, r);
+                 on_tested_node_reply, r);
 }
 
 void serve_watchdog_test(const struct request *r)
@@ -301,5 +302,5 @@ void serve_watchdog_test(const struct request *r)
         rpc_reply_error(r->rpc, ERROR_CLUSTER_INVALID_REQUEST,
                         "this node would be reset before it could answer: call another node");
     else
-        forward_to_target(a, r->rpc, n, r->params);
+        forward_to_tested_node(a, r->rpc, n, r->params);
 }

@@ -16,9 +16,9 @@ typedef void view_fn(const struct view *v, struct sink *s);
 
 struct call_handlers { /* A handler that api/calls.def does not name is NULL. */
     serve_fn *serve;
-    build_fn *build;  /* For serve_change() and whatif.run. */
+    build_fn *build;  /* Builds the command for serve_change() and whatif.run. */
     query_fn *answer; /* For serve_query() and serve_query_here(). */
-    view_fn *view;    /* In place of `answer`. */
+    view_fn *view;    /* Writes the answer of a read-only call that has no `answer` handler. */
 };
 
 const struct call_handlers *handlers_of(const struct method *m);

@@ -30,10 +30,8 @@ struct listing {
 
 struct lists {
     struct listing *first; /* Queue of list requests; the first is being built. */
-    uv_timer_t timer;      /* Writes the next batch of `first`. */
+    uv_timer_t timer;      /* Writes the next batch of the first queued list. */
 };
-
-/* ------------------------------------------------------------------ parameters */
 
 static bool parse_page_cursor(struct list_options *w, const char *text)
 {
@@ -69,8 +67,6 @@ const char *list_options_parse(struct list_options *w, const struct value *param
     }
     return NULL;
 }
-
-/* ----------------------------------------------------------------------- items */
 
 /* Get the next group to list; NULL: the list is complete. Ids rise in the order of the list, so
  * the cursor still works if its group was deleted. */
@@ -159,7 +155,7 @@ static bool write_group(struct listing *l, const struct view *v, const struct gr
     return true;
 }
 
-static bool write_batch(struct listing *l, const struct view *v)
+static bool write_next_list_batch(struct listing *l, const struct view *v)
 {
     size_t before = l->items.len;
     unsigned visited = 0;
@@ -178,8 +174,6 @@ static bool write_batch(struct listing *l, const struct view *v)
     }
     return true;
 }
-
-/* ---------------------------------------------------------------------- answers */
 
 static void listing_free(struct listing *l)
 {
@@ -228,7 +222,7 @@ static void on_list_batch_timer(uv_timer_t *timer)
     loop_latency_begin_task(a->config.gap, "building part of a list");
     if (refuse_if_not_permitted(a, l->request, l->wish.method))
         listing_free(l);
-    else if (write_batch(l, &v))
+    else if (write_next_list_batch(l, &v))
         listing_reply(l, true);
     else if (l->items.len > LIST_BYTES_MAX)
         listing_refuse(l, ERROR_MORE_DATA,
@@ -250,7 +244,7 @@ void list_answer(struct api *a, struct rpc_request *r, const struct list_options
 
     l->wish = *w;
     l->request = r;
-    whole = write_batch(l, &v);
+    whole = write_next_list_batch(l, &v);
     if (whole || w->limit != 0) {
         listing_reply(l, whole);
         return;
@@ -259,8 +253,6 @@ void list_answer(struct api *a, struct rpc_request *r, const struct list_options
     if (a->lists->first == l)
         uv_timer_start(&a->lists->timer, on_list_batch_timer, BATCH_PAUSE_MS, 0);
 }
-
-/* -------------------------------------------------------------------- lifecycle */
 
 void lists_open(struct api *a)
 {

@@ -22,7 +22,7 @@ enum { READ_BYTES_MAX = 4 << 20 }; /* Limits the data that one registry.read ret
 
 #define fault_with(fault, code, ...) (snprintf(fault, PARAMS_FAULT_BYTES, __VA_ARGS__), code)
 
-/* ------------------------------------------------------------------ steps */
+/* -------------------------------------------- parsing registry operations */
 
 static bool map_has_only_keys(const struct value *map, const char *const *keys)
 {

@@ -23,7 +23,7 @@ struct rekeying {
     struct rpc_request *request;
 };
 
-static void reply_key(struct rpc_request *request, const char *key)
+static void reply_with_node_key(struct rpc_request *request, const char *key)
 {
     struct message result;
 
@@ -36,7 +36,8 @@ static void on_rekeyed(uint32_t code, const char *why, void *data)
     struct rekeying *r = data;
 
     if (code == 0)
-        reply_key(r->request, key_id_text(tls_key_id(keyring_get_own_key(r->keyring))).text);
+        reply_with_node_key(r->request,
+                            key_id_text(tls_key_id(keyring_get_own_key(r->keyring))).text);
     else
         rpc_reply_error(r->request, code, why);
     free(r);
@@ -58,7 +59,7 @@ void serve_own_rekey(const struct request *r)
         return;
     }
     if (!key_id_equal(&replaces, own)) {
-        reply_key(r->rpc, key_id_text(own).text);
+        reply_with_node_key(r->rpc, key_id_text(own).text);
         return;
     }
     struct rekeying *rekeying = xcalloc(1, sizeof *rekeying);
@@ -76,7 +77,7 @@ static void on_peer_rekeyed(uint32_t code, const char *message, const struct val
     const char *key = NULL;
 
     if (code == 0 && value_get_str(result, "key", TEXT_BYTES_MAX, &key))
-        reply_key(data, key);
+        reply_with_node_key(data, key);
     else
         rpc_reply_error(data, code != 0 ? code : ERROR_INVALID_DATA, message);
 }

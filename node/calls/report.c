@@ -13,7 +13,7 @@ enum { PEER_TIMEOUT_MS = 5000 };
 static void on_peer_answer(uint32_t code, const char *message, const struct value *result,
                            void *data)
 {
-    /* The client would blame these errors on this node, and not on the remote one. */
+    /* Translate connection errors, or the client would blame this node, not the remote one. */
     if (code == ERROR_TIMEOUT || code == ERROR_CONNECTION_ABORTED || code == ERROR_NOT_READY)
         rpc_reply_error(data, ERROR_HOST_NODE_NOT_AVAILABLE, "the node does not answer");
     else

@@ -66,7 +66,7 @@ static struct log_query parse_log_query(const struct value *params)
     return w;
 }
 
-/* --------------------------------------------------------------- kept indexes */
+/* --------------------------------------------------------- cached log indexes */
 
 /* The cached indexes of a recently read service log, so that following it reads only new lines. A
  * reader takes its entry out of the list while its thread works, so no two threads share one. */
@@ -117,7 +117,7 @@ void logs_free(struct api *a)
         cached_indexes_free(a, a->kept_indexes);
 }
 
-/* --------------------------------------------------------------- of this node */
+/* -------------------------------------------------------- reading a local log */
 
 struct reading {
     uv_work_t work; /* Must be the first member: its address is cast to this struct. */
@@ -219,7 +219,7 @@ void serve_own_resource_log(const struct request *r)
     read_local_log(r->api, r->rpc, &w, &(struct remote_failure){.node = ""});
 }
 
-/* ------------------------------------------------------------ of another node */
+/* ------------------------------------------------ fetching another node's log */
 
 struct forwarded_query {
     struct rpc_request *request;
@@ -390,7 +390,8 @@ void serve_resource_logs(const struct request *request)
         return;
     }
     if (group_is_set(r->group) && (r = choose_resource_copy_to_show(c, r, params)) == NULL) {
-        rpc_reply_error(request->rpc, ERROR_RESOURCE_NOT_FOUND, "that node has no copy of it");
+        rpc_reply_error(request->rpc, ERROR_RESOURCE_NOT_FOUND,
+                        "that node has no copy of the resource");
         return;
     }
     snprintf(w.name, sizeof w.name, "%s", r->name); /* The caller's letter case may differ. */

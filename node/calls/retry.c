@@ -36,8 +36,8 @@ struct retry *retry_new(const struct request *r, const struct type_found *found)
 
 uint64_t retry_client_id(const struct retry *t, uint64_t client)
 {
-    /* Spread the ids, since some programs number their clients in sequence. Never change the
-     * factor. */
+    /* Derive a distinct client id for each retry. The large factor avoids the ids of programs that
+     * number their clients in sequence. Never change it: all nodes must derive the same id. */
     uint64_t id = client + t->refusals * UINT64_C(0x9e3779b97f4a7c15);
 
     if (client == 0) /* The caller has no client id, so this node assigns one to each try. */
@@ -99,8 +99,8 @@ void retry_after_refusal(struct retry *t)
     uint64_t latest_ms = clock_boot_ms() + CALL_MS_MAX;
 
     if (t->refusals++ == 0) {
-        /* The cluster keeps the sessions of the tries for only CALL_MS_MAX:
-         * groupmgr/state/session.h. */
+        /* Stop retrying after CALL_MS_MAX: the cluster then forgets the replies to earlier attempts
+         * (groupmgr/state/session.h). */
         t->deadline_ms = t->deadline_ms < latest_ms ? t->deadline_ms : latest_ms;
         LL_APPEND(a->retries, t);
     }

@@ -52,7 +52,7 @@ struct round {
 struct risk {
     struct api *api;
     struct forecasts last;
-    uint64_t digest;  /* Fingerprint of the cluster state that `last` was computed from. */
+    uint64_t digest;  /* Hash of the cluster state from which the last forecasts were computed. */
     uint64_t cost_ms; /* CPU time of the last computation of forecasts. */
     uint64_t pause_until_ms;
     struct round *round; /* The running computation of forecasts, or NULL. */
@@ -244,7 +244,7 @@ static void copy_state_and_start_forecasts(uv_work_t *work, int status)
     queue_forecast_work(round, forecast_next_node_failure, on_forecast_made);
 }
 
-static void on_timer(uv_timer_t *timer)
+static void on_forecast_timer(uv_timer_t *timer)
 {
     answer_calls_and_schedule_forecasts(timer->data);
 }
@@ -266,7 +266,7 @@ static void answer_calls_and_schedule_forecasts(struct risk *r)
     if (r->waiters != NULL && r->waiters->until_ms < next_ms)
         next_ms = r->waiters->until_ms;
     if (next_ms != UINT64_MAX)
-        uv_timer_start(&r->timer, on_timer, next_ms - now_ms, 0);
+        uv_timer_start(&r->timer, on_forecast_timer, next_ms - now_ms, 0);
 }
 
 static void wait_for_forecasts(struct waiter *w, const struct cluster *c, uint64_t digest)

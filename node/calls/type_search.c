@@ -151,7 +151,7 @@ static bool ask_node_about_type(struct searched_node *n, bool describe)
 }
 
 /* Send the type search's next requests to the nodes. Returns whether to keep waiting. */
-static bool advance_search(void *data)
+static bool send_next_type_requests(void *data)
 {
     struct search *s = data;
     uint64_t elapsed_ms = inquiry_elapsed_ms(&s->inquiry);
@@ -179,7 +179,7 @@ static bool advance_search(void *data)
     return waits;
 }
 
-static void report_result(void *data)
+static void deliver_type_search_result(void *data)
 {
     const struct search *s = data;
     bool is_late = inquiry_elapsed_ms(&s->inquiry) >= s->limit_ms;
@@ -214,9 +214,9 @@ void type_search(struct api *a, const char *name, unsigned limit_ms, type_search
                  void *data)
 {
     static const struct inquiry_plan plan = {.poll_ms = POLL_MS,
-                                             .poll = advance_search,
+                                             .poll = send_next_type_requests,
                                              .answered = on_peer_answer,
-                                             .done = report_result,
+                                             .done = deliver_type_search_result,
                                              .release = search_free};
     const struct cluster *c = replica_cluster(a->config.replica);
     const char *spelling = type_spelling(c, name);

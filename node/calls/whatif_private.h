@@ -15,8 +15,8 @@
 
 /* One step of a dry run, converted to a command on the event loop. */
 struct built {
-    struct bytes command; /* Encoded; nil for a wait. */
-    char *warning;        /* Owned; NULL: none. */
+    struct bytes command; /* The encoded command; nil if the step only waits. */
+    char *warning;        /* The step's warning for the caller, or NULL; owned. */
 };
 
 struct recorded_lock {
@@ -33,7 +33,7 @@ struct whatif {
     struct deferred *held;
     const struct value *steps; /* The API calls to simulate. Borrows from `held`. */
     struct step_types types;
-    struct built *built; /* One for each step. */
+    struct built *built; /* The command built from each step of the dry run. */
     uint32_t built_count;
     struct state_copy state;
     struct bytes commands; /* The calls as commands: an encoded array, with nil for a wait. */
@@ -41,7 +41,7 @@ struct whatif {
     uint64_t down;
     bool quorum;           /* A majority of the voters would be left. */
     bool witness_moves;    /* Quorum would hold only after another node takes the witness disk. */
-    bool outdated;         /* This node reaches no majority now. */
+    bool outdated;         /* This node has no quorum, so its replica may be stale. */
     struct lacks lacks; /* Missing prerequisites of resources on each node; only if `down` != 0. */
     struct bytes changes, answer;
     uint32_t change_count, dropped;

@@ -27,7 +27,7 @@ static void on_simulated_event(const struct event *e, uint64_t after_ms, void *d
 {
     struct whatif *w = data;
 
-    /* Without quorum, still report the node failures: callers consider no changes harmless. */
+    /* Without quorum, report only node failures. An empty result would look harmless. */
     if (!w->quorum && e->object != OBJECT_NODE)
         return;
     group_traces_add_event(&w->traces, w->view.cluster, e);
@@ -125,8 +125,8 @@ static const char *explain_lock_refusal(const struct whatif *w, const struct rep
     return refusal_lock_text(w->view.cluster, reply, a);
 }
 
-static void write_replies(const struct whatif *w, const struct reply *replies, unsigned count,
-                          struct sink *s)
+static void write_step_replies(const struct whatif *w, const struct reply *replies, unsigned count,
+                               struct sink *s)
 {
     const struct cluster *c = w->view.cluster;
     struct arena a = {0};
@@ -202,7 +202,7 @@ static void write_group(const struct whatif *w, const struct group *g, const str
     arena_release(&a);
 }
 
-/* Without quorum, every group that runs or would have been started is stopped. */
+/* Return whether the dry run affects `g`. A loss of quorum affects all groups that would run. */
 static bool group_is_affected(const struct whatif *w, const struct group *g)
 {
     const struct group_trace *b = group_traces_find(&w->traces, g->id);
@@ -282,9 +282,9 @@ static void write_encoded_array(struct msgpack_sink *m, const char *key, const s
     bytes_release(&array);
 }
 
-static void write_answer(struct whatif *w, const struct rehearsal_result *result,
-                         const struct reply *replies, unsigned count, uint64_t index,
-                         uint64_t began_ms)
+static void write_dry_run_result(struct whatif *w, const struct rehearsal_result *result,
+                                 const struct reply *replies, unsigned count, uint64_t index,
+                                 uint64_t began_ms)
 {
     struct msgpack_sink m;
 
@@ -304,7 +304,7 @@ static void write_answer(struct whatif *w, const struct rehearsal_result *result
         sink_uint(&m.sink, result->next_ms);
     sink_kv_bool(&m.sink, "quorum", w->quorum);
     sink_kv_bool(&m.sink, "outdated", w->outdated);
-    write_replies(w, replies, count, &m.sink);
+    write_step_replies(w, replies, count, &m.sink);
     write_groups(w, &m.sink);
     write_predicted_fencing(w, &m.sink);
     write_encoded_array(&m, "disk_guards", &w->disk_guards, w->disk_guard_count);
@@ -318,7 +318,7 @@ static void write_answer(struct whatif *w, const struct rehearsal_result *result
 /* The steps of a dry run, and the replies to them. */
 struct script {
     const struct value *list;
-    struct command *commands; /* Not filled in for a wait. */
+    struct command *commands; /* The command of each step; unset for a step that only waits. */
     struct reply *replies;
 };
 
@@ -385,7 +385,7 @@ static bool cluster_may_change_by_itself(const struct cluster *c, uint64_t horiz
     return cluster_next_deadline(c) <= cluster_now_ms(c) + horizon_ms;
 }
 
-/* Simulate the cluster without the caller's steps, to learn what happens anyway: a due restart. */
+/* Simulate without the caller's steps, to find changes that happen anyway, such as a restart. */
 static void simulate_baseline(struct whatif *w, struct cluster *copy)
 {
     struct prediction p = make_dry_run_prediction(
@@ -440,7 +440,7 @@ void whatif_simulate(uv_work_t *work)
         record_locks(w, &a);
         msgpack_sink_init(&w->to, &w->changes);
         struct rehearsal_result result = simulate_dry_run_steps(w, copy, &script);
-        write_answer(w, &result, script.replies, script.list->len, index, began_ms);
+        write_dry_run_result(w, &result, script.replies, script.list->len, index, began_ms);
     }
     arena_release(&a);
     cluster_free(copy);

@@ -50,7 +50,7 @@ uint32_t build_check_address(struct building *b, const struct resource *r)
     const struct network *n = cluster_network_by_name(c, name);
     if (n == NULL && sets_network && name[0] != '\0')
         return build_refuse(b, ERROR_CLUSTER_NETWORK_NOT_FOUND,
-                            "%.200s: `holdfast network list` has the names", name);
+                            "%.200s: `holdfast network list` has the names of all networks", name);
     /* The resource driver reports an invalid Address. */
     if (!ip_parse(get_property_after_change(b, r, "Address"), &a))
         return 0;

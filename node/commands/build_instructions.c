@@ -17,7 +17,7 @@ enum { SHOWN_MAX = 3 }; /* Ignored stop instructions that one warning lists. */
 /* The groups whose resources receive a call's stop instructions. */
 struct affected_groups {
     const struct group *named;
-    const struct group **dependents; /* Owned. */
+    const struct group **dependents; /* The groups that depend on `named`; an owned array. */
     unsigned dependent_count;
 };
 
@@ -39,7 +39,8 @@ static const struct group *find_group_stopped_by_command(const struct cluster *c
     }
 }
 
-/* Get the type whose stop instruction `r` accepts. A demotion may shut down the whole instance. */
+/* Get the type whose stop instruction `r` accepts. A promotion may use the type of the resource
+ * that it promotes, since a demotion may shut down the whole instance. */
 static const struct type *get_type_for_stop_instruction(const struct resource *r)
 {
     const struct resource *original = resource_promoted_by(r);

@@ -211,7 +211,7 @@ static uint32_t set_canonical_type_name(struct building *b, const struct type *t
     return ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND;
 }
 
-/* Run a resource command's last checks, and add TerminateBudget, which may exceed a limit. */
+/* Run the last checks on a command that creates or sets a resource, and add TerminateBudget. */
 static uint32_t complete_resource_command(struct building *b, const struct type *former,
                                           const struct type *type, const struct resource *r)
 {
@@ -233,7 +233,7 @@ static uint32_t complete_resource_command(struct building *b, const struct type 
         build_warn(b, warning);
     if (b->cmd.settings.properties.count <= PROPERTIES_PER_RESOURCE_MAX)
         return 0;
-    return build_refuse_parameter(b, "more than %d properties with those that the type adds",
+    return build_refuse_parameter(b, "more than %d properties, including those that the type adds",
                                   PROPERTIES_PER_RESOURCE_MAX);
 }
 
@@ -269,7 +269,7 @@ bool change_depends_on_stored_settings(const struct value *params, const struct 
         /* Whether a required property may be cleared depends on resource state: startable.h. */
         if (known != NULL && known->required && map->pairs[i].value.len == 0)
             return true;
-        /* These properties make TerminateBudget depend on the stored ones: build_budget.c. */
+        /* For these properties, TerminateBudget is computed from the stored settings, too. */
         if (name_equal(name, "StopCommand") ||
             (name_equal(name, "TerminateBudget") && map->pairs[i].value.type == VALUE_STR) ||
             (!property_is_common(name) && (t == NULL || t->driver != NULL)))

@@ -62,7 +62,7 @@ static unsigned step_timeout_ms(const struct disk_job *j)
     return ms < DISK_STEP_MS_MAX ? ms : DISK_STEP_MS_MAX;
 }
 
-/* ------------------------------------------------------------------ beginning */
+/* ------------------------------------------------------- preparing a disk job */
 
 static void add_disk_resource(struct disk_job *j, const struct resource *r,
                               const struct disk_user *former, unsigned former_count)
@@ -176,7 +176,8 @@ static void on_disk_lock_reply(uint32_t code, const struct reply *reply, void *d
         u->lock = index_in_epoch(reply->index, cluster_epoch(disk_job_cluster(j)));
     else
         disk_job_fail(j, code != 0 ? code : ERROR_BUSY, "%s", reply != NULL ? reply->detail : "");
-    j->cursor += is_done || u->flags == 0; /* If the flags are refused, still unlock. */
+    /* If a command with flags has failed, stay at this resource: it must still be unlocked. */
+    j->cursor += is_done || u->flags == 0;
     u->flags = 0;
     if (is_done || j->is_finishing)
         lock_or_unlock_next_resource(j);
@@ -243,7 +244,7 @@ void disk_job_finish(struct disk_job *j)
     lock_or_unlock_next_resource(j);
 }
 
-/* ---------------------------------------------------------------------- steps */
+/* --------------------------------------------------- disk operations on nodes */
 
 static bool step_is_inspection(const struct disk_job *j)
 {

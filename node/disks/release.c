@@ -135,7 +135,8 @@ static void check_and_lock_disk_resources(struct disk_job *j)
         return;
     }
     refuse_foreign_or_witness_keys(j);
-    /* A resource on new storage without reservations must be able to change its disk protection. */
+    /* Ignore a failed inspection if a resource uses a disk that supports no reservations: after a
+     * move to such storage, the resource must be able to change its disk protection. */
     if (takes_reservations || !is_relied_on)
         disk_job_check_step(j);
     j->holder = value_number(j->answer, "holder");
@@ -160,7 +161,8 @@ static void on_disk_inspected(struct disk_job *j)
 static void run_inspect_step(struct disk_job *j)
 {
     if (j->site_count == 0)
-        disk_job_fail(j, ERROR_HOST_NODE_NOT_AVAILABLE, "no possible owner is up. Start one");
+        disk_job_fail(j, ERROR_HOST_NODE_NOT_AVAILABLE,
+                      "no possible owner is up. Start one of the resource's possible owners");
     if (j->code == 0)
         disk_job_step(j, j->sites, DISK_STEP_INSPECT, on_disk_inspected);
     else
@@ -179,7 +181,7 @@ static void add_live_possible_owners(struct disk_job *j, const struct resource *
 
 /* --------------------------------------------------------------- disk.release */
 
-static void write_result(struct disk_job *j, struct sink *s)
+static void write_release_result(struct disk_job *j, struct sink *s)
 {
     sink_map(s, 5);
     sink_kv_str(s, "node", j->site->name);
@@ -194,10 +196,10 @@ static void write_result(struct disk_job *j, struct sink *s)
 
 static void reply_to_caller(struct disk_job *j)
 {
-    disk_job_reply(j, write_result);
+    disk_job_reply(j, write_release_result);
 }
 
-static void start_release(struct disk_job *j)
+static void start_disk_release(struct disk_job *j)
 {
     const struct request *call = &j->call->request;
     const struct cluster *c = disk_job_cluster(j);
@@ -230,7 +232,7 @@ static void start_release(struct disk_job *j)
 
 void disk_release_serve(const struct request *r)
 {
-    disk_job_catch_up(disk_job_new(r, reply_to_caller), start_release);
+    disk_job_catch_up(disk_job_new(r, reply_to_caller), start_disk_release);
 }
 
 /* ------------------------------------------------------------ resource.delete */
@@ -260,7 +262,7 @@ struct disk_job *disk_deletion_new(const struct request *r, const struct command
     j->tag = resource_reservation_tag(deleted);
     j->deletion.has_disk_below = resource_depends_on_disk(deleted);
     add_live_possible_owners(j, deleted);
-    /* An unforced deletion itself proves that no lost node uses the disk. */
+    /* Keep the reservation after a forced deletion: a lost node may still use the disk. */
     if (cmd->risk_running_twice)
         disk_job_fail(j, ERROR_BUSY,
                       "a lost node may still use it, so that a resource could run twice and "

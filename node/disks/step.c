@@ -43,7 +43,7 @@ static void finish_local_step(struct step *s)
     inquiry_unref(&s->inquiry);
 }
 
-static void fail_step(struct step *s, const char *why)
+static void fail_disk_step(struct step *s, const char *why)
 {
     struct msgpack_sink m;
 
@@ -90,9 +90,9 @@ static void start_driver_after_read_barrier(uint32_t code, void *data)
     const char *driver = driver_program("disk", &a);
 
     if (code != 0 || s->is_over || !lock_is_still_held(s, &a)) {
-        fail_step(s, "the node could not confirm that the disk is still idle. Try again");
+        fail_disk_step(s, "the node could not confirm that the disk is still idle. Try again");
     } else if (driver == NULL) {
-        fail_step(s, "the driver of the type `disk` is missing. Reinstall Holdfast there");
+        fail_disk_step(s, "the driver of the type `disk` is missing. Reinstall Holdfast there");
     } else {
         const struct subprocess_plan plan = {
             .args = (char *[]){arena_printf(&a, "%s", driver), (char[]){"step"}, NULL},

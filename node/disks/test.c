@@ -13,7 +13,7 @@
 #include "node/views/disk_verdict.h"
 #include "resources/disk/reservation.h"
 
-static void write_result(struct disk_job *j, struct sink *s)
+static void write_disk_test_result(struct disk_job *j, struct sink *s)
 {
     sink_map(s, 4);
     sink_kv_str(s, "wwid", value_text(j->sites[0].found, "id"));
@@ -29,7 +29,7 @@ static void write_result(struct disk_job *j, struct sink *s)
 
 static void reply_to_caller(struct disk_job *j)
 {
-    disk_job_reply(j, write_result);
+    disk_job_reply(j, write_disk_test_result);
 }
 
 /* An interrupted disk test keeps the result of the previous test. */
@@ -68,7 +68,7 @@ static void finish_test(struct disk_job *j)
         store_disk_test_result(j);
 }
 
-static void advance_test(struct disk_job *j);
+static void run_next_disk_test_step(struct disk_job *j);
 
 static void on_reservation_taken(struct disk_job *j)
 {
@@ -80,7 +80,7 @@ static void on_reservation_taken(struct disk_job *j)
     j->test.forgets |= !value_is_true(j->answer, "persists");
     j->test.cannot_abort |= value_is_true(j->answer, "cannot_abort");
     j->test.former = j->test.turn == j->site_count ? j->site_count - 1 : 0;
-    advance_test(j);
+    run_next_disk_test_step(j);
 }
 
 static void take_reservation_on_next_node(struct disk_job *j)
@@ -91,10 +91,10 @@ static void take_reservation_on_next_node(struct disk_job *j)
 
 static void check_former_owner_locked_out(struct disk_job *j)
 {
-    disk_job_step(j, &j->sites[j->test.former++], DISK_STEP_LOCKED_OUT, advance_test);
+    disk_job_step(j, &j->sites[j->test.former++], DISK_STEP_LOCKED_OUT, run_next_disk_test_step);
 }
 
-static void advance_test(struct disk_job *j)
+static void run_next_disk_test_step(struct disk_job *j)
 {
     disk_job_check_step(j);
     if (j->code == 0 && j->test.former < j->test.turn)
@@ -136,7 +136,7 @@ static void on_test_disk_inspected(struct disk_job *j)
 
     check_inspected_disk(j);
     if (r == NULL || strcmp(resource_private_text(r, "Device"), j->device) != 0)
-        disk_job_fail(j, ERROR_BUSY, "the resource was changed meanwhile. Try again");
+        disk_job_fail(j, ERROR_BUSY, "the resource was changed during the disk test. Try again");
     if (r == NULL || j->code != 0) {
         store_disk_test_result(j);
     } else if (j->site + 1 < j->sites + j->site_count) {

@@ -12,18 +12,18 @@
 struct control_record {
     uint64_t client, seq;
     struct control_caller waiters[CONTROL_DEDUP_WAITERS_MAX];
-    unsigned waiter_count; /* 0: the call is answered. */
+    unsigned waiter_count; /* Callers that wait for the answer; 0 once it has been sent. */
     uint64_t answered_ms;
-    bool refused; /* No handler has seen the call. */
+    bool refused; /* The control request was refused before it reached the resource. */
     uint32_t code;
     char *text;
-    uint8_t *output; /* Not NULL: the record is in the list `with_output`. */
+    uint8_t *output; /* The cached output, or NULL. If set, the record is in `with_output`. */
     size_t len;      /* Length of the output, even after it is dropped. */
     struct control_record *prev, *next, *output_prev, *output_next;
     UT_hash_handle hh;
 };
 
-static void drop_output(struct control_dedup *m, struct control_record *r)
+static void drop_cached_output(struct control_dedup *m, struct control_record *r)
 {
     DL_DELETE2(m->with_output, r, output_prev, output_next);
     m->output_bytes -= r->len;
@@ -35,14 +35,14 @@ static void record_free(struct control_dedup *m, struct control_record *r)
 {
     assert(r->waiter_count == 0 && m->by_client != NULL);
     if (r->output != NULL)
-        drop_output(m, r);
+        drop_cached_output(m, r);
     DL_DELETE(m->answered, r);
     HASH_DEL(m->by_client, r);
     free(r->text);
     free(r);
 }
 
-static struct control_record *record_find(const struct control_dedup *m, uint64_t client)
+static struct control_record *find_client_record(const struct control_dedup *m, uint64_t client)
 {
     struct control_record *r;
 
@@ -74,7 +74,7 @@ bool control_dedup_handle_retry(struct control_dedup *m, const struct control_ca
 
     while (m->answered != NULL && m->answered->answered_ms + CONTROL_DEDUP_MS <= now_ms)
         record_free(m, m->answered);
-    r = record_find(m, caller->client);
+    r = find_client_record(m, caller->client);
     if (r == NULL || r->seq < caller->seq || (r->seq == caller->seq && r->refused))
         return false;
     if (r->seq > caller->seq) {
@@ -96,7 +96,7 @@ bool control_dedup_handle_retry(struct control_dedup *m, const struct control_ca
 struct control_record *control_dedup_begin(struct control_dedup *m,
                                            const struct control_caller *caller)
 {
-    struct control_record *r = record_find(m, caller->client);
+    struct control_record *r = find_client_record(m, caller->client);
 
     if (r != NULL && r->waiter_count > 0) {
         refuse_caller(caller, RPC_S_SERVER_TOO_BUSY,
@@ -127,7 +127,7 @@ static void cache_answer(struct control_dedup *m, struct control_record *r,
     if (r->len == 0)
         return;
     while (m->with_output != NULL && m->output_bytes + r->len > CONTROL_DEDUP_BYTES_MAX)
-        drop_output(m, m->with_output);
+        drop_cached_output(m, m->with_output);
     r->output = memcpy(xcalloc(1, r->len), answer->output, r->len);
     m->output_bytes += r->len;
     DL_APPEND2(m->with_output, r, output_prev, output_next);

@@ -32,7 +32,7 @@ struct control_dedup {
 };
 
 struct control_caller {
-    uint64_t client, seq; /* `client` is not 0. */
+    uint64_t client, seq; /* The client's id, never 0, and the number of its call. */
     control_done done;
     void *data;
 };

@@ -86,7 +86,8 @@ void executor_notify(struct executor *x, struct local *l, const struct resource 
     const struct copy_step step = resource_step(copy);
     struct arena a = {0};
 
-    /* Report the copy's failure first, so that the cluster repeats the step without the copy. */
+    /* Do not notify a clone instance that is being terminated. Its failure is reported first, so
+     * that the cluster repeats the step without that instance. */
     if (l->state == MONITOR_TERMINATING && l->obstacle == NULL)
         return;
     /* `cluster release` changes no role, so the agents must not prepare for a demote or a stop. */
@@ -149,7 +150,7 @@ bool executor_awaits_copy(const struct executor *x, uint64_t id)
 
     if (copy == NULL || cluster_is_released(executor_state(x)))
         return false;
-    /* The monitor process never ran this promotion, so it has not demoted the copy. */
+    /* Demote the instance explicitly: the monitor process never ran this promotion resource. */
     if (copy->promoted) {
         monitor_demote(x->monitor, copy->id);
         return true;

@@ -26,7 +26,8 @@ struct local *local_get(struct executor *x, uint64_t id)
     l = xcalloc(1, sizeof *l);
     l->id = id;
     l->state = MONITOR_OFFLINE;
-    l->idle = x->lost_by_former == 0; /* Else it may have run under a dead monitor process. */
+    /* If an earlier daemon lost its monitor process, the resource may have run under that. */
+    l->idle = x->lost_by_former == 0;
     HASH_ADD(hh, x->locals, id, sizeof l->id, l);
     x->in_slot[id % LOCAL_SLOTS]++;
     return l;
@@ -68,7 +69,7 @@ void local_set(struct executor *x, const struct monitor_resource *m)
     if (l->operation != m->operation)
         l->embedded_told = TOLD_NOTHING;
     l->operation = m->operation;
-    if (m->operation == 0) /* The monitor process has forgotten the resource and its orders. */
+    if (m->operation == 0) /* The monitor process has no record of the resource any more. */
         l->ordered = 0;
     if (is_new || l->state != m->state)
         l->since_ms = clock_boot_ms();
@@ -93,7 +94,7 @@ void local_set(struct executor *x, const struct monitor_resource *m)
     l->promoted = m->promoted;
     l->listens = m->listens;
     l->notified = m->notified;
-    if (!m->listens) /* The monitor process drops notifications for such a copy. */
+    if (!m->listens) /* The monitor process drops notifications if the agent takes none. */
         l->notifying = 0;
     local_set_stop_blocker(x, l, m->obstacle);
     executor_record_suspension_state(x, l, m);

@@ -20,7 +20,8 @@
 #ifndef LOOKS_A_TURN /* The simulation lowers this, since its groups have fewer resources. */
 enum { LOOKS_A_TURN = 1024 };
 #endif
-enum { CHANGES_A_TURN = 8 * LOOKS_A_TURN }; /* As slow to apply as one batch of passes. */
+/* Applying this many state changes takes as long as one batch of reconcile passes. */
+enum { CHANGES_A_TURN = 8 * LOOKS_A_TURN };
 
 static enum look_kind pass_kind_for_owner(const struct executor *x, uint32_t owner)
 {
@@ -142,8 +143,8 @@ static void queue_copies_with_changed_step(struct executor *x)
 void executor_on_command(struct executor *x)
 {
     const struct cluster *c = executor_state(x);
-    /* If passes are still queued, this loop iteration has used its share: one Raft log entry may
-     * have hundreds of commands. A command with many changes has used up the share, too. */
+    /* Postpone reconciling if this loop iteration has done enough work: passes are still queued
+     * (one Raft log entry may have hundreds of commands), or this command has many changes. */
     bool behind = executor_has_queued_passes(x) || cluster_change_count(c) > CHANGES_A_TURN;
     enum command_kind kind = COMMAND_NONE; /* Known only if the command has changed something. */
     unsigned group_count = 0, room = 0;

@@ -133,7 +133,7 @@ static void order_or_defer_start(struct executor *x, struct local *l, const stru
 {
     const struct resource *ailing = executor_provider_failed_in_maintenance(x, r);
 
-    /* Never start after a refusal: that report, maybe in flight, says that nothing runs. */
+    /* Once a start was reported as refused, never run it: the cluster assumes that nothing runs. */
     if (l->refused == r->operation || (ailing != NULL && ailing->maintenance)) {
         refuse_start_for_failed_provider(x, l, r, ailing);
         return;
@@ -260,15 +260,16 @@ static void reconcile_online_pending(struct executor *x, struct local *l, const 
         if (why_monitor_is_too_old(x, r) != NULL)
             local_report(x, l, REPORT_CANNOT_ONLINE_HERE, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS,
                          why_monitor_is_too_old(x, r), r->operation);
-        else if (cluster_is_released(executor_state(x))) /* For example after a cancelled stop. */
+        /* After `cluster release`, refuse any start, such as one after a cancelled stop. */
+        else if (cluster_is_released(executor_state(x)))
             local_report(x, l, REPORT_CANNOT_ONLINE_ANYWHERE, ERROR_INVALID_STATE,
                          "nothing starts while the services are released", r->operation);
         else if (l->ordered != r->operation || !l->ordered_online)
             order_or_defer_start(x, l, r);
         return;
     }
-    report_status_notice(x, l,
-                         r); /* Before Online, so that a caller waiting for the start sees it. */
+    /* Report the notice before Online, so that a caller that waits for the start sees it. */
+    report_status_notice(x, l, r);
     if (l->state == MONITOR_ONLINE)
         local_report(x, l, REPORT_ONLINE, online_report_code(l, r), l->text, r->operation);
     else if (!local_runs(l))
@@ -313,9 +314,8 @@ static void handle_refused_stop(struct executor *x, struct local *l, const struc
 static void reconcile_offline_pending(struct executor *x, struct local *l, const struct resource *r)
 {
     if (r->terminate && local_runs(l) && l->state != MONITOR_TERMINATING) {
-        /* Terminate whichever run of the resource exists. The offline order then finds nothing to
-         * do, but is still needed: the monitor process reports the stop under that order's
-         * number. */
+        /* Terminate whichever run of the resource exists. A stop request must still follow: the
+         * monitor process reports the stop under that request's operation number. */
         monitor_terminate(x->monitor, r->id);
         return;
     }

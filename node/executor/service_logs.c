@@ -24,7 +24,7 @@ struct service_log {
     char *file;
     char service[NAME_BYTES_MAX + 1];
     uint64_t id;    /* Resource id; 0: not known. */
-    bool is_orphan; /* Its resource is gone. */
+    bool is_orphan; /* The log's resource has been deleted. */
     struct service_log *next;
 };
 
@@ -35,9 +35,9 @@ struct log_keeper {
     struct replica *replica;
     struct relay *relay;
     char *dir_path;
-    uint64_t bytes_max; /* Bytes. */
+    uint64_t bytes_max; /* Size at which a service log is rotated. */
     bool closing;
-    int lock;            /* The directory while its lock is held, or -1. */
+    int lock;                 /* Descriptor of the log directory while it is locked; else -1. */
     struct service_log *logs; /* While `work` runs, only its thread may use this list. */
 };
 
@@ -157,7 +157,7 @@ static void unlock_log_dir(struct log_keeper *k)
     k->lock = -1;
 }
 
-static void remove_orphans(uv_work_t *work)
+static void remove_orphaned_logs(uv_work_t *work)
 {
     struct log_keeper *k = (struct log_keeper *)work;
 
@@ -182,7 +182,7 @@ static void schedule_scan(struct log_keeper *k)
         uv_timer_start(&k->timer, on_log_scan_timer, SCAN_MS, 0);
 }
 
-static bool find_orphans(struct log_keeper *k)
+static bool find_orphaned_logs(struct log_keeper *k)
 {
     bool found = false;
 
@@ -205,8 +205,8 @@ static void on_log_dir_locked(uv_work_t *work, int status)
 {
     struct log_keeper *k = (struct log_keeper *)work;
 
-    if (status != 0 || k->closing || k->lock < 0 || !find_orphans(k) ||
-        uv_queue_work(k->loop, &k->work, remove_orphans, on_orphans_removed) != 0)
+    if (status != 0 || k->closing || k->lock < 0 || !find_orphaned_logs(k) ||
+        uv_queue_work(k->loop, &k->work, remove_orphaned_logs, on_orphans_removed) != 0)
         schedule_scan(k);
 }
 
@@ -214,7 +214,7 @@ static void on_barrier_done(uint32_t code, void *data)
 {
     struct log_keeper *k = data;
 
-    if (code != 0 || k->closing || !find_orphans(k) ||
+    if (code != 0 || k->closing || !find_orphaned_logs(k) ||
         uv_queue_work(k->loop, &k->work, lock_log_dir, on_log_dir_locked) != 0)
         schedule_scan(k);
 }
@@ -223,7 +223,7 @@ static void on_logs_scanned(uv_work_t *work, int status)
 {
     struct log_keeper *k = (struct log_keeper *)work;
 
-    if (status == 0 && !k->closing && find_orphans(k))
+    if (status == 0 && !k->closing && find_orphaned_logs(k))
         relay_read(k->relay, BARRIER_MS, on_barrier_done, k);
     else
         schedule_scan(k);

@@ -22,7 +22,7 @@ struct config;
 struct log_keeper;
 struct replica;
 
-/* All borrowed. */
+/* Start rotating and removing the service logs. All arguments are borrowed. */
 struct log_keeper *log_keeper_open(uv_loop_t *loop, const struct config *config,
                                    struct replica *replica, struct relay *relay);
 void log_keeper_close(struct log_keeper *k);

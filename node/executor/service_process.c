@@ -22,7 +22,8 @@ pid_t executor_service_ancestor(const struct executor *x, uint64_t resource)
     return (pid_t)(l->guardian != 0 ? l->guardian : l->pid);
 }
 
-/* Return whether `pid` is `ancestor` or its descendant. `start_ticks`: the ancestor's, or 0. */
+/* Return whether `pid` is `ancestor` or its descendant. Unless 0, `start_ticks` must be the
+ * ancestor's start time, which guards against a reused pid. */
 static bool process_descends_from(pid_t pid, pid_t ancestor, uint64_t start_ticks)
 {
     uint64_t child_ticks = UINT64_MAX;

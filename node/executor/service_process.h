@@ -12,10 +12,11 @@ struct executor;
 
 struct service_question {
     pid_t pid;             /* In this process's PID namespace. */
-    uint64_t connected_ms; /* By clock_slewed_ms(). A younger process has reused the id. */
+    /* When the caller connected, by clock_slewed_ms(). A younger process has reused the pid. */
+    uint64_t connected_ms;
     const char *dir;       /* Directory of the monitor process. */
     uint64_t resource;
-    pid_t ancestor; /* Of executor_service_ancestor(). */
+    pid_t ancestor; /* The process from which the resource's processes descend; 0: none. */
 };
 
 /* Get the process from which the processes of `resource` descend; 0: none. Loop thread. */

@@ -26,7 +26,8 @@ static bool needs_provider_only_for_fenced_promotions(const struct group *g,
     return d->kind != GROUP_DEPENDENCY_SAME_NODE;
 }
 
-/* The monitor process decides per group, so a dependency on another local group rules this out. */
+/* A group that depends on another group on its node cannot run without a lease, because the monitor
+ * process decides for each group separately. */
 bool group_runs_without_lease(const struct group *g)
 {
     const struct group *set = group_definition(g);
@@ -65,7 +66,7 @@ const char *why_settings_forbid_suspension(const struct cluster *c, const struct
     return why;
 }
 
-static bool is_active(const struct resource *r)
+static bool is_online_or_pending(const struct resource *r)
 {
     return r->state != RESOURCE_OFFLINE && r->state != RESOURCE_FAILED;
 }
@@ -77,14 +78,14 @@ const char *why_group_cannot_suspend(const struct cluster *c, const struct group
     bool any_runs = false;
 
     for (unsigned i = 0; i < g->resource_count; i++)
-        any_runs |= is_active(g->resources[i]);
+        any_runs |= is_online_or_pending(g->resources[i]);
     for (unsigned i = 0; i < g->resource_count && why == NULL; i++) {
         const struct resource *r = g->resources[i];
 
-        if (any_runs && !is_active(r))
+        if (any_runs && !is_online_or_pending(r))
             continue;
         why = why_settings_forbid_suspension(c, r);
-        if (why == NULL && is_active(r))
+        if (why == NULL && is_online_or_pending(r))
             why = r->state == RESOURCE_ONLINE ? r->unsuspendable : "it is starting or stopping";
         if (why != NULL)
             *ret = r;
@@ -197,7 +198,7 @@ static bool resource_awaits_start(const struct local *l, const struct resource *
             (g->operation.wait == CAUSE_WAITS_FOR_PROVIDER && group_providers_will_be_online(g)));
 }
 
-/* A provider that died while there was no quorum starts again, so its dependents must restart. */
+/* Return whether all resources that `r` depends on run here. If one has died, `r` must restart. */
 static bool providers_are_online(const struct executor *x, const struct resource *r)
 {
     for (unsigned i = 0; i < r->provider_count; i++) {

@@ -9,7 +9,7 @@
 #include "base/value.h"
 #include "groupmgr/groupmgr.h"
 
-/* ------------------------------------------------------------------ kinds */
+/* ----------------------------------------------- kinds of health warnings */
 
 enum severity { SEVERITY_CRITICAL, SEVERITY_WARNING, SEVERITY_NOTICE };
 const char *severity_name(enum severity s); /* "critical" */
@@ -94,7 +94,7 @@ struct attention_kind_info {
 };
 const struct attention_kind_info *attention_kind_info(enum attention_kind kind);
 
-/* ------------------------------------------------------------------ facts */
+/* ---------------------------------------------- inputs of health warnings */
 
 /* What this node knows about a cluster member outside the replicated state. A text is NULL if it
  * does not apply. */
@@ -102,16 +102,16 @@ struct member_facts {
     uint32_t id;
     const char *name;
     bool votes;
-    bool udp_blocked;              /* udp_to_node_is_blocked(). */
+    bool udp_blocked;              /* The member answers over TCP, but not over UDP. */
     bool deviant;                  /* The node's replica differed. */
     const char *refuses;           /* Why the member refuses this node. */
     const char *refused; /* Why the member's daemon was refused with its data directory. */
     const char *trouble, *exposed; /* Problems that the member self-reports: self_report.h. */
     const char *misses;            /* The first node that is up and that the member cannot reach. */
-    const char *aio;               /* aio_limit_get_warning(). */
-    uint64_t certificate_until_ms; /* 0: none, or not known. */
-    const char *version;           /* peers_version(). */
-    uint32_t clock_against;        /* See struct standby_clock. */
+    const char *aio;               /* The warning that fs.aio-max-nr is nearly used up. */
+    uint64_t certificate_until_ms; /* Expiry of the member's certificate; 0: none, or unknown. */
+    const char *version;           /* The member's Holdfast version. */
+    uint32_t clock_against;        /* The node from whose clock the member's differs; 0: none. */
     uint64_t clock_apart_ms;
 };
 
@@ -124,7 +124,9 @@ struct attention_facts {
     uint64_t as_of_ms; /* Arrival time of the last log entry; 0: none since the daemon started. */
     bool has_data;     /* This node's log is not empty. */
     unsigned suspended; /* Resources that are suspended on this node. */
-    const char *read_only, *copies_differ, *open_at; /* As in cluster.status. */
+    /* Texts for three problems, or NULL: no space for the Raft log, diverged replicas, and an
+     * address that accepts unauthenticated clients. */
+    const char *read_only, *copies_differ, *open_at;
     /* The nodes in the cluster state, and the Raft members that the state lacks: they have never
      * been up, or this node has not loaded its data yet. */
     const struct member_facts *members;
@@ -133,7 +135,7 @@ struct attention_facts {
     const struct lacks *hashes;              /* The hashes of SameFiles; NULL: none. */
 };
 
-/* ------------------------------------------------------------------ items */
+/* -------------------------------------------------------- health warnings */
 
 enum {
     ATTENTION_NAMES_MAX = 5, /* Most objects that one health warning names. */
@@ -143,7 +145,7 @@ enum {
 
 struct attention_names {
     const char *first[ATTENTION_NAMES_MAX];
-    unsigned count; /* All objects, named or not. */
+    unsigned count; /* Number of affected objects, including those not listed in `first`. */
 };
 
 /* An API call that a console offers as the fix. */
@@ -162,7 +164,7 @@ struct attention_item {
     const char *key; /* Identifies the warning: stable, and equal on all nodes. */
     enum severity severity;
     struct attention_names names;
-    uint64_t since_ms; /* 0: not known. */
+    uint64_t since_ms; /* When the problem began; 0: not known. */
     uint64_t until_ms; /* When the warning, or its certificate, expires; 0: never. */
     const char *title; /* "web has failed" */
     const char *text;

@@ -58,10 +58,10 @@ static void report_no_quorum(const struct finder *f)
 }
 
 struct votes {
-    unsigned nodes;  /* In the state. */
+    unsigned nodes;  /* Number of nodes in the cluster state. */
     unsigned voters; /* All voters, even those missing from the cluster state. */
     unsigned up;
-    struct attention_names known; /* The voters in the state. */
+    struct attention_names known; /* Names of the voters that are in the cluster state. */
     uint64_t lost_ms;             /* When the last voter went down. */
 };
 
@@ -211,7 +211,7 @@ static void report_cluster_wide_modes(const struct finder *f)
         [MODE_CLUSTER_RELEASED] = ATTENTION_CLUSTER_RELEASED,
         [MODE_ADOPTION_UNFINISHED] = ATTENTION_ADOPTION_UNFINISHED};
     struct mode modes[MODES_MAX];
-    /* Without quorum a rolling restart cannot report progress, so its silence proves nothing. */
+    /* Without quorum a rolling restart cannot report progress, so do not let it time out. */
     uint64_t now_ms = f->facts->quorum ? f->facts->now_ms : f->facts->as_of_ms;
     unsigned count = modes_find(f->facts->cluster, now_ms, f->a, modes);
 

@@ -16,7 +16,8 @@ enum problem {
 };
 
 struct affected {
-    struct attention_names resources, nodes; /* `nodes`: of the first resource. */
+    /* The resources with this disk problem, and the nodes on which the first one has it. */
+    struct attention_names resources, nodes;
     struct disk_verdict first;
     const struct resource *last;
 };

@@ -155,7 +155,7 @@ static bool find_longest_crash_loop(const struct finder *f, const struct group *
     return ret->count > 0;
 }
 
-/* The crash loop warning stays through each failure and restart, or no alert would ever be due. */
+/* Return whether the group is in a crash loop. This stays true across restarts, for alerting. */
 static bool group_keeps_failing(const struct finder *f, struct finding *found)
 {
     struct crash_loop streak;

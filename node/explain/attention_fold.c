@@ -50,9 +50,9 @@ const char *prefix_text_with_group_names(const struct finder *f, const struct fo
 
 /* The groups for which one warning rule has found a problem. */
 struct findings {
-    struct finding own[ATTENTION_OWN_MAX]; /* The oldest first. */
+    struct finding own[ATTENTION_OWN_MAX]; /* Problems with a warning each, oldest first. */
     unsigned own_count;
-    struct fold *folds; /* Owned; one for each cause. */
+    struct fold *folds; /* The other problems, merged by cause; an owned array. */
     unsigned fold_count;
 };
 

@@ -71,7 +71,7 @@ static void warn_of_diverged_or_rejected_data(const struct finder *f, const stru
 static void check_double_run_risk(const struct finder *f)
 {
     struct attention_names names = {0};
-    const char *reason = NULL; /* Of the first node. */
+    const char *reason = NULL; /* Why services would survive on the first of these nodes. */
 
     for (unsigned i = 0; i < f->facts->member_count; i++) {
         const struct member_facts *m = &f->facts->members[i];
@@ -151,7 +151,7 @@ static void check_node_connectivity(const struct finder *f)
     item->advice = "check routes and firewalls: every node must reach every other node";
 }
 
-/* ----------------------------------------------------------------- by the state */
+/* ---------------------------------------------- warnings from the cluster state */
 
 /* Warn that a node must rejoin, because its data is lost or predates a forced recovery. */
 static void report_node_must_rejoin(const struct finder *f, const struct member_facts *m,
@@ -254,8 +254,8 @@ static void check_raft_log_disk(const struct finder *f, const struct member_fact
 {
     if (n->log == LOG_CURRENT && !n->disk_low)
         return;
-    /* A node would report a stalled disk itself. The cluster state shows only that log entries do
-     * not arrive, which a firewall causes, too. */
+    /* Do not blame the disk for a stalled Raft log: a firewall can keep log entries away, too. A
+     * node whose disk has stalled reports that itself. */
     const char *rest =
         n->log != LOG_CURRENT
             ? ": its Raft log is stalled: running services continue, but no new ones start"

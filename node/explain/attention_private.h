@@ -56,7 +56,7 @@ struct finding {
 /* The groups that are merged into one health warning. */
 struct fold {
     struct finding oldest;
-    uint64_t until_ms; /* The latest of all. */
+    uint64_t until_ms; /* The latest time at which one of the groups' problems expires. */
     struct attention_names names;
 };
 

@@ -10,7 +10,7 @@
 /* A group that ran, was starting or had failed before the simulated loss of a node. */
 struct watched_group {
     uint64_t id;
-    bool on_node; /* The lost node owned it. */
+    bool on_node; /* The group was on the lost node. */
     bool failed;
     bool given_up; /* The group has failed, and no restart or failover is under way. */
     bool preempted;
@@ -20,7 +20,7 @@ struct watched_group {
 };
 
 struct watched_groups {
-    struct watched_group *all; /* By id. */
+    struct watched_group *all; /* Sorted by group id. */
     size_t count;
 };
 

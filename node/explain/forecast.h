@@ -33,7 +33,7 @@ struct fated_group {
 
 struct fated {
     struct fated_group first[FORECAST_NAMES_MAX]; /* In order of creation. */
-    unsigned count;                               /* All groups, named or not. */
+    unsigned count;                               /* Number of groups, even beyond `first`. */
 };
 
 struct forecast {

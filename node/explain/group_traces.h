@@ -7,8 +7,8 @@
 
 struct group_trace {
     uint64_t id;
-    uint32_t owner;         /* Before the dry run. */
-    enum group_state state; /* Before the dry run. */
+    uint32_t owner;         /* The group's node before the dry run. */
+    enum group_state state; /* The group's state before the dry run. */
     uint64_t changes;       /* Hash of the changes of the group and its resources; 0: none. */
     uint64_t changes_alone; /* The same hash for a dry run without the caller's steps. */
     bool ends_maintenance;  /* A resource leaves maintenance as a side effect. */
@@ -16,7 +16,7 @@ struct group_trace {
 };
 
 struct group_traces {
-    struct group_trace *all; /* By id; owned. */
+    struct group_trace *all; /* An owned array, sorted by group id. */
     size_t count;
 };
 

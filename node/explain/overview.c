@@ -51,7 +51,8 @@ struct overview {
     struct card *cards;
     unsigned card_count, nodes_up;
     struct tile *tiles;   /* The groups, sorted by node and name; owned. */
-    unsigned *first_tile; /* Start in `tiles` for each node and the unplaced, then the end. */
+    /* Indexes into `tiles`: each node's first group, the first unplaced group, and the end. */
+    unsigned *first_tile;
     unsigned tile_count, signs[SIGN_COUNT], failed, failing, unconfirmed, unreachable, stalled;
     struct arena arena;
 };
@@ -186,7 +187,7 @@ static void gather_group_entries(struct overview *o)
     choose_groups_to_show_in_detail(o);
 }
 
-/* ---------------------------------------------------------------- verdict */
+/* ------------------------------------------------- cluster health summary */
 
 static struct badge make_status_with_group_count(struct overview *o, enum sign sign, unsigned count,
                                                  const char *one, const char *many)
@@ -195,9 +196,9 @@ static struct badge make_status_with_group_count(struct overview *o, enum sign s
                                              count == 1 ? one : many)};
 }
 
-/* The summary prefers a group's status to its warnings: a group being restarted has a warning, too.
- * But the status of a group that keeps failing changes with each restart, and the summary must
- * not. */
+/* Return whether a group's status already shows this kind of warning, so that the cluster's summary
+ * can skip the warning. A crash loop does not qualify: the group's status changes with each
+ * restart, and the summary must not. */
 static bool warning_is_shown_in_group_status(enum attention_kind kind)
 {
     return attention_kind_info(kind)->object == OBJECT_GROUP && kind != ATTENTION_GROUP_FAILING &&

@@ -20,7 +20,7 @@ struct command prediction_node_down_command(const struct node *n)
                                         .suspicion = SUSPICION_ASSUMED,
                                         .cause = CAUSE_NODE_LEASE_EXPIRED}};
 
-    if (n->life.lease_ms != 0) /* As long as a leader would wait for a lease renewal. */
+    if (n->life.lease_ms != 0) /* Simulate a silence just long enough for the lease to expire. */
         cmd.node_down.silent_ms = (uint32_t)lease_with_drift_ms(n->life.lease_ms) + 1;
     return cmd;
 }

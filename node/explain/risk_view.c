@@ -152,8 +152,6 @@ static const char *get_risk_severity_name(enum danger danger)
     return danger == DANGER_NONE ? "ok" : danger == DANGER_UNKNOWN ? "busy" : "warning";
 }
 
-/* ------------------------------------------------------------------ texts */
-
 /* Join names: "a and b", "a, b and c", "a, b, c and 4 more". Reads at most NAMED_MAX of them. */
 static const char *join_names(struct arena *a, const char *const names[], unsigned count,
                               const char *conjunction)
@@ -384,8 +382,6 @@ static const char *summarize_node_loss_risk(struct risks *all, enum danger worst
     return arena_printf(a, "If %s fails now, %s", join_names(a, names, count, "or"),
                         describe_worst_consequence(a, worst, f, count == 1));
 }
-
-/* ----------------------------------------------------------------- answer */
 
 static void write_groups_with_outcome(enum fate fate, const struct fated *f, struct sink *s)
 {

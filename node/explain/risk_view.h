@@ -8,8 +8,8 @@
 
 /* The failover forecasts for all running nodes, from one cluster state. Zeroed: none. */
 struct forecasts {
-    uint64_t index, stamp_ms; /* Of that state. */
-    struct forecast *of;      /* In `arena`. */
+    uint64_t index, stamp_ms; /* Log index and time of the cluster state that was simulated. */
+    struct forecast *of;      /* One forecast for each node; allocated in `arena`. */
     unsigned count;
     struct arena arena;
 };

@@ -112,7 +112,8 @@ static const char *warn_of_unsafe_promotion_scores(const struct cluster *c,
                         original->name);
 }
 
-/* The agent derives SQL Server's write lease from CRM_meta_interval, always the type's default. */
+/* Warn of a check interval above the default. The agent derives SQL Server's write lease from
+ * CRM_meta_interval, which always has the type's default. */
 static const char *warn_of_sql_server_lease_expiry(const struct command *cmd, const char *type,
                                                    struct arena *a)
 {

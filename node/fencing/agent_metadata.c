@@ -37,7 +37,7 @@ static unsigned parse_capped_seconds(const char *text)
 }
 
 /* Find the first `default` attribute in the XML element `e` or its descendants; NULL: none. */
-static const char *find_default(const struct xml *e)
+static const char *find_default_attribute(const struct xml *e)
 {
     const char *found = NULL;
 
@@ -45,16 +45,16 @@ static const char *find_default(const struct xml *e)
         if (strcmp(at->name, "default") == 0)
             return at->value;
     for (e = e->children; e != NULL && found == NULL; e = e->next)
-        found = find_default(e);
+        found = find_default_attribute(e);
     return found;
 }
 
 /* Read a fence agent's <parameter> and <action> elements, at any depth below `e`. */
-static void read_element(const struct xml *e, struct fence_metadata *m)
+static void parse_metadata_element(const struct xml *e, struct fence_metadata *m)
 {
     bool is_parameter = strcmp(e->name, "parameter") == 0;
     unsigned *wait = is_parameter ? find_timeout_field(&m->times, xml_get(e, "name")) : NULL;
-    const char *preset = wait != NULL ? find_default(e) : NULL;
+    const char *preset = wait != NULL ? find_default_attribute(e) : NULL;
 
     if (preset != NULL) {
         *wait = parse_capped_seconds(preset);
@@ -62,7 +62,7 @@ static void read_element(const struct xml *e, struct fence_metadata *m)
     }
     m->on_target |= strcmp(e->name, "action") == 0 && xml_get(e, "on_target")[0] == '1';
     for (const struct xml *child = e->children; child != NULL; child = child->next)
-        read_element(child, m);
+        parse_metadata_element(child, m);
 }
 
 void fence_metadata_read(const char *text, struct fence_metadata *ret)
@@ -73,7 +73,7 @@ void fence_metadata_read(const char *text, struct fence_metadata *ret)
 
     *ret = (struct fence_metadata){0};
     xml_parse_metadata(document, text, strlen(text), options); /* Ignore errors. */
-    read_element(document, ret);
+    parse_metadata_element(document, ret);
     arena_release(&a);
 }
 

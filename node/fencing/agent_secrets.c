@@ -14,14 +14,14 @@ struct agent_secrets {
     fence_files_done done;
     void *data;
 
-    /* Only the reading thread uses these until it has sent `wake`. */
+    /* The next three members belong to the thread that reads the files, until it signals `wake`. */
     struct secrets secrets;
-    struct fence_call call; /* In the arena of `secrets`. */
+    struct fence_call call; /* The fence agent call; its strings are in the arena of `secrets`. */
     struct fence_parameter *parameters;
 
     pthread_mutex_t lock;
     unsigned references; /* Held by two libuv handles and the thread; the last frees. */
-    bool closing;     /* `wake` must not be sent any more. */
+    bool closing;        /* The handles are closing, so the thread must not signal `wake`. */
 };
 
 static bool parameter_names_secret_file(const struct fence_parameter *p)

@@ -21,7 +21,7 @@ struct sink;
 struct fence_agents *fence_agents_open(uv_loop_t *loop);
 /* Cancel all metadata queries; pending checks fail with ERROR_CLUSTER_NODE_SHUTTING_DOWN. */
 void fence_agents_close(struct fence_agents *a);
-void fence_agents_free(struct fence_agents *a); /* Call it once the loop has run. */
+void fence_agents_free(struct fence_agents *a); /* Call after the event loop has exited. */
 
 /* Fetch the metadata of fence device `d`'s agent, unless it is cached or a query is running. */
 void fence_agents_prefetch_metadata(struct fence_agents *a, const struct fence_device *d);
@@ -41,6 +41,6 @@ void fence_agents_check(struct fence_agents *a, const char *agent, fence_agents_
                         void *data);
 /* Write the names of the installed fence agents, as an array of maps with the key `name`. */
 void fence_agents_list(struct sink *s);
-bool fence_agents_are_installed(void); /* Whether this node has such agents. */
+bool fence_agents_are_installed(void);
 
 #endif

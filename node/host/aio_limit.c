@@ -37,7 +37,7 @@ void aio_limit_check(struct aio_limit *r, const char *dir)
         log_info("disk", "enough asynchronous I/O requests (fs.aio-max-nr) are available again");
 }
 
-static void on_timer(uv_timer_t *timer)
+static void on_aio_check_timer(uv_timer_t *timer)
 {
     aio_limit_check(timer->data, "/proc/sys/fs");
 }
@@ -47,8 +47,8 @@ void aio_limit_open(struct aio_limit *r, uv_loop_t *loop)
     *r = (struct aio_limit){0};
     uv_timer_init(loop, &r->timer);
     r->timer.data = r;
-    uv_timer_start(&r->timer, on_timer, CHECK_MS, CHECK_MS);
-    on_timer(&r->timer);
+    uv_timer_start(&r->timer, on_aio_check_timer, CHECK_MS, CHECK_MS);
+    on_aio_check_timer(&r->timer);
 }
 
 void aio_limit_close(struct aio_limit *r)

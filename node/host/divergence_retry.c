@@ -36,7 +36,7 @@ void divergence_retry_clear(struct divergence_retry *d, uint64_t position)
     if (d->position == 0 || position < d->position)
         return;
     if (small_file_remove(d->dir, "doubted") != 0)
-        return; /* The next confirmation tries again. */
+        return; /* Retry the removal when a majority next confirms this replica. */
     d->position = 0;
     log_info("replica", "after a reload, this node's cluster state matches the majority: the data "
                         "on disk was intact");

@@ -16,7 +16,7 @@
 #include <stdint.h>
 
 struct divergence_retry {
-    const char *dir;   /* Borrowed. */
+    const char *dir;   /* The data directory; borrowed. */
     uint64_t position; /* Log position at which this replica first diverged; 0: none. */
 };
 

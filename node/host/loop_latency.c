@@ -38,7 +38,7 @@ static void finish_timing_current_task(struct loop_latency *g, uint64_t now)
 void loop_latency_begin_task(struct loop_latency *g, const char *work)
 {
     if (work == g->work)
-        return; /* The same work goes on. */
+        return; /* This task is already being timed. */
     uint64_t now = uv_hrtime();
 
     finish_timing_current_task(g, now);

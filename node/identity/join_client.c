@@ -53,8 +53,8 @@ static char *describe_certificate_problem(const struct join_attempt *k,
 }
 
 /* Write the parameters of peer.join. `member` is the TLS peer; NULL on a plain connection. */
-static void write_request(const struct join_attempt *k, const struct tls_peer *member,
-                          struct sink *s)
+static void write_join_request(const struct join_attempt *k, const struct tls_peer *member,
+                               struct sink *s)
 {
     const struct config *c = k->config;
     const struct config_peer *self = config_self(c);
@@ -80,7 +80,7 @@ static void write_request(const struct join_attempt *k, const struct tls_peer *m
     sink_kv_uint(s, "level_min", LEVEL_MIN);
 }
 
-static bool read_answer(const struct value *v, struct joined *ret)
+static bool parse_join_reply(const struct value *v, struct joined *ret)
 {
     const struct value *members = value_get_array(v, "members");
     struct joined j = {0};
@@ -100,11 +100,11 @@ static bool read_answer(const struct value *v, struct joined *ret)
     return true;
 }
 
-/* Returns 0, or a code with the reason in `why`. */
-static uint32_t handle_answer(struct join_attempt *k, const char *seed, const struct value *answer,
-                              struct joined *ret)
+/* Parse the reply to a join request, and store its keys. Returns 0, or a code with k->why. */
+static uint32_t handle_join_reply(struct join_attempt *k, const char *seed,
+                                  const struct value *answer, struct joined *ret)
 {
-    uint32_t code = read_answer(answer, ret) ? 0 : ERROR_INVALID_DATA;
+    uint32_t code = parse_join_reply(answer, ret) ? 0 : ERROR_INVALID_DATA;
     char *text = NULL;
 
     if (code == 0 && k->credential.kind != PROOF_NONE)
@@ -136,12 +136,12 @@ static uint32_t request_join_from_member(struct join_attempt *k, const char *see
     if (code == 0) {
         struct message m;
 
-        write_request(k, enrolls ? client_tls(client) : NULL, message_begin_map(&m));
+        write_join_request(k, enrolls ? client_tls(client) : NULL, message_begin_map(&m));
         code = client_call(client, "peer.join", message_bytes(&m), CALL_MS, &a, &result, &message);
         message_release(&m);
     }
     if (code == 0)
-        code = handle_answer(k, seed, result, ret);
+        code = handle_join_reply(k, seed, result, ret);
     else if (enrolls && text != NULL)
         snprintf(k->why, sizeof k->why, "%s", text);
     else

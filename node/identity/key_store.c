@@ -93,7 +93,7 @@ static char *read_own_key(struct key_store *s, struct tls_key **ret, uint32_t *r
     return why;
 }
 
-/* ------------------------------------------------------------------- the list */
+/* --------------------------------------------------------- the file keys/list */
 
 static char *format_key_list_file(const struct key_record *r)
 {
@@ -110,7 +110,7 @@ static char *format_key_list_file(const struct key_record *r)
     return text;
 }
 
-static bool list_parse(struct key_store *s, const char *text, struct key_record *ret)
+static bool parse_key_list_file(struct key_store *s, const char *text, struct key_record *ret)
 {
     const char *at = text;
     struct key_id named;
@@ -137,7 +137,7 @@ static bool list_parse(struct key_store *s, const char *text, struct key_record 
 }
 
 /* Read the file keys/list. Returns NULL, or an error message (to free). */
-static char *read_list(struct key_store *s, struct key_record *ret, bool *ret_missing)
+static char *read_key_list_file(struct key_store *s, struct key_record *ret, bool *ret_missing)
 {
     char *path = xasprintf("%s/keys/list", s->data_dir), *why = NULL;
     FILE *f = fopen(path, "re");
@@ -148,7 +148,7 @@ static char *read_list(struct key_store *s, struct key_record *ret, bool *ret_mi
     } else {
         char *text = xcalloc(1, FILE_BYTES_MAX + 1);
 
-        if (fread(text, 1, FILE_BYTES_MAX, f) == 0 || !list_parse(s, text, ret)) {
+        if (fread(text, 1, FILE_BYTES_MAX, f) == 0 || !parse_key_list_file(s, text, ret)) {
             why = xasprintf("%s is damaged", path);
             bytes_release(&ret->vouchers);
             ret->list = (struct key_list){0};
@@ -169,7 +169,7 @@ uint32_t key_store_read(struct key_store *s, const char *data_dir, struct key_re
 
     *s = (struct key_store){.data_dir = data_dir, .has_marker = marker != NULL};
     *ret = (struct key_record){0};
-    char *list_fault = read_list(s, ret, &is_new);
+    char *list_fault = read_key_list_file(s, ret, &is_new);
     char *key_fault = read_own_key(s, &ret->own, &key_code);
     const char *fault = list_fault != NULL ? list_fault : key_fault;
 

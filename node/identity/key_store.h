@@ -35,10 +35,10 @@ void key_record_release(struct key_record *r);
 
 /* The known contents of the files, so that only changes are written. */
 struct key_store {
-    const char *data_dir; /* Borrowed. */
+    const char *data_dir; /* The node's data directory; borrowed. */
     struct key_id saved;  /* The key in key.pem; none: that file is missing or of no use. */
-    struct key_id named;  /* The key that `list` names. */
-    unsigned listed;      /* Entries in `list`. */
+    struct key_id named;  /* This node's key according to the file keys/list. */
+    unsigned listed;      /* Number of nodes in the file keys/list. */
     bool has_marker;      /* DATA/secured is there. */
 };
 

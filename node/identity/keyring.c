@@ -117,9 +117,9 @@ void keyring_save_and_notify(struct keyring *k)
         k->changed(k->data);
 }
 
-/* ------------------------------------------------------------------- the copy */
+/* --------------------------------------------------------- the local key list */
 
-static void replace_list(struct keyring *k, const struct key_list *list)
+static void replace_key_list(struct keyring *k, const struct key_list *list)
 {
     if (list->secured && !k->now.list.secured)
         log_info("keys", "the cluster is secured: only clients with an authorized key are served");
@@ -148,7 +148,7 @@ void keyring_adopt_state(struct keyring *k, const struct cluster *c)
     struct key_list *next = xmalloc(sizeof *next);
 
     key_list_from_state(&k->now.list, c, next);
-    replace_list(k, next);
+    replace_key_list(k, next);
     free(next);
 }
 
@@ -164,7 +164,7 @@ void keyring_drop_evicted_node(struct keyring *k, uint32_t id)
     keyring_save_and_notify(k);
 }
 
-static void write_list_text(const struct keyring *k, struct sink *s)
+static void write_key_list_text(const struct keyring *k, struct sink *s)
 {
     struct bytes text = BYTES_INIT;
 
@@ -189,7 +189,7 @@ static struct key_list *parse_received_list(const struct value *text)
 void keyring_write_list(const struct keyring *k, const struct tls_peer *peer, struct sink *s)
 {
     if (peer != NULL && keyring_find_node_by_key(k, &peer->key) != 0)
-        write_list_text(k, s);
+        write_key_list_text(k, s);
     else
         sink_nil(s);
 }
@@ -202,7 +202,7 @@ void keyring_adopt_list(struct keyring *k, const struct tls_peer *peer, const st
 
     if (received != NULL && key_list_may_replace_local(k, received->version, received->secured)) {
         key_list_copy_initial_members(received, &k->now.list);
-        replace_list(k, received);
+        replace_key_list(k, received);
     }
     free(received);
 }
@@ -287,7 +287,7 @@ void keyring_write_keys_for_new_node(const struct keyring *k, uint32_t id, const
         bytes_clear(&chain);
     sink_map(s, 2);
     sink_str(s, "list");
-    write_list_text(k, s);
+    write_key_list_text(k, s);
     sink_kv_bin(s, "vouchers", chain.len > 0 ? (const void *)chain.data : "", chain.len);
     bytes_release(&chain);
 }

@@ -37,7 +37,7 @@ void keyring_start(struct keyring *k, uv_loop_t *loop);
 void keyring_stop(struct keyring *k);
 /* Rewrite the node's key files, because some of them were deleted. */
 void keyring_rewrite_lost_files(struct keyring *k);
-void keyring_free(struct keyring *k); /* Once the loop has run. NULL is fine. */
+void keyring_free(struct keyring *k); /* Call after the event loop has exited. Accepts NULL. */
 
 /* Call `changed` whenever the node key list, this node's key, or the secured flag changes. */
 void keyring_set_change_callback(struct keyring *k, void (*changed)(void *data), void *data);

@@ -18,7 +18,7 @@ struct rekey {
     struct keyring *keyring;
     struct tls_key *key;
     struct bytes vouchers;
-    bool ready; /* `key` and `vouchers` wait to be written. */
+    bool ready; /* The new key and its endorsements are ready to be written to disk. */
     uint32_t code;
     char *why;
     keyring_rekeyed done;
@@ -106,7 +106,8 @@ uint32_t keyring_choose_own_key(struct keyring *k, char **ret_why)
     }
     if (code != 0) {
         tls_key_unref(key);
-        return code == ERROR_FILE_CORRUPT ? ERROR_INVALID_DATA : code; /* The data is intact. */
+        /* Do not report ERROR_FILE_CORRUPT for a bad key: the data directory is intact. */
+        return code == ERROR_FILE_CORRUPT ? ERROR_INVALID_DATA : code;
     }
     tls_key_unref(k->now.own);
     k->now.own = key;

@@ -9,7 +9,7 @@
 #include "node/identity/keyring_private.h"
 #include "node/identity/peer_ids.h"
 
-/* ------------------------------------------------------------------- vouchers */
+/* ----------------------------------------------------------- key endorsements */
 
 static bool key_belongs_to_listed_node(const struct key_id *key, void *data)
 {
@@ -73,7 +73,7 @@ static bool remember_key_if_endorsed(struct keyring *k, uint32_t id, const struc
     for (struct endorsed *old = k->endorsed; old < k->endorsed + NODES_MAX; old++)
         if (key_id_equal(&old->voucher.key, key) ||
             (old->voucher.node == id &&
-             keyring_node_is_being_evicted(k, id))) /* One place is enough. */
+             keyring_node_is_being_evicted(k, id))) /* An evicted node gets only one slot. */
             old->voucher.node = 0;
     while (place < k->endorsed + NODES_MAX - 1 && place->voucher.node != 0)
         place++;
@@ -197,7 +197,7 @@ const char *keyring_check_peer(struct keyring *k, uint32_t id, const struct tls_
     const struct key_entry *e = key_list_find(&k->now.list, id);
 
     if (!k->now.list.secured)
-        return NULL; /* If unsecured, a refused node could come back without TLS anyway. */
+        return NULL; /* An unsecured cluster accepts any key: the peer could just omit TLS. */
     if (peer == NULL || key_id_is_none(&peer->key))
         return FORMAT_KEY_REQUIRED
             "the other node presents no key. An initial member needs `[cluster] secret` or [tls] "

@@ -15,7 +15,7 @@ struct adapters;
 /* The result of the last scan. */
 struct adapter_scan_result {
     struct adapter_survey survey;
-    struct interface_choice choice; /* adapters_choose() of the survey. */
+    struct interface_choice choice; /* The addresses that count as cluster interfaces. */
 };
 
 /* `own_address` is the node's cluster address, HOST:PORT. `scanned` is called after each scan. */

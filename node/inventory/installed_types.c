@@ -35,7 +35,7 @@ enum { LOADER_FAILED = 127, LOADER_LACKS_VERSION = 1 };
 struct probe {
     uint64_t stamp; /* Fingerprint of the driver file at the last probe. */
     bool cannot_load;
-    uint64_t pause_ms, again_ms; /* 0 after a success. */
+    uint64_t pause_ms, again_ms; /* Delay and time of a failed probe's retry; 0 after a success. */
 };
 
 /* Results of one scan. */
@@ -44,7 +44,7 @@ struct findings {
     const char **programs; /* The driver of each type; NULL: it has none, or that is missing. */
     uint64_t *stamps;      /* Per driver: fingerprint of its file and the libraries. */
     uint64_t stamp;        /* Fingerprint of the files that decide which types exist. */
-    const char **names;    /* Space for NODE_TYPES_MAX. */
+    const char **names;    /* Names of the installed types; at most NODE_TYPES_MAX. */
     struct type_set set;
 };
 
@@ -62,7 +62,7 @@ struct installed {
     uv_timer_t timer;
     uv_work_t work;
     struct findings known, next;
-    struct probe *probes;       /* One for each type. */
+    struct probe *probes;       /* The driver's probe result for each resource type. */
     unsigned position;          /* Index of the type that is being scanned. */
     struct driver_query *query; /* The probe or list under way, or NULL. */
     uint64_t scans, scans_requested;
@@ -181,7 +181,7 @@ static void publish_scanned_types(struct installed *i)
     *f = (struct findings){0};
 }
 
-/* If a driver's `list` fails, keep the known types: a node starts no agent that it forgot. */
+/* Record the agents that a driver has listed. On failure keep the old list, so they can start. */
 static void on_family_listed(const struct bytes *output, const char *why, void *data)
 {
     struct installed *i = data;
@@ -311,7 +311,7 @@ static void scan_begin(struct installed *i)
         i->scanning = uv_queue_work(i->loop, &i->work, stat_driver_files, on_files_found) == 0;
 }
 
-static void on_timer(uv_timer_t *timer)
+static void on_type_scan_timer(uv_timer_t *timer)
 {
     scan_begin(timer->data);
 }
@@ -425,7 +425,7 @@ struct installed *installed_open(uv_loop_t *loop, void (*scanned)(void *data), v
     i->work.data = i;
     uv_timer_init(loop, &i->timer);
     i->timer.data = i;
-    uv_timer_start(&i->timer, on_timer, 0, SCAN_EVERY_MS);
+    uv_timer_start(&i->timer, on_type_scan_timer, 0, SCAN_EVERY_MS);
     return i;
 }
 

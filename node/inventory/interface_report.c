@@ -25,7 +25,7 @@ struct interface_report {
     struct relay *relay;
     struct adapters *adapters;
     struct neighbour_watch *neighbours;
-    const struct paths *paths; /* NULL: there never were several networks. */
+    const struct paths *paths; /* State of the network paths; NULL until there are two networks. */
     struct reach_findings reach;
     bool reach_has_changed; /* `reach` may differ from the replicated state. */
     uint32_t self;
@@ -63,8 +63,9 @@ static bool report_clears_isolation(const struct interface_list *list, const str
     return false;
 }
 
-/* A report that an interface is no longer isolated is exempt from the rate limit, or groups would
- * leave a port that works again. Each such report follows one that was limited. */
+/* Return whether the next interface report must wait. `is_paced` is false for a report that ends an
+ * isolation, or groups would leave a port that works again. Such reports cannot flood the log,
+ * since each follows a rate-limited one. */
 static bool is_rate_limited(struct interface_report *r, bool is_paced)
 {
     uint64_t now_ms = clock_boot_ms();

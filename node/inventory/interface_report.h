@@ -31,6 +31,6 @@ void interface_report_on_paths(struct interface_report *r, const struct paths *p
  * does not say so yet. Only this node can know that: see node/lease/lag_tracker.h. */
 bool interface_report_has_unreported_outage(const struct interface_report *r);
 struct neighbour_watch *
-interface_report_neighbours(const struct interface_report *r); /* Borrowed. */
+interface_report_neighbours(const struct interface_report *r); /* The result is borrowed. */
 
 #endif

@@ -35,8 +35,6 @@ struct table {
     bool is_tunnel; /* No ARP is sent, and one IPv4 entry stands for all neighbours. */
 };
 
-/* ------------------------------------------------------------------ reading */
-
 static bool read_address(const struct table *t, const void *bytes, struct ip_address *ret)
 {
     if (bytes == NULL)
@@ -82,7 +80,7 @@ static void parse_neighbour(const struct nlmsghdr *m, void *data)
     if (fixed->ndm_ifindex != t->adapter || ages == NULL ||
         !read_address(t, netlink_find(m, sizeof *fixed, NDA_DST, t->address_len), &one.address))
         return;
-    if ((fixed->ndm_flags & NTF_EXT_LEARNED) != 0) /* A routing daemon maintains it. */
+    if ((fixed->ndm_flags & NTF_EXT_LEARNED) != 0) /* A routing daemon maintains this entry. */
         one.state = NUD_PERMANENT;
     if (mac != NULL)
         snprintf(one.hardware, sizeof one.hardware, "%02x:%02x:%02x:%02x:%02x:%02x", mac[0], mac[1],
@@ -102,9 +100,8 @@ static bool read_neighbour_table(struct table *t, bool with_gateway)
     if (netlink_transact(&r, parse_link, t) != 0)
         return false;
     netlink_init(&r, RTM_GETROUTE, NLM_F_DUMP, &routes, sizeof routes);
-    if (with_gateway)
-        (void)netlink_transact(&r, parse_route,
-                               t); /* If it fails, the gateway is a plain neighbour. */
+    if (with_gateway) /* If the routes cannot be read, the gateway counts as a plain neighbour. */
+        (void)netlink_transact(&r, parse_route, t);
     netlink_init(&r, RTM_GETNEIGH, NLM_F_DUMP, &neighbours, sizeof neighbours);
     int error = netlink_transact(&r, parse_neighbour, t);
     return error == 0 || error == EINTR;
@@ -127,8 +124,6 @@ static struct neighbour find_neighbour_entry(const struct table *t,
     return (struct neighbour){
         .address = *address, .state = t->is_tunnel ? NUD_NOARP : 0, .silent_ms = UINT64_MAX};
 }
-
-/* ------------------------------------------------------------------ probing */
 
 /* Make the kernel probe a neighbour. A resolved entry stays usable, so no traffic is delayed. */
 static void probe_neighbour(struct neighbour_probe *p, const struct table *t,

@@ -18,10 +18,10 @@ struct neighbour_probe {
 
     /* The results; all zero at first. */
     bool has_failed;
-    bool peer_answers[PROBE_PEERS_MAX]; /* Within PROBE_ANSWER_MS. */
+    bool peer_answers[PROBE_PEERS_MAX]; /* Each peer has replied within PROBE_ANSWER_MS. */
     bool knows_outsider;                /* A machine outside the cluster is known and probed. */
     enum interface_hearing heard;       /* HEARING_NEIGHBOUR or HEARING_GATEWAY, if one answers. */
-    uint64_t packets;                   /* netlink_packets_received(). */
+    uint64_t packets;                   /* Packets received by the interface, without multicasts. */
 };
 
 /* Read the replies to earlier ARP or NDP probes, and send new probes. Does not wait. */

@@ -16,7 +16,8 @@ enum {
     SILENCE_MS = 2000, /* Probes unanswered for this long count as failed. */
     HEARD_MS = 4000,   /* How long a reply or packet proves that the link works. */
     CONTEST_MS = 3000, /* How long probes go on after neighbour_watch_rate_reachability(). */
-    RANK_STEPS = NEIGHBOUR_RANK_MAX / HEARING_GATEWAY, /* For each enum interface_hearing. */
+    /* Reachability rank points for each step of enum interface_hearing. */
+    RANK_STEPS = NEIGHBOUR_RANK_MAX / HEARING_GATEWAY,
 };
 
 /* Probe state of one interface, at the same index as in struct interface_choice. */
@@ -25,14 +26,15 @@ struct watched_interface {
     struct neighbour_probe *probe; /* Owned; the worker thread uses it during a probe round. */
     bool has_address;              /* The interface has a floating IP, or may get one. */
     bool is_alone;                 /* The other nodes of its network are down or have no link. */
-    bool reports;                  /* Its probe results are reported to the cluster. */
+    bool reports;                  /* The interface's probe results are reported to the cluster. */
 
     uint64_t peers_since_ms, outside_since_ms; /* When probing began; 0: not probing. */
     struct ip_address peers[PROBE_PEERS_MAX];
     enum path_verdict verdicts[PROBE_PEERS_MAX];
     uint64_t packets;
-    uint64_t traffic_ms[2];       /* The last two rounds with new packets; one could be chance. */
-    enum interface_hearing heard; /* HEARING_UNKNOWN: not yet. */
+    /* Times of the last two probes that saw new packets; a single one could be chance. */
+    uint64_t traffic_ms[2];
+    enum interface_hearing heard; /* What the interface reaches; HEARING_UNKNOWN at first. */
     bool knows_outsider;
 };
 
@@ -118,8 +120,8 @@ static bool is_unwatched_address(const struct neighbour_watch *h, const struct r
     return false;
 }
 
-/* An adapter may vanish, or its address from DHCP expire. A host that has quorum reports that, so
- * only the other node's interface still shows that the floating IP needs one. */
+/* Return whether a floating IP has an interface only on other nodes. This node's adapter may have
+ * vanished, or its DHCP address expired; with quorum, the cluster state then drops it. */
 static bool floating_ip_has_no_interface(const struct neighbour_watch *h)
 {
     const struct cluster *c = replica_cluster(h->config.replica);
@@ -132,7 +134,7 @@ static bool floating_ip_has_no_interface(const struct neighbour_watch *h)
     return false;
 }
 
-/* ----------------------------------------------------------------- a round */
+/* -------------------------------------------------- probing all interfaces */
 
 /* Add the other nodes' interfaces to the probe: the usable ones, or else the unusable ones. */
 static void add_peer_interfaces(struct neighbour_probe *p, const struct net_interface *own,
@@ -248,7 +250,7 @@ static void on_probe_round_timer(uv_timer_t *timer)
     struct interface_choice choice = news->choice;
     bool any_address = false, has_work = false;
 
-    if (own_node(h) != NULL) /* Otherwise an unplugged node is rated by its other networks. */
+    if (own_node(h) != NULL) /* Include unplugged interfaces, so that they lower the rating. */
         adapters_add_failed_interfaces(&news->survey, own_node(h), &choice);
     for (unsigned k = 0; k < NODE_INTERFACES_MAX; k++) {
         struct watched_interface *e = &h->interfaces[k];

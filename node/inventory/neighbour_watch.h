@@ -18,7 +18,7 @@ enum { NEIGHBOUR_RANK_MAX = 12 }; /* The witness's reservation key has space for
 struct neighbour_watch;
 struct replica;
 
-struct neighbour_watch_config { /* All borrowed. */
+struct neighbour_watch_config { /* All pointers are borrowed. */
     uv_loop_t *loop;
     struct replica *replica;
     const struct adapters *adapters;

@@ -26,7 +26,7 @@ enum {
 struct same_files_run {
     struct subprocess *process;
     struct bytes paths;
-    struct lacks hashes; /* Their texts start as spaces, which hash output overwrites. */
+    struct lacks hashes; /* File hashes for each resource; spaces until a hash has been read. */
     unsigned finished;
     size_t filled; /* Characters received for the first unfinished resource. */
     same_files_done done;

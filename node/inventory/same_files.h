@@ -19,7 +19,7 @@ void same_files_kill(struct same_files_run *run);
 
 /* Write the map entry `files` with the file hashes of `node`. Returns the number of items. */
 unsigned same_files_write(const struct lacks *hashes, uint32_t node, struct sink *s);
-/* Add the hashes that `node` has sent in `map`, which is untrusted. */
+/* Parse the file hashes that `node` has sent in the untrusted `map`, and add them to `hashes`. */
 void same_files_read(struct lacks *hashes, uint32_t node, const struct value *map);
 /* Get the hash (FILE_HASH_CHARS long) of file number `position` of `r` on `node`; NULL: unknown. */
 const char *same_files_hash(const struct lacks *hashes, uint32_t node, const struct resource *r,

@@ -20,7 +20,7 @@ enum {
     TICK_MS = 1000,
     VISITS_PER_TICK = 2000,
     RUNNING_MAX = 8,
-    /* The pause between two checks of a resource, for each enum lane. */
+    /* Check intervals: normally, while a prerequisite is missing, and if a start also failed. */
     ROUTINE_MS = 30000,
     LACKING_MS = 5000,
     FAILED_MS = 1000,
@@ -40,14 +40,15 @@ struct checked_resource {
     uint64_t settings;   /* The group's `changed_index` at the last visit. */
     uint64_t failure;    /* The last operation that failed, or followed a refused start. */
     uint64_t checked_ms; /* When the last check began; 0: a check is due. */
-    unsigned early_retries; /* Retries requested since last Online that may move the group. */
-    char *lack;          /* NULL: none. */
-    struct standby_check *check; /* NULL: none runs. */
+    /* Early start retries that may move the group, counted since the resource was last Online. */
+    unsigned early_retries;
+    char *lack;                  /* The prerequisite that this node is missing, or NULL. */
+    struct standby_check *check; /* The running check of the resource, or NULL. */
     bool needed;                 /* false: checked only to predict the disk protection. */
     bool has_blocked_start;      /* A check has run while standby_blocks_manual_start() was true. */
     struct disk_order disk;      /* The disk fencing settings at the last check. */
     struct guard_prediction prediction;
-    char *reason; /* Of `prediction`; NULL: there is no prediction. */
+    char *reason; /* Why this disk protection is predicted; NULL: there is no prediction. */
     UT_hash_handle hh;
 };
 
@@ -161,7 +162,7 @@ static void on_standby_check_done(const char *lack, const struct disk_report *di
         record_standby_check_result(j, r, lack);
 }
 
-static void publish_results(struct standby *s)
+static void publish_check_results(struct standby *s)
 {
     unsigned count = 0;
 
@@ -244,7 +245,7 @@ static void update_disk_prediction(struct checked_resource *j, const struct reso
     }
 }
 
-/* Choose `r` as the next check of its lane, if `r` is due and has waited longest. */
+/* Choose `r` as the next resource to check in its class, if it is due and has waited longest. */
 static void choose_resource_if_due(struct standby *s, const struct resource *r,
                                    struct checked_resource *chosen[LANE_COUNT])
 {
@@ -339,7 +340,7 @@ static void on_same_files_hashed(const struct lacks *hashes, bool is_whole, void
     s->changed = true;
 }
 
-static void hash_files(struct standby *s)
+static void hash_same_files_if_due(struct standby *s)
 {
     if (s->hashing != NULL || uv_now(s->config.loop) < s->hash_at_ms)
         return;
@@ -349,23 +350,24 @@ static void hash_files(struct standby *s)
         lacks_drop_node(&s->hashes, s->config.self);
 }
 
-static void on_tick(uv_timer_t *timer)
+static void on_standby_check_timer(uv_timer_t *timer)
 {
     struct standby *s = timer->data;
     const struct cluster *c = replica_cluster(s->config.replica);
     const struct node *self = cluster_node(c, s->config.self);
 
-    housekeeping_schedule(timer, on_tick, TICK_MS);
+    housekeeping_schedule(timer, on_standby_check_timer, TICK_MS);
     if (self == NULL || cluster_level(c) < EARLY_RETRY_LEVEL)
         return;
-    /* A snapshot from before `cluster release` would make checks restore the systemd drop-ins. */
+    /* Run no checks while replaying the log: with a state from before `cluster release`, they would
+     * restore the systemd drop-ins. */
     if (self->state != NODE_DOWN && !self->witness && !self->leaving &&
         replica_is_live(s->config.replica))
         start_due_standby_checks(s, c);
-    hash_files(s);
+    hash_same_files_if_due(s);
     standby_compare_clock(s);
     if (s->changed)
-        publish_results(s);
+        publish_check_results(s);
     standby_exchange_results(s, s->changed);
     s->changed = false;
 }
@@ -416,7 +418,7 @@ struct standby *standby_open(const struct standby_config *config)
     s->config = *config;
     uv_timer_init(config->loop, &s->timer);
     s->timer.data = s;
-    housekeeping_schedule(&s->timer, on_tick, TICK_MS);
+    housekeeping_schedule(&s->timer, on_standby_check_timer, TICK_MS);
     return s;
 }
 

@@ -21,7 +21,7 @@
 struct resource;
 struct standby;
 
-/* Everything is borrowed. */
+/* What the checks of failover readiness need from the daemon. All pointers are borrowed. */
 struct standby_config {
     uv_loop_t *loop;
     const struct config *file;

@@ -42,7 +42,7 @@ struct standby_check {
     void *data;
 };
 
-/* --------------------------------------------------------------- the question */
+/* ----------------------------------------------------------- input of a check */
 
 static const char *resource_mount_point(const struct resource *r)
 {
@@ -156,8 +156,8 @@ static bool group_has_type(const struct group *g, const char *type, const char *
     return false;
 }
 
-static void write_thorough_fields(const struct resource *r, uint32_t self, struct arena *a,
-                                  struct sink *s)
+static void write_thorough_check_input(const struct resource *r, uint32_t self, struct arena *a,
+                                       struct sink *s)
 {
     struct copy_terms copy = {0};
 
@@ -203,7 +203,7 @@ static void write_check_input(const struct cluster *c, const struct resource *r,
     write_provider_disks(r, s);
     write_properties(c, r, is_thorough && strncmp(r->type, "ocf:", 4) == 0, &a, s);
     if (is_thorough)
-        write_thorough_fields(r, self, &a, s);
+        write_thorough_check_input(r, self, &a, s);
     sink_end(s);
     arena_release(&a);
 }
@@ -228,7 +228,7 @@ static void write_input_with_node_settings(const struct config *file, const stru
     sink_end(s);
 }
 
-/* ---------------------------------------------------------------- the program */
+/* -------------------------------------------------- running the check process */
 
 static void on_check_output(bool is_error, const char *text, size_t len, void *data)
 {
@@ -257,7 +257,8 @@ static void on_check_exit(int end, void *data)
 
     if (end == 0)
         copy_sanitized_line(lack, standby_parse_disk_prediction(k->output, &disk));
-    if (lack[0] != '\0' && lack[strcspn(lack, " =")] != '=') /* Not just a warning. */
+    /* A missing prerequisite makes the disk protection unknown. "WORD=..." is only a warning. */
+    if (lack[0] != '\0' && lack[strcspn(lack, " =")] != '=')
         disk.guard = DISK_GUARD_UNKNOWN;
     copy_sanitized_line(why, disk.guard != DISK_GUARD_UNKNOWN ? disk.why : lack);
     disk.why = why;
@@ -299,7 +300,7 @@ struct standby_check *standby_check_start(const struct standby_config *config,
                                           const struct resource *r, enum standby_depth depth,
                                           standby_check_done done, void *data)
 {
-    const struct value empty = {.type = VALUE_MAP}; /* Its check fails. */
+    const struct value empty = {.type = VALUE_MAP}; /* Fallback input; makes the check fail. */
     struct arena a = {0};
     struct message m;
 

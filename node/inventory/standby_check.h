@@ -22,8 +22,8 @@ bool standby_depends_on_program(const struct resource *r);
 
 enum standby_depth {
     STANDBY_REGULAR,
-    /* The result may be a mere warning (resources/driver/standby_question.h), and is only for
-     * callers with full access. */
+    /* A deeper check, whose result may be a mere warning (resources/driver/standby_question.h).
+     * Only callers with full access may see that result. */
     STANDBY_THOROUGH,
     STANDBY_STRICT, /* Like STANDBY_REGULAR, but ignores standby_depends_on_program(). */
     STANDBY_PROBE,  /* Like STANDBY_THOROUGH, but calls the driver's probe(). */

@@ -18,13 +18,13 @@ struct standby {
     struct standby_config config;
     uv_timer_t timer;
     bool closing;
-    struct checked_resource *resources; /* By id. */
+    struct checked_resource *resources; /* Hash table, keyed by resource id. */
     uint64_t next_group;                /* Id of the next group to visit; 0: the first. */
     uint64_t pass;
     unsigned running;
     bool changed; /* Check results have changed since they were published. */
     struct lacks lacks, predictions, hashes;
-    struct same_files_run *hashing; /* NULL: none runs. */
+    struct same_files_run *hashing; /* The running hashing of SameFiles, or NULL. */
     uint64_t hash_at_ms;
     struct requested {               /* Checks of standby_predict_disk_protection(). */
         struct standby_check *check; /* NULL: this entry is free. */

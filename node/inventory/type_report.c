@@ -78,7 +78,7 @@ static bool should_let_other_node_report_first(struct type_report *c, const stru
     const struct type_set *sets[NODES_MAX];
     const struct node *first = cluster_next_node(state, NULL);
 
-    while (first->state == NODE_DOWN || first->witness) /* This node is neither. */
+    while (first->state == NODE_DOWN || first->witness) /* The loop ends at this node at latest. */
         first = cluster_next_node(state, first);
     if (first->id == c->self || c->waiters != NULL || cluster_type_sets(state, sets) > 0)
         return false;

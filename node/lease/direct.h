@@ -44,14 +44,14 @@ struct pulse;
 struct direct {
     uv_timer_t retry;
     uint64_t incarnation;  /* The node incarnation whose lease is requested; 0: none. */
-    uint64_t round_ms;     /* When the last regular request was sent. */
+    uint64_t round_ms;     /* When the last lease request was sent, not counting retries. */
     uint64_t ungranted_ms; /* Send time of the oldest renewal without a majority; 0: none. */
     uint64_t unleased_ms;  /* Like `ungranted_ms`, but a renewal via Raft also clears it. */
     uint64_t change_ms;    /* When a voter last reported a pending membership change. */
     struct grants grants;
     struct tally replies; /* Send time of the last request that each voter has answered. */
-    unsigned retries;     /* In this round. */
-    bool saw_other;       /* A voter has named another Raft configuration in this round. */
+    unsigned retries;     /* Retries of the current lease request. */
+    bool saw_other;       /* A reply to the current request named another Raft configuration. */
     bool asks_all;        /* Ask non-voters, too: this node's list of voters may be stale. */
     struct pacing pacing;
     struct contact contact;

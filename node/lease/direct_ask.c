@@ -1,7 +1,7 @@
 /* A node asks the voters for its lease, and counts their answers: node/lease/direct.h.
  *
- * A node repeats each request up to eight times per pulse, until a majority grants it. An
- * incarnation opts in through the log, so raising the level needs no common moment. */
+ * Each request is repeated up to eight times per renewal interval, until a majority grants it. Each
+ * node switches to these requests by its own Raft command, so nodes need not switch together. */
 #include <stddef.h>
 
 #include "base/clock.h"

@@ -18,10 +18,10 @@ struct direct_request {
     uint64_t incarnation; /* 0: the node only tests whether it reaches the voters. */
     uint64_t sent_ms;
     uint64_t overdue_ms; /* How long the node's lease renewals have gone ungranted. */
-    uint64_t seq, flags; /* As in struct renewal. */
+    uint64_t seq, flags; /* The lease renewal's number, and its RENEWAL_* flags. */
     uint64_t position;   /* The log position that the sender has applied. */
-    uint64_t generation; /* Of the sender's data directory. */
-    uint64_t owes;       /* As in struct node_progress. */
+    uint64_t generation; /* Start count of the sender's data directory. */
+    uint64_t owes;       /* 1 if the sender has results that the cluster does not know yet. */
 };
 
 /* A Raft membership change: the `id` and `count` (struct voter_set) before and after. */
@@ -32,7 +32,7 @@ struct direct_change {
 };
 
 struct direct_answer {
-    uint64_t incarnation, sent_ms;  /* Of the request. */
+    uint64_t incarnation, sent_ms;  /* Copied from the lease request that is answered. */
     uint64_t lease_ms;              /* The lease granted; 0: refused, or see `joint_ms`. */
     uint64_t configuration, voters; /* Id and size of the sender's newest set of voters. */
     uint64_t generation;
@@ -51,7 +51,7 @@ struct direct_report {
 void lease_datagram_encode(const void *message, size_t size, uint8_t *ret);
 bool lease_datagram_decode(const uint8_t *payload, size_t len, void *ret, size_t size);
 
-/* ---------------------------------------------------------------------- tally */
+/* --------------------------------------------------- counting voters' replies */
 
 /* The highest value, such as a time, that each voter has sent. A zeroed struct is empty. */
 struct tally {
@@ -64,7 +64,7 @@ struct tally {
 
 /* Record a voter's value, unless it has a higher one. A full table evicts its lowest value. */
 void tally_add(struct tally *t, uint32_t voter, uint64_t key, uint64_t value);
-uint64_t tally_of(const struct tally *t, uint32_t voter); /* 0: none. */
+uint64_t tally_of(const struct tally *t, uint32_t voter); /* The voter's value; 0 if it has none. */
 /* Get the highest value that more than half of `voters` have reached with `key`; 0: none. */
 uint64_t tally_get_majority_value(const struct tally *t, uint64_t key, uint64_t voters);
 
@@ -81,7 +81,7 @@ struct grants {
  * granted the lease; 0: there is no majority yet. */
 uint64_t grants_add(struct grants *g, uint32_t from, const struct direct_answer *a);
 
-/* --------------------------------------------------------------------- pacing */
+/* ----------------------------------------------------------------- retry rate */
 
 /* Decides which retries of a lease request go to which voter. A retry helps against loss, but only
  * burdens a slow voter. So each late answer makes that voter's retries rarer, down to one a round,
@@ -103,10 +103,10 @@ bool voter_is_due_for_retry(const struct pacing *p, uint32_t voter, unsigned num
 /* A Raft configuration, as one node sees it at one moment. */
 struct voter_set {
     uint64_t id;     /* Identifies the configuration in the whole cluster. */
-    uint64_t digest; /* Of its voters. */
+    uint64_t digest; /* Hash of the voters' ids. */
     unsigned count;
     uint64_t led_term;    /* The Raft term in which this node is leader; 0: it is not. */
-    uint64_t own_changes; /* consensus_changes_begun(). */
+    uint64_t own_changes; /* Number of membership changes that this process has begun. */
 };
 
 /* Invariant: a lease that was requested after `floor_ms` comes from the voters of `applied`, from
@@ -120,7 +120,7 @@ struct voter_history {
 /* Record the newest Raft configuration, which must be committed and applied. */
 void voter_history_update(struct voter_history *h, const struct voter_set *set, uint64_t now_ms);
 
-/* -------------------------------------------------------------------- contact */
+/* ------------------------------------------------------ contact with a quorum */
 
 /* Since when this voter has had uninterrupted contact with a majority. After a gap, other nodes
  * need time to renew their leases, since their requests may have been lost. */

@@ -16,7 +16,7 @@
 
 enum {
     QUIET_MS = 1000, /* The log goes idle after this quiet time plus the longest lease. */
-    NEAR_PULSES = 2, /* Wake an idle log this many pulse_ms before a deadline. */
+    NEAR_PULSES = 2, /* Wake an idle log this many renewal intervals before a deadline. */
     JUMP_MS = 500,
     CHECK_MS = 200, /* Minimum interval between replica checks while the log is idle. */
 };
@@ -117,7 +117,7 @@ void idle_log_wake_for_proposal(void *data)
     if (p->is_pulsing || p->closing || !consensus_is_leader(p->consensus) ||
         cluster_level(pulse_state(p)) < REST_LEVEL)
         return;
-    /* Renew leases first after slow disks, too: else NODE_UP would assume a cold start. */
+    /* Also log renewals first if slow disks delay them, or NODE_UP would assume a cold start. */
     if (p->rest.awake_term != consensus_term(p->consensus) ||
         (p->tick_under_way && clock_boot_ms() - p->rest.pulsed_ms > get_own_lease_ms(p) / 2))
         leader_propose_renewals_now(p);
@@ -164,7 +164,7 @@ void idle_log_tick(struct pulse *p)
         report_idle_time(p);
     if (!replica_rests(replica))
         return;
-    /* The term is unchanged, so the leader that made the log idle would wake it on any problem. */
+    /* In the same term, an idle follower is current: the leader wakes the log on any problem. */
     if (!consensus_is_leader(p->consensus) && consensus_term(p->consensus) == r->seen_term)
         replica_confirm_rest(replica, consensus_get_last_idle_time(p->consensus));
     r->seen = replica_rest(replica);

@@ -24,17 +24,17 @@ enum { REST_MS_MAX = 15 * 60 * 1000 };
 
 /* Tracks the idle periods of the Raft log. Times are from clock_boot_ms(). */
 struct rest {
-    /* As leader. */
+    /* These members are used only while this node is the leader. */
     uint64_t awake_term;     /* The Raft term in which renewals are logged; 0: the log is idle. */
     uint64_t led_term;       /* The Raft term of the last lease renewal entry. */
-    uint64_t pulsed_ms;      /* When that entry was proposed. */
+    uint64_t pulsed_ms;      /* When the last lease renewal entry was proposed. */
     uint64_t active_ms;      /* When the cluster last needed Raft log writes. */
     uint64_t idle_ms;        /* When the cluster last needed no Raft log writes. */
     uint64_t wall_offset_ms; /* Wall clock minus boot clock when the log went idle. */
     uint64_t configuration;  /* The Raft configuration when the log went idle. */
     uint64_t commit_ms;      /* How long lease renewal entries have lately taken to commit. */
 
-    /* On every node. */
+    /* These members are used on every node. */
     struct replica_rest seen;       /* The idle period that the last command began. */
     uint64_t seen_term;             /* The Raft term of `seen`. */
     struct replica_rest unreported; /* An idle period whose length is not logged yet. */

@@ -34,15 +34,15 @@ struct node_progress {
     bool owes;
 };
 
-/* Return whether `n` may renew its lease: not if it lags while it has unreported outcomes. */
+/* Return whether `n` may renew its lease: not if its log lags and it has results to report. */
 static inline bool lag_allows_renewal(const struct node *n, struct node_progress e)
 {
     return n->log == LOG_CURRENT || !e.owes;
 }
 
 struct lag_tracker {
-    struct renewal last; /* The node's newest direct renewal. */
-    uint64_t at_ms;      /* When it came. */
+    struct renewal last; /* The node's newest lease renewal by UDP. */
+    uint64_t at_ms;      /* When the newest renewal arrived. */
     uint64_t awaited;    /* The log position that the node must reach next; 0: none. */
     uint64_t lag_ms;     /* How long the node has renewed without reaching `awaited`. */
     bool has_followed;   /* The node has reached an awaited position since lag_reset(). */

@@ -1,5 +1,5 @@
-/* The leader puts pulses into the log: the renewals that it has gathered, and the time at which the
- * state machine's deadlines pass. node/lease/pulse.h says what a pulse is. */
+/* The leader appends batches of lease renewals ("pulses", see node/lease/pulse.h) to the Raft log.
+ * It also advances the cluster's time when a deadline of the state machine passes. */
 #include <stdlib.h>
 
 #include "base/clock.h"
@@ -13,7 +13,7 @@
 
 static void propose_batch_unless_in_flight(struct pulse *p, bool rests);
 
-/* ------------------------------------------------------------------- gathering */
+/* --------------------------------------------------- collecting lease renewals */
 
 /* Return whether the lease renewal `r` is late, and so must not wait for the next batch. The asking
  * node's own clock decides: a renewal's number is the boot time at which it was sent, and the state
@@ -119,7 +119,7 @@ void lead_confirm_renewal(const struct pulse *p, const struct renewal *r)
     message_notify(conn, "peer.renewed", &m);
 }
 
-/* --------------------------------------------------------------------- pulses */
+/* ------------------------------------------------ logging batches of renewals */
 
 struct tick {
     struct proposal proposal; /* Must be first: the proposal is cast to this struct. */
@@ -233,7 +233,7 @@ void leader_propose_periodic_renewals(struct pulse *p)
 
 /* A timer of the cluster state has expired between two lease renewal entries: propose a command
  * that only advances the cluster's time. */
-static void on_deadline(uv_timer_t *timer)
+static void on_state_deadline_timer(uv_timer_t *timer)
 {
     struct pulse *p = timer->data;
     struct command cmd = {.kind = COMMAND_TICK};
@@ -259,5 +259,5 @@ void schedule_next_state_deadline(struct pulse *p)
         return;
     uint64_t wait = deadline > now ? deadline - now : 1;
     if (wait < p->config.config->timing.pulse_ms)
-        uv_timer_start(&p->due, on_deadline, wait, 0);
+        uv_timer_start(&p->due, on_state_deadline_timer, wait, 0);
 }

@@ -186,7 +186,7 @@ const char *get_client_address_to_publish(const struct pulse *p)
                                                              : NULL;
 }
 
-static void on_length_reported(uint32_t code, const struct reply *reply, void *data)
+static void on_lease_length_reported(uint32_t code, const struct reply *reply, void *data)
 {
     struct pulse *p = data;
 
@@ -198,7 +198,7 @@ static void on_length_reported(uint32_t code, const struct reply *reply, void *d
 /* Warn of nodes that are configured with another lease_ms. From LIFE_FACTS_LEVEL on, that is
  * allowed. So log nothing until this node has the cluster state, which shows the functional
  * level. */
-static void warn_of_different_lengths(struct pulse *p)
+static void warn_of_different_lease_lengths(struct pulse *p)
 {
     uint32_t file_ms = p->config.config->timing.lease_ms;
 
@@ -242,7 +242,7 @@ static void propose_lease_length(struct pulse *p, uint32_t lease_ms)
 
     INVARIANT(lease_ms != 0 && !p->life_under_way);
     p->life_under_way = true;
-    pulse_propose(p, &cmd, DOWN_TIMEOUT_MS, on_length_reported);
+    pulse_propose(p, &cmd, DOWN_TIMEOUT_MS, on_lease_length_reported);
 }
 
 /* Switch to lease renewal by UDP once the cluster has reached DIRECT_LEASE_LEVEL, and go back to
@@ -263,7 +263,7 @@ static void update_lease_renewal_mode(struct pulse *p)
 
 void lease_length_report_if_due(struct pulse *p)
 {
-    warn_of_different_lengths(p);
+    warn_of_different_lease_lengths(p);
     update_lease_renewal_mode(p);
     if (!lease_length_is_unreported(p) || p->stopped || p->life_under_way)
         return;

@@ -1,6 +1,6 @@
 /* Follows the applied commands: whose leases were renewed, and which nodes came up or went down.
  *
- * The leader counts a lease from the pulse's arrival in its log, because an election can delay the
+ * The leader counts a lease from the renewal's arrival in its log, since an election can delay the
  * apply. After a restart or snapshot, it uses the apply time, which is later and so safe. */
 #include "base/clock.h"
 #include "base/invariant.h"
@@ -92,7 +92,7 @@ static void apply_lease_renewal_batch(struct pulse *p, const struct command *cmd
         note_renewal_time(p, r->node, r->incarnation, get_entry_arrival_time(p));
         if (r->node == p->self && r->incarnation == get_own_or_resumed_incarnation(p) &&
             pulse_sent_time(p, r->seq, &sent_ms)) {
-            INVARIANT(sent_ms <= get_entry_arrival_time(p)); /* Sent before it arrived. */
+            INVARIANT(sent_ms <= get_entry_arrival_time(p));
             p->seen_ms = sent_ms;
             pulse_extend_lease(p, sent_ms, get_own_lease_ms(p));
         } else if (r->node != p->self && (r->flags & RENEWAL_TELL) != 0 && p->peers != NULL &&
@@ -115,7 +115,7 @@ static void on_node_up(struct pulse *p, const struct command *cmd, const struct 
         return;
     if (pulse_is_joining(p) && cmd->client == p->join_client && cmd->seq == p->join_seq) {
         set_membership_phase(p, PULSE_MEMBER, n->incarnation);
-        p->lease_end_ms = p->unknown_ms = 0; /* Those were the former incarnation's. */
+        p->lease_end_ms = p->unknown_ms = 0; /* Forget the lease from before this join. */
         p->most_ms = p->said_ms = 0;
         /* Extend this node's lease before any resource is started. */
         pulse_extend_lease(p, p->join_sent_ms, get_own_lease_ms(p));

@@ -131,7 +131,7 @@ static void give_up_former_incarnation(struct pulse *p)
      * Otherwise the former daemon had died: the number of its last renewal is a boot time, and
      * shows since when it was silent. */
     if (n != NULL && n->why.cause == CAUSE_RECOVERED) {
-        p->lapse_cause = CAUSE_NONE; /* A forced recovery, not a lease expiry, ended it. */
+        p->lapse_cause = CAUSE_NONE; /* The membership ended by a forced recovery, not by expiry. */
     } else if (now - p->started_ms >= get_own_lease_ms(p) / 2) {
         record_lease_expiry_cause(p);
     } else if (n != NULL && n->incarnation == p->former_incarnation) {
@@ -161,7 +161,8 @@ void handle_monitor_process_crash(struct pulse *p)
         p->crashed_ms = clock_boot_ms();
     if (get_own_or_resumed_incarnation(p) == 0)
         return;
-    /* A restarting daemon always gives up: its replica may not show the TerminateBudget yet. */
+    /* Give up the membership. A restarting daemon always does so, because its replica may not show
+     * the resources' TerminateBudget yet. */
     set_membership_phase(p, PULSE_DOWN, 0);
     p->config.lost(p->config.data);
 }

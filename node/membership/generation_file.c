@@ -63,7 +63,7 @@ struct generation_store {
     pthread_mutex_t writing;
     struct background_task *writer;
     atomic_bool must_renew;
-    uint64_t seq; /* Highest so far. */
+    uint64_t seq; /* The highest sequence number of any slot in the file. */
     uint32_t self;
     /* For LRU eviction: the value of `use_counter` when each record was last used; 0: never. */
     uint64_t last_use[GENERATION_RECORDS_MAX], use_counter;

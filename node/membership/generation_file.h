@@ -25,7 +25,7 @@
 struct generation_store;
 
 struct generation {
-    uint64_t count; /* 0: none. */
+    uint64_t count; /* Number of starts of the data directory; 0: none is recorded. */
     uint64_t token;
 };
 

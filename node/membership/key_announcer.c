@@ -18,7 +18,7 @@
 enum {
     POLL_MS = 250,
     CALL_MS = 5000,
-    REFUSED_MS = 1000, /* Pause after a refusal. */
+    REFUSED_MS = 1000, /* Retry delay after the cluster has refused to register a key. */
     AHEAD_MS = 1000,   /* How long the local key list may be newer than the cluster state. */
 };
 
@@ -143,7 +143,7 @@ static void resecure_cluster(struct key_announcer *a, const struct cluster *c)
     a->loss_logged = true;
 }
 
-/* The replica now has all that was committed when the local key list had `read_version`. */
+/* After a read barrier, handle a local key list that is still newer than the cluster state. */
 static void reconcile_keys_with_state(uint32_t code, void *data)
 {
     struct key_announcer *a = data;
@@ -210,11 +210,11 @@ static void send_keys_to_lagging_nodes(struct key_announcer *a)
     a->seen_changes = keyring_status(a->keyring).changes;
 }
 
-static void on_timer(uv_timer_t *timer)
+static void on_key_poll_timer(uv_timer_t *timer)
 {
     struct key_announcer *a = timer->data;
 
-    housekeeping_schedule(timer, on_timer, POLL_MS);
+    housekeeping_schedule(timer, on_key_poll_timer, POLL_MS);
     keyring_flush(a->keyring);
     key_announcer_on_applied(a);
     send_keys_to_lagging_nodes(a);
@@ -240,7 +240,7 @@ void key_announcer_start(struct key_announcer *a, struct consensus *consensus, s
 {
     a->consensus = consensus;
     a->peers = peers;
-    housekeeping_schedule(&a->timer, on_timer, POLL_MS);
+    housekeeping_schedule(&a->timer, on_key_poll_timer, POLL_MS);
 }
 
 void key_announcer_close(struct key_announcer *a)

@@ -31,6 +31,6 @@ void key_announcer_start(struct key_announcer *a, struct consensus *consensus, s
 /* Propose the node keys that the cluster state lacks. Call this after each applied Raft entry. */
 void key_announcer_on_applied(struct key_announcer *a);
 void key_announcer_close(struct key_announcer *a);
-void key_announcer_free(struct key_announcer *a); /* Once the loop has run. */
+void key_announcer_free(struct key_announcer *a); /* Call after the event loop has exited. */
 
 #endif

@@ -58,7 +58,7 @@ void exclude_rolled_back_node(struct rollback *m, const char *message)
     m->config.forgotten(message, m->config.data);
 }
 
-/* ------------------------------------------------------------------ the others */
+/* ---------------------------------------------------------- the table of peers */
 
 static bool has_call_pending(const struct rollback_peer *o)
 {
@@ -104,7 +104,7 @@ static bool reset_configuration_if_newer(struct rollback *m, uint64_t index,
     return true;
 }
 
-static void add_server(struct rollback *m, uint32_t id, bool voter)
+static void record_raft_server(struct rollback *m, uint32_t id, bool voter)
 {
     struct rollback_peer *o = find_or_add_peer(m, id);
 
@@ -126,7 +126,7 @@ static void load_own_configuration(struct rollback *m)
                                       &(struct log_position){end.term, end.index}))
         return;
     for (unsigned i = 0; consensus_server_at(m->consensus, i, &s); i++)
-        add_server(m, s.id, s.role == CONSENSUS_VOTER);
+        record_raft_server(m, s.id, s.role == CONSENSUS_VOTER);
 }
 
 /* Load the Raft configuration that another node has reported, if it is newer. The cluster may have
@@ -147,15 +147,15 @@ static void load_reported_configuration(struct rollback_peer *o, const struct va
         if (!value_get_u32(server, "id", &id) ||
             !value_get_str(server, "address", TEXT_BYTES_MAX, &address))
             continue;
-        add_server(m, id, value_is_true(server, "voter"));
+        record_raft_server(m, id, value_is_true(server, "voter"));
         if (peers_address(m->config.peers, id) == NULL)
             peers_learn_address(m->config.peers, id, address);
     }
 }
 
-/* ----------------------------------------------------------------- 1. and 2. */
+/* ----------------------------------------- asking peers to accept this start */
 
-static void advance_phase(struct rollback *m);
+static void advance_rollback_check(struct rollback *m);
 
 static void write_data_dir_identity(const struct rollback *m, struct sink *s, const char *stage)
 {
@@ -202,7 +202,7 @@ static void on_rollback_check_reply(uint32_t code, const char *message, const st
     o->agrees = handle_rollback_check_reply(o, code, result);
     if (o->agrees && !o->is_old)
         load_reported_configuration(o, result);
-    advance_phase(m);
+    advance_rollback_check(m);
 }
 
 static void on_liveness_ping_reply(uint32_t code, const char *message, const struct value *result,
@@ -281,7 +281,7 @@ static void on_generation_stored_reply(uint32_t code, const char *message,
         load_reported_configuration(o, result);
         check_own_log_position(o->rollback, result);
     }
-    advance_phase(o->rollback);
+    advance_rollback_check(o->rollback);
 }
 
 static void ask_peer_to_store_generation(struct rollback_peer *o, struct rpc_conn *conn)
@@ -325,7 +325,7 @@ static void on_generation_synced(uv_work_t *work, int status)
                   error_text(m->write_code));
     m->phase = m->write_code == 0 ? PHASE_ANNOUNCING : PHASE_ASKING;
     if (m->write_code == 0)
-        advance_phase(m);
+        advance_rollback_check(m);
 }
 
 static struct log_position find_longest_voter_log(const struct rollback *m, bool only_connected)
@@ -410,11 +410,11 @@ static void start_new_generation(struct rollback *m)
         abort(); /* uv_queue_work() fails only without a function to call. */
 }
 
-/* ---------------------------------------------------------------- the phases */
+/* ---------------------------------------------- phases of the rollback check */
 
 struct tally {
     unsigned voters, agree, keep;
-    unsigned standbys;  /* Standbys that have to agree as well. */
+    unsigned standbys;  /* Number of non-voters that must also accept this node's start. */
     bool awaits_answer; /* A node has not answered yet, or is being connected to. */
 };
 
@@ -497,7 +497,8 @@ static unsigned get_poll_interval_ms(const struct rollback *m, uint64_t now)
     return now - m->began_ms < EXPLAIN_MS ? STEP_MS : LATE_STEP_MS;
 }
 
-/* Get the connection to a peer. Two non-voters connect at once only to check existing data. */
+/* Get the connection to a peer. Between two non-voters it is queued, unless this node is asking
+ * whether its existing data directory was rolled back. */
 static struct rpc_conn *get_peer_connection(const struct rollback *m, const struct rollback_peer *o)
 {
     if (m->self_votes || o->voter || (m->phase == PHASE_ASKING && m->generation.count > 0))
@@ -573,7 +574,7 @@ static void stop_node_for_local_rollback(struct rollback *m, const struct tally 
         exclude_rolled_back_node(m, m->own_fault);
 }
 
-static void advance_phase(struct rollback *m)
+static void advance_rollback_check(struct rollback *m)
 {
     uint64_t now = clock_boot_ms();
 
@@ -628,7 +629,7 @@ void rollback_on_connected(struct rollback *m, uint32_t id)
     o->keeps = o->is_old = false; /* The peer may have restarted with other data or programs. */
     o->reported = (struct log_position){0};
     if (m->phase == PHASE_ASKING || m->phase == PHASE_ANNOUNCING)
-        advance_phase(m);
+        advance_rollback_check(m);
     else if (m->phase == PHASE_RELEASED)
         send_due_rollback_checks(m);
 }
@@ -645,14 +646,14 @@ void rollback_on_hello(struct rollback *m, uint32_t id)
 
 /* ------------------------------------------------------------------- lifecycle */
 
-static void on_timer(uv_timer_t *timer)
+static void on_rollback_check_timer(uv_timer_t *timer)
 {
     struct rollback *m = timer->data;
     uint64_t now = clock_boot_ms();
 
     load_own_configuration(m);
     if (m->phase < PHASE_RELEASED) {
-        advance_phase(m);
+        advance_rollback_check(m);
     } else if (m->phase == PHASE_RELEASED) {
         rollback_send_log_position(m);
         clear_copy_flag_if_caught_up(m);
@@ -663,7 +664,7 @@ static void on_timer(uv_timer_t *timer)
             send_due_rollback_checks(m);
         }
     }
-    housekeeping_schedule(timer, on_timer,
+    housekeeping_schedule(timer, on_rollback_check_timer,
                           m->phase < PHASE_RELEASED ? get_poll_interval_ms(m, now) : REPORT_MS);
 }
 
@@ -706,8 +707,8 @@ void rollback_start(struct rollback *m, struct consensus *consensus)
     if (!m->config.salvaged)
         check_log_against_own_record(m);
     if (m->phase == PHASE_ASKING)
-        advance_phase(m);
-    uv_timer_start(&m->timer, on_timer, STEP_MS, 0);
+        advance_rollback_check(m);
+    uv_timer_start(&m->timer, on_rollback_check_timer, STEP_MS, 0);
 }
 
 void rollback_close(struct rollback *m)

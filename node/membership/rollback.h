@@ -97,7 +97,7 @@ struct rollback_config {
      * peers do not look for a duplicate process. They learn the new address only in the stage
      * "keep", in which they refuse a former process's start count. */
     bool moves;
-    /* See peers_config.label_of. */
+    /* Gets the name of node `id` for log lines; borrowed until the next call. */
     const char *(*label_of)(uint32_t id, void *data);
     /* Called once, when enough nodes have recorded this start, so that Raft may run. */
     void (*released)(void *data);
@@ -110,16 +110,16 @@ struct rollback *rollback_open(const struct rollback_config *config);
 /* Begin the startup rollback check. `consensus` stays paused until released() is called. */
 void rollback_start(struct rollback *m, struct consensus *consensus);
 void rollback_close(struct rollback *m);
-void rollback_free(struct rollback *m); /* Once the loop has run. NULL is fine. */
+void rollback_free(struct rollback *m); /* Call after the event loop has exited. Accepts NULL. */
 
 /* rollback_on_connected(): a connection to node `id` became usable. rollback_on_hello(): node `id`
  * said hello. */
 void rollback_on_connected(struct rollback *m, uint32_t id);
 void rollback_on_hello(struct rollback *m, uint32_t id);
-/* See consensus_callbacks.reached. */
+/* Record how far the Raft log of node `id` reaches. That is this node or one of its followers. */
 void rollback_on_log_position(struct rollback *m, uint32_t id, const struct log_position *position);
 
-/* Serve peer.mark and peer.reached of node `id`. */
+/* Serve the rollback check (peer.mark) and the log position report (peer.reached) of node `id`. */
 void rollback_handle_peer_request(struct rollback *m, struct rpc_request *r, uint32_t id,
                                   const struct value *params);
 void rollback_on_reached(struct rollback *m, uint32_t id, const struct value *params);
@@ -129,7 +129,7 @@ void rollback_on_reached(struct rollback *m, uint32_t id, const struct value *pa
 uint64_t rollback_get_cluster_origin(const struct rollback *m);
 void rollback_record_cluster_origin(struct rollback *m, uint64_t origin);
 
-/* For consensus_callbacks.mark and .refuse_mark. */
+/* For Raft's handshake: get this data directory's start count, and check that of a peer. */
 const char *rollback_get_generation_text(const struct rollback *m);
 const char *rollback_check_peer_generation(struct rollback *m, uint32_t id, const char *generation);
 /* Get the reason for refusing node `id` if a data directory other than `disk` is known under this
@@ -162,7 +162,7 @@ char *detect_data_dir_rollback(const struct generation_record *known,
 
 struct rollback_votes {
     unsigned voters; /* Number of voters in the configuration. */
-    bool self;       /* This node is one of them. */
+    bool self;       /* This node is a voter. */
     bool is_copy;    /* This node's data directory was copied, so its own vote does not count. */
 };
 unsigned count_required_confirmations(const struct rollback_votes *v);

@@ -1,4 +1,4 @@
-/* Checks, answers and stores the generations that other nodes report for their data directories. */
+/* Answers other nodes' rollback checks, and stores the start counts of their data directories. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -26,7 +26,7 @@ struct question {
     struct rollback *rollback;
     struct rpc_request *request;
     uint32_t id;
-    uint64_t process;   /* Process that asks. */
+    uint64_t process;   /* Random id of the calling process, to detect a cloned node. */
     bool wants_servers; /* The request has a configuration index, so reply with Raft's servers. */
     char *fault;        /* Why the node's data directory is refused, or NULL. Owned. */
     uv_work_t work;
@@ -71,7 +71,7 @@ static void remember_refusal(struct rollback *m, uint32_t id, const char *text)
     *r = (struct refusal){id, xstrdup(text), clock_boot_ms()};
 }
 
-static void write_servers(const struct rollback *m, struct sink *s)
+static void write_raft_servers(const struct rollback *m, struct sink *s)
 {
     struct consensus_server server;
 
@@ -112,7 +112,7 @@ static void reply_to_rollback_check(const struct rollback *m, struct rpc_request
         sink_kv_uint(s, "your_index", known->position.index);
     }
     if (has_log && with_servers)
-        write_servers(m, s);
+        write_raft_servers(m, s);
     message_reply(r, &result);
 }
 
@@ -232,7 +232,7 @@ static void check_own_generation(struct rollback *m, const struct value *params)
 }
 
 /* Record a node's address. Reconnect if it has moved: a frozen old host keeps its connections. */
-static void learn_address(struct rollback *m, uint32_t id, const char *address, bool moves)
+static void record_peer_address(struct rollback *m, uint32_t id, const char *address, bool moves)
 {
     const char *former = peers_address(m->config.peers, id);
     bool has_moved = moves && (former == NULL || strcmp(former, address) != 0);
@@ -252,7 +252,7 @@ static void store_peer_generation(struct rollback *m, struct rpc_request *r, uin
 
     forget_refusal(find_refusal_for_node(m, id));
     if (value_get_str(params, "address", TEXT_BYTES_MAX, &address))
-        learn_address(m, id, address, value_is_true(params, "moves"));
+        record_peer_address(m, id, address, value_is_true(params, "moves"));
     if (!generation_store_get(m->config.store, id, &known) ||
         known.generation.count != claim->generation.count)
         generation_store_put(m->config.store, id, claim->disk, &claim->generation);

@@ -1,4 +1,4 @@
-/* The decisions of rollback.h. Pure. */
+/* Decides if a data directory was rolled back, and how many nodes must accept a start. Pure. */
 #include <inttypes.h>
 #include <stddef.h>
 

@@ -19,7 +19,7 @@ struct entry {
 struct address_book {
     const struct config *config;
     struct background_file *file;
-    struct bytes entries; /* Of struct entry, by id. */
+    struct bytes entries; /* An array of struct entry, sorted by node id. */
     uint32_t epoch;
     uint64_t index;
     char facing[48];

@@ -35,7 +35,7 @@ static struct destination *find_destination_by_node(const struct paths *p, uint3
     return d;
 }
 
-static void destination_remove(struct destination **at)
+static void remove_route_to_node(struct destination **at)
 {
     struct destination *d = *at;
 
@@ -67,7 +67,7 @@ static bool route_needs_periodic_probes(const struct paths *p, uint32_t id)
 }
 
 /* Update the route to one node. Returns whether the node still has several addresses. */
-static bool destination_update(const struct paths *p, struct destination *d)
+static bool update_route_to_node(const struct paths *p, struct destination *d)
 {
     const struct node *n = cluster_node(replica_cluster(p->config.replica), d->id);
     const char *configured = p->config.address_of(d->id, p->config.data);
@@ -109,10 +109,10 @@ static void update_routes(void *data)
         p->destinations = d;
     }
     for (struct destination **at = &p->destinations; *at != NULL;) {
-        if (destination_update(p, *at))
+        if (update_route_to_node(p, *at))
             at = &(*at)->next;
         else
-            destination_remove(at);
+            remove_route_to_node(at);
     }
     c->looked(c->data);
     if (has_extra_networks(p))
@@ -167,7 +167,7 @@ void paths_close(struct paths *p)
 {
     p->consensus = NULL;
     while (p->destinations != NULL)
-        destination_remove(&p->destinations);
+        remove_route_to_node(&p->destinations);
     uv_close((uv_handle_t *)&p->timer.handle, NULL);
 }
 

@@ -30,7 +30,7 @@ struct paths_config {
 struct paths *paths_open(const struct paths_config *config);
 void paths_start(struct paths *p, struct consensus *consensus);
 void paths_close(struct paths *p);
-void paths_free(struct paths *p); /* Once the loop has run. */
+void paths_free(struct paths *p); /* Call after the event loop has exited. */
 /* Update the routes soon. Call this when commands were applied. */
 void paths_on_state_changed(struct paths *p);
 

@@ -10,9 +10,9 @@ static bool traffic_leaves_via_interface(const struct node *self, const struct n
     return direct != NULL ? direct == own : own->facts.carries_cluster && to->facts.carries_cluster;
 }
 
-static struct reach_finding check_interface(const struct cluster *c, const struct node *self,
-                                            const struct net_interface *own,
-                                            reach_verdict_of verdict_of, const void *data)
+static struct reach_finding assess_reachability(const struct cluster *c, const struct node *self,
+                                                const struct net_interface *own,
+                                                reach_verdict_of verdict_of, const void *data)
 {
     struct reach_finding found = {.interface = own->id};
     bool some_work = false, some_unknown = false;
@@ -50,7 +50,7 @@ void reachability_update(struct reach_findings *r, const struct cluster *c, cons
         struct reach_finding *last = &r->items[k], found = {.interface = own->id};
 
         if (own->facts.has_link)
-            found = check_interface(c, self, own, verdict_of, data);
+            found = assess_reachability(c, self, own, verdict_of, data);
         if (found.interface != last->interface || found.unreached != last->unreached ||
             found.is_isolated != last->is_isolated) {
             *last = found;

@@ -16,7 +16,7 @@ enum { REACH_HOLD_MS = 3000, REACH_PARTIAL_HOLD_MS = 7000 };
 struct reach_findings {
     struct reach_finding {
         uint64_t interface;
-        uint32_t unreached; /* This and `is_isolated` are as in struct interface_facts. */
+        uint32_t unreached; /* A node that answers only over other interfaces; 0: none. */
         bool is_isolated;
         bool has_lasted;
         uint64_t since_ms;

@@ -40,7 +40,7 @@ struct route {
     uint64_t dialled_ms, pinged_ms;
 };
 
-static void on_timer(uv_timer_t *timer);
+static void on_route_check_timer(uv_timer_t *timer);
 
 static uint64_t min_u64(uint64_t a, uint64_t b)
 {
@@ -60,7 +60,7 @@ static uint64_t get_path_silence_limit_ms(const struct route *r)
 
 static void schedule_route_check(struct route *r)
 {
-    uv_timer_start(&r->timer, on_timer, 0, 0);
+    uv_timer_start(&r->timer, on_route_check_timer, 0, 0);
 }
 
 static bool is_connected(const struct route *r)
@@ -69,8 +69,6 @@ static bool is_connected(const struct route *r)
 
     return peers_speak_tls(r->config->peers, r->id, &is_tls);
 }
-
-/* ----------------------------------------------------------------- probes */
 
 static bool path_works(const struct route_path *p)
 {
@@ -84,7 +82,7 @@ static void probe_cancel(struct route_path *p)
     p->probe = NULL;
 }
 
-static void on_probed(struct rpc_conn *conn, uint32_t code, void *data)
+static void on_path_probe_done(struct rpc_conn *conn, uint32_t code, void *data)
 {
     struct route_path *p = data, *current = p->route->current;
 
@@ -118,7 +116,7 @@ static void probe_begin(struct route_path *p, uint64_t now_ms)
     if (p == p->route->current)
         p->route->must_check = false;
     if (address_parse(p->address, 0, &to) == 0)
-        p->probe = rpc_dial(c->loop, &to, &options, on_probed);
+        p->probe = rpc_dial(c->loop, &to, &options, on_path_probe_done);
 }
 
 /* Get when the network path `p` is to be probed next; UINT64_MAX: no probe is scheduled. */
@@ -164,8 +162,6 @@ static uint64_t poll_datagram_answers(struct route *r, uint64_t now_ms)
     }
     return r->pinged_ms + get_path_silence_limit_ms(r) + get_round_trip_allowance_ms(r);
 }
-
-/* --------------------------------------------------------------- choosing */
 
 static void switch_path(struct route *r, struct route_path *p, const char *from)
 {
@@ -213,7 +209,7 @@ static uint64_t fail_over_if_dead(struct route *r, uint64_t now_ms)
     return UINT64_MAX;
 }
 
-static void on_timer(uv_timer_t *timer)
+static void on_route_check_timer(uv_timer_t *timer)
 {
     struct route *r = timer->data;
     uint64_t now_ms = uv_now(r->config->loop);
@@ -226,10 +222,8 @@ static void on_timer(uv_timer_t *timer)
     for (unsigned i = 0; i < r->count; i++)
         next_ms = min_u64(next_ms, get_next_probe_time(r, r->paths[i]));
     if (next_ms != UINT64_MAX)
-        uv_timer_start(timer, on_timer, next_ms > now_ms ? next_ms - now_ms : 1, 0);
+        uv_timer_start(timer, on_route_check_timer, next_ms > now_ms ? next_ms - now_ms : 1, 0);
 }
-
-/* -------------------------------------------------------------- the calls */
 
 static void paths_free(struct route *r)
 {

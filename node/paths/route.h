@@ -28,7 +28,7 @@ struct route_config {
     void *data;
 };
 
-/* `config` is borrowed. */
+/* Create the route to node `id`. `config` is borrowed. */
 struct route *route_open(const struct route_config *config, uint32_t id);
 void route_close(struct route *r); /* `r` is freed in a later loop iteration. */
 

@@ -13,7 +13,7 @@
 #include "node/peers/peers.h"
 
 enum { RETRY_MS = 100, RETRY_MS_MAX = 1000, CALL_MS = 2000, REFUSAL_BYTES_MAX = 400 };
-enum { VOTERS_ROUNDS = 20 }; /* About 15 s. */
+enum { VOTERS_ROUNDS = 20 }; /* Attempts (about 15 s) before non-voters are dialled, too. */
 
 struct initial_member {
     struct bootstrap_keys *bootstrap;
@@ -230,7 +230,7 @@ static void dial_initial_member(struct initial_member *o)
 
 /* Connect to the initial voters; non-voters learn each other's keys from the cluster state. Later,
  * also try non-voters, one at a time: if a node starts very late, the voters may be gone. */
-static void on_timer(uv_timer_t *timer)
+static void on_connect_retry_timer(uv_timer_t *timer)
 {
     struct bootstrap_keys *f = timer->data;
     bool awaits = false, has_turn = ++f->rounds > VOTERS_ROUNDS;
@@ -250,7 +250,7 @@ static void on_timer(uv_timer_t *timer)
         }
     }
     if (awaits)
-        uv_timer_start(&f->timer, on_timer, f->retry_ms, 0);
+        uv_timer_start(&f->timer, on_connect_retry_timer, f->retry_ms, 0);
     if (f->retry_ms < RETRY_MS_MAX)
         f->retry_ms += RETRY_MS;
 }
@@ -275,7 +275,7 @@ struct bootstrap_keys *bootstrap_keys_open(const struct bootstrap_keys_config *c
     uv_timer_init(config->loop, &f->timer);
     f->timer.data = f;
     if (f->count > 0)
-        uv_timer_start(&f->timer, on_timer, 0, 0);
+        uv_timer_start(&f->timer, on_connect_retry_timer, 0, 0);
     return f;
 }
 

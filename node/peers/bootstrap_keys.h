@@ -43,7 +43,7 @@ struct bootstrap_keys_config {
 /* Start exchanging keys with the other initial members, from the first loop iteration on. */
 struct bootstrap_keys *bootstrap_keys_open(const struct bootstrap_keys_config *config);
 void bootstrap_keys_close(struct bootstrap_keys *f);
-void bootstrap_keys_free(struct bootstrap_keys *f); /* Once the loop has run. */
+void bootstrap_keys_free(struct bootstrap_keys *f); /* Call after the event loop has exited. */
 
 /* Return whether initial member `id` has yet to authenticate, so that no other connection to it can
  * succeed. *ret_refusal is then why it refused or failed the last attempt, or NULL; the text is

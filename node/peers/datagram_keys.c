@@ -128,7 +128,7 @@ void datagrams_answer_key_request(struct datagrams *d, struct rpc_request *r, ui
     }
     if (conn == NULL || !generate_key_share(a.shares[PACKET_LISTENER]) ||
         !derive_key(&key, &a, PACKET_LISTENER, conn)) {
-        rpc_reply_error(r, ERROR_NOT_READY, "cannot make a key for datagrams");
+        rpc_reply_error(r, ERROR_NOT_READY, "cannot generate a key for UDP messages");
         return;
     }
     udp_peer_find_or_create(d, from)->offered = key;

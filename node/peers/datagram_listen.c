@@ -29,7 +29,7 @@ static bool authenticate_udp_packet(struct contact *c, const struct packet *p,
     return true;
 }
 
-static bool on_message(const struct udp_arrival *arrival, void *data)
+static bool on_udp_packet(const struct udp_arrival *arrival, void *data)
 {
     struct datagrams *d = data;
     struct packet p;
@@ -55,7 +55,7 @@ static bool on_message(const struct udp_arrival *arrival, void *data)
 
 static void listener_open(struct datagrams *d, struct listener *l)
 {
-    struct udp_config config = {d->peers->config.loop, &l->address, on_message, d};
+    struct udp_config config = {d->peers->config.loop, &l->address, on_udp_packet, d};
     uint32_t code = udp_listen(&config, d->cookie, &l->socket);
     char text[300];
 

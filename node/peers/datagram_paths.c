@@ -42,8 +42,6 @@ bool failure_streak_is_long(const struct streak *s, uint64_t now_ms)
            now_ms - s->last_ms <= DATAGRAM_MEMORY_MS;
 }
 
-/* ------------------------------------------------------------------ addresses */
-
 struct node_addresses datagrams_get_node_addresses(const struct datagrams *d, uint32_t id)
 {
     struct node_addresses known = {0};
@@ -138,9 +136,7 @@ void udp_peer_close_paths(struct contact *c)
         path_remove(c, i);
 }
 
-/* -------------------------------------------------------------------- traffic */
-
-static bool on_answer(const struct udp_arrival *arrival, void *data)
+static bool on_udp_answer(const struct udp_arrival *arrival, void *data)
 {
     struct path *path = data;
     struct contact *c = path->contact;
@@ -174,7 +170,7 @@ static void path_send(struct path *path, struct packet *p, uint64_t now_ms)
     if (path->socket == NULL || now_ms >= path->reopen_ms) {
         udp_close(path->socket);
         path->socket = udp_connect(
-            &(struct udp_config){c->peer->peers->config.loop, &path->address, on_answer, path});
+            &(struct udp_config){c->peer->peers->config.loop, &path->address, on_udp_answer, path});
         path->reopen_ms = UINT64_MAX;
     }
     if (path->reopen_ms == UINT64_MAX)

@@ -54,7 +54,7 @@ static void write_message(struct sink *s, enum datagram_kind kind, const void *p
     sink_kv_bin(s, "payload", len > 0 ? payload : "", len);
 }
 
-/* Returns whether `v` was accepted. */
+/* Deliver the datagram `v` that came over TCP. Returns false if it is malformed or unauthorized. */
 static bool receive_over_tcp(const struct contact *c, const struct rpc_conn *conn,
                              const struct value *v, struct datagram_answer *answer)
 {

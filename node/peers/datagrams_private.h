@@ -37,13 +37,13 @@ struct streak {
 struct path {
     struct contact *contact;
     struct address address;
-    uint8_t index;        /* In contact->paths. */
+    uint8_t index;        /* This path's index in contact->paths. */
     struct udp *socket;   /* NULL: none could be opened yet. */
     uint64_t reopen_ms;   /* When to replace the socket; UINT64_MAX after an answer. */
     uint64_t sent_ms;     /* When the last message was sent. */
     uint64_t answered_ms; /* When the last answer came. */
     uint64_t awaited;     /* Sequence number of the last message; 0: it was answered. */
-    uint64_t awaited_ms;  /* Since when `awaited` is not 0. */
+    uint64_t awaited_ms;  /* Since when this path has been waiting for an answer. */
     struct streak unanswered;
     bool has_worked;
 };
@@ -92,7 +92,7 @@ static inline uint64_t datagrams_now_ms(const struct datagrams *d)
 /* datagrams.c */
 struct datagrams *datagrams_open(struct peers *peers);
 void datagrams_close(struct datagrams *d);
-void datagrams_free(struct datagrams *d); /* Before the peers are freed. */
+void datagrams_free(struct datagrams *d); /* Call before the peers are freed. */
 /* Get the UDP state for node `id`. If there is none, create it, or (_find) return NULL. */
 struct contact *udp_peer_find_or_create(struct datagrams *d, uint32_t id);
 struct contact *udp_peer_find(const struct datagrams *d, uint32_t id);
@@ -119,7 +119,7 @@ void failure_streak_add(struct streak *s, uint64_t now_ms);
 bool failure_streak_is_long(const struct streak *s, uint64_t now_ms);
 
 /* datagram_listen.c */
-void listeners_open(struct datagrams *d);   /* Opens those that are not open yet. */
+void listeners_open(struct datagrams *d);   /* Open the UDP listeners that are not open yet. */
 void listeners_update(struct datagrams *d); /* Listen on this node's extra addresses. */
 void listeners_close(struct datagrams *d);
 

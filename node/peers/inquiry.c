@@ -74,7 +74,7 @@ static void on_timer_closed(uv_handle_t *timer)
     inquiry_unref(timer->data);
 }
 
-static void on_timer(uv_timer_t *timer)
+static void on_inquiry_poll_timer(uv_timer_t *timer)
 {
     struct inquiry *q = timer->data;
 
@@ -89,7 +89,7 @@ static void on_timer(uv_timer_t *timer)
 void inquiry_poll_soon(struct inquiry *q)
 {
     if (q->is_polling)
-        uv_timer_start(&q->timer, on_timer, 0, q->plan->poll_ms);
+        uv_timer_start(&q->timer, on_inquiry_poll_timer, 0, q->plan->poll_ms);
 }
 
 void inquiry_start(struct inquiry *q, const struct inquiry_plan *plan, struct peers *peers,
@@ -99,7 +99,7 @@ void inquiry_start(struct inquiry *q, const struct inquiry_plan *plan, struct pe
                           .peers = peers,
                           .data = data,
                           .started_ms = clock_boot_ms(),
-                          .references = 1, /* The timer's. */
+                          .references = 1, /* The poll timer holds the first reference. */
                           .is_polling = true};
     uv_timer_init(peers->config.loop, &q->timer);
     q->timer.data = q;

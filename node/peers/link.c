@@ -115,7 +115,7 @@ void peer_recheck_keys(struct peer *p)
                   !keyring_connection_is_current(k, p->id, rpc_conn_tls(p->current->conn));
 }
 
-/* ------------------------------------------------------------------- greeting */
+/* --------------------------------------------------- the peer.hello handshake */
 
 static void peer_set_refusal(struct peer *p, const char *text)
 {
@@ -189,7 +189,7 @@ static void on_hello_answer(uint32_t code, const char *message, const struct val
     if (!l->taken)
         return;
     if (code == ERROR_CONNECTION_ABORTED) {
-        link_close(l); /* The peer may have sent this code on an open connection. */
+        link_close(l); /* The connection may still be open, if the peer itself sent this error. */
         return;
     }
     const struct tls_peer *tls = rpc_conn_tls(l->conn);
@@ -210,7 +210,7 @@ static void on_hello_answer(uint32_t code, const char *message, const struct val
     value_get_str(result, "version", VERSION_BYTES_MAX, &version);
     peers_learn_version(p->peers, p->id, version);
     peers_learn_expiry(p->peers, p->id, result);
-    if (l == p->coming) /* A repeated hello changes no connection. */
+    if (l == p->coming) /* A repeated peer.hello on an open connection replaces nothing. */
         link_make_current(l, refusal);
     keyring_adopt_list(c->keyring, tls, value_get(result, "keys"));
 }

@@ -33,13 +33,13 @@ struct peer {
     struct link links[LINKS_MAX];
     struct link *current;     /* The connection in use, after peer.hello; or NULL. */
     struct link *coming;      /* The connection being opened; or NULL. */
-    bool queued, was_dialled; /* See dial_queue.h. */
+    bool queued, was_dialled; /* The first connection was queued (dial_queue.h) / attempted. */
     bool outdated;            /* `current` uses an old key or no TLS, and is to be replaced. */
     char *address;            /* The address that the node has reported; NULL: none. */
-    char reached_at[80];  /* See peers_reached_at(). */
+    char reached_at[80];      /* IP address and port of the last connection to the node. */
     char version[VERSION_BYTES_MAX + 1];
     uint64_t certificate_until_ms; /* The node's reported certificate expiry; 0: none. */
-    uint64_t retry_at_ms; /* On the loop's clock. */
+    uint64_t retry_at_ms;          /* Earliest time of the next connection attempt, by uv_now(). */
     bool refusal_logged;
     char *refusal;           /* Why the peer refused this node's last connection; or NULL. */
     struct contact *contact; /* NULL: no datagram was exchanged. See datagrams_private.h. */
@@ -58,7 +58,7 @@ struct peers {
     struct peer *list;
     struct datagrams *datagrams;
     uv_timer_t retiring;                 /* Closes the connections that were replaced. */
-    char version[VERSION_BYTES_MAX + 1]; /* This node's own. */
+    char version[VERSION_BYTES_MAX + 1]; /* This node's Holdfast version. */
     struct dial_queue queue;
     bool hides_address;
     bool closing;
@@ -70,9 +70,9 @@ struct peer *peer_of(struct peers *ps, uint32_t id);
 void peer_dial(struct peer *p);
 /* Close the connections to `p` whose keys are now refused, and flag an outdated current one. */
 void peer_recheck_keys(struct peer *p);
-/* Dialling `p` has succeeded or failed. */
+/* Notify the connection queue that the attempt to connect to `p` has succeeded or failed. */
 void dial_queue_on_dialled(const struct peer *p);
 void link_send_hello(struct link *l);
-void link_close(struct link *l); /* A free slot is fine. */
+void link_close(struct link *l); /* Harmless if `l` has no connection. */
 
 #endif

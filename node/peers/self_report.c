@@ -15,8 +15,8 @@
 
 enum {
     REPORT_MS = 1000,
-    UNREACHABLE_AFTER_MS =
-        10000, /* Added to a lease, so that a dead node is declared down first. */
+    /* Report a peer as unreachable after its lease plus this time: a dead one is Down by then. */
+    UNREACHABLE_AFTER_MS = 10000,
     TEXT_BYTES_MAX = SELF_REPORT_TEXT_BYTES_MAX,
 };
 
@@ -27,7 +27,7 @@ struct peer_report {
     char trouble[TEXT_BYTES_MAX + 1];
     char exit_reason[TEXT_BYTES_MAX + 1];
     bool old_monitor;
-    uint32_t misses[NODES_MAX]; /* Ids. */
+    uint32_t misses[NODES_MAX]; /* Ids of the nodes that the reporting node cannot reach. */
     unsigned miss_count;
     uint64_t sent_version; /* The version of this node's report last sent to node `id`; 0: none. */
     unsigned failed_polls; /* Consecutive polls at which node `id` was up but not connected. */
@@ -40,11 +40,11 @@ struct self_report {
     uint32_t self;
     char *own;        /* Why services would outlive Holdfast here; NULL: nothing to report yet. */
     bool old_monitor; /* This node's monitor process predates an upgrade. */
-    char *troubles[TROUBLE_KINDS]; /* NULL: none. */
+    char *troubles[TROUBLE_KINDS]; /* This node's current problem of each kind, or NULL. */
     uint64_t version;              /* Changes with any part of this node's report. */
     uint64_t polled_ms;            /* The cluster's time at the last poll for unreachable nodes. */
     uv_timer_t timer;
-    struct peer_report peer_report[NODES_MAX + 1]; /* In no order. */
+    struct peer_report peer_report[NODES_MAX + 1]; /* The nodes' reports, unsorted. */
 };
 
 /* Get the table entry for the status report of node `id`. If the table is full, a new node replaces

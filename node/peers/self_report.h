@@ -28,7 +28,7 @@ struct value;
 
 enum { SELF_REPORT_TEXT_BYTES_MAX = 400 }; /* Other nodes ignore a longer text. */
 
-/* All arguments are borrowed. */
+/* Start exchanging status reports with the other nodes. All arguments are borrowed. */
 struct self_report *self_report_open(uv_loop_t *loop, struct replica *replica, struct peers *peers,
                                      uint32_t self);
 /* Set the monitor process's warning that services would keep running if all Holdfast processes were
@@ -65,6 +65,6 @@ const char *get_node_reported_problem(const struct self_report *e, const struct 
 bool node_reports_peer_unreachable(const struct self_report *e, const struct node *n,
                                    const struct node *other);
 void self_report_close(struct self_report *e);
-void self_report_free(struct self_report *e); /* Call it once the loop has run. */
+void self_report_free(struct self_report *e); /* Call after the event loop has exited. */
 
 #endif

@@ -17,7 +17,7 @@ enum { ANSWER_MS = 500 };
 
 struct term_poll {
     struct relay *relay;
-    struct proposal *barrier; /* NULL: it has passed. */
+    struct proposal *barrier; /* The waiting read barrier; NULL once it has passed. */
     uint64_t term;
     unsigned voters, agreed, pending;
 };

@@ -37,7 +37,7 @@ struct vote {
 };
 
 struct ballot {
-    uint64_t position; /* 0: no ballot. */
+    uint64_t position; /* The log position at which the replicas were hashed; 0: unused. */
     unsigned count;
     struct vote votes[NODES_MAX]; /* At most one digest for each node. */
 };
@@ -66,12 +66,12 @@ void digest_vote_add(struct digest_vote *c, uint32_t node, uint64_t position, ui
 const struct ballot *digest_vote_pick_next_ballot(struct digest_vote *c);
 
 void ballot_write(const struct ballot *b, struct sink *s);
-/* Returns false if `v` is not a ballot. */
+/* Parse a set of replica digests from the Raft log. Returns false if `v` is something else. */
 bool ballot_read(const struct value *v, struct ballot *ret);
 
 enum digest_vote_verdict {
     DIGEST_VOTE_OPEN,    /* No replica differs, but too few nodes have sent a digest. */
-    DIGEST_VOTE_DECIDED, /* *ret_digest is the right one. */
+    DIGEST_VOTE_DECIDED, /* A majority of the replicas has the digest *ret_digest. */
     DIGEST_VOTE_SPLIT,   /* Replicas differ, and none has a majority. */
 };
 enum digest_vote_verdict ballot_evaluate(const struct ballot *b,

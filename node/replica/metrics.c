@@ -40,7 +40,7 @@ struct group_counts {
     uint64_t id;
     uint32_t owner; /* The group's node at its last event; 0: no event yet. */
     uint64_t failovers;
-    struct counters moves; /* By cause. */
+    struct counters moves; /* Number of the group's moves, for each cause. */
     UT_hash_handle hh;
 };
 
@@ -52,7 +52,7 @@ struct resource_counts {
 
 struct method_counts {
     const char *name;
-    struct counters answers; /* By code. */
+    struct counters answers; /* Number of answers, for each result code. */
     UT_hash_handle hh;
 };
 
@@ -66,7 +66,7 @@ struct metrics {
     enum cause suspension_cause;
     uint64_t expired_ms; /* When the lease last expired. */
     uint32_t leader;     /* The last known Raft leader. */
-    uint64_t term;       /* That leader's term. */
+    uint64_t term;       /* The Raft term of the last known leader. */
     uint64_t leader_changes;
     struct group_counts *groups;
     struct resource_counts *resources;

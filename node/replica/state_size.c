@@ -4,7 +4,7 @@
 
 #include "groupmgr/groupmgr.h"
 
-enum { NUMBER_BYTES = 4 }; /* On average. */
+enum { NUMBER_BYTES = 4 }; /* Estimated average size of an encoded number. */
 
 struct counting_sink {
     struct sink sink; /* Must be first: the sink is cast to this struct. */

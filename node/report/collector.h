@@ -8,7 +8,7 @@
 #ifndef HOLDFAST_NODE_REPORT_COLLECTOR_H
 #define HOLDFAST_NODE_REPORT_COLLECTOR_H
 
-/* Returns the exit status. */
+/* Collect this node's part of a bug report. Returns the process's exit status. */
 int collector_run(const char *config_path);
 
 #endif

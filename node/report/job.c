@@ -17,7 +17,7 @@
 enum {
     PIECE_BYTES = 64 << 10,
     YIELD_MS = 10000, /* After this silence of its caller, a report yields to another caller's. */
-    LIST_BYTES_MAX = REGISTRY_BYTES_MAX, /* Bounds what the loop copies. */
+    LIST_BYTES_MAX = REGISTRY_BYTES_MAX, /* Size limit of each list sent to the collector. */
 };
 
 struct report_job {
@@ -164,7 +164,7 @@ static struct report_job *start_report_collector(const struct request *r)
     uv_timer_init(r->api->config.loop, &j->expiry);
     j->expiry.data = j;
     write_collector_input(r, &j->input);
-    /* on_collector_exited() follows. */
+    /* If the start fails, on_collector_exited() is still called. */
     (void)subprocess_start(r->api->config.loop, &plan, &j->collector);
     return j;
 }

@@ -36,7 +36,7 @@ static void write_excerpt(struct collector *c, const char *file, struct excerpt 
         write_report_note(
             c, "size-limit", file,
             arena_printf(&c->arena,
-                         "The log is cut to its last %zu KiB in the span, without overlong "
+                         "The log is cut to its last %zu KiB in the time span, without overlong "
                          "lines. An earlier --until gets earlier lines with time stamps.",
                          e->bytes_max >> 10));
     if (e->text.len > 0)
@@ -221,7 +221,7 @@ static void add_holdfast_journals(struct collector *c, bool has_log_file)
     if (!has_log_file && e.text.len == 0)
         write_report_note(
             c, "no-log", "daemon.log",
-            "The daemon has no log file, and the journal has no line in the span. If its "
+            "The daemon has no log file, and the journal has no line in the time span. If its "
             "standard error goes elsewhere, as in a container, get the log there.");
     else if (!has_log_file && c->since_ms + clock_slewed_ms() < clock_wall_ms() &&
              access("/var/log/journal", F_OK) != 0)

@@ -62,7 +62,7 @@ static void write_file(struct collector *c, const char *file, struct bytes *clea
         c->written + packed.len > REPORT_PART_BYTES_MAX - NOTES_BYTES) {
         write_report_note(
             c, "size-limit", file,
-            "The file is left out, because the node's part is full. Choose a shorter span.");
+            "The file is left out, because the node's report is full. Choose a shorter time span.");
     } else {
         struct sink *s = message_begin_map(&r);
 

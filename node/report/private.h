@@ -36,7 +36,7 @@ glob_t collector_glob(struct collector *c, const char *literal, const char *patt
 
 /* part.c */
 void write_report_header(struct collector *c);
-/* Releases `text`. */
+/* Add `text` to the bug report as `file`, with its secrets masked. Releases `text`. */
 void write_redacted_text_file(struct collector *c, const char *file, struct bytes *text);
 void write_redacted_json_file(struct collector *c, const char *file, const struct value *tree);
 void write_redacted_definition(struct collector *c);
@@ -46,7 +46,7 @@ void write_report_note(struct collector *c, const char *reason, const char *subj
 void note_unreadable_file(struct collector *c, const char *path, int error);
 void write_report_end_marker(struct collector *c);
 
-/* config_file.c. Returns 0 or an errno. */
+/* Read the configuration file for the bug report (config_file.c). Returns 0 or an errno. */
 int collect_config(struct collector *c, const char *path);
 void collect_state(struct collector *c);   /* state.c */
 void collect_secrets(struct collector *c); /* secrets.c */

@@ -11,7 +11,7 @@
 
 /* Properties that hold names, paths and addresses. patterns.c masks logins and paths in URLs. */
 static const char harmless[] =
-    /* Definition files. */
+    /* Keys of cluster definition files. */
     "agent copies needs needs-here possible preferred starts-after state subnet type fence.1 "
     "fence.2 fence.3 fence.4 fence.5 fence.6 fence.7 fence.8 fence.9 "
     /* Properties of the built-in types. The daemon has already masked Secrets. */

@@ -79,7 +79,7 @@ static void find_plain_secrets(const struct redactor *r, struct secret_marks *m)
 /* Hex or base64. A secret known only by its fingerprint cannot be encoded, so each run of digits is
  * decoded instead, from every possible byte offset. A run with a secret is masked whole. */
 struct encoding {
-    int (*digit)(unsigned char c); /* -1: it is none. */
+    int (*digit)(unsigned char c); /* Returns the value of the digit `c`; -1 if `c` is no digit. */
     unsigned bits, phases;
     bool has_pairs; /* Hex dumps may put a space or colon between bytes. */
 };

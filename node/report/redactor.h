@@ -8,7 +8,7 @@
 
 /* A zeroed struct knows no secret. */
 struct redactor {
-    struct secrets added; /* Not yet in `sets`. */
+    struct secrets added; /* New secrets that have not been moved to `sets` yet. */
     struct log_secrets *sets;
     size_t set_count;
     bool shows_arguments; /* Show property values, except variables and recognized secrets. */

@@ -120,7 +120,7 @@ static void fetch_events_in_time_span(struct session *s)
     } while (page->len == PAGE_ITEMS && *oldest > 1 && stamp_ms >= s->c->since_ms);
     if (*oldest > 1 && stamp_ms >= s->c->since_ms)
         write_report_note(s->c, "not-retained", "events.list",
-                          "The node no longer has the events from the beginning of the span.");
+                          "The node no longer has the events from the beginning of the time span.");
     reverse_items(&items);
     if (page != NULL || items.len > 0)
         store_items_as_answer(s->c, "events.list", &items);

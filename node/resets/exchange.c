@@ -12,7 +12,7 @@
 enum {
     PIECE_BYTES = 800 * sizeof(struct listed),
     CALL_MS = 5000,
-    COMPARE_MS = 5000, /* A node may have lost its list, or have found an older one. */
+    COMPARE_MS = 5000, /* Interval of comparing connection lists: a peer's may be lost or old. */
 };
 
 static size_t write_list_chunk(struct sink *out, const char *key, const struct list *l,
@@ -178,7 +178,7 @@ void resets_serve(struct resets *s, struct rpc_request *rpc, const struct value 
     const uint8_t *piece;
     size_t len;
 
-    /* A former owner of the IP replies once its last sample is listed. The caller retries. */
+    /* Refuse until this node has released the IP and listed its connections. Callers retry. */
     if (ip == NULL || ip->is_here || ip->owes_sample || ip->is_sampled) {
         rpc_reply_error(rpc, ip == NULL ? ERROR_RESOURCE_NOT_FOUND : ERROR_BUSY, NULL);
         return;

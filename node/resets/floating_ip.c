@@ -1,4 +1,4 @@
-/* Decides which connections of a floating IP are stale, and when they are tickled. Pure. */
+/* Decides which connections of a floating IP are stale, and when they get tickle ACKs. Pure. */
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -6,7 +6,7 @@
 #include "node/resets/private.h"
 
 /* Tickle ACKs are repeated to outlast lost packets, a late ARP update and a client's rate limit. A
- * round counts only if packets have arrived since the last, so the rounds outlast a dead port. */
+ * repetition counts only if packets have arrived since the last: the switch port may be dead. */
 enum { ROUNDS = 7, FIRST_PAUSE_MS = 250, DOUBLINGS_MAX = 5 };
 enum { SILENCE_MS = 2500 }; /* Some network drivers update their counters only every 2 s. */
 
@@ -126,7 +126,8 @@ void floating_ip_finish_sample(struct floating_ip *ip, uint64_t now_ms)
     struct sample *s = &ip->sample;
     bool is_present = s->interface != 0 && ip->run != 0 && ip->run == ip->sampled_run;
     bool has_stayed = is_present && ip->was_present;
-    bool was_silent = ip->is_silent; /* Packets may postdate a connection's end. */
+    /* The previous sample counts, too: traffic may have resumed only after a connection closed. */
+    bool was_silent = ip->is_silent;
 
     if (has_stayed && (!s->has_counter || s->packets != ip->packets)) {
         ip->has_received = true;

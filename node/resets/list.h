@@ -12,7 +12,7 @@ enum { CONNECTIONS_MAX = 65536, LISTED_MAX = 2 * CONNECTIONS_MAX, CHANGES_MAX = 
 
 /* One TCP connection. Nodes send and store these 20 bytes unconverted. */
 struct listed {
-    struct in6_addr client; /* IPv4 is mapped. */
+    struct in6_addr client; /* The client's address; IPv4 is stored as ::ffff:a.b.c.d. */
     in_port_t client_port, port;
 };
 

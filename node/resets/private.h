@@ -25,7 +25,7 @@ struct holder {
 struct floating_ip {
     struct resets *resets;
     uint64_t resource;
-    struct in6_addr address; /* IPv4 is mapped. */
+    struct in6_addr address; /* The floating IP; IPv4 is stored as ::ffff:a.b.c.d. */
     struct list *list;       /* The stale connections, and those of the last sample. */
     struct list *stale;
 
@@ -42,7 +42,7 @@ struct floating_ip {
     uint32_t packets;     /* The interface's packet counter at the last sample. */
     uint64_t received_ms; /* When the packet counter last changed. */
     bool is_silent;    /* At the last sample, clients may have been unable to reach the address. */
-    bool has_received; /* Packets have arrived since the last round of tickles. */
+    bool has_received; /* Packets have arrived since tickle ACKs were last sent. */
     unsigned round, rounds_left;
     uint64_t round_ms; /* When the next round of tickle ACKs is due. */
 
@@ -54,7 +54,7 @@ struct floating_ip {
 
 struct resets {
     struct resets_config config;
-    struct floating_ip *ips; /* By resource. */
+    struct floating_ip *ips; /* Hash table, keyed by resource id. */
     uv_timer_t timer;
     bool closing;
 
@@ -90,7 +90,7 @@ void floating_ip_finish_sample(struct floating_ip *ip, uint64_t now_ms);
 void exchange_lists(struct floating_ip *ip);
 
 /* store.c */
-void store_read(struct resets *s);  /* Blocks. */
-void store_write(struct resets *s); /* If a list has changed. */
+void store_read(struct resets *s);  /* Load the connection lists from disk. Blocks. */
+void store_write(struct resets *s); /* Save the connection lists, if one has changed. */
 
 #endif

@@ -77,7 +77,7 @@ static void sync_floating_ip(struct resets *s, const struct resource *r)
 }
 
 /* Update the floating IPs from the replicated state. False if that is stale or below level 5. */
-static bool sync_with_state(struct resets *s)
+static bool sync_floating_ips_with_state(struct resets *s)
 {
     const struct cluster *c = replica_cluster(s->config.replica);
     struct floating_ip *ip, *next;
@@ -103,7 +103,7 @@ static bool sync_with_state(struct resets *s)
 
 static void on_sample_timer(uv_timer_t *timer);
 
-static void schedule_timer(struct resets *s)
+static void schedule_next_sample(struct resets *s)
 {
     uint64_t now_ms = uv_now(s->config.loop);
     uint64_t at_ms = now_ms - now_ms % PERIOD_MS + PERIOD_MS; /* See net/housekeeping.h. */
@@ -123,7 +123,7 @@ static void replicate_and_store_lists(struct resets *s)
         if (ip->was_present)
             exchange_lists(ip);
     store_write(s);
-    schedule_timer(s);
+    schedule_next_sample(s);
 }
 
 static void sample_connections_on_worker(uv_work_t *work)
@@ -142,9 +142,9 @@ static void on_connections_sampled(uv_work_t *work, int status)
     (void)status;
     s->samples = NULL;
     s->sampled_ms = now_ms;
-    /* An address that began to stop meanwhile may have sent resets that reached no client. */
+    /* Reread the state: an address that began to stop may have sent resets that got lost. */
     if (!s->closing)
-        sync_with_state(s);
+        sync_floating_ips_with_state(s);
     for (struct floating_ip *ip = s->ips; ip != NULL; ip = ip->hh.next) {
         if (!ip->is_sampled)
             continue;
@@ -179,7 +179,7 @@ static void on_sample_timer(uv_timer_t *timer)
     struct resets *s = timer->data;
     uint64_t now_ms = uv_now(s->config.loop);
 
-    if (!sync_with_state(s) || !is_sample_due(s, now_ms)) {
+    if (!sync_floating_ips_with_state(s) || !is_sample_due(s, now_ms)) {
         replicate_and_store_lists(s);
         return;
     }
@@ -223,7 +223,7 @@ struct resets *resets_open(const struct resets_config *config)
     uv_timer_init(config->loop, &s->timer);
     s->timer.data = s->sampling.data = s->storing.data = s;
     store_read(s);
-    schedule_timer(s);
+    schedule_next_sample(s);
     return s;
 }
 

@@ -32,7 +32,7 @@
 struct resets;
 struct rpc_request;
 
-struct resets_config { /* All borrowed. */
+struct resets_config { /* All pointers are borrowed. */
     uv_loop_t *loop;
     const char *data_dir;
     struct replica *replica;

@@ -19,7 +19,7 @@
     "the former TCP connections of the address cannot be reset: allow holdfastd to open raw " \
     "sockets (CAP_NET_RAW)"
 
-static void add_socket(const struct tcp_socket *socket, void *first)
+static void add_socket_to_samples(const struct tcp_socket *socket, void *first)
 {
     const struct listed item = {socket->peer, socket->kernel.id.idiag_dport,
                                 socket->kernel.id.idiag_sport};
@@ -48,7 +48,7 @@ static bool has_address(const struct ifaddrs *one, const struct in6_addr *sought
 }
 
 /* Find the address's interface and count its unicasts: a dead switch port may still multicast. */
-static void find_interface(struct sample *s, const struct ifaddrs *all)
+static void sample_address_interface(struct sample *s, const struct ifaddrs *all)
 {
     for (const struct ifaddrs *one = all; one != NULL && s->interface == 0; one = one->ifa_next)
         if ((one->ifa_flags & IFF_RUNNING) != 0 && has_address(one, &s->address))
@@ -80,10 +80,11 @@ uint64_t samples_take(struct sample *first)
     for (const struct sample *s = first; s != NULL; s = s->next)
         if (s->resets_unused)
             reset_unused_connections(&s->address);
-    bool has_failed = tcp_sockets_walk(false, add_socket, first) != 0;
+    bool has_failed = tcp_sockets_walk(false, add_socket_to_samples, first) != 0;
     struct ifaddrs *all = NULL;
 
-    /* List addresses after the sockets: one that is still up has lost no sockets by its removal. */
+    /* List the addresses after the sockets. If an address is still up, no socket can be missing
+     * from the list because that address was removed. */
     if (getifaddrs(&all) != 0)
         all = NULL;
     for (struct sample *s = first; s != NULL; s = s->next) {
@@ -91,7 +92,7 @@ uint64_t samples_take(struct sample *first)
         s->notice = has_failed ? UNLISTED_NOTICE : s->notice;
         s->open = list_sort(&s->found_open);
         s->closing = list_sort(&s->found_closing);
-        find_interface(s, all);
+        sample_address_interface(s, all);
     }
     freeifaddrs(all);
     uint64_t cpu_ms = thread_cpu_ms() - began_ms;

@@ -1,4 +1,4 @@
-/* Samples the connections of floating IPs, and tickles the stale ones. Blocks; any thread. */
+/* Lists the connections of floating IPs; sends tickle ACKs to stale ones. Blocks; any thread. */
 #ifndef HOLDFAST_NODE_RESETS_SAMPLE_H
 #define HOLDFAST_NODE_RESETS_SAMPLE_H
 
@@ -8,12 +8,13 @@
 
 struct sample {
     struct sample *next;
-    struct in6_addr address; /* IPv4 is mapped. */
-    struct list *to_tickle;  /* Connections to tickle unless open here. NULL: no round is due. */
+    struct in6_addr address; /* The floating IP; IPv4 is stored as ::ffff:a.b.c.d. */
+    /* Connections that get a tickle ACK unless they are open here; NULL if none is due. */
+    struct list *to_tickle;
     unsigned round;
     bool resets_unused; /* Call reset_unused_connections() first. */
 
-    /* The results. */
+    /* samples_take() fills in the members below. */
     struct list *open, *closing;
     const char *notice; /* Static warning that clients may not be reset; NULL: none. */
     bool has_failed;    /* The sockets could not be listed. */

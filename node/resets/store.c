@@ -9,12 +9,12 @@
 #include "base/memory.h"
 #include "node/resets/private.h"
 
-struct header { /* Before each list. */
+struct header { /* Precedes each connection list in the file. */
     uint64_t resource, count, digest;
     struct in6_addr address;
 };
 
-static FILE *open_file(const struct resets *s, int flags, const char *mode)
+static FILE *open_connection_file(const struct resets *s, int flags, const char *mode)
 {
     char *path = xasprintf("%s/connections", s->config.data_dir);
     int fd = open(path, flags | O_CLOEXEC | O_NOFOLLOW, 0600);
@@ -25,7 +25,7 @@ static FILE *open_file(const struct resets *s, int flags, const char *mode)
 
 void store_read(struct resets *s)
 {
-    FILE *file = open_file(s, O_RDONLY, "r");
+    FILE *file = open_connection_file(s, O_RDONLY, "r");
     struct bytes items = BYTES_INIT;
     struct header h;
 
@@ -47,10 +47,10 @@ void store_read(struct resets *s)
 }
 
 /* Ignore write errors: if the disk is full, the other nodes still have the lists. */
-static void write_file(uv_work_t *work)
+static void write_connection_file(uv_work_t *work)
 {
     const struct resets *s = work->data;
-    FILE *file = open_file(s, O_WRONLY | O_CREAT, "w");
+    FILE *file = open_connection_file(s, O_WRONLY | O_CREAT, "w");
 
     if (file == NULL)
         return;
@@ -59,7 +59,7 @@ static void write_file(uv_work_t *work)
     (void)fclose(file);
 }
 
-static void on_written(uv_work_t *work, int status)
+static void on_connection_file_written(uv_work_t *work, int status)
 {
     struct resets *s = work->data;
 
@@ -79,5 +79,6 @@ void store_write(struct resets *s)
         bytes_append(&s->file, ip->list->items, h.count * sizeof *ip->list->items);
     }
     s->is_unstored = false;
-    s->is_storing = uv_queue_work(s->config.loop, &s->storing, write_file, on_written) == 0;
+    s->is_storing = uv_queue_work(s->config.loop, &s->storing, write_connection_file,
+                                  on_connection_file_written) == 0;
 }

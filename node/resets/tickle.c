@@ -49,8 +49,8 @@ static uint16_t checksum(const struct sample *s, const struct listed *to, const 
     return htons((uint16_t)~sum);
 }
 
-/* The sequence number changes with the round, as one may be in the client's window by chance. */
-static void send_segment(int fd, const struct sample *s, const struct listed *to)
+/* Send one tickle ACK. Repeats vary the sequence number, which may hit the client's window. */
+static void send_tickle_ack(int fd, const struct sample *s, const struct listed *to)
 {
     const union socket_address client = socket_address(s, &to->client);
     struct tcphdr tcp = {.th_sport = to->port,
@@ -74,7 +74,7 @@ bool send_tickles(const struct sample *s, const struct list *clients)
     setsockopt(fd, SOL_SOCKET, SO_SNDBUFFORCE, &(int){BUFFER_BYTES}, sizeof(int));
     bool is_bound = bind(fd, &own.any, sizeof own) == 0; /* The address may just have gone. */
     for (size_t i = 0; is_bound && i < clients->count; i++) {
-        send_segment(fd, s, &clients->items[i]);
+        send_tickle_ack(fd, s, &clients->items[i]);
         if (i % BURST == BURST - 1)
             poll(NULL, 0, 1);
     }

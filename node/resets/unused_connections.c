@@ -14,7 +14,7 @@ enum { FIRST_BYTE_MS = 250, RESET_MS = 100 };
 struct search {
     const struct in6_addr *address;
     bool listens[UINT16_MAX + 1]; /* By port, in network order. */
-    struct bytes found;           /* Each a struct tcp_socket. */
+    struct bytes found;           /* The unused connections, as an array of struct tcp_socket. */
 };
 
 static void classify_socket(const struct tcp_socket *s, void *data)
@@ -40,7 +40,7 @@ void reset_unused_connections(const struct in6_addr *address)
     for (size_t i = 0; error == 0 && i < search.found.len / sizeof *all; i++)
         if (!search.listens[all[i].kernel.id.idiag_sport])
             all[count++] = all[i];
-    if (count > 0) /* If that fails, the stop only takes longer. */
+    if (count > 0) /* Ignore a failed reset: the service's stop then only takes longer. */
         tcp_sockets_reset(all, count, clock_boot_ms() + RESET_MS);
     bytes_release(&search.found);
 }

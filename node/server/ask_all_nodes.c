@@ -37,7 +37,7 @@ struct node_poll {
     struct arena arena;
 };
 
-static void start_poll(struct node_poll *c);
+static void start_asking_nodes(struct node_poll *c);
 
 static struct node_poll *find_poll(struct node_poll *c, const struct ask_all_plan *plan)
 {
@@ -46,7 +46,7 @@ static struct node_poll *find_poll(struct node_poll *c, const struct ask_all_pla
     return c;
 }
 
-static void answer_caller(void *data)
+static void reply_with_all_answers(void *data)
 {
     struct waiting_call *k = data;
     struct node_poll *c = k->node_poll;
@@ -72,10 +72,10 @@ static void on_all_nodes_answered(void *data)
     LL_DELETE(c->api->node_polls, c);
     for (struct waiting_call *k = c->calls, *next; k != NULL; k = next) {
         next = k->next;
-        limits_defer(k->request, answer_caller, k);
+        limits_defer(k->request, reply_with_all_answers, k);
     }
     if (following != NULL)
-        start_poll(following);
+        start_asking_nodes(following);
 }
 
 static void store_node_answer(const struct inquiry_answer *answer, void *data)
@@ -99,7 +99,7 @@ static bool ask_connected_nodes(void *data)
     return dialling && inquiry_elapsed_ms(&c->inquiry) < DIAL_MS;
 }
 
-static void start_poll(struct node_poll *c)
+static void start_asking_nodes(struct node_poll *c)
 {
     static const struct inquiry_plan inquiry = {.poll_ms = POLL_MS,
                                                 .poll = ask_connected_nodes,
@@ -136,7 +136,7 @@ static void add_call_to_next_poll(struct waiting_call *k)
     k->node_poll = c;
     DL_APPEND(c->calls, k);
     if (running == NULL)
-        start_poll(c);
+        start_asking_nodes(c);
 }
 
 static void on_read_barrier_passed(uint32_t code, void *data)

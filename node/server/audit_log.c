@@ -12,9 +12,9 @@
 #include "net/loop_timer.h"
 
 enum {
-    TOPICS_MAX = 256, /* Topics for each kind of entry. */
+    TOPICS_MAX = 256, /* Limit of repeat counters for each kind of audit entry. */
     TOPIC_BYTES = 240,
-    TOPIC_KEPT_MS = 60000, /* A topic is kept at least this long after its last entry. */
+    TOPIC_KEPT_MS = 60000, /* Minimum lifetime of a repeat counter after its last entry. */
     WHO_BYTES = 100,
     FROM_BYTES = 64,
     WHAT_BYTES = 64,
@@ -22,7 +22,7 @@ enum {
     LINE_EVERY_MS = 1000,
 };
 
-/* Entries that are counted together. */
+/* A repeat counter: equal audit entries are logged as one count. */
 struct topic {
     char text[TOPIC_BYTES]; /* "ops from 10.0.0.7: group.move". */
     uint64_t count;         /* Entries that have not been logged yet. */
@@ -31,7 +31,7 @@ struct topic {
     unsigned interval_ms;
 };
 
-/* The entries of one kind. */
+/* The repeat counters and the rate limit for one kind of audit entry. */
 struct kind_log {
     uint64_t digests[TOPICS_MAX]; /* Hashes of the topics' texts; 0: slot never used. */
     struct topic topics[TOPICS_MAX];
@@ -136,7 +136,7 @@ static struct topic *find_repeat_counter(struct kind_log *s, uint64_t digest, co
     return NULL;
 }
 
-/* Get an unused topic slot, or else the one idle longest. NULL: all have unlogged counts. */
+/* Get an unused repeat counter, or else the one idle longest; NULL if all have unlogged counts. */
 static struct topic *find_reusable_repeat_counter(struct kind_log *s)
 {
     struct topic *spare = NULL;

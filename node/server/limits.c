@@ -115,11 +115,11 @@ static void on_connection_dropped(struct rpc_conn *conn, const char *topic, cons
                                   void *data)
 {
     const struct api *a = data;
-    const struct connection *c = rpc_conn_user(conn); /* NULL: it is raft's. */
+    const struct connection *c = rpc_conn_user(conn); /* NULL for a Raft connection. */
     struct author_text who = {"a node"};
     char outcome[320];
 
-    if (c != NULL && c->caller.author.kind == AUTHOR_CLUSTER) /* Not identified yet. */
+    if (c != NULL && c->caller.author.kind == AUTHOR_CLUSTER) /* The caller is not yet known. */
         who = (struct author_text){"anonymous"};
     else if (c != NULL)
         who = author_name(replica_cluster(a->config.replica), &c->caller.author);

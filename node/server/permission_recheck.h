@@ -18,7 +18,7 @@ struct deferred;
 struct request;
 
 struct permission_recheck {
-    struct loop_timer pause;          /* Runs after each recheck. */
+    struct loop_timer pause;          /* Enforces the pause between two permission rechecks. */
     struct deferred *waiting, **tail; /* Calls that wait for the next recheck, oldest first. */
     struct deferred *passing;         /* Calls that wait for the running recheck. */
     size_t waiting_bytes;

@@ -92,9 +92,11 @@ static bool refuse_if_process_unverifiable(const struct request *r, const struct
     /* A service may ask for a lock before this daemon has learned that the service started. */
     if (!executor_has_monitor(x) ||
         (target->state == RESOURCE_ONLINE_PENDING && executor_service_ancestor(x, target->id) == 0))
-        rpc_reply_error(r->rpc, ERROR_NOT_READY, "this node cannot identify services yet");
+        rpc_reply_error(r->rpc, ERROR_NOT_READY,
+                        "this node cannot identify the calling service yet: try again");
     else if (r->api->services.waiting >= WAITING_MAX)
-        rpc_reply_error(r->rpc, RPC_S_SERVER_TOO_BUSY, "too many calls for locks wait; try again");
+        rpc_reply_error(r->rpc, RPC_S_SERVER_TOO_BUSY,
+                        "too many lock requests are waiting; try again");
     else
         return false;
     return true;

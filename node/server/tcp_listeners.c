@@ -56,7 +56,7 @@ static uint32_t listener_open(struct api *a, struct tcp_listener *l)
 
     if (code != 0)
         return code;
-    if (l->is_configured) /* For the others see datagrams_on_addresses_changed(). */
+    if (l->is_configured) /* datagrams_on_addresses_changed() opens UDP on extra networks. */
         datagrams_listen(peers_get_datagrams(a->config.peers), l->server);
     rpc_server_set_gate(l->server, a->gate);
     rpc_server_set_key(l->server, keyring_get_own_key(a->config.keyring));

@@ -63,7 +63,7 @@ static struct effect *add_affected_group_to_summary(const struct folding *f, str
                               .state = GROUP_PENDING,
                               .outcome = GROUP_PENDING};
     effect->to = effect->from;
-    if ((count & (count - 1)) == 0) /* The array doubles. */
+    if ((count & (count - 1)) == 0) /* The array is full at each power of two: double it. */
         s->effects = xrealloc(s->effects, (count == 0 ? 1 : 2 * count) * sizeof *s->effects);
     s->effects[count] = effect;
     return effect;

@@ -12,7 +12,8 @@ enum { ARCHIVE_EVENTS_MAX = 32768, ARCHIVE_BYTES_MAX = 8 << 20, ARCHIVE_BLOCK_EV
 /* A zeroed struct is an empty archive. */
 struct archive {
     struct archive_block *blocks[ARCHIVE_EVENTS_MAX / ARCHIVE_BLOCK_EVENTS]; /* A ring; owned. */
-    unsigned oldest;                                                         /* The first block. */
+    /* Index in `blocks` of the block with the oldest events. */
+    unsigned oldest;
     uint64_t first; /* Sequence number of the oldest event, as in cluster_event_total(). */
     unsigned count;
     size_t bytes;

@@ -14,9 +14,9 @@ enum { GROUPS_TOGETHER_MS = 5000 };
 /* What is remembered about a group from one event to the next, to summarize its events. */
 struct track {
     uint64_t group;
-    uint32_t owner;       /* 0: not known. */
+    uint32_t owner;       /* The group's node; 0: not known. */
     uint64_t moved_index; /* Log index of the group's last change of owner. */
-    uint64_t settled_ms;  /* When its last effect finished. */
+    uint64_t settled_ms;  /* When the group's last entry in an event summary was finished. */
     uint64_t noted_index; /* Log index of the group's last event that changed no state. */
     enum cause noted;     /* The cause of that event. */
     struct effect *last;  /* The group's entry in its newest event summary, or NULL. */
@@ -25,8 +25,8 @@ struct track {
 
 /* The last period in which the Raft log got no command for longer than a lease. */
 struct standstill {
-    uint64_t from_ms, to_ms; /* `to_ms` 0: there was none. */
-    bool is_vague;           /* As in struct outage. */
+    uint64_t from_ms, to_ms; /* Start and end of the period; `to_ms` is 0 if there was none. */
+    bool is_vague;           /* The log was idle, so the outage may have begun after `from_ms`. */
     uint64_t index;          /* Log index of the first command after the period. */
     struct story *story;     /* The outage's event summary; NULL: no event has confirmed one. */
     uint64_t node_index;     /* Log index of the last node event added to `story`. */
@@ -73,7 +73,7 @@ struct story *find_summary_to_continue(const struct folding *f, enum story_kind 
 /* -------------------------------------------------------------- effects.c */
 
 struct track *get_group_tracking_entry(struct story_log *stories,
-                                       uint64_t group); /* Creates it if missing. */
+                                       uint64_t group); /* Creates a missing entry. */
 void delete_group_tracking_entry(struct story_log *stories, struct track *t);
 void free_group_tracking_entries(struct story_log *stories);
 struct effect *get_unfinished_group_entry(const struct track *t); /* NULL: the group has none. */
@@ -84,7 +84,7 @@ struct effect *add_or_reopen_affected_group(const struct folding *f, struct stor
  * get_node_name_for_summary(). */
 void set_owner_of_affected_group(struct effect *effect, const char *node);
 void add_groups_left_by_drain(const struct folding *f, struct story *s);
-/* If the group was down, report its downtime to the `on_return` callback. Call before closing. */
+/* Report the group's downtime, if any, to `on_return`. Call before its entries are finished. */
 void report_group_downtime(const struct story_log *stories, const struct track *t, uint64_t now_ms);
 /* Finish the group's entries in all event summaries: it has reached its desired state `outcome`. */
 void finish_group_in_all_summaries(struct track *t, enum group_state outcome, uint64_t now_ms);
@@ -127,12 +127,12 @@ void correct_outage_if_clock_jumped(struct story_log *stories, const struct clus
 /* Return whether a long pause of the Raft log has ended shortly before the current event. */
 bool outage_is_recent(const struct folding *f);
 /* The next three get or begin the summary of the quorum loss that explains the event; or NULL. */
-/* For a lease of the event's node that expired during the renewal gap `silence`. */
+/* Get the outage that explains why the node's lease expired during the renewal gap `silence`. */
 struct story *find_outage_for_lease_expiry(const struct folding *f, struct silence silence);
-/* For a node that goes down. `has_story`: it already has an open summary, which keeps its
- * groups. */
+/* Get the outage that explains why the event's node goes down. `has_story`: the node already has an
+ * open event summary, which keeps its groups. */
 struct story *find_outage_for_node_down(const struct folding *f, bool has_story);
-/* For a node that comes back up. */
+/* Get the outage after which the event's node comes back up. */
 struct story *find_outage_for_node_up(const struct folding *f);
 /* Get the summary of the quorum loss in which `node` last went down, if the node is still down or
  * has come up with the current event's command; else NULL. */

@@ -253,7 +253,8 @@ void summarize_group_event(const struct folding *f)
             if (group_state_is_running(e->to))
                 report_group_downtime(f->story_log, t, e->stamp_ms);
             else if (e->id >= COPY_ID_MIN)
-                effect->left_ms = 0; /* A spare that stays Offline had no downtime. */
+                /* A spare clone instance that stays Offline had no downtime. */
+                effect->left_ms = 0;
             finish_group_in_all_summaries(t, effect->state, e->stamp_ms);
         }
         add_event_to_summary(f, s);

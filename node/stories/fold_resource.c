@@ -105,7 +105,7 @@ static void count_failure(const struct folding *f, struct effect *effect)
                                             .text = xstrdup(e->text),
                                             .node = get_node_name_for_summary(f, s, e->node),
                                             .code = e->code};
-    /* A node's summary keeps its time: the node was not lost or drained again. */
+    /* List the summary as new again, unless it is about a node: that event has not recurred. */
     if (s->kind > STORY_LEASE_EXPIRY)
         move_summary_to_top(f, s);
 }

@@ -17,7 +17,7 @@ struct renewal_gaps {
         struct {
             /* Saved by renewal_gaps_set_baseline(). `seq` 0: unknown, or the node restarted. */
             uint64_t at_ms, seq;
-            unsigned renewals; /* Since then. */
+            unsigned renewals; /* Lease renewals since the baseline was saved. */
         } baseline;
     } nodes[NODES_MAX];
     uint64_t command_ms; /* Stamp of the last command. */

@@ -7,7 +7,7 @@
 #include "groupmgr/groupmgr.h"
 
 enum story_kind {
-    /* Of nodes. */
+    /* Event summaries about nodes. */
     STORY_DEPARTURE, /* Lost, stopped, fenced or restarted; or about to be. */
     STORY_ARRIVAL,
     STORY_PAUSE, /* With or without a drain. */
@@ -15,7 +15,7 @@ enum story_kind {
     STORY_EVICTION,
     STORY_OUTAGE,   /* The cluster committed nothing for longer than a lease. */
     STORY_RECOVERY, /* An operator forced a recovery without quorum. */
-    /* Of groups. */
+    /* Event summaries about groups. */
     STORY_LEASE_EXPIRY, /* Leases expired, but no node was declared down. */
     STORY_FAILURE,
     STORY_START,
@@ -30,10 +30,10 @@ enum story_kind {
     STORY_SCORE,      /* The owner has lost its promotion score. */
     STORY_DEPENDENCY, /* Groups stop because groups that they depend on stop. */
     STORY_END,        /* A resource has stopped on its own. */
-    /* Without effects. */
+    /* Event summaries that affect no group. */
     STORY_SETTINGS,
     STORY_ACCESS,
-    STORY_NOTE, /* A single event: its first. */
+    STORY_NOTE, /* A summary that consists of a single event. */
     STORY_GAP,  /* Events that this node has not seen. */
 };
 
@@ -86,7 +86,7 @@ struct effect {
 
 /* A time in which a node renewed no lease. */
 struct silence {
-    uint64_t from_ms, ms; /* `ms` 0: none is known. */
+    uint64_t from_ms, ms; /* Start and length of the gap; `ms` is 0 if no gap is known. */
     uint64_t stall_ms;    /* The longest time within the gap in which no command was applied. */
 };
 
@@ -120,7 +120,7 @@ struct story {
     uint64_t id;    /* Number of the first event; for STORY_GAP, of the last missing event. */
     uint64_t index; /* Log index of the command that began the summary. */
     uint64_t stamp_ms;
-    uint64_t last_ms; /* Stamp of its last event. */
+    uint64_t last_ms; /* Time of the summary's last event. */
     /* Number and time of the event by which the summary is sorted: its first, or the last that
      * repeated its cause, such as another failure. Positions are unique. */
     uint64_t position, position_ms;
@@ -143,8 +143,8 @@ struct story {
     uint64_t absence_ms; /* The node's downtime, once it is back; also for STORY_ARRIVAL. */
     enum cause drain;    /* The last step of the drain of a stopping or paused node. */
 
-    struct outage *outage;   /* Of an outage. */
-    struct settings_edits *edits; /* Of settings. */
+    struct outage *outage;        /* Details of the quorum loss, for STORY_OUTAGE. */
+    struct settings_edits *edits; /* The configuration changes, for STORY_SETTINGS. */
     uint64_t count;               /* Number of access changes; for STORY_GAP, of missing events. */
     /* The objects whose settings were changed, the nodes that came up or lost their lease, or the
      * groups that a drain has left behind. */

@@ -10,8 +10,6 @@
 #include "base/format/duration.h"
 #include "base/format/scan.h"
 
-/* ------------------------------------------------------------------ parts */
-
 void append_summary_sentence(struct story_text *t, struct arena *a, const char *format, ...)
 {
     va_list arguments;
@@ -56,8 +54,6 @@ static const char *format_affected_group_names(const struct story *s, struct are
         return arena_printf(a, "%s and %s", s->effects[0]->name, s->effects[1]->name);
     return arena_printf(a, "%u groups", s->effect_count);
 }
-
-/* --------------------------------------------------------------- failures */
 
 static const char *describe_last_resource_failure(const struct story *s, struct arena *a)
 {
@@ -161,8 +157,6 @@ static struct story_text describe_lease_expiry(const struct story *s, struct are
     return t;
 }
 
-/* ------------------------------------------------------------- operations */
-
 static const struct {
     const char *kind, *done;
     enum sign sign;
@@ -241,8 +235,6 @@ static struct story_text describe_operation(const struct story *s, struct arena 
     }
     return t;
 }
-
-/* -------------------------------------------------------------- any story */
 
 static struct story_text describe_summary_by_kind(const struct story *s, struct arena *a)
 {

@@ -74,8 +74,6 @@ struct property property_masked(const struct type *t, const struct property *p, 
     return masked;
 }
 
-/* ------------------------------------------------------------------ visiting */
-
 struct visit {
     secret_visitor visitor;
     void *data;

@@ -29,7 +29,7 @@ struct secret_place {
     const struct resource *resource; /* NULL: the secret belongs to `device`. */
     const struct fence_device *device;
     const char *name;  /* Name of the property, or of an item of the property Secrets. */
-    const char *value; /* As it is set. */
+    const char *value; /* The secret as configured, which may be "file:/path". */
     bool is_former;    /* The value is no longer set, but the resource still runs with it. */
 };
 /* Called for each secret. Returns whether to continue. */

@@ -46,10 +46,10 @@ static bool inherit_from_family(struct type *t, const struct type *family, struc
         if (own == NULL)
             all[t->property_count++] = family->properties[i];
         else if (!type_property_is_named(&family->properties[i], own->name))
-            continue; /* The member's own parameter takes its place. */
+            continue; /* The agent's own parameter replaces the family's property. */
         else if (own->kind != family->properties[i].kind)
             return false;
-        else /* A description does not carry levels. */
+        else /* Agent metadata has no functional levels, so use the family's. */
             all[own - all].level = family->properties[i].level;
     }
     t->level = family->level;

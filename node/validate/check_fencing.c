@@ -164,7 +164,7 @@ static void start_fence_device_test(struct target *t)
         t->work = fence_devices_start(&plan, n);
 }
 
-static void cancel_tests(struct fencing_check *k)
+static void cancel_device_tests(struct fencing_check *k)
 {
     for (struct target *t = k->targets; t < k->targets + k->count; t++) {
         if (t->work != NULL)
@@ -195,7 +195,7 @@ static bool fencing_check_poll(void *state, uint64_t elapsed_ms)
     if (k->obstacle != &no_quorum)
         k->quorate_ms = elapsed_ms;
     if (k->obstacle != NULL) {
-        cancel_tests(k);
+        cancel_device_tests(k);
         k->waited_ms = elapsed_ms;
         return k->obstacle == &fencing ||
                elapsed_ms - k->quorate_ms > k->in->config->file->timing.lease_ms;
@@ -213,7 +213,7 @@ static void fencing_check_finish(void *state)
 {
     struct fencing_check *k = state;
 
-    cancel_tests(k);
+    cancel_device_tests(k);
     fence_device_lock_release(k->turn);
     for (const struct target *t = k->targets; t < k->targets + k->count; t++) {
         for (unsigned i = t->answered; !t->is_done && i < t->count; i++) {

@@ -131,7 +131,7 @@ static void report_machine_may_suspend(struct inspection *in, const struct probe
     if (probe_is_done(p) && p->fault[0] != '\0')
         findings_add(&in->findings, f,
                      "Node %s can be put to sleep, since %s. That stops its watchdog, so it could "
-                     "write beside its successor when it wakes.",
+                     "write at the same time as the new owner when it wakes.",
                      in->node, p->fault);
 }
 

@@ -34,8 +34,6 @@ struct resources_check {
     } slots[RUNNING_MAX];
 };
 
-/* -------------------------------------------------------------------- results */
-
 static void add_cannot_start_finding(struct inspection *in, const struct resource *r,
                                      const char *lack)
 {
@@ -74,7 +72,7 @@ static void add_cannot_start_finding(struct inspection *in, const struct resourc
     } else if (scan_text(&lack, STANDBY_PULLS)) {
         f.reason = "image-missing";
         f.fix = arena_printf(in->a, "Pull or load the image on %s.", in->node);
-        verb = "would need the registry to start";
+        verb = "would need the image registry to start";
     } else {
         f.fix = arena_printf(in->a,
                              "Install, create or correct that on %s. If the resource is not meant "
@@ -191,8 +189,6 @@ static void on_resource_check_done(const char *lack, const struct disk_report *d
     }
     inspection_unref(in);
 }
-
-/* --------------------------------------------------------------------- checks */
 
 /* Skip a storage resource that runs here: its driver's check would find the disk in use. */
 static bool resource_needs_driver_check(const struct resource *r, uint32_t self)

@@ -45,7 +45,8 @@ static void on_service_probed(const char *answer, const struct disk_report *disk
         answer = arena_printf(in->a, "%s%s", answer, lack);
     if (answer == NULL && r != NULL && type_find(r->type) == type_find("systemd") &&
         cluster_is_released(inspection_get_cluster_state(in)))
-        answer = "unreleased its driver failed or timed out"; /* The probe removes drop-ins. */
+        /* The failed probe should have removed the unit's systemd drop-ins. */
+        answer = "unreleased its driver failed or timed out";
     record_probe_result(in, slot->id,
                         answer != NULL ? answer : "unknown its driver failed or timed out");
     inspection_unref(in);
@@ -88,8 +89,9 @@ static bool group_is_probed_on_node(const struct group *g, uint32_t node)
 static void report_if_pacemaker_runs(struct inspection *in)
 {
     const struct validation_finding f = {
-        "pacemaker-runs", SEVERITY_NOTICE, in->node,
-        "node",           in->node,        .fix = "Stop it on every node, in maintenance mode."};
+        "pacemaker-runs", SEVERITY_NOTICE,
+        in->node,         "node",
+        in->node,         .fix = "Stop Pacemaker on every node, in maintenance mode."};
     struct stat link;
 
     if (lstat("/run/systemd/units/invocation:pacemaker.service", &link) == 0)

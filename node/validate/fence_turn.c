@@ -46,7 +46,7 @@ void validate_fence_turn(const struct request *r)
     message_reply(r->rpc, &answer);
 }
 
-/* -------------------------------------------------------------- an inspection */
+/* -------------------------------------------------------- requesting the lock */
 
 struct fence_turn {
     struct inspection *in;

@@ -61,8 +61,6 @@ static bool data_dir_has_file(const struct fitness *f, const char *name)
     return access(arena_printf(f->a, "%s/%s", f->data_dir, name), F_OK) == 0 || errno != ENOENT;
 }
 
-/* --------------------------------------------------------------------- paths */
-
 static bool is_same_file(const char *path, const char *other)
 {
     struct stat a, b;
@@ -120,8 +118,6 @@ static void check_monitor_and_log_paths(const struct fitness *f)
             "[node] log is %s, but its directory does not exist.", c->log);
 }
 
-/* --------------------------------------------------------------------- names */
-
 static void check_configured_node_name(const struct fitness *f)
 {
     const char *name = f->file->node, *known = f->known.entry.name;
@@ -178,8 +174,6 @@ static void check_cluster_name_level_and_witness(const struct fitness *f)
                            : "The node's address ends with /witness. It would run no "
                              "groups, and be refused while it owns any.");
 }
-
-/* ----------------------------------------------------------------- addresses */
 
 static const char *get_address_setting_name(const struct config *c)
 {
@@ -295,8 +289,6 @@ static void check_peer_addresses(const struct fitness *f)
                     p->address, o->name, o->address);
 }
 
-/* ---------------------------------------------------------------------- keys */
-
 static const char *find_other_certificate_owner(const struct fitness *f,
                                                 const struct key_list *keys,
                                                 const struct tls_peer *shown)
@@ -356,8 +348,6 @@ static bool check_tls_keys_and_certificate(const struct fitness *f)
     free(why);
     return may_join;
 }
-
-/* ----------------------------------------------------------------- the whole */
 
 static void load_known_members(struct fitness *f)
 {

@@ -31,7 +31,7 @@ static void on_inspection_timer_closed(uv_handle_t *timer)
     inspection_unref(timer->data);
 }
 
-static void write_answer(struct inspection *in, struct sink *s)
+static void write_check_results(struct inspection *in, struct sink *s)
 {
     sink_map_begin(s);
     sink_kv_array(s, "probes", in->probes.count);
@@ -67,7 +67,7 @@ static void finish_local_validation(struct inspection *in)
     probes_free_finished(&in->validator->probes, false);
     LL_DELETE(in->validator->inspections, in);
     uv_close((uv_handle_t *)&in->timer, on_inspection_timer_closed);
-    write_answer(in, message_begin(&answer));
+    write_check_results(in, message_begin(&answer));
     in->done(message_bytes(&answer), in->data);
     message_release(&answer);
 }

@@ -34,16 +34,16 @@ struct inspection {
     struct validator *validator;
     const struct api_config *config;
     const char *node; /* This node's name. */
-    /* The results. */
+    /* The checks store their results in the members below. */
     struct findings findings;
-    struct arena *a; /* That of `findings`. */
+    struct arena *a; /* The arena of `findings`. */
     struct lacks guards, hashes, probes;
     struct agreement agreement;
     int64_t sync_ms; /* -1: not measured. */
     unsigned paths, resources, fence_devices;
     /* Reference count. A check adds one for each callback that may come after its finish(). */
     unsigned holds;
-    /* Private. */
+    /* The members below are private to inspection.c. */
     uv_timer_t timer;
     uint64_t index, asked_ms, begun_ms, limit_ms;
     const struct check *checks[CHECKS_MAX]; /* NULL: unused, or the check has finished. */

@@ -71,7 +71,7 @@ void check_machine_may_suspend(struct probe *p)
         snprintf(p->fault, sizeof p->fault, "sleep.target is not masked");
 }
 
-/* Returns 0 or an errno. */
+/* Test a TCP connection to `to`, and close it. Returns 0 or an errno. */
 static int try_connect(const struct addrinfo *to, unsigned limit_ms)
 {
     const struct timeval limit = {limit_ms / 1000, (suseconds_t)(limit_ms % 1000) * 1000};

@@ -13,23 +13,23 @@
 #include "resources/os/watchdog_list.h"
 
 struct probe {
-    /* The question. */
+    /* The caller sets the function to run in the thread, and its inputs. */
     void (*run)(struct probe *p);
     char dir[PATH_MAX], device[WATCHDOG_PATH_BYTES];
     struct address address;
     unsigned limit_ms;
     /* The probe's results; valid once probe_is_done(). */
-    char fault[WATCHDOG_PATH_BYTES + 128]; /* "": none. */
+    char fault[WATCHDOG_PATH_BYTES + 128]; /* The problem that the probe has found, or "". */
     uint64_t took_ms;
     struct address resolved; /* The first IP address of the name; valid once `is_resolved`. */
     atomic_bool is_resolved; /* Unlike the other results, readable while the thread runs. */
-    /* Private. */
+    /* The members below are private to probe.c. */
     atomic_uint holds;
     bool is_in_use;
     struct probe *next;
 };
 
-/* The values of `run`. */
+/* The functions that a probe can run in its thread. */
 void measure_disk_sync_time(
     struct probe *p);                 /* Measure the median time of a synced write in `dir`. */
 void probe_watchdog(struct probe *p); /* Check that the watchdog `device` is usable. */

@@ -41,7 +41,7 @@ struct round {
     uv_timer_t timer;
     bool probes; /* The call is cluster.probe. */
     uint64_t index;
-    uint64_t until_ms;  /* Deadline of the inspections. */
+    uint64_t until_ms;  /* Deadline for the checks on all nodes. */
     unsigned margin_ms; /* Time reserved for the nodes' replies, and again for this node's. */
     struct validation all;
     struct question questions[NODES_MAX][TOPICS];
@@ -124,7 +124,7 @@ static void on_local_validation_done(const struct bytes *answer, void *data)
     arena_release(&a);
 }
 
-/* ------------------------------------------------------------------ questions */
+/* ---------------------------------------------------------- requests to nodes */
 
 /* `conn` is NULL for this node. */
 static void request_node_validation(struct question *q, struct rpc_conn *conn, unsigned limit_ms)
@@ -189,7 +189,7 @@ static void start_next_fencing_test(struct round *r)
         send_request_if_connected(next, due);
 }
 
-/* ------------------------------------------------------------------ the round */
+/* ------------------------------------------------ coordinating the validation */
 
 static void free_validation_after_close(uv_handle_t *timer)
 {

@@ -109,7 +109,7 @@ static void check_versions(struct findings *l, const struct view *v)
             check_version(l, v, n, newest);
 }
 
-/* ------------------------------------------------------------------ attention */
+/* ------------------------------------------------------------ health warnings */
 
 /* The validation checks these conditions afresh, so their possibly stale warnings are skipped. */
 static bool warning_is_rechecked_by_validation(enum attention_kind kind)

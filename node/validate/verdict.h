@@ -22,7 +22,7 @@ struct validation {
     struct findings findings;
     struct lacks
         guards; /* Predicted disk protection, as standby_disk_predictions() but unsorted. */
-    struct lacks hashes; /* As standby_file_hashes(). */
+    struct lacks hashes; /* The hashes of each resource's SameFiles on each node. */
     struct lacks probes; /* For cluster.probe: each service's state on each node. */
     struct node_result nodes[NODES_MAX];
     unsigned count;

@@ -11,8 +11,6 @@
 #include "node/views/view_role.h"
 #include "node/views/view_set.h"
 
-/* ----------------------------------------------------------------- groups */
-
 static bool any_resource_should_run(const struct group *g)
 {
     for (unsigned i = 0; i < g->member_count; i++)
@@ -240,8 +238,6 @@ enum sign get_overdue_group_severity(const struct group *g)
     return g->persistent_online && g->operation.kind != OPERATION_OFFLINE ? SIGN_CRITICAL
                                                                           : SIGN_WARNING;
 }
-
-/* -------------------------------------------------------- resources, nodes */
 
 enum sign badge_of_resource(const struct resource *r, bool quorum)
 {

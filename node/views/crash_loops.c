@@ -104,8 +104,8 @@ bool crash_loop_of_group(const struct crash_loops *all, const struct group *g, u
 
 bool crash_loop_is_outage(const struct group *g, uint64_t now_ms)
 {
-    /* No outage if local restarts have always helped. For a member of a group set that is unknown:
-     * its `tried_count` is reset whenever it gets a new slot. */
+    /* A crash loop is no outage if local restarts have always helped. That cannot be known for a
+     * clone instance, whose `tried_count` is reset whenever it gets a new slot. */
     if (g->tried_count == 0 && g->set == NULL)
         return false;
     for (unsigned i = 0; i < g->resource_count; i++) {

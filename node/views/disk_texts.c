@@ -178,8 +178,6 @@ const char *explain_disk_fencing_wait(const struct cluster *c, const struct grou
     return reason != NULL ? arena_printf(a, "%s (%s)", cause, reason) : cause;
 }
 
-/* ------------------------------------------------------------------ answers */
-
 /* The nodes on which a disk has the same protection, possibly for different reasons. */
 struct disk_case {
     struct disk_verdict verdict;

@@ -44,10 +44,10 @@ struct disk_verdict {
     bool failed_test;   /* `disk test` has failed, so the reservation is not trusted. */
     bool required;      /* FencingRequired applies to `node`. */
     const char *reason; /* Why the driver chose this protection; NULL: not given. */
-    const struct resource *waits_for; /* As in struct disk_hosts. */
+    const struct resource *waits_for; /* A disk of the group that delays the failover, or NULL. */
     const char *wwid;                 /* WWID of the disk that `node` reserves; NULL: unknown. */
     const struct node *differs_from;  /* A node on which Device is another disk, or NULL. */
-    const char *other_wwid;           /* Of that disk. */
+    const char *other_wwid;           /* WWID of the disk that Device names on `differs_from`. */
 };
 
 /* Return whether `r` writes to shared storage, now or from its next start. An agent that depends on
@@ -64,7 +64,7 @@ struct disk_texts {
     const char *reason;      /* Why the disk has no better protection. */
     const char *consequence; /* Never NULL. */
     const char *caveat;      /* What the disk protection does not cover. */
-    const char *remedy;      /* Has `command` in backticks. */
+    const char *remedy;      /* Advice to the operator; quotes `command` in backticks. */
     const char *command;
 };
 /* Describe a disk's protection. `nodes` names the nodes that `d` applies to: "n1 or n2". */

@@ -121,7 +121,7 @@ const char *move_blocker_after_drain(const struct cluster *c, const struct group
     if (owner->drain != DRAIN_FAILED)
         return NULL;
     if (g->set != NULL)
-        return "a group that stays needs this copy";
+        return "a group that stays on the node needs this copy";
     const char *reason = move_blocker_reason(c, g, a);
     return reason != NULL ? reason : "the group could not move during the drain, but can now";
 }

@@ -23,10 +23,12 @@
 enum {
     TICK_MS = 250,
     POLL_MS = 500,
-    CHALLENGE_MS_MIN = 2000, /* Longer than a tick in which both polls time out. */
-    CHECK_MS = 2000,         /* How often a node that does not hold the witness disk reads it. */
-    LOADING_MS = 60000,      /* The witness daemon answers no poll while it loads its log. */
-    STEADY_MS = 30000,       /* A witness daemon that has run this long is restarted at once. */
+    /* Minimum wait before taking the disk from its holder. It exceeds one iteration of the holder's
+     * loop in which both polls time out. */
+    CHALLENGE_MS_MIN = 2000,
+    CHECK_MS = 2000,    /* How often a node that does not hold the witness disk reads it. */
+    LOADING_MS = 60000, /* The witness daemon answers no poll while it loads its log. */
+    STEADY_MS = 30000,  /* A witness daemon that has run this long is restarted at once. */
     STOP_MS = 10000,
     LOSSES_MAX = 3, /* At most this many losses of the disk double the challenge time. */
     /* The next two are multiples of the challenge time, `challenge_ms`. */
@@ -40,7 +42,7 @@ struct polled {
     struct client *client;
     struct arena arena;
     const struct value *answer; /* Reply to the last poll; NULL: none. */
-    bool is_gone;               /* Nobody listens. */
+    bool is_gone;               /* No process listens on the daemon's socket. */
 };
 
 struct arbiter {
@@ -48,7 +50,7 @@ struct arbiter {
     voter_main run;
     uint64_t challenge_ms;
     struct polled daemon, witness;
-    struct witness_setting setting; /* An empty `uuid`: none. */
+    struct witness_setting setting; /* The witness disk; `uuid` is empty if there is none. */
     bool is_stored;                 /* The setting is in ARBITER_FILE. */
     struct volume volume;
     struct arbitration arbitration;
@@ -56,9 +58,9 @@ struct arbiter {
     bool has_failed;  /* The last attempt to run the witness here has failed. */
     bool is_rejected; /* The last witness here has exited because its data must not be used. */
     uint64_t checked_ms, back_off_until_ms, lost_ms;
-    unsigned losses; /* How often the disk was taken from this node since both were up. */
+    unsigned losses; /* How often this node has lost the disk since both nodes were last up. */
 
-    pid_t child; /* The witness; 0: none. */
+    pid_t child; /* The witness daemon's pid; 0 if it does not run here. */
     uint64_t started_ms, defend_until_ms;
     uint64_t answered_ms; /* Last reply of the witness daemon; 0: never. */
     uint64_t kill_at_ms;  /* When to kill the witness daemon; 0: it was not asked to stop. */
@@ -140,7 +142,7 @@ static void start_witness(struct arbiter *a, uint32_t node)
         is_mounted ? voter_start(a->config, node, a->setting.port, a->volume.mount_fd, a->run) : -1;
 
     if (pid < 0) {
-        record_error_and_pause(a, is_mounted ? "it cannot start another process" : a->volume.why);
+        record_error_and_pause(a, is_mounted ? "the witness process cannot start" : a->volume.why);
         volume_close(&a->volume);
         return;
     }
@@ -209,7 +211,7 @@ static void supervise_witness(struct arbiter *a)
                                   : a->answered_ms != 0 && now - a->answered_ms >= LOADING_MS) {
         stop_witness(a, SIGKILL, "it does not answer");
     } else if (get_daemon_flag(a, "hand_over")) {
-        stop_witness(a, SIGTERM, "the other node is to run it");
+        stop_witness(a, SIGTERM, "the other node takes the witness over");
     }
 }
 
@@ -262,7 +264,8 @@ static void compete_for_disk(struct arbiter *a)
 
     if (!check_witness_disk(a))
         return;
-    /* Both must hold: a new witness is no member yet, and a moved one's data is rejected, too. */
+    /* The witness is obsolete only if its data was rejected and it is no member. A new witness is
+     * no member either, and a moved one's data is rejected, too. */
     bool is_obsolete = a->is_rejected && get_daemon_flag(a, "no_member");
     if (is_obsolete) {
         record_error_and_pause(
@@ -274,7 +277,8 @@ static void compete_for_disk(struct arbiter *a)
         return;
     }
     a->arbitration.level = known_functional_level(a, node);
-    /* A hand-over, which has quorum, must finish within the other node's BACK_OFF_PERIODS. */
+    /* Wait longer after each loss of the disk, but not with quorum: a planned hand-over must finish
+     * within the other node's BACK_OFF_PERIODS. */
     uint64_t wait_ms = a->challenge_ms << (get_daemon_flag(a, "quorum") ? 0 : a->losses);
     enum arbitration_result result =
         arbitration_compete(&a->arbitration, &a->volume, node, wait_ms);
@@ -286,7 +290,7 @@ static void compete_for_disk(struct arbiter *a)
 
 /* ------------------------------------------------------------------ the process */
 
-static void begin_exit(struct arbiter *a, int signum, const char *why)
+static void begin_arbiter_shutdown(struct arbiter *a, int signum, const char *why)
 {
     a->is_exiting = true;
     if (a->child != 0)
@@ -305,17 +309,17 @@ static void sync_witness_setting(struct arbiter *a)
     value_get_str(a->daemon.answer, "setting", WITNESS_TEXT_BYTES, &text);
     if (text != NULL && text[0] == '\0' && text != stored) {
         (void)small_file_remove(dir, ARBITER_FILE);
-        begin_exit(a, SIGKILL, "it was removed");
+        begin_arbiter_shutdown(a, SIGKILL, "it was removed");
     } else if (text != NULL && witness_setting_parse(text, &next)) {
         a->is_stored = (stored != NULL && strcmp(stored, text) == 0) ||
                        small_file_write(dir, ARBITER_FILE, text) == 0;
         if (!a->is_stored)
             record_arbiter_error(
-                a, "it cannot note the disk in its data directory; free some space there");
+                a, "cannot record the witness disk in the data directory; free some space there");
         if (a->setting.uuid[0] == '\0')
             a->setting = next;
         else if (strcmp(a->setting.uuid, next.uuid) != 0)
-            begin_exit(a, SIGKILL, "it was replaced");
+            begin_arbiter_shutdown(a, SIGKILL, "it was replaced");
     }
     free(stored);
 }
@@ -334,16 +338,17 @@ static void poll_own_daemon(struct arbiter *a)
         a->arbitration.rank = (unsigned)value_number(a->daemon.answer, "rank");
     else
         a->arbitration.rank = a->child != 0 ? ARBITRATION_RANK_MAX : 0;
-    /* Right after a loss, the daemon may not know yet that the other node is cut off. */
+    /* Reset the count of disk losses once quorum does not need the witness. Right after a loss, the
+     * daemon may not know yet that the other node is cut off. */
     if (get_daemon_flag(a, "spare") && clock_boot_ms() - a->lost_ms >= STEADY_MS)
         a->losses = 0;
     program_version(version);
     if (a->daemon.is_gone && (a->child == 0 || clock_boot_ms() >= a->defend_until_ms ||
                               stop_marker_get(a->config->socket) != STOP_MARKER_NONE))
-        begin_exit(a, SIGKILL, "the daemon has stopped");
+        begin_arbiter_shutdown(a, SIGKILL, "the daemon has stopped");
     if (get_daemon_flag(a, "spare") &&
         !value_is_str(value_get(a->daemon.answer, "version"), version))
-        begin_exit(a, SIGTERM, "the daemon has another version now");
+        begin_arbiter_shutdown(a, SIGTERM, "the daemon has another version now");
     if (a->daemon.answer != NULL)
         sync_witness_setting(a);
 }

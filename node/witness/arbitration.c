@@ -14,14 +14,14 @@ enum {
     /* How long a challenger must outrank the holder. The holder probes only once challenged, and a
      * switch returns port by port. This also avoids a takeover if a cable is out for a moment. */
     OUTRANKED_MS = 3000,
-    /* A challenger's rank rises as it learns of its link, and then of answers and traffic. */
+    /* Time for a competing node to rate its reachability: by its link, then by probes, too. */
     LINK_KNOWN_MS = 2000,
     RANK_KNOWN_MS = 4000,
     TAKEOVER_MS_MAX = 15000, /* A challenger may die, and leave its key. */
     NODE_BITS = 12,
 };
 
-static unsigned own_rank(const struct arbitration *a)
+static unsigned own_reachability_rank(const struct arbitration *a)
 {
     return a->rank < ARBITRATION_RANK_MAX ? a->rank : ARBITRATION_RANK_MAX;
 }
@@ -31,7 +31,7 @@ static unsigned rank_of_key(uint64_t key)
     return key >> (32 + NODE_BITS) & ARBITRATION_RANK_MAX;
 }
 
-static uint32_t node_bits(uint64_t node)
+static uint32_t node_id_key_bits(uint64_t node)
 {
     return node & ((1U << NODE_BITS) - 1);
 }
@@ -45,12 +45,12 @@ static uint64_t make_witness_key(uint32_t node, unsigned rank)
     if (getrandom(&random, sizeof random, 0) != (ssize_t)sizeof random)
         abort(); /* The kernel has random numbers once it has booted. */
     return disk_key(DISK_TAG_WITNESS,
-                    (uint64_t)(rank << NODE_BITS | node_bits(node)) << 32 | random);
+                    (uint64_t)(rank << NODE_BITS | node_id_key_bits(node)) << 32 | random);
 }
 
 static bool keys_are_of_same_node(uint64_t key, uint64_t other)
 {
-    return node_bits(key >> 32) == node_bits(other >> 32);
+    return node_id_key_bits(key >> 32) == node_id_key_bits(other >> 32);
 }
 
 bool arbitration_read_holder(struct volume *v, uint64_t *ret)
@@ -69,14 +69,14 @@ bool arbitration_read_holder(struct volume *v, uint64_t *ret)
 
 static bool begin_challenge(struct arbitration *a, struct volume *v, uint32_t node)
 {
-    a->key = make_witness_key(node, own_rank(a));
+    a->key = make_witness_key(node, own_reachability_rank(a));
     a->is_challenging = volume_is_unused(v) && volume_check(v, disk_register(&v->disk, a->key)) &&
                         arbitration_read_holder(v, &a->rival);
     a->since_ms = clock_boot_ms();
     return a->is_challenging;
 }
 
-static enum disk_result become_holder(const struct arbitration *a, struct disk *d)
+static enum disk_result acquire_reservation(const struct arbitration *a, struct disk *d)
 {
     enum disk_result result = DISK_OK;
 
@@ -84,7 +84,7 @@ static enum disk_result become_holder(const struct arbitration *a, struct disk *
         result = disk_preempt(d, a->key, a->rival);
     if (result == DISK_OK) /* After a preempt, this proves that this node holds the disk. */
         result = disk_reserve(d, a->key);
-    /* This node held the disk already, but with the other type, or over another path. */
+    /* A conflict with this node's own key means another reservation type or path: preempt it. */
     return result == DISK_CONFLICT && a->rival == a->key ? disk_preempt_own_key(d, a->key) : result;
 }
 
@@ -102,8 +102,8 @@ static enum disk_result remove_other_keys(const struct arbitration *a, struct di
     return result;
 }
 
-/* A node that starts alone may not know the level yet. But levels only rise, so a disk that is
- * reserved as "registrants only" proves that every node knows this type. */
+/* Choose "registrants only" if all nodes support that SCSI reservation type. A node that starts
+ * alone may not know the functional level, but a disk already reserved that way proves support. */
 static bool choose_reservation_type(const struct arbitration *a, struct volume *v)
 {
     struct disk_holder holder = {0};
@@ -122,7 +122,7 @@ static enum arbitration_result take_disk(struct arbitration *a, struct volume *v
     a->taken_ms = clock_boot_ms();
     if (!choose_reservation_type(a, v))
         return ARBITRATION_FAILED;
-    enum disk_result result = become_holder(a, &v->disk);
+    enum disk_result result = acquire_reservation(a, &v->disk);
     if (result == DISK_OK && disk_type(&v->disk) == DISK_TYPE_REGISTRANTS)
         result = remove_other_keys(a, &v->disk);
     if (result == DISK_CONFLICT)
@@ -143,7 +143,8 @@ enum arbitration_result arbitration_compete(struct arbitration *a, struct volume
     if (!arbitration_read_holder(v, &holder) || !volume_check(v, disk_read_keys(&v->disk, &keys)))
         return ARBITRATION_FAILED;
     bool is_still_valid = a->is_challenging && holder == a->rival &&
-                          disk_keys_have(&keys, a->key) && rank_of_key(a->key) <= own_rank(a);
+                          disk_keys_have(&keys, a->key) &&
+                          rank_of_key(a->key) <= own_reachability_rank(a);
     if (!is_still_valid && !begin_challenge(a, v, node))
         return ARBITRATION_FAILED;
     if (a->rival != 0 && !keys_are_of_same_node(a->rival, a->key) &&
@@ -189,7 +190,7 @@ static void record_challenger(struct arbitration *a, uint64_t key)
     if (!arbitration_is_challenged(a))
         a->contested_ms = clock_boot_ms();
     a->challenger_rank = disk_key_tag(key) == DISK_TAG_WITNESS ? rank_of_key(key) : 0;
-    if (a->challenger_rank <= own_rank(a))
+    if (a->challenger_rank <= own_reachability_rank(a))
         a->outranked_ms = 0;
     else if (a->outranked_ms == 0 || !arbitration_is_challenged(a))
         a->outranked_ms = clock_boot_ms();
@@ -212,8 +213,8 @@ enum arbitration_result arbitration_defend_disk(struct arbitration *a, struct vo
         if (keys.keys[i] == a->key)
             continue;
         record_challenger(a, keys.keys[i]);
-        if (!arbitration_is_yielding_disk(
-                a)) /* The next call detects a preempt that came too late. */
+        /* Remove the challenger's key. If that comes too late, the next call detects the loss. */
+        if (!arbitration_is_yielding_disk(a))
             (void)disk_preempt(&v->disk, a->key, keys.keys[i]);
     }
     return ARBITRATION_WON;

@@ -34,7 +34,7 @@ struct arbitration {
 
 enum arbitration_result {
     ARBITRATION_WON,
-    ARBITRATION_LOST,   /* For now. */
+    ARBITRATION_LOST,   /* The other node holds the disk; a later attempt may win. */
     ARBITRATION_FAILED, /* Nothing is known; see the volume's `why`. */
 };
 

@@ -93,7 +93,7 @@ static bool decide_witness_hand_over(struct witness_host *h)
     if (h->misplaced_ms == 0)
         h->misplaced_ms = now;
     if (h->gave_ms != 0 && now - h->gave_ms < RETRY_MS)
-        return now - h->gave_ms < SILENT_MS; /* The arbiter may have missed the answer. */
+        return now - h->gave_ms < SILENT_MS; /* Repeat the hand-over: a reply may have been lost. */
     if (!host->paused && now - h->misplaced_ms < MISPLACED_MS)
         return false;
     h->gave_ms = now;
@@ -122,13 +122,14 @@ bool witness_host_prepare_shutdown(struct witness_host *h)
 /* The witness must become Raft leader if it has the longest log. But a leader whose disk hangs
  * delays lease renewals, so the witness transfers the leadership. It does not while a node stops or
  * is fenced, since that node would transfer the leadership back. */
-static void pass_leadership(struct witness_host *h, uint64_t now)
+static void transfer_witness_leadership(struct witness_host *h, uint64_t now)
 {
     bool has_successor = false;
 
     if (!consensus_is_settled(h->consensus))
         h->passed_ms = now;
-    if (now - h->passed_ms < h->config.config->timing.lease_ms / 2) /* Before voters are chosen. */
+    /* Wait only half a lease, so that the leadership moves before voters are chosen. */
+    if (now - h->passed_ms < h->config.config->timing.lease_ms / 2)
         return;
     for (const struct node *n = NULL; (n = cluster_next_node(host_cluster_state(h), n)) != NULL;) {
         if ((n->state != NODE_DOWN && n->leaving) || n->fencing.state == FENCING_UNDER_WAY)
@@ -294,7 +295,7 @@ static void on_witness_host_timer(uv_timer_t *timer)
 
     housekeeping_schedule(timer, on_witness_host_timer, TICK_MS);
     if (h->config.config->witness_host != 0)
-        pass_leadership(h, clock_boot_ms());
+        transfer_witness_leadership(h, clock_boot_ms());
     else if (!config_self(h->config.config)->witness)
         supervise_arbiter(h, clock_boot_ms());
 }

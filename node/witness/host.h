@@ -21,7 +21,7 @@
 struct rpc_request;
 struct witness_host;
 
-struct witness_host_config { /* All borrowed. */
+struct witness_host_config { /* All pointers are borrowed. */
     uv_loop_t *loop;
     const struct config *config;
     struct replica *replica;

@@ -18,7 +18,8 @@ struct witness_host {
     bool has_child;
     uint64_t spawned_ms;
     uint64_t polled_ms; /* The arbiter's last poll, or since when an arbiter is needed. */
-    bool challenges, may_yield;         /* As of the last poll. */
+    /* From the arbiter's last poll: this node is trying to take the disk, or may give it up. */
+    bool challenges, may_yield;
     bool has_file;                      /* The data directory names a witness disk. */
     char uuid[WITNESS_UUID_DIGITS + 1]; /* UUID of the witness that the arbiter can run, or "". */
 
@@ -28,7 +29,7 @@ struct witness_host {
     bool has_left;         /* The stop no longer waits for the witness. */
     uint64_t passed_ms;    /* In the witness daemon: time of its last leadership transfer. */
 
-    struct subprocess *step; /* NULL: none runs. */
+    struct subprocess *step; /* The process of the running disk setup step, or NULL. */
     struct rpc_request *request;
     struct bytes input, output;
 };

@@ -29,7 +29,7 @@ struct step {
     struct arena arena;
     struct volume volume;
     struct arbitration arbitration;
-    const char *uuid, *key, *address; /* For the answer. */
+    const char *uuid, *key, *address; /* Results that the setup step returns to its caller. */
     bool forgets;
 };
 
@@ -163,7 +163,8 @@ static bool step_inspect(struct step *s)
                            "%s, and restart holdfastd",
                            s->config->path);
     if (config_self(s->config)->witness)
-        return volume_fail(&s->volume, "this node is a witness itself");
+        return volume_fail(&s->volume,
+                           "this node is a witness itself, so it cannot run the disk witness");
     return check_witness_certificate(s) && open_disk(s) &&
            (is_current_witness_disk(s) || volume_is_unused(&s->volume)) && has_no_foreign_data(s);
 }
@@ -237,7 +238,7 @@ static bool step_listen(struct step *s)
                        c.address, error_text(code));
 }
 
-static bool step_dial(struct step *s)
+static bool step_connect_to_port(struct step *s)
 {
     struct address to;
 
@@ -268,19 +269,20 @@ static bool reserve_disk(struct step *s)
     return result == ARBITRATION_WON;
 }
 
-static bool step_take(struct step *s)
+static bool step_reserve_and_write(struct step *s)
 {
     return open_disk_for_changes(s) && reserve_disk(s) &&
            volume_check(&s->volume, disk_try_write(&s->volume.disk));
 }
 
-static bool step_locked_out(struct step *s)
+static bool step_verify_write_refused(struct step *s)
 {
     struct volume *v = &s->volume;
 
     if (!open_disk_for_changes(s) || compete_for_disk(s, UINT64_MAX) == ARBITRATION_FAILED)
         return false;
-    if (s->arbitration.level >= ARBITRATION_REGISTRANTS_LEVEL) /* A challenger could write. */
+    /* Unregister before the write test: under "registrants only", any registered node may write. */
+    if (s->arbitration.level >= ARBITRATION_REGISTRANTS_LEVEL)
         arbitration_withdraw(&s->arbitration, v);
     enum disk_result result = disk_try_write(&v->disk);
     arbitration_withdraw(&s->arbitration, v);
@@ -312,7 +314,7 @@ static bool step_format(struct step *s)
            volume_fail(v, "cannot write to the new file system on %s", v->disk.path);
 }
 
-static bool step_read(struct step *s)
+static bool step_find_file_system(struct step *s)
 {
     return has_valid_uuid(s) && open_disk(s) && volume_has_uuid(&s->volume, get_param(s, "uuid"));
 }
@@ -339,15 +341,20 @@ static bool run_step(struct step *s)
     static const struct {
         const char *name;
         bool (*run)(struct step *);
-    } steps[] = {
-        {"inspect", step_inspect}, {"listen", step_listen},         {"dial", step_dial},
-        {"take", step_take},       {"locked-out", step_locked_out}, {"format", step_format},
-        {"read", step_read},       {"release", step_release},       {"wipe", step_wipe}};
+    } steps[] = {{"inspect", step_inspect},
+                 {"listen", step_listen},
+                 {"dial", step_connect_to_port},
+                 {"take", step_reserve_and_write},
+                 {"locked-out", step_verify_write_refused},
+                 {"format", step_format},
+                 {"read", step_find_file_system},
+                 {"release", step_release},
+                 {"wipe", step_wipe}};
 
     for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++)
         if (strcmp(steps[i].name, get_param(s, "step")) == 0)
             return steps[i].run(s);
-    return volume_fail(&s->volume, "there is no such step");
+    return volume_fail(&s->volume, "there is no such step in the witness disk setup");
 }
 
 int witness_step_run(const struct config *config)

@@ -34,7 +34,7 @@ bool volume_check(struct volume *v, enum disk_result result);
  * several disks with that WWID, only the one with the file system `uuid` will do. */
 bool volume_open(struct volume *v, const char *path);
 bool volume_find(struct volume *v, const char *id, const char *uuid);
-/* Also unmounts. The reservation stays. */
+/* Unmount and close the witness disk. Its SCSI reservation stays. */
 void volume_close(struct volume *v);
 
 /* Check that the disk has a file system whose UUID begins with these hexadecimal digits. */
@@ -44,7 +44,7 @@ bool volume_is_blank(struct volume *v);
 /* Check that nothing on this node has mounted or claimed the disk, and empty the node's cache. */
 bool volume_is_unused(struct volume *v);
 
-/* These need the reservation. */
+/* This node must hold the disk's SCSI reservation to call the next functions. */
 bool volume_erase_signatures(struct volume *v);
 bool volume_format(struct volume *v, const char *uuid);
 bool volume_mount(struct volume *v);
