@@ -2,6 +2,6 @@
 #ifndef HOLDFAST_BASE_COPY_REPORT_H
 #define HOLDFAST_BASE_COPY_REPORT_H
 
-#define COPY_REPORT_PREFIX "copy-" /* The name of the set's resource follows. */
+#define COPY_REPORT_PREFIX "copy-" /* Attribute name: this prefix plus the resource's name. */
 
 #endif

@@ -18,7 +18,7 @@ enum disk_fencing {
 
 /* The kind of shared-disk protection that a running resource has. */
 enum disk_guard {
-    DISK_GUARD_UNKNOWN,     /* Nothing was reported. */
+    DISK_GUARD_UNKNOWN,     /* The node has reported no disk protection. */
     DISK_GUARD_RESERVATION, /* The disk refuses the node once another node has taken it. */
     DISK_GUARD_WATCHDOG,    /* The node is reset unless it stops the resource in time. */
     DISK_GUARD_WAIT,        /* The group waits until the node is known to be off. */

@@ -36,7 +36,7 @@ bool file_sync(const char *path);
 /* How much of a file that was just replaced survives a power cut. */
 enum file_durability {
     FILE_SYNC_CONTENTS,  /* Either the old or the new contents survive. */
-    FILE_SYNC_DIRECTORY, /* The new file. */
+    FILE_SYNC_DIRECTORY, /* The new contents survive: the directory is synced, too. */
     FILE_SYNC_NOTHING,   /* The file may be empty after the power cut. */
 };
 
@@ -46,7 +46,7 @@ struct file_options {
     const char *suffix;
     int flags;   /* For open() with `suffix`: O_NOFOLLOW, or O_EXCL (removes a stale file first). */
     mode_t mode; /* Permissions; 0 means 0600. The umask applies only if `suffix` is set. */
-    const uid_t *owner; /* NULL: this process's user. */
+    const uid_t *owner; /* The new file's owner; NULL: this process's user. */
     bool keep_existing; /* If the file exists, leave it alone, and succeed. */
     enum file_durability durability;
 };

@@ -30,7 +30,7 @@ struct committed_entry {
 };
 
 struct apply_queue {
-    struct committed_entry *entries; /* From `first` on. Owned. */
+    struct committed_entry *entries; /* Owned array; the oldest entry is at index `first`. */
     size_t first, count, size;
 };
 

@@ -20,7 +20,7 @@ struct offline_log {
     struct raft_io io;
     struct acked *acked;
     struct guard *guard;
-    struct raft_snapshot *snapshot; /* NULL: none. */
+    struct raft_snapshot *snapshot; /* The newest snapshot; NULL: none. */
     struct raft_entry *entries;
     raft_index start; /* Index of entries[0]. */
     size_t count;

@@ -34,7 +34,7 @@ bool snapshot_is_large(const struct consensus *c)
            c->callbacks.is_smaller == NULL || !c->callbacks.is_smaller(LARGE_BYTES, c->data);
 }
 
-/* --------------------------------------------------------------------- prepared */
+/* ----------------------------------------------------------- preparing the fork */
 
 struct image_prepare {
     uv_work_t work;
@@ -76,7 +76,7 @@ bool snapshot_prepare_fork(struct consensus *c)
     return false;
 }
 
-/* ------------------------------------------------------------------------ taken */
+/* ------------------------------------------------------------ taking a snapshot */
 
 struct snapshot_fork {
     uv_work_t work;
@@ -134,7 +134,7 @@ static void on_child_done(uv_work_t *work, int status)
 
     (void)status;
     c->taking = NULL;
-    if (c->closing) { /* The guard cancels the snapshot. */
+    if (c->closing) { /* At shutdown, consensus/guard/ cancels libraft's snapshot request. */
         free_child_in_thread(t);
         return;
     }
@@ -188,7 +188,7 @@ void snapshot_cancel_fork(struct consensus *c)
         fork_snapshot_cancel(c->taking->forked);
 }
 
-/* ------------------------------------------------------------------------- sent */
+/* ----------------------------------------------------------- sending a snapshot */
 
 struct image_check {
     uv_work_t work;
@@ -230,7 +230,7 @@ bool snapshot_verify_in_thread(const struct raft_buffer *image, void *consensus)
     return true;
 }
 
-/* -------------------------------------------------------------------- installed */
+/* ----------------------------------------------- installing a received snapshot */
 
 struct image_read {
     uv_work_t work;

@@ -21,7 +21,7 @@ struct cluster;
 enum {
     ACCESS_ENTRIES_MAX = 1024,
     INVITATIONS_MAX = 256,
-    INVITATION_VALID_S = 3 * 3600, /* Default; the inviter may choose another. */
+    INVITATION_VALID_S = 3 * 3600, /* Default lifetime of an invitation. */
     INVITATION_VALID_S_MAX = 30 * 86400,
     USER_NAME_BYTES_MAX = 64,
     AUTHOR_GIDS_MAX = 1024, /* A command whose author exceeds either limit is refused. */
@@ -35,7 +35,7 @@ enum access { ACCESS_NONE, ACCESS_READ, ACCESS_OPERATE, ACCESS_FULL };
 /* Values of the cluster property JoinSecret: when a node may join with the cluster secret. */
 enum join_secret { JOIN_SECRET_FOUNDING, JOIN_SECRET_ALWAYS };
 
-/* ------------------------------------------------------------------ authors */
+/* ---------------------------------------------------- identities of callers */
 
 enum author_kind {
     AUTHOR_CLUSTER, /* The cluster itself; below ACCESS_LEVEL, the author of every command. */
@@ -46,10 +46,10 @@ enum author_kind {
     AUTHOR_GUEST,   /* A caller that has proved an invitation or the cluster secret. */
     AUTHOR_WEB,     /* holdfast-web's own system user: may read, and write the registry. */
     /* Web users, as holdfast-web has authenticated them. */
-    AUTHOR_ACCOUNT,     /* By the password of an account. */
-    AUTHOR_TOKEN,       /* By a token; `key` is its digest. */
-    AUTHOR_CERTIFICATE, /* By a client certificate. */
-    AUTHOR_ANONYMOUS,   /* Not at all. */
+    AUTHOR_ACCOUNT,     /* A web user who logged in with an account's password. */
+    AUTHOR_TOKEN,       /* A web user with an API token; `key` is the token's digest. */
+    AUTHOR_CERTIFICATE, /* A web user with a client certificate. */
+    AUTHOR_ANONYMOUS,   /* A web user who is not authenticated. */
     AUTHOR_KIND_END
 };
 const char *author_kind_name(enum author_kind kind); /* "root", "unix", "key", ... */
@@ -59,13 +59,13 @@ struct author {
     enum author_kind kind;
     uint32_t node;        /* The node that was called. */
     const char *address;  /* The caller's address; NULL on the Unix socket. */
-    uint32_t uid;         /* AUTHOR_ROOT, AUTHOR_UNIX, AUTHOR_WEB, AUTHOR_ACCOUNT. */
-    const uint32_t *gids; /* AUTHOR_UNIX, AUTHOR_ACCOUNT. */
+    uint32_t uid;         /* Set for AUTHOR_ROOT, _UNIX, _WEB and _ACCOUNT. */
+    const uint32_t *gids; /* The caller's Unix groups, for AUTHOR_UNIX and _ACCOUNT. */
     unsigned gid_count;
-    struct key_id key;   /* AUTHOR_KEY, AUTHOR_GUEST, AUTHOR_TOKEN, AUTHOR_CERTIFICATE. */
+    struct key_id key;   /* Set for AUTHOR_KEY, _GUEST, _TOKEN and _CERTIFICATE. */
     const char *subject; /* Subject of `key`, as certified by a CA; else NULL. */
-    /* Only of web users. */
-    const char *account; /* AUTHOR_ACCOUNT: its name. */
+    /* The members below are set only for web users. */
+    const char *account; /* The account's name, for AUTHOR_ACCOUNT. */
     enum access role;    /* Role from holdfast-web, in addition to the access list's grants. */
     bool operates;       /* In a command: the call needs only ACCESS_OPERATE. */
 };
@@ -99,7 +99,7 @@ struct author_text author_name(const struct cluster *c, const struct author *who
 struct author_text format_access_denied(const struct cluster *c, const struct author *who,
                                         enum access needed);
 
-/* ------------------------------------------------------------------ entries */
+/* ------------------------------------------------------ access list entries */
 
 struct access_entry {
     char *name;        /* "ops" (a user), "uid:1000", "gid:27", "subject:CN=ops", "token:ci". */
@@ -147,7 +147,8 @@ struct node_keys {
     struct key_id keys[NODE_KEYS_MAX]; /* keys[1] is none, except during a change of key. */
 };
 
-const struct node_keys *cluster_node_keys(const struct cluster *c, uint32_t node); /* Or NULL. */
+/* Get the public keys of `node`; NULL if it has none. */
+const struct node_keys *cluster_node_keys(const struct cluster *c, uint32_t node);
 /* Iterate over the nodes' keys by node id. Start with NULL; NULL is the end. */
 const struct node_keys *cluster_next_node_keys(const struct cluster *c,
                                                const struct node_keys *after);
@@ -157,7 +158,7 @@ const struct node_keys *cluster_next_node_keys(const struct cluster *c,
 enum invitation_role { INVITE_NODE = 1, INVITE_READER, INVITE_ADMINISTRATOR };
 
 struct invitation_id {
-    uint8_t bytes[16]; /* All zero: none. */
+    uint8_t bytes[16]; /* All zero: no invitation. */
 };
 bool invitation_id_is_none(const struct invitation_id *id);
 
@@ -181,7 +182,7 @@ struct invitation {
 /* A name has at most one open invitation as a user, and one as a node: a new one revokes the old
  * one. Used and expired invitations are kept for a while, so that a refusal can say which it is. */
 const struct invitation *cluster_invitation(const struct cluster *c,
-                                            const struct invitation_id *id); /* Or NULL. */
+                                            const struct invitation_id *id); /* NULL: unknown id. */
 /* Iterate over the invitations in order of creation. Start with NULL; NULL is the end. */
 const struct invitation *cluster_next_invitation(const struct cluster *c,
                                                  const struct invitation *after);

@@ -13,7 +13,7 @@
 #include "groupmgr/groupmgr.h"
 
 enum fit {
-    FIT_REQUIRED, /* The resource is no alternative. */
+    FIT_REQUIRED, /* The resource is not an optional provider in an "or" dependency. */
     FIT_USABLE,
     FIT_NOT_POSSIBLE_OWNER,
     FIT_NO_SUBNET,

@@ -13,7 +13,7 @@
 struct command;
 
 enum {
-    ATTRIBUTES_MAX = 256, /* Per node or cluster; the property may have as many. */
+    ATTRIBUTES_MAX = 256, /* Per node or cluster; the property Attributes has the same limit. */
     ATTRIBUTE_VALUE_BYTES_MAX = 1024,
     ATTRIBUTE_INFINITY = 1000000,
     CONDITIONS_MAX = 32, /* Limit for each of the properties Requires and Prefers. */

@@ -13,8 +13,8 @@ enum claim_kind { CLAIM_DISK, CLAIM_VOLUME_GROUP, CLAIM_ADDRESS, CLAIM_GUEST, CL
 
 struct claim {
     enum claim_kind kind;
-    const char *name; /* As configured. Borrowed; only `len` bytes count. */
-    size_t len;       /* 0: there is no claim. */
+    const char *name; /* The object's name as configured: `len` bytes, borrowed. */
+    size_t len;       /* 0: the resource names no disk, address, VM or unit. */
     /* The members below are equal for all spellings, such as LABEL=a and /dev/disk/by-label/a. */
     unsigned scheme;
     const char *key;

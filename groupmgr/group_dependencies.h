@@ -22,7 +22,7 @@ bool group_dependency_is_met(const struct group *g, const struct group_dependenc
  * dependency yields only the member on the owner of `from`. Set `from` and zero the rest. */
 struct group_walk {
     const struct group *from;
-    const struct group_dependency *dependency; /* The dependency of the last result. */
+    const struct group_dependency *dependency; /* The dependency that led to the current group. */
     unsigned at, member;
 };
 

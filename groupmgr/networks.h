@@ -11,8 +11,8 @@
 enum {
     NODE_INTERFACES_MAX = 32,
     CLUSTER_NETWORKS_MAX = 7,
-    ADAPTER_BYTES_MAX = 15,  /* As in Linux. */
-    HARDWARE_BYTES_MAX = 59, /* The 20 bytes of InfiniBand, as text. */
+    ADAPTER_BYTES_MAX = 15,  /* Linux's limit for the name of a network interface. */
+    HARDWARE_BYTES_MAX = 59, /* Fits InfiniBand's 20-byte hardware address as text. */
 };
 
 /* The numeric values of these enums match the Windows cluster API. */
@@ -31,7 +31,7 @@ const char *interface_state_name(enum interface_state s); /* "Failed" */
 
 /* An IP address with the length of its prefix. Bytes beyond `len` are zero. */
 struct ip_address {
-    uint8_t len; /* 4 or 16. */
+    uint8_t len; /* Length in bytes: 4 for IPv4, 16 for IPv6. */
     uint8_t prefix_length;
     uint8_t bytes[16];
 };
@@ -46,7 +46,7 @@ bool ip_parse(const char *text, struct ip_address *ret);
 bool ip_parse_subnet(const char *text, struct ip_address *ret);
 struct ip_text ip_format(const struct ip_address *a);        /* "10.0.0.80" */
 struct ip_text ip_format_subnet(const struct ip_address *a); /* "10.0.0.0/24" */
-struct ip_address ip_subnet(const struct ip_address *a);     /* With zeros after the prefix. */
+struct ip_address ip_subnet(const struct ip_address *a);     /* Clear the address's host bits. */
 bool ip_same_subnet(const struct ip_address *a, const struct ip_address *b);
 bool ip_contains(const struct ip_address *subnet, const struct ip_address *a);
 
@@ -68,7 +68,7 @@ struct interface_facts {
     struct ip_address address;
     bool has_link;        /* The adapter is up and has a carrier. */
     bool carries_cluster; /* The interface has the node's configured address. */
-    /* Since PATHS_LEVEL. */
+    /* The members below are reported from the functional level PATHS_LEVEL on. */
     bool is_isolated;   /* No other node answers over this interface. */
     uint32_t unreached; /* A node that answers only over other interfaces; 0: none. */
     /* Since DEAD_PORT_LEVEL; known only if the interface has a floating IP and reaches no node. */
@@ -100,7 +100,7 @@ struct network {
     char *name;
     struct ip_address subnet;
     enum network_state state;
-    struct net_interface **interfaces; /* By id; at least one. */
+    struct net_interface **interfaces; /* Sorted by id; never empty. */
     unsigned interface_count;
     /* Common properties. */
     char *description;

@@ -15,10 +15,10 @@ enum {
 };
 
 enum outcome_result {
-    OUTCOME_OPEN, /* Not decided yet. */
+    OUTCOME_OPEN, /* The API call has no result yet. */
     OUTCOME_DONE,
     OUTCOME_FAILED,
-    OUTCOME_CANCELLED, /* By a client. */
+    OUTCOME_CANCELLED, /* A client has cancelled the API call. */
     OUTCOME_ABORTED,   /* The owner was lost, or another operation took the call's place. */
 };
 const char *outcome_result_name(enum outcome_result r); /* "done" */
@@ -39,15 +39,15 @@ const char *fault_kind_name(enum fault_kind k); /* "state-lost"; FAULT_NONE: "".
 struct outcome_fault {
     enum fault_kind kind;
     uint32_t code;
-    uint32_t node;  /* Where it happened. */
-    char *resource; /* Name at that time; NULL with FAULT_NONE. */
+    uint32_t node;  /* The node on which the resource failed. */
+    char *resource; /* The resource's name when it failed; NULL with FAULT_NONE. */
     char *text;     /* The handler's message; may be NULL. */
 };
 
 struct outcome {
     uint64_t id; /* Index of the call's command. */
     enum command_kind call;
-    uint64_t group;    /* Id; 0 for a drain. */
+    uint64_t group;    /* The group's id; 0 if the API call drains a node. */
     uint64_t resource; /* Resource id; 0: the API call is for the whole group. */
     char *name;        /* Name of the group, or of the drained node, at the time of the call. */
     uint32_t target;   /* Target node that the API call named; else 0. */
@@ -61,7 +61,7 @@ struct outcome {
     enum cause cause;
     struct outcome_fault fault;
     uint32_t owner;         /* The group's owner when the API call finished. */
-    enum group_state state; /* The group's state at that time. */
+    enum group_state state; /* The group's state when the API call finished. */
     uint64_t ended_ms;      /* When the result was reached, before the wait for stability. */
     uint64_t decided_ms;
 };

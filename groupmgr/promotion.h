@@ -69,7 +69,7 @@ struct copy_meta {
 };
 struct copy_meta copy_meta(const struct resource *copy);
 
-/* ------------------------------------------------------------------- steps */
+/* ----------------------------------------- clone actions and notifications */
 
 /* The lists of copies in a clone notification. The first four are also the actions, in execution
  * order, and cover the whole plan. The other lists give the roles of the copies before the plan. */

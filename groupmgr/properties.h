@@ -10,9 +10,9 @@
 struct common_property {
     const char *name;
     enum property_type type;
-    uint32_t min, max, preset; /* DWORD. */
-    bool or_minus_one;         /* DWORD: also allows 0xFFFFFFFF, which may be written "-1". */
-    bool is_signed;            /* DWORD: two's complement, -max to max. */
+    uint32_t min, max, preset; /* Range and default of a numeric (DWORD) property. */
+    bool or_minus_one;         /* The number may also be 0xFFFFFFFF, written "-1". */
+    bool is_signed;            /* The number is in two's complement, from -max to max. */
 };
 /* Get the common property at `position`, from 0; NULL beyond the last. */
 const struct common_property *common_property(enum object_kind object, unsigned position);
@@ -30,7 +30,7 @@ const struct common_property *fence_property_at(unsigned position);
 struct common_meaning {
     const char *name;
     const char *text;       /* A short description. */
-    struct measure measure; /* DWORD. */
+    struct measure measure; /* Unit and named values of a numeric property. */
 };
 /* Get the description of a common property for users; never NULL. */
 const struct common_meaning *common_meaning(enum object_kind object, const char *name);

@@ -13,11 +13,11 @@
 struct cluster;
 
 enum {
-    REGISTRY_DEPTH_MAX = 32, /* Names in a path. */
+    REGISTRY_DEPTH_MAX = 32, /* Limit on the components of a key's path. */
     REGISTRY_PATH_BYTES_MAX = 2048,
     REGISTRY_VALUE_BYTES_MAX = 256 << 10,
-    REGISTRY_ENTRIES_MAX = 65536,  /* Keys and values, without the root. */
-    REGISTRY_BYTES_MAX = 16 << 20, /* All names and all data. */
+    REGISTRY_ENTRIES_MAX = 65536,  /* Limit on keys plus values, without the root. */
+    REGISTRY_BYTES_MAX = 16 << 20, /* Limit on the total size of names and data. */
     REGISTRY_STEPS_MAX = 1024,     /* Limit per write command. */
     REGISTRY_CHANGES_MAX = 2048,   /* Limit per command: one step may create many parent keys. */
     /* ERROR_KEY_DELETED: the key belongs to an object that does not exist. */
@@ -47,8 +47,8 @@ const char *registry_verb_name(enum registry_verb verb); /* "create-key" */
 /* One step of a registry write, or one change that a write has made. */
 struct registry_step {
     enum registry_verb verb;
-    const char *key;   /* NULL: the root. */
-    const char *value; /* Name of a value; NULL: "". */
+    const char *key;   /* The key's path; NULL: the root key. */
+    const char *value; /* The value's name; NULL is the same as "". */
     uint32_t type;
     const uint8_t *data;
     size_t len;

@@ -6,7 +6,7 @@
 
 struct set_state_summary {
     unsigned online;   /* Members that are Online. */
-    unsigned expected; /* Members that should be. */
+    unsigned expected; /* Members that should be Online. */
     /* The set is Pending while any member is. Else Online if all expected members are Online, and
      * PartialOnline if anything runs. Else Failed if a member is Failed, or Offline. */
     enum group_state state;

@@ -16,7 +16,7 @@
  * cannot be log indexes. */
 #define COPY_ID_MIN (UINT64_C(1) << TOKEN_INDEX_BITS)
 
-enum { SET_NAME_BYTES_MAX = 128 }; /* For a set and its resources: "@NODE" is appended. */
+enum { SET_NAME_BYTES_MAX = 128 }; /* Leaves space for the "@NODE" in the names of copies. */
 
 static inline bool group_is_set(const struct group *g)
 {

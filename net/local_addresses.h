@@ -11,7 +11,7 @@
 
 struct reachable {
     char device[IF_NAMESIZE];
-    struct address address; /* Without a port. */
+    struct address address; /* The IP address; its port is not set. */
     bool has_default_route; /* The device has the default route. */
 };
 

@@ -133,7 +133,7 @@ struct decoder {
     struct arena *arena;
 };
 
-static bool reserve_input(struct decoder *d, uint64_t bytes)
+static bool reserve_input_bytes(struct decoder *d, uint64_t bytes)
 {
     if (bytes > d->spare)
         return false;
@@ -200,7 +200,7 @@ static bool decode_array_or_map(struct decoder *d, struct head head, unsigned de
 {
     uint64_t count = head.kind == HEAD_MAP ? 2 * head.count : head.count;
 
-    if (depth == MSGPACK_DEPTH_MAX || !reserve_input(d, count))
+    if (depth == MSGPACK_DEPTH_MAX || !reserve_input_bytes(d, count))
         return false;
     void *items = count > 0 ? arena_alloc(d->arena, count * sizeof(struct value)) : NULL;
     if (head.kind == HEAD_MAP)
@@ -217,7 +217,7 @@ static bool decode_items(struct decoder *d, struct value *items, uint64_t count,
         uint8_t first = *d->at++;
         struct head head = classify_first_byte(first);
 
-        if (head.kind == HEAD_BAD || !reserve_input(d, head.width))
+        if (head.kind == HEAD_BAD || !reserve_input_bytes(d, head.width))
             return false;
         if (head.width > 0)
             head.count = big_endian(d->at, head.width);
@@ -227,7 +227,7 @@ static bool decode_items(struct decoder *d, struct value *items, uint64_t count,
                 return false;
             continue;
         }
-        if (!reserve_input(d, head.count))
+        if (!reserve_input_bytes(d, head.count))
             return false;
         items[i] = decode_scalar_item(d, first, (uint32_t)head.count);
         d->at += head.count;
@@ -241,7 +241,7 @@ uint32_t msgpack_read(const void *data, size_t len, struct arena *a, const struc
     bool was_empty = a->chunks == NULL;
     struct value root;
 
-    if (!reserve_input(&d, 1) || !decode_items(&d, &root, 1, 0) || d.spare != 0) {
+    if (!reserve_input_bytes(&d, 1) || !decode_items(&d, &root, 1, 0) || d.spare != 0) {
         if (was_empty)
             arena_release(a); /* The caller has nothing to release. */
         return ERROR_INVALID_DATA;

@@ -13,7 +13,7 @@
 enum {
     NAMES_MAX = 128,
     ADDRESSES_MAX = 8,
-    ADDRESS_BYTES = 64, /* With an IPv6 scope. */
+    ADDRESS_BYTES = 64, /* Fits an IPv6 address with its scope, as text. */
     PATIENCE_MS = 30,
     FRESH_MS = 1000,
 };
@@ -36,7 +36,7 @@ static struct {
     struct name names[NAMES_MAX];
     unsigned count;
     bool is_recalled, is_unsaved, is_saving;
-    char path[PATH_MAX]; /* "": nothing is written. */
+    char path[PATH_MAX]; /* The cache's file; "": the cache is not saved. */
 } cache = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
 static struct name *name_find(const char *host)

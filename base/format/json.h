@@ -33,7 +33,7 @@ struct json_sink {
     enum json_style style; /* The caller may change the style before the first write. */
     unsigned depth;
     struct json_level {
-        uint64_t count, done; /* Items expected (UINT64_MAX: open), and written; a pair is two. */
+        uint64_t count, done; /* Items expected (UINT64_MAX: unknown) and written; keys count. */
         size_t end;           /* Offset in `out` behind the last item, before its separator. */
         bool is_map;
     } levels[JSON_WRITE_DEPTH_MAX];

@@ -12,7 +12,7 @@
 struct sentence {
     const char *pattern;
     unsigned subject; /* Which % conversion names the object, counted from 1; 0: none. */
-    const char *word; /* NULL: the general reason. */
+    const char *word; /* The reason's name; NULL: derive it from the error code or the cause. */
 };
 
 /* COMPAT(e6146c99): released programs parse these sentences, and those of groupmgr/ are replicated

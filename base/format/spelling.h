@@ -8,7 +8,7 @@
  * spelling_consider_candidate(). */
 struct nearest {
     const char *word;
-    const char *best; /* NULL: none. Borrowed. */
+    const char *best; /* The closest candidate so far, borrowed; NULL: none. */
     unsigned typos;   /* Typing errors between `word` and `best`. */
 };
 void spelling_consider_candidate(const char *candidate, void *nearest);

@@ -9,13 +9,13 @@
 enum measure_unit { UNIT_NONE, UNIT_MS, UNIT_S, UNIT_MIN, UNIT_H };
 
 struct measure_word {
-    const char *word; /* Compared without case; NULL terminates a list. */
+    const char *word; /* A value's name, in any letter case; NULL ends the list. */
     uint32_t number;
 };
 
 struct measure {
     enum measure_unit unit;           /* The unit of a number that is given without one. */
-    const struct measure_word *words; /* NULL: none. */
+    const struct measure_word *words; /* Named values, such as "never"; NULL: none. */
 };
 
 /* The named values of a boolean setting: "off" and "on". */

@@ -126,7 +126,7 @@ struct parse {
     const struct xml_options *options;
     struct xml *open;
     struct xml **next; /* Where the next element is linked. */
-    struct bytes text; /* Since the last tag. */
+    struct bytes text; /* Character data read since the last tag. */
     unsigned depth, elements;
     size_t tag_offset;
     const char *refusal;

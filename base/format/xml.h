@@ -22,7 +22,7 @@ struct xml {
     struct xml *parent, *children, *next;
     struct xml_notes *notes; /* Not used by the parser; the caller defines this struct. */
 
-    /* Only the parser sets these. */
+    /* The members below are set only in parsed elements. */
     const char *id; /* The attribute `id`; "" if there is none. */
     unsigned line;
     bool is_closed; /* The end tag was read. */
@@ -31,15 +31,15 @@ struct xml {
 struct xml_options {
     unsigned depth_max, elements_max, attributes_max, value_bytes_max; /* 0: no limit. */
     const char *doctype_refusal; /* The error message for a DOCTYPE with a DTD; NULL: allow DTDs. */
-    const char *encoding;        /* Overrides the declared one, unless NULL. */
-    bool keeps_white_space;      /* Otherwise a text of only white space becomes "". */
+    const char *encoding;        /* Overrides the document's declared encoding, unless NULL. */
+    bool keeps_white_space;      /* If false, text that is only white space becomes "". */
 };
 
 struct xml_error {
     enum XML_Error code;
     const char *refusal; /* The message if the document violates xml_options; else NULL. */
     unsigned line;
-    unsigned elements; /* How many were added. */
+    unsigned elements; /* Number of elements parsed before the error. */
     size_t offset;
     size_t tag_offset; /* Byte offset of the last start tag that was parsed. */
     struct xml *open;  /* The innermost unclosed element, or the `parent` given to the parser. */

@@ -55,7 +55,7 @@ bool log_file_report_loss(int fd, const char *who, struct log_loss *loss)
     size_t len =
         format_line(text + 1, who, "%lu %s missing here: %s", loss->lines,
                     loss->lines == 1 ? "log line is" : "log lines are", strerror(loss->error));
-    len = log_strip_journal_fields(text + 1, len); /* Report it in the file, not in journald. */
+    len = log_strip_journal_fields(text + 1, len); /* The notice goes to the file, not journald. */
     bool reported = loss->cut ? write_or_record_loss(fd, loss, text, len + 1, &written)
                               : write_or_record_loss(fd, loss, text + 1, len, &written);
     if (reported)

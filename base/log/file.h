@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-struct log_loss {        /* Zeroed at first. */
+struct log_loss {        /* Counts lost log lines. Initialize it with zeros. */
     unsigned long lines; /* Lines lost, and not yet reported in the log. */
     int error;           /* The errno of the last loss. */
     bool cut;            /* The file ends in the middle of a line. */

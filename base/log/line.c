@@ -14,7 +14,7 @@ enum log_format log_line_format_in_use;
 
 static const struct {
     const char *in_text, *in_json;
-    const char *priority; /* Of syslog(3). */
+    const char *priority; /* The syslog(3) priority of the level. */
 } levels[] = {[LOG_DEBUG_] = {" DEBUG ", "debug", "7"},
               [LOG_INFO_] = {" INFO ", "info", "6"},
               [LOG_WARN_] = {" WARN ", "warn", "4"},

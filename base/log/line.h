@@ -26,7 +26,7 @@ struct log_head {
     enum log_level level;
     const char *who; /* The node that writes the line, or NULL. */
     const char *area;
-    const struct log_about *about; /* May be NULL. */
+    const struct log_about *about; /* The objects that the line refers to; may be NULL. */
 };
 
 /* Write a line of the log into `line`, and cut its text if that is too long. Returns the line's

@@ -34,7 +34,7 @@ struct log_writer_count {
 };
 
 struct file {
-    const char *path, *who; /* NULL: none. */
+    const char *path, *who; /* The log file's path and the node's name; each may be NULL. */
     struct log_loss loss;
 };
 

@@ -21,7 +21,7 @@ struct shared {
 enum { HEAD_BYTES = 4096 };
 
 struct fork_snapshot {
-    pid_t pid; /* 0: none yet. */
+    pid_t pid; /* The child process; 0: not forked yet. */
     struct heap_copy heap;
     struct shared *shared;
     size_t size; /* Size of the mapping. */

@@ -41,7 +41,7 @@ const char *script_flaw(const char *path)
     if (memcmp(head, "\xFF\xFE", 2) == 0 || memcmp(head, "\xFE\xFF", 2) == 0)
         return "is in UTF-16; save it as UTF-8";
     if (memchr(head, '\0', (size_t)len) != NULL)
-        return NULL; /* A compiled program. */
+        return NULL; /* A file with NUL bytes is a binary, not a script. */
     head[strcspn(head, "\n")] = '\0';
     return diagnose_shebang_line(head);
 }

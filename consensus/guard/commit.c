@@ -142,7 +142,7 @@ void guard_commit_next_step(struct guard *g)
         clear_deferred_commit(l);
         return;
     }
-    struct raft_message message = l->message; /* raft may change it. */
+    struct raft_message message = l->message; /* Copy the message: libraft may modify it. */
     raft_index before = commit_index(g);
     message.append_entries.leader_commit =
         limit_commit_to_batch(g, before, limit_commit_if_disk_hangs(g, l->target));

@@ -22,7 +22,7 @@ enum { POLL_PAUSE_MS = 5, SLOW_DISK_MS = 1000 };
 struct cut_step {
     uv_work_t work;
     struct guard *guard;
-    struct cut cut; /* The thread's copy. */
+    struct cut cut; /* The worker thread's copy of the log truncation's state. */
     enum cut_state state;
     uint32_t code;
     void (*recorded)(void *data); /* Called to start the truncation. NULL: poll for its end. */

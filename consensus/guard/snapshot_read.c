@@ -13,7 +13,7 @@ struct guarded_get {
     struct raft_io_snapshot_get *user;
     raft_io_snapshot_get_cb cb;
     struct guard *guard;
-    struct raft_snapshot *read; /* Owned until libraft's callback runs; NULL: none. */
+    struct raft_snapshot *read; /* The loaded snapshot, owned until libraft gets it; or NULL. */
     uint64_t began_ms;
     struct guarded_get *next;
 };

@@ -46,7 +46,7 @@ struct term_writer {
     raft_term term;         /* The term on disk after all writes; may be ahead of libraft's. */
     raft_term raft_term;    /* The last term that libraft has set. */
     raft_term saved_term;   /* The last term set by libraft that is known to be on disk. */
-    struct held_send *held; /* Oldest first. */
+    struct held_send *held; /* Messages delayed until the term is on disk; oldest first. */
 };
 
 static int write_term_or_vote(const struct guard *g, struct term_write what)

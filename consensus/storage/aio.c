@@ -34,7 +34,7 @@ struct refused {
 static struct {
     pthread_mutex_t lock;
     pthread_cond_t more;
-    struct waiting writes[WAITING_MAX]; /* Ring. */
+    struct waiting writes[WAITING_MAX]; /* Ring buffer of writes to submit. */
     unsigned first, count;
     struct refused refused[WAITING_MAX];
     unsigned refused_count;

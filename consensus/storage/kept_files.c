@@ -23,9 +23,9 @@ enum { NAME_BYTES = 96, COPY_BYTES = 1 << 20 };
 struct kept {
     char name[NAME_BYTES];
     enum raft_file_kind kind;
-    uint64_t first, last; /* See raft_file_kind(). */
+    uint64_t first, last; /* The numbers in the file's name: see raft_file_kind(). */
     uint64_t number;      /* The N in the segment's present or former name open-N; 0: unknown. */
-    int fd;               /* For reading; -1: released. */
+    int fd;               /* Read descriptor that keeps the file's data alive; -1: closed. */
     ino_t inode;
     bool seen;          /* The last directory listing has the file. */
     int writer;         /* raft_uv's write descriptor for this file, as last found; -1: none. */
@@ -56,7 +56,7 @@ struct kept_files *kept_files_new(const char *dir, size_t segment_bytes)
     return k;
 }
 
-/* -------------------------------------------------------------------- releasing */
+/* -------------------------------------------------------- closing tracked files */
 
 static void close_kept_file(struct kept *f)
 {
@@ -115,7 +115,7 @@ bool kept_files_any_deleted(const struct kept_files *k)
     return false;
 }
 
-/* ---------------------------------------------------------------------- holding */
+/* ----------------------------------------------------------- keeping files open */
 
 static struct kept *find_by_inode(const struct kept_files *k, ino_t inode)
 {
@@ -133,7 +133,7 @@ static bool name_is_tracked(const struct kept_files *k, const char *name)
     return false;
 }
 
-static void set_name(struct kept *f, const char *name)
+static void set_file_name_and_kind(struct kept *f, const char *name)
 {
     snprintf(f->name, sizeof f->name, "%s", name);
     f->kind = raft_file_kind(name, &f->first, &f->last);
@@ -162,7 +162,7 @@ static struct kept *track_file(struct kept_files *k, const char *path, const cha
         k->incomplete = true;
         return NULL;
     }
-    set_name(&f, name);
+    set_file_name_and_kind(&f, name);
     if (fstat(f.fd, &st) != 0 || st.st_ino != inode ||
         (f.kind == RAFT_FILE_OPEN && (size_t)st.st_size < k->segment_bytes &&
          !segment_has_entries(f.fd))) {
@@ -233,7 +233,7 @@ static void track_listed_file(struct kept_files *k, const char *name)
         else if (is_new)
             f = track_file(k, path, name, st.st_ino);
         if (f != NULL && f->kind == RAFT_FILE_OPEN)
-            set_name(f, name); /* raft_uv renames a segment when it closes it. */
+            set_file_name_and_kind(f, name); /* raft_uv renames a segment when it closes it. */
         if (f != NULL && strcmp(f->name, name) == 0)
             f->seen = true;
     }
@@ -338,7 +338,7 @@ static void note_segment_number_gaps(struct kept_files *k)
     k->highest = highest;
 }
 
-/* ---------------------------------------------------------------------- copying */
+/* ------------------------------------------------------ restoring deleted files */
 
 static bool path_does_not_exist(const char *path)
 {
@@ -433,7 +433,7 @@ static void restore_file_under_name(struct kept_files *k, struct kept *f, const 
     k->result.restored = true;
     close_kept_file(f);
     if (name != f->name)
-        set_name(f, name);
+        set_file_name_and_kind(f, name);
     f->former_inode = f->inode;
     f->inode = st.st_ino;
     f->seen = true;
@@ -474,9 +474,9 @@ void kept_files_redirect_writers(struct kept_files *k)
             continue;
         /* raft_uv may have closed its descriptor meanwhile, if the log is being closed. */
         if (fstat(f->writer, &st) == 0 && st.st_ino == f->former_inode) {
-            (void)fcntl(f->replacement, F_SETFL, fcntl(f->writer, F_GETFL)); /* For O_DIRECT. */
+            (void)fcntl(f->replacement, F_SETFL, fcntl(f->writer, F_GETFL)); /* Keep O_DIRECT. */
             if (dup3(f->replacement, f->writer, O_CLOEXEC) < 0)
-                abort(); /* Both descriptors are open. */
+                abort(); /* dup3() cannot fail: both descriptors are open. */
         }
         close(f->replacement);
         f->replacement = -1;

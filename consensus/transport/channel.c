@@ -13,8 +13,8 @@ struct channel {
     uint32_t id;
     const struct channel_events *events;
     void *data;
-    struct rpc_dial *dial; /* While connecting. */
-    struct rpc_conn *conn; /* Once connected. */
+    struct rpc_dial *dial; /* The connection attempt in progress; else NULL. */
+    struct rpc_conn *conn; /* The established connection; NULL while connecting. */
     bool is_detaching;
 };
 

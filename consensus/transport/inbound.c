@@ -16,7 +16,7 @@ enum { INBOUND_PER_PEER_MAX = 2 };
 struct inbound {
     struct transport *transport; /* NULL: the connection is being closed. */
     struct wire_sender sender;
-    struct rpc_conn *conn;   /* Wire 2. */
+    struct rpc_conn *conn;     /* The connection, with wire protocol 2. */
     struct wire1_socket wire1; /* The socket, with wire protocol 1. */
     bool is_wire1;             /* `wire1` is set: raft_uv has the socket. */
     struct inbound *next;
@@ -52,7 +52,7 @@ static void inbound_free(struct inbound *in)
     free(in);
 }
 
-/* --------------------------------------------------------------------- wire 2 */
+/* ------------------------------------------------------------ wire protocol 2 */
 
 static void refuse_and_close(struct inbound *in, const char *why)
 {
@@ -131,7 +131,7 @@ static void on_detached(uv_stream_t *stream, void *data)
     t->accept(&t->raft, in->sender.id, in->address, (struct uv_stream_s *)stream);
 }
 
-/* ------------------------------------------------------------------ the calls */
+/* ---------------------------------------------------- called by the transport */
 
 static void close_surplus_connections(struct transport *t, uint32_t id)
 {

@@ -7,8 +7,8 @@
  * behind them: a lag of 8 MB at 12 Mbit/s stopped all commits for more than a minute.
  *
  * Invariant: entries are left out only if they were queued on the same connection in this term, and
- * is still busy. An idle connection takes everything, so a follower gets again what it has ignored.
- * Pure; loop thread only. */
+ * that connection is still busy. An idle connection takes everything, so a follower gets again what
+ * it has ignored. Pure; loop thread only. */
 #ifndef HOLDFAST_CONSENSUS_TRANSPORT_INFLIGHT_H
 #define HOLDFAST_CONSENSUS_TRANSPORT_INFLIGHT_H
 

@@ -27,7 +27,7 @@ struct outbound {
     uint32_t id;
     char *address; /* The peer's latest address from libraft; owned. NULL: none. */
     struct send_queue queue;
-    struct channel *connecting; /* Not connected yet. */
+    struct channel *connecting; /* A connection that is still being set up. */
     struct channel *serving;    /* The established channel (wire 2). */
     struct rpc_conn *conn;      /* The connection of `serving`. */
     struct wire1_outbound wire1;    /* COMPAT(level 2): wire 1. */
@@ -213,7 +213,7 @@ static void on_channel_closed_or_detached(struct channel *c, uv_stream_t *stream
         o->connecting = NULL;
         disconnect(o, true);
         wire1_outbound_open(&o->wire1, stream);
-        disconnect_if_key_refused(o); /* Detaching takes a loop iteration. */
+        disconnect_if_key_refused(o); /* The key may have been revoked since the handshake. */
     }
     send_queued_or_connect(o);
 }
@@ -252,7 +252,7 @@ static void send_queued_or_connect(struct outbound *o)
         schedule_flush(o, RETRY_FLUSH_MS);
 }
 
-/* ------------------------------------------------------------------ the calls */
+/* ---------------------------------------------------- called by the transport */
 
 struct outbound *outbound_find_or_add(struct transport *t, uint32_t id)
 {

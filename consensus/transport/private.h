@@ -26,7 +26,7 @@ struct transport {
     raft_uv_transport_close_cb close_cb;
     bool closing;
     uv_timer_t closer;     /* Calls close_cb from the loop, never from inside close(). */
-    unsigned handles_open; /* Counted once closing has begun. */
+    unsigned handles_open; /* libuv handles that have yet to close at shutdown. */
     uint64_t refusal_logged_ms;
 };
 
@@ -42,7 +42,7 @@ struct channel;
 
 /* A channel's callbacks. Each is called from the loop. */
 struct channel_events {
-    void (*ready)(struct rpc_conn *conn, void *data); /* Wire 2. */
+    void (*ready)(struct rpc_conn *conn, void *data); /* Connected with wire protocol 2. */
     /* The channel was freed. With wire 1 the callee owns `stream`; NULL: the connection failed. */
     void (*gone)(struct channel *c, uv_stream_t *stream, void *data);
 };

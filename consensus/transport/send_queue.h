@@ -31,7 +31,7 @@ enum {
 
 struct queued_message {
     struct raft_message message; /* Its server_address is NULL. */
-    struct raft_io_send *req;    /* NULL: answered already. */
+    struct raft_io_send *req;    /* libraft's send request; NULL: already completed. */
     uint64_t put_ms;
     struct queued_message *next;
 };

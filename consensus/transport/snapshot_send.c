@@ -13,7 +13,7 @@ struct snapshot_chunks {
     struct raft_message snapshot;
     size_t sent;
     unsigned unanswered;
-    void (*done)(uint32_t code, void *data); /* NULL: finished. */
+    void (*done)(uint32_t code, void *data); /* NULL once the transfer is over or cancelled. */
     void *data;
 };
 

@@ -19,7 +19,7 @@
 
 enum {
     WIRE_ENTRIES_MAX = 1024, /* Entries per message; equals the limit of entries in flight. */
-    WIRE_SERVERS_MAX = 1024, /* In one configuration. */
+    WIRE_SERVERS_MAX = 1024, /* Limit on the servers in one Raft configuration. */
 };
 
 /* The node at the other end of a connection. */

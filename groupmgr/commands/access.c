@@ -54,7 +54,7 @@ uint32_t check_caller_permission(const struct cluster *c, const struct command *
     return 0;
 }
 
-/* ---------------------------------------------------------------- entries */
+/* ---------------------------------------------------- access list entries */
 
 uint32_t entry_limit_check(const struct cluster *c, struct reply *reply)
 {
@@ -129,7 +129,8 @@ static const char *access_level_text(enum access level)
                                      : "may read";
 }
 
-static uint32_t token_check(const struct cluster *c, const struct command *cmd, struct reply *reply)
+static uint32_t check_new_api_token(const struct cluster *c, const struct command *cmd,
+                                    struct reply *reply)
 {
     uint32_t number, code;
 
@@ -149,7 +150,7 @@ static uint32_t token_check(const struct cluster *c, const struct command *cmd, 
 
 static uint32_t token_create(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
-    uint32_t code = token_check(c, cmd, reply);
+    uint32_t code = check_new_api_token(c, cmd, reply);
 
     if (code != 0)
         return code;
@@ -291,7 +292,7 @@ uint32_t apply_node_keys(struct cluster *c, const struct command *cmd, struct re
     return 0;
 }
 
-/* ----------------------------------------------------------------- secure */
+/* --------------------------------------------------- securing the cluster */
 
 static uint32_t cluster_secure_command_check(const struct cluster *c, const struct command *cmd,
                                              struct reply *reply)

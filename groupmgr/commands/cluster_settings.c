@@ -38,7 +38,7 @@ static uint32_t cluster_rename(struct cluster *c, const char *name, struct reply
 
 uint32_t apply_cluster_init(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
-    uint32_t level = cmd->cluster.level; /* 0: created by a build older than levels. */
+    uint32_t level = cmd->cluster.level; /* 0: the sender's build predates functional levels. */
 
     if (!name_is_valid(cmd->name))
         return refuse(reply, ERROR_INVALID_NAME, "name of the cluster");
@@ -84,8 +84,8 @@ static const struct network *find_last_network_to_be_lost(const struct cluster *
     return some_fail ? lost : NULL;
 }
 
-static uint32_t subnets_check(const struct cluster *c, const struct strings *subnets,
-                              struct reply *reply)
+static uint32_t check_cluster_subnets(const struct cluster *c, const struct strings *subnets,
+                                      struct reply *reply)
 {
     for (unsigned i = 0; i < c->networks.count; i++) {
         const struct network *n = c->networks.items[i];
@@ -119,7 +119,7 @@ static uint32_t cluster_networks_check(const struct cluster *c, const struct pro
             continue;
         commons_preset(OBJECT_CLUSTER, &next);
         common_set(common_find(OBJECT_CLUSTER, p->name, c->level), &next, p);
-        code = subnets_check(c, &next.networks, reply);
+        code = check_cluster_subnets(c, &next.networks, reply);
         commons_release(OBJECT_CLUSTER, &next);
     }
     return code;

@@ -170,7 +170,7 @@ void revoke_invitations_above_access(struct cluster *c, const char *name, enum a
     }
 }
 
-/* -------------------------------------------------------------------- use */
+/* ------------------------------------------------ redeeming an invitation */
 
 /* Check that `key` may present the invitation `i` (NULL: unknown). `listed` says whether the key is
  * listed under the invitation's name already. */

@@ -15,7 +15,7 @@
 struct journal_entry {
     bool added;
     struct key_record *in;
-    uint64_t written_ms; /* Of `in`, before the change. */
+    uint64_t written_ms; /* Modification time of the key `in` before the change. */
     struct key_record *subkey;
     struct value_record *value;
     struct journal_entry *earlier;
@@ -24,16 +24,16 @@ struct journal_entry {
 struct transaction {
     struct cluster *cluster;
     struct reply *reply;
-    unsigned position;         /* Of the present step. */
+    unsigned position;         /* Position of the current step in the command. */
     struct registry_step step; /* The current step, with "" in place of NULL names. */
-    struct journal_entry *journal; /* The latest first. */
+    struct journal_entry *journal; /* Undo records, the latest first. */
     struct arena arena;
 };
 
 #define refuse_step(w, code, format, ...) \
     refuse((w)->reply, code, "step %u: " format, (w)->position, __VA_ARGS__)
 
-/* ---------------------------------------------------------------- journal */
+/* ----------------------------------------------------------- undo journal */
 
 static void journal_entry_apply(const struct journal_entry *d, bool add)
 {
@@ -47,7 +47,7 @@ static void journal_entry_apply(const struct journal_entry *d, bool add)
         value_detach(d->in, d->value);
 }
 
-static void apply_and_journal(struct transaction *w, struct journal_entry d)
+static void apply_with_undo_record(struct transaction *w, struct journal_entry d)
 {
     assert(d.in != NULL);
     d.written_ms = d.in->key.written_ms;
@@ -93,7 +93,7 @@ static uint32_t create_key(struct transaction *w, struct key_record **ret)
             return refuse_step(w, REGISTRY_NO_SUCH_OBJECT, "the cluster has no object %s\\%s",
                                parent->key.name, name);
         k = key_new(name, c->now_ms);
-        apply_and_journal(w, (struct journal_entry){.added = true, .in = parent, .subkey = k});
+        apply_with_undo_record(w, (struct journal_entry){.added = true, .in = parent, .subkey = k});
         registry_record_change(c, REGISTRY_CREATE_KEY, k, NULL);
     }
     *ret = k;
@@ -111,7 +111,7 @@ static uint32_t delete_key(struct transaction *w, struct key_record *k)
     if (only_empty && k->key.subkey_count > 0)
         return refuse_step(w, ERROR_ACCESS_DENIED, "there are subkeys in %s", w->step.key);
     registry_record_change(w->cluster, REGISTRY_DELETE_KEY, k, NULL);
-    apply_and_journal(w, (struct journal_entry){.in = k->parent, .subkey = k});
+    apply_with_undo_record(w, (struct journal_entry){.in = k->parent, .subkey = k});
     return 0;
 }
 
@@ -127,8 +127,8 @@ static uint32_t set_value(struct transaction *w)
     struct value_record *v = value_new(&(struct registry_value){
         old != NULL ? old->value.name : s->value, s->type, s->data, s->len});
     if (old != NULL)
-        apply_and_journal(w, (struct journal_entry){.in = k, .value = old});
-    apply_and_journal(w, (struct journal_entry){.added = true, .in = k, .value = v});
+        apply_with_undo_record(w, (struct journal_entry){.in = k, .value = old});
+    apply_with_undo_record(w, (struct journal_entry){.added = true, .in = k, .value = v});
     registry_record_change(w->cluster, REGISTRY_SET, k, &v->value);
     return 0;
 }
@@ -140,7 +140,7 @@ static void delete_value(struct transaction *w, struct key_record *k)
     if (v == NULL)
         return;
     registry_record_change(w->cluster, REGISTRY_DELETE, k, &v->value);
-    apply_and_journal(w, (struct journal_entry){.in = k, .value = v});
+    apply_with_undo_record(w, (struct journal_entry){.in = k, .value = v});
 }
 
 /* ------------------------------------------------------------- conditions */
@@ -177,7 +177,7 @@ static bool condition_holds(const struct registry_step *s, const struct key_reco
 
 /* ------------------------------------------------------------------ steps */
 
-static uint32_t step_check(struct transaction *w)
+static uint32_t validate_registry_step(struct transaction *w)
 {
     const struct registry_step *s = &w->step;
     const char *fault = validate_registry_path(s->key);
@@ -248,7 +248,7 @@ static uint32_t registry_step_run(struct transaction *w, const struct registry_s
     w->step = *step;
     w->step.key = step->key != NULL ? step->key : "";
     w->step.value = step->value != NULL ? step->value : "";
-    uint32_t code = step_check(w);
+    uint32_t code = validate_registry_step(w);
     if (code == 0)
         code = registry_step_execute(w);
     return code != 0 ? code : registry_limits_check(w, bytes_before);

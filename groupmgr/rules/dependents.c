@@ -163,7 +163,8 @@ static void queue_start_for_provider(struct cluster *c, struct group_record *g)
         transfer_begin(c, g, OPERATION_ONLINE, &d, CAUSE_COPY_READY);
         return;
     }
-    operation_drop(c, g, CAUSE_WAITS_FOR_PROVIDER, ERROR_OPERATION_ABORTED); /* A queued move. */
+    /* Drop any queued move, and queue a start instead. */
+    operation_drop(c, g, CAUSE_WAITS_FOR_PROVIDER, ERROR_OPERATION_ABORTED);
     operation_begin(c, g, OPERATION_ONLINE, CAUSE_PROVIDER_BACK);
     queue_put(c, g, CAUSE_WAITS_FOR_PROVIDER);
 }
@@ -179,9 +180,9 @@ bool group_may_restart_on_paused_owner(const struct cluster *c, const struct gro
            placement_exclusion(c, g, g->owner, &q) == PLACEMENT_CHOSEN;
 }
 
-/* ----------------------------------------------------------------- reviews */
+/* ---------------------------------------- rechecking groups after a change */
 
-static bool announcement_is_current(const struct group_record *g)
+static bool group_summary_is_current(const struct group_record *g)
 {
     struct announcement now = summarize_group_for_dependents(g);
 
@@ -190,7 +191,7 @@ static bool announcement_is_current(const struct group_record *g)
 
 static void recheck_group_if_work_is_due(struct cluster *c, struct group_record *g)
 {
-    if (!g->touched && (!announcement_is_current(g) || must_stop_for_provider(g) ||
+    if (!g->touched && (!group_summary_is_current(g) || must_stop_for_provider(g) ||
                         must_queue_for_provider(g) || any_resource_matches(g, resource_may_stop) ||
                         any_resource_matches(g, resource_may_start) ||
                         (operation_runs(&g->group.operation) && !operation_is_busy(g))))
@@ -239,7 +240,7 @@ static void notify_dependents_and_providers(struct cluster *c, struct group_reco
     uint32_t awaited = ANNOUNCED_RUNS | (c->level >= PROVED_STOPS_LEVEL ? ANNOUNCED_STOPS : 0u);
     const struct group *other;
 
-    if (announcement_is_current(g))
+    if (group_summary_is_current(g))
         return;
     g->announced = summarize_group_for_dependents(g);
     changed ^= g->announced.flags;
@@ -335,6 +336,6 @@ const char *verify_group_dependencies(const struct group_record *g)
 const char *verify_announced_group_states(const struct cluster *c)
 {
     for (const struct group_record *g = c->groups; g != NULL; g = g->next)
-        MUST(announcement_is_current(g));
+        MUST(group_summary_is_current(g));
     return NULL;
 }

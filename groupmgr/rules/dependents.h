@@ -19,7 +19,7 @@
 
 #include "groupmgr/rules/providers.h"
 
-/* Apply the rules for group dependencies while settling `g`. Returns true if its plans changed. */
+/* Plan the starts and stops that the group dependencies of `g` require. True if plans changed. */
 bool dependencies_reconcile(struct cluster *c, struct group_record *g);
 /* Retry the start, failback or drain of `g` after one of its provider groups has changed. */
 void dependent_recheck(struct cluster *c, struct group_record *g);

@@ -16,7 +16,7 @@
 #include "groupmgr/state/resources/dependency.h"
 #include "groupmgr/state/transition.h"
 
-/* ------------------------------------------------- optional or mandatory */
+/* ------------------------------------------ optional and mandatory stops */
 
 /* Return whether a resource may refuse a stop with this cause. The optional causes are listed, so
  * that a stop with a new cause is mandatory by default. */
@@ -124,7 +124,7 @@ bool resource_may_refuse_stop(const struct resource *r)
            (group_broken_dependency(g) == NULL || all_providers_can_stay_online(g));
 }
 
-/* ---------------------------------------------------------------- staying */
+/* ------------------------------ undoing an operation after a refused stop */
 
 static bool resource_awaits_stop(const struct resource_record *r)
 {
@@ -318,7 +318,7 @@ void resource_on_stop_refused(struct cluster *c, struct resource_record *r, uint
     undo_provider_operations(c, g, code);
 }
 
-/* --------------------------------------------------------------- stopping */
+/* --------------------------------------- resources that stop on their own */
 
 /* Set the desired state of `r` to Offline, in a way that no cancelled operation undoes. If no other
  * resource should be online, the group's desired state becomes Offline. */

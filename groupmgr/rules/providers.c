@@ -51,7 +51,7 @@ static bool group_is_usable_without(const struct resource *r)
         return true;
     if (r->persistent == 0)
         return is_needed_only_by_promotions(r->group);
-    /* A resource with providers may be the service itself, never started because they failed. */
+    /* Ignore a never-started resource, unless a failed provider may have kept it from starting. */
     return r->operation == 0 && r->provider_count == 0 && r->group->persistent_online;
 }
 
@@ -581,7 +581,7 @@ unsigned count_blocked_dependents(const struct group_record *g, const struct nod
     return obstacles;
 }
 
-/* -------------------------------------------------------------------- calls */
+/* ----------------------------------------------------- checks for API calls */
 
 uint32_t group_depend_check(const struct cluster *c, const struct group_record *g,
                             const struct group_record *provider, enum group_dependency_kind kind,

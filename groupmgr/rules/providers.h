@@ -24,7 +24,7 @@ enum {
 /* Summarize the current state of `g` for its provider and dependent groups. */
 struct announcement summarize_group_for_dependents(const struct group_record *g);
 
-/* ---------------------------------------------------------- of a dependent */
+/* ----------------------------------------- queries about a dependent group */
 
 /* Return whether the dependency `d` allows the running group `g` to keep running. */
 bool dependency_holds(const struct group_record *g, const struct group_dependency *d);
@@ -48,7 +48,7 @@ const struct group *colocated_provider_not_on(const struct group_record *g,
 /* Get a same-node provider of `g` that is no set, and so decides the node of `g`; NULL: none. */
 const struct group *group_same_node_provider(const struct group_record *g);
 
-/* ----------------------------------------------------------- of a provider */
+/* ------------------------------------------ queries about a provider group */
 
 /* Return whether other groups let the planned start or stop of `r` happen now. */
 bool dependencies_allow_start(const struct resource_record *r);

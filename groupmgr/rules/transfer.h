@@ -35,7 +35,7 @@ bool transfer_return(struct cluster *c, struct group_record *g);
 /* Abandon the group's running and queued operations; record `cause` and `code`. */
 void operation_drop(struct cluster *c, struct group_record *g, enum cause cause, uint32_t code);
 bool operation_ignores_affinity(const struct operation *op);
-/* Settle the group and get the API call's code: 0, or ERROR_IO_PENDING while an operation runs. */
+/* Advance the group's operation. Returns the API call's code: 0, pending or queued. */
 uint32_t operation_outcome(struct cluster *c, struct group_record *g);
 
 #endif

@@ -20,7 +20,7 @@ struct cluster *cluster_new(void)
     c->level = LEVEL_MIN;
     c->no_node.node = (struct node){.name = "", .site = "", .rack = "", .state = NODE_DOWN};
     c->epoch = 1;
-    c->node_changes = 1; /* 0 means "never" in struct agenda_place. */
+    c->node_changes = 1; /* Start at 1: in agenda_place.stuck_at, 0 means "not set". */
     commons_preset(OBJECT_CLUSTER, &c->settings);
     registry_init(c);
     outcomes_init(c);

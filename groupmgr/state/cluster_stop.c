@@ -135,7 +135,7 @@ bool cluster_is_stopped(const struct cluster *c, struct cluster_stop *ret)
     return ret->waiting > 0 || (!ret->is_partial && !any_has_changed);
 }
 
-/* ------------------------------------------------------------------ marks */
+/* ------------------------------------------------ the flag `kept_offline` */
 
 static void set_kept_offline(struct cluster *c, struct resource_record *r, bool kept_offline)
 {

@@ -24,19 +24,19 @@ struct group_record;
 struct effort {
     uint64_t period; /* Number of the counting period; each phase and cut-off begins one. */
     uint64_t steps, rounds;
-    bool stepped;   /* A rule has run since the last round. */
-    bool cut_off;   /* Never set between commands. */
+    bool stepped;   /* A rule has run since the last count_rule_round(). */
+    bool cut_off;   /* The work limit was exceeded. False between commands. */
     uint64_t group; /* Id of the group processed last before the cut-off; 0: none. */
 };
 
-/* Part of each group. */
+/* One group's counters for the work limit of a command. */
 struct group_effort {
     uint64_t period, steps;
 };
 
 /* Count one rule evaluation against the work limit. `g` is NULL for a node or the cluster. */
 void count_rule_step(struct cluster *c, struct group_record *g);
-/* Count one round of the rules that check all groups. Returns false if the command's phase has
+/* Count one pass of the rules that check all groups. Returns false if the command's phase has
  * exceeded its work limit and has nothing left to finish. */
 bool count_rule_round(struct cluster *c);
 /* Reset the work counters after a phase of a command; record an event if it hit the limit. */

@@ -10,7 +10,7 @@ struct group_record;
 struct group_list {
     struct group_record **groups; /* Points into `storage`. */
     unsigned count;
-    struct group_record **storage; /* Owned. */
+    struct group_record **storage; /* The allocated array, owned by the list. */
     unsigned size;
 };
 

@@ -27,17 +27,17 @@ struct group_moment {
 
 struct outcome_record {
     struct outcome outcome;
-    bool local; /* Kept out of snapshots and digests: see above. */
+    bool local; /* Only this replica has the record: it is in no snapshot or digest. */
     /* Progress of an API call whose result is not decided yet. */
     enum call_phase phase;
     bool forced;       /* The call asked for termination. */
-    bool instructed;   /* The call has instructions. */
+    bool instructed;   /* The API call has options for resource drivers. */
     bool stopping;     /* The resource has yet to stop, or an online call moves the group. */
     bool in_doubt;     /* The requested state was not seen since the last failure. */
     bool lost_part;    /* A member has left its set's operation, which continues. */
     uint64_t proof_ms; /* cluster_call_ms() until which the services must stay Online; 0: none. */
 
-    /* Valid only within one command. */
+    /* The members below are valid only during one command. */
     bool noted; /* The record is in the store's list `noted`. */
     bool lost;  /* The group's owner was lost. */
     bool terminated; /* The forced stop has finished. Another operation may restart the resource. */
@@ -59,16 +59,16 @@ struct outcome_record {
 
 struct outcome_store {
     struct outcome_record *by_id;
-    struct outcome_record *open;    /* By id. */
-    struct outcome_record *decided; /* In the order of their decisions. */
+    struct outcome_record *open;    /* Undecided API calls, sorted by id. */
+    struct outcome_record *decided; /* Finished API calls, oldest result first. */
     unsigned decided_count;
     struct outcome_record *decided_local; /* Freed when `decided` is full. */
-    unsigned local_count;                 /* Open and decided. */
-    unsigned instructed_count;            /* Of the open ones. */
+    unsigned local_count;                 /* Records with the flag `local`, finished or not. */
+    unsigned instructed_count;            /* Undecided API calls with options for drivers. */
     struct open_calls *by_group;
     struct outcome_record *noted, *noted_last; /* Records to check before the command ends. */
     uint64_t proof_ms;                         /* Earliest end of a stability wait; 0: none. */
-    uint64_t sum;                              /* Of the digests. */
+    uint64_t sum;                              /* Sum of the records' digests. */
 };
 
 void outcomes_init(struct cluster *c);

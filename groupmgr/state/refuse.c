@@ -16,7 +16,7 @@ uint32_t refuse(struct reply *reply, uint32_t code, const char *format, ...)
     /* A long name may have been cut inside a character: the detail must stay valid UTF-8. */
     for (size_t len = strlen(reply->detail); !utf8_is_valid(reply->detail, len);)
         reply->detail[--len] = '\0';
-    return code != 0 ? code : ERROR_INTERNAL_ERROR; /* With 0, the command would continue. */
+    return code != 0 ? code : ERROR_INTERNAL_ERROR; /* A refusal must never look like success. */
 }
 
 const char *refusal_plural_s(const struct cluster *c, unsigned count)

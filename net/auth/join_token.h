@@ -18,7 +18,7 @@ enum { TOKEN_SECRET_BYTES = 16, TOKEN_TEXT_BYTES_MAX = 8192 };
 
 struct token {
     uint8_t secret[TOKEN_SECRET_BYTES];
-    struct address_list members; /* On TCP. */
+    struct address_list members; /* TCP addresses of the cluster's nodes. */
 };
 
 /* Generate a join token with a random secret and no addresses. Returns 0 or an error code. */

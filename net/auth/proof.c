@@ -39,7 +39,8 @@ static bool hmac(const void *key, size_t key_len, const void *data, size_t len,
 static gnutls_privkey_t derive_client_signing_key(const uint8_t seed[PROOF_KEY_BYTES],
                                                   uint8_t ret_public[PUBLIC_BYTES])
 {
-    static const uint8_t head[] = {0x30, 0x2e, 0x02, 0x01, 0x00, 0x30, 0x05, 0x06, /* RFC 8410. */
+    /* The PKCS #8 header of an Ed25519 private key (RFC 8410). */
+    static const uint8_t head[] = {0x30, 0x2e, 0x02, 0x01, 0x00, 0x30, 0x05, 0x06,
                                    0x03, 0x2b, 0x65, 0x70, 0x04, 0x22, 0x04, 0x20};
     uint8_t der[sizeof head + PROOF_KEY_BYTES];
     gnutls_datum_t x = {0};

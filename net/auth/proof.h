@@ -65,15 +65,15 @@ void proof_make_for_client(const struct proof_keys *keys, const struct tls_peer 
 
 enum proof_kind {
     PROOF_NONE,
-    PROOF_TOKEN,     /* {invitation: id} */
-    PROOF_SECRET,    /* {secret: id} */
+    PROOF_TOKEN,     /* An invitation token, sent as {invitation: id}. */
+    PROOF_SECRET,    /* The bootstrap secret, sent as {secret: id}. */
     PROOF_AUTHORITY, /* {authority: true}: a CA-signed TLS certificate is the proof. */
 };
 
 /* The token, secret or certificate that an enrolling client has. */
 struct credential {
     enum proof_kind kind;
-    struct proof_keys keys; /* Of PROOF_TOKEN and PROOF_SECRET. */
+    struct proof_keys keys; /* Set only for PROOF_TOKEN and PROOF_SECRET. */
 };
 
 enum { PROOF_PAIRS = 2 }; /* The map entries that proof_write_response() writes. */

@@ -37,7 +37,7 @@ struct attempt {
 
     struct key_id seen;   /* The TLS key of the last server that answered. */
     const char *distrust; /* Why the expected login's CA rejects that server. */
-    char *why;            /* Owned. */
+    char *why;            /* The error message; owned. */
 };
 
 static unsigned get_remaining_ms(const struct attempt *v)

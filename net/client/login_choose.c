@@ -190,7 +190,7 @@ static const char *make_safe_dir_name(struct arena *a, const char *cluster)
 
 /* The node that has issued a new login. */
 struct issuer {
-    const struct key_id *key; /* Proved by the handshake. */
+    const struct key_id *key; /* The node's key, authenticated by the TLS handshake. */
     const struct value *answer;
 };
 

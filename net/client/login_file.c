@@ -55,7 +55,7 @@ struct tls_files login_get_key_paths(const struct login *l)
                                   l->has_authority ? login_file_path(l, "authority.pem") : NULL};
 }
 
-/* -------------------------------------------------------------------- facts */
+/* -------------------------------------------------------- values of a login */
 
 bool login_has_value(const struct login *l, enum login_fact fact, const char *word)
 {

@@ -38,9 +38,9 @@ struct login_values {
 /* A user's saved login to one cluster. All of its data is allocated in `arena`. */
 struct login {
     struct arena *arena;
-    struct login *next; /* Of logins_find(). */
+    struct login *next; /* Next login in the list from logins_find(). */
     const char *folder;
-    const char *cluster; /* "": not known. */
+    const char *cluster; /* The cluster's name; "": not known. */
     const char *user;    /* The user name of the login's key in the cluster; "": not known. */
     uint64_t index;      /* The command index of the cluster state that the node list is from. */
     struct login_values facts[LOGIN_FACTS];

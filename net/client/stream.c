@@ -13,7 +13,7 @@
 
 #define READ_SIZE ((size_t)16 << 10)
 
-/* Returns 0 or an errno. */
+/* Send all of `data` before the deadline. Returns 0 or an errno. */
 static int socket_send(int fd, const struct bytes *data, uint64_t deadline_ms)
 {
     size_t sent = 0;

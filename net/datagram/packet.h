@@ -38,7 +38,7 @@ struct packet {
     uint32_t from, key_number;
     uint64_t number;
     uint8_t path, kind;
-    const uint8_t *payload; /* Borrowed. */
+    const uint8_t *payload; /* Points into the caller's buffer. */
     size_t len;
 };
 
@@ -46,10 +46,10 @@ struct packet {
  * messages, and the listener answers them. Each contributes one random share. */
 enum packet_side { PACKET_CALLER, PACKET_LISTENER };
 struct packet_agreement {
-    uint8_t shares[2][PACKET_KEY_BYTES]; /* By side. */
-    uint32_t nodes[2];                   /* By side. */
+    uint8_t shares[2][PACKET_KEY_BYTES]; /* Each side's random bytes, by enum packet_side. */
+    uint32_t nodes[2];                   /* Each side's node id, by enum packet_side. */
     uint32_t epoch;
-    uint8_t binding[TLS_BINDING_BYTES]; /* Zeros on a plain connection. */
+    uint8_t binding[TLS_BINDING_BYTES]; /* The TLS channel binding; zeros without TLS. */
 };
 
 /* One node's send and receive keys for UDP packets, and its anti-replay windows. */

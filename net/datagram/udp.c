@@ -17,18 +17,18 @@
 
 enum {
     BATCH = 8,
-    BUFFER_BYTES = 1 << 20, /* The kernel may allow less. */
+    BUFFER_BYTES = 1 << 20, /* Requested socket buffer size; the kernel may grant less. */
     /* Pause reading after this many invalid packets: a flood would take a whole CPU. */
     USELESS_MAX = 256,
     PAUSE_MS = 10,
 };
 
 struct udp {
-    int fd; /* -1: closed. */
+    int fd; /* The socket; -1 once it is closed. */
     uv_poll_t poll;
     uv_timer_t pause;
     unsigned handles_open;
-    unsigned useless; /* Packets since the last pause. */
+    unsigned useless; /* Invalid packets and read errors since reading last paused. */
     udp_receiver receiver;
     void *data;
 };
@@ -44,7 +44,7 @@ struct udp_origin {
 
 /* ------------------------------------------------------------------ receiving */
 
-/* Returns whether more packets may wait. */
+/* Read and handle up to BATCH packets. Returns whether more may be waiting. */
 static bool receive_packet_batch(struct udp *u)
 {
     struct udp_origin origins[BATCH];

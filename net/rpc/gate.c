@@ -17,7 +17,7 @@ enum {
     UNACKNOWLEDGED_MS_MAX = 60000,
 };
 
-/* ------------------------------------------------------------------ shares */
+/* ------------------------------------------------------- quotas of clients */
 
 static struct rpc_share *find_client_quota(struct lane *lane, const char *name)
 {
@@ -149,7 +149,7 @@ void classify_connection_by_first_bytes(struct rpc_conn *c)
         move_to_unauthorized_quota(c, LANE_UNAUTHORIZED, "caller");
 }
 
-/* ---------------------------------------------------------------- capacity */
+/* -------------------------------------------------------- connection limit */
 
 unsigned count_limited_connections(const struct rpc_gate *g)
 {
@@ -217,7 +217,7 @@ void rpc_stop_limiting_connection(struct rpc_conn *c)
     c->slot.gate = NULL;
 }
 
-/* ------------------------------------------------------------------- ranks */
+/* -------------------------------------------------- classes of connections */
 
 void rpc_reclassify_connection(struct rpc_conn *c)
 {
@@ -260,7 +260,7 @@ bool rpc_set_connection_class(struct rpc_conn *c, enum rpc_rank rank, const char
         move_to_unauthorized_quota(c, LANE_UNAUTHORIZED, "caller");
     else
         exempt_node_from_quotas(c);
-    rpc_turn_schedule(c); /* Moving to another share has unqueued the connection. */
+    rpc_turn_schedule(c); /* Queue the connection again: a change of quota dequeues it. */
     return true;
 }
 

@@ -51,7 +51,7 @@ struct rpc_gate_limits {
 
 struct rpc_gate_config {
     uv_loop_t *loop;
-    struct rpc_gate_limits limits; /* None may be 0. */
+    struct rpc_gate_limits limits; /* Every limit must be above 0. */
     /* The RPC methods with which a cluster node (peer) begins a connection without TLS; ends with
      * NULL. With TLS, a peer says so in its handshake. An unauthorized client that claims to be a
      * peer gets a share of its own, so that its handshake does not wait behind those of clients. If

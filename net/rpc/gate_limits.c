@@ -104,7 +104,7 @@ static void drop_largest_connection(struct rpc_share *s, size_t limit_bytes)
 {
     struct rpc_conn *largest = s->conns;
 
-    assert(largest != NULL); /* A share without connections holds no buffers. */
+    assert(largest != NULL); /* Only a client with connections can exceed its buffer limit. */
     for (struct rpc_conn *c = s->conns; c != NULL; c = c->slot.next)
         if (c->slot.held_bytes > largest->slot.held_bytes)
             largest = c;
@@ -156,7 +156,7 @@ void rpc_update_quota_usage(struct rpc_conn *c)
         drop_largest_connection(find_client_using_most_memory(lane), lane_max);
 }
 
-/* ------------------------------------------------------------------- times */
+/* ---------------------------------------------------------------- timeouts */
 
 enum overdue { IN_TIME, NO_MESSAGE, NOT_AUTHORIZED, NOT_READING, IDLE };
 

@@ -26,8 +26,8 @@ enum lane_kind {
 };
 
 struct lane {
-    struct rpc_share *shares; /* By name; the oldest first. */
-    struct rpc_share *ready;  /* Shares that have a connection to serve. */
+    struct rpc_share *shares; /* Hash table of the clients' quotas by name, oldest first. */
+    struct rpc_share *ready;  /* Quotas of the clients that have a connection ready to be served. */
     unsigned conn_count;
     size_t held_bytes;
     int64_t credit_ns; /* CPU time that unauthorized clients may still use. */
@@ -39,13 +39,13 @@ struct rpc_share {
     struct rpc_gate *gate;
     struct lane *lane;
     struct rpc_request *orphans; /* Unanswered requests of connections that have closed. */
-    struct rpc_conn *conns;      /* The oldest first. */
+    struct rpc_conn *conns;      /* The client's connections, oldest first. */
     struct rpc_conn *ready;
     unsigned conn_count, ready_count, kept_count, requests;
     size_t request_bytes, held_bytes;
     bool has_parked;               /* A connection may be paused until `request_bytes` falls. */
-    int64_t debt_ns;               /* CPU time used beyond this share's time slices. */
-    struct rpc_share *prev, *next; /* In `lane->ready`. */
+    int64_t debt_ns;               /* CPU time that the client has used beyond its time slices. */
+    struct rpc_share *prev, *next; /* Links in the list `lane->ready`. */
     UT_hash_handle hh;
 };
 
@@ -63,7 +63,7 @@ struct rpc_gate {
     struct rpc_share *serving;
     uint64_t slice_end_ns; /* End of the current connection's time slice. */
     uint64_t credited_ns;  /* When the CPU credit of unauthorized clients was last raised. */
-    const struct rpc_share *last_client; /* Only compared: it may have been freed. */
+    const struct rpc_share *last_client; /* The client served last. May be freed: only compare. */
     uint64_t contended_until_ns;
     const struct rpc_share *modest; /* The last low-load client served. Never dereferenced. */
     uint64_t modest_until_ns;
@@ -71,7 +71,7 @@ struct rpc_gate {
     size_t peak_bytes;     /* Peak memory of all connections since relieved() was last called. */
     unsigned ended;        /* Connections closed since memory was last returned for that reason. */
     unsigned ended_lately; /* Connections closed since the last timeout check. */
-    char peer_hosts[PEER_HOSTS_MAX][HOST_BYTES_MAX]; /* A ring. */
+    char peer_hosts[PEER_HOSTS_MAX][HOST_BYTES_MAX]; /* Ring buffer of known node hosts. */
     unsigned peer_host_next;
 };
 

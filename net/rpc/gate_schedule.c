@@ -47,7 +47,7 @@ static void on_check(uv_check_t *check);
 
 /* ------------------------------------------------------------------ queues */
 
-static void start_serving(struct rpc_gate *g)
+static void start_scheduler_callbacks(struct rpc_gate *g)
 {
     uv_idle_start(&g->idle, on_idle);
     uv_check_start(&g->check, on_check);
@@ -70,7 +70,7 @@ void rpc_queue_connection_for_service(struct rpc_conn *c)
         DL_PREPEND2(s->ready, c, slot.ready_prev, slot.ready_next);
     else
         DL_APPEND2(s->ready, c, slot.ready_prev, slot.ready_next);
-    start_serving(slot->gate);
+    start_scheduler_callbacks(slot->gate);
 }
 
 void dequeue_ready_connection(struct rpc_conn *c)
@@ -193,7 +193,7 @@ static void conn_serve(struct rpc_conn *c)
         rpc_read_start(c); /* The write may have lifted the backpressure. */
 }
 
-/* ------------------------------------------------------------------- lanes */
+/* --------------------------------------- serving each class of connections */
 
 static bool busy_client_is_throttled(const struct rpc_share *s, uint64_t now_ns)
 {
@@ -211,7 +211,7 @@ static bool class_has_ready_client(const struct lane *lane, uint64_t now_ns)
     return false;
 }
 
-/* `lane` must be ready at `now_ns`. */
+/* Choose the next client by deficit round robin. `lane` must have a client ready at `now_ns`. */
 static struct rpc_share *pick_next_client(struct lane *lane, uint64_t now_ns)
 {
     struct rpc_share *s;
@@ -292,7 +292,7 @@ static void add_cpu_credit(struct lane *lane, uint64_t passed_ns)
 
 static void on_pause_over(uv_timer_t *timer)
 {
-    start_serving(timer->data);
+    start_scheduler_callbacks(timer->data);
 }
 
 static void serve_ready_connections(struct rpc_gate *g)

@@ -19,7 +19,7 @@ static void tls_open(struct rpc_conn *c, struct tls_key *key, enum tls_side side
     c->tls.phase = RPC_SHAKING;
 }
 
-static void drop_offered_key(struct rpc_conn *c)
+static void release_server_key(struct rpc_conn *c)
 {
     if (c->tls.offer != NULL)
         c->tls.engine->key_drop(c->tls.offer);
@@ -28,7 +28,7 @@ static void drop_offered_key(struct rpc_conn *c)
 
 void rpc_tls_release(struct rpc_conn *c)
 {
-    drop_offered_key(c);
+    release_server_key(c);
     if (c->tls.session != NULL)
         c->tls.engine->close(c->tls.session);
     bytes_release(&c->tls.wire);
@@ -93,8 +93,8 @@ void rpc_tls_handle_received_bytes(struct rpc_conn *c, size_t len)
         c->tls.phase = RPC_PLAIN;
         if (data[0] == TLS_FIRST_BYTE)
             tls_open(c, c->tls.offer, TLS_SERVER);
-        drop_offered_key(c);
-        rpc_turn_schedule(c); /* Output was held until TLS or plain was decided. */
+        release_server_key(c);
+        rpc_turn_schedule(c); /* Send the output that waited until TLS or plain TCP was detected. */
     }
     if (c->tls.phase == RPC_PLAIN) {
         c->in.len += len;

@@ -20,7 +20,7 @@ static void wipe_and_free_contents(gnutls_datum_t *contents)
     free(contents->data);
 }
 
-/* Returns 0 or an errno. */
+/* Read the whole PEM file `fd` into *ret. Returns 0 or an errno. */
 static int read_pem_contents(int fd, gnutls_datum_t *ret)
 {
     gnutls_datum_t contents = {0};

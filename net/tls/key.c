@@ -16,7 +16,7 @@
 static const char signed_prefix[] = "holdfast signature 1";
 
 enum {
-    NAME_PART_BYTES_MAX = 64, /* RFC 5280, appendix A. */
+    NAME_PART_BYTES_MAX = 64, /* Limit for an attribute of an X.509 subject (RFC 5280). */
     RSA_BITS_MAX = 8192,
     RSA_EXPONENT_BYTES_MAX = 5,
     SIGNATURE_BYTES_MAX = 4096,
@@ -142,7 +142,7 @@ int tls_key_finish_setup(struct tls_key *k)
     return rc < 0 ? rc : tls_public_key_id(k->public_key, &k->id);
 }
 
-/* ------------------------------------------------------------------ making */
+/* -------------------------------------------------------- generating a key */
 
 /* Add `text` to the certificate's subject, cut after a whole character if it is too long. */
 static int add_subject_attribute(gnutls_x509_crt_t certificate, const char *oid, const char *text)
@@ -287,7 +287,7 @@ uint32_t tls_sign(const struct tls_key *k, const void *data, size_t len, struct 
 bool tls_verify(const void *data, size_t len, const void *signature, size_t signature_len,
                 struct key_id *ret_signer)
 {
-    uint8_t *at = (uint8_t *)signature; /* GnuTLS only reads it, but its type has no const. */
+    uint8_t *at = (uint8_t *)signature; /* GnuTLS only reads the data, but its API lacks const. */
     struct bytes buffer = BYTES_INIT;
     gnutls_datum_t der, made, message;
     gnutls_pubkey_t key;

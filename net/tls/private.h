@@ -18,13 +18,13 @@
 enum { TLS_CHAIN_MAX = 8 }; /* The longest certificate chain that is accepted. */
 
 struct tls_key {
-    const struct tls_engine *engine; /* Stays first: see tls_engine_of(). */
+    const struct tls_engine *engine; /* Must be the first member, for tls_engine_of(). */
     atomic_uint holders;
     struct key_id id;
     gnutls_x509_privkey_t secret;
-    gnutls_x509_crt_t *chain; /* The key's own certificate first. */
+    gnutls_x509_crt_t *chain; /* Certificate chain, the key's own certificate first. */
     unsigned chain_len;
-    gnutls_x509_trust_list_t authority; /* NULL: none. */
+    gnutls_x509_trust_list_t authority; /* The trusted CA certificates; NULL: no CA. */
 
     /* Derived by tls_key_finish_setup(). */
     gnutls_privkey_t signer;
@@ -40,7 +40,7 @@ struct tls_key *tls_key_new(void);
 /* Derive a TLS key's GnuTLS objects. Returns 0 or a GnuTLS error, as for a wrong certificate. */
 int tls_key_finish_setup(struct tls_key *k);
 
-/* Returns 0 or GnuTLS's error. */
+/* Compute the fingerprint of a public key. Returns 0 or a GnuTLS error. */
 int tls_public_key_id(gnutls_pubkey_t key, struct key_id *ret);
 /* Return whether a signature of `key` is checked within a few milliseconds. An unauthorized client
  * chooses the key, and RSA with a huge exponent would hold up the loop for a second. */
@@ -50,7 +50,7 @@ bool tls_key_is_cheap_to_verify(gnutls_pubkey_t key);
 struct tls_chain {
     gnutls_x509_crt_t certificates[TLS_CHAIN_MAX];
     unsigned len;
-    struct key_id key; /* Of the first certificate. */
+    struct key_id key; /* Fingerprint of the first certificate's public key. */
 };
 
 /* Read the certificates of the session's peer into the empty `chain`, before any signature is
@@ -59,7 +59,8 @@ const char *tls_chain_read(struct tls_chain *chain, gnutls_session_t session);
 /* Like tls_chain_read(), but take the certificates from an array of DER encodings. */
 const char *tls_chain_fill(struct tls_chain *chain, const gnutls_datum_t *ders, unsigned count);
 void tls_chain_release(struct tls_chain *chain);
-/* Verify a peer's certificates against the CA; `side` is local. Sets one of two texts; free it. */
+/* Verify a peer's certificates against the CA; `side` is this end's role. Sets either the subject
+ * or why the chain is not trusted. The caller frees that text. */
 void tls_chain_check(struct tls_chain *chain, gnutls_x509_trust_list_t authority,
                      enum tls_side side, char **ret_subject, char **ret_distrust);
 

@@ -13,7 +13,7 @@ enum {
     PLAIN_SPACE_MIN = 256,
 };
 
-static const char binding_label[] = "EXPORTER-Channel-Binding"; /* RFC 9266. */
+static const char binding_label[] = "EXPORTER-Channel-Binding"; /* Label defined by RFC 9266. */
 
 struct tls_session {
     gnutls_session_t gnutls;
@@ -22,9 +22,9 @@ struct tls_session {
     struct bytes fed; /* Received bytes; GnuTLS has consumed the first `fed_start`. */
     size_t fed_start;
     size_t gathered_bytes; /* Bytes that GnuTLS has buffered without yielding any plaintext. */
-    struct bytes *wire; /* Borrowed for the present call. */
+    struct bytes *wire;    /* Output buffer for ciphertext, borrowed during one call. */
     bool heard, foreign, shaken;
-    const char *why; /* Static; NULL until the session fails. */
+    const char *why; /* Static error message; NULL until the session fails. */
     struct tls_chain chain;
     struct tls_peer peer;
     char *subject, *distrust;

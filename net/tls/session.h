@@ -54,7 +54,7 @@ struct tls_engine {
 
 static inline const struct tls_engine *tls_engine_of(const struct tls_key *k)
 {
-    return *(const struct tls_engine *const *)k; /* The first member of a key. */
+    return *(const struct tls_engine *const *)k; /* `engine` is the first member of tls_key. */
 }
 
 #endif

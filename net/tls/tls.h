@@ -24,8 +24,8 @@ struct tls_key;
 uint32_t tls_key_make(const char *name, const char *cluster, struct tls_key **ret);
 
 struct tls_files {
-    const char *key, *certificate; /* PEM. */
-    const char *authority;         /* PEM; NULL: none. See tls_peer.subject. */
+    const char *key, *certificate; /* Paths of the PEM files. */
+    const char *authority;         /* Path of the CA's PEM file; NULL: no CA. */
 };
 
 /* Load a TLS key and its certificates; blocks. Returns 0, or a code with *ret_why (to free), which

@@ -25,7 +25,7 @@ struct inquiry {
     const struct node *lost; /* Node that may still run the resource; NULL: its owner. */
 };
 
-/* ---------------------------------------- commands that end or evade a wait */
+/* ------------------------- commands that cut short the wait for a lost node */
 
 static bool may_run_on_lost_node(const struct resource *r)
 {
@@ -181,7 +181,7 @@ static void check_fencing_waiver(struct inquiry *q)
             check_resources_on_node(q, q->c->nodes[i], NULL, NULL);
 }
 
-/* ------------------------------------ commands that give or start a claim */
+/* -------------- commands that assign or start a disk, address, VM or unit */
 
 static int compare_claims(const void *a, const void *b)
 {
@@ -342,14 +342,14 @@ static void check_changed_claim(struct inquiry *q)
         check_lost_reservation(q, &r->resource);
 }
 
-/* ---------------------------------------------------------------- the table */
+/* --------------------------------------- the check for each kind of command */
 
 struct rule {
     void (*ask)(struct inquiry *q); /* NULL: the command cannot cause a double run. */
     uint32_t code;
 };
 
-/* The column `double_run` of commands.def. */
+/* Macros with which commands.def names each command's check against running a resource twice. */
 #define CHECK_AS(function, error) .ask = (function), .code = (error)
 #define CHECK(function) CHECK_AS(function, ERROR_CLUSTER_NODE_ISOLATED)
 #define ENDS_WAIT .ask = NULL

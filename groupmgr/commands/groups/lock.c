@@ -67,8 +67,8 @@ static bool stop_is_planned(const struct resource *r)
 }
 
 /* Check that no stop of `r` is planned already, since a lock would not prevent it. */
-static uint32_t lockable_check(const struct resource_record *r, enum lock_holder holder,
-                               struct reply *reply)
+static uint32_t check_can_be_locked(const struct resource_record *r, enum lock_holder holder,
+                                    struct reply *reply)
 {
     const struct resource *res = &r->resource;
     const struct node *owner = &group_record(res->group)->owner->node;
@@ -98,10 +98,10 @@ static uint32_t check_all_copies_lockable(const struct resource_record *r, enum 
     bool any_runs = false;
 
     if (!group_is_set(r->resource.group))
-        return lockable_check(r, holder, reply);
+        return check_can_be_locked(r, holder, reply);
     for (unsigned i = 0; code == 0 && (one = resource_instance_at(r, i)) != NULL; i++) {
         any_runs |= resource_runs(one);
-        code = resource_runs(one) ? lockable_check(one, holder, reply) : 0;
+        code = resource_runs(one) ? check_can_be_locked(one, holder, reply) : 0;
     }
     return any_runs ? code
                     : refuse(reply, ERROR_RESOURCE_NOT_ONLINE, "no copy of %s is Online",

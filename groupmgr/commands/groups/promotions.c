@@ -12,8 +12,8 @@
 
 /* ------------------------------------------------------------------ checks */
 
-static uint32_t promotable_original_check(const struct group_record *g, const char *of,
-                                          struct reply *reply)
+static uint32_t check_promotion_target(const struct group_record *g, const char *of,
+                                       struct reply *reply)
 {
     const struct resource_record *found = find_resource_by_name(g->cluster, of);
     const struct resource *copy;
@@ -81,7 +81,7 @@ static uint32_t check_promotion_target_property(const struct command *cmd,
     if (of == NULL || g->group.set != NULL)
         return code;
     if (old == NULL)
-        return of[0] != '\0' ? promotable_original_check(g, of, reply) : 0;
+        return of[0] != '\0' ? check_promotion_target(g, of, reply) : 0;
     if (find_resource_by_name(g->cluster, of) == resource_record(old))
         return 0;
     return refuse(reply, ERROR_INVALID_PARAMETER,

@@ -67,7 +67,7 @@ uint32_t apply_resource_rename(struct cluster *c, const struct command *cmd, str
     resource_rename(c, r, cmd->rename.new_name);
     resource_settings_changed(c, r);
     for (unsigned i = 0; i < r->dependent_count; i++)
-        resource_settings_changed(c, r->dependents[i]); /* Their expressions have the name. */
+        resource_settings_changed(c, r->dependents[i]); /* Their dependency expressions name `r`. */
     resource_note_text(c, r, CAUSE_RENAMED, was);
     return 0;
 }

@@ -21,7 +21,7 @@ struct set_call {
     command_handler *handler;
     struct reply *reply;
     struct group_record *g;    /* The named group, or the named resource's group; or NULL. */
-    struct resource_record *r; /* NULL: none. */
+    struct resource_record *r; /* The resource that the command names; or NULL. */
 };
 
 /* Return whether `cmd` is an online, offline or restart, and so begins an operation of a set. */

@@ -137,7 +137,7 @@ static uint32_t check_group_set_start_or_stop(const struct set_call *call)
     return 0;
 }
 
-/* ------------------------------------------------------------------ steps */
+/* ------------------------------------------ starting and stopping members */
 
 static void set_desired_state_online(const struct set_call *call, struct group_record *g)
 {

@@ -24,8 +24,8 @@ static uint32_t network_find(const struct cluster *c, const struct command *cmd,
 }
 
 /* Validate the Role that the properties in `list` would give to the network `n`. */
-static uint32_t role_check(const struct cluster *c, const struct network *n,
-                           const struct property_list *list, struct reply *reply)
+static uint32_t check_network_role(const struct cluster *c, const struct network *n,
+                                   const struct property_list *list, struct reply *reply)
 {
     struct network next = {.role = n->role};
 
@@ -49,7 +49,7 @@ uint32_t apply_network_set(struct cluster *c, const struct command *cmd, struct 
     if (code == 0)
         code = commons_check(c, OBJECT_NETWORK, &cmd->settings.properties, reply);
     if (code == 0)
-        code = role_check(c, n, &cmd->settings.properties, reply);
+        code = check_network_role(c, n, &cmd->settings.properties, reply);
     if (code != 0)
         return code;
     commons_set(c, OBJECT_NETWORK, n, &cmd->settings.properties);

@@ -40,7 +40,7 @@ static unsigned interface_position(const struct node *n, const struct interface_
     return k;
 }
 
-static bool ordinal_is_taken(const struct node *n, const char *adapter, uint32_t ordinal)
+static bool interface_number_is_taken(const struct node *n, const char *adapter, uint32_t ordinal)
 {
     for (unsigned k = 0; k < n->interface_count; k++)
         if (n->interfaces[k]->ordinal == ordinal &&
@@ -58,7 +58,7 @@ static void interface_add(struct cluster *c, struct node_record *n, const struct
     if (is_new)
         network = network_insert(c, ++c->networks.id_max, ip_format_subnet(&f->address).text,
                                  &f->address);
-    while (ordinal_is_taken(&n->node, f->adapter, ordinal))
+    while (interface_number_is_taken(&n->node, f->adapter, ordinal))
         ordinal++;
     struct net_interface *i = interface_insert(network, n, ++c->networks.id_max, ordinal, f);
     if (is_new) {

@@ -27,7 +27,7 @@ bool cluster_node_is_vacant(const struct cluster *c, uint32_t id)
     return n != NULL && node_is_vacant(c, n);
 }
 
-/* ----------------------------------------------------------------- vacant */
+/* ----------------------------------------- nodes without a data directory */
 
 uint32_t check_node_can_be_replaced(const struct cluster *c, const struct node_record *n,
                                     struct reply *reply)
@@ -87,9 +87,9 @@ uint32_t node_vacate(struct cluster *c, struct node_record *n, struct reply *rep
     return code;
 }
 
-/* ------------------------------------------------------------------ new id */
+/* ------------------------------------------------ giving a node its new id */
 
-static void id_replace(uint32_t *id, uint32_t old, uint32_t next)
+static void replace_id_if_equal(uint32_t *id, uint32_t old, uint32_t next)
 {
     if (*id == old)
         *id = next;
@@ -100,8 +100,8 @@ static void placement_replace_node_id(struct placement *p, uint32_t old, uint32_
     struct candidate moved = {0};
     unsigned kept = 0;
 
-    id_replace(&p->chosen, old, next);
-    id_replace(&p->from, old, next);
+    replace_id_if_equal(&p->chosen, old, next);
+    replace_id_if_equal(&p->from, old, next);
     for (unsigned i = 0; i < p->candidate_count; i++)
         if (p->candidates[i].node == old)
             moved = p->candidates[i];
@@ -109,7 +109,7 @@ static void placement_replace_node_id(struct placement *p, uint32_t old, uint32_
             p->candidates[kept++] = p->candidates[i];
     if (kept == p->candidate_count)
         return;
-    moved.node = next; /* The highest id goes last. */
+    moved.node = next; /* The list is sorted by node id, and the new id is the highest. */
     p->candidates[kept] = moved;
 }
 
@@ -132,14 +132,14 @@ static void group_replace_node_id(struct cluster *c, struct group_record *g, uin
     struct group *group = &g->group;
 
     for (unsigned i = 0; i < group->preferred_count; i++)
-        id_replace(&group->preferred[i], old, next);
-    id_replace(&group->owner, old, next);
-    id_replace(&group->default_owner, old, next);
-    id_replace(&group->drained_from, old, next);
-    id_replace(&group->operation.source, old, next);
-    id_replace(&group->operation.target, old, next);
-    id_replace(&group->next.source, old, next);
-    id_replace(&group->next.target, old, next);
+        replace_id_if_equal(&group->preferred[i], old, next);
+    replace_id_if_equal(&group->owner, old, next);
+    replace_id_if_equal(&group->default_owner, old, next);
+    replace_id_if_equal(&group->drained_from, old, next);
+    replace_id_if_equal(&group->operation.source, old, next);
+    replace_id_if_equal(&group->operation.target, old, next);
+    replace_id_if_equal(&group->next.source, old, next);
+    replace_id_if_equal(&group->next.target, old, next);
     placement_replace_node_id(&group->placement, old, next);
     placement_replace_node_id(&group->nowhere, old, next);
     placement_replace_node_id(&g->planned, old, next);
@@ -176,7 +176,7 @@ void node_replace(struct cluster *c, struct node_record *n, uint32_t next)
     networks_on_node_renumbered(n);
     timer_init(&n->quarantine, TIMER_QUARANTINE, next, n, &n->node.quarantined_until_ms);
     for (unsigned i = 0; i < c->node_count; i++) {
-        id_replace(&c->nodes[i]->node.drain_target, old, next);
+        replace_id_if_equal(&c->nodes[i]->node.drain_target, old, next);
         digest_touch(c, &c->nodes[i]->tracked);
     }
     for (g = NULL; (g = next_set_or_group(c, g)) != NULL;) {

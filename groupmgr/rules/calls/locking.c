@@ -12,9 +12,9 @@ static void record_lock_change(struct cluster *c, struct resource_record *r, enu
                                const char *reason)
 {
     resource_note_text(c, r, cause, reason);
-    /* Operations may wait for the lock to change: settle the group again. */
+    /* Reevaluate the group: its operation may be waiting for this lock to change. */
     group_touch(c, group_record(r->resource.group), cause);
-    if (cause != CAUSE_LOCKED && c->level >= LOCKS_LEVEL) /* A start may wait to preempt it. */
+    if (cause != CAUSE_LOCKED && c->level >= LOCKS_LEVEL) /* The group may now be preemptible. */
         queue_wake(c);
 }
 
@@ -60,7 +60,7 @@ void locks_expire(struct cluster *c, struct resource_record *r)
     }
 }
 
-/* ------------------------------------------------------------ which count */
+/* ------------------------------------------- locks that block an API call */
 
 static const struct resource *locked_resource_or_copy(const struct resource *r, bool stops)
 {

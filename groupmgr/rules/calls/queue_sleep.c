@@ -15,7 +15,7 @@
 #include "groupmgr/state/placement/capacity.h"
 #include "groupmgr/state/predicates.h"
 
-/* ---------------------------------------------------------------- premises */
+/* ----------------------------------------------------- inputs of placement */
 
 /* Store the current placement inputs of a node in `p`. Returns whether they have changed. */
 static bool refresh_node_placement_inputs(const struct cluster *c, const struct node_record *n,
@@ -52,7 +52,7 @@ static bool refresh_queue_placement_inputs(const struct cluster *c, struct queue
     return differ;
 }
 
-/* ------------------------------------------------------------- one sleeper */
+/* ---------------------------------------------- checking one blocked group */
 
 enum { CACHED_QUANTITIES = 4 };
 
@@ -61,7 +61,7 @@ struct capacity_scan {
     const struct cluster *c;
     const struct node_record *by_slot[NODES_MAX];
     uint64_t giving_way;    /* Nodes on which groups are being preempted. */
-    uint32_t lowest_victim; /* victims_lowest_priority() */
+    uint32_t lowest_victim; /* Lowest priority of any preemptible group. */
     uint64_t changed;       /* Nodes to check. */
     /* Per bit of affinity_class_mask(): the nodes where such an anti-affinity class changed. */
     uint64_t changed_by_class[64];
@@ -306,7 +306,7 @@ static bool summarize_blocked_group(struct cluster *c, struct capacity_scan *v,
     return !queued_group_may_stop_others(v, s);
 }
 
-/* ------------------------------------------------------------ all sleepers */
+/* --------------------------------------------- checking all blocked groups */
 
 struct sleeper_walk begin_blocked_group_pass(struct cluster *c)
 {
@@ -417,7 +417,7 @@ void recheck_sleeping_groups(struct cluster *c)
     put_blocked_groups_to_sleep(c);
 }
 
-/* ----------------------------------------------------------------- recount */
+/* ------------------------------------------------------- consistency check */
 
 const char *verify_sleeping_groups(const struct cluster *c)
 {

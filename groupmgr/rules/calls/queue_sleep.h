@@ -20,7 +20,7 @@
 /* Iterator over the blocked (sleeping) queued groups, in queue order. */
 struct sleeper_walk {
     unsigned at;
-    struct capacity_changes changes; /* From before the walk. */
+    struct capacity_changes changes; /* Capacity changes from before the iteration began. */
     unsigned seen_at; /* Groups from this position on were already checked against `changes`. */
 };
 
@@ -30,7 +30,7 @@ struct sleeper_walk begin_blocked_group_pass(struct cluster *c);
  * if there is none before the rank `until` (NULL: in the whole queue). */
 struct group_record *wake_next_unblocked_group(struct cluster *c, struct sleeper_walk *w,
                                                const struct queue_rank *until);
-/* After a pass over the queue, put the changed groups that are still blocked back to sleep. */
+/* After a pass over the queue, mark the still blocked groups so that later passes skip them. */
 void put_blocked_groups_to_sleep(struct cluster *c);
 /* After each command: check the blocked queued groups against its changes, and call
  * put_blocked_groups_to_sleep(). Otherwise the next command that runs the queue would pay for

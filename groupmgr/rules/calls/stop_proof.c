@@ -7,8 +7,6 @@
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/predicates.h"
 
-/* ----------------------------------------------------------- instructions */
-
 /* Return whether `given` may hold a stop instruction for `r`. Instructions are keyed by a resource
  * type or its alias. The state does not know aliases, so every unknown name counts as a match. */
 static bool instructions_may_apply_to(const struct instructions *given, const struct resource *r)

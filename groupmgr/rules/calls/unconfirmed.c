@@ -75,7 +75,7 @@ void recheck_groups_of_lost_nodes(struct cluster *c)
 
 void schedule_lost_dependent_check(struct cluster *c)
 {
-    /* A node that comes up or is evicted triggers the recheck anyway. */
+    /* Skip this while all nodes are up: a node's return or eviction triggers its own recheck. */
     c->unconfirmed_due |= c->level >= UNCONFIRMED_LEVEL && count_hosts_up(c) < hosts_count(c);
 }
 

@@ -6,7 +6,7 @@
 
 #include "groupmgr/state/record.h"
 
-/* Update `awaits_lost_dependent` of `g`, which is being settled. */
+/* Update whether `g` waits for a dependent group that may still run on a lost node. */
 void update_lost_dependent_flag(struct cluster *c, struct group_record *g);
 /* If `review_due` is set, recheck the groups of lost nodes that enter or leave Pending. */
 void recheck_groups_of_lost_nodes(struct cluster *c);

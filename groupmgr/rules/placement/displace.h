@@ -25,7 +25,7 @@ bool displacement_is_deferred(const struct cluster *c, const struct group_record
 /* Return whether the queued operation of `g` must wait for all displaced groups on its owner to
  * stop. Otherwise the first of those groups would restart, or their replacement would leave. */
 bool displacement_delays_start(const struct cluster *c, const struct group_record *g);
-/* After settling `g`, wake groups with conflicting anti-affinity that wait for its operation. */
+/* After a change of `g`, retry the groups that wait for its operation because of anti-affinity. */
 void wake_conflicting_groups(struct cluster *c, const struct group_record *g);
 
 /* Return whether the cluster may stop `g` automatically now, although `g` has not failed. */

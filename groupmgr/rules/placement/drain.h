@@ -11,7 +11,7 @@
 #include "groupmgr/state/placement/decision.h"
 #include "groupmgr/state/record.h"
 
-/* Go on with drains and failbacks that may have waited for `g`, which has just been settled. */
+/* Continue the drains and failbacks that may have waited for `g`. group_settle() calls this. */
 void drain_progress(struct cluster *c, struct group_record *g);
 /* Begin to move all groups away from `n`, which is paused or leaving. */
 void drain_begin(struct cluster *c, struct node_record *n, uint32_t flags,

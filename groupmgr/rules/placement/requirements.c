@@ -15,8 +15,6 @@
 
 enum { BUSY_RETRY_MS = 1000 };
 
-/* ----------------------------------------------------------------- starts */
-
 static uint64_t attribute_wait_deadline_ms(const struct group_record *g)
 {
     return g->owner->node.since_ms + g->group.condition_delay_ms;
@@ -74,7 +72,7 @@ void requirements_apply_changes(struct cluster *c, struct node_record *n, bool *
     free(was_met);
 }
 
-/* ---------------------------------------------------------------- leaving */
+/* ------------------------------------- leaving a node that fails Requires */
 
 static bool group_must_leave_for_requires(const struct cluster *c, const struct group_record *g)
 {

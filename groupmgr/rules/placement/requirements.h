@@ -16,7 +16,7 @@
 bool *save_requirement_results(const struct cluster *c, const struct node_record *n);
 void requirements_apply_changes(struct cluster *c, struct node_record *n, bool *was_met);
 
-/* Set or clear the ConditionDelay timer of a group, after the group has been settled. */
+/* Set or clear the ConditionDelay timer of a group. Call this after each change of the group. */
 void requirements_update_timer(struct cluster *c, struct group_record *g);
 void on_condition_delay_expired(struct cluster *c, struct group_record *g);
 /* If the finished operation of `g` has stopped it for Requires, end that operation, queue a start

@@ -6,7 +6,7 @@
 #include "groupmgr/state/placement/waiting.h"
 #include "groupmgr/state/predicates.h"
 
-/* ------------------------------------------------------------ the beginning */
+/* --------------------------------------------------- detecting a cold start */
 
 static bool node_may_have_lease(const struct cluster *c, const struct node_record *n)
 {

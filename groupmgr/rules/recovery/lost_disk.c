@@ -51,7 +51,7 @@ void disks_on_owner_lost(struct cluster *c, struct group_record *g)
 
         if (resource_disk_guard(&r->resource) != DISK_GUARD_RESERVATION)
             continue;
-        disk_set_reserved(c, r); /* The node may be lost during the first start. */
+        disk_set_reserved(c, r); /* A first start may have reserved the disk without a report. */
         lost_writer_add(c, r, g->group.owner);
     }
 }

@@ -54,8 +54,9 @@ bool failed_after_hung_start(const struct resource_record *r)
     return r->start_failed && r->last_try_ms >= STABLE_RUN_MS;
 }
 
-/* The processes that a lost node has suspended are gone once it is back, or confirmed off. */
-static bool some_node_was_away(const struct cluster *c, uint64_t at_ms)
+/* Return whether a node may have had suspended processes at `at_ms`: it has come up only since, or
+ * is down and not confirmed off. */
+static bool some_node_was_down_at(const struct cluster *c, uint64_t at_ms)
 {
     for (unsigned i = 0; i < c->node_count; i++) {
         const struct node_record *n = c->nodes[i];
@@ -79,10 +80,10 @@ bool failure_may_be_from_suspended_run(const struct cluster *c, const struct res
         until_ms = max_duration_ms(until_ms, copy->lingers_ms);
     /* A deadline beyond SuspendTimeout dates from before the clock was set back. */
     return began_ms < until_ms && until_ms - began_ms <= res->suspend_timeout_ms &&
-           some_node_was_away(c, began_ms);
+           some_node_was_down_at(c, began_ms);
 }
 
-/* ----------------------------------------------------------------- rounds */
+/* ------------------------------------------ retrying on each node in turn */
 
 static bool resource_runs_a_server(const struct resource *r)
 {
@@ -137,7 +138,7 @@ bool retry_may_try_next_node(const struct resource_record *r)
     return g->retry_moves > 0 && retry_uses_backoff(r) && !group_still_serves(g);
 }
 
-/* ---------------------------------------------------------------- by time */
+/* ---------------------------------------------------------- timed retries */
 
 static void add_retry_wait_time(struct cluster *c, struct resource_record *r, uint64_t ms)
 {
@@ -216,7 +217,7 @@ bool retry_is_imminent(const struct cluster *c, const struct resource_record *r)
            res->retry_at_ms - min_duration_ms(res->retry_at_ms, c->now_ms) <= OWNER_GRACE_MS;
 }
 
-/* -------------------------------------------------------------- by events */
+/* -------------------------------------------- retries triggered by events */
 
 static bool has_timed_retries(const struct resource_record *r)
 {

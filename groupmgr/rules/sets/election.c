@@ -22,8 +22,6 @@ static const struct resource *promotion_instance_at(const struct resource *defin
     return i == 0 ? definition : NULL;
 }
 
-/* ------------------------------------------------------------------ scores */
-
 void election_on_attribute_change(struct cluster *c, const char *name)
 {
     const size_t prefix = strlen(SCORE_PREFIX);
@@ -206,7 +204,7 @@ static void demote_unadopted_copies(struct cluster *c, const struct resource *or
     }
 }
 
-/* ----------------------------------------------------------------- reviews */
+/* --------------------------------------- reconciling promotions and copies */
 
 static void reconcile_promotions(struct cluster *c, const struct resource *original)
 {
@@ -243,6 +241,6 @@ bool elections_run(struct cluster *c)
     if (!run_scheduled_role_updates(c, ROLE_WORK_ELECTION, reconcile_promotions) &&
         !run_scheduled_role_updates(c, ROLE_WORK_STEPS, reconcile_copies))
         return false;
-    count_rule_step(c, NULL); /* Only count: clone steps must finish even after a cut-off. */
+    count_rule_step(c, NULL); /* Clone actions must finish even beyond the command's work limit. */
     return true;
 }

@@ -128,7 +128,8 @@ static bool election_awaits_copy(const struct resource *copy)
 static bool scores_are_incomplete(const struct resource *original)
 {
     struct copy_step step = resource_step(original);
-    bool any = step.phase == STEP_POST && step.action == STEP_START; /* DRBD sets scores then. */
+    /* DRBD sets its promotion scores during the post-start notification. */
+    bool any = step.phase == STEP_POST && step.action == STEP_START;
     const struct resource *copy;
 
     for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++) {

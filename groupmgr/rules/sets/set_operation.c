@@ -11,7 +11,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
 
-/* ------------------------------------------------------------------ parts */
+/* ------------------------------------------------ the members' operations */
 
 bool member_is_in_set_operation(const struct group_record *g, uint64_t id)
 {
@@ -76,7 +76,7 @@ static enum cause what_set_operation_waits_for(const struct group_record *set)
     return wait;
 }
 
-/* ------------------------------------------------------------- turning back */
+/* ------------------------------------------------ undoing a set's operation */
 
 /* Give a member that has already stopped a new operation, so that the undo restarts the member. */
 static void reopen_member_operation(struct cluster *c, struct group_record *m,
@@ -123,7 +123,7 @@ void set_operation_revert(struct cluster *c, struct group_record *set, const str
     }
 }
 
-/* --------------------------------------------------------------- following */
+/* ----------------------------------------- updating a set from its members */
 
 static void operation_resume(struct cluster *c, struct group_record *set)
 {

@@ -128,7 +128,7 @@ void member_withdraw_slot(struct cluster *c, struct group_record *member)
     stop_spare_member(c, member);
     if (!member->touched) /* A continuing stop may have planned a restart. */
         group_touch(c, member, member->group.spare);
-    if (group_stops_for_provider(member)) /* Such a stop has planned a restart. */
+    if (group_stops_for_provider(member)) /* The stop for a provider has planned a restart. */
         group_touch(c, member, member->group.spare);
 }
 
@@ -174,13 +174,13 @@ static bool member_keeps_slot(const struct cluster *c, const struct group_record
         return true;
     enum cause reason = why_member_is_spare(m);
     if (reason == CAUSE_COPY_NODE_UNAVAILABLE && m->group.operation.cause == CAUSE_PROVIDER_BACK)
-        return m->owner->node.state == NODE_PAUSED; /* group_may_restart_on_paused_owner() */
+        return m->owner->node.state == NODE_PAUSED; /* A member may restart on a paused node. */
     /* Retries continue on a node that is only paused, not drained. */
     return reason == CAUSE_ENOUGH_COPIES ||
            (reason == CAUSE_COPY_NODE_UNAVAILABLE && !group_is_idle(m));
 }
 
-/* ---------------------------------------------------------------- choices */
+/* -------------------------------------- choosing members to start or stop */
 
 /* Ranks the members of a set for starting or stopping: the lowest rank is chosen. */
 typedef unsigned rank_fn(const struct group_record *m);
@@ -309,7 +309,7 @@ static void assign_free_slots(struct cluster *c, struct group_record *set, bool 
 }
 
 /* Return whether a plain group in the state of `m` would go to another node. */
-static bool member_is_stuck(const struct group_record *m)
+static bool member_needs_another_node(const struct group_record *m)
 {
     if (m->group.operation.queued)
         return !group_runs(m) && placement_member_exclusion(m) != PLACEMENT_CHOSEN;
@@ -362,7 +362,7 @@ static void free_slots_of_stuck_members(struct cluster *c, struct group_record *
 
         if (member_is_queued_or_failed(m) &&
             count_members(set, has_slot) + able > set->group.copies &&
-            (member_is_stuck(m) || member_is_outscored(m)))
+            (member_needs_another_node(m) || member_is_outscored(m)))
             member_withdraw_slot(c, m);
     }
 }

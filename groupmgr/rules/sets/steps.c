@@ -56,7 +56,7 @@ static void gather_copies(const struct resource *original, struct copy_roster *r
     }
 }
 
-/* ------------------------------------------------------------------- lists */
+/* ------------------------------------------------------ notification lists */
 
 /* Reset the notification lists of `copy` to the role that the other copies were last told. */
 static void reset_notify_lists(const struct resource *copy)
@@ -144,7 +144,7 @@ static void update_notify_lists(const struct copy_roster *all, enum step_list ac
     }
 }
 
-/* ------------------------------------------------------------- what is due */
+/* ---------------------------------- actions and notifications that are due */
 
 static const struct resource *resource_for_action(const struct copy_entry *one,
                                                   enum step_list action)
@@ -195,7 +195,7 @@ static bool find_first_action(const struct copy_roster *all,
     return false;
 }
 
-/* ------------------------------------------------------------------ phases */
+/* ----------------------------------------------- phases: pre, action, post */
 
 static void notify_copies(const struct copy_roster *all, enum step_phase phase,
                           enum step_list action)
@@ -257,7 +257,7 @@ static void finish_pre_phase(const struct copy_roster *all, enum step_list actio
     }
 }
 
-static void step_finish(const struct copy_roster *all, struct copy_step step)
+static void finish_clone_action(const struct copy_roster *all, struct copy_step step)
 {
     enum step_list unannounced;
 
@@ -290,7 +290,7 @@ static bool has_planned_actions(const struct copy_roster *all)
 }
 
 /* Advance the copies' action to its next phase (pre, action, post). False if nothing is due. */
-static bool advance_step_phase(const struct copy_roster *all)
+static bool advance_clone_action_phase(const struct copy_roster *all)
 {
     struct copy_step step = resource_step(all->original);
     enum step_list action;
@@ -304,7 +304,7 @@ static bool advance_step_phase(const struct copy_roster *all)
     } else if (step.phase == STEP_PRE) {
         finish_pre_phase(all, step.action);
     } else if (step.phase != STEP_NONE) {
-        step_finish(all, step);
+        finish_clone_action(all, step);
     } else if (find_first_action(all, post_notification_is_due, &action)) {
         begin_post_phase(all, action);
     } else if (find_first_action(all, copy_is_ready_for_action, &action)) {
@@ -324,7 +324,7 @@ void steps_advance(const struct resource *original)
     gather_copies(original, &all);
     skip_needless_demotes(&all);
     /* Let other rules run between phases: a finished action may allow choosing a primary. */
-    if (advance_step_phase(&all))
+    if (advance_clone_action_phase(&all))
         schedule_role_update(original);
 }
 
@@ -351,8 +351,8 @@ void steps_reset(const struct resource *original)
     for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++) {
         bool started = resource_promotion(original) != NULL && copy->state == RESOURCE_ONLINE;
 
-        /* The copy had no chance to report REPORT_LISTENS, so assume it does; else its node
-         * answers. */
+        /* A running copy could not report whether it takes notifications, so assume that it does.
+         * Otherwise its node acknowledges them in its place. */
         role_change_flags(copy, ROLE_FLAGS_ALL,
                           started ? ROLE_STARTED | ROLE_LISTENS | ROLE_LISTED(STEP_SLAVE) : 0);
         record_role_change(copy);
@@ -361,7 +361,7 @@ void steps_reset(const struct resource *original)
 
 /* ------------------------------------------------------------------ checks */
 
-static const char *verify_steps_of_copies(const struct resource *original)
+static const char *verify_clone_actions(const struct resource *original)
 {
     struct copy_step step = resource_step(original);
     enum step_list action;
@@ -395,7 +395,7 @@ static const char *verify_role_flags(const struct resource *r)
          (r->original == original && resource_runs(resource_record(r))));
     if (role_has(r, ROLE_PROMOTED) && !role_has(r, ROLE_FOUND))
         MUST(promotion_of_copy(r) != NULL && resource_runs(resource_record(promotion_of_copy(r))));
-    return r == original ? verify_steps_of_copies(r) : NULL;
+    return r == original ? verify_clone_actions(r) : NULL;
 }
 
 const char *verify_roles_and_steps(const struct cluster *c)

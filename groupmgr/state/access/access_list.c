@@ -26,8 +26,6 @@ uint64_t cluster_access_index(const struct cluster *c)
     return c->access.index;
 }
 
-/* ---------------------------------------------------------------- entries */
-
 /* Accept only one spelling of a uid or gid, so that a denial and a grant cannot name one user
  * differently. */
 static bool parse_uid_or_gid(const char *text, uint32_t *ret)
@@ -282,7 +280,7 @@ void invitations_revoke_unauthorized(struct cluster *c)
     }
 }
 
-/* -------------------------------------------------------------- the whole */
+/* ------------------------------------------------------- all access lists */
 
 uint64_t access_index_of_command(const struct cluster *c)
 {
@@ -315,7 +313,7 @@ void access_keep_only_node(struct cluster *c, uint32_t self)
         if (a->nodes[i].node != self)
             access_forget_node(c, a->nodes[i].node);
     if (a->index != 0)
-        access_record_change(c); /* The lost log may have had keys unknown to this replica. */
+        access_record_change(c); /* Entries lost in the recovery may have listed other keys. */
 }
 
 void access_add_event(struct cluster *c, enum cause cause, const char *format, ...)

@@ -29,7 +29,7 @@ void entry_set_grantor(struct access_entry *e,
                        const char *name); /* Copies `name`, which may be NULL. */
 void entry_remove(struct cluster *c, struct access_entry *e);
 
-uint32_t node_id_by_key(const struct cluster *c, const struct key_id *key); /* 0: none. */
+uint32_t node_id_by_key(const struct cluster *c, const struct key_id *key); /* 0: unknown key. */
 void node_keys_set(struct cluster *c, const struct node_keys *keys);
 /* Return whether node `id` was evicted, or has given up its data directory. */
 bool node_is_gone(const struct cluster *c, uint32_t id);

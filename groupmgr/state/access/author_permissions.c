@@ -8,7 +8,7 @@
 /* The combined effect of all access entries that match a caller. */
 struct entry_sum {
     enum access granted;
-    const struct access_entry *denial; /* The first one; NULL: none. */
+    const struct access_entry *denial; /* The first matching deny entry; NULL: none. */
     bool listed;
 };
 

@@ -13,11 +13,11 @@ enum { SWEEP_AFTER = 4096 };
 struct authorship_record {
     struct authorship by;
     struct authorship_record *next;
-    bool used; /* Set only during a sweep. */
+    bool used; /* Still referenced; set only during authorships_sweep(). */
     char texts[];
 };
 
-static const struct authorship *store_authorship(struct cluster *c, const struct authorship *by)
+static const struct authorship *store_author_record(struct cluster *c, const struct authorship *by)
 {
     size_t name_size = strlen(by->name) + 1;
     size_t address_size = by->address != NULL ? strlen(by->address) + 1 : 0;
@@ -64,7 +64,7 @@ const struct authorship *authorship_from_command(struct cluster *c, const struct
                             .address = cmd->by.address};
 
     memcpy(by.key, cmd->by.key.bytes, sizeof by.key);
-    return store_authorship(c, &by);
+    return store_author_record(c, &by);
 }
 
 static void mark_record_used(const struct authorship *by)
@@ -159,7 +159,7 @@ const struct authorship *authorship_read(struct cluster *c, struct field_reader 
     read_fixed(&fields, "key", by.key, sizeof by.key);
     if (fields_end(&fields) && c->level >= ACCESS_LEVEL && by.kind != AUTHOR_CLUSTER &&
         by.name != NULL)
-        return store_authorship(c, &by);
+        return store_author_record(c, &by);
     r->bad = true;
     return NULL;
 }

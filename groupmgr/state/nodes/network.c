@@ -129,7 +129,7 @@ struct net_interface *interface_insert(struct network *in, struct node_record *n
 {
     struct net_interface *i = xcalloc(1, sizeof *i);
 
-    assert(n->node.interface_count < NODE_INTERFACES_MAX); /* Checked earlier. */
+    assert(n->node.interface_count < NODE_INTERFACES_MAX); /* Callers have checked the limit. */
     *i = (struct net_interface){
         .id = id, .ordinal = ordinal, .node = n->node.id, .network = in, .facts = *facts};
     i->name = interface_name(&n->node, i);
@@ -187,7 +187,7 @@ void networks_release(struct cluster *c)
     free(c->networks.items);
 }
 
-/* --------------------------------------------------------------- settling */
+/* -------------------------------------------------------- updating states */
 
 void interface_update_state(struct cluster *c, struct net_interface *i, enum cause cause)
 {

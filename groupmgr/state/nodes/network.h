@@ -74,10 +74,10 @@ bool group_would_use_dead_port(const struct group *g, const struct node *n);
 /* Return whether a floating IP of `g` would get a Failed interface or a dead port on node `n`. */
 bool group_lacks_link(const struct group *g, const struct node *n);
 
-/* network_snapshot.c */
+/* Snapshots, digest and consistency check of the networks, in network_snapshot.c. */
 void networks_write(const struct cluster *c, struct field_writer *w);
-bool networks_read(struct cluster *c, struct field_reader *r); /* After the nodes. */
-uint64_t networks_digest(struct cluster *c);                   /* 0 if there never was one. */
+bool networks_read(struct cluster *c, struct field_reader *r); /* Read the nodes first. */
+uint64_t networks_digest(struct cluster *c);                   /* 0 if no network ever existed. */
 const char *verify_all_networks(const struct cluster *c);
 /* Write and read the list of network interfaces in a command. */
 void write_interface_facts(const void *object, struct field_writer *w);

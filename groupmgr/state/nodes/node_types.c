@@ -12,7 +12,7 @@ struct shared_set {
     struct arena names;
 };
 
-static struct shared_set *as_shared_set(const struct type_set *set)
+static struct shared_set *as_refcounted_set(const struct type_set *set)
 {
     return (struct shared_set *)set;
 }
@@ -30,7 +30,7 @@ uint64_t type_names_digest(const struct name_list *names)
 
     digest_sink_begin(&d);
     write_type_names(names, &d.sink);
-    return digest_sink_end(&d) | 1; /* 0 stands for no set. */
+    return digest_sink_end(&d) | 1; /* Never return 0, which means "no types reported". */
 }
 
 bool type_set_is_valid(const struct name_list *names)
@@ -65,16 +65,16 @@ const struct type_set *type_set_new(const struct name_list *names)
 const struct type_set *type_set_ref(const struct type_set *set)
 {
     if (set != NULL)
-        as_shared_set(set)->users++;
+        as_refcounted_set(set)->users++;
     return set;
 }
 
 void type_set_unref(const struct type_set *set)
 {
-    if (set == NULL || --as_shared_set(set)->users > 0)
+    if (set == NULL || --as_refcounted_set(set)->users > 0)
         return;
-    arena_release(&as_shared_set(set)->names);
-    free(as_shared_set(set));
+    arena_release(&as_refcounted_set(set)->names);
+    free(as_refcounted_set(set));
 }
 
 static int compare_type_name(const void *name, const void *item)
@@ -173,7 +173,7 @@ bool type_sets_read(struct cluster *c, struct field_reader *r, const struct valu
             if (value_number(&nodes->items[k], "types") == set->digest)
                 node_types_set(c, find_node(c, (uint32_t)value_number(&nodes->items[k], "id")),
                                set);
-        bool is_used = is_new && as_shared_set(set)->users > 1;
+        bool is_used = is_new && as_refcounted_set(set)->users > 1;
         type_set_unref(set);
         if (!is_used)
             return false;
@@ -198,7 +198,7 @@ const char *node_types_check_invariants(const struct cluster *c)
         for (unsigned k = 0; k < c->node_count; k++)
             users += c->nodes[k]->node.types == set;
         MUST(c->level >= TYPES_LEVEL);
-        MUST(type_set_find(c, set->digest) == set && as_shared_set(set)->users == users);
+        MUST(type_set_find(c, set->digest) == set && as_refcounted_set(set)->users == users);
     }
     return NULL;
 }

@@ -9,7 +9,7 @@
  * fewer groups, and renewing this many takes less than 1 ms. */
 enum { RENEWED_PER_COMMAND_MAX = 256 };
 
-/* ------------------------------------------------------------------ places */
+/* ------------------------------------------ choosing the lists for a group */
 
 bool is_drain_move(const struct group_record *g, const struct node_record *n)
 {
@@ -71,7 +71,7 @@ static struct agenda_place choose_move_lists_for_group(const struct cluster *c,
 
 /* ------------------------------------------------------------------- lists */
 
-static bool sorts_before_in_agenda(const struct group_record *g, uint32_t priority, uint64_t id)
+static bool sorts_before_in_move_list(const struct group_record *g, uint32_t priority, uint64_t id)
 {
     uint32_t own = g->agenda.priority;
 
@@ -85,7 +85,7 @@ static unsigned search_move_list(const struct group_list *list, uint32_t priorit
     while (low < high) {
         unsigned middle = low + (high - low) / 2;
 
-        if (sorts_before_in_agenda(list->groups[middle], priority, id))
+        if (sorts_before_in_move_list(list->groups[middle], priority, id))
             low = middle + 1;
         else
             high = middle;
@@ -146,7 +146,7 @@ static void put_group_in_move_lists(struct group_record *g, const struct agenda_
             move_list_add_group(&next->lists[i]->agenda.lists[i], g);
 }
 
-/* ------------------------------------------------------------------- notes */
+/* ------------------------------------------------- tracking changed groups */
 
 void move_lists_invalidate_group(struct cluster *c, struct group_record *g)
 {
@@ -223,8 +223,6 @@ void move_lists_free(struct agenda *a)
     memset(a, 0, sizeof *a);
 }
 
-/* -------------------------------------------------------------------- walk */
-
 struct agenda_walk agenda_walk(const struct node_record *n, enum agenda_kind a, enum agenda_kind b)
 {
     return (struct agenda_walk){.n = n, .kinds = {a, b}};
@@ -248,13 +246,13 @@ struct group_record *move_lists_next_group(struct agenda_walk *w)
     }
     second = next[0] == NULL ||
              (next[1] != NULL &&
-              sorts_before_in_agenda(next[1], next[0]->agenda.priority, next[0]->group.id));
+              sorts_before_in_move_list(next[1], next[0]->agenda.priority, next[0]->group.id));
     if (next[second] != NULL)
         w->at[second]++;
     return next[second];
 }
 
-/* ----------------------------------------------------------------- recount */
+/* ------------------------------------------------------- consistency check */
 
 static const char *verify_group_move_lists(const struct cluster *c, const struct group_record *g)
 {
@@ -273,8 +271,8 @@ static const char *verify_group_move_lists(const struct cluster *c, const struct
 static const char *verify_move_list_order(const struct group_list *list)
 {
     for (unsigned i = 1; i < list->count; i++)
-        MUST(sorts_before_in_agenda(list->groups[i - 1], list->groups[i]->agenda.priority,
-                                    list->groups[i]->group.id));
+        MUST(sorts_before_in_move_list(list->groups[i - 1], list->groups[i]->agenda.priority,
+                                       list->groups[i]->group.id));
     return NULL;
 }
 

@@ -37,7 +37,7 @@ struct drain_inputs {
     uint32_t enforced_anti_affinity;
 };
 
-/* Part of each node. */
+/* One node's lists and counts of the groups that a drain or failback has to move. */
 struct agenda {
     struct group_list lists[AGENDA_KINDS];
     unsigned returned;    /* Number of the node's groups that its drain will not retry. */
@@ -45,7 +45,7 @@ struct agenda {
     unsigned moves_back;  /* Number of running failbacks to the node. */
     uint64_t group_notes; /* Counts changes of the node's groups. */
     struct drain_inputs failed_under; /* Inputs of the failed drain's last unsuccessful retry. */
-    bool failed_for_online;           /* That retry ran during an online call. */
+    bool failed_for_online;           /* The drain's last retry ran during an online call. */
 };
 
 /* Where a group is in the nodes' drain and failback lists, as of their last update. */

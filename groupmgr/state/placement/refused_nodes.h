@@ -28,7 +28,7 @@ void refusal_remove(struct cluster *c, struct resource_record *r, uint32_t node)
 void refusal_lift(struct cluster *c, struct resource_record *r, uint32_t node);
 /* Get the position of the first resource of `g` that cannot start on `node`; or resource_count. */
 unsigned group_first_refusing(const struct group *g, uint32_t node);
-/* After `g` is settled, set or cancel the timer that forgets where its resources cannot start. */
+/* After a change of `g`, set or cancel the timer that forgets where its resources cannot start. */
 void refusals_update_expiry(struct cluster *c, struct group_record *g);
 void refusals_expire(struct cluster *c, struct group_record *g);
 

@@ -22,7 +22,7 @@ static void priority_sums_add(struct offer *offer, uint32_t priority, uint64_t a
 {
     unsigned block = priority / BLOCK;
 
-    assert(block < BLOCKS); /* No property stores a higher priority. */
+    assert(block < BLOCKS); /* The range of the property Priority ensures this. */
     if (offer->of_victims == NULL)
         offer->of_victims = xcalloc(1, sizeof *offer->of_victims);
     struct priority_sums *sums = offer->of_victims;
@@ -39,7 +39,7 @@ uint64_t victims_usage_below_priority(const struct offer *offer, uint32_t priori
     const struct priority_sums *sums = offer->of_victims;
     unsigned block = priority / BLOCK;
 
-    assert(block < BLOCKS); /* No property stores a higher priority. */
+    assert(block < BLOCKS); /* The range of the property Priority ensures this. */
     if (sums == NULL)
         return 0;
     return sums->before[block] +
@@ -54,7 +54,7 @@ void free_priority_sums(struct offer *offer)
     offer->of_victims = NULL;
 }
 
-static void adjust_priority_sums(const struct group_record *g, bool add)
+static void adjust_preemptible_sums(const struct group_record *g, bool add)
 {
     for (unsigned i = 0; i < g->need_count; i++) {
         struct offer *offer = offer_find(g->victim.on, g->needs[i].quantity);
@@ -68,7 +68,7 @@ static void adjust_priority_sums(const struct group_record *g, bool add)
 void recount_preemptible_capacity(struct node_record *n)
 {
     for (unsigned i = 0; i < n->victims.count; i++)
-        adjust_priority_sums(n->victims.groups[i], true);
+        adjust_preemptible_sums(n->victims.groups[i], true);
 }
 
 /* ------------------------------------------------------------------- lists */
@@ -115,7 +115,7 @@ static void victim_remove_from_node(struct group_record *g)
 
     assert(at < list->count && list->groups[at] == g);
     group_list_remove(list, at);
-    adjust_priority_sums(g, false);
+    adjust_preemptible_sums(g, false);
     g->victim.on = NULL;
 }
 
@@ -131,7 +131,7 @@ static void update_preemption_candidate(struct cluster *c, struct group_record *
     g->victim.on = n;
     g->victim.priority = g->group.priority;
     group_list_insert(&n->victims, victim_list_position(&n->victims, g), g);
-    adjust_priority_sums(g, true);
+    adjust_preemptible_sums(g, true);
     queue_on_group_preemptible(c, g);
 }
 
@@ -149,7 +149,7 @@ uint32_t victims_lowest_priority(const struct cluster *c)
     return lowest;
 }
 
-/* ------------------------------------------------------------------- notes */
+/* ------------------------------------------------- tracking changed groups */
 
 void victim_invalidate(struct cluster *c, struct group_record *g)
 {
@@ -157,7 +157,7 @@ void victim_invalidate(struct cluster *c, struct group_record *g)
         DL_APPEND2(c->noted_victims, g, victim.prev, victim.next);
 }
 
-static void unlink_changed_victim(struct cluster *c, struct group_record *g)
+static void unlink_from_changed_list(struct cluster *c, struct group_record *g)
 {
     DL_DELETE2(c->noted_victims, g, victim.prev, victim.next);
     g->victim.prev = g->victim.next = NULL;
@@ -167,7 +167,7 @@ void victim_forget(struct cluster *c, struct group_record *g)
 {
     victim_remove_from_node(g);
     if (g->victim.prev != NULL)
-        unlink_changed_victim(c, g);
+        unlink_from_changed_list(c, g);
 }
 
 void update_preemption_candidates(struct cluster *c)
@@ -175,12 +175,12 @@ void update_preemption_candidates(struct cluster *c)
     while (c->noted_victims != NULL) {
         struct group_record *g = c->noted_victims;
 
-        unlink_changed_victim(c, g);
+        unlink_from_changed_list(c, g);
         update_preemption_candidate(c, g);
     }
 }
 
-/* ----------------------------------------------------------------- recount */
+/* ------------------------------------------------------- consistency check */
 
 static const char *verify_priority_sums(const struct node_record *n, const struct offer *offer)
 {

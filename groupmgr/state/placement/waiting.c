@@ -5,8 +5,6 @@
 
 #include "groupmgr/state/record.h"
 
-/* ------------------------------------------------------------------- order */
-
 struct queue_rank queue_rank_of(const struct group_record *g)
 {
     const struct operation *op = &g->group.operation;
@@ -27,7 +25,7 @@ int queue_rank_compare(const struct queue_rank *a, const struct queue_rank *b)
     return a->group < b->group ? -1 : a->group > b->group;
 }
 
-/* ---------------------------------------------------------------- sleepers */
+/* ---------------------------------------------------------- blocked groups */
 
 static unsigned search_sleeping_groups(const struct sleeper *sleepers, unsigned count,
                                        const struct queue_rank *rank)
@@ -167,7 +165,7 @@ void queue_remove_group(struct group_record *g)
 
 void queue_wake(struct cluster *c)
 {
-    /* Groups with GivesWay wait for the same changes. */
+    /* The flag also triggers the anti-affinity moves of groups with GivesWay (`yielding`). */
     c->queue_woken |= c->queue.count > 0 || c->yielding.count > 0;
 }
 
@@ -176,7 +174,7 @@ void queue_release(struct cluster *c)
     free(c->queue.sleepers);
 }
 
-/* ------------------------------------------------------------------- notes */
+/* ------------------------------------------------------- recording changes */
 
 void queue_on_group_changed(struct group_record *g)
 {
@@ -214,7 +212,7 @@ void queue_on_group_preemptible(struct cluster *c, const struct group_record *g)
         queue_on_capacity_changed(c, g->victim.on);
 }
 
-/* ----------------------------------------------------------------- recount */
+/* ------------------------------------------------------- consistency check */
 
 const char *verify_queue_lists(const struct cluster *c)
 {

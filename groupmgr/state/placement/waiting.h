@@ -22,16 +22,16 @@ _Static_assert(NODES_MAX <= 64, "a set of nodes is a uint64_t");
 
 /* The sort key that orders queued operations. */
 struct queue_rank {
-    uint32_t urgency; /* Higher goes first. */
+    uint32_t urgency; /* Operations with a higher urgency run first. */
     uint64_t operation, group;
 };
 
-/* Part of each group. */
+/* A group's state in the queue of waiting operations. */
 struct waiter {
     enum waiter_state {
         WAITER_NONE,         /* The group's operation is not queued. */
-        WAITER_CHANGED,      /* Will be tried; may be able to sleep. */
-        WAITER_CANNOT_SLEEP, /* Will be tried; could not sleep, and is unchanged since. */
+        WAITER_CHANGED,      /* The group has changed, so the queue must retry it. */
+        WAITER_CANNOT_SLEEP, /* The group is unchanged, but each pass must retry it. */
         WAITER_ASLEEP,
     } state;
     struct queue_rank rank;           /* Sort key of the group's struct sleeper. */
@@ -48,7 +48,7 @@ struct sleeper {
     unsigned need_count;
     bool ignores_affinity;
     uint32_t preempts_below;              /* Preempts only groups of lower priority; 0: none. */
-    uint32_t displacement_priority_limit; /* The same limit for rules/placement/displace.h. */
+    uint32_t displacement_priority_limit; /* Like `preempts_below`, for anti-affinity conflicts. */
     uint64_t classes;        /* affinity_class_mask() of the group's enforced anti-affinity. */
     uint64_t able;           /* Nodes that only capacity or anti-affinity can exclude. */
     uint64_t full;           /* Nodes in `able` that lack capacity. */
@@ -75,14 +75,14 @@ struct queue_inputs {
     } nodes[NODES_MAX];
 };
 
-/* Part of the cluster. */
+/* The cluster's queue of operations that cannot begin yet. */
 struct queue {
     unsigned count;                          /* Queued groups. */
     struct group_record *changed, *restless; /* Groups that will be tried, in no order. */
-    struct sleeper *sleepers;                /* Owned; by rank. */
+    struct sleeper *sleepers;                /* The blocked groups, in queue order; owned. */
     unsigned sleeper_count, sleeper_size;
     unsigned asleep;         /* Number of `sleepers` whose `group` is set. */
-    uint32_t preempts_below; /* Upper bound of the sleepers' `preempts_below`. */
+    uint32_t preempts_below; /* Upper bound of `preempts_below` over all blocked groups. */
     uint64_t capacity_notes; /* Calls of queue_on_capacity_changed() so far. */
     struct capacity_changes changes;
     /* Whether the blocked groups from rank `seen_from` on were checked against all of `changes`.

@@ -25,7 +25,7 @@ const struct resource *find_copy_running_without_lease(const struct group *m);
 /* Refuse a change of `set` if a resource has LeaseLossAction=continue, or a copy may still run with
  * that setting. `change` names the change in the error message. */
 uint32_t continuation_check_set(const struct group *set, const char *change, struct reply *reply);
-/* Get why a resource of `type` in `g` cannot have LeaseLossAction=continue; NULL: it can. */
+/* Get why LeaseLossAction=continue is refused for a resource of `type` in `g`; NULL if allowed. */
 const char *why_cannot_run_without_lease(const struct group *g, const char *type);
 
 #endif

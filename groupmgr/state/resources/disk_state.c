@@ -113,7 +113,7 @@ uint32_t disk_settings_check(const struct resource_record *r, const struct prope
                   disk_fencing_name(fencing));
 }
 
-/* -------------------------------------------------------------- instances */
+/* --------------------------------------- starts and reports of a resource */
 
 /* Get the reservation tag of a reserved disk that `r` depends on, directly or not; 0: none. */
 static uint16_t reserved_provider_tag(const struct cluster *c, const struct resource *r)

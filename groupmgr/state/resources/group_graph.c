@@ -127,7 +127,7 @@ void group_remove_all_dependencies(struct cluster *c, struct group_record *g)
     }
 }
 
-/* ------------------------------------------------------------------ walks */
+/* ------------------------------------------------ traversing dependencies */
 
 static const struct group *next_group_of_dependency(struct group_walk *w, const struct group *other)
 {

@@ -45,7 +45,7 @@ unsigned locks_count(const struct resource *r, enum lock_holder holder)
 
 /* ---------------------------------------------------------------- changes */
 
-static uint64_t first_deadline(const struct resource *r)
+static uint64_t earliest_lock_expiry(const struct resource *r)
 {
     uint64_t first_ms = 0;
 
@@ -61,7 +61,7 @@ static void update_lock_timer_and_digest(struct cluster *c, struct resource_reco
         r->locked_since_ms = 0;
     else if (c->level >= LOCKS_LEVEL && (r->locked_since_ms == 0 || r->locked_since_ms > c->now_ms))
         r->locked_since_ms = c->now_ms;
-    timer_set(c, &r->unlock, first_deadline(&r->resource));
+    timer_set(c, &r->unlock, earliest_lock_expiry(&r->resource));
     digest_touch(c, &r->tracked);
 }
 
@@ -206,7 +206,7 @@ void locks_read(struct cluster *c, struct field_reader *reader, struct resource_
     reader->bad |= count > 1 + 2 * LOCKS_PER_HOLDER_MAX;
     for (uint32_t i = 0; !reader->bad && i < count; i++)
         reader->bad = !lock_read(c, &items[i], lock_append(&r->resource));
-    timer_set(c, &r->unlock, first_deadline(&r->resource));
+    timer_set(c, &r->unlock, earliest_lock_expiry(&r->resource));
 }
 
 const char *verify_resource_locks(const struct resource_record *r)
@@ -214,7 +214,7 @@ const char *verify_resource_locks(const struct resource_record *r)
     const struct resource *res = &r->resource;
 
     MUST(resource_runs(r) || !resource_is_locked(res));
-    MUST(r->unlock_at_ms == first_deadline(res));
+    MUST(r->unlock_at_ms == earliest_lock_expiry(res));
     for (unsigned i = 0; i < res->lock_count; i++) {
         const struct resource_lock *lock = &res->locks[i];
         bool is_client_lock = lock->holder != LOCK_BY_DRIVER;

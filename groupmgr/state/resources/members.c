@@ -15,8 +15,6 @@
 #include "groupmgr/state/settings/type_descriptions.h"
 #include "groupmgr/state/transition.h"
 
-/* --------------------------------------------------------------- look-ups */
-
 const struct group *cluster_next_set(const struct cluster *c, const struct group *after)
 {
     const struct group_record *set = after == NULL ? c->sets : group_record(after)->next;

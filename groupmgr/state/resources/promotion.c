@@ -5,14 +5,12 @@
 #include "groupmgr/attributes.h"
 #include "groupmgr/state/resources/role.h"
 
-/* ------------------------------------------------------------------- roles */
-
 bool resource_is_promotion(const struct resource *r)
 {
     return name_equal(r->type, PROMOTION_TYPE);
 }
 
-static const struct resource *promotion_counterpart(const struct resource *r)
+static const struct resource *linked_promotion_or_target(const struct resource *r)
 {
     const struct role *role = resource_record(resource_definition(r))->role;
 
@@ -21,14 +19,14 @@ static const struct resource *promotion_counterpart(const struct resource *r)
 
 const struct resource *resource_promoted_by(const struct resource *r)
 {
-    return promotion_counterpart(r) != NULL && resource_is_promotion(resource_definition(r))
-               ? promotion_counterpart(r)
+    return linked_promotion_or_target(r) != NULL && resource_is_promotion(resource_definition(r))
+               ? linked_promotion_or_target(r)
                : NULL;
 }
 
 const struct resource *resource_promotion(const struct resource *r)
 {
-    return resource_promoted_by(r) == NULL ? promotion_counterpart(r) : NULL;
+    return resource_promoted_by(r) == NULL ? linked_promotion_or_target(r) : NULL;
 }
 
 const struct resource *copy_promoted_by(const struct resource *r)
@@ -119,7 +117,7 @@ struct copy_meta copy_meta(const struct resource *copy)
     return meta;
 }
 
-/* ------------------------------------------------------------------- steps */
+/* ----------------------------------------- clone actions and notifications */
 
 const char *notification_list_name(enum step_list list)
 {

@@ -33,7 +33,7 @@ void role_change_flags(const struct resource *r, uint32_t off, uint32_t on)
         role_for_writing(r)->flags = flags;
 }
 
-/* ------------------------------------------------------------------- links */
+/* --------------------------------------- linking a Promotion to its target */
 
 const struct resource *copy_at(const struct resource *original, unsigned i)
 {
@@ -267,7 +267,7 @@ void role_on_state_change(const struct resource *r, enum resource_state from)
         copy_update_role(r, from);
 }
 
-/* ------------------------------------------------------ work of a command */
+/* ---------------------------------------- work scheduled during a command */
 
 static struct roles *roles_get_or_create(struct cluster *c)
 {

@@ -8,19 +8,19 @@
 #include "groupmgr/state/fields.h"
 #include "groupmgr/state/record.h"
 
-/* Flags of a copy, by enum step_list. */
-#define ROLE_LISTED(list) (0x1u << (list))      /* Up to STEP_SLAVE. */
-#define ROLE_POST_DUE(action) (0x40u << (action)) /* Done, but not notified with `post`. */
-#define ROLE_DONE(action) (0x400u << (action))    /* Demote or stop was done in this plan. */
+/* Flags of a copy for clone notifications. The argument is an enum step_list. */
+#define ROLE_LISTED(list) (0x1u << (list))        /* The copy is in `list` (up to STEP_SLAVE). */
+#define ROLE_POST_DUE(action) (0x40u << (action)) /* The action's `post` notification is due. */
+#define ROLE_DONE(action) (0x400u << (action))    /* The planned demote or stop is done. */
 
 enum {
-    /* Of a copy. */
+    /* Flags of a copy (clone instance). */
     ROLE_STARTED = 0x1000,
     ROLE_PROMOTED = 0x2000,
     ROLE_LISTENS = 0x4000,
     ROLE_NOTIFY_DUE = 0x8000,
     ROLE_LOST = 0x10000,      /* The copy stopped in this plan because its node went down. */
-    ROLE_MAY_STAY = 0x20000,  /* copy_may_stay_promoted(), during the start. */
+    ROLE_MAY_STAY = 0x20000,  /* The running start may leave a promoted instance promoted. */
     ROLE_FOUND = 0x40000,     /* Found promoted; its Promotion has not been Online yet. */
     ROLE_UNSCORED = 0x80000,  /* Found promoted, and has had no promotion score since. */
     ROLE_DEMOTING = 0x100000, /* The last order for the copy was to demote it. */
@@ -38,18 +38,18 @@ enum {
     ROLE_CURRENT = 0x10000000,    /* The copy ran for as long as the last primary did. */
     ROLE_FOLLOWED = 0x40000000,   /* The copy has been a standby since its own last promote. */
     ROLE_HISTORY = ROLE_LAST | ROLE_NEWEST | ROLE_HANDED_OVER | ROLE_CURRENT | ROLE_FOLLOWED,
-    ROLE_RECOVERS = 0x20000000, /* copy_may_recover_as_primary(), during the start. */
+    ROLE_RECOVERS = 0x20000000, /* The running start may recover the copy as a primary. */
     ROLE_FLAGS_ALL = 0x7FFFFFFF,
 };
 
 /* Promotion state of a resource. A NULL pointer to it is equivalent to all zeros. */
 struct role {
     uint32_t flags;
-    struct copy_step step; /* Of an original. */
+    struct copy_step step; /* For a set's resource: the current action of its copies. */
     uint32_t elections;    /* Elections since the Promotion resource was last Online. */
-    /* Not in snapshots. */
+    /* The members below are not stored in snapshots. */
     struct resource_record *link; /* Links a set's resource and its Promotion, both ways. */
-    bool woken[2];                /* By enum role_work. */
+    bool woken[2];                /* Whether each enum role_work is scheduled. */
 };
 
 enum role_work { ROLE_WORK_ELECTION, ROLE_WORK_STEPS };
@@ -61,8 +61,8 @@ struct role_ids {
 
 /* Promotion work scheduled during the current command; part of the cluster. */
 struct roles {
-    struct role_ids woken[2]; /* Originals, by enum role_work. */
-    struct role_ids changes;  /* resources_changed_by_clone_steps() */
+    struct role_ids woken[2]; /* Set resources scheduled for each enum role_work. */
+    struct role_ids changes;  /* The result of resources_changed_by_clone_steps(). */
     uint64_t changes_index;
 };
 
@@ -85,7 +85,7 @@ bool resource_is_ocf_agent(const struct resource *r);
 
 /* Get the property `Of`, which names the resource to promote; NULL if not in the list. */
 const char *promotion_original_name(const struct property_list *properties);
-/* Get why `original` cannot be promoted, as the rest of a sentence; NULL: it can. */
+/* Get why `original` cannot be promoted, as text to follow its name; NULL if it is promotable. */
 const char *why_not_promotable(const struct resource *original);
 /* Link the Promotion resource `r` to the set's resource that its `Of` names; ignore other resources
  * and copies. Returns false if the named resource is not promotable or has another Promotion. */

@@ -37,8 +37,8 @@ static uint64_t attribute_digest(const struct attribute *a)
 /* ---------------------------------------------------------------- reading */
 
 /* Find the position that the attribute has or would get. Returns whether it is there. */
-static bool store_search(const struct attribute_store *store, const char *name,
-                         enum attribute_lifetime lifetime, unsigned *ret_at)
+static bool find_attribute_slot(const struct attribute_store *store, const char *name,
+                                enum attribute_lifetime lifetime, unsigned *ret_at)
 {
     unsigned low = 0, high = store->count;
 
@@ -61,7 +61,7 @@ static const struct attribute *store_find(const struct attribute_store *store, c
 {
     unsigned at = 0;
 
-    return store_search(store, name, lifetime, &at) ? &store->items[at] : NULL;
+    return find_attribute_slot(store, name, lifetime, &at) ? &store->items[at] : NULL;
 }
 
 const struct attribute *attribute_find(const struct cluster *c, const struct node_record *n,
@@ -168,7 +168,7 @@ void attribute_put(struct cluster *c, struct node_record *n, const struct attrib
 
     copy.name = xstrdup(a->name);
     copy.value = xstrdup(a->value);
-    if (store_search(store, copy.name, copy.lifetime, &at))
+    if (find_attribute_slot(store, copy.name, copy.lifetime, &at))
         store_remove(store, at);
     INVARIANT(store->count < ATTRIBUTES_MAX);
     store->items = xrealloc(store->items, (store->count + 1) * sizeof copy);
@@ -184,7 +184,7 @@ void attribute_remove(struct cluster *c, struct node_record *n, const char *name
     struct attribute_store *store = n != NULL ? &n->attributes : &c->attributes;
     unsigned at = 0;
 
-    if (store_search(store, name, lifetime, &at))
+    if (find_attribute_slot(store, name, lifetime, &at))
         store_remove(store, at);
 }
 

@@ -42,8 +42,6 @@ const char *registry_verb_name(enum registry_verb verb)
     return verb >= REGISTRY_CREATE_KEY && verb < REGISTRY_VERB_END ? names[verb] : "?";
 }
 
-/* --------------------------------------------------------------- look-ups */
-
 struct key_record *registry_find(const struct cluster *c, const char *path)
 {
     struct key_record *k = c->registry.root;
@@ -137,7 +135,7 @@ bool cluster_registry_changes(const struct cluster *c, struct registry_steps *re
 static const struct object_branch {
     const char *name;
     enum object_kind object;
-    enum guid_kind guid; /* 0: the subkeys are decimal ids. */
+    enum guid_kind guid; /* Kind of the GUIDs that name the subkeys; 0: decimal ids. */
 } object_branches[] = {
     {"Groups", OBJECT_GROUP, GUID_GROUP},
     {"Resources", OBJECT_RESOURCE, GUID_RESOURCE},
@@ -156,8 +154,8 @@ static struct guid_text object_key_name(const struct object_branch *object_branc
     return name;
 }
 
-static bool names_an_object(const struct cluster *c, const struct object_branch *object_branch,
-                            const char *name)
+static bool key_name_matches_object(const struct cluster *c,
+                                    const struct object_branch *object_branch, const char *name)
 {
     uint64_t id = strtoull(name, NULL, 10);
 
@@ -183,7 +181,7 @@ bool registry_allows_subkey(const struct cluster *c, const struct key_record *pa
 {
     for (unsigned i = 0; parent->parent == c->registry.root && i < COUNT(object_branches); i++)
         if (name_equal(parent->key.name, object_branches[i].name))
-            return names_an_object(c, &object_branches[i], name);
+            return key_name_matches_object(c, &object_branches[i], name);
     return true;
 }
 
@@ -263,7 +261,7 @@ const char *verify_registry(const struct cluster *c)
         const struct key_record *k = key_find(root, object_branches[i].name);
 
         for (unsigned j = 0; k != NULL && j < k->key.subkey_count; j++)
-            MUST(names_an_object(c, &object_branches[i], k->key.subkeys[j]->name));
+            MUST(key_name_matches_object(c, &object_branches[i], k->key.subkeys[j]->name));
     }
     return verify_registry_tree(root);
 }

@@ -41,7 +41,7 @@ uint64_t registry_digest(const struct cluster *c); /* 0 until the registry is fi
 void registry_recompute_digests(struct cluster *c, unsigned part, unsigned parts);
 const char *verify_registry(const struct cluster *c);
 
-/* registry_snapshot.c */
+/* Write the registry to a snapshot, and read it back (registry_snapshot.c). */
 void registry_write(const struct cluster *c, struct field_writer *w);
 bool registry_read(struct cluster *c, struct field_reader *r);
 /* Write and read the steps of a registry write command. */

@@ -6,8 +6,6 @@
 #include "base/digest.h"
 #include "groupmgr/state/digest.h"
 
-/* ------------------------------------------------------------------ names */
-
 bool key_name_is_valid(const char *name)
 {
     return name_is_valid(name) && strchr(name, '\\') == NULL;

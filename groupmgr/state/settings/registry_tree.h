@@ -11,7 +11,7 @@
 
 struct registry_totals {
     uint64_t entries, bytes;
-    uint64_t digest; /* A sum, as in digest.h. */
+    uint64_t digest; /* Sum of the entries' digests: see digest.h. */
 };
 
 struct value_record {

@@ -11,7 +11,7 @@ struct description {
     uint8_t *data;
     size_t len;
     uint64_t digest;
-    unsigned users; /* Resources of the type. */
+    unsigned users; /* Number of resources that have this type. */
     struct description *prev, *next;
 };
 

@@ -136,8 +136,8 @@ static bool invitation_read(struct cluster *c, struct field_reader *r)
     return valid;
 }
 
-static bool list_read(struct cluster *c, struct field_reader *r, const char *key,
-                      bool (*item_read)(struct cluster *, struct field_reader *))
+static bool read_array_of_maps(struct cluster *c, struct field_reader *r, const char *key,
+                               bool (*item_read)(struct cluster *, struct field_reader *))
 {
     uint32_t count;
     const struct value *items = read_array(r, key, &count);
@@ -163,9 +163,9 @@ bool access_read(struct cluster *c, struct field_reader *r)
     c->access.index = read_uint(&lists, "index", access_index_of_command(c));
     c->access.secured = read_bool(&lists, "secured");
     c->access.opened = read_bool(&lists, "opened");
-    return list_read(c, &lists, "entries", entry_read) &&
-           list_read(c, &lists, "nodes", node_keys_read) &&
-           list_read(c, &lists, "invitations", invitation_read) && fields_end(&lists);
+    return read_array_of_maps(c, &lists, "entries", entry_read) &&
+           read_array_of_maps(c, &lists, "nodes", node_keys_read) &&
+           read_array_of_maps(c, &lists, "invitations", invitation_read) && fields_end(&lists);
 }
 
 /* --------------------------------------------------------------- checking */

@@ -75,7 +75,7 @@ uint64_t networks_digest(struct cluster *c)
 
 /* ---------------------------------------------------------------- reading */
 
-static void text_read(struct field_reader *r, const char *key, char *ret, size_t size)
+static void read_string_field(struct field_reader *r, const char *key, char *ret, size_t size)
 {
     const char *text = read_str(r, key);
 
@@ -91,8 +91,8 @@ static void read_interface_facts(struct field_reader *r, struct interface_facts 
     size_t len;
 
     memset(ret, 0, sizeof *ret);
-    text_read(r, "adapter", ret->adapter, sizeof ret->adapter);
-    text_read(r, "hardware", ret->hardware, sizeof ret->hardware);
+    read_string_field(r, "adapter", ret->adapter, sizeof ret->adapter);
+    read_string_field(r, "hardware", ret->hardware, sizeof ret->hardware);
     const uint8_t *bytes = read_bin(r, "address", &len);
     r->bad |= len > sizeof ret->address.bytes;
     if (!r->bad && len > 0) {

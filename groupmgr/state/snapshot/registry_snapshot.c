@@ -123,7 +123,7 @@ bool registry_read(struct cluster *c, struct field_reader *r)
     return (count > 0) == (c->registry.number > 0);
 }
 
-/* ------------------------------------------------------------------ steps */
+/* -------------------------------------- steps of a registry write command */
 
 void write_registry_step_fields(const void *object, struct field_writer *w)
 {

@@ -4,7 +4,7 @@
 
 #include "groupmgr/state/record.h"
 
-bool group_read(struct cluster *c, const struct value *v); /* restore_group.c */
+bool group_read(struct cluster *c, const struct value *v);
 bool resource_read(struct cluster *c, const struct value *v);
 /* Read a resource's dependencies. Call this only after all resources have been read. */
 bool providers_read(struct cluster *c, const struct value *v);

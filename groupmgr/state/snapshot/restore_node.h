@@ -5,7 +5,7 @@
 #include "groupmgr/state/record.h"
 
 /* Insert the fence device or node that the snapshot map `v` describes; false if `v` is invalid. */
-bool fence_device_read(struct cluster *c, const struct value *v); /* restore_node.c */
+bool fence_device_read(struct cluster *c, const struct value *v);
 bool node_read(struct cluster *c, const struct value *v);
 
 #endif
